@@ -10,7 +10,7 @@ use std::rc::Rc;
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::{
     Checkpoints, Deviation, Difference, FatalStep, Menu, Outcome, Recorded, Replayed,
-    RequestNumber, RequestOf, Scenario, Transcript, Watch, World, first_difference_of,
+    RequestNumber, RequestOf, Scenario, Signature, Transcript, Watch, World, first_difference_of,
 };
 
 use crate::future::{Future, OrderObserver, Orders};
@@ -54,6 +54,8 @@ fn world<S: Scenario>(scenario: &S, beyond: bool) -> World<'_, S> {
 pub trait AnyWorld {
     /// The scenario that it runs.
     fn scenario(&self) -> &dyn AnyScenario;
+    /// See [`World::continue_after`].
+    fn continue_after(&self, known: &[Signature]);
     /// See [`World::search`].
     fn search(&self, seed: u64) -> Outcome;
     /// See [`World::record_plan`]; up to a fatal step, if there is one.
@@ -189,6 +191,10 @@ impl<'s, S: Scenario> TypedWorld<'s, S> {
 impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
     fn scenario(&self) -> &dyn AnyScenario {
         self.world.borrow().scenario()
+    }
+
+    fn continue_after(&self, known: &[Signature]) {
+        self.world.borrow_mut().continue_after(known);
     }
 
     fn search(&self, seed: u64) -> Outcome {

@@ -19,6 +19,8 @@ pub const REPORT: &str = "a report of a campaign in JSON";
 pub const HISTORY: &str = "a history of clients";
 /// Name of YAML files in messages.
 pub const YAML: &str = "a YAML file";
+/// The kind of a file with nothing but white space.
+pub const EMPTY_FILE: &str = "an empty file";
 
 /// Reads a text file of at most `most` bytes, in UTF-8 or UTF-16, with or without a byte-order
 /// mark. `wanted` is the expected kind of file, such as [`HISTORY`].
@@ -76,7 +78,7 @@ pub(crate) fn decode(
         text.drain(..'\u{feff}'.len_utf8());
     }
     match text.trim().is_empty() {
-        true => Err(foreign("an empty file")),
+        true => Err(foreign(EMPTY_FILE)),
         false => Ok(text),
     }
 }

@@ -11,10 +11,10 @@ use stormglass_machine::{Env, Input, Kind, Machine, NodeId};
 use stormglass_replay::{Expected, FORMAT, Log, LogError, RawLog, write};
 use stormglass_simulator::{
     Breakage, Broken, ClientLink, ClockStep, Clog, Crash, Cut, Degraded, Deviation,
-    FailedWriteBack, FailingFlush, Fate, FullDisk, GrayFailure, Impaired, LateTimer, LostFlush,
-    MAX_DRIFT_PPM, MessageFault, MisdirectedWrite, Pause, Plane, Property, ReadError, ReplacedDisk,
-    RottenRecord, Scenario, Shape, SiteFires, SlowDisk, SlowFlush, SlowLink, Throttle, TornRecord,
-    Tuned, Upgrade, Way, WrongClock,
+    FailedWriteBack, FailingFlush, Fate, FullDisk, GrayFailure, Impaired, KnownFailure, LateTimer,
+    LostFlush, MAX_DRIFT_PPM, MessageFault, MisdirectedWrite, Pause, Plane, Property, ReadError,
+    ReplacedDisk, RottenRecord, Scenario, Shape, Signature, SiteFires, SlowDisk, SlowFlush,
+    SlowLink, Throttle, TornRecord, Tuned, Upgrade, Way, WrongClock,
 };
 
 /// Requests of all shapes that serde supports.
@@ -162,7 +162,7 @@ fn client_link() -> impl Strategy<Value = Deviation<Request>> {
     })
 }
 
-/// One of each fault of disks, and permission to destroy any data.
+/// One of each fault of disks, and permissions to destroy any data and to continue after that.
 fn faults_of_disks() -> impl Strategy<Value = Vec<Deviation<Request>>> {
     let named = (node(), any::<u32>(), any::<u32>(), 0..=1_000_u32);
     let timed = (node(), span(), span(), span());
@@ -179,6 +179,10 @@ fn faults_of_disks() -> impl Strategy<Value = Vec<Deviation<Request>>> {
             Deviation::FailedWriteBack(FailedWriteBack { node, nth, times }),
             Deviation::ReadError(ReadError { node, nth }),
             Deviation::Beyond,
+            Deviation::KnownFailure(KnownFailure(Signature {
+                property: "durable".into(),
+                cause: nth.to_string(),
+            })),
         ]
     })
 }

@@ -312,7 +312,9 @@ impl<R> Deviation<R> {
                 Episode::Upgrade { node, .. } => Impact::OtherVersion(node),
                 Episode::Crash(_) => return None,
             },
-            Onset::Start(Setting::Knob(_)) | Onset::Event(_) => return None,
+            Onset::Start(Setting::Knob(_) | Setting::KnownFailure) | Onset::Event(_) => {
+                return None;
+            }
         })
     }
 

@@ -60,6 +60,12 @@ impl Distribution {
         self.count += other.count;
     }
 
+    /// True if its figures agree with each other. Those from a damaged file may not.
+    pub fn is_consistent(&self) -> bool {
+        let sum = self.buckets.iter().try_fold(0_u64, |sum, count| sum.checked_add(*count));
+        self.buckets.len() <= BUCKETS && sum == Some(self.count) && self.min <= self.max
+    }
+
     /// Number of durations.
     pub fn count(&self) -> u64 {
         self.count

@@ -130,15 +130,15 @@ impl<S: Scenario> World<'_, S> {
                 self.never_true(goal.name, violation, proof);
             }
         }
-        if self.liveness.stuck || self.failure.is_some() {
-            return;
-        }
-        let found = self.finally.iter().find_map(|(name, check)| {
-            let violation = check(self).err()?;
-            (!self.overlooks(name, &violation)).then_some((*name, violation))
-        });
-        if let Some((name, violation)) = found {
-            self.never_true(name, violation, None);
+        for position in 0..self.finally.len() {
+            if self.liveness.stuck || self.failure.is_some() {
+                return;
+            }
+            let (name, check) = &self.finally[position];
+            if let Some(violation) = check(self).err().filter(|found| !self.overlooks(name, found))
+            {
+                self.never_true(name, violation, None);
+            }
         }
     }
 

@@ -8,7 +8,9 @@ use crate::decisions::{ClientChances, Decider, DiskChances, Recorder, Replay, Se
 use crate::deviation::Deviation;
 use crate::property::{BOUNDED_EVENTS, Failure, NO_PANIC, Violation};
 use crate::run::Run;
-use crate::{Asked, Cluster, Counters, Event, RequestNumber, Scenario, Seeds, World, panic};
+use crate::{
+    Asked, Cluster, Counters, Event, KnownFailure, RequestNumber, Scenario, Seeds, World, panic,
+};
 
 /// Receives the events of a run, in order.
 pub trait Watch<M: Machine> {
@@ -255,6 +257,7 @@ impl<'s, S: Scenario> World<'s, S> {
                 }));
             };
         let odds = self.planner.draw(scenario, &self.settings, knobs, seed, plan, &mut ask);
+        plan.extend_from_slice(&self.known);
         if clients.clients.is_some() {
             assert_clients(plan);
         }
@@ -301,11 +304,11 @@ impl<'s, S: Scenario> World<'s, S> {
 
     /// The end of the run, or its current state.
     pub(crate) fn outcome(&self) -> Outcome {
-        Outcome {
-            failure: self.failure.clone(),
-            chain: self.chain(),
-            events: self.events(),
-            time: self.now(),
+        let mut failure = self.failure.clone();
+        if let Some(Failure { violation, .. }) = &mut failure {
+            violation.follows_known =
+                KnownFailure::met(&self.cluster.plan, &self.applied).next().is_some();
         }
+        Outcome { failure, chain: self.chain(), events: self.events(), time: self.now() }
     }
 }

@@ -23,6 +23,9 @@ pub struct Violation {
     pub known: bool,
     /// Description for people.
     pub detail: String,
+    /// True if the run had continued after a [known failure](crate::KnownFailure) before.
+    #[serde(default)]
+    pub follows_known: bool,
     /// Calls of the [history](crate::Cluster::history) that contradict each other, the one with the
     /// wrong result first; empty if the violation is not about a history.
     #[serde(skip)]
@@ -39,6 +42,7 @@ impl Violation {
             cause: String::new(),
             known: false,
             detail: detail.into(),
+            follows_known: false,
             calls: Vec::new(),
             stands_for: None,
         }
@@ -232,7 +236,7 @@ impl Failure {
 }
 
 /// The property and the cause of a failure.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Signature {
     /// The property.
     pub property: String,

@@ -17,6 +17,7 @@ use crate::liveness::Liveness;
 use crate::panic;
 use crate::property::{BOUNDED_EVENTS, Check, Failure, TIME_GOES_ON, Verdict, Violation};
 use crate::scenario::{Asked, Scenario, Settings};
+use crate::{KnownFailure, Signature};
 
 type Always<S> = (&'static str, fn(&World<'_, S>, NodeId) -> Verdict);
 type Finally<S> = (&'static str, fn(&World<'_, S>) -> Verdict);
@@ -63,6 +64,8 @@ pub struct World<'s, S: Scenario> {
     pub(crate) undecided: Cell<u64>,
     /// Names of the properties whose violations do not end a run.
     overlooked: Vec<String>,
+    /// The known failures, which are added to the plan of each seed.
+    pub(crate) known: Vec<Deviation>,
 }
 
 /// Counter of nodes that are down at the end because their machines refused their disks.
@@ -125,6 +128,7 @@ impl<'s, S: Scenario> World<'s, S> {
             liveness: Liveness::default(),
             undecided: Cell::new(0),
             overlooked: Vec::new(),
+            known: Vec::new(),
         };
         let mut names = std::collections::BTreeSet::new();
         for property in scenario.properties() {
@@ -198,6 +202,11 @@ impl<'s, S: Scenario> World<'s, S> {
         self.overlooked.retain(|property| ![BOUNDED_EVENTS, TIME_GOES_ON].contains(&&**property));
     }
 
+    /// Lets the runs of the next seeds continue after these failures: see [`KnownFailure`].
+    pub fn continue_after(&mut self, known: &[Signature]) {
+        self.known = known.iter().cloned().map(KnownFailure).map(Deviation::KnownFailure).collect();
+    }
+
     /// Advances the clock.
     #[inline(always)]
     pub(crate) fn advance_to(&mut self, time: Time) {
@@ -215,6 +224,7 @@ impl<'s, S: Scenario> World<'s, S> {
         let refused = self.cluster.ids().filter(|node| self.cluster.refused(*node)).count();
         counters.add(REFUSED, refused as u64);
         self.count_operations(&mut counters);
+        KnownFailure::count(&self.cluster.plan, &self.applied, &mut counters);
         self.counters = counters;
         self.coverage.count_run(self.seed);
         if self.cluster.beyond {
@@ -284,7 +294,7 @@ impl<'s, S: Scenario> World<'s, S> {
                     }
                     continue;
                 }
-                (_, Some(Onset::Event(_))) => continue,
+                (_, Some(Onset::Event(_) | Onset::Start(Setting::KnownFailure))) => continue,
                 (_, None) => {
                     self.applied[position] = true;
                     continue;
@@ -342,7 +352,7 @@ impl<'s, S: Scenario> World<'s, S> {
             (!self.overlooks(name, &violation)).then_some((*name, violation))
         });
         match other {
-            Some((name, violation)) => self.fail(name, violation),
+            Some((name, violation)) => self.violated(node, name, violation),
             None if self.events >= self.bound => self.too_many_events(),
             None => {}
         }
@@ -356,7 +366,10 @@ impl<'s, S: Scenario> World<'s, S> {
         }
         let stands_for = violation.stands_for.take();
         let (property, event) = (stands_for.unwrap_or(property).to_owned(), self.events);
-        self.failure.get_or_insert(Failure { property, violation, event });
+        match KnownFailure::position(&self.cluster.plan, &property, &violation.cause) {
+            Some(position) => self.applied[position] = true,
+            None => drop(self.failure.get_or_insert(Failure { property, violation, event })),
+        }
     }
 
     /// True if a violation does not end this run.
@@ -364,6 +377,8 @@ impl<'s, S: Scenario> World<'s, S> {
     pub(crate) fn overlooks(&self, property: &str, violation: &Violation) -> bool {
         let property = violation.stands_for.unwrap_or(property);
         self.overlooked.iter().any(|overlooked| overlooked == property)
+            || KnownFailure::met(&self.cluster.plan, &self.applied)
+                .any(|known| known.property == property)
     }
 
     #[cold]

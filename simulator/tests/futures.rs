@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use stormglass_machine::{Env, Input, Machine, NodeId};
-use stormglass_simulator::{Deviation, Faults, Plain, Settings, World, ensure};
+use stormglass_simulator::{
+    BOUNDED_EVENTS, Deviation, Faults, KnownFailure, Plain, Settings, Signature, World, ensure,
+};
 
 /// Sends the sum of all numbers to the other node each time it changes.
 struct Sum(u64);
@@ -99,4 +101,25 @@ fn a_run_continues_past_a_property_that_is_overlooked() {
     assert_eq!(property(&[]).as_deref(), Some(first));
     assert_eq!(property(&[first]).as_deref(), Some(second));
     assert_eq!(property(&[first, second]), None);
+}
+
+#[test]
+fn a_run_continues_after_a_known_failure_with_the_same_cause_only() {
+    let scenario = sums();
+    let mut world = World::new(&scenario);
+    let asked = |nth: u32| {
+        let at = Duration::from_millis(100 * u64::from(nth));
+        Deviation::Request { client: 0, nth, at, node: NodeId(0), request: 5_000 }
+    };
+    let mut end = |property: &str, cause: &str, most_events| {
+        let known = KnownFailure(Signature { property: property.into(), cause: cause.into() });
+        let plan = world.plan_of(&[Deviation::KnownFailure(known), asked(0), asked(1)]);
+        let replayed = world.replay_plan(0, &plan, most_events);
+        let failure = replayed.outcome.failure.map(|it| (it.property, it.violation.follows_known));
+        (replayed.matched[0], failure)
+    };
+    let [first, second] = ["sums are below 10,000", "sums are below 20,000"];
+    assert_eq!(end(first, "", u64::MAX), (true, Some((second.into(), true))));
+    assert_eq!(end(first, "another", u64::MAX), (false, Some((first.into(), false))));
+    assert_eq!(end(BOUNDED_EVENTS, "", 2), (false, None), "the bound still ends the run");
 }

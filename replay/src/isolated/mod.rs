@@ -20,7 +20,7 @@ use stormglass_machine::{NodeId, Time};
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::{
     Deviation, Failure, FatalStep, Isolation, Menu, Outcome, Recorded, Replayed, RequestNumber,
-    STEP_RETURNS, Transcript, Violation,
+    STEP_RETURNS, Signature, Transcript, Violation,
 };
 
 use crate::any::{AnyWorld, Simulate};
@@ -56,6 +56,8 @@ struct Isolated<'s> {
     scenario: &'s dyn Simulate,
     isolation: &'s dyn Isolation,
     beyond: bool,
+    /// The failures after which the runs of seeds continue.
+    known: RefCell<Vec<Signature>>,
     /// Has the requests, and never runs.
     here: Rc<dyn AnyWorld + 's>,
     /// The results of all runs.
@@ -90,7 +92,15 @@ impl<'s> Isolated<'s> {
         here: Rc<dyn AnyWorld + 's>,
     ) -> Self {
         let totals = here.totals().into();
-        Isolated { scenario, isolation, beyond, here, totals, kept: None.into() }
+        Isolated {
+            scenario,
+            isolation,
+            beyond,
+            known: RefCell::default(),
+            here,
+            totals,
+            kept: None.into(),
+        }
     }
 
     /// Lets a new process do some work. If that ends the process, returns its exit status.
@@ -99,10 +109,11 @@ impl<'s> Isolated<'s> {
         work: &Work<'_, T>,
         each: &mut dyn FnMut(Reported<'_>),
     ) -> Result<T, ExitStatus> {
-        let (scenario, beyond) = (self.scenario, self.beyond);
+        let (scenario, beyond, known) = (self.scenario, self.beyond, &*self.known.borrow());
         let mut child = |to: &mut dyn Write| {
             // Never dropped: the process ends now, and machines may run long destructors.
             let world: &dyn AnyWorld = Box::leak(scenario.world_here(beyond));
+            world.continue_after(known);
             let result = work(world, &mut |event| send(&Answer::<T>::of(event), to));
             send(&Answer::Result(result, world.totals()), to);
         };
@@ -217,6 +228,10 @@ fn numbered(world: &dyn AnyWorld, plan: &Portable) -> Vec<Deviation> {
 impl AnyWorld for Isolated<'_> {
     fn scenario(&self) -> &dyn AnyScenario {
         self.here.scenario()
+    }
+
+    fn continue_after(&self, known: &[Signature]) {
+        self.known.replace(known.to_vec());
     }
 
     fn search(&self, seed: u64) -> Outcome {

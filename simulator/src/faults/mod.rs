@@ -41,6 +41,7 @@ mod flush;
 mod full_disk;
 mod gray_failure;
 mod knob;
+mod known_failure;
 mod lost_flush;
 mod message;
 mod misdirected_write;
@@ -79,6 +80,7 @@ pub use flush::SlowFlush;
 pub use full_disk::FullDisk;
 pub use gray_failure::{Degraded, GrayFailure};
 pub use knob::Tuned;
+pub use known_failure::KnownFailure;
 pub use lost_flush::LostFlush;
 pub use message::{Fate, MessageFault};
 pub use misdirected_write::MisdirectedWrite;
@@ -220,6 +222,8 @@ families! {
     slow_link: SlowLink;
     /// A node changes to another version of its program, of those that the scenario names.
     upgrade: Upgrade;
+    /// A known failure does not end the run.
+    known_failure: KnownFailure(KnownFailure) {}
 }
 
 /// A fault, as the rest of the simulator sees it.

@@ -23,6 +23,7 @@ pub(crate) enum Onset<'a> {
 pub(crate) enum Setting<'a> {
     Clock(&'a WrongClock),
     Knob(&'a Tuned),
+    KnownFailure,
 }
 
 pub(crate) enum Episode<'a> {
@@ -118,7 +119,7 @@ impl<'a> Onset<'a> {
     pub(crate) fn last_node(&self) -> Option<NodeId> {
         match self {
             Onset::Start(Setting::Clock(clock)) => Some(clock.node),
-            Onset::Start(Setting::Knob(_)) => None,
+            Onset::Start(Setting::Knob(_) | Setting::KnownFailure) => None,
             Onset::At(_, episode) => episode.last_node(),
             Onset::Heal(nodes, episode) => nodes.iter().max().copied().max(episode.last_node()),
             Onset::Event(change) => change.node().max(change.receiver()),

@@ -1,0 +1,75 @@
+//! A known failure does not end the run.
+//!
+//! A run ends with its first violation, so a failure of half of the seeds hides half of a search. The
+//! exception is a deviation, although it is no fault: so the log of a later failure replays by itself, and the
+//! shrinker finds out whether that failure needs the known one.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Drawn, Entry, Fault, Fields, Onset, Setting, Size, Words};
+use crate::{BOUNDED_EVENTS, Counters, Deviation, Signature, TIME_GOES_ON};
+
+pub(super) const ENTRY: Entry =
+    Entry { families: &[], drawn: Drawn::Otherwise, recorded: |_| None, candidates: |_, _| {} };
+
+/// A failure that does not end the run. Once it has happened, the run ignores its property.
+///
+/// Panics and the bounds of events end a run all the same.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct KnownFailure(pub Signature);
+
+impl KnownFailure {
+    /// Name of the counter of the runs that continued after this failure.
+    pub fn counter(signature: &Signature) -> String {
+        format!("runs that continued after {signature}")
+    }
+
+    /// The known failures that have happened in a run.
+    pub(crate) fn met<'p>(
+        plan: &'p [Deviation],
+        applied: &[bool],
+    ) -> impl Iterator<Item = &'p Signature> {
+        plan.iter().zip(applied).filter_map(|deviation| match deviation {
+            (Deviation::KnownFailure(known), true) => Some(&known.0),
+            _ => None,
+        })
+    }
+
+    /// The position in a plan of the deviation that lets a run continue after this failure.
+    pub(crate) fn position(plan: &[Deviation], property: &str, cause: &str) -> Option<usize> {
+        if [BOUNDED_EVENTS, TIME_GOES_ON].contains(&property) {
+            return None;
+        }
+        plan.iter().position(|deviation| {
+            matches!(deviation, Deviation::KnownFailure(KnownFailure(known))
+                if known.property == property && known.cause == cause)
+        })
+    }
+
+    /// Counts the known failures of a run.
+    pub(crate) fn count(plan: &[Deviation], applied: &[bool], counters: &mut Counters) {
+        Self::met(plan, applied).for_each(|known| counters.add(&Self::counter(known), 1));
+    }
+}
+
+impl Fault for KnownFailure {
+    fn onset(&self) -> Onset<'_> {
+        Onset::Start(Setting::KnownFailure)
+    }
+
+    fn fields(&mut self) -> Fields<'_> {
+        Fields::default()
+    }
+
+    fn simpler(&self) -> Vec<Self> {
+        Vec::new()
+    }
+
+    fn measure(&self, _: &mut Size) {}
+
+    fn words(&self) -> Words {
+        let begins = format!("the run continues after the known failure: {}", self.0);
+        Words::Episode { begins, ends: None }
+    }
+}
