@@ -9,7 +9,7 @@ use stormglass_replay::AnyWorld;
 use stormglass_shrinker::{Run, Space, Verdict};
 use stormglass_simulator::{Deviation, Failure, Menu, Replayed, RequestNumber, Signature};
 
-use crate::part::{Part, simpler};
+use crate::item::{DeviationItem, simpler};
 use crate::progress::Counting;
 use crate::shrink::Observer;
 
@@ -73,10 +73,10 @@ pub(crate) struct Candidates<'w> {
     progress: Counting,
 }
 
-impl<'w> Space<Part<'w>> for Candidates<'w> {
-    fn run(&mut self, parts: &[Part<'w>], below: u64) -> Run {
-        self.take(parts);
-        self.progress.one_more(parts.len());
+impl<'w> Space<DeviationItem<'w>> for Candidates<'w> {
+    fn run(&mut self, items: &[DeviationItem<'w>], below: u64) -> Run {
+        self.take(items);
+        self.progress.one_more(items.len());
         let most = self.within_events.min(below);
         let Failing { seed, world, .. } = *self.failing;
         let stem = self.stem.as_ref().zip(self.list.split_last());
@@ -89,8 +89,8 @@ impl<'w> Space<Part<'w>> for Candidates<'w> {
         Run { which: outcome.chain, cost: same.then_some(outcome.events) }
     }
 
-    fn offers(&mut self, parts: &[Part<'w>], below: u64) -> Vec<Part<'w>> {
-        self.take(parts);
+    fn offers(&mut self, items: &[DeviationItem<'w>], below: u64) -> Vec<DeviationItem<'w>> {
+        self.take(items);
         let (seed, most) = (self.failing.seed, self.within_events.min(below));
         let world = self.failing.world;
         let Menu { deviations, moments } = world.menu(seed, &self.list, most);
@@ -103,7 +103,7 @@ impl<'w> Space<Part<'w>> for Candidates<'w> {
         let mut offers: Vec<_> = self.own.iter().filter(|own| !is_asked(own)).cloned().collect();
         offers.extend(deviations);
         self.ask(&moments, &mut offers);
-        offers.into_iter().map(|deviation| Part { deviation, world }).collect()
+        offers.into_iter().map(|deviation| DeviationItem { deviation, world }).collect()
     }
 }
 
@@ -120,10 +120,10 @@ impl<'w> Candidates<'w> {
     }
 
     /// Sets the list that is run next.
-    fn take(&mut self, parts: &[Part<'w>]) {
+    fn take(&mut self, items: &[DeviationItem<'w>]) {
         self.list.clear();
         self.list.extend_from_slice(self.base);
-        self.list.extend(parts.iter().map(|part| part.deviation.clone()));
+        self.list.extend(items.iter().map(|item| item.deviation.clone()));
         self.failing.observer.attempt(&self.list);
     }
 

@@ -6,19 +6,22 @@ const FALSE_POSITIVE: f64 = 0.01;
 /// The bounds of recovery times allow for the comparison of so many figures.
 const MOST_FIGURES: f64 = 1_000.0;
 
+/// Limit of the work of a test. More seeds matter only against a campaign with a millionth of the seeds.
+const MOST_FACTORS: u64 = 1 << 24;
+
 /// Returns true if chance explains that `count` of `seeds` show a feature and none of `others` does, when
 /// so many features are compared.
 ///
 /// Fisher's exact test, one-sided: if all seeds are alike, this is the probability that those `count` are
 /// all among the first. The significance level is divided by the number of features (Bonferroni).
-pub(crate) fn explains(count: u64, seeds: u64, others: u64, features: usize) -> bool {
+pub fn explains(count: u64, seeds: u64, others: u64, features: usize) -> bool {
     let level = FALSE_POSITIVE / features.max(1) as f64;
     let mut probability = 1.0;
-    for before in 0..count.min(seeds) {
+    for before in 0..count.min(seeds).min(MOST_FACTORS) {
         if probability <= level {
             return false;
         }
-        probability *= (seeds - before) as f64 / (seeds + others - before) as f64;
+        probability *= (seeds - before) as f64 / (seeds - before).saturating_add(others) as f64;
     }
     probability > level
 }
@@ -40,7 +43,7 @@ pub(crate) fn enough(count: u64, seeds: u64, features: usize) -> u64 {
 }
 
 /// If none of so many seeds fails, fewer than one seed in this number does, at 95 % confidence.
-pub(crate) fn rarest_failure(seeds: u64) -> u64 {
+pub fn rarest_failure(seeds: u64) -> u64 {
     let probability = 1.0 - 0.05_f64.powf(1.0 / seeds as f64);
     (1.0 / probability) as u64
 }

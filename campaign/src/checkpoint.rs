@@ -3,18 +3,17 @@
 //! A checkpoint has three lines: a checksum of the others, the campaign with the build of the program,
 //! and the progress. Only the build that wrote it resumes it: a seed may be another run in another build.
 
-use std::fs::File;
-use std::io::Read;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use stormglass_replay::{LogError, free_name, numbered, write_whole};
+use stormglass_simulator::Signature;
 
-use crate::Options;
 use crate::journal::file_name;
 use crate::tested::Tested;
+use crate::{Options, build_digest};
 
 /// A campaign that cannot be resumed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -65,6 +64,8 @@ pub(crate) struct Identity {
     twice: bool,
     beyond: bool,
     shrink_attempts: u64,
+    #[serde(default)]
+    known: Vec<Signature>,
 }
 
 impl Identity {
@@ -77,11 +78,14 @@ impl Identity {
             twice: options.twice,
             beyond: options.beyond,
             shrink_attempts: options.shrink_attempts,
+            known: options.known.clone(),
         }
     }
 
-    fn arguments(&self) -> [String; 7] {
-        let Identity { scenario, planted, seeds, strict, twice, beyond, shrink_attempts } = self;
+    fn arguments(&self) -> [String; 8] {
+        let Identity { scenario, planted, seeds, strict, twice, beyond, shrink_attempts, known } =
+            self;
+        let known: Vec<_> = known.iter().map(Signature::to_string).collect();
         let flag =
             |set: &bool, name| if *set { format!("--{name}") } else { format!("no --{name}") };
         [
@@ -92,6 +96,7 @@ impl Identity {
             flag(twice, "twice"),
             flag(beyond, "beyond"),
             format!("--shrink-attempts {shrink_attempts}"),
+            format!("the known failures {known:?}"),
         ]
     }
 }
@@ -99,9 +104,8 @@ impl Identity {
 /// The path of a checkpoint, and the build that writes it.
 pub(crate) struct Place {
     path: PathBuf,
-    /// Opened at once, since another build may replace the file later.
-    program: Option<File>,
-    build: Option<String>,
+    /// Computed at once, since another build may replace the program later.
+    build: &'static str,
 }
 
 /// The first word of a checkpoint, with the version of its format.
@@ -112,13 +116,13 @@ impl Place {
     /// and other files are not replaced.
     pub(crate) fn find<T: DeserializeOwned>(
         identity: &Identity,
-        options: &Options,
+        folder: &Path,
+        resume: bool,
     ) -> Result<(Place, Option<T>), ResumeError> {
-        let program = std::env::current_exe().and_then(File::open).ok();
-        let mut place = Place { path: PathBuf::new(), program, build: None };
+        let mut place = Place { path: PathBuf::new(), build: build_digest() };
         let name = file_name(&identity.scenario, identity.planted.as_deref(), "");
         let mut refused = None;
-        for path in numbered(&options.out.join(format!("{name}.checkpoint"))) {
+        for path in numbered(&folder.join(format!("{name}.checkpoint"))) {
             place.path = path.clone();
             if path.symlink_metadata().is_err() {
                 break;
@@ -126,8 +130,8 @@ impl Place {
             match read(&path) {
                 None => drop(refused.get_or_insert(ResumeError::Damaged { path })),
                 Some((theirs, build, state)) if theirs == *identity => {
-                    let same = *place.build() == build;
-                    return match (same, options.resume) {
+                    let same = place.build == build;
+                    return match (same, resume) {
                         (false, true) => Err(ResumeError::OtherBuild { path }),
                         (same, _) => Ok((place, state.filter(|_| same))),
                     };
@@ -141,7 +145,7 @@ impl Place {
             }
         }
         match refused {
-            Some(error) if options.resume => Err(error),
+            Some(error) if resume => Err(error),
             _ => Ok((place, None)),
         }
     }
@@ -160,36 +164,16 @@ impl Place {
 
     /// Replaces the checkpoint.
     pub(crate) fn write(
-        &mut self,
+        &self,
         identity: &Identity,
         state: &impl Serialize,
     ) -> Result<(), LogError> {
-        let head = serde_json::to_string(&(identity, self.build()));
+        let head = serde_json::to_string(&(identity, self.build));
         let head = head.expect("names and numbers are JSON");
         let state = serde_json::to_string(state).expect("its maps have strings as keys");
         let content = format!("{head}\n{state}");
         let checksum = crc32fast::hash(content.as_bytes());
         write_whole(&self.path, format!("{MAGIC} {checksum:08x}\n{content}\n").as_bytes())
-    }
-
-    /// A digest of the running program.
-    fn build(&mut self) -> &String {
-        let program = &mut self.program;
-        self.build.get_or_insert_with(|| program.as_mut().and_then(digest).unwrap_or_default())
-    }
-}
-
-fn digest(program: &mut File) -> Option<String> {
-    let (mut hasher, mut length) = (crc32fast::Hasher::new(), 0);
-    let mut part = vec![0; 1 << 16];
-    loop {
-        match program.read(&mut part).ok()? {
-            0 => return Some(format!("{length}-{:08x}", hasher.finalize())),
-            read => {
-                hasher.update(&part[..read]);
-                length += read;
-            }
-        }
     }
 }
 

@@ -11,12 +11,12 @@ use stormglass_simulator::{ClientLink, Deviation, Tuned};
 
 /// A deviation as an item of a list to be shrunk.
 #[derive(Clone)]
-pub(crate) struct Part<'w> {
+pub(crate) struct DeviationItem<'w> {
     pub(crate) deviation: Deviation,
     pub(crate) world: &'w (dyn AnyWorld + 'w),
 }
 
-impl Hash for Part<'_> {
+impl Hash for DeviationItem<'_> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.deviation.hash(hasher);
     }
@@ -27,7 +27,7 @@ const VARIANT: u64 = 1 << 32;
 const NODE: u64 = 2 << 32;
 const CLIENT: u64 = 3 << 32;
 
-impl Item for Part<'_> {
+impl Item for DeviationItem<'_> {
     fn labels(&self, labels: &mut Vec<u64>) {
         labels.push(VARIANT | u64::from(self.deviation.variant()));
         if let Deviation::Request { client, .. }
@@ -44,8 +44,8 @@ impl Item for Part<'_> {
     }
 
     fn simpler(&self) -> Vec<Self> {
-        let part = |deviation| Part { deviation, world: self.world };
-        simpler(&self.deviation, self.world).into_iter().map(part).collect()
+        let item = |deviation| DeviationItem { deviation, world: self.world };
+        simpler(&self.deviation, self.world).into_iter().map(item).collect()
     }
 
     fn at(&self) -> Option<u64> {

@@ -31,7 +31,7 @@ pub(crate) struct Journal<'o> {
     state: Mutex<State>,
     is_resumed: bool,
     identity: Identity,
-    checkpoint: Option<Mutex<Place>>,
+    checkpoint: Option<Place>,
     /// Number of failures that may still get a log before they are shrunk.
     left: AtomicUsize,
 }
@@ -110,27 +110,46 @@ impl<'o> Journal<'o> {
     /// Begins at the first seed, or where the checkpoint of this campaign is.
     pub(crate) fn open(scenario: Tested<'_>, options: &'o Options) -> Result<Self, ResumeError> {
         let identity = Identity::new(scenario, options);
-        let (mut checkpoint, mut earlier) = (None, None);
-        if options.resume || options.checkpoint.is_some() {
-            let (place, state) = Place::find(&identity, options)?;
-            (checkpoint, earlier) = (Some(Mutex::new(place)), state);
+        if !options.resume && options.checkpoint.is_none() {
+            return Ok(Journal::new(options, identity, None, None));
         }
+        let (place, earlier) = Place::find(&identity, &options.out, options.resume)?;
+        Ok(Journal::new(options, identity, Some(place), earlier.filter(|_| options.resume)))
+    }
+
+    /// The journal of a campaign whose seeds run elsewhere. Its checkpoint only lists the logs.
+    pub(crate) fn of_parts(scenario: Tested<'_>, options: &'o Options) -> Self {
+        let identity = Identity::new(scenario, options);
+        let find = |_| Place::find(&identity, &options.out, false).ok();
+        let (place, earlier) = options.checkpoint.and_then(find).unzip();
+        Journal::new(options, identity, place, earlier.flatten())
+    }
+
+    fn new(
+        options: &'o Options,
+        identity: Identity,
+        checkpoint: Option<Place>,
+        earlier: Option<State>,
+    ) -> Self {
         let fresh = State {
             search: Searched { next: options.seeds.start, ..Searched::default() },
             ..State::default()
         };
-        let earlier = earlier.filter(|_| options.resume);
         let is_resumed = earlier.is_some();
         let state = earlier.unwrap_or(fresh);
         let left = AtomicUsize::new(MOST_SHRUNK.saturating_sub(state.logs.len()));
         let state = Mutex::new(state);
-        Ok(Journal { options, state, is_resumed, identity, checkpoint, left })
+        Journal { options, state, is_resumed, identity, checkpoint, left }
+    }
+
+    /// The same journal for a search that writes no logs.
+    pub(crate) fn without_logs(self) -> Self {
+        Journal { left: AtomicUsize::new(0), ..self }
     }
 
     /// Renames the checkpoint of an earlier campaign that is not resumed: hours of work may be in it.
     pub(crate) fn keep_earlier(&self) {
         let Some(place) = self.checkpoint.as_ref().filter(|_| !self.is_resumed) else { return };
-        let place = place.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(kept) = place.keep_earlier()
             && self.options.progress
         {
@@ -169,7 +188,6 @@ impl<'o> Journal<'o> {
 
     fn save(&self, state: &State) {
         let Some(place) = &self.checkpoint else { return };
-        let mut place = place.lock().unwrap_or_else(PoisonError::into_inner);
         if let Err(error) = place.write(&self.identity, state)
             && self.options.progress
         {
@@ -180,7 +198,6 @@ impl<'o> Journal<'o> {
     /// Removes the checkpoint.
     pub(crate) fn discard(self) {
         if let Some(place) = self.checkpoint {
-            let place = place.into_inner().unwrap_or_else(PoisonError::into_inner);
             // A short campaign has none.
             let _ = std::fs::remove_file(place.path());
         }

@@ -56,6 +56,7 @@
 
 mod answers;
 mod bug_table;
+mod build;
 mod candidates;
 mod chance;
 mod check;
@@ -65,11 +66,12 @@ mod compare;
 mod explain;
 mod folder;
 mod incident;
+mod item;
 mod journal;
 mod measure;
 mod novelty;
 mod options;
-mod part;
+mod parts;
 mod progress;
 mod prove;
 mod rank;
@@ -92,14 +94,21 @@ mod worker;
 
 pub use answers::{Repair, Replay, Run, Shrink};
 pub use bug_table::{BugRow, replace_columns};
+pub use build::build_digest;
+pub use chance::{explains as chance_explains, rarest_failure};
 pub use check::check;
 pub use checkpoint::ResumeError;
+pub use clock::Stopwatch;
 pub use compare::{Change, Changes, Earlier, EarlierFailure, EarlierReports, Trend, compare};
 pub use explain::{Closest, Explanation, Likelihood, Margin, Order, TurningPoint};
 pub use incident::{Incident, IncidentReplay, OtherPath, RecordedNode, Recordings};
 pub use measure::Measured;
 pub use novelty::Novelty;
 pub use options::{Options, SHRINK_ATTEMPTS, SeedsError, parse_seeds};
+pub use parts::{
+    Job, JobResult, MergeError, Merged, Part, PartError, PartFile, Reporter, SeedSet,
+    WORKER_SURVIVES,
+};
 pub use progress::{Countdown, say};
 pub use prove::{Proof, Proving, prove};
 pub use rank::{Rank, rank};
@@ -110,8 +119,8 @@ pub use runnable::Runnable;
 pub use search::campaign;
 pub use shrink::{Shrunk, shrink};
 pub use stormglass_replay::{Catalogue, Planted};
-pub use stormglass_simulator::NOT_DETERMINISTIC;
+pub use stormglass_simulator::{NOT_DETERMINISTIC, Signature};
 #[doc(hidden)]
 pub use tested::Tested;
-pub use words::{counted, quoted};
+pub use words::{counted, quoted, title};
 pub use worker::{is_worker, step_limit};

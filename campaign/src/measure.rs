@@ -6,7 +6,7 @@ use stormglass_replay::{AnyWorld, most_events};
 use stormglass_shrinker::{Budget, is_one_minimal};
 
 use crate::candidates::Failing;
-use crate::part::Part;
+use crate::item::DeviationItem;
 use crate::prove::{Proof, Proving, prove_plan};
 use crate::report::{ShrunkSize, Size};
 use crate::shrink::{ShrunkLog, shrink_plan};
@@ -68,10 +68,10 @@ fn is_minimal(world: &dyn AnyWorld, ShrunkLog { log, size }: &ShrunkLog) -> bool
     let (seed, signature) = (log.seed, log.signature());
     let failing =
         Failing { world, seed, signature: &signature, deviations: &log.deviations, observer: &() };
-    let parts = log.deviations.iter().cloned().map(|deviation| Part { deviation, world });
+    let items = log.deviations.iter().cloned().map(|deviation| DeviationItem { deviation, world });
     let most_events = most_events(size.before.events);
-    is_one_minimal(&Vec::from_iter(parts), |parts: &[Part<'_>]| {
-        let list: Vec<_> = parts.iter().map(|part| part.deviation.clone()).collect();
+    is_one_minimal(&Vec::from_iter(items), |items: &[DeviationItem<'_>]| {
+        let list: Vec<_> = items.iter().map(|item| item.deviation.clone()).collect();
         failing.verdict(&list, most_events)
     })
 }

@@ -5,8 +5,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use stormglass_replay::AnyWorld;
+use stormglass_simulator::Signature;
 
+use crate::share::Hit;
 use crate::tested::Tested;
+use crate::worker::Task;
 
 /// Default limit of the runs that shrink one failure.
 pub const SHRINK_ATTEMPTS: u64 = 100_000;
@@ -43,6 +46,8 @@ pub struct Options {
     /// The search ends at the first failure, which is still shrunk. On several threads, the failure
     /// that is met first may differ from one campaign to the next.
     pub fail_fast: bool,
+    /// Failures that are counted and not shrunk. Runs continue after them, except after a panic.
+    pub known: Vec<Signature>,
 }
 
 static NEVER: AtomicBool = AtomicBool::new(false);
@@ -65,12 +70,18 @@ impl Options {
             resume: false,
             stop: &NEVER,
             fail_fast: false,
+            known: Vec::new(),
         }
     }
 
     /// The world in which the seeds are run.
     pub(crate) fn world<'s>(&self, scenario: Tested<'s>) -> Box<dyn AnyWorld + 's> {
-        scenario.scenario().world(self.beyond)
+        Task::of_campaign(scenario, self).world(scenario)
+    }
+
+    /// True if a failure is known, and so does not fail the campaign.
+    pub(crate) fn tolerates(&self, signature: &Signature, hit: &Hit) -> bool {
+        hit.known && !self.strict || self.known.contains(signature)
     }
 
     pub(crate) fn stopped(&self) -> bool {

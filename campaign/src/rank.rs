@@ -4,7 +4,7 @@ use stormglass_replay::{AnyWorld, TypedWorld};
 use stormglass_simulator::{Deviation, RequestOf, Scenario, Size};
 
 use crate::candidates::closure;
-use crate::part::simpler;
+use crate::item::simpler;
 
 /// The rank of a list: the lower, the simpler. `docs/shrinking.md` describes it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

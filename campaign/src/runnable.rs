@@ -5,7 +5,7 @@ use stormglass_replay::{
     Verdict, write_whole,
 };
 use stormglass_shrinker::Budget;
-use stormglass_simulator::{STEP_RETURNS, Scenario, Signature};
+use stormglass_simulator::{Deviation, STEP_RETURNS, Scenario, Signature};
 
 use crate::answers::{Repair, Replay, Run, Shrink};
 use crate::explain::{Explanation, explain};
@@ -96,6 +96,20 @@ pub trait Runnable {
     /// If the log makes no sense.
     fn expected(&self, log: &RawLog) -> Result<Signature, LogError> {
         Ok(self.tested().scenario().world(false).read(log)?.signature())
+    }
+
+    /// The known failures after which the run of a log continues.
+    ///
+    /// # Errors
+    ///
+    /// If the log makes no sense.
+    fn known_failures(&self, log: &RawLog) -> Result<Vec<Signature>, LogError> {
+        let deviations = self.tested().scenario().world(false).read(log)?.deviations;
+        let known = deviations.into_iter().filter_map(|deviation| match deviation {
+            Deviation::KnownFailure(known) => Some(known.0),
+            _ => None,
+        });
+        Ok(known.collect())
     }
 
     /// Replays a log.

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_simulator::{
-    BOUNDED_EVENTS, NOT_DETERMINISTIC, Outcome, Scenario, Signature, TIME_GOES_ON,
+    BOUNDED_EVENTS, NOT_DETERMINISTIC, Outcome, Scenario, Signature, TIME_GOES_ON, Violation,
 };
 
 use crate::clock::Stopwatch;
@@ -48,13 +48,29 @@ pub fn campaign<S: Scenario>(scenario: &S, options: &Options) -> Report {
 /// [`campaign`] without types.
 #[track_caller]
 pub(crate) fn search_all(scenario: Tested<'_>, options: &Options) -> Report {
+    assert_seeds(options);
+    with_processes(scenario, options, |processes| campaign_in(scenario, options, processes, None))
+}
+
+#[track_caller]
+fn assert_seeds(options: &Options) {
+    let Range { start, end } = options.seeds;
+    assert!(start < end, "a campaign over the seeds {start}..{end} would run none");
+}
+
+/// Does some work with the processes of a command.
+pub(crate) fn with_processes<T>(
+    scenario: Tested<'_>,
+    options: &Options,
+    work: impl FnOnce(&Processes<'_>) -> T,
+) -> T {
     let stuck = |seed, _: &Journal| {
         let name = scenario.name();
         say(&format!("{name}: seed {seed} takes very long; a step may never return"));
     };
     let limit = step_limit().unwrap_or_else(|error| panic!("{error}"));
     let processes = Processes {
-        task: Task::of(scenario, options.beyond),
+        task: Task::of_campaign(scenario, options),
         workers: Launch::of_command(),
         shrinker: Launch::of_command(),
         to_first_fatal: false,
@@ -62,7 +78,7 @@ pub(crate) fn search_all(scenario: Tested<'_>, options: &Options) -> Report {
         seed_limit: &SeedLimit::new(limit),
         stuck: &stuck,
     };
-    campaign_in(scenario, options, &processes, None)
+    work(&processes)
 }
 
 /// The processes in which a campaign runs its seeds.
@@ -90,8 +106,7 @@ pub(crate) fn campaign_in(
     processes: &Processes<'_>,
     second: Option<SecondRun<'_>>,
 ) -> Report {
-    let Range { start, end } = options.seeds;
-    assert!(start < end, "a campaign over the seeds {start}..{end} would run none");
+    assert_seeds(options);
     let journal = Journal::open(scenario, options).unwrap_or_else(|error| panic!("{error}"));
     journal.keep_earlier();
     let compared = second.as_ref().map_or(0..0, |second| second.seeds.clone());
@@ -132,7 +147,7 @@ pub(crate) enum End {
 }
 
 /// Runs the seeds that the journal does not have yet, on all threads.
-fn search(
+pub(crate) fn search(
     scenario: Tested<'_>,
     options: &Options,
     journal: &Journal,
@@ -301,7 +316,7 @@ impl Stage<'_> {
             let events = share.events;
             done.runaway(seed, &format!("does not end, {events} events so far"));
         }
-        let counts = !hit.known || options.strict;
+        let counts = !options.tolerates(&signature, &hit);
         if counts
             && !share.hits.contains_key(&signature)
             && done.distinct(&signature)
@@ -320,11 +335,22 @@ fn judge(ended: Ended, again: Option<Outcome>) -> Option<(Signature, Hit)> {
     if again.is_some_and(|again| !again.is_same_run(&outcome)) {
         let property = NOT_DETERMINISTIC.to_owned();
         let detail = "run twice, it is two runs".to_owned();
-        let hit = Hit { seed, chain: outcome.chain, count: 1, known: false, detail, fatal: None };
+        let hit = Hit {
+            seed,
+            chain: outcome.chain,
+            count: 1,
+            known: false,
+            follows_known: false,
+            detail,
+            fatal: None,
+        };
         return Some((Signature { property, cause: String::new() }, hit));
     }
     let failure = outcome.failure?;
     let (signature, violation) = (failure.signature(), failure.violation);
-    let (known, detail) = (violation.known, violation.detail);
-    Some((signature, Hit { seed, chain: outcome.chain, count: 1, known, detail, fatal }))
+    let Violation { known, follows_known, detail, .. } = violation;
+    Some((
+        signature,
+        Hit { seed, chain: outcome.chain, count: 1, known, follows_known, detail, fatal },
+    ))
 }

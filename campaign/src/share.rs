@@ -5,12 +5,15 @@ use serde::{Deserialize, Serialize};
 use stormglass_replay::Totals;
 use stormglass_simulator::{Distribution, Facts, FatalStep, Outcome, Seeds, Signature};
 
+use crate::SeedSet;
 use crate::report::{Coverage, with_chain};
 
 /// The results of a search: of one thread, or of several together.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Share {
     pub(crate) seeds: u64,
+    /// The seeds that were run.
+    pub(crate) covered: SeedSet,
     pub(crate) events: u64,
     pub(crate) simulated_ns: u128,
     /// The digest of all run hashes: see [`with_chain`](crate::with_chain).
@@ -32,7 +35,7 @@ pub(crate) struct Share {
     pub(crate) compared: Vec<(u64, Outcome)>,
 }
 
-/// A distinct failure, with the details of its lowest seed.
+/// A distinct failure, with the details of its lowest seed. Seeds that meet no known failure before come first.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Hit {
     pub(crate) seed: u64,
@@ -40,6 +43,8 @@ pub(crate) struct Hit {
     pub(crate) count: u64,
     /// It is a known defect in every seed that shows it.
     pub(crate) known: bool,
+    /// Each seed that shows it has met a known failure before.
+    pub(crate) follows_known: bool,
     pub(crate) detail: String,
     /// The step that never returned, if that is the failure.
     pub(crate) fatal: Option<FatalStep>,
@@ -66,6 +71,7 @@ impl Share {
     /// Adds the figures of a seed.
     pub(crate) fn count(&mut self, seed: u64, outcome: &Outcome) {
         self.seeds += 1;
+        self.covered.insert(seed);
         self.events += outcome.events;
         self.simulated_ns += u128::from(outcome.time.as_nanos());
         self.chains = with_chain(self.chains, seed, outcome.chain);
@@ -80,7 +86,7 @@ impl Share {
             Entry::Occupied(mut place) => {
                 let first = place.get_mut();
                 let (count, known) = (first.count + hit.count, first.known && hit.known);
-                if hit.seed < first.seed {
+                if (hit.follows_known, hit.seed) < (first.follows_known, first.seed) {
                     *first = hit;
                 }
                 (first.count, first.known) = (count, known);
@@ -88,10 +94,35 @@ impl Share {
         }
     }
 
+    /// True if its figures agree with each other. Those from a damaged file may not.
+    pub(crate) fn is_consistent(&self) -> bool {
+        let was_run = |seed| self.covered.ranges().iter().any(|range| range.contains(&seed));
+        self.seeds == self.covered.len()
+            && self.simulated_ns <= u128::from(self.seeds) * u128::from(u64::MAX)
+            && self
+                .hits
+                .values()
+                .all(|hit| was_run(hit.seed) && (1..=self.seeds).contains(&hit.count))
+            && self.recoveries.values().all(Distribution::is_consistent)
+    }
+
+    /// The largest of the counters that a merge adds.
+    pub(crate) fn largest_counter(&self) -> u64 {
+        [self.seeds, self.events, self.stuck_by_design, self.runaways]
+            .into_iter()
+            .chain(self.sometimes.values().copied())
+            .chain(self.coverage.counters())
+            .chain(self.orders.values().map(|seeds| seeds.count))
+            .chain(self.facts.iter().map(|(_, tally)| tally.runs))
+            .chain(self.recoveries.values().map(Distribution::count))
+            .fold(0, u64::max)
+    }
+
     pub(crate) fn merge(&mut self, other: Share) {
         // All fields by name, so that the compiler finds one that is forgotten.
         let Share {
             seeds,
+            covered,
             events,
             simulated_ns,
             chains,
@@ -106,6 +137,7 @@ impl Share {
             compared,
         } = other;
         self.seeds += seeds;
+        self.covered = self.covered.union(&covered);
         self.events += events;
         self.simulated_ns += simulated_ns;
         self.chains = self.chains.wrapping_add(chains);

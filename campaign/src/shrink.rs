@@ -14,7 +14,7 @@ use stormglass_simulator::{Deviation, RequestOf, Scenario, Signature};
 
 use crate::candidates::{Candidates, Failing};
 use crate::clock::Stopwatch;
-use crate::part::Part;
+use crate::item::DeviationItem;
 use crate::rank::rank_plan;
 use crate::report::{ShrunkSize, Size};
 use crate::tested::Tested;
@@ -124,26 +124,29 @@ impl Shrinking<'_> {
     fn passes(&mut self, deviations: Vec<Deviation>) -> Option<(Best, bool)> {
         let Shrinking { seed, observer, ref signature, world, most_events, .. } = *self;
         let failing = Failing { world, seed, signature, deviations: &deviations, observer };
-        let parts = deviations.iter().cloned().map(|deviation| Part { deviation, world });
+        let items = deviations.iter().cloned().map(|deviation| DeviationItem { deviation, world });
         let mut candidate = Vec::new();
         let (mut fewest, mut events) = (usize::MAX, 0);
         let budget = self.budget.less(self.attempts);
-        let shrunk =
-            stormglass_shrinker::shrink(parts.collect(), budget, |parts: &[Part<'_>]| {
+        let shrunk = stormglass_shrinker::shrink(
+            items.collect(),
+            budget,
+            |items: &[DeviationItem<'_>]| {
                 candidate.clear();
-                candidate.extend(parts.iter().map(|part| part.deviation.clone()));
+                candidate.extend(items.iter().map(|item| item.deviation.clone()));
                 // A list of as many deviations is no better unless it fails as soon as the best.
-                let within = if parts.len() < fewest { most_events } else { events + 1 };
+                let within = if items.len() < fewest { most_events } else { events + 1 };
                 let verdict = failing.verdict(&candidate, within);
                 if let Verdict::FailsAt { cost, .. } = verdict {
-                    (fewest, events) = (parts.len(), cost);
+                    (fewest, events) = (items.len(), cost);
                     observer.better(&candidate);
                 }
                 verdict
-            });
+            },
+        );
         let shrunk = shrunk.ok()?;
         self.attempts += shrunk.attempts;
-        let deviations: Vec<_> = shrunk.items.into_iter().map(|part| part.deviation).collect();
+        let deviations: Vec<_> = shrunk.items.into_iter().map(|item| item.deviation).collect();
         let events = self.world.replay(seed, &deviations, most_events).outcome.events;
         Some((Best { deviations, events }, shrunk.minimal))
     }

@@ -34,15 +34,14 @@ pub(crate) fn triage_all(
     hits: BTreeMap<Signature, Hit>,
 ) -> (Vec<Found>, Vec<Found>) {
     let (mut failures, mut known) = (Vec::new(), Vec::new());
-    let is_known = |hit: &Hit| hit.known && !options.strict;
-    let mut seeds: Vec<_> =
-        hits.values().filter(|hit| !is_known(hit)).map(|hit| hit.seed).collect();
+    let unknown = hits.iter().filter(|(signature, hit)| !options.tolerates(signature, hit));
+    let mut seeds: Vec<_> = unknown.map(|(_, hit)| hit.seed).collect();
     seeds.sort_unstable();
     let last_shrunk = seeds.get(MOST_SHRUNK - 1).copied().unwrap_or(u64::MAX);
     let mut shrinker = Shrinker::new(processes);
     for (signature, hit) in hits {
         let mut found = Found::new(&signature, hit.detail.clone(), hit.seed, hit.count);
-        if is_known(&hit) {
+        if options.tolerates(&signature, &hit) {
             known.push(found);
         } else if hit.seed > last_shrunk {
             let seed = hit.seed;

@@ -8,6 +8,14 @@ pub fn counted(count: u64, what: &str) -> String {
     format!("{count} {what}{plural}")
 }
 
+/// A scenario with its planted bug.
+pub fn title(scenario: &str, planted: Option<&str>) -> String {
+    match planted {
+        Some(bug) => format!("{scenario} with {bug} planted"),
+        None => scenario.to_owned(),
+    }
+}
+
 /// A path, quoted for a shell if it needs that.
 pub fn quoted(path: &Path) -> String {
     let path = path.display().to_string();

@@ -27,7 +27,15 @@ impl Check<'_> {
                 let signature = fatal.failure(0).signature();
                 let mut found = Found::new(&signature, detail.clone(), seed, 1);
                 let (chain, fatal) = (outcome.chain, Some(fatal));
-                let hit = Hit { seed, chain, count: 1, known: false, detail, fatal };
+                let hit = Hit {
+                    seed,
+                    chain,
+                    count: 1,
+                    known: false,
+                    follows_known: false,
+                    detail,
+                    fatal,
+                };
                 keep_fatal(self.scenario, journal, &signature, &hit, &mut found);
                 self.end(
                     &format!("{}\nIn seed {seed}.", self.story(&found)),

@@ -45,11 +45,17 @@ const MOST_RUNAWAYS: u64 = 4;
 /// search would seem to hang.
 const RARE: u64 = 16;
 
+/// True if so many seeds did not end that a search ends early.
+pub(crate) fn runs_away(runaways: u64, seeds: u64) -> bool {
+    runaways >= MOST_RUNAWAYS && runaways.saturating_mul(RARE) >= seeds
+}
+
 impl<'o> Done<'o> {
     /// Continues the counters of an earlier search.
     pub(crate) fn new(scenario: &'o str, options: &'o Options, searched: &Searched) -> Self {
         let share = &searched.share;
-        let failing = || share.hits.iter().filter(|(_, hit)| !hit.known || options.strict);
+        let failing =
+            || share.hits.iter().filter(|(signature, hit)| !options.tolerates(signature, hit));
         let length = options.time_limit.map_or(options.seeds.end - options.seeds.start, millis);
         // The figures have a line of their own, cut off where the terminal ends.
         let style = "{prefix} {wide_bar} {percent}%, {eta} left\n  {wide_msg}";
@@ -85,8 +91,7 @@ impl<'o> Done<'o> {
 
     /// True if most of the time goes into seeds that do not end.
     pub(crate) fn runs_away(&self) -> bool {
-        let runaways = self.runaways.load(Ordering::Relaxed);
-        runaways >= MOST_RUNAWAYS && runaways * RARE >= self.seeds.load(Ordering::Relaxed)
+        runs_away(self.runaways.load(Ordering::Relaxed), self.seeds.load(Ordering::Relaxed))
     }
 
     /// True after the first failure, if the campaign is to end there.

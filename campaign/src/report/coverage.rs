@@ -55,6 +55,14 @@ impl Coverage {
         self.pairs.keys().filter_map(|pair| pair.strip_prefix(&prefix)).collect()
     }
 
+    /// All its numbers.
+    pub(crate) fn counters(&self) -> impl Iterator<Item = u64> {
+        let Coverage { states, pairs, sites, pair_seeds, site_seeds } = self;
+        let sites = sites.values().chain(site_seeds.values());
+        let counts = [states, pairs, pair_seeds].into_iter().flat_map(BTreeMap::values);
+        counts.copied().chain(sites.flat_map(|site| [site.reached, site.fired]))
+    }
+
     /// Adds the coverage of other seeds.
     pub(crate) fn merge(&mut self, others: Coverage) {
         let all = [

@@ -7,12 +7,12 @@ use serde::{Deserialize, Serialize};
 use stormglass_replay::Summary;
 use stormglass_simulator::{Difference, NO_PANIC, STEP_RETURNS, Signature, Tally, UNDECIDED};
 
-use crate::Options;
 use crate::journal::Searched;
 use crate::novelty::Novelty;
 use crate::recovery::Recovery;
 use crate::search::End;
 use crate::tested::Tested;
+use crate::{Options, SeedSet};
 
 mod coverage;
 mod text;
@@ -46,9 +46,12 @@ pub struct Report {
     pub first_seed: u64,
     /// Number of seeds that were run.
     pub seeds_run: u64,
+    /// The seeds that no part of a merged campaign has.
+    #[serde(skip_serializing_if = "SeedSet::is_empty")]
+    pub missing: SeedSet,
     /// Number of events in all runs.
     pub events: u64,
-    /// Real time of the search, without shrinking.
+    /// Real time of the search, without shrinking. Of a merged campaign, the sum over its parts.
     pub elapsed_s: f64,
     /// Events per second of real time.
     pub events_per_s: f64,
@@ -209,6 +212,7 @@ impl Report {
             beyond: options.beyond,
             first_seed: options.seeds.start,
             seeds_run: share.seeds,
+            missing: SeedSet::default(),
             events: share.events,
             elapsed_s,
             events_per_s: share.events as f64 / elapsed_s.max(1e-9),

@@ -157,6 +157,9 @@ impl Report {
     /// Passed or failed, with the reason if there is no violation.
     fn conclusion(&self) -> String {
         let unseen = self.missed().count();
+        if !self.missing.is_empty() {
+            return format!("FAILED: the seeds {} are missing", self.missing);
+        }
         if self.seeds_run == 0 {
             return "FAILED: no seed was run".to_owned();
         }

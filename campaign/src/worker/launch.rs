@@ -1,14 +1,16 @@
 use std::cell::Cell;
 use std::ffi::OsString;
 use std::io;
-use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::OnceLock;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_replay::AnyWorld;
+use stormglass_simulator::Signature;
 
+use crate::Options;
+use crate::build::this_program;
 use crate::tested::Tested;
 
 /// The variable with the task of a worker. No other process has it.
@@ -24,6 +26,7 @@ pub(crate) struct Task {
     pub(crate) scenario: String,
     pub(crate) planted: Option<String>,
     pub(crate) beyond: bool,
+    pub(crate) known: Vec<Signature>,
     /// The number of calls of [`check`](crate::check) before this one in a test.
     pub(crate) nth_check: u64,
     /// Another process has run the seeds before. State that outlives a run must differ from its state there.
@@ -33,12 +36,18 @@ pub(crate) struct Task {
 impl Task {
     pub(crate) fn of(tested: Tested<'_>, beyond: bool) -> Task {
         let (scenario, planted) = (tested.entry.to_owned(), tested.built_with.map(str::to_owned));
-        Task { scenario, planted, beyond, nth_check: 0, again: false }
+        Task { scenario, planted, beyond, known: Vec::new(), nth_check: 0, again: false }
+    }
+
+    pub(crate) fn of_campaign(tested: Tested<'_>, options: &Options) -> Task {
+        Task { known: options.known.clone(), ..Task::of(tested, options.beyond) }
     }
 
     /// The world in which its seeds are run.
-    pub(super) fn world<'s>(&self, scenario: Tested<'s>) -> Box<dyn AnyWorld + 's> {
-        scenario.scenario().world(self.beyond)
+    pub(crate) fn world<'s>(&self, scenario: Tested<'s>) -> Box<dyn AnyWorld + 's> {
+        let world = scenario.scenario().world(self.beyond);
+        world.continue_after(&self.known);
+        world
     }
 }
 
@@ -108,12 +117,6 @@ impl Launch {
             .stderr(Stdio::piped())
             .spawn()
     }
-}
-
-/// On Linux the very file that is running, even if another one has been built in its place since.
-fn this_program() -> io::Result<PathBuf> {
-    let running = Path::new("/proc/self/exe");
-    if running.exists() { Ok(running.to_owned()) } else { std::env::current_exe() }
 }
 
 /// Limit of the real time of a step. One that takes longer counts as a step that never returns.

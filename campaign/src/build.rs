@@ -1,0 +1,33 @@
+//! The identity of the running program. In another build, a seed may be another run.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+
+/// On Linux the very file that is running, even if another one has been built in its place since.
+pub(crate) fn this_program() -> io::Result<PathBuf> {
+    let running = Path::new("/proc/self/exe");
+    if running.exists() { Ok(running.to_owned()) } else { std::env::current_exe() }
+}
+
+/// The length and the checksum of the running program, or `unknown` if it cannot be read.
+pub fn build_digest() -> &'static str {
+    static DIGEST: OnceLock<String> = OnceLock::new();
+    DIGEST.get_or_init(|| digest().unwrap_or_else(|_| "unknown".to_owned()))
+}
+
+fn digest() -> io::Result<String> {
+    let mut program = File::open(this_program()?)?;
+    let (mut hasher, mut length) = (crc32fast::Hasher::new(), 0);
+    let mut block = vec![0; 1 << 16];
+    loop {
+        match program.read(&mut block)? {
+            0 => return Ok(format!("{length}-{:08x}", hasher.finalize())),
+            read => {
+                hasher.update(&block[..read]);
+                length += read;
+            }
+        }
+    }
+}
