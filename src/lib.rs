@@ -50,7 +50,7 @@
 //! ```
 //!
 //! The feature `cli` adds the command, and is on by default. Tests do without it.
-//! `process` adds async programs, and `upgrades` clusters of several releases.
+//! `process` adds async programs, `upgrades` clusters of several releases, and `nats` campaigns over NATS.
 //!
 //! This crate consists of re-exports. Faults by their names are in [`simulator`], and gaps on disks and
 //! other details of machines in [`machine`]. The package contains further pages: the README, and `docs`.

@@ -25,6 +25,20 @@ const ARROWS: &[(&str, &[&str])] = &[
         "stormglass-campaign",
         &["stormglass-machine", "stormglass-simulator", "stormglass-replay", "stormglass-shrinker"],
     ),
+    ("stormglass-exchange", &["stormglass-replay", "stormglass-campaign"]),
+    ("stormglass-nats", &["stormglass-exchange"]),
+    ("stormglass-nightly", &["stormglass-simulator", "stormglass-replay", "stormglass-campaign"]),
+    (
+        "stormglass-system-tests",
+        &[
+            "stormglass-machine",
+            "stormglass-simulator",
+            "stormglass-campaign",
+            "stormglass-nats",
+            "stormglass-cli",
+            "stormglass-raft-scenarios",
+        ],
+    ),
     (
         "stormglass-incident",
         &[
@@ -89,6 +103,9 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-shrinker",
             "stormglass-history",
             "stormglass-campaign",
+            "stormglass-exchange",
+            "stormglass-nats",
+            "stormglass-nightly",
             "stormglass-scenarios",
             "stormglass-fabric",
         ],
@@ -204,6 +221,7 @@ fn a_test_does_without_the_dependencies_of_the_command() {
     let arguments = ["tree", "--offline", "-p", "stormglass", "--edges=normal", "--prefix=none"];
     let depends = |tree: &str, name| tree.lines().any(|line| line.split(' ').next() == Some(name));
     assert!(depends(&cargo(&arguments), "clap"), "this test sees nothing");
+    assert!(!depends(&cargo(&arguments), "async-nats"), "it is behind a feature");
     let tree = cargo(&[&arguments[..], &["--no-default-features"]].concat());
     for name in ["stormglass-cli", "clap", "indicatif", "signal-hook", "ctrlc", "serde-saphyr"] {
         assert!(!depends(&tree, name), "{name}");

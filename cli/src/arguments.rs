@@ -1,6 +1,7 @@
 //! Subcommands, their options and their help texts.
 
 mod campaign;
+mod exchange;
 mod history;
 mod incident;
 
@@ -11,7 +12,8 @@ use std::path::PathBuf;
 use clap::{Args, Parser, Subcommand};
 use stormglass_campaign::{SHRINK_ATTEMPTS, parse_seeds};
 
-pub(crate) use campaign::{Campaign, DEFAULT_SEEDS};
+pub(crate) use campaign::{Campaign, DEFAULT_SEEDS, Reporting};
+pub(crate) use exchange::{Fraction, Merge, Status, Worker};
 pub(crate) use history::{History, Model};
 pub(crate) use incident::Incident;
 
@@ -44,7 +46,10 @@ pub(crate) enum Command {
     New(New),
     List(List),
     Run(Run),
-    Campaign(Campaign),
+    Campaign(Box<Campaign>),
+    Merge(Merge),
+    Worker(Worker),
+    Status(Status),
     Planted(Planted),
     Replay(Replay),
     Story(Story),

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use stormglass_campaign::{Registry, Runnable};
+use stormglass_campaign::{Registry, Runnable, title};
 use stormglass_replay::{LogError, RawLog};
 
 use crate::problem::Problem;
@@ -53,10 +53,7 @@ impl Opened {
     /// Name of the scenario, with its planted bug.
     pub(crate) fn title(&self) -> String {
         let head = self.raw.head();
-        match &head.planted {
-            Some(bug) => format!("{} with {bug} planted", head.scenario),
-            None => head.scenario.clone(),
-        }
+        title(&head.scenario, head.planted.as_deref())
     }
 }
 

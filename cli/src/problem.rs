@@ -2,7 +2,9 @@ use std::fmt;
 use std::path::Path;
 
 use clap::error::ErrorKind;
-use stormglass_campaign::UnknownName;
+use stormglass_campaign::{PartError, ResumeError, UnknownName};
+use stormglass_exchange::ExchangeError;
+use stormglass_nightly::LedgerError;
 use stormglass_replay::{LogError, shown};
 
 /// An error of the command, printed as one line that says what to do.
@@ -27,11 +29,18 @@ impl fmt::Display for Problem {
     }
 }
 
-impl From<UnknownName> for Problem {
-    fn from(unknown: UnknownName) -> Problem {
-        Problem(unknown.to_string())
-    }
+/// Converts errors that already say what to do.
+macro_rules! from_advice {
+    ($($error:ty),*) => {$(
+        impl From<$error> for Problem {
+            fn from(error: $error) -> Problem {
+                Problem(error.to_string())
+            }
+        }
+    )*};
 }
+
+from_advice!(UnknownName, ResumeError, PartError, ExchangeError, LedgerError);
 
 impl From<LogError> for Problem {
     fn from(error: LogError) -> Problem {

@@ -20,7 +20,8 @@ const BAD: Style = AnsiColor::Red.on_default().bold();
 const ODD: Style = AnsiColor::Yellow.on_default().bold();
 
 /// Coloured words. In each line, only the first match of this list is coloured.
-const COLOURS: [(&str, Style); 16] = [
+const COLOURS: [(&str, Style); 17] = [
+    ("NOT VALID", BAD),
     ("VIOLATED", BAD),
     ("FAILED", BAD),
     ("NOT FOUND", BAD),

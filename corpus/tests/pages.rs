@@ -6,6 +6,8 @@ use std::path::Path;
 
 use browser::Browser;
 use serde_json::Value;
+use stormglass_campaign::{Job, Options};
+use stormglass_nightly::{Canary, Ledger, Night};
 use stormglass_replay::{Picture, RawLog};
 
 /// Logs of different machines and scenarios: with a clog and a crash, with lost messages, and with a
@@ -183,4 +185,39 @@ fn pictures_are_whole(browser: &mut Browser, folder: &Path) {
         assert_eq!(browser.ask("document.querySelectorAll('parsererror').length"), 0, "{log}");
         assert_eq!(browser.troubles(), [""; 0], "{log}");
     }
+}
+
+#[test]
+fn the_morning_report_warns_first_and_leads_to_the_page_of_a_failure() {
+    let folder = tempfile::tempdir().expect("there is room for a folder");
+    let (registry, path) = (stormglass_scenarios::registry(), folder.path().join("report.html"));
+    let options = Options { out: folder.path().to_owned(), ..Options::new(0..200) };
+    let mut jobs = [Job::new("faction-bootstrap", Some("completion-not-retried"), &options)];
+    let ledger = Ledger::open(&folder.path().join("ledger")).expect("it is new");
+    let night = Night::begin(ledger, &registry, &mut jobs, &options);
+    let report = jobs[0].build(&registry).expect("it is known").campaign(&options);
+    let (mut morning, _) = night.end(&[report], None);
+    let markup = "</p><img src=x onerror=alert(1)>";
+    morning.failures[0].issue = Some(markup.to_owned());
+    morning.canary = Some(Canary { subject: (&jobs[0]).into(), found: false });
+    std::fs::write(&path, morning.html("stormglass")).expect("the folder can be written to");
+
+    let mut browser = Browser::start();
+    browser.open(&path);
+    let text = browser.ask("document.body.innerText");
+    let text = text.as_str().expect("a text");
+    assert!(text.starts_with("NOT VALID") && text.contains(markup), "{text}");
+    assert_eq!(browser.ask("document.querySelector('h1').innerText"), morning.sentence());
+    let colour =
+        browser.ask("getComputedStyle(document.querySelector('[role=alert]')).backgroundColor");
+    assert_eq!(colour, "rgb(185, 20, 43)");
+    assert_eq!(browser.ask("document.documentElement.scrollWidth <= innerWidth"), true);
+    browser.click(".command");
+    let selected = browser.ask("getSelection().toString().trim()");
+    let log = morning.failures[0].log.as_ref().expect("it has a log");
+    assert_eq!(selected, format!("stormglass replay {}", log.display()));
+    let linked = browser.ask("decodeURI(document.querySelector('h3 a').pathname)");
+    browser.open(Path::new(linked.as_str().expect("a text")));
+    every_message_is_an_arrow(&mut browser, "the linked page");
+    assert_eq!(browser.troubles(), [""; 0]);
 }

@@ -7,10 +7,14 @@ use clap::Args;
 use stormglass_campaign::{SHRINK_ATTEMPTS, parse_seeds};
 
 use super::DEFAULT_OUT;
+use super::exchange::{Fraction, parse_lease};
 
 /// Seeds of a campaign without `--seeds`.
 pub(crate) const DEFAULT_SEEDS: Range<u64> = 0..1_000;
 const MOST_JOBS: usize = 1_024;
+
+const MACHINES: &str = "Many machines";
+const NIGHTS: &str = "Nightly campaigns";
 
 /// Run many seeds, shrink each failure, write its log, and report.
 #[derive(Debug, Args)]
@@ -28,6 +32,9 @@ Examples:
   stormglass campaign SCENARIO --json > old.json
   stormglass campaign SCENARIO --compare old.json
   stormglass campaign all --beyond
+  stormglass campaign all --seeds 0..100000 --part 3/20
+  stormglass campaign all --for 8h --exchange /shared/exchange
+  stormglass campaign all --for 8h --ledger ledger
 
 The log of a failure is on disk as soon as the failure is found. Ctrl-C ends a campaign with its \
 report. The report ends with the verdict, the stories of the most frequent and the smallest \
@@ -42,7 +49,11 @@ found a failure that the earlier one did not, otherwise 0. Worse means: a new fa
 \"sometimes\" property, an expected fact, or a pair of state and input kind that is no longer \
 reached; a median or 99th percentile of recovery that is longer by more than a tenth; a failing \
 scenario that the earlier report lacks. Differences that chance explains do not count: if the \
-seeds differ, a rare one is reported with \"too few seeds to tell\". Speed is not compared.")]
+seeds differ, a rare one is reported with \"too few seeds to tell\". Speed is not compared.
+
+With --ledger, the exit code is 1 only if a failure is new, back or overdue, if coverage or recovery \
+is worse, if seeds are missing, or if the canary was not found. With --part it is 0 once the part \
+is written, since `merge` gives the verdict.")]
 pub(crate) struct Campaign {
     /// Names of scenarios, patterns such as 'NAME-*', or all.
     #[arg(required = true, value_name = "SCENARIO")]
@@ -54,17 +65,11 @@ pub(crate) struct Campaign {
     #[arg(long = "for", value_name = "TIME", value_parser = parse_time, allow_hyphen_values = true)]
     pub(crate) time_limit: Option<Duration>,
     /// End at the first failure; scenarios after it are not run.
-    #[arg(long)]
+    #[arg(long, conflicts_with_all = ["part", "exchange", "ledger"])]
     pub(crate) fail_fast: bool,
     /// Number of threads [default: one per core].
     #[arg(long, value_name = "N", value_parser = parse_jobs, allow_hyphen_values = true)]
     pub(crate) jobs: Option<NonZeroUsize>,
-    /// Folder for the logs of failures.
-    #[arg(long, value_name = "DIR", default_value = DEFAULT_OUT)]
-    pub(crate) out: PathBuf,
-    /// Also write a JUnit report, with one test case per scenario.
-    #[arg(long, value_name = "FILE.xml")]
-    pub(crate) junit: Option<PathBuf>,
     /// Plant this bug; with all, run one campaign per bug.
     #[arg(long, value_name = "BUG")]
     pub(crate) planted: Option<String>,
@@ -74,23 +79,64 @@ pub(crate) struct Campaign {
     /// Run each seed in two processes and fail if the runs differ.
     #[arg(long)]
     pub(crate) twice: bool,
-    /// Compare with the --json output of an earlier campaign.
-    #[arg(long, value_name = "OLD.json")]
-    pub(crate) compare: Option<PathBuf>,
     /// Let faults destroy more than the scenario tolerates, with clock errors ten times as large,
     /// and check only the properties that must always hold.
     #[arg(long)]
     pub(crate) beyond: bool,
-    /// Number of runs that shrinking one failure may take.
-    #[arg(long, value_name = "N", default_value_t = SHRINK_ATTEMPTS, allow_hyphen_values = true)]
-    pub(crate) shrink_attempts: u64,
     /// Continue an interrupted campaign with the same arguments, or start it if there is none.
     /// --for limits the total time.
     #[arg(long)]
     pub(crate) resume: bool,
+    /// Run the Ith of N equal shares of the seeds, and write it to --out for `merge`.
+    #[arg(long, value_name = "I/N", value_parser = Fraction::parse, help_heading = MACHINES)]
+    #[arg(conflicts_with_all = ["exchange", "junit", "compare", "github", "bisect_with"])]
+    pub(crate) part: Option<Fraction>,
+    /// Share the seeds with workers, through a folder or a NATS server. The same command continues
+    /// the campaign.
+    #[arg(long, value_name = "DIR|nats://HOST", help_heading = MACHINES)]
+    pub(crate) exchange: Option<PathBuf>,
+    /// Leave the search to the workers.
+    #[arg(long, requires = "exchange", conflicts_with = "jobs", help_heading = MACHINES)]
+    pub(crate) coordinate_only: bool,
+    /// Time without a heartbeat after which a worker's seeds go to others.
+    #[arg(long, value_name = "TIME", value_parser = parse_lease, default_value = "30s")]
+    #[arg(requires = "exchange", help_heading = MACHINES)]
+    pub(crate) lease: Duration,
+    #[command(flatten)]
+    pub(crate) reporting: Reporting,
+    /// Also run 2000 seeds with this bug planted. The night is valid only if they find it.
+    #[arg(long, value_name = "BUG", requires = "ledger", help_heading = NIGHTS)]
+    pub(crate) canary: Option<String>,
 }
 
-fn parse_time(text: &str) -> Result<Duration, String> {
+// The options that `campaign` and `merge` share.
+#[derive(Debug, Args)]
+pub(crate) struct Reporting {
+    /// Folder for the logs of failures.
+    #[arg(long, value_name = "DIR", default_value = DEFAULT_OUT)]
+    pub(crate) out: PathBuf,
+    /// Also write a JUnit report, with one test case per scenario.
+    #[arg(long, value_name = "FILE.xml")]
+    pub(crate) junit: Option<PathBuf>,
+    /// Compare with the --json output of an earlier campaign.
+    #[arg(long, value_name = "OLD.json")]
+    pub(crate) compare: Option<PathBuf>,
+    /// Number of runs that shrinking one failure may take.
+    #[arg(long, value_name = "N", default_value_t = SHRINK_ATTEMPTS, allow_hyphen_values = true)]
+    pub(crate) shrink_attempts: u64,
+    /// Folder with the failures of earlier nights. Updates it, and reports the changes.
+    #[arg(long, value_name = "DIR", conflicts_with = "compare", help_heading = NIGHTS)]
+    pub(crate) ledger: Option<PathBuf>,
+    /// Find the commit of each new failure. The shell command builds and starts this program, such
+    /// as 'cargo run --example simulate --'.
+    #[arg(long, value_name = "COMMAND", requires = "ledger", help_heading = NIGHTS)]
+    pub(crate) bisect_with: Option<String>,
+    /// Also write annotations and a job summary for GitHub Actions.
+    #[arg(long, requires = "ledger", help_heading = NIGHTS)]
+    pub(crate) github: bool,
+}
+
+pub(super) fn parse_time(text: &str) -> Result<Duration, String> {
     match humantime::parse_duration(text) {
         Ok(time) if time.is_zero() => Err("the time is zero; write 90s or 8h".to_owned()),
         Ok(time) => Ok(time),
@@ -98,7 +144,7 @@ fn parse_time(text: &str) -> Result<Duration, String> {
     }
 }
 
-fn parse_jobs(text: &str) -> Result<NonZeroUsize, String> {
+pub(super) fn parse_jobs(text: &str) -> Result<NonZeroUsize, String> {
     let jobs = text.parse().ok().filter(|jobs: &NonZeroUsize| jobs.get() <= MOST_JOBS);
     jobs.ok_or_else(|| format!("write a number from 1 to {MOST_JOBS}"))
 }

@@ -1,132 +1,72 @@
+//! `campaign` and `merge`: choose the jobs, get their results, and report.
+
 mod compare;
 mod junit;
+mod morning;
+mod output;
+mod parts;
+mod search;
 mod text;
 
+use std::ops::Range;
 use std::time::Duration;
 
-use serde::Serialize;
-use stormglass_campaign::{Changes, Entry, Options, Report, Runnable, Trend, UnknownName};
-use stormglass_replay::write_whole;
+use stormglass_campaign::{Entry, Job, Options, UnknownName};
+use stormglass_exchange::Coordinator;
 
-use crate::arguments::{Campaign, DEFAULT_SEEDS};
+use self::output::Output;
+pub(crate) use self::parts::merge;
+use self::search::Prepared;
+use crate::arguments::{Campaign, DEFAULT_SEEDS, Reporting};
 use crate::exit::Exit;
 use crate::problem::Problem;
-use crate::replaced::{self, Kind};
 use crate::session::{ALL, Session, is_many};
+
+/// The seeds that must find a canary: those of the command `planted`.
+const CANARY_SEEDS: Range<u64> = 0..2_000;
 
 /// Time between two checkpoints, and so the work that is lost if the process is killed.
 const CHECKPOINT: Duration = Duration::from_secs(30);
 
-/// JSON of a command with several campaigns.
-#[derive(Serialize)]
-struct Reports<'r> {
-    passed: bool,
-    /// Number of campaigns that were not begun, because the command was ended early.
-    unbegun: usize,
-    scenarios: &'r [Report],
-    #[serde(skip_serializing_if = "Option::is_none")]
-    comparisons: Option<&'r [Changes]>,
-}
-
-/// JSON of a single campaign.
-#[derive(Serialize)]
-struct Single<'r> {
-    #[serde(flatten)]
-    report: &'r Report,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    comparison: Option<&'r Changes>,
-}
-
 pub(crate) fn campaign(session: &mut Session, arguments: &Campaign) -> Result<Exit, Problem> {
-    let earlier = arguments.compare.as_deref().map(compare::read).transpose()?;
     let chosen = choose(session, arguments)?;
-    if let Some(earlier) = &earlier {
-        let known = |(entry, bug): &(&Entry, Option<&str>)| {
-            earlier.of(entry.name, *bug, arguments.beyond).is_some()
-        };
-        if !chosen.iter().any(known) {
-            return Err(Problem::new(
-                "the earlier report has none of these scenarios with the same --planted and \
-                 --beyond; name one that it has",
-            ));
-        }
-    }
-    let options = options(session, arguments, chosen.len() as u32)?;
-    if let Some(path) = &arguments.junit {
-        replaced::check(path, Kind::JUnit, "--junit")?;
-    }
-    let scenarios = chosen.iter().map(|(entry, bug)| session.build(entry, *bug));
-    let scenarios = scenarios.collect::<Result<Vec<_>, _>>()?;
-    check_resumable(&scenarios, &options)?;
-
+    let options = &options(session, arguments)?;
+    let mut jobs: Vec<_> =
+        chosen.iter().map(|(entry, bug)| Job::new(entry.name, *bug, options)).collect();
+    jobs.extend(arguments.canary.as_deref().map(|bug| canary(session, &chosen, bug)).transpose()?);
+    let exchange = arguments.exchange.as_deref().map(super::exchange::open).transpose()?;
     let single = matches!(&arguments.scenarios[..], [one] if !is_many(one))
         && arguments.planted.as_deref() != Some(ALL);
-    let failed = |reports: &[Report]| reports.iter().any(|report| !report.failures.is_empty());
-    let mut reports = Vec::new();
-    for ((entry, _), scenario) in chosen.iter().zip(&scenarios) {
-        let interrupted = session.interrupt.is_raised() && !reports.is_empty();
-        if interrupted || (arguments.fail_fast && failed(&reports)) {
-            break;
+    let output = Output::prepare(session, &arguments.reporting, &mut jobs, options, single)?;
+    let prepared = Prepared::all(session, &jobs, |job| Options {
+        seeds: arguments.part.map_or(job.seeds.clone(), |share| share.seeds(&job.seeds)),
+        time_limit: options.time_limit.filter(|_| !job.canary).map(|all| all / chosen.len() as u32),
+        ..job.options(options)
+    })?;
+    let results = match (arguments.part, exchange.as_deref()) {
+        (Some(share), _) => return parts::write(session, &prepared, share, &options.out),
+        (None, None) => search::here(session, &output, &prepared),
+        (None, Some(exchange)) => {
+            let (registry, lease, works) =
+                (session.registry, arguments.lease, !arguments.coordinate_only);
+            let coordinator =
+                Coordinator { exchange, registry, jobs: &jobs, options, lease, works };
+            search::distributed(session, &output, &prepared, coordinator)?
         }
-        let mut report = scenario.campaign(&options);
-        entry.name.clone_into(&mut report.scenario);
-        // A passed campaign among others only gets its line in the summary.
-        if !session.json && (single || !report.passed) {
-            session.screen.text(text::figures(&report));
-            session.screen.flush();
-        }
-        reports.push(report);
-    }
+    };
     if !session.interrupt.is_raised() {
-        scenarios.iter().for_each(|scenario| scenario.discard_checkpoint(&options));
+        prepared.iter().for_each(Prepared::discard_checkpoint);
     }
-
-    let unbegun = &chosen[reports.len()..];
-    let passed = unbegun.is_empty() && reports.iter().all(|report| report.passed);
-    let comparisons = earlier.map(|earlier| compare::with_earlier(&earlier, &reports));
-    let written = arguments.junit.as_ref().map_or(Ok(()), |path| {
-        let report = junit::report(&reports, unbegun, &session.program);
-        write_whole(path, report.as_bytes())
-    });
-    if session.json {
-        written?;
-        let comparisons = comparisons.as_deref();
-        match (single, &reports[..]) {
-            (true, [report]) => {
-                let comparison = comparisons.and_then(|all| all.first());
-                session.screen.json(&Single { report, comparison });
-            }
-            (_, scenarios) => {
-                let unbegun = unbegun.len();
-                session.screen.json(&Reports { passed, unbegun, scenarios, comparisons });
-            }
-        }
-    } else {
-        if !single {
-            session.screen.text(text::summary(&reports, unbegun.len(), arguments.fail_fast));
-        }
-        let (program, form) = (&session.program, session.form(false));
-        let ending = text::Ending { reports: &reports, single, program, form }.text();
-        session.screen.text(ending);
-        comparisons.iter().flatten().for_each(|changes| session.screen.text(changes));
-        written?;
-    }
-    Ok(match comparisons {
-        Some(all) => {
-            let worse =
-                all.iter().any(|one| one.trend == Trend::Worse || one.undecided_failures > 0);
-            session.exit(!worse && unbegun.is_empty(), worse)
-        }
-        None => session.exit(passed, failed(&reports)),
-    })
+    output.finish(session, results)
 }
 
-/// Checks that --resume finds no checkpoint of another campaign.
-fn check_resumable(scenarios: &[Box<dyn Runnable>], options: &Options) -> Result<(), Problem> {
-    for scenario in scenarios.iter().filter(|_| options.resume) {
-        scenario.can_resume(options).map_err(|error| Problem::new(error.to_string()))?;
-    }
-    Ok(())
+/// The job of a canary, in one of the chosen scenarios if it has this bug.
+fn canary(session: &Session, chosen: &[(&Entry, Option<&str>)], bug: &str) -> Result<Job, Problem> {
+    let mut entries = chosen.iter().map(|(entry, _)| *entry).chain(session.registry.entries());
+    let entry = entries.find(|entry| entry.bugs.iter().any(|known| known.name == bug));
+    let entry = entry
+        .ok_or_else(|| session.unknown(UnknownName::new("planted bug", bug, std::iter::empty())))?;
+    Ok(Job { canary: true, ..Job::new(entry.name, Some(bug), &Options::new(CANARY_SEEDS)) })
 }
 
 /// The scenarios to run, each with the bug to plant.
@@ -158,24 +98,37 @@ fn choose<'t>(
     Ok(chosen)
 }
 
-/// Options for each of so many campaigns, which share the time limit.
-fn options(session: &Session, arguments: &Campaign, campaigns: u32) -> Result<Options, Problem> {
-    Session::probe(&arguments.out, "no log can be written there, name another folder with --out")?;
+/// The options of all jobs together.
+fn options(session: &Session, arguments: &Campaign) -> Result<Options, Problem> {
     let unbounded = if arguments.time_limit.is_some() { 0..u64::MAX } else { DEFAULT_SEEDS };
     let usual = Options::new(arguments.seeds.clone().unwrap_or(unbounded));
-    Ok(Options {
-        time_limit: arguments.time_limit.map(|limit| limit / campaigns),
+    let search = Options {
+        time_limit: arguments.time_limit,
         jobs: arguments.jobs.unwrap_or(usual.jobs),
         strict: arguments.strict,
         twice: arguments.twice,
         beyond: arguments.beyond,
+        checkpoint: Some(CHECKPOINT),
+        // An exchange has the progress, and always continues.
+        resume: arguments.resume && arguments.exchange.is_none(),
+        fail_fast: arguments.fail_fast,
+        ..usual
+    };
+    reporting_options(session, &arguments.reporting, search)
+}
+
+/// Adds the options for shrinking and logs to those of a search.
+fn reporting_options(
+    session: &Session,
+    arguments: &Reporting,
+    search: Options,
+) -> Result<Options, Problem> {
+    Session::probe(&arguments.out, "no log can be written there, name another folder with --out")?;
+    Ok(Options {
         out: arguments.out.clone(),
         shrink_attempts: arguments.shrink_attempts,
         progress: session.progress,
-        checkpoint: Some(CHECKPOINT),
-        resume: arguments.resume,
         stop: session.interrupt.heed(),
-        fail_fast: arguments.fail_fast,
-        ..usual
+        ..search
     })
 }

@@ -3,6 +3,7 @@
 mod campaign;
 mod convert;
 mod corpus;
+mod exchange;
 mod explain;
 mod history;
 mod incident;
@@ -31,6 +32,9 @@ pub(crate) fn execute(session: &mut Session, command: Command) -> Result<Exit, P
         Command::List(arguments) => list::list(session, &arguments),
         Command::Run(arguments) => run::run(session, &arguments),
         Command::Campaign(arguments) => campaign::campaign(session, &arguments),
+        Command::Merge(arguments) => campaign::merge(session, &arguments),
+        Command::Worker(arguments) => exchange::worker(session, &arguments),
+        Command::Status(arguments) => exchange::status(session, &arguments),
         Command::Planted(arguments) => planted::planted(session, &arguments),
         Command::Replay(arguments) if arguments.repair => repair::repair(session, &arguments),
         Command::Replay(arguments) => replay::replay(session, &arguments),

@@ -2,18 +2,12 @@
 
 use std::fmt::Write as _;
 
-use stormglass_campaign::{Entry, Report};
-use stormglass_replay::shown;
+use stormglass_campaign::{Report, title};
 
-use super::text::title;
 use crate::replaced::XML;
 
 /// The report of these campaigns, and of those that were not begun.
-pub(super) fn report(
-    reports: &[Report],
-    unbegun: &[(&Entry, Option<&str>)],
-    program: &str,
-) -> String {
+pub(super) fn report(reports: &[Report], unbegun: &[String], program: &str) -> String {
     let failed = reports.iter().filter(|report| !report.passed).count();
     let seconds: f64 = reports.iter().map(|report| report.elapsed_s).sum();
     let (tests, skipped) = (reports.len() + unbegun.len(), unbegun.len());
@@ -44,8 +38,8 @@ pub(super) fn report(
         let (message, text) = (escaped(message), escaped(&text));
         let _ = writeln!(xml, ">\n<failure message=\"{message}\">{text}</failure>\n</testcase>");
     }
-    for (entry, bug) in unbegun {
-        let name = escaped(&title(entry.name, *bug));
+    for title in unbegun {
+        let name = escaped(title);
         let _ = writeln!(
             xml,
             "<testcase classname=\"stormglass\" name=\"{name}\"><skipped/></testcase>"
@@ -58,23 +52,7 @@ pub(super) fn report(
 /// Text as the content of an element or of an attribute. XML has no way to write control
 /// characters.
 fn escaped(text: &str) -> String {
-    let mut safe = String::with_capacity(text.len());
-    for (nth, line) in text.split('\n').enumerate() {
-        if nth > 0 {
-            safe.push('\n');
-        }
-        for letter in shown(line).chars() {
-            match letter {
-                '&' => safe.push_str("&amp;"),
-                '<' => safe.push_str("&lt;"),
-                '>' => safe.push_str("&gt;"),
-                '"' => safe.push_str("&quot;"),
-                '\u{fffe}' | '\u{ffff}' => safe.push('\u{fffd}'),
-                letter => safe.push(letter),
-            }
-        }
-    }
-    safe
+    text.split('\n').map(stormglass_replay::escaped).collect::<Vec<_>>().join("\n")
 }
 
 #[cfg(test)]

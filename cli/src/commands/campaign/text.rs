@@ -3,16 +3,8 @@
 use std::cmp::Reverse;
 use std::fmt::Write as _;
 
-use stormglass_campaign::{Found, Report, counted};
+use stormglass_campaign::{Found, Report, counted, title};
 use stormglass_replay::Form;
-
-/// Scenario and planted bug of a campaign.
-pub(super) fn title(scenario: &str, planted: Option<&str>) -> String {
-    match planted {
-        Some(bug) => format!("{scenario} with {bug} planted"),
-        None => scenario.to_owned(),
-    }
-}
 
 fn title_of(report: &Report) -> String {
     title(&report.scenario, report.planted.as_deref())
@@ -33,9 +25,13 @@ pub(super) fn summary(reports: &[Report], unbegun: usize, fail_fast: bool) -> St
             0 => String::new(),
             never => format!(", {never} never seen"),
         };
+        let missing = match &report.missing {
+            seeds if seeds.is_empty() => String::new(),
+            seeds => format!("; the seeds {seeds} are missing"),
+        };
         let _ = writeln!(
             text,
-            "{verdict}  {:widest$}  {}, {}{never}",
+            "{verdict}  {:widest$}  {}, {}{never}{missing}",
             title_of(report),
             counted(report.seeds_run, "seed"),
             counted(report.failures.len() as u64, "distinct failure")

@@ -1,0 +1,119 @@
+//! Tasks and records: JSON, compressed with zlib, which adds a checksum.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use miniz_oxide::deflate::compress_to_vec_zlib;
+use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use stormglass_campaign::{Job, Part};
+
+use crate::{CampaignId, ExchangeError, LARGEST_MESSAGE};
+
+/// The first byte of a message.
+const FORMAT: u8 = 1;
+/// Limit of the size of a message after decompression, in bytes.
+const LARGEST_JSON: usize = 64 << 20;
+/// Number of seeds on which each worker must agree with the coordinator.
+const PROBED: u64 = 10;
+
+/// A range of seeds of the job at a position of the campaign.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Batch {
+    pub(crate) job: usize,
+    pub(crate) start: u64,
+    pub(crate) end: u64,
+}
+
+impl Batch {
+    /// The first seeds of a job.
+    pub(crate) fn probe(position: usize, job: &Job) -> Batch {
+        let Range { start, end } = job.seeds;
+        Batch { job: position, start, end: end.min(start.saturating_add(PROBED)) }
+    }
+
+    pub(crate) fn seeds(self) -> Range<u64> {
+        self.start..self.end
+    }
+
+    pub(crate) fn len(self) -> u64 {
+        self.end.saturating_sub(self.start)
+    }
+
+    /// The name of its task.
+    pub(crate) fn name(self) -> String {
+        format!("{}-{}-{}", self.job, self.start, self.end)
+    }
+
+    pub(crate) fn named(name: &str) -> Option<Batch> {
+        let (job, seeds) = name.split_once('-')?;
+        let (start, end) = seeds.split_once('-')?;
+        Some(Batch { job: job.parse().ok()?, start: start.parse().ok()?, end: end.parse().ok()? })
+    }
+}
+
+/// A batch with all that a worker needs to run it.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Task {
+    pub(crate) campaign: CampaignId,
+    pub(crate) job: Job,
+    pub(crate) batch: Batch,
+    /// The run hashes of the job's first seeds, unless they differ even on the coordinator.
+    pub(crate) probe: Option<u64>,
+    pub(crate) lease: Duration,
+}
+
+/// An entry in the log of a campaign.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Record {
+    /// The jobs of the campaign.
+    Jobs(Vec<Job>),
+    /// The time for which coordinators have been running.
+    Elapsed(Duration),
+    /// The coordinator's result of the first seeds of a job.
+    Probed { batch: Batch, part: Box<Part> },
+    /// A worker has taken a batch.
+    Began { worker: String, batch: Batch },
+    /// The result of a batch. It lacks some seeds if the worker was interrupted.
+    Done { worker: String, batch: Batch, part: Box<Part> },
+    /// The lease of a batch has expired.
+    Expired { receipt: String, batch: Batch },
+    /// A worker has stopped, since its run hashes differ from the coordinator's.
+    Differs { worker: String },
+}
+
+pub(crate) fn encode(message: &impl Serialize) -> Result<Vec<u8>, ExchangeError> {
+    let json = serde_json::to_vec(message).expect("its maps have strings as keys");
+    let bytes = [&[FORMAT], &compress_to_vec_zlib(&json, 3)[..]].concat();
+    if json.len() > LARGEST_JSON || bytes.len() > LARGEST_MESSAGE {
+        return Err(ExchangeError::Permanent(format!(
+            "a message for the exchange is larger than {LARGEST_MESSAGE} bytes; shorten the descriptions of violations"
+        )));
+    }
+    Ok(bytes)
+}
+
+/// Returns nothing if the message is damaged, or of another format.
+pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
+    let json = decompress_to_vec_zlib_with_limit(bytes.strip_prefix(&[FORMAT])?, LARGEST_JSON);
+    serde_json::from_slice(&json.ok()?).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_damaged_message_is_never_taken_for_another() {
+        let batch = Batch { job: 3, start: 100, end: 250 };
+        let bytes = encode(&batch).expect("it is small");
+        assert_eq!((decode(&bytes), Batch::named(&batch.name())), (Some(batch), Some(batch)));
+        for bit in 0..bytes.len() * 8 {
+            let mut damaged = bytes.clone();
+            damaged[bit / 8] ^= 1 << (bit % 8);
+            assert!(decode::<Batch>(&damaged).is_none_or(|read| read == batch), "bit {bit}");
+            assert_eq!(decode::<Batch>(&bytes[..bit / 8]), None);
+        }
+    }
+}

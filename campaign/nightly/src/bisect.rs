@@ -1,0 +1,179 @@
+//! Finds the commit that introduced a failure, with `git bisect` in a temporary worktree.
+
+use std::fmt;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use serde::{Deserialize, Serialize};
+use stormglass_replay::Verdict;
+use tempfile::TempDir;
+
+/// Limit of the builds for one failure. Without commits that must be skipped, 12 are enough for 1,000.
+const MOST_BUILDS: usize = 24;
+
+/// The result of a bisection. A commit is its abbreviated hash with its subject.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Origin {
+    /// The first commit in which the log fails.
+    Commit(String),
+    /// The candidates, if some do not build or fail in another way first.
+    OneOf(Vec<String>),
+    /// The log also fails in this commit, that of the night before.
+    NotAfter(String),
+    /// The bisection failed, for this reason.
+    Unknown(String),
+}
+
+impl fmt::Display for Origin {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Origin::Commit(commit) => write!(out, "introduced by {commit}"),
+            Origin::OneOf(commits) => {
+                write!(
+                    out,
+                    "introduced by one of these, not all of which can be tested: {}",
+                    commits.join("; ")
+                )
+            }
+            Origin::NotAfter(commit) => {
+                write!(out, "older than the night before: it also fails in {commit}")
+            }
+            Origin::Unknown(reason) => write!(out, "not bisected: {reason}"),
+        }
+    }
+}
+
+/// The commit of the current folder.
+pub(crate) fn head() -> Option<String> {
+    git(Path::new("."), &["rev-parse", "--verify", "HEAD"]).ok()
+}
+
+/// Runs git and returns its output, or its error.
+fn git(folder: &Path, arguments: &[&str]) -> Result<String, String> {
+    let output = Command::new("git").arg("-C").arg(folder).args(arguments).output();
+    let output = output.map_err(|error| format!("git: {error}"))?;
+    let text = |bytes| String::from_utf8_lossy(bytes).trim().to_owned();
+    if output.status.success() { Ok(text(&output.stdout)) } else { Err(text(&output.stderr)) }
+}
+
+/// A second checkout of the current folder's repository. All bisections of a night share it and its build cache.
+pub(crate) struct Worktree<'w> {
+    root: TempDir,
+    /// The current folder, relative to the root.
+    prefix: String,
+    head: String,
+    /// Builds and starts the program, in a shell.
+    command: &'w str,
+}
+
+impl<'w> Worktree<'w> {
+    pub(crate) fn add(command: &'w str) -> Result<Self, String> {
+        let here = Path::new(".");
+        let top = git(here, &["rev-parse", "--show-toplevel"])?;
+        let (prefix, head) =
+            (git(here, &["rev-parse", "--show-prefix"])?, git(here, &["rev-parse", "HEAD"])?);
+        // Beside the repository, so that relative paths of dependencies stay valid.
+        let beside = Path::new(&top)
+            .parent()
+            .and_then(|parent| TempDir::with_prefix_in("stormglass-bisect-", parent).ok());
+        let root = beside.map_or_else(TempDir::new, Ok).map_err(|error| error.to_string())?;
+        git(here, &["worktree", "add", "--detach", &root.path().to_string_lossy(), &head])?;
+        Ok(Worktree { root, prefix, head, command })
+    }
+
+    /// Searches the commits after `good` for the first in which a log fails.
+    pub(crate) fn bisect(
+        &self,
+        good: &str,
+        log: &Path,
+        keep_going: &dyn Fn() -> bool,
+    ) -> Result<Origin, String> {
+        let is_hash = good.bytes().all(|digit| digit.is_ascii_hexdigit());
+        if !is_hash || self.git(&["merge-base", "--is-ancestor", good, &self.head]).is_err() {
+            return Err(format!(
+                "the commit of the night before, {good}, is no ancestor of this one; fetch the whole history"
+            ));
+        }
+        if !self.fails(&self.head, log)? {
+            return Err(
+                "the log passes in the last commit; look for uncommitted changes".to_owned()
+            );
+        }
+        if self.fails(good, log) == Ok(true) {
+            return self.git(&["log", "-1", "--format=%h %s", good]).map(Origin::NotAfter);
+        }
+        self.git(&["bisect", "start", "--no-checkout", &self.head, good, "--"])?;
+        let candidates = || {
+            self.git(&[
+                "log",
+                "--format=%h %s",
+                "refs/bisect/bad",
+                "--not",
+                "--glob=refs/bisect/good-*",
+            ])
+        };
+        for _ in (0..MOST_BUILDS).take_while(|_| keep_going()) {
+            if candidates()?.lines().count() == 1 {
+                break;
+            }
+            let fails = self.fails("BISECT_HEAD", log);
+            let verdict = fails.map_or("skip", |fails| if fails { "bad" } else { "good" });
+            // It fails if only skipped commits are left.
+            if self.git(&["bisect", verdict]).is_err() {
+                break;
+            }
+        }
+        let commits: Vec<_> = candidates()?.lines().map(str::to_owned).collect();
+        self.git(&["bisect", "reset"])?;
+        Ok(match &commits[..] {
+            [commit] => Origin::Commit(commit.clone()),
+            _ => Origin::OneOf(commits),
+        })
+    }
+
+    /// Replays a log in a commit. Goes by the output, since a failed build may have any exit code.
+    fn fails(&self, commit: &str, log: &Path) -> Result<bool, String> {
+        #[derive(Deserialize)]
+        struct Replayed {
+            verdict: String,
+            signature: Option<String>,
+        }
+        self.git(&["checkout", "--force", "--detach", commit])?;
+        let output = Command::new("sh")
+            .args(["-c", &format!("{} replay \"$1\" --json", self.command.trim_end()), "sh"])
+            .arg(std::path::absolute(log).map_err(|error| error.to_string())?)
+            .current_dir(self.root.path().join(&self.prefix))
+            .stdin(Stdio::null())
+            .output()
+            .map_err(|error| format!("sh: {error}"))?;
+        // The build may have printed lines before.
+        let out = format!("\n{}", String::from_utf8_lossy(&output.stdout));
+        match out.rfind("\n{").and_then(|start| serde_json::from_str(&out[start..]).ok()) {
+            Some(Replayed { verdict, .. }) if verdict != Verdict::Absent.name() => Ok(true),
+            Some(Replayed { signature: None, .. }) => Ok(false),
+            Some(Replayed { signature: Some(other), .. }) => {
+                Err(format!("the log violates another property: {other}"))
+            }
+            None => {
+                let errors = String::from_utf8_lossy(&output.stderr);
+                let last = errors.trim_end().lines().last().unwrap_or("no output");
+                Err(format!("the command does not replay the log: {last}"))
+            }
+        }
+    }
+
+    fn git(&self, arguments: &[&str]) -> Result<String, String> {
+        git(self.root.path(), arguments)
+    }
+}
+
+impl Drop for Worktree<'_> {
+    fn drop(&mut self) {
+        // Otherwise git forgets it at its next garbage collection.
+        let _ = git(
+            Path::new("."),
+            &["worktree", "remove", "--force", &self.root.path().to_string_lossy()],
+        );
+    }
+}

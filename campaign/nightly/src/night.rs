@@ -1,0 +1,186 @@
+//! Compares the reports of a night with the ledger.
+
+mod tracked;
+
+use std::cell::LazyCell;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
+
+use stormglass_campaign::{Job, Options, Registry, Report, Runnable, Trend, compare, say};
+use stormglass_replay::{Form, LogError, RawLog, StoredStory, shown, without_copy, write_new};
+
+use self::tracked::{Tracked, Tracker};
+use crate::bisect::{self, Worktree};
+use crate::finding::Now;
+use crate::ledger::LastReport;
+use crate::recheck::Recheck;
+use crate::{Failure, Ledger, Morning, Origin, Regression, Searched, Subject};
+
+/// Limit of the failures that one night bisects.
+const MOST_BISECTED: usize = 10;
+
+/// A campaign that knows the nights before it.
+pub struct Night<'n> {
+    ledger: Ledger,
+    options: &'n Options,
+    commit: Option<String>,
+    subjects: BTreeMap<Subject, Tracker>,
+}
+
+impl<'n> Night<'n> {
+    /// Replays the ledger's logs of these jobs, and adds the failures that still happen to [`Job::known`].
+    pub fn begin(
+        mut ledger: Ledger,
+        registry: &Registry,
+        jobs: &mut [Job],
+        options: &'n Options,
+    ) -> Self {
+        let mut subjects = BTreeMap::new();
+        for job in jobs.iter_mut().filter(|job| !job.canary) {
+            let Ok(scenario) = job.build(registry) else { continue };
+            let subject = Subject::from(&*job);
+            let mut findings = Vec::new();
+            for mut finding in ledger.take(&subject) {
+                let log = finding.log.as_deref().map(|name| ledger.log(name));
+                let recheck = Recheck::of(&*scenario, log, finding.open, options);
+                if let Recheck::Fails { signature, .. } = &recheck {
+                    finding.signature = signature.clone();
+                    if !job.known.contains(signature) {
+                        job.known.push(signature.clone());
+                    }
+                }
+                findings.push(Tracked::earlier(finding, recheck));
+            }
+            subjects.insert(subject, Tracker { scenario, findings });
+        }
+        Night { ledger, options, commit: bisect::head(), subjects }
+    }
+
+    /// Returns the morning report, and the ledger with this night, which is not saved yet. Writes a log and a page
+    /// for each failure to [`Options::out`].
+    ///
+    /// `bisect_with` is a shell command that builds and starts this program in a checkout of the current folder.
+    pub fn end(mut self, reports: &[Report], bisect_with: Option<&str>) -> (Morning, Ledger) {
+        let now = Now::read();
+        let mut morning = Morning::new(now.date.clone(), self.commit.clone());
+        for report in reports {
+            let subject = Subject::from(report);
+            let Some(mut tracker) = self.subjects.remove(&subject) else { continue };
+            tracker.observe(report, &now);
+            for mut failure in tracker.failures(report, &now) {
+                if let Err(error) = self.illustrate(&*tracker.scenario, &mut failure) {
+                    morning.warnings.push(error.to_string());
+                }
+                morning.failures.push(failure);
+            }
+            tracker.update(&mut self.ledger, &now);
+            morning.regressions.extend(self.regressions(report));
+            morning.searched.push(Searched::of(report));
+        }
+        morning.failures.sort_by_key(|failure| failure.status);
+        if let Some(command) = bisect_with {
+            self.bisect(&mut morning.failures, command);
+        }
+        reports
+            .iter()
+            .filter(|report| report.seeds_run > 0)
+            .for_each(|report| self.remember(report, &now));
+        let unsearched = self.subjects.into_values().flat_map(|tracker| tracker.findings);
+        unsearched.for_each(|tracked| self.ledger.add(tracked.finding));
+        (morning, self.ledger)
+    }
+
+    /// Puts the log of a failure beside the report, and adds its page and its summary.
+    fn illustrate(&self, scenario: &dyn Runnable, failure: &mut Failure) -> Result<(), LogError> {
+        for log in failure
+            .related
+            .iter_mut()
+            .filter_map(|related| related.log.as_mut())
+            .chain(&mut failure.log)
+        {
+            if log.parent() != Some(&self.options.out) {
+                let content = std::fs::read(&*log)
+                    .map_err(|source| LogError::File { path: log.clone(), source })?;
+                *log = self.write(log, &content)?;
+            }
+        }
+        let Some(path) = &failure.log else { return Ok(()) };
+        let log = RawLog::open(path)?;
+        // A step that never returns has a story, but no picture.
+        let page = scenario.picture(&log).map(|picture| picture.html());
+        let page = page.or_else(|_| StoredStory::read(&log).map(|story| story.html()))?;
+        failure.page = Some(self.write(&path.with_extension("html"), page.as_bytes())?);
+        if failure.status.is_worse() && failure.summary.is_empty() {
+            failure.summary = scenario
+                .summary(&log)?
+                .map(|summary| summary.lines(Form::default()))
+                .unwrap_or_default();
+        }
+        Ok(())
+    }
+
+    /// Writes a file with the name of another one to the folder of the report.
+    fn write(&self, like: &Path, content: &[u8]) -> Result<PathBuf, LogError> {
+        let path = self.options.out.join(like.file_name().unwrap_or_default());
+        write_new(&path, content).map(|written| without_copy(&path, written))
+    }
+
+    /// The expectations that a campaign has missed, and its losses against the night before.
+    fn regressions(&self, report: &Report) -> Vec<Regression> {
+        let subject = Subject::from(report);
+        let earlier = self.ledger.reports.get(&subject).and_then(LastReport::earlier);
+        let changes = earlier
+            .into_iter()
+            .flat_map(|earlier| compare(&earlier, &without_failures(report)).changes);
+        let mut all: Vec<_> = changes
+            .filter(|change| change.trend == Trend::Worse)
+            .map(|change| change.what)
+            .collect();
+        for name in report.missed() {
+            if !all.iter().any(|change| change.ends_with(&format!(": {name}"))) {
+                all.push(format!("never seen: {name}"));
+            }
+        }
+        all.extend(
+            report
+                .mostly_undecided()
+                .map(|seeds| format!("the histories of {seeds} seeds could not be checked")),
+        );
+        all.into_iter()
+            .map(|description| Regression { subject: subject.clone(), description })
+            .collect()
+    }
+
+    fn bisect(&self, failures: &mut [Failure], command: &str) {
+        let worktree = LazyCell::new(|| Worktree::add(command));
+        let keep_going = || !self.options.stop.load(Ordering::Relaxed);
+        let fresh = failures.iter_mut().filter(|failure| failure.status.is_fresh());
+        for failure in fresh.take(MOST_BISECTED).take_while(|_| keep_going()) {
+            let Some(log) = &failure.log else { continue };
+            let good =
+                self.ledger.reports.get(&failure.subject).and_then(|last| last.commit.as_ref());
+            let good = good.ok_or_else(|| "no earlier night has a commit".to_owned());
+            let origin = good.and_then(|good| {
+                if self.options.progress {
+                    say(&shown(&format!("{}: bisects: {}", failure.subject, failure.signature)));
+                }
+                worktree.as_ref().map_err(String::clone)?.bisect(good, log, &keep_going)
+            });
+            failure.origin = Some(origin.unwrap_or_else(Origin::Unknown));
+        }
+    }
+
+    fn remember(&mut self, report: &Report, now: &Now) {
+        let (subject, updated, commit) =
+            (Subject::from(report), now.time.clone(), self.commit.clone());
+        let report = serde_json::to_value(without_failures(report)).expect("a report is JSON");
+        self.ledger
+            .reports
+            .insert(subject.clone(), LastReport { subject, updated, commit, report });
+    }
+}
+
+fn without_failures(report: &Report) -> Report {
+    Report { failures: Vec::new(), known: Vec::new(), ..report.clone() }
+}

@@ -1,0 +1,93 @@
+//! The ledger as people and git change it.
+
+use serde_json::Value;
+
+use crate::nights::{NIGHT, changes};
+use crate::project::Project;
+
+const FINDINGS: &str = "ledger/findings.jsonl";
+
+/// Sets a field of the only finding.
+fn edit(project: &Project, field: &str, value: impl Into<Value>) {
+    let mut finding: Value = serde_json::from_str(&project.read(FINDINGS)).unwrap();
+    finding[field] = value.into();
+    project.write(FINDINGS, format!("{finding}\n"));
+}
+
+#[test]
+fn nights_and_edits_on_two_branches_merge_without_conflicts() {
+    let project = Project::with_bugs("");
+    let night = |bugs| {
+        project.night(bugs, 1);
+        project.git("add ledger");
+        project.git("commit -q -m night");
+    };
+    project.git("init -q -b main");
+    night("fines");
+    project.git("checkout -q -b other");
+    edit(&project, "issue", "BANK-7");
+    night("fines pays-twice");
+    project.git("checkout -q main");
+    night("fines panics");
+    project.git("merge -q -m merge other");
+    let morning = project.night("fines pays-twice panics", 0);
+    assert_eq!(morning["sentence"], "No new failure, 3 as before; 1000 seeds in 1 scenario.");
+    assert!(morning["failures"].to_string().contains("BANK-7"));
+    assert_eq!(project.read(FINDINGS).lines().count(), 3);
+}
+
+#[test]
+fn a_known_failure_fails_the_night_again_after_its_date() {
+    let project = Project::with_bugs("");
+    project.night("fines", 1);
+    edit(&project, "until", "2001-01-31");
+    assert_eq!(changes(&project.night("fines", 1)), ["overdue no fine"]);
+    edit(&project, "until", "2999-01-31");
+    assert_eq!(changes(&project.night("fines", 0)), ["as-before no fine"]);
+}
+
+#[test]
+fn a_lost_log_is_replaced_and_other_scenarios_are_left_alone() {
+    let project = Project::with_bugs("");
+    project.night("fines", 1);
+    std::fs::remove_dir_all(project.path("ledger/logs")).unwrap();
+    assert_eq!(changes(&project.night("fines", 0)), ["as-before no fine"]);
+    project.run("corpus ledger/logs").exits(0);
+    let before = project.read(FINDINGS);
+    project.write("bugs", "");
+    project.run("campaign bank-2 --ledger ledger").exits(0);
+    assert_eq!(project.read(FINDINGS), before);
+}
+
+#[test]
+fn a_ledger_is_read_as_editors_save_it() {
+    let project = Project::with_bugs("");
+    project.night("fines", 1);
+    let text = format!("\u{feff}\r\n{}\r\n", project.read(FINDINGS).trim());
+    for bytes in [text.encode_utf16().flat_map(u16::to_le_bytes).collect(), text.into_bytes()] {
+        project.write(FINDINGS, bytes);
+        assert_eq!(changes(&project.night("fines", 0)), ["as-before no fine"]);
+    }
+    project.write(FINDINGS, "\n");
+    assert_eq!(changes(&project.night("fines", 1)), ["new no fine"]);
+}
+
+#[test]
+fn an_invalid_line_is_refused_before_any_seed() {
+    let project = Project::with_bugs("");
+    project.night("fines", 1);
+    let valid = project.read(FINDINGS);
+    let edits: [(_, Value, _); 4] = [
+        ("until", "31.1.2030".into(), "\"31.1.2030\" is no date"),
+        ("log", "../../bugs".into(), "\"../../bugs\" is not the name of a file"),
+        ("open", "yes".into(), "invalid type"),
+        ("format", 2.into(), "format 2, and this program reads 1"),
+    ];
+    for (field, value, error) in edits {
+        project.write(FINDINGS, &valid);
+        edit(&project, field, value);
+        project.run(NIGHT).refuses(&format!("findings.jsonl: line 1: {error}"));
+    }
+    project.write(FINDINGS, valid + "=======\n");
+    project.run(NIGHT).refuses("line 2: expected value; correct or remove this line");
+}

@@ -1,0 +1,124 @@
+//! Coordinators and workers in trouble.
+
+use crate::project::{Process, Project, items, seeds_run, wait_until};
+
+/// Checks that a campaign is complete although `lose` removes all data of its exchange.
+pub fn outlives_loss(exchange: &str, lose: &mut dyn FnMut(&Project)) {
+    let (project, campaign) = (Project::with_bugs("fines"), "campaign bank --seeds 0..3000 --json");
+    let coordinator = project.start(&format!("{campaign} --exchange {exchange} --coordinate-only"));
+    wait_until(|| project.status(exchange)["queued"].as_u64() > Some(0));
+    lose(&project);
+    let _worker = project.start(&format!("worker --exchange {exchange}"));
+    assert_eq!(project.timeless(&coordinator.wait()), project.timeless(&project.run(campaign)));
+}
+
+#[test]
+fn seeds_are_offered_again_after_the_folder_is_removed() {
+    outlives_loss("exchange", &mut |project| {
+        std::fs::rename(project.path("exchange"), project.path("lost")).unwrap()
+    });
+}
+
+pub fn isolates_deadly_seeds(exchange: &str) {
+    let project = Project::with_bugs("kills");
+    let campaign = "campaign bank --seeds 0..300 --json --coordinate-only --lease 500ms";
+    let mut coordinator = project.start(&format!("{campaign} --exchange {exchange}"));
+    let work = || project.start(&format!("worker --exchange {exchange} --jobs 1"));
+    let mut worker = work();
+    wait_until(|| {
+        if worker.has_ended() {
+            worker = work();
+        }
+        coordinator.has_ended()
+    });
+    let report = coordinator.wait().exits(1).json();
+    let found = &report["failures"][0];
+    assert_eq!(found["property"], "the worker survives");
+    assert_eq!((&found["count"], &report["seeds_run"]), (&2.into(), &298.into()));
+    assert!(report["warnings"][0].as_str().unwrap().contains("workers died"));
+    let ranges =
+        found["trouble"].as_str().unwrap().split(' ').filter_map(|word| word.split_once(".."));
+    let codes: Vec<_> =
+        ranges.map(|(seed, _)| project.run(&format!("run bank --seed {seed}")).code).collect();
+    assert_eq!(codes, [None; 2], "each seed kills the command, too");
+}
+
+#[test]
+fn a_seed_that_kills_workers_is_isolated() {
+    isolates_deadly_seeds("exchange");
+}
+
+#[test]
+fn only_workers_with_the_same_build_and_the_same_runs_take_part() {
+    let project = Project::with_bugs("");
+    let coordinator = project.start("campaign bank --exchange exchange --coordinate-only");
+    wait_until(|| project.status("exchange")["queued"].as_u64() > Some(0));
+
+    let other_build =
+        "cp \"$0\" other && echo >>other && ./other worker --exchange exchange --idle 200ms";
+    let mut shell = std::process::Command::new("sh");
+    shell.args(["-c", other_build, crate::project::PROGRAM]).current_dir(project.path(""));
+    Process::start(&mut shell).wait().exits(0).prints("there was no work for the build");
+
+    let elsewhere = Project::with_bugs("differs");
+    let differs =
+        Process::start(elsewhere.command("worker --exchange").arg(project.path("exchange")));
+    differs.wait().refuses("the seeds 0..10 are other runs here");
+
+    let _worker = project.start("worker --exchange exchange");
+    coordinator
+        .wait()
+        .exits(0)
+        .prints("1000 seeds")
+        .prints("1 worker computed other runs and stopped");
+}
+
+#[test]
+fn an_interrupted_campaign_keeps_its_seeds_and_its_failures() {
+    let project = Project::with_bugs("fines");
+    let campaign = "campaign bank --for 1h --exchange exchange --lease 200ms --json";
+    let mut before = 0;
+    for _ in 0..2 {
+        let coordinator = project.start(campaign);
+        wait_until(|| seeds_run(&project.status("exchange")) > before + 500);
+        let report = coordinator.terminate().exits(1).json();
+        let status = project.status("exchange");
+        before = seeds_run(&status);
+        assert_eq!((&report["interrupted"], &status["queued"]), (&true.into(), &0.into()));
+        assert!(report["seeds_run"].as_u64() > Some(500));
+        project.run(&format!("replay {}", report["failures"][0]["log"].as_str().unwrap())).exits(0);
+    }
+}
+
+#[test]
+fn at_the_time_limit_offered_seeds_are_finished_or_named() {
+    let project = Project::with_bugs("");
+    let report = project.run("campaign bank* --for 500ms --exchange one --json").exits(0).json();
+    assert_eq!(items(&report["scenarios"]).filter(|job| job["missing"].is_null()).count(), 2);
+    let alone =
+        project.run("campaign bank --for 1ms --exchange other --lease 200ms --coordinate-only");
+    alone.exits(1).prints("FAILED: the seeds 10..");
+}
+
+#[test]
+fn damaged_results_are_computed_again() {
+    let (project, campaign) = (Project::with_bugs("fines"), "campaign bank --exchange . --json");
+    let first = project.run(campaign);
+    let name = project.status(".")["campaign"].as_str().unwrap().to_owned();
+    let file = &project.files(&format!("results/{name}"))[0];
+    let mut bytes = std::fs::read(file).unwrap();
+    bytes.iter_mut().skip(20).step_by(100).for_each(|byte| *byte ^= 1);
+    std::fs::write(file, bytes).unwrap();
+    let second = project.run(campaign).prints("damaged record");
+    assert_eq!(project.timeless(&first), project.timeless(&second));
+}
+
+#[test]
+fn unusable_exchanges_are_refused() {
+    let project = Project::with_bugs("");
+    for command in ["campaign bank", "worker", "status"] {
+        project.run(&format!("{command} --exchange bugs")).refuses("name a writable folder");
+        project.run(&format!("{command} --exchange s3://bucket")).refuses("s3:// is not supported");
+    }
+    project.run("campaign bank --exchange . --lease 1ms").refuses("from 200ms to 1h");
+}

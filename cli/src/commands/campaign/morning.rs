@@ -1,0 +1,72 @@
+//! The output of a campaign with a ledger.
+
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+use serde::Serialize;
+use stormglass_campaign::{Report, say};
+use stormglass_nightly::{Morning, Night};
+use stormglass_replay::{write_new, write_whole};
+
+use super::search::Results;
+use crate::arguments::Reporting;
+use crate::exit::Exit;
+use crate::problem::Problem;
+use crate::session::Session;
+
+#[derive(Serialize)]
+struct Json<'j> {
+    sentence: String,
+    passed: bool,
+    valid: bool,
+    page: &'j Path,
+    #[serde(flatten)]
+    morning: &'j Morning,
+    scenarios: &'j [Report],
+}
+
+pub(super) fn report(
+    session: &mut Session,
+    night: Night,
+    arguments: &Reporting,
+    results: Results,
+) -> Result<Exit, Problem> {
+    let (mut morning, ledger) = night.end(&results.reports, arguments.bisect_with.as_deref());
+    morning.canary = results.canary;
+    morning.warnings.extend(results.warnings);
+    morning.interrupted = session.interrupt.is_raised();
+    let program = &session.program.clone();
+    if !session.json {
+        session.screen.text(morning.text(program));
+    }
+    let page = arguments.out.join(format!("report-{}.html", morning.date));
+    let page = &write_new(&page, morning.html(program).as_bytes())?;
+    if let Some(path) = &arguments.junit {
+        write_whole(path, morning.junit(program).as_bytes())?;
+    }
+    if arguments.github {
+        annotate(&morning, program)?;
+    }
+    // Last, since a failure is new only once.
+    let (passed, valid) = (morning.has_passed(), morning.is_valid());
+    if valid {
+        ledger.save()?;
+    }
+    let (sentence, scenarios) = (morning.sentence(), &results.reports[..]);
+    let json = Json { sentence, passed, valid, page, morning: &morning, scenarios };
+    session.print(&json, || {
+        format!("\n{}: {}", if passed { "passed" } else { "FAILED" }, page.display())
+    });
+    Ok(session.exit(passed, morning.failures.iter().any(|failure| failure.status.is_worse())))
+}
+
+/// Prints annotations for GitHub, on standard error because of --json, and adds to the summary of the job.
+fn annotate(morning: &Morning, program: &str) -> Result<(), Problem> {
+    morning.annotations(program).iter().for_each(|line| say(line));
+    let Some(path) = std::env::var_os("GITHUB_STEP_SUMMARY").map(PathBuf::from) else {
+        return Ok(());
+    };
+    let file = std::fs::File::options().create(true).append(true).open(&path);
+    file.and_then(|mut file| file.write_all(morning.job_summary(program).as_bytes()))
+        .map_err(|error| Problem::file(&path, &error, "check the variable GITHUB_STEP_SUMMARY"))
+}

@@ -1,0 +1,140 @@
+//! The output of `campaign` and `merge`.
+
+use serde::Serialize;
+use stormglass_campaign::{Changes, EarlierReports, Job, Options, Report, Trend};
+use stormglass_nightly::{Ledger, Night};
+use stormglass_replay::write_whole;
+
+use super::search::Results;
+use super::{compare, junit, morning, text};
+use crate::arguments::Reporting;
+use crate::exit::Exit;
+use crate::problem::Problem;
+use crate::replaced::{self, Kind};
+use crate::session::Session;
+
+/// JSON of a command with several campaigns.
+#[derive(Serialize)]
+struct Reports<'r> {
+    passed: bool,
+    /// Number of campaigns that were not begun, because the command was ended early.
+    unbegun: usize,
+    scenarios: &'r [Report],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    warnings: &'r [String],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    comparisons: Option<&'r [Changes]>,
+}
+
+/// JSON of a single campaign.
+#[derive(Serialize)]
+struct Single<'r> {
+    #[serde(flatten)]
+    report: &'r Report,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    warnings: &'r [String],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    comparison: Option<&'r Changes>,
+}
+
+/// The reports that the user has asked for.
+pub(super) struct Output<'o> {
+    arguments: &'o Reporting,
+    /// The command names exactly one campaign.
+    single: bool,
+    fail_fast: bool,
+    earlier: Option<EarlierReports>,
+    night: Option<Night<'o>>,
+}
+
+impl<'o> Output<'o> {
+    /// Reads and checks all files before any seed is run. Adds the known failures of a ledger to the jobs.
+    pub(super) fn prepare(
+        session: &Session,
+        arguments: &'o Reporting,
+        jobs: &mut [Job],
+        options: &'o Options,
+        single: bool,
+    ) -> Result<Self, Problem> {
+        let earlier = arguments.compare.as_deref().map(compare::read).transpose()?;
+        if let Some(earlier) = &earlier
+            && jobs
+                .iter()
+                .all(|job| earlier.of(&job.scenario, job.planted.as_deref(), job.beyond).is_none())
+        {
+            return Err(Problem::new(
+                "the earlier report has none of these scenarios with the same --planted and \
+                 --beyond; name one that it has",
+            ));
+        }
+        if let Some(path) = &arguments.junit {
+            replaced::check(path, Kind::JUnit, "--junit")?;
+        }
+        let mut night = None;
+        if let Some(folder) = &arguments.ledger {
+            Session::probe(
+                folder,
+                "no ledger can be written there, name another folder with --ledger",
+            )?;
+            night = Some(Night::begin(Ledger::open(folder)?, session.registry, jobs, options));
+        }
+        Ok(Output { arguments, single, fail_fast: options.fail_fast, earlier, night })
+    }
+
+    /// Prints the figures of a campaign. One that has passed among others only gets its line in the summary.
+    pub(super) fn show_figures(&self, session: &mut Session, report: &Report) {
+        if !session.json && self.night.is_none() && (self.single || !report.passed) {
+            session.screen.text(text::figures(report));
+            session.screen.flush();
+        }
+    }
+
+    pub(super) fn finish(self, session: &mut Session, results: Results) -> Result<Exit, Problem> {
+        let Output { arguments, single, fail_fast, earlier, night } = self;
+        if let Some(night) = night {
+            return morning::report(session, night, arguments, results);
+        }
+        let Results { reports, unbegun, warnings, .. } = &results;
+        let passed = unbegun.is_empty() && reports.iter().all(|report| report.passed);
+        let comparisons = earlier.map(|earlier| compare::with_earlier(&earlier, reports));
+        let written = arguments.junit.as_ref().map_or(Ok(()), |path| {
+            write_whole(path, junit::report(reports, unbegun, &session.program).as_bytes())
+        });
+        if session.json {
+            written?;
+            let comparisons = comparisons.as_deref();
+            match (single, &reports[..]) {
+                (true, [report]) => {
+                    let comparison = comparisons.and_then(|all| all.first());
+                    session.screen.json(&Single { report, warnings, comparison });
+                }
+                (_, scenarios) => {
+                    let unbegun = unbegun.len();
+                    session.screen.json(&Reports {
+                        passed,
+                        unbegun,
+                        scenarios,
+                        warnings,
+                        comparisons,
+                    });
+                }
+            }
+        } else {
+            warnings.iter().for_each(|warning| session.screen.text(warning));
+            if !single {
+                session.screen.text(text::summary(reports, unbegun.len(), fail_fast));
+            }
+            let (program, form) = (&session.program, session.form(false));
+            let ending = text::Ending { reports, single, program, form }.text();
+            session.screen.text(ending);
+            comparisons.iter().flatten().for_each(|changes| session.screen.text(changes));
+            written?;
+        }
+        let Some(all) = comparisons else {
+            return Ok(session.exit(passed, results.has_failures()));
+        };
+        let worse = all.iter().any(|one| one.trend == Trend::Worse || one.undecided_failures > 0);
+        let is_whole = unbegun.is_empty() && reports.iter().all(|report| report.missing.is_empty());
+        Ok(session.exit(!worse && is_whole, worse))
+    }
+}

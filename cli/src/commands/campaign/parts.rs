@@ -1,0 +1,102 @@
+//! `campaign --part`, and `merge`.
+
+use std::path::{Path, PathBuf};
+
+use serde_json::json;
+use stormglass_campaign::{Options, Part, PartFile, Reporter, SeedSet, counted, quoted};
+
+use super::output::Output;
+use super::search::{Prepared, Results};
+use crate::arguments::{Fraction, Merge};
+use crate::exit::Exit;
+use crate::problem::Problem;
+use crate::session::Session;
+
+/// Runs a share of the seeds of each job, and writes the results to a folder.
+pub(super) fn write(
+    session: &mut Session,
+    jobs: &[Prepared],
+    share: Fraction,
+    out: &Path,
+) -> Result<Exit, Problem> {
+    let (mut file, mut seeds, mut failures) = (PartFile::default(), 0, 0);
+    for Prepared { job, scenario, options } in jobs {
+        let part = Part::search(&**scenario, options);
+        if session.interrupt.is_raised() {
+            session.print(&json!({ "part": null }), || {
+                "interrupted: no part is written; --resume continues".to_owned()
+            });
+            return Ok(Exit::Interrupted);
+        }
+        if !job.canary {
+            seeds += part.seeds().len();
+            failures += part.failures(job.strict).count() as u64;
+        }
+        let skipped = match options.time_limit.is_some() || part.ends_early() {
+            true => SeedSet::from(options.seeds.clone()).without(part.seeds()),
+            false => SeedSet::default(),
+        };
+        file.add(job.clone(), part, skipped);
+    }
+    let path =
+        file.write(&out.join(format!("{}-of-{}.{}", share.nth, share.of, PartFile::EXTENSION)))?;
+    jobs.iter().for_each(Prepared::discard_checkpoint);
+    let merge = format!("{} merge {}", session.program, quoted(out));
+    session.print(
+        &json!({ "part": path.to_string_lossy(), "seeds_run": seeds, "failures": failures }),
+        || {
+            let (seeds, failures) = (counted(seeds, "seed"), counted(failures, "distinct failure"));
+            format!(
+                "{}: {seeds}, {failures}\nwith all parts in that folder: {merge}",
+                path.display()
+            )
+        },
+    );
+    Ok(Exit::Fine)
+}
+
+pub(crate) fn merge(session: &mut Session, arguments: &Merge) -> Result<Exit, Problem> {
+    let files = arguments.parts.iter().map(|path| files(path)).collect::<Result<Vec<_>, _>>()?;
+    let (mut jobs, merged): (Vec<_>, Vec<_>) =
+        PartFile::merge(&files.concat())?.into_iter().unzip();
+    let options = super::reporting_options(session, &arguments.reporting, Options::new(0..0))?;
+    // Before the ledger adds known failures: a failing seed must be repeated as its part has run it.
+    let prepared = Prepared::all(session, &jobs, |job| job.options(&options))?;
+    if arguments.reporting.ledger.is_none()
+        && jobs.iter().any(|job| job.canary || !job.known.is_empty())
+    {
+        return Err(Problem::new("the parts were run with a ledger; name it with --ledger"));
+    }
+    let single = jobs.len() == 1;
+    let output = Output::prepare(session, &arguments.reporting, &mut jobs, &options, single)?;
+    let mut results = Results::default();
+    for (job, merged) in prepared.iter().zip(merged) {
+        results.add_merged(
+            session,
+            &output,
+            job,
+            Reporter::new(&*job.scenario, &job.options),
+            merged,
+        );
+    }
+    output.finish(session, results)
+}
+
+/// The file itself, or the parts in a folder.
+fn files(path: &Path) -> Result<Vec<PathBuf>, Problem> {
+    if path.is_file() {
+        return Ok(vec![path.to_owned()]);
+    }
+    let advice = "name files that campaign --part has written, or their folder";
+    let listed =
+        std::fs::read_dir(path).and_then(|all| all.map(|entry| Ok(entry?.path())).collect());
+    let mut files: Vec<PathBuf> = listed.map_err(|error| Problem::file(path, &error, advice))?;
+    files.retain(|file| {
+        file.is_file() && file.extension().is_some_and(|it| it == PartFile::EXTENSION)
+    });
+    files.sort();
+    match files.is_empty() {
+        true => Err(Problem::new(format!("{}: has no parts; {advice}", path.display()))),
+        false => Ok(files),
+    }
+}

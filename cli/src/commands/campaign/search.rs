@@ -1,0 +1,125 @@
+//! Runs the jobs of a campaign, here or through an exchange.
+
+use stormglass_campaign::{Job, JobResult, Options, Part, Report, Reporter, Runnable};
+use stormglass_exchange::{Collected, Coordinator};
+use stormglass_nightly::Canary;
+
+use super::output::Output;
+use crate::problem::Problem;
+use crate::session::Session;
+
+/// A job that is ready to run.
+pub(super) struct Prepared {
+    pub(super) job: Job,
+    pub(super) scenario: Box<dyn Runnable>,
+    pub(super) options: Options,
+}
+
+impl Prepared {
+    /// Builds the scenarios, and checks that --resume finds no checkpoint of another campaign.
+    pub(super) fn all(
+        session: &Session,
+        jobs: &[Job],
+        options: impl Fn(&Job) -> Options,
+    ) -> Result<Vec<Prepared>, Problem> {
+        let prepare = |job: &Job| {
+            let scenario =
+                session.build(session.registry.find(&job.scenario)?, job.planted.as_deref())?;
+            let options = options(job);
+            if options.resume {
+                scenario.can_resume(&options)?;
+            }
+            Ok(Prepared { job: job.clone(), scenario, options })
+        };
+        jobs.iter().map(prepare).collect()
+    }
+
+    pub(super) fn discard_checkpoint(&self) {
+        self.scenario.discard_checkpoint(&self.options);
+    }
+}
+
+/// The results of all jobs.
+#[derive(Default)]
+pub(super) struct Results {
+    pub(super) reports: Vec<Report>,
+    /// The titles of the jobs that were not begun, because the command was ended early.
+    pub(super) unbegun: Vec<String>,
+    pub(super) canary: Option<Canary>,
+    /// Sentences on trouble with workers.
+    pub(super) warnings: Vec<String>,
+}
+
+impl Results {
+    pub(super) fn has_failures(&self) -> bool {
+        self.reports.iter().any(|report| !report.failures.is_empty())
+    }
+
+    fn add(&mut self, session: &mut Session, output: &Output, job: &Job, mut report: Report) {
+        report.scenario.clone_from(&job.scenario);
+        output.show_figures(session, &report);
+        self.reports.push(report);
+    }
+
+    /// Adds the result of a job that other processes have run.
+    pub(super) fn add_merged(
+        &mut self,
+        session: &mut Session,
+        output: &Output,
+        Prepared { job, .. }: &Prepared,
+        reporter: Reporter,
+        merged: JobResult,
+    ) {
+        match job.canary {
+            true => self.add_canary(session, job, &merged.part),
+            false => self.add(session, output, job, reporter.report(merged)),
+        }
+    }
+
+    fn add_canary(&mut self, session: &Session, job: &Job, part: &Part) {
+        let mut bugs =
+            session.registry.find(&job.scenario).into_iter().flat_map(|entry| &entry.bugs);
+        let property =
+            bugs.find(|bug| Some(bug.name) == job.planted.as_deref()).map(|bug| bug.caught_by);
+        let found =
+            part.failures(true).any(|(signature, ..)| Some(&*signature.property) == property);
+        self.canary = Some(Canary { subject: job.into(), found });
+    }
+}
+
+/// Runs one job after the other on this machine.
+pub(super) fn here(session: &mut Session, output: &Output, jobs: &[Prepared]) -> Results {
+    let mut results = Results::default();
+    for Prepared { job, scenario, options } in jobs {
+        let interrupted = session.interrupt.is_raised() && !results.reports.is_empty();
+        if interrupted || (options.fail_fast && results.has_failures()) {
+            results.unbegun.push(job.title());
+        } else if job.canary {
+            results.add_canary(session, job, &Part::search(&**scenario, options));
+        } else {
+            results.add(session, output, job, scenario.campaign(options));
+        }
+    }
+    results
+}
+
+/// Runs all jobs side by side on the workers of an exchange.
+pub(super) fn distributed(
+    session: &mut Session,
+    output: &Output,
+    jobs: &[Prepared],
+    coordinator: Coordinator,
+) -> Result<Results, Problem> {
+    let reporters: Vec<_> =
+        jobs.iter().map(|job| Reporter::new(&*job.scenario, &job.options)).collect();
+    let Collected { jobs: merged, warnings } = coordinator.run(&|position, part| {
+        if !jobs[position].job.canary {
+            reporters[position].write_logs(part);
+        }
+    })?;
+    let mut results = Results { warnings, ..Results::default() };
+    for ((job, reporter), merged) in jobs.iter().zip(reporters).zip(merged) {
+        results.add_merged(session, output, job, reporter, merged);
+    }
+    Ok(results)
+}
