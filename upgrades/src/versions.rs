@@ -6,10 +6,11 @@
 /// response to requests that it does not know.
 ///
 /// ```
-/// # use stormglass_machine::{Env, Input, Machine};
+/// # use stormglass_machine::Machine;
 /// # macro_rules! release { ($name:ident) => { mod $name {
+/// #     use stormglass_machine::{Env, Input, Machine};
 /// #     pub struct Register;
-/// #     impl super::Machine for Register {
+/// #     impl Machine for Register {
 /// #         type Message = u64;
 /// #         type Request = u64;
 /// #         type Response = ();
@@ -17,7 +18,7 @@
 /// #         type Record = u64;
 /// #         fn restore(&mut self, _: u64) {}
 /// #         fn state(&self) -> &'static str { "Empty" }
-/// #         fn step(&mut self, _: super::Input<Self>, _: &mut super::Env<'_, Self>) {}
+/// #         fn step(&mut self, _: Input<Self>, _: &mut Env<'_, Self>) {}
 /// #     }
 /// # } } }
 /// # release!(register_1);
