@@ -197,6 +197,12 @@ impl<S: Scenario<Machine: Clone>> Mirror<S> {
         self.world.scenario.recoverable(&self.world)
     }
 
+    /// See [`Scenario::settled`].
+    pub fn settled<A: Around<S::Machine>>(&mut self, cluster: &Cluster<A>) -> bool {
+        self.follow_all(cluster);
+        self.world.scenario.settled(&self.world)
+    }
+
     /// See [`Scenario::replaceable`].
     pub fn replaceable<A: Around<S::Machine>>(
         &mut self,

@@ -79,12 +79,20 @@ impl<S: StateMachine> Step<'_, '_, S> {
         let first = self.log.last_index() + 1;
         self.extend_log(first, entries);
         if self.memberships.newest().0 >= first {
-            // Distinguishes the responses of new followers from those of their former memberships.
-            self.start_round();
-            self.update_peers();
+            self.adopt_configuration();
         }
         self.replicate_and_flush();
         self.recount();
+    }
+
+    fn adopt_configuration(&mut self) {
+        #[cfg(feature = "first-release")]
+        if self.imitates_first_release {
+            return self.adopt_configuration_in_same_round();
+        }
+        // Distinguishes the responses of new followers from those of their former memberships.
+        self.start_round();
+        self.update_peers();
     }
 
     /// Sends the entries before they are on the leader's own disk. The leader's copy counts only

@@ -52,6 +52,9 @@ pub struct Raft<S: StateMachine> {
     pub(crate) leadership: Leadership<S>,
     pub(crate) forwarded_reads: Vec<ForwardedRead<S::Query>>,
     pub(crate) next_ticket: u64,
+    #[cfg(feature = "first-release")]
+    #[serde(skip)]
+    pub(crate) imitates_first_release: bool,
 }
 
 impl<S: StateMachine> Raft<S> {
@@ -87,6 +90,8 @@ impl<S: StateMachine> Raft<S> {
             leadership: Leadership::default(),
             forwarded_reads: Vec::new(),
             next_ticket: 0,
+            #[cfg(feature = "first-release")]
+            imitates_first_release: false,
             options,
         }
     }

@@ -34,7 +34,7 @@ pub enum Query {
 }
 
 /// The response to a command or query.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "what the fields mean is in their names")]
 pub enum Answer {
     /// New length of the list.

@@ -3,6 +3,8 @@
 
 mod attestation;
 mod content;
+#[cfg(feature = "first-release")]
+mod first_release;
 mod membership;
 mod node;
 mod placement;

@@ -3,6 +3,8 @@
 
 mod commits;
 mod elections;
+#[cfg(feature = "first-release")]
+mod first_release;
 mod membership;
 mod reads;
 mod replication;
