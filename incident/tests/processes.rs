@@ -166,8 +166,18 @@ fn a_failure_of_real_processes_becomes_a_log_that_fails_in_the_simulator_alone()
         assert!(same, "the page shows {shown:?}, and it is {now:?}");
     }
 
-    let ran = stormglass(&["replay", &log]);
+    fails_because_of_the_bug(&log);
+}
+
+/// The log is replayed and explained like any other.
+fn fails_because_of_the_bug(log: &str) {
+    let ran = stormglass(&["explain", log]);
+    assert!(
+        ran.code == 0 && ran.out.contains("equal values") && ran.out.contains("node 2 CRASHES"),
+        "{ran:?}"
+    );
+    let ran = stormglass(&["replay", log]);
     assert!(ran.code == 0 && ran.out.starts_with("exact"), "{ran:?}");
-    let ran = stormglass(&["replay", &log, "--healthy"]);
+    let ran = stormglass(&["replay", log, "--healthy"]);
     assert_eq!(ran.code, 1, "it fails without the bug as well: {ran:?}");
 }
