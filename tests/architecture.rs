@@ -111,9 +111,6 @@ const ARROWS: &[(&str, &[&str])] = &[
         "stormglass-process",
         &["stormglass-machine", "stormglass-simulator", "stormglass-kernel", "stormglass-symbols"],
     ),
-    // Earlier releases, for tests.
-    ("released-raft", &["stormglass-machine"]),
-    ("released-replica", &["stormglass-machine"]),
     // Hold tests only.
     ("stormglass-corpus", &[]),
     ("stormglass-fabric-tests", &[]),

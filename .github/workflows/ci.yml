@@ -6,6 +6,9 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
+        with:
+          # `upgrades/released` builds an earlier commit.
+          fetch-depth: 0
       # The oldest compiler that is promised to work.
       - run: rustup toolchain install 1.95 --profile minimal --component rustfmt,clippy && rustup default 1.95
       - run: .ci/run

@@ -1,9 +1,11 @@
 //! Clusters with releases that differ in one way each.
 
+mod data_files;
 mod documented;
 mod example;
 mod planted;
 mod releases;
+mod skipping;
 
 /// What the example uses of the whole library, which takes long to compile.
 mod stormglass {

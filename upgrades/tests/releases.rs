@@ -26,6 +26,9 @@ pub trait Release: 'static {
     type Message: Kind + From<Write> + Into<Write> + Data;
     type Record: From<Write> + Into<Write> + Data;
 
+    /// True if a node rewrites its records at the start.
+    const MIGRATES: bool = false;
+
     /// True if a write replaces another.
     fn wins(write: Write, over: Write) -> bool {
         write > over
@@ -73,6 +76,9 @@ impl<R: Release> Machine for Register<R> {
     }
 
     fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
+        if R::MIGRATES && matches!(input, Input::Start) {
+            env.checkpoint(self.latest.into());
+        }
         match input {
             Input::Message { message, .. } => self.write(message.into(), env),
             Input::Request { id, request: value } => {

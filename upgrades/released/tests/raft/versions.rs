@@ -1,4 +1,4 @@
-//! Raft: all properties of a replicated log hold while nodes change their versions.
+//! Both releases in `versions!`, each with its own default options, as a replicated log.
 
 use std::time::Duration;
 
@@ -7,8 +7,6 @@ use stormglass_machine::NodeId;
 use stormglass_raft::{ClientError, ReadError, Request, Response, TransferError};
 use stormglass_simulator::{Faults, Plain, Reply, Settings, World};
 use stormglass_upgrades::{Versioned, compatible, versions};
-
-use crate::{opened, passes};
 
 const NODES: u32 = 3;
 
@@ -164,15 +162,12 @@ fn leads(world: &World<'_, Plain<Node, Log>>, node: NodeId, leader: &str, follow
 
 #[test]
 fn raft_works_in_a_cluster_of_two_releases() {
-    passes(&rafts(), 0..300);
-}
-
-/// It has a snapshot and later entries, of a group of one.
-#[test]
-fn a_data_file_of_the_first_release_is_read() {
-    let options = stormglass_raft::Options::new(NodeId(0), vec![NodeId(0)]);
-    let raft = stormglass_raft::Raft::new(options, Numbers::default());
-    let is_restored = |raft: &stormglass_raft::Raft<Numbers>| raft.state_machine().0.len() == 10;
-    let raft = opened(include_bytes!("data/raft.data"), raft, is_restored);
-    assert_eq!(raft.state_machine().0, Vec::from_iter(1..=10));
+    let scenario = rafts();
+    let mut world = World::new(&scenario);
+    for seed in 0..300 {
+        assert_eq!(world.search(seed).failure, None, "seed {seed}");
+    }
+    for (state, seeds) in world.sometimes() {
+        assert!(*seeds > 0, "no seed shows that {state}");
+    }
 }
