@@ -62,6 +62,7 @@ impl Machine for Account {
     fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
         match input {
             Input::Request { request, .. } => self.pay(request),
+            Input::Timer(()) if has("spins") => env.set_timer((), Duration::ZERO),
             Input::Message { .. } => {}
             Input::Start | Input::Timer(()) => {
                 env.send(NodeId(1 - env.node().0), has("differs").into());

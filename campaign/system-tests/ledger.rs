@@ -51,12 +51,15 @@ fn a_lost_log_is_replaced_and_other_scenarios_are_left_alone() {
     let project = Project::with_bugs("");
     project.night("fines", 1);
     std::fs::remove_dir_all(project.path("ledger/logs")).unwrap();
+    project.run(&format!("{NIGHT} --seeds 0..1")).exits(0).prints("it may still be there");
     assert_eq!(changes(&project.night("fines", 0)), ["as-before no fine"]);
     project.run("corpus ledger/logs").exits(0);
     let before = project.read(FINDINGS);
     project.write("bugs", "");
     project.run("campaign bank-2 --ledger ledger").exits(0);
     assert_eq!(project.read(FINDINGS), before);
+    edit(&project, "scenario", "renamed");
+    project.run(NIGHT).prints("renamed: has open findings and is no scenario");
 }
 
 #[test]

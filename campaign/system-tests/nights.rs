@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::project::{PROGRAM, Process, Project, Ran, items};
+use crate::project::{PROGRAM, Process, Project, Ran, items, wait_until};
 
 pub const NIGHT: &str = "campaign bank --ledger ledger";
 
@@ -76,13 +76,19 @@ fn an_old_bug_is_not_blamed_on_a_new_commit() {
 }
 
 #[test]
-fn runs_continue_after_a_known_failure_and_its_consequences_are_not_new() {
+fn runs_continue_after_a_known_failure_and_its_consequences_are_new_once() {
     let project = Project::with_bugs("overdraws");
-    project.run(NIGHT).exits(1).prints("% of the runs of bank ended with: no overdraft");
+    project.run(NIGHT).exits(1).prints("% of the runs of bank ended because of: no overdraft");
+    let first = project.night("overdraws", 1);
+    assert_eq!(changes(&first), ["new no fine", "as-before no overdraft"]);
+    assert_eq!(first["failures"][0]["after"], "no overdraft");
     let morning = project.night("overdraws", 0);
     assert_eq!(changes(&morning), ["as-before no overdraft"]);
     let known = &morning["failures"][0];
-    assert_eq!((&known["tonight"], &known["ended"]), (&known["before"], &0.into()));
+    assert_eq!(
+        (&known["tonight"], &known["ended"]),
+        (&known["before"], &known["related"][0]["count"])
+    );
     let consequence = &known["related"][0];
     assert_eq!(
         (&consequence["signature"], &consequence["follows"]),
@@ -127,6 +133,8 @@ fn a_state_that_is_no_longer_reached_fails_the_night() {
     let project = Project::with_bugs("");
     project.night("", 0);
     project.write("bugs", "forgets");
+    // Too short to notice, and to be compared with.
+    project.run(&format!("{NIGHT} --seeds 5000..5001")).exits(0);
     project.run(NIGHT).exits(1).prints("bank: no longer reached: Used × ");
 }
 
@@ -157,6 +165,7 @@ fn parts_make_a_night() {
     half.prints("500 seeds in 1 scenario; 1 range missing.")
         .prints("the seeds 500..1000 are missing");
     part("2/2");
+    project.run("merge parts --ledger other").refuses("name it with --ledger");
     project.run("merge parts").refuses("name it with --ledger");
     project
         .run("merge parts --ledger ledger")
@@ -185,4 +194,25 @@ fn ci_servers_get_new_failures_as_errors_and_known_ones_as_skipped() {
     ] {
         assert!(junit.contains(expected), "{junit}");
     }
+}
+
+#[test]
+fn a_known_failure_that_ends_the_search_fails_each_night() {
+    let (project, night) = (Project::with_bugs("spins"), format!("{NIGHT} --shrink-attempts 5"));
+    project.run(&night).exits(1).prints("1 new failure");
+    project.run(&night).exits(1).prints("No new failure").prints("bank: ended early");
+}
+
+#[test]
+fn a_night_is_kept_if_its_bisection_is_interrupted() {
+    let project = Project::with_bugs("");
+    project.git("init -q");
+    project.commit("");
+    project.night("", 0);
+    project.commit("fines");
+    let hangs = format!("touch '{}'; exec sleep 600;", project.path("building").display());
+    let night = Process::start(project.command(&format!("{NIGHT} --bisect-with")).arg(hangs));
+    wait_until(|| project.path("building").exists());
+    night.terminate().exits(1).prints("not bisected");
+    assert_eq!(changes(&project.night("fines", 0)), ["as-before no fine"]);
 }

@@ -96,8 +96,9 @@ fn at_the_time_limit_offered_seeds_are_finished_or_named() {
     let report = project.run("campaign bank* --for 500ms --exchange one --json").exits(0).json();
     assert_eq!(items(&report["scenarios"]).filter(|job| job["missing"].is_null()).count(), 2);
     let alone =
-        project.run("campaign bank --for 1ms --exchange other --lease 200ms --coordinate-only");
-    alone.exits(1).prints("FAILED: the seeds 10..");
+        || project.run("campaign bank --for 1ms --exchange other --lease 200ms --coordinate-only");
+    alone().exits(1).prints("FAILED: the seeds 10..");
+    alone().exits(1).prints("FAILED: the seeds 10..").prints("includes 10 seeds of an earlier run");
 }
 
 #[test]

@@ -354,7 +354,7 @@ impl<'s, S: Scenario> World<'s, S> {
         match other {
             Some((name, violation)) => self.violated(node, name, violation),
             None if self.events >= self.bound => self.too_many_events(),
-            None => {}
+            None => self.check_sometimes(node),
         }
     }
 

@@ -85,6 +85,8 @@ struct State<'c> {
     /// The seeds of each job. At the time limit, they end with the last one that was offered.
     wanted: Vec<Range<u64>>,
     probes: Vec<Option<u64>>,
+    /// Number of seeds that had a result at the start.
+    resumed: u64,
     /// The time of earlier coordinators, and of this one.
     earlier: Duration,
     watch: Stopwatch,
@@ -105,6 +107,7 @@ impl<'c> State<'c> {
             queued: BTreeSet::new(),
             wanted: jobs.iter().map(|job| job.seeds.clone()).collect(),
             probes: Vec::new(),
+            resumed: 0,
             earlier: Duration::ZERO,
             watch,
             since_report: watch,
@@ -115,14 +118,15 @@ impl<'c> State<'c> {
         state.prepare()?;
         state.results.update(exchange, &state.campaign)?;
         state.earlier = state.results.elapsed;
-        state.say(&match state.seeds_done() {
+        state.resumed = state.seeds_done();
+        state.say(&match state.resumed {
             0 => "begins; Ctrl-C ends it, and the same command continues it".to_owned(),
             seeds => format!("continues after {}", counted(seeds, "seed")),
         });
         state.probes = (0..jobs.len()).map(|job| state.probe(job)).collect::<Result<_, _>>()?;
-        // A new campaign offers some seeds even if the probes have taken all its time.
-        if coordinator.options.time_limit.is_some_and(|limit| state.earlier >= limit) {
-            state.apply_limits();
+        let limit = coordinator.options.time_limit;
+        if let Some(ends) = limit.and_then(|limit| state.results.ends.remove(&limit)) {
+            state.end_at(&ends);
         }
         Ok(state)
     }
@@ -173,7 +177,7 @@ impl<'c> State<'c> {
                 (0..self.wanted.len()).for_each(|job| merged(job, self.results.sum(job)));
                 backoff.reset();
             }
-            self.apply_limits();
+            Backoff::new(false).tolerate(self.apply_limits())?;
             if self.is_over() {
                 break;
             }
@@ -211,20 +215,30 @@ impl<'c> State<'c> {
     }
 
     /// Ends the jobs whose seeds do not end, and at the time limit all.
-    fn apply_limits(&mut self) {
-        let is_due = self.since_limit.is_none() && self.time_left() == Some(Duration::ZERO);
-        if is_due {
-            self.since_limit = Some(Stopwatch::start());
-        }
+    fn apply_limits(&mut self) -> Result<(), ExchangeError> {
         for (job, wanted) in self.wanted.iter_mut().enumerate() {
             if self.results.sum(job).ends_early() {
                 wanted.end = wanted.start;
-            } else if is_due && !self.coordinator.jobs[job].canary {
-                let assigned = assigned(job, &self.results, &self.queued);
-                wanted.end =
-                    assigned.ranges().last().map_or(wanted.start, |last| last.end.min(wanted.end));
             }
         }
+        let is_due = |limit: &_| self.since_limit.is_none() && self.elapsed() >= *limit;
+        let Some(limit) = self.coordinator.options.time_limit.filter(is_due) else { return Ok(()) };
+        let end = |(position, job): (usize, &Job)| {
+            let assigned = assigned(position, &self.results, &self.queued);
+            assigned.ranges().last().filter(|_| !job.canary).unwrap_or(&job.seeds).end
+        };
+        let ends: Vec<_> = self.coordinator.jobs.iter().enumerate().map(end).collect();
+        self.end_at(&ends);
+        // So that a later coordinator misses the same seeds.
+        self.append(&Record::Limit { limit, ends })
+    }
+
+    fn end_at(&mut self, ends: &[u64]) {
+        self.wanted
+            .iter_mut()
+            .zip(ends)
+            .for_each(|(wanted, end)| wanted.end = wanted.end.min(*end));
+        self.since_limit = Some(Stopwatch::start());
     }
 
     fn is_over(&self) -> bool {
@@ -273,6 +287,12 @@ impl<'c> State<'c> {
             .and_then(|()| self.append(&Record::Elapsed(self.elapsed())))
             .and_then(|()| self.results.update(exchange, &self.campaign));
         let mut warnings = self.results.warnings();
+        if self.resumed > 0 {
+            warnings.push(format!(
+                "includes {} of an earlier run of this command",
+                counted(self.resumed, "seed")
+            ));
+        }
         warnings.extend(closed.err().map(|error| error.to_string()));
         let result = |job| JobResult {
             part: self.results.sum(job).clone(),

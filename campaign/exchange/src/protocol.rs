@@ -71,6 +71,8 @@ pub(crate) enum Record {
     Jobs(Vec<Job>),
     /// The time for which coordinators have been running.
     Elapsed(Duration),
+    /// The end of each job's seeds when a time limit was reached.
+    Limit { limit: Duration, ends: Vec<u64> },
     /// The coordinator's result of the first seeds of a job.
     Probed { batch: Batch, part: Box<Part> },
     /// A worker has taken a batch.

@@ -16,6 +16,8 @@ pub(crate) struct Results {
     cursor: Cursor,
     pub(crate) jobs: Vec<Job>,
     pub(crate) elapsed: Duration,
+    /// The ends of the jobs' seeds for each time limit that was reached.
+    pub(crate) ends: BTreeMap<Duration, Vec<u64>>,
     merged: BTreeMap<usize, Merged>,
     /// The result of a job without records.
     empty: Part,
@@ -60,6 +62,7 @@ impl Results {
         match record {
             Record::Jobs(jobs) => self.jobs = jobs,
             Record::Elapsed(elapsed) => self.elapsed = self.elapsed.max(elapsed),
+            Record::Limit { limit, ends } => drop(self.ends.insert(limit, ends)),
             Record::Probed { batch, part } => self.add(batch, *part),
             Record::Began { worker, batch } => {
                 self.workers.entry(worker).or_default().open.insert(batch);

@@ -1,15 +1,22 @@
 //! Finds the commit that introduced a failure, with `git bisect` in a temporary worktree.
 
 use std::fmt;
+use std::fs::File;
+use std::io::{self, Read, Seek};
 use std::path::Path;
 use std::process::{Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use stormglass_campaign::Stopwatch;
 use stormglass_replay::Verdict;
 use tempfile::TempDir;
 
 /// Limit of the builds for one failure. Without commits that must be skipped, 12 are enough for 1,000.
 const MOST_BUILDS: usize = 24;
+/// Limit of the time of all bisections of a night, since its report waits for them.
+const TIME_LIMIT: Duration = Duration::from_hours(2);
 
 /// The result of a bisection. A commit is its abbreviated hash with its subject.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -65,10 +72,12 @@ pub(crate) struct Worktree<'w> {
     head: String,
     /// Builds and starts the program, in a shell.
     command: &'w str,
+    stop: &'w AtomicBool,
+    watch: Stopwatch,
 }
 
 impl<'w> Worktree<'w> {
-    pub(crate) fn add(command: &'w str) -> Result<Self, String> {
+    pub(crate) fn add(command: &'w str, stop: &'w AtomicBool) -> Result<Self, String> {
         let here = Path::new(".");
         let top = git(here, &["rev-parse", "--show-toplevel"])?;
         let (prefix, head) =
@@ -79,16 +88,11 @@ impl<'w> Worktree<'w> {
             .and_then(|parent| TempDir::with_prefix_in("stormglass-bisect-", parent).ok());
         let root = beside.map_or_else(TempDir::new, Ok).map_err(|error| error.to_string())?;
         git(here, &["worktree", "add", "--detach", &root.path().to_string_lossy(), &head])?;
-        Ok(Worktree { root, prefix, head, command })
+        Ok(Worktree { root, prefix, head, command, stop, watch: Stopwatch::start() })
     }
 
     /// Searches the commits after `good` for the first in which a log fails.
-    pub(crate) fn bisect(
-        &self,
-        good: &str,
-        log: &Path,
-        keep_going: &dyn Fn() -> bool,
-    ) -> Result<Origin, String> {
+    pub(crate) fn bisect(&self, good: &str, log: &Path) -> Result<Origin, String> {
         let is_hash = good.bytes().all(|digit| digit.is_ascii_hexdigit());
         if !is_hash || self.git(&["merge-base", "--is-ancestor", good, &self.head]).is_err() {
             return Err(format!(
@@ -113,7 +117,7 @@ impl<'w> Worktree<'w> {
                 "--glob=refs/bisect/good-*",
             ])
         };
-        for _ in (0..MOST_BUILDS).take_while(|_| keep_going()) {
+        for _ in (0..MOST_BUILDS).take_while(|_| self.has_time()) {
             if candidates()?.lines().count() == 1 {
                 break;
             }
@@ -140,15 +144,9 @@ impl<'w> Worktree<'w> {
             signature: Option<String>,
         }
         self.git(&["checkout", "--force", "--detach", commit])?;
-        let output = Command::new("sh")
-            .args(["-c", &format!("{} replay \"$1\" --json", self.command.trim_end()), "sh"])
-            .arg(std::path::absolute(log).map_err(|error| error.to_string())?)
-            .current_dir(self.root.path().join(&self.prefix))
-            .stdin(Stdio::null())
-            .output()
-            .map_err(|error| format!("sh: {error}"))?;
+        let (out, errors) = self.replay(log).map_err(|error| format!("sh: {error}"))?;
         // The build may have printed lines before.
-        let out = format!("\n{}", String::from_utf8_lossy(&output.stdout));
+        let out = format!("\n{out}");
         match out.rfind("\n{").and_then(|start| serde_json::from_str(&out[start..]).ok()) {
             Some(Replayed { verdict, .. }) if verdict != Verdict::Absent.name() => Ok(true),
             Some(Replayed { signature: None, .. }) => Ok(false),
@@ -156,11 +154,40 @@ impl<'w> Worktree<'w> {
                 Err(format!("the log violates another property: {other}"))
             }
             None => {
-                let errors = String::from_utf8_lossy(&output.stderr);
                 let last = errors.trim_end().lines().last().unwrap_or("no output");
                 Err(format!("the command does not replay the log: {last}"))
             }
         }
+    }
+
+    /// Runs the command, and returns its standard output and its standard error.
+    fn replay(&self, log: &Path) -> io::Result<(String, String)> {
+        let (out, errors) = (tempfile::tempfile()?, tempfile::tempfile()?);
+        let mut shell = Command::new("sh")
+            .args(["-c", &format!("{} replay \"$1\" --json", self.command.trim_end()), "sh"])
+            .arg(std::path::absolute(log)?)
+            .current_dir(self.root.path().join(&self.prefix))
+            .stdin(Stdio::null())
+            .stdout(out.try_clone()?)
+            .stderr(errors.try_clone()?)
+            .spawn()?;
+        while shell.try_wait()?.is_none() {
+            if !self.has_time() {
+                shell.kill().and_then(|()| shell.wait())?;
+                return Err(io::Error::other("interrupted, or out of time"));
+            }
+            std::thread::park_timeout(Duration::from_millis(20));
+        }
+        let text = |mut file: File| {
+            let mut bytes = Vec::new();
+            let read = file.rewind().and_then(|()| file.read_to_end(&mut bytes));
+            read.map(|_| String::from_utf8_lossy(&bytes).into_owned())
+        };
+        Ok((text(out)?, text(errors)?))
+    }
+
+    fn has_time(&self) -> bool {
+        !self.stop.load(Ordering::Relaxed) && self.watch.elapsed() < TIME_LIMIT
     }
 
     fn git(&self, arguments: &[&str]) -> Result<String, String> {

@@ -1,5 +1,6 @@
 //! A line of the ledger.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::time::{Duration, SystemTime};
 
@@ -60,6 +61,10 @@ pub(crate) struct Finding {
     pub(crate) until: String,
     /// Findings of a subject with the same group probably have one cause.
     pub(crate) group: String,
+    /// The signatures that have only followed it so far. They are no findings: as known failures, they would
+    /// hide a bug that has the same signature by itself.
+    #[serde(default)]
+    pub(crate) consequences: BTreeSet<String>,
     #[serde(deserialize_with = "date")]
     pub(crate) first_seen: String,
     /// The time of the last night that changed this line.
@@ -80,6 +85,7 @@ impl Finding {
             issue: newer.issue.or(older.issue),
             until: newer.until.max(older.until),
             first_seen: newer.first_seen.min(older.first_seen),
+            consequences: &newer.consequences | &older.consequences,
             ..newer
         }
     }

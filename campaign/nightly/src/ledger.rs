@@ -3,7 +3,7 @@
 //! Git merges two ledgers without conflicts. It keeps the lines of both sides (`merge=union`), and the reader
 //! reconciles those of one finding. Logs are named after their content, and never change.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
@@ -128,6 +128,15 @@ impl Ledger {
         self.findings
             .extract_if(.., |key, _| key.0 == *subject)
             .map(|(_, finding)| finding)
+            .collect()
+    }
+
+    /// The scenarios of the open findings.
+    pub(crate) fn open_scenarios(&self) -> BTreeSet<&str> {
+        self.findings
+            .values()
+            .filter(|finding| finding.open)
+            .map(|finding| &*finding.subject.scenario)
             .collect()
     }
 

@@ -26,6 +26,7 @@ pub struct Night<'n> {
     options: &'n Options,
     commit: Option<String>,
     subjects: BTreeMap<Subject, Tracker>,
+    warnings: Vec<String>,
 }
 
 impl<'n> Night<'n> {
@@ -54,7 +55,13 @@ impl<'n> Night<'n> {
             }
             subjects.insert(subject, Tracker { scenario, findings });
         }
-        Night { ledger, options, commit: bisect::head(), subjects }
+        uncover_canary(registry, jobs);
+        let unknown =
+            ledger.open_scenarios().into_iter().filter(|name| registry.find(name).is_err());
+        let warning =
+            |name| format!("{name}: has open findings and is no scenario; rename it in the ledger");
+        let warnings = unknown.map(warning).collect();
+        Night { ledger, options, commit: bisect::head(), subjects, warnings }
     }
 
     /// Returns the morning report, and the ledger with this night, which is not saved yet. Writes a log and a page
@@ -64,6 +71,9 @@ impl<'n> Night<'n> {
     pub fn end(mut self, reports: &[Report], bisect_with: Option<&str>) -> (Morning, Ledger) {
         let now = Now::read();
         let mut morning = Morning::new(now.date.clone(), self.commit.clone());
+        // A later interrupt only ends the bisections.
+        morning.interrupted = self.options.stop.load(Ordering::Relaxed);
+        morning.warnings.append(&mut self.warnings);
         for report in reports {
             let subject = Subject::from(report);
             let Some(mut tracker) = self.subjects.remove(&subject) else { continue };
@@ -82,10 +92,7 @@ impl<'n> Night<'n> {
         if let Some(command) = bisect_with {
             self.bisect(&mut morning.failures, command);
         }
-        reports
-            .iter()
-            .filter(|report| report.seeds_run > 0)
-            .for_each(|report| self.remember(report, &now));
+        reports.iter().for_each(|report| self.remember(report, &now));
         let unsearched = self.subjects.into_values().flat_map(|tracker| tracker.findings);
         unsearched.for_each(|tracked| self.ledger.add(tracked.finding));
         (morning, self.ledger)
@@ -153,7 +160,7 @@ impl<'n> Night<'n> {
     }
 
     fn bisect(&self, failures: &mut [Failure], command: &str) {
-        let worktree = LazyCell::new(|| Worktree::add(command));
+        let worktree = LazyCell::new(|| Worktree::add(command, self.options.stop));
         let keep_going = || !self.options.stop.load(Ordering::Relaxed);
         let fresh = failures.iter_mut().filter(|failure| failure.status.is_fresh());
         for failure in fresh.take(MOST_BISECTED).take_while(|_| keep_going()) {
@@ -165,19 +172,41 @@ impl<'n> Night<'n> {
                 if self.options.progress {
                     say(&shown(&format!("{}: bisects: {}", failure.subject, failure.signature)));
                 }
-                worktree.as_ref().map_err(String::clone)?.bisect(good, log, &keep_going)
+                worktree.as_ref().map_err(String::clone)?.bisect(good, log)
             });
             failure.origin = Some(origin.unwrap_or_else(Origin::Unknown));
         }
     }
 
+    /// Keeps a report for the next comparison, unless it is incomplete or much smaller than the last one.
     fn remember(&mut self, report: &Report, now: &Now) {
+        let earlier = self.ledger.reports.get(&report.into()).and_then(LastReport::earlier);
+        if Searched::of(report).gap().is_some()
+            || earlier.is_some_and(|earlier| report.seeds_run < earlier.seeds_run / 4)
+        {
+            return;
+        }
         let (subject, updated, commit) =
             (Subject::from(report), now.time.clone(), self.commit.clone());
         let report = serde_json::to_value(without_failures(report)).expect("a report is JSON");
         self.ledger
             .reports
             .insert(subject.clone(), LastReport { subject, updated, commit, report });
+    }
+}
+
+/// Lets the runs of the canary continue after the known failures of its scenario, which would hide it.
+fn uncover_canary(registry: &Registry, jobs: &mut [Job]) {
+    let (canaries, others): (Vec<_>, Vec<_>) = jobs.iter_mut().partition(|job| job.canary);
+    for canary in canaries {
+        let property = canary.caught_by(registry);
+        let same =
+            others.iter().filter(|job| job.scenario == canary.scenario && job.planted.is_none());
+        canary.known = same
+            .flat_map(|job| &job.known)
+            .filter(|known| Some(&*known.property) != property)
+            .cloned()
+            .collect();
     }
 }
 

@@ -49,6 +49,12 @@ impl Job {
         registry.find(&self.scenario)?.build(self.planted.as_deref())
     }
 
+    /// The property that must find its planted bug.
+    pub fn caught_by(&self, registry: &Registry) -> Option<&'static str> {
+        let mut bugs = registry.find(&self.scenario).ok()?.bugs.iter();
+        bugs.find(|bug| Some(bug.name) == self.planted.as_deref()).map(|bug| bug.caught_by)
+    }
+
     /// The scenario with its planted bug, for people.
     pub fn title(&self) -> String {
         crate::title(&self.scenario, self.planted.as_deref())

@@ -54,10 +54,12 @@ pub(crate) fn campaign(session: &mut Session, arguments: &Campaign) -> Result<Ex
             search::distributed(session, &output, &prepared, coordinator)?
         }
     };
-    if !session.interrupt.is_raised() {
+    let is_whole = !session.interrupt.is_raised();
+    let exit = output.finish(session, results)?;
+    if is_whole {
         prepared.iter().for_each(Prepared::discard_checkpoint);
     }
-    output.finish(session, results)
+    Ok(exit)
 }
 
 /// The job of a canary, in one of the chosen scenarios if it has this bug.

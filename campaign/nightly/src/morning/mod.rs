@@ -84,7 +84,7 @@ pub struct Failure {
     pub tonight: Frequency,
     /// Its frequency in the last night that had it.
     pub before: Option<Frequency>,
-    /// Number of runs that it ended, hiding later failures. The others continued after it.
+    /// Number of runs that it or its consequences ended, hiding later failures. The others continued after it.
     pub ended: u64,
     /// The seed of its log, if that is from this night.
     pub seed: Option<u64>,
@@ -96,6 +96,8 @@ pub struct Failure {
     pub issue: Option<String>,
     /// The summary of its log, at most twelve lines.
     pub summary: Vec<String>,
+    /// The known failure that comes first in its log.
+    pub after: Option<String>,
     /// Trouble with its log.
     pub note: Option<String>,
     /// A log that fails today.
@@ -150,6 +152,8 @@ pub struct Searched {
     pub seeds_run: u64,
     /// The seeds without a result.
     pub missing: SeedSet,
+    /// The search ended early, since too many runs did not end.
+    pub ended_early: bool,
     /// At 95 % confidence, fewer than one seed in this number fails in another way.
     pub rarest: u64,
 }
@@ -157,7 +161,13 @@ pub struct Searched {
 impl Searched {
     pub(crate) fn of(report: &Report) -> Searched {
         let (seeds_run, missing) = (report.seeds_run, report.missing.clone());
-        Searched { subject: report.into(), seeds_run, missing, rarest: rarest_failure(seeds_run) }
+        Searched {
+            subject: report.into(),
+            seeds_run,
+            missing,
+            ended_early: report.ended_early,
+            rarest: rarest_failure(seeds_run),
+        }
     }
 }
 

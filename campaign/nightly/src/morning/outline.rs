@@ -112,7 +112,7 @@ impl Morning {
             self.failures.iter().filter(|failure| failure.ended > failure.tonight.seeds / 2);
         costly.map(|Failure { signature, subject, ended, tonight, .. }| {
             format!(
-                "{} of the runs of {subject} ended with: {signature}",
+                "{} of the runs of {subject} ended because of: {signature}",
                 percent(*ended, tonight.seeds)
             )
         })
@@ -159,8 +159,9 @@ impl Morning {
 
 impl Searched {
     /// A sentence on the seeds that were not run, if there are any.
-    pub(super) fn gap(&self) -> Option<String> {
+    pub(crate) fn gap(&self) -> Option<String> {
         match self.missing.is_empty() {
+            true if self.ended_early => Some("ended early: too many runs do not end".to_owned()),
             true => (self.seeds_run == 0).then(|| "no seed was run".to_owned()),
             false => Some(format!("the seeds {} are missing", self.missing)),
         }
@@ -203,6 +204,9 @@ impl Failure {
             (0, _) if self.status.is_absent() => text,
             (0, _) => format!("{text}; its log fails"),
             (_, 0) => format!("{text}; these runs continued after it"),
+            (_, ended) if self.related.iter().any(|other| other.follows) => {
+                format!("{text}; its consequences ended {} of the runs", percent(ended, seeds))
+            }
             (_, ended) => format!("{text}; it ended {} of the runs", percent(ended, seeds)),
         }
     }
@@ -210,7 +214,7 @@ impl Failure {
     fn verdict(&self) -> Option<String> {
         let Failure { first_seen, until, .. } = self;
         Some(match self.status {
-            Status::New => return None,
+            Status::New => format!("in runs that continued after: {}", self.after.as_ref()?),
             Status::Back => format!("first seen on {first_seen}"),
             Status::Overdue => format!("tolerated until {until}; fix it, or change \"until\" in the ledger"),
             Status::Gone => "its log and similar ones pass, and chance would miss it in less than 1 night of 100".to_owned(),

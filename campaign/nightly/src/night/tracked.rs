@@ -29,15 +29,16 @@ pub(super) struct Tracked {
     found: Option<Found>,
     /// All seeds that showed it, with those that continued.
     tonight: Frequency,
-    /// Failures that need this one. They get no line in the ledger: as known failures, they would hide a new bug
-    /// with the same signature.
+    /// Tonight's failures among the consequences of the finding.
     consequences: Vec<Found>,
+    /// The known failure of which it is a new consequence.
+    after: Option<String>,
 }
 
 impl Tracked {
     pub(super) fn earlier(finding: Finding, recheck: Recheck) -> Tracked {
         let (recheck, tonight) = (Some(recheck), Frequency::default());
-        Tracked { finding, recheck, found: None, tonight, consequences: Vec::new() }
+        Tracked { finding, recheck, found: None, tonight, consequences: Vec::new(), after: None }
     }
 
     fn new(report: &Report, found: &Found, group: &str, now: &Now) -> Tracked {
@@ -49,6 +50,7 @@ impl Tracked {
             issue: None,
             until: now.deadline.clone(),
             group: group.to_owned(),
+            consequences: found.next.iter().cloned().collect(),
             first_seen: now.date.clone(),
             updated: now.time.clone(),
             frequency: tonight,
@@ -60,11 +62,25 @@ impl Tracked {
             found: Some(found.clone()),
             tonight,
             consequences: Vec::new(),
+            after: None,
         }
     }
 
     fn fails(&self) -> bool {
         self.tonight.count > 0 || matches!(self.recheck, Some(Recheck::Fails { .. }))
+    }
+
+    /// True if it fails, or until its date if neither its log nor the search shows the opposite.
+    fn is_open(&self, now: &Now) -> bool {
+        let is_unknown =
+            matches!(self.recheck, Some(Recheck::Undecided(_))) && self.may_be_missed();
+        self.fails() || is_unknown && now.date <= self.finding.until
+    }
+
+    /// True if chance would explain that none of tonight's seeds shows it.
+    fn may_be_missed(&self) -> bool {
+        let Frequency { count, seeds } = self.finding.frequency;
+        chance_explains(count, seeds, self.tonight.seeds, 1)
     }
 
     /// A log that fails today.
@@ -77,7 +93,6 @@ impl Tracked {
 
     /// None if it was gone before, and still is.
     fn status(&self, now: &Now) -> Option<Status> {
-        let Frequency { count, seeds } = self.finding.frequency;
         Some(match (&self.recheck, self.finding.open, self.fails()) {
             (None, ..) => Status::New,
             (_, false, false) => return None,
@@ -85,11 +100,7 @@ impl Tracked {
             (_, true, true) if self.finding.until < now.date => Status::Overdue,
             (_, true, true) if self.tonight.count < RARE => Status::Rare,
             (_, true, true) => Status::AsBefore,
-            (Some(Recheck::Passes), ..)
-                if !chance_explains(count, seeds, self.tonight.seeds, 1) =>
-            {
-                Status::Gone
-            }
+            (Some(Recheck::Passes), ..) if !self.may_be_missed() => Status::Gone,
             _ => Status::NotSeen,
         })
     }
@@ -112,13 +123,14 @@ impl Tracked {
             signature: signature.to_string(),
             tonight: self.tonight,
             before: self.recheck.is_some().then_some(frequency),
-            ended: self.found.as_ref().map_or(0, |found| found.count),
+            ended: self.found.iter().chain(&self.consequences).map(|found| found.count).sum(),
             seed: found.map(|found| found.seed),
             first_seen,
             until,
             issue,
             summary: summary.unwrap_or_default(),
             note,
+            after: self.after.clone(),
             log: self.log(),
             page: None,
             origin: None,
@@ -130,11 +142,20 @@ impl Tracked {
 impl Tracker {
     /// Adds the failures of a search.
     pub(super) fn observe(&mut self, report: &Report, now: &Now) {
-        let mut unassigned = BTreeMap::new();
+        let (mut unassigned, mut consequences) = (BTreeMap::new(), Vec::new());
         for (found, cause) in report.failures.iter().zip(report.causes()) {
             let needed = self.needed_by(found);
             match self.findings.iter_mut().find(|known| needed.contains(&known.finding.signature)) {
-                Some(known) => known.consequences.push(found.clone()),
+                Some(known) if known.finding.consequences.contains(&found.signature) => {
+                    known.consequences.push(found.clone());
+                }
+                // The order is no proof of a common cause, so it is reported once.
+                Some(Tracked { finding, .. }) => {
+                    finding.consequences.insert(found.signature.clone());
+                    let new = Tracked::new(report, found, &format!("after {}", finding.group), now);
+                    consequences
+                        .push(Tracked { after: Some(finding.signature.to_string()), ..new });
+                }
                 None => drop(unassigned.insert(&*found.signature, (found, cause))),
             }
         }
@@ -149,6 +170,7 @@ impl Tracker {
             tracked.tonight = Frequency { count, seeds: report.seeds_run };
             tracked.found = found.cloned();
         }
+        self.findings.append(&mut consequences);
         // A new failure never joins an old group, in which it would be overlooked.
         let mut groups = BTreeMap::new();
         for (signature, (found, cause)) in unassigned {
@@ -210,11 +232,11 @@ impl Tracker {
 
     /// Returns the findings to the ledger, as they are after this night.
     pub(super) fn update(self, ledger: &mut Ledger, now: &Now) {
-        for tracked in self.findings {
-            let (status, fails, log) = (tracked.status(now), tracked.fails(), tracked.log());
+        for tracked in self.findings.into_iter().filter(|tracked| tracked.after.is_none()) {
+            let (status, is_open, log) = (tracked.status(now), tracked.is_open(now), tracked.log());
             let Tracked { mut finding, tonight, .. } = tracked;
             if status.is_some() && tonight.seeds > 0 {
-                (finding.open, finding.updated) = (fails, now.time.clone());
+                (finding.open, finding.updated) = (is_open, now.time.clone());
             }
             if status == Some(Status::Back) {
                 finding.until = finding.until.max(now.deadline.clone());

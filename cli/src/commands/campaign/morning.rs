@@ -34,7 +34,6 @@ pub(super) fn report(
     let (mut morning, ledger) = night.end(&results.reports, arguments.bisect_with.as_deref());
     morning.canary = results.canary;
     morning.warnings.extend(results.warnings);
-    morning.interrupted = session.interrupt.is_raised();
     let program = &session.program.clone();
     if !session.json {
         session.screen.text(morning.text(program));

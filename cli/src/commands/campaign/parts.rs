@@ -60,15 +60,20 @@ pub(crate) fn merge(session: &mut Session, arguments: &Merge) -> Result<Exit, Pr
     let (mut jobs, merged): (Vec<_>, Vec<_>) =
         PartFile::merge(&files.concat())?.into_iter().unzip();
     let options = super::reporting_options(session, &arguments.reporting, Options::new(0..0))?;
-    // Before the ledger adds known failures: a failing seed must be repeated as its part has run it.
     let prepared = Prepared::all(session, &jobs, |job| job.options(&options))?;
-    if arguments.reporting.ledger.is_none()
-        && jobs.iter().any(|job| job.canary || !job.known.is_empty())
-    {
-        return Err(Problem::new("the parts were run with a ledger; name it with --ledger"));
-    }
     let single = jobs.len() == 1;
+    jobs.iter_mut().for_each(|job| job.known.clear());
     let output = Output::prepare(session, &arguments.reporting, &mut jobs, &options, single)?;
+    // The report would not have the failures that only the parts knew.
+    for (Prepared { job, .. }, now) in prepared.iter().zip(&jobs) {
+        let lacks_ledger = job.canary && arguments.reporting.ledger.is_none();
+        if lacks_ledger || job.known.iter().any(|known| !now.known.contains(known)) {
+            return Err(Problem::new(format!(
+                "{}: the parts were run with another ledger; name it with --ledger",
+                job.title()
+            )));
+        }
+    }
     let mut results = Results::default();
     for (job, merged) in prepared.iter().zip(merged) {
         results.add_merged(

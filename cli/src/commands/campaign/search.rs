@@ -77,10 +77,7 @@ impl Results {
     }
 
     fn add_canary(&mut self, session: &Session, job: &Job, part: &Part) {
-        let mut bugs =
-            session.registry.find(&job.scenario).into_iter().flat_map(|entry| &entry.bugs);
-        let property =
-            bugs.find(|bug| Some(bug.name) == job.planted.as_deref()).map(|bug| bug.caught_by);
+        let property = job.caught_by(session.registry);
         let found =
             part.failures(true).any(|(signature, ..)| Some(&*signature.property) == property);
         self.canary = Some(Canary { subject: job.into(), found });
