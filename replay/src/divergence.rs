@@ -1,16 +1,16 @@
 //! The step in which two runs diverge.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use stormglass_simulator::Deviation;
 
 use crate::any::AnyWorld;
+use crate::decisive::describe;
 use crate::log::Log;
 use crate::runs::Until;
-use crate::summary::describe;
 use crate::trace::{EntryKind, Trace};
 
 /// The first step in which another run differs from that of a log.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Divergence {
     /// Number of steps that are the same.
     pub alike: usize,

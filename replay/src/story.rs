@@ -6,8 +6,8 @@ use stormglass_machine::Time;
 use stormglass_simulator::{Cluster, Deviation, Event, Failure, RequestOf, Scenario, Watch};
 
 use crate::causes::{Chain, Hop, LeadsTo, Path};
+use crate::decisive::describe;
 use crate::repetition::{by_importance, listed, without_node};
-use crate::summary::describe;
 use crate::timeline::Timeline;
 use crate::trace::{
     Delivery, Entry, EntryKind, Lasting, Place, Recorder, Snapshot, Trace, Weight, clock,

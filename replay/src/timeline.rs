@@ -6,8 +6,9 @@ use serde::Serialize;
 
 use crate::causes::Chain;
 use crate::changed::changed;
+use crate::repetition::without_node;
 use crate::story::{self, Form};
-use crate::trace::{Entry, Place, Trace, Weight};
+use crate::trace::{Entry, EntryKind, Place, Trace, Weight};
 
 /// The steps of a run in order of time.
 ///
@@ -56,6 +57,33 @@ impl Timeline {
     /// The lines of the story.
     pub fn story(&self, form: Form) -> Vec<String> {
         story::render(&self.trace, form)
+    }
+
+    /// The number of the step that violated a property: the last one if a liveness property did not hold in time.
+    pub fn violating_step(&self) -> Option<usize> {
+        let violation = self.trace.violation.as_ref()?;
+        Some(violation.at.map_or(self.trace.numbers().end, |at| at + 1))
+    }
+
+    /// The input of the step with this number in a few words, such as `receives Heartbeat`. `None` if it is no
+    /// step of a machine.
+    pub fn input_of(&self, number: usize) -> Option<&str> {
+        let entry = self.trace.get(number.checked_sub(1)?)?;
+        entry.is_step().then(|| without_node(&entry.name))
+    }
+
+    /// The kind of the message that the step with this number receives.
+    pub fn message_of(&self, number: usize) -> Option<&str> {
+        self.input_of(number)?.strip_prefix("receives ")
+    }
+
+    /// The state that a node enters in the step with this number, also by starting.
+    pub fn state_entered(&self, number: usize) -> Option<&str> {
+        let entry = self.trace.get(number.checked_sub(1)?)?;
+        match entry.kind {
+            EntryKind::Start => Some(&entry.after.as_ref()?.state),
+            _ => entry.becomes(),
+        }
     }
 
     /// All steps, including those that the story leaves out.

@@ -16,9 +16,11 @@ mod clients;
 mod faults;
 mod flights;
 mod recorder;
+mod timers;
 mod words;
 
 pub use recorder::Recorder;
+pub(crate) use timers::TimerName;
 pub(crate) use words::clock;
 
 /// Minimum number of latest entries that the trace of a long run keeps.
@@ -94,6 +96,8 @@ pub(crate) struct Entry {
     pub(crate) cause: Option<Cause>,
     /// If a client retries: the entry in which its operation began.
     pub(crate) retries: Option<usize>,
+    /// The timer that fires, if faults can delay it.
+    pub(crate) timer: Option<TimerName>,
     pub(crate) weight: Weight,
 }
 

@@ -9,6 +9,7 @@ use stormglass_simulator::{
 
 use super::clients::Conversations;
 use super::flights::{Crash, Flights};
+use super::timers::{TimerName, Timers};
 use super::words::{as_it_is, briefly, effect_in_full, in_full, kinds, span, summary};
 use super::{
     Cause, Delivery, Entry, EntryKind, Lasting, Message, Place, Relation, Snapshot, Span, Trace,
@@ -36,8 +37,7 @@ pub struct Recorder {
 struct Node {
     /// `None` while it is down.
     snapshot: Option<Snapshot>,
-    /// The timers that are set, by their digests, with the entries that set them.
-    timers: Vec<(u64, usize)>,
+    timers: Timers,
     /// The entry of the latest step, or of its continuation after a flush.
     step: usize,
     /// Number of effects of that step.
@@ -66,6 +66,7 @@ pub(super) fn entry(time: Time, place: Place, kind: EntryKind, text: String) -> 
         effects: Vec::new(),
         summary: Vec::new(),
         effect_kinds: Vec::new(),
+        timer: None,
         before: None,
         after: None,
         cause: None,
@@ -81,11 +82,12 @@ struct Given {
     text: String,
     brief: String,
     cause: Option<Cause>,
+    timer: Option<TimerName>,
 }
 
 impl Given {
     fn new(kind: EntryKind, name: String, text: String, cause: Option<Cause>) -> Given {
-        Given { kind, name, brief: text.clone(), text, cause }
+        Given { kind, name, brief: text.clone(), text, cause, timer: None }
     }
 }
 
@@ -153,10 +155,10 @@ impl Recorder {
         let now = moment.now;
         let before = snapshot(moment, node);
         let state = before.as_ref().map_or("", |snapshot| &snapshot.state);
-        let Given { kind, name, text, brief, cause } = match input {
+        let Given { kind, name, text, brief, cause, timer } = match input {
             Input::Start => self.start(node, now),
             Input::Message { from, message } => self.message(*from, node, message, now),
-            Input::Timer(timer) => self.timer(node, timer),
+            Input::Timer(timer) => self.timer(node, timer, !moment.is_healed),
             Input::Request { id, request } => self.request(node, *id, request, now),
         };
         let weight = match kind {
@@ -171,7 +173,7 @@ impl Recorder {
         // The machine may panic in this step: then the node stays as it was.
         let after = before.clone();
         let entry = entry(now, place, kind, text);
-        let entry = Entry { name, brief, before, after, cause, weight, ..entry };
+        let entry = Entry { name, brief, before, after, cause, timer, weight, ..entry };
         let number = self.trace.push(entry);
         let node = self.node(node);
         (node.step, node.effects, node.happened, node.since) = (number, 0, 0, now);
@@ -212,13 +214,12 @@ impl Recorder {
         Given { brief, ..Given::new(EntryKind::Message, name, text, cause) }
     }
 
-    fn timer(&mut self, node: NodeId, timer: &Value<'_>) -> Given {
-        let (timers, digest) = (&mut self.node(node).timers, timer.digest());
-        let position = timers.iter().position(|(set, _)| *set == digest);
-        let set = position.map(|position| timers.swap_remove(position).1);
+    fn timer(&mut self, node: NodeId, timer: &Value<'_>, has_faults: bool) -> Given {
+        let (set, name) = self.node(node).timers.take(timer).unzip();
         let text = format!("timer {}", in_full(timer));
         let cause = set.map(|number| Cause { number, relation: Relation::Set });
-        Given::new(EntryKind::Timer, text.clone(), text, cause)
+        let timer = name.filter(|_| has_faults);
+        Given { timer, ..Given::new(EntryKind::Timer, text.clone(), text, cause) }
     }
 
     fn request(&mut self, node: NodeId, id: RequestId, request: &Value<'_>, now: Time) -> Given {
@@ -281,15 +282,8 @@ impl Recorder {
                 let settled: Vec<_> = self.flights.settle().collect();
                 self.trace.messages.extend(settled);
             }
-            Effect::SetTimer { timer, .. } => {
-                let digest = timer.digest();
-                slot.timers.retain(|(set, _)| *set != digest);
-                slot.timers.push((digest, step));
-            }
-            Effect::CancelTimer { timer } => {
-                let digest = timer.digest();
-                slot.timers.retain(|(set, _)| *set != digest);
-            }
+            Effect::SetTimer { timer, .. } => slot.timers.set(timer, step),
+            Effect::CancelTimer { timer } => drop(slot.timers.take(timer)),
             Effect::Respond { id, response } => {
                 if let Some(conversations) = &mut self.conversations {
                     let kind = briefly(response, "answer");
