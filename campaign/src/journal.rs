@@ -21,6 +21,7 @@ use crate::report::ShrunkSize;
 use crate::search::End;
 use crate::share::{Hit, Share, entries};
 use crate::shrink::ShrunkLog;
+use crate::symptoms::Symptoms;
 use crate::tested::Tested;
 use crate::triage::MOST_SHRUNK;
 use crate::{Found, Options};
@@ -74,6 +75,8 @@ struct Shrunk {
     summary: Option<Summary>,
     #[serde(default)]
     next: Vec<String>,
+    #[serde(default)]
+    symptoms: Symptoms,
 }
 
 /// The longest name of a log before its seed, in bytes; file systems take 255.
@@ -298,7 +301,9 @@ impl<'o> Journal<'o> {
         if !self.options.stopped() {
             let (path, story, size) = (path.clone(), log.story.clone(), *size);
             let (summary, next) = (found.summary.clone(), found.next.clone());
-            state.shrunk.insert(signature.clone(), Shrunk { path, size, story, summary, next });
+            let symptoms = found.symptoms.clone();
+            let shrunk = Shrunk { path, size, story, summary, next, symptoms };
+            state.shrunk.insert(signature.clone(), shrunk);
         }
         self.save(&state);
         Ok(path)
@@ -318,7 +323,8 @@ impl<'o> Journal<'o> {
     pub(crate) fn restore(&self, signature: &Signature, found: &mut Found) -> bool {
         let state = self.state();
         let Some(shrunk) = state.shrunk.get(signature) else { return false };
-        let Shrunk { path, size, story, summary, next } = shrunk;
+        let Shrunk { path, size, story, summary, next, symptoms } = shrunk;
+        found.symptoms.clone_from(symptoms);
         found.next.clone_from(next);
         found.set_shrunk(*size, story.clone(), summary.clone());
         found.log = Some(path.clone());

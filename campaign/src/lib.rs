@@ -84,6 +84,7 @@ mod second;
 mod share;
 mod shrink;
 mod stalls;
+mod symptoms;
 mod tested;
 mod traced;
 mod triage;
@@ -111,6 +112,7 @@ pub use search::campaign;
 pub use shrink::{Shrunk, shrink};
 pub use stormglass_replay::{Catalogue, Planted};
 pub use stormglass_simulator::NOT_DETERMINISTIC;
+pub use symptoms::Symptoms;
 #[doc(hidden)]
 pub use tested::Tested;
 pub use words::{counted, quoted};

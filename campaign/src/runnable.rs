@@ -8,16 +8,15 @@ use stormglass_shrinker::Budget;
 use stormglass_simulator::{STEP_RETURNS, Scenario, Signature};
 
 use crate::answers::{Repair, Replay, Run, Shrink};
-use crate::explain::{Explanation, explain};
+use crate::explain::{Explainer, Explanation, Failing, explain};
 use crate::journal::Journal;
 use crate::measure::{Measured, measure};
 use crate::prove::{Proving, prove_plan};
-use crate::reasons::Reasons;
 use crate::search::search_all;
 use crate::shrink::{ShrunkLog, shrink_plan};
 use crate::tested::Tested;
 use crate::traced::{Replayed, read_repeatable, replay_log, stack_of, trace};
-use crate::worker::{self, Examined, Launch, Shown, Subject, Task, Worker, step_limit, task};
+use crate::worker::{self, Examined, Launch, Subject, task};
 use crate::{Options, Report, ResumeError};
 
 /// A scenario without its types, with the operations of the command.
@@ -186,17 +185,12 @@ pub trait Runnable {
     fn summary(&self, log: &RawLog) -> Result<Option<Summary>, LogError> {
         let tested = self.tested();
         let world = &*tested.scenario().world(false);
-        let (Some(log), Ok(limit)) = (failing(tested, world, log)?, step_limit()) else {
-            return Ok(None);
+        let log = match failing(tested, world, log) {
+            Ok(Some(log)) => log,
+            Ok(None) | Err(LogError::NeverReturns { .. }) => return Ok(None),
+            Err(error) => return Err(error),
         };
-        let task = Task::of(tested, false);
-        let start = |launch| Worker::start(launch, &task, limit, Shown::Nothing);
-        Ok(match Launch::of_command().and_then(start) {
-            Some(mut worker) => {
-                Reasons::ask(&mut worker, world, &log, limit).and_then(|reasons| reasons.summary)
-            }
-            None => world.summary_of(&log),
-        })
+        Ok(Explainer::of_command(tested).summary(&Failing::new(tested, world, &log, &|| true)))
     }
 
     /// Explains the run of a log with the code of today. Returns nothing if it no longer fails as it says. If
@@ -204,7 +198,7 @@ pub trait Runnable {
     ///
     /// # Errors
     ///
-    /// If the log makes no sense.
+    /// If the log makes no sense, or its last step never returns.
     fn explain(
         &self,
         log: &RawLog,
@@ -213,7 +207,7 @@ pub trait Runnable {
         let tested = self.tested();
         let world = &*tested.scenario().world(false);
         let log = failing(tested, world, log)?;
-        Ok(log.and_then(|log| explain(tested, world, &log, keep_going)))
+        Ok(log.and_then(|log| explain(&Failing::new(tested, world, &log, keep_going))))
     }
 
     /// Shrinks a seed, and tries all lists that are smaller than the shrunk one. Returns nothing if the seed
@@ -327,16 +321,13 @@ impl<S: Scenario> Runnable for S {
     }
 }
 
-/// The log of today's run of a log; nothing if it no longer fails as it says, or if its last step never returns.
+/// The log of today's run of a log; nothing if it no longer fails as it says.
 fn failing(
     tested: Tested<'_>,
     world: &dyn AnyWorld,
     log: &RawLog,
 ) -> Result<Option<Log>, LogError> {
-    let log = match read_repeatable(tested, world, log, Launch::of_command()) {
-        Err(LogError::NeverReturns { .. }) => return Ok(None),
-        read => read?,
-    };
+    let log = read_repeatable(tested, world, log, Launch::of_command())?;
     let Comparison { verdict, seed, deviations, .. } = world.replay_log(&log);
     Ok((verdict != Verdict::Absent).then(|| world.log_of(seed, deviations, None)).flatten())
 }

@@ -130,7 +130,7 @@ fn triage(
         found.trouble = Some("its recording does not fail again".to_owned());
         return;
     };
-    let reasons = shrinker.reasons(world, &shrunk.log);
+    let reasons = shrinker.reasons(scenario, world, &shrunk.log);
     keep((scenario, world), journal, signature, (&shrunk, reasons), found);
     found.trouble = found.trouble.take().or(trouble);
 }
@@ -197,8 +197,8 @@ fn keep(
     (shrunk, reasons): (&ShrunkLog, Reasons),
     found: &mut Found,
 ) {
-    let Reasons { summary, next } = reasons;
-    found.next = next;
+    let Reasons { summary, next, symptoms } = reasons;
+    (found.next, found.symptoms) = (next, symptoms);
     found.set_shrunk(shrunk.size, shrunk.log.story.clone(), summary);
     match journal.replace(scenario, world, signature, shrunk, found) {
         Ok(path) => found.log = Some(path),

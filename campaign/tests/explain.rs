@@ -5,7 +5,7 @@ use std::time::Duration;
 use stormglass_campaign::{Explanation, Options, Runnable, campaign};
 use stormglass_machine::{Env, Input, Machine};
 use stormglass_replay::{Form, RawLog};
-use stormglass_simulator::{Faults, Plain, Settings, ensure};
+use stormglass_simulator::{Faults, Plain, Scenario, Settings, ensure};
 use tempfile::tempdir;
 
 /// A node that goes wrong some time after it was restarted.
@@ -44,11 +44,11 @@ impl Machine for Fuse {
     }
 }
 
-fn explained(scenario: &Plain<Fuse>) -> Explanation {
+fn explained(scenario: &impl Scenario) -> Explanation {
     let out = tempdir().expect("a folder");
     let options = Options { out: out.path().to_owned(), ..Options::new(0..20) };
     let report = campaign(scenario, &options);
-    let found = report.failures.first().expect("some seed has a crash");
+    let found = report.failures.first().expect("some seed fails");
     let summary = found.summary.as_ref().expect("it was shrunk");
     let log = RawLog::open(found.log.as_ref().expect("it has a log")).expect("it can be read");
     let explanation = scenario.explain(&log, &|| true).expect("it makes sense");
@@ -96,4 +96,49 @@ fn properties_that_are_violated_next_are_listed() {
         ensure(world.machine(node).burnt < 2 * LENGTH, || "for long")
     });
     assert_eq!(explained(&scenario).next, ["no fuse is burnt for long"]);
+}
+
+/// A node that fires once it is armed. Its lamp has no influence on that.
+#[derive(Default)]
+struct Trap {
+    done: Vec<&'static str>,
+}
+
+impl Machine for Trap {
+    type Message = ();
+    type Request = ();
+    type Response = ();
+    type Timer = &'static str;
+    type Record = ();
+
+    fn restore(&mut self, (): ()) {}
+
+    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
+        if let Input::Timer(action) = input {
+            return self.done.push(action);
+        }
+        // The second "Arm" replaces the first, and has another number.
+        for (action, millis) in [("Arm", 5), ("Arm", 10), ("Light", 20), ("Fire", 30)] {
+            env.set_timer(action, Duration::from_millis(millis));
+        }
+    }
+
+    fn state(&self) -> &'static str {
+        "Waiting"
+    }
+}
+
+#[test]
+fn the_chain_leaves_out_a_step_without_which_the_run_fails_as_well() {
+    let traps = Plain::new("traps", 1, |_| Trap::default())
+        .settings(Settings { faults: Faults::NONE, ..Settings::default() })
+        .describe(|trap| format!("has done {}", trap.done.len()))
+        .always("no armed trap fires", |world, node| {
+            ensure(!matches!(world.machine(node).done[..], ["Arm", .., "Fire"]), || "it does")
+        });
+    let Explanation { summary, chain, .. } = explained(&traps);
+    let steps =
+        ["2 node 0 timer \"Arm\": has done 0 → 1", "4 node 0 timer \"Fire\": has done 2 → 3"];
+    assert_eq!(summary.steps, steps);
+    assert_eq!((chain.steps, chain.irrelevant), (summary.steps, vec![3]));
 }

@@ -1,9 +1,6 @@
-//! A cluster with two bugs fails in several ways. The report says that they have two causes.
+//! A cluster with bugs fails in several ways. The report has one cause for each bug.
 
-use std::collections::BTreeSet;
-use std::path::Path;
-
-use stormglass_campaign::{Options, Registry};
+use stormglass_campaign::{Options, Report, Runnable};
 use stormglass_raft::Bug::{self, *};
 use stormglass_scenarios::raft::{PLANS, Replicated};
 
@@ -19,16 +16,27 @@ const SEEDS: u64 = 200;
 /// Limit for shrinking. The results need not be minimal.
 const SHRINK_ATTEMPTS: u64 = 500;
 
+fn campaign(scenario: &str, bugs: &[Bug]) -> Report {
+    let plan = PLANS.into_iter().find(|plan| plan.name == scenario).expect("it is a plan");
+    let out = tempfile::tempdir().expect("a folder");
+    let out = out.path().to_owned();
+    let options = Options { out, shrink_attempts: SHRINK_ATTEMPTS, ..Options::new(0..SEEDS) };
+    bugs.iter().copied().fold(Replicated::new(plan), Replicated::and_bug).campaign(&options)
+}
+
 #[test]
 fn two_bugs_are_reported_as_two_causes() {
     for (scenario, one, other) in PAIRS {
-        let plan = PLANS.into_iter().find(|plan| plan.name == scenario).expect("it is a plan");
-        let build = move || Replicated::new(plan).with_bug(Some(one)).and_bug(other);
-        let registry = Registry::new().with(plan.name, plan.about, build);
-        let out = Path::new(env!("CARGO_TARGET_TMPDIR")).join("raft-pairs");
-        let options = Options { out, shrink_attempts: SHRINK_ATTEMPTS, ..Options::new(0..SEEDS) };
-        let report = registry.entries()[0].build(None).expect("no bug is named").campaign(&options);
-        let causes = BTreeSet::from_iter(report.causes());
-        assert_eq!(causes.len(), 2, "{one:?} and {other:?}\n{report}");
+        let report = campaign(scenario, &[one, other]);
+        let verdict = report.verdict().to_string();
+        assert!(verdict.ends_with(", probably 2 causes\n"), "{one:?} and {other:?}\n{report}");
+    }
+}
+
+#[test]
+fn one_bug_with_several_properties_is_one_cause() {
+    for bug in [NeverTruncates, OverwritesNeedlessly] {
+        let report = campaign("raft-partitions", &[bug]);
+        assert!(report.failures.len() > 2 && report.cause_count() == 1, "{bug:?}\n{report}");
     }
 }

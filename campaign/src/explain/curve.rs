@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::num::NonZero;
 use std::thread;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use stormglass_replay::{Future, Orders};
 use stormglass_simulator::Signature;
 
@@ -25,7 +25,7 @@ const LEAST_SIMILAR: f64 = 0.7;
 const MOST_ORDERS: usize = 5;
 
 /// The probability of a failure from a moment on.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Likelihood {
     /// Number of events up to the moment.
     pub events: u64,
@@ -38,7 +38,7 @@ pub struct Likelihood {
 }
 
 /// The event with which a failure became likely.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TurningPoint {
     /// The event in words.
     pub step: String,
@@ -49,7 +49,7 @@ pub struct TurningPoint {
 }
 
 /// Two inputs in a row, by which futures that fail differ from those that do not.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Order {
     /// The state of the node.
     pub state: String,
@@ -84,11 +84,8 @@ impl Likelihood {
 
 /// Draws the curve. Also returns the event of its steepest rise, and the orders of inputs by which the futures
 /// from before that event differ.
-pub(super) fn draw(
-    scenario: Tested<'_>,
-    failing: &Failing<'_>,
-) -> (Vec<Likelihood>, Option<TurningPoint>, Vec<Order>) {
-    let log = failing.log;
+pub(super) fn draw(failing: &Failing<'_>) -> (Vec<Likelihood>, Option<TurningPoint>, Vec<Order>) {
+    let Failing { scenario, log, .. } = *failing;
     let Ok(plan) = failing.world.to_json(&log.deviations) else { return Default::default() };
     let most = failing.most.min(failing.world.scenario().settings().max_events);
     if most.saturating_mul(FEWEST * ALL_MOMENTS) > 10 * MOST_EVENTS {
@@ -165,12 +162,14 @@ impl Futures<'_> {
     /// For each future, whether it fails in the same way, and the orders of its inputs.
     fn draw(&self, after: u64, orders: bool) -> Vec<(bool, Orders)> {
         let Futures { scenario, failing, ref plan, futures, threads, ref signature } = *self;
-        let (seed, most_events) = (failing.log.seed, failing.most);
+        let (seed, most_events, keep_going) = (failing.log.seed, failing.most, failing.keep_going);
         let part = |thread: usize| {
             let world = &*scenario.scenario().world(false);
             let plan = world.of_json(plan).expect("a plan is read as it was written");
             let seeds = (thread as u64..futures).step_by(threads);
             let draw = |other| {
+                // Only reports progress: a moment needs all its futures.
+                keep_going();
                 let future = Future { seed, plan: &plan, after, other, most_events };
                 let (outcome, orders) = world.future(&future, orders);
                 let failure = outcome.failure.as_ref();

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use stormglass_replay::words_of;
 use stormglass_simulator::{Deviation, Fate, MessageFault, span_in_words};
 
@@ -19,12 +19,12 @@ const MOST_COMPARED: usize = 12;
 const MOST_EVENTS: u64 = 2_000_000;
 
 /// The interval in which a time or duration of a deviation may be, all else being equal.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Margin {
     /// The deviation in words.
     pub deviation: String,
     /// `begins`, `lasts` or `late`.
-    pub field: &'static str,
+    pub field: String,
     /// The shortest value with which the run fails in the same way, in seconds. Values in between may still
     /// pass.
     pub from_s: f64,
@@ -34,16 +34,16 @@ pub struct Margin {
 
 /// A time or duration of a deviation.
 #[derive(Clone, Copy)]
-enum Field {
+pub(crate) enum Field {
     Begins,
     Lasts,
     Late,
 }
 
 impl Field {
-    const ALL: [Field; 3] = [Field::Begins, Field::Lasts, Field::Late];
+    pub(crate) const ALL: [Field; 3] = [Field::Begins, Field::Lasts, Field::Late];
 
-    fn of(self, deviation: &mut Deviation) -> Option<&mut Duration> {
+    pub(crate) fn of(self, deviation: &mut Deviation) -> Option<&mut Duration> {
         match (self, deviation) {
             (Field::Begins, deviation) => deviation.at_mut(),
             (Field::Late, Deviation::Message(MessageFault { fate: Fate::Delayed { by }, .. })) => {
@@ -52,6 +52,13 @@ impl Field {
             (Field::Late, _) | (Field::Lasts, Deviation::Request { .. }) => None,
             (Field::Lasts, deviation) => deviation.lasts_mut(),
         }
+    }
+
+    /// A copy of a deviation that has this field, with another value in it.
+    pub(crate) fn set(self, deviation: &Deviation, value: Duration) -> Deviation {
+        let mut deviation = deviation.clone();
+        *self.of(&mut deviation).expect("it has this field") = value;
+        deviation
     }
 
     fn name(self) -> &'static str {
@@ -136,7 +143,7 @@ impl Search<'_> {
         self.passing.extend(changes);
         Some(Margin {
             deviation: words.to_owned(),
-            field: field.name(),
+            field: field.name().to_owned(),
             from_s: lowest.0.as_secs_f64(),
             to_s: highest.1.map(|_| highest.0.as_secs_f64()),
         })
@@ -173,7 +180,7 @@ impl Search<'_> {
 /// A list in which one value differs.
 fn with(plan: &[Deviation], place: usize, field: Field, value: Duration) -> Vec<Deviation> {
     let mut plan = plan.to_vec();
-    *field.of(&mut plan[place]).expect("it has this field") = value;
+    plan[place] = field.set(&plan[place], value);
     plan
 }
 

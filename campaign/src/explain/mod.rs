@@ -4,24 +4,28 @@
 //! All of this comes from runs that differ a little from the failing one. Their number follows from the number
 //! of their events, so that the explanation of a log is always the same, and takes seconds.
 
-use serde::Serialize;
-use stormglass_replay::{AnyWorld, Divergence, Log, Summary, most_events};
+use serde::{Deserialize, Serialize};
+use stormglass_replay::{AnyWorld, DecisiveSteps, Divergence, Log, Summary, most_events};
 
-use crate::reasons::next_violations;
 use crate::tested::Tested;
 
 mod curve;
 mod margins;
+mod parts;
 mod text;
 
 pub use curve::{Likelihood, Order, TurningPoint};
+pub(crate) use margins::Field;
 pub use margins::Margin;
+pub(crate) use parts::{Content, Explainer, Part};
 
 /// The explanation of a failing run.
 #[derive(Clone, Debug, Serialize)]
 pub struct Explanation {
     /// The violation, the deviations that it takes, and the decisive steps.
     pub summary: Summary,
+    /// The causal chain, without the steps that do not matter.
+    pub chain: DecisiveSteps,
     /// The probability of the same failure if the run continues by chance, from several moments on.
     pub curve: Vec<Likelihood>,
     /// The event with which it became likely, if there is one.
@@ -36,10 +40,13 @@ pub struct Explanation {
     /// The most similar run that passes, if one was found.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub closest: Option<Closest>,
+    /// Some parts are missing, since a step did not return in a similar run.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub incomplete: bool,
 }
 
 /// A run that passes, and differs little from one that fails.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Closest {
     /// The difference of its deviations.
     pub change: String,
@@ -47,27 +54,66 @@ pub struct Closest {
     pub divergence: Divergence,
 }
 
-/// Explains the run of a log that fails. `keep_going` is called often; if it returns false, the explanation has
-/// only what is known by then. Returns nothing if the log does not fail.
-pub(crate) fn explain(
-    scenario: Tested<'_>,
-    world: &dyn AnyWorld,
-    log: &Log,
-    keep_going: &(dyn Fn() -> bool + Sync),
-) -> Option<Explanation> {
-    let summary = world.summary_of(log)?;
-    let failing = Failing { world, log, most: most_events(log.expected.event), keep_going };
-    let (margins, closest) = margins::find(&failing);
-    let next = next_violations(world, log);
-    let (curve, turn, orders) = curve::draw(scenario, &failing);
-    Some(Explanation { summary, curve, turn, orders, margins, next, closest })
+/// Explains the run of a log. Returns nothing if it does not fail.
+pub(crate) fn explain(failing: &Failing<'_>) -> Option<Explanation> {
+    let mut explainer = Explainer::of_command(failing.scenario);
+    let mut explanation = Explanation::new(explainer.summary(failing)?);
+    let parts = [Part::Chain, Part::Margins, Part::Next, Part::Curve];
+    for part in parts.into_iter().take_while(|_| (failing.keep_going)()) {
+        explanation.add(explainer.find(part, failing));
+    }
+    Some(explanation)
+}
+
+impl Explanation {
+    fn new(summary: Summary) -> Self {
+        let (chain, curve, turn, orders, margins, next, closest) = Default::default();
+        Explanation {
+            summary,
+            chain,
+            curve,
+            turn,
+            orders,
+            margins,
+            next,
+            closest,
+            incomplete: false,
+        }
+    }
+
+    fn add(&mut self, content: Option<Content>) {
+        match content {
+            Some(Content::Chain(chain)) => self.chain = chain,
+            Some(Content::Margins(margins, closest)) => {
+                (self.margins, self.closest) = (margins, closest)
+            }
+            Some(Content::Next(next)) => self.next = next,
+            Some(Content::Curve(curve, turn, orders)) => {
+                (self.curve, self.turn, self.orders) = (curve, turn, orders)
+            }
+            Some(Content::Summary(_) | Content::Symptoms(_)) | None => self.incomplete = true,
+        }
+    }
 }
 
 /// The run that is explained.
-struct Failing<'w> {
+pub(crate) struct Failing<'w> {
+    scenario: Tested<'w>,
     world: &'w (dyn AnyWorld + 'w),
     log: &'w Log,
     /// Maximum number of events of a run that must fail in the same way.
     most: u64,
+    /// Called often. If it returns false, the explanation has only the results so far.
     keep_going: &'w (dyn Fn() -> bool + Sync),
+}
+
+impl<'w> Failing<'w> {
+    pub(crate) fn new(
+        scenario: Tested<'w>,
+        world: &'w dyn AnyWorld,
+        log: &'w Log,
+        keep_going: &'w (dyn Fn() -> bool + Sync),
+    ) -> Self {
+        Failing { scenario, world, log, most: most_events(log.expected.event), keep_going }
+    }
 }

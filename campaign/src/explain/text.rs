@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use stormglass_replay::Form;
+use stormglass_replay::{DecisiveSteps, Form};
 use stormglass_simulator::span_in_words;
 
 use super::{Closest, Explanation, Likelihood, Margin, Order, TurningPoint};
@@ -15,7 +15,33 @@ impl Explanation {
     /// The explanation as text.
     pub fn text(&self, form: Form) -> String {
         let mut text = self.summary.lines(form).join("\n") + "\n";
-        let Explanation { curve, turn, orders, margins, next, closest, .. } = self;
+        self.write_curve(&mut text);
+        self.write_margins(&mut text);
+        self.write_chain(&mut text);
+        if !self.next.is_empty() {
+            let _ = writeln!(text, "\nThe same run then violates: {}", self.next.join("; "));
+        }
+        if self.incomplete {
+            text.push_str("\nSome parts are missing: in a similar run, a step does not return.\n");
+        }
+        text
+    }
+
+    /// Writes the chain if it is longer than that of the summary, and the steps that it leaves out.
+    fn write_chain(&self, text: &mut String) {
+        let DecisiveSteps { steps, irrelevant } = &self.chain;
+        if steps.len() > self.summary.steps.len() {
+            let _ = writeln!(text, "\nThe decisive steps:\n  {}", steps.join("\n  "));
+        }
+        if !irrelevant.is_empty() {
+            let numbers: Vec<_> = irrelevant.iter().map(usize::to_string).collect();
+            let numbers = numbers.join(", ");
+            let _ = writeln!(text, "\nIt also fails without any one of these steps: {numbers}");
+        }
+    }
+
+    fn write_curve(&self, text: &mut String) {
+        let Explanation { curve, turn, orders, .. } = self;
         if let (Some(first), Some(last)) = (curve.first(), curve.last()) {
             let bars: String = curve.iter().map(bar).collect();
             let _ = writeln!(
@@ -50,6 +76,10 @@ impl Explanation {
                 100.0 * passing
             );
         }
+    }
+
+    fn write_margins(&self, text: &mut String) {
+        let Explanation { margins, closest, .. } = self;
         if !margins.is_empty() {
             text.push_str("\nIt still fails like this if\n");
         }
@@ -65,10 +95,6 @@ impl Explanation {
                 divergence.alike, divergence.here, divergence.there
             );
         }
-        if !next.is_empty() {
-            let _ = writeln!(text, "\nThe same run then violates: {}", next.join("; "));
-        }
-        text
     }
 }
 
@@ -82,7 +108,7 @@ fn percent(likelihood: &Likelihood) -> String {
 
 fn in_words(margin: &Margin) -> String {
     let Margin { field, from_s, to_s, .. } = margin;
-    let (verb, any, least, most) = match *field {
+    let (verb, any, least, most) = match field.as_str() {
         "begins" => ("begins", "at any time", "after", "before"),
         "lasts" => ("lasts", "any time", "at least", "at most"),
         _ => ("is late", "by any time", "by at least", "by at most"),

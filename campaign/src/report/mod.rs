@@ -5,15 +5,17 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 use stormglass_replay::Summary;
-use stormglass_simulator::{Difference, NO_PANIC, STEP_RETURNS, Signature, Tally, UNDECIDED};
+use stormglass_simulator::{Difference, Signature, Tally, UNDECIDED};
 
 use crate::Options;
 use crate::journal::Searched;
 use crate::novelty::Novelty;
 use crate::recovery::Recovery;
 use crate::search::End;
+use crate::symptoms::Symptoms;
 use crate::tested::Tested;
 
+mod causes;
 mod coverage;
 mod text;
 
@@ -117,6 +119,9 @@ pub struct Found {
     /// probably one cause.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub next: Vec<String>,
+    /// Further signs by which [`Report::causes`] groups it.
+    #[serde(default, skip_serializing_if = "Symptoms::is_empty")]
+    pub symptoms: Symptoms,
     /// The summary of the shrunk run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub summary: Option<Summary>,
@@ -164,17 +169,10 @@ impl Found {
             difference: None,
             trouble: None,
             next: Vec::new(),
+            symptoms: Symptoms::default(),
             summary: None,
             story: Vec::new(),
         }
-    }
-
-    /// True if both probably have one cause.
-    fn has_cause_of(&self, other: &Found) -> bool {
-        // Panics at two places, and two steps that never return, have little in common.
-        let is_same =
-            self.property == other.property && ![NO_PANIC, STEP_RETURNS].contains(&&*self.property);
-        is_same || self.next.contains(&other.signature) || other.next.contains(&self.signature)
     }
 
     pub(crate) fn set_shrunk(
@@ -234,25 +232,6 @@ impl Report {
             && report.missed().next().is_none()
             && report.mostly_undecided().is_none();
         report
-    }
-
-    /// For each failure, the position of the first one that probably has the same cause. That is so if both
-    /// violate one property, or if one is violated after the other in some run.
-    pub fn causes(&self) -> Vec<usize> {
-        let mut causes: Vec<usize> = (0..self.failures.len()).collect();
-        for (nth, one) in self.failures.iter().enumerate() {
-            for (place, other) in self.failures[..nth].iter().enumerate() {
-                let (first, last) =
-                    (causes[nth].min(causes[place]), causes[nth].max(causes[place]));
-                if first != last && one.has_cause_of(other) {
-                    causes
-                        .iter_mut()
-                        .filter(|cause| **cause == last)
-                        .for_each(|cause| *cause = first);
-                }
-            }
-        }
-        causes
     }
 
     /// The `sometimes` properties that no seed showed.

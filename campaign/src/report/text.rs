@@ -177,6 +177,10 @@ impl Report {
                 "FAILED: nothing is violated, but {unseen} properties that should be seen sometimes never \
                  were"
             ),
+            (false, failures @ 2.., _) => {
+                let causes = counted(self.cause_count() as u64, "cause");
+                format!("FAILED: {failures} distinct failures, probably {causes}")
+            }
             (false, ..) => "FAILED".to_owned(),
         }
     }

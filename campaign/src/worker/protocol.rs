@@ -5,7 +5,7 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 use stormglass_simulator::{FatalStep, Outcome};
 
-use crate::reasons::Reasons;
+use crate::explain::{Content, Part};
 use crate::report::ShrunkSize;
 use crate::share::Share;
 
@@ -35,8 +35,8 @@ pub(crate) enum Order {
         /// The first attempt whose deviations are reported.
         reported_from: u64,
     },
-    /// Find the reasons of the failure in a log, in JSON.
-    Explain(String),
+    /// Find a part of the explanation of a log, in JSON.
+    Explain(Part, String),
 }
 
 /// A run.
@@ -76,8 +76,10 @@ pub(crate) enum Answer {
     Better(String),
     /// The deviations of the shrunk run, in JSON. Nothing if the run does not fail.
     Shrunk(Option<(String, ShrunkSize)>),
-    /// The reasons of a failure.
-    Explained(Box<Reasons>),
+    /// Another run for an explanation begins.
+    Explaining,
+    /// A part of an explanation. Nothing if the log makes no sense.
+    Explained(Option<Box<Content>>),
 }
 
 /// A seed that was run.

@@ -18,7 +18,7 @@ use super::process::GRACE;
 use super::protocol::{Answer, Ended, MARK, Order, Subject};
 use crate::check;
 use crate::clock::Stopwatch;
-use crate::reasons::Reasons;
+use crate::explain::{Content, Failing, Part};
 use crate::report::ShrunkSize;
 use crate::share::Share;
 use crate::shrink::{Observer, ShrunkLog, shrink_plan};
@@ -103,7 +103,7 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>) {
                 let shrunk = shrunk(scenario, seed, &deviations, attempts, &observer);
                 answer(&Answer::Shrunk(shrunk));
             }
-            Order::Explain(log) => answer(&Answer::Explained(reasons(scenario, log).into())),
+            Order::Explain(part, log) => answer(&Answer::Explained(explain(scenario, part, log))),
             Order::Check { seeds, nth } => {
                 answer(&Answer::Checked(check::run(scenario, seeds, nth)))
             }
@@ -157,12 +157,15 @@ fn trace(scenario: Tested<'_>, task: &Task, subject: &Subject) -> Option<(u64, O
     Some((seed, world.report(run, &mut report)))
 }
 
-/// The reasons of the failure in a log; none if the log makes no sense.
-fn reasons(scenario: Tested<'_>, log: String) -> Reasons {
+/// A part of the explanation of a log; none if the log makes no sense.
+fn explain(scenario: Tested<'_>, part: Part, log: String) -> Option<Box<Content>> {
     let world = &*scenario.scenario().world(false);
-    let raw = RawLog::parse(PathBuf::new(), log.into_bytes());
-    let log = raw.and_then(|raw| world.read(&raw));
-    log.map(|log| Reasons::find(world, &log)).unwrap_or_default()
+    let log = world.read(&RawLog::parse(PathBuf::new(), log.into_bytes()).ok()?).ok()?;
+    let keep_going = || {
+        answer(&Answer::Explaining);
+        !STOP.load(Ordering::Relaxed)
+    };
+    Some(Box::new(part.find(&Failing::new(scenario, world, &log, &keep_going))))
 }
 
 /// Shrinks a failing run.

@@ -7,9 +7,11 @@ use super::examine::{Examined, examine};
 use super::launch::{Launch, Task};
 use super::process::{Polled, Shown, Worker};
 use super::protocol::{Answer, Order, Subject};
+use crate::explain::{Explainer, Failing};
 use crate::reasons::Reasons;
 use crate::report::ShrunkSize;
 use crate::search::Processes;
+use crate::tested::Tested;
 
 /// Shrinks failing runs in a worker: a machine may loop or abort with one of the many lists of
 /// deviations that are tried.
@@ -97,15 +99,17 @@ impl<'p> Shrinker<'p> {
     }
 
     /// The reasons of a failure that was shrunk. Finds them in this process if there is no worker.
-    pub(crate) fn reasons(&mut self, world: &dyn AnyWorld, log: &Log) -> Reasons {
-        let limit = self.step_limit;
-        let start = || Worker::start(self.launch?, &self.task, limit, Shown::Nothing);
-        let Some(mut worker) = self.worker.take().or_else(start) else {
-            return Reasons::find(world, log);
-        };
-        let reasons = Reasons::ask(&mut worker, world, log, limit);
-        self.worker = reasons.is_some().then_some(worker);
-        reasons.unwrap_or_default()
+    pub(crate) fn reasons(
+        &mut self,
+        scenario: Tested<'_>,
+        world: &dyn AnyWorld,
+        log: &Log,
+    ) -> Reasons {
+        let (task, worker) = (self.task.clone(), self.worker.take());
+        let mut explainer = Explainer { launch: self.launch, task, limit: self.step_limit, worker };
+        let reasons = Reasons::find(&mut explainer, &Failing::new(scenario, world, log, &|| true));
+        self.worker = explainer.worker;
+        reasons
     }
 
     /// Returns the result of the worker, or the attempts up to its loss.

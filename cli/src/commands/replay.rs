@@ -13,9 +13,9 @@ use crate::session::Session;
 
 #[derive(Serialize)]
 struct Replayed<'r> {
-    /// The reasons for the violation, as text.
+    /// The summary of the violation, as text.
     #[serde(skip)]
-    reasons: Vec<String>,
+    summary: Vec<String>,
     #[serde(flatten)]
     replay: &'r campaign::Replay,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -49,10 +49,10 @@ pub(crate) fn replay_opened(
         true => None,
         false => log.scenario.summary(&log.raw)?,
     };
-    let reasons = summary.map(|summary| summary.reasons(session.form(false)));
+    let summary = summary.map(|summary| summary.lines(session.form(false)));
     let replayed = Replayed {
         replay: &replay,
-        reasons: reasons.unwrap_or_default(),
+        summary: summary.unwrap_or_default(),
         story: arguments.story.then_some(&replay.story),
         steps: (arguments.story && session.json).then(|| replay.timeline.steps()),
     };
@@ -98,15 +98,17 @@ fn text(log: &Opened, replayed: &Replayed, arguments: &Replay, repair: Option<&s
              static hash maps, addresses and process ids"
         );
     }
-    let lines = replayed.reasons.iter().map(String::as_str);
     let (deviations, events) =
         (counted(*deviations as u64, "deviation"), counted(*events, "event"));
     let _ = writeln!(text, "  {title}, {deviations}, {events}, chain {chain}");
     let _ = match signature {
+        Some(_) if !replayed.summary.is_empty() => {
+            writeln!(text, "  {}", replayed.summary.join("\n"))
+        }
         Some(signature) => writeln!(text, "  VIOLATED: {signature}"),
         None => writeln!(text, "  everything held"),
     };
-    for line in replayed.replay.stack.iter().flat_map(|stack| stack.lines()).chain(lines) {
+    for line in replayed.replay.stack.iter().flat_map(|stack| stack.lines()) {
         let _ = writeln!(text, "{line}");
     }
     if *verdict == "absent" {

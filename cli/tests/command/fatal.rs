@@ -44,6 +44,8 @@ fn a_campaign_continues_after_a_step_that_never_returns() {
         assert!(out.starts_with("exact: the very same run"), "{out}");
         let (output, _, errors) = run(&["shrink", log], folder.path());
         assert_eq!((output.status.code(), errors.lines().count()), (Some(2), 1), "{errors}");
+        let (output, _, errors) = run(&["explain", log], folder.path());
+        assert!(output.status.code() == Some(2) && errors.contains("never returns"), "{errors}");
         let seed = found["seed"].to_string();
         let (output, out, _) = run(&["run", scenario, "--seed", &seed], folder.path());
         assert!(output.status.code() == Some(1) && out.contains(detail), "{out}");
@@ -51,7 +53,7 @@ fn a_campaign_continues_after_a_step_that_never_returns() {
 }
 
 #[test]
-fn a_campaign_continues_after_shrinking_has_ended_a_worker() {
+fn shrinking_and_explaining_continue_after_a_similar_run_has_ended_a_worker() {
     for (scenario, symptom) in [("hidden-loop", "no end after 1s"), ("hidden-abort", "signal")] {
         let folder = tempdir().expect("a folder");
         let campaign = ["campaign", scenario, "--seeds", "0..20", "--json"];
@@ -70,6 +72,11 @@ fn a_campaign_continues_after_shrinking_has_ended_a_worker() {
             let (_, out, errors) = run(&["replay", log], folder.path());
             assert!(out.starts_with("exact: the very same run"), "{out}{errors}");
         }
+        let log = found["log"].as_str().expect("the failure has a log");
+        let (output, out, errors) = run(&["explain", log], folder.path());
+        assert_eq!(output.status.code(), Some(0), "{out}{errors}");
+        assert!(out.starts_with("VIOLATED: the sum is small: it is "), "{out}");
+        assert!(out.contains("Some parts are missing"), "{out}");
     }
 }
 
