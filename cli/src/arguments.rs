@@ -320,7 +320,8 @@ pub(crate) struct Explain {
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Prints each step with its effects and the states of all nodes, and reads a command from standard \
-input: Enter for the next step, /WORD for the next one with a word, h for all commands.")]
+input: Enter for the next step, /WORD for the next one with a word, b state NAME for a breakpoint, \
+r to run to it, h for all commands.")]
 pub(crate) struct Walk {
     /// Log of the run, .json or .bin.
     pub(crate) log: PathBuf,

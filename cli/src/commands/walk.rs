@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 use std::io::BufRead;
 
+use stormglass_campaign::Replay;
 use stormglass_replay::{NodeState, Step, Timeline};
 
 use crate::arguments::Walk;
@@ -11,12 +12,19 @@ use crate::log::Opened;
 use crate::problem::Problem;
 use crate::session::Session;
 
+mod breakpoint;
+
+use breakpoint::Breakpoint;
+
 const KEYS: &str = "\
 Enter or n  the next step            p  the step before
 c           its cause                v  the violation
 NUMBER      the step of this number
 /WORD       the next step with this word: a kind of message, a state, a node, a fault
 ?WORD       the same, backwards
+b message KIND, b state NAME, b property NAME   add a breakpoint
+r           run to a breakpoint      R  the same, backwards
+b           list the breakpoints     d  delete them
 f           effects in full or not   q  the end";
 
 /// A command of the user.
@@ -27,9 +35,14 @@ enum Move {
     Violation,
     /// Finds a word, forwards or backwards.
     Find(String, bool),
+    /// Adds the breakpoint with this description.
+    Break(String),
+    List,
+    Delete,
+    /// Runs to a breakpoint, forwards or backwards.
+    Run(bool),
     Full,
     Help,
-    End,
 }
 
 pub(crate) fn walk(
@@ -47,56 +60,110 @@ pub(crate) fn walk(
     let log = Opened::open(session, &arguments.log, false)?;
     let replay = log.scenario.replay(&log.raw)?;
     let steps = replay.timeline.steps();
-    let Some(last) = steps.len().checked_sub(1) else {
+    if steps.is_empty() {
         return Err(Problem::new(format!("{}: its run has no steps", arguments.log.display())));
-    };
+    }
     let signature = replay.signature.as_deref().unwrap_or("nothing");
     session.screen.text(format!("{}: violates {signature}\n{KEYS}", log.title()));
-    let (mut at, mut full, mut latest) = (0, false, None);
-    loop {
-        session.screen.text(shown(&replay.timeline, &steps[at], full));
-        session.screen.flush();
-        let mut line = String::new();
-        if session.interrupt.is_raised() || input.read_line(&mut line).unwrap_or(0) == 0 {
-            break;
-        }
-        let found = match read(line.trim(), &mut latest) {
-            None => Err("h lists all commands".to_owned()),
-            Some(Move::End) => break,
-            Some(Move::Help) => Err(KEYS.to_owned()),
-            Some(Move::Full) => {
-                full = !full;
-                Ok(at)
+    Walker { replay: &replay, steps, at: 0, full: false, breakpoints: Vec::new() }
+        .interact(session, input);
+    Ok(Exit::of(true))
+}
+
+/// A position in a run.
+struct Walker<'r> {
+    replay: &'r Replay,
+    /// At least one step.
+    steps: Vec<Step<'r>>,
+    at: usize,
+    full: bool,
+    breakpoints: Vec<Breakpoint>,
+}
+
+impl Walker<'_> {
+    /// Prints steps and carries out commands until the input ends.
+    fn interact(&mut self, session: &mut Session, input: &mut dyn BufRead) {
+        let mut latest = None;
+        loop {
+            session.screen.text(shown(&self.replay.timeline, &self.steps[self.at], self.full));
+            session.screen.flush();
+            let mut line = String::new();
+            if session.interrupt.is_raised()
+                || input.read_line(&mut line).unwrap_or(0) == 0
+                || line.trim() == "q"
+            {
+                return;
             }
-            Some(Move::By(by)) => Ok(at.saturating_add_signed(by).min(last)),
-            Some(Move::Violation) => Ok(last),
-            Some(Move::To(number)) => {
-                let place = steps.iter().position(|step| step.number == number);
-                place.ok_or_else(|| {
-                    format!("steps are {} to {}", steps[0].number, steps[last].number)
-                })
+            let message = match read(line.trim(), &mut latest) {
+                Some(command) => self.carry_out(command).unwrap_or_else(Some),
+                None => Some("h lists all commands".to_owned()),
+            };
+            if let Some(message) = message {
+                session.screen.text(message);
             }
-            Some(Move::Cause) => {
-                let cause = steps[at].causes.first();
-                let place =
-                    cause.and_then(|cause| steps.iter().position(|one| one.number == *cause));
-                place.ok_or_else(|| "nothing caused it".to_owned())
-            }
-            Some(Move::Find(word, forwards)) => {
-                let has = |place: &usize| has_word(&steps[*place], &word);
-                let found = match forwards {
-                    true => (at + 1..=last).find(has),
-                    false => (0..at).rev().find(has),
-                };
-                found.ok_or_else(|| format!("no further step has {word:?}"))
-            }
-        };
-        match found {
-            Ok(place) => at = place,
-            Err(message) => session.screen.text(message),
         }
     }
-    Ok(Exit::of(true))
+
+    /// Carries out a command. Returns its message, if it has one.
+    fn carry_out(&mut self, command: Move) -> Result<Option<String>, String> {
+        match command {
+            Move::By(by) => self.at = self.at.saturating_add_signed(by).min(self.steps.len() - 1),
+            Move::To(number) => self.go_to(number)?,
+            Move::Cause => {
+                self.go_to(*self.steps[self.at].causes.first().ok_or("nothing caused it")?)?
+            }
+            Move::Violation => {
+                self.go_to(self.replay.timeline.violating_step().ok_or("nothing is violated")?)?
+            }
+            Move::Find(word, forwards) => {
+                let found = self.find(forwards, |step| has_word(step, &word));
+                self.at = found.ok_or_else(|| format!("no further step has {word:?}"))?;
+            }
+            Move::Break(text) => {
+                self.breakpoints.push(Breakpoint::new(&text, self.replay, &self.steps)?);
+                return Ok(Some(self.list()));
+            }
+            Move::List => return Ok(Some(self.list())),
+            Move::Delete => self.breakpoints.clear(),
+            Move::Run(forwards) => {
+                let found = self.find(forwards, |step| self.breakpoint_at(step).is_some());
+                self.at = found.ok_or("no further step has a breakpoint")?;
+                let breakpoint = self.breakpoint_at(&self.steps[self.at]);
+                return Ok(breakpoint.map(|breakpoint| format!("stopped at {breakpoint}")));
+            }
+            Move::Full => self.full = !self.full,
+            Move::Help => return Ok(Some(KEYS.to_owned())),
+        }
+        Ok(None)
+    }
+
+    fn go_to(&mut self, number: usize) -> Result<(), String> {
+        let [first, last] = [0, self.steps.len() - 1].map(|place| self.steps[place].number);
+        let place = self.steps.iter().position(|step| step.number == number);
+        self.at = place.ok_or_else(|| format!("steps are {first} to {last}"))?;
+        Ok(())
+    }
+
+    /// The position of the nearest matching step in a direction.
+    fn find(&self, forwards: bool, matches: impl Fn(&Step<'_>) -> bool) -> Option<usize> {
+        let matches = |place: &usize| matches(&self.steps[*place]);
+        match forwards {
+            true => (self.at + 1..self.steps.len()).find(matches),
+            false => (0..self.at).rev().find(matches),
+        }
+    }
+
+    fn breakpoint_at(&self, step: &Step<'_>) -> Option<&Breakpoint> {
+        self.breakpoints.iter().find(|breakpoint| breakpoint.stops_at(step))
+    }
+
+    fn list(&self) -> String {
+        let all: Vec<_> = self.breakpoints.iter().map(Breakpoint::to_string).collect();
+        match all.is_empty() {
+            true => "no breakpoints".to_owned(),
+            false => format!("breakpoints: {}", all.join("; ")),
+        }
+    }
 }
 
 /// Reads a command. `/` and `?` alone repeat the latest search.
@@ -109,6 +176,9 @@ fn read(line: &str, latest: &mut Option<String>) -> Option<Move> {
             latest.clone().map_or(Move::Help, |word| Move::Find(word, line.starts_with('/'))),
         );
     }
+    if let Some(text) = line.strip_prefix("b ") {
+        return Some(Move::Break(text.trim().to_owned()));
+    }
     Some(match line {
         "" | "n" => Move::By(1),
         "p" => Move::By(-1),
@@ -116,7 +186,10 @@ fn read(line: &str, latest: &mut Option<String>) -> Option<Move> {
         "v" => Move::Violation,
         "f" => Move::Full,
         "h" => Move::Help,
-        "q" => Move::End,
+        "b" => Move::List,
+        "d" => Move::Delete,
+        "r" => Move::Run(true),
+        "R" => Move::Run(false),
         number => Move::To(number.parse().ok()?),
     })
 }

@@ -19,6 +19,7 @@ mod prove;
 mod repair;
 mod shapes;
 mod story;
+mod terminal;
 
 use std::ffi::OsString;
 use std::path::Path;
