@@ -48,6 +48,7 @@ pub struct Arguments {
 pub enum Command {
     Shrinking(Shrinking),
     Hunts(Hunts),
+    Causes(Causes),
     /// Does the work of a row once; for valgrind.
     #[command(hide = true)]
     RunOnce {
@@ -123,6 +124,23 @@ pub struct Hunts {
     pub json: bool,
 }
 
+/// Measure the grouping of failures: plant random sets of Raft bugs, and count the reported causes
+#[derive(Debug, Args)]
+pub struct Causes {
+    /// Number of bugs in each campaign
+    #[arg(long, value_name = "N", default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..=3))]
+    pub bugs: u8,
+    /// Number of campaigns that find all their bugs
+    #[arg(long, value_name = "N", default_value_t = 20)]
+    pub campaigns: usize,
+    /// Seed that draws the bugs, and the seeds of their campaigns
+    #[arg(long, value_name = "SEED", default_value_t = 0)]
+    pub seed: u64,
+    /// Print one JSON object instead of the table
+    #[arg(long)]
+    pub json: bool,
+}
+
 const EXAMPLES: &str = "\
 Examples:
   cargo run --release -p stormglass-bench
@@ -131,7 +149,8 @@ Examples:
   cargo run --release -p stormglass-bench -- --json > figures.json
   cargo run --release -p stormglass-bench -- --write docs/performance.md
   cargo run --release -p stormglass-bench -- shrinking
-  cargo run --release -p stormglass-bench -- hunts";
+  cargo run --release -p stormglass-bench -- hunts
+  cargo run --release -p stormglass-bench -- causes";
 
 const SHRINKING_EXAMPLES: &str = "\
 Examples:

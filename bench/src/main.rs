@@ -1,5 +1,6 @@
 //! Measurements of this project: the cost of a run (docs/performance.md), how fast the search finds bugs
-//! (docs/planted-bugs.md), and how well failures shrink (docs/shrinking.md).
+//! (docs/planted-bugs.md), how well failures shrink (docs/shrinking.md), and how well they are grouped by cause
+//! (docs/replay.md).
 //!
 //! # Invariants
 //!
@@ -11,6 +12,7 @@
 
 mod arguments;
 mod bugs;
+mod causes;
 mod choice;
 #[cfg(test)]
 #[path = "../../cli/examples/counter/scenario.rs"]
@@ -55,6 +57,7 @@ fn main() -> ExitCode {
         }
         Some(Command::Shrinking(arguments)) => shrinking::run(arguments),
         Some(Command::Hunts(arguments)) => hunts::run(arguments).map(|()| ExitCode::SUCCESS),
+        Some(Command::Causes(arguments)) => causes::run(arguments).map(|()| ExitCode::SUCCESS),
         None if arguments.list => {
             println!("{}", report::names().join("\n"));
             Ok(ExitCode::SUCCESS)
