@@ -86,6 +86,7 @@ mod second;
 mod share;
 mod shrink;
 mod stalls;
+mod symptoms;
 mod tested;
 mod traced;
 mod triage;
@@ -120,6 +121,7 @@ pub use search::campaign;
 pub use shrink::{Shrunk, shrink};
 pub use stormglass_replay::{Catalogue, Planted};
 pub use stormglass_simulator::{NOT_DETERMINISTIC, Signature};
+pub use symptoms::Symptoms;
 #[doc(hidden)]
 pub use tested::Tested;
 pub use words::{counted, quoted, title};
