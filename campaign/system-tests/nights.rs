@@ -198,7 +198,8 @@ fn ci_servers_get_new_failures_as_errors_and_known_ones_as_skipped() {
 
 #[test]
 fn a_known_failure_that_ends_the_search_fails_each_night() {
-    let (project, night) = (Project::with_bugs("spins"), format!("{NIGHT} --shrink-attempts 5"));
+    let (project, night) =
+        (Project::with_bugs("spins"), format!("{NIGHT} --seeds 0..7 --jobs 1 --shrink-attempts 5"));
     project.run(&night).exits(1).prints("1 new failure");
     project.run(&night).exits(1).prints("No new failure").prints("bank: ended early");
 }
