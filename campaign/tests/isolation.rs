@@ -72,7 +72,7 @@ fn a_test_leaves_isolated_runs_to_another_process() {
     let failed = catch_unwind(|| check(&small, 0..50)).expect_err("some sum is large");
     // In the other process there is no message.
     let text = failed.downcast::<String>().unwrap_or_else(|end| resume_unwind(end));
-    let test = "cargo test a_test_leaves_isolated_runs_to_another_process -- --exact";
+    let test = "cargo test isolation::a_test_leaves_isolated_runs_to_another_process -- --exact";
     for part in ["VIOLATED: sums are small", "is asked: ", test] {
         assert!(text.contains(part), "{part} is not in:\n{text}");
     }

@@ -8,6 +8,7 @@ mod environment;
 mod expected;
 mod explain;
 mod findings;
+mod isolation;
 mod processes;
 mod scripted;
 mod shrinking;

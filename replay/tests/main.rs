@@ -1,6 +1,8 @@
 //! Tests of logs, stories and pictures.
 
+mod connections;
 mod files;
+mod isolation;
 mod pictures;
 mod repetitions;
 mod round_trip;
