@@ -37,3 +37,11 @@ fn many_groups_satisfy_all_properties() {
     let report = report(raft::Many::NAME, SEEDS_OF_MANY);
     assert!(report.passed && report.known.is_empty(), "{report}");
 }
+
+#[test]
+fn a_leader_whose_disk_stays_slow_may_lag_behind_its_clients() {
+    let registry = Registry::new().with_list(raft::list());
+    let scenario = registry.find("raft-snapshots").and_then(|entry| entry.build(None));
+    let run = scenario.expect("it is listed").run(4_150, false);
+    assert_eq!(run.signature, None);
+}

@@ -75,6 +75,7 @@ impl Ghost {
                     let terms = group.witnesses.iter().map(|witness| witness.seen.term);
                     group.term_at_heal = terms.max().unwrap_or(0);
                     group.asked_at_heal = group.asked_to_stand;
+                    group.committed_at_heal = group.history.last();
                 }
             }
             _ => {}

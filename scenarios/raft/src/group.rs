@@ -37,6 +37,8 @@ pub struct Group {
     /// time.
     pub term_at_heal: Term,
     pub asked_at_heal: u64,
+    /// The last committed index at the end of the fault phase.
+    pub committed_at_heal: u64,
     /// Number of requests to start an election.
     pub asked_to_stand: u64,
     pub findings: Findings,
@@ -128,6 +130,7 @@ impl Group {
             committed_in: None,
             term_at_heal: 0,
             asked_at_heal: 0,
+            committed_at_heal: 0,
             asked_to_stand: 0,
             findings: Findings::default(),
             tally: Tally::default(),

@@ -9,6 +9,7 @@ use stormglass_simulator::{Scenario, Verdict, Violation, World, ensure};
 use super::ghost::Ghost;
 use super::group::quorum;
 use super::host::{Host, Node};
+use super::properties::COMMITTED;
 
 /// A scenario that works with these judges.
 pub trait Judged: Scenario<Machine: Host, Ghost = Ghost> {}
@@ -87,11 +88,21 @@ pub fn leader_elected<S: Judged>(world: &World<'_, S>) -> Verdict {
     })
 }
 
-/// The leader has committed its whole log in its own term, and accepts proposals.
+/// True at the deadline if a leader that stays partly broken has committed new entries in its term. With a slow
+/// disk, it may never catch up with clients that retry.
+fn is_overloaded<S: Judged>(world: &World<'_, S>, leader: &Node, group: usize) -> bool {
+    let ghost = &world.ghost().groups[group];
+    world.calm() >= Some(COMMITTED)
+        && world.core().all(|node| node != leader.id())
+        && leader.commit_index() > ghost.committed_at_heal
+        && leader.log().term_at(leader.commit_index()) == Some(leader.current_term())
+}
+
+/// The leader has committed its whole log in its own term, unless it is overloaded, and accepts proposals.
 pub fn commit_in_time<S: Judged>(world: &World<'_, S>) -> Verdict {
     everywhere(world, |group| {
         let ready = leader(world, group).is_some_and(|raft| {
-            raft.commit_index() == raft.log().last_index()
+            (raft.commit_index() == raft.log().last_index() || is_overloaded(world, raft, group))
                 && raft.log().last_term() == raft.current_term()
                 && raft.configuration().is_voter(raft.id())
                 && raft.leadership().transfer_target().is_none()
