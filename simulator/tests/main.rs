@@ -4,6 +4,7 @@ mod allocation;
 mod clients;
 mod clock_origin;
 mod clones;
+mod connections;
 mod crowd;
 mod disk;
 mod futures;
