@@ -28,7 +28,7 @@ impl Account {
     fn pay(&mut self, amount: u64) {
         self.payments += u64::from(!has("forgets"));
         self.fined |= self.overdrawn || has("fines") && amount % 100 == 99;
-        self.overdrawn |= has("overdraws") && amount.is_multiple_of(2);
+        self.overdrawn |= has("is-poor") || has("overdraws") && amount.is_multiple_of(2);
         self.paid_twice |= (has("pays-twice") || self.is_planted) && amount % 50 == 7;
         assert!(!(has("panics") && amount % 50 == 13), "the amount is unlucky");
         if has("kills") && amount == 501 && is_worker() {

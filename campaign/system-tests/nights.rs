@@ -217,3 +217,14 @@ fn a_night_is_kept_if_its_bisection_is_interrupted() {
     night.terminate().exits(1).prints("not bisected");
     assert_eq!(changes(&project.night("fines", 0)), ["as-before no fine"]);
 }
+
+#[test]
+fn a_bug_that_was_fixed_since_does_not_hide_the_commit_of_a_new_one() {
+    let project = Project::with_bugs("");
+    project.git("init -q");
+    project.commit("is-poor");
+    project.bisected("").exits(1);
+    let commits = ["is-poor", "is-poor pays-twice", "is-poor pays-twice", "pays-twice"]
+        .map(|bugs| project.commit(bugs));
+    project.bisected("").exits(1).prints(&format!("introduced by {}", commits[1]));
+}

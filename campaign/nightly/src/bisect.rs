@@ -9,12 +9,18 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_campaign::Stopwatch;
-use stormglass_replay::Verdict;
-use tempfile::TempDir;
+use serde_json::{Value, json};
+use stormglass_campaign::{Signature, Stopwatch};
+use stormglass_replay::{LOG, Place, Verdict, read_text};
+use stormglass_simulator::{Deviation, KnownFailure};
+use tempfile::{NamedTempFile, TempDir};
+
+use crate::finding::signature_of;
 
 /// Limit of the builds for one failure. Without commits that must be skipped, 12 are enough for 1,000.
 const MOST_BUILDS: usize = 24;
+/// Limit of the other failures after which a replay continues.
+const MOST_OTHERS: usize = 8;
 /// Limit of the time of all bisections of a night, since its report waits for them.
 const TIME_LIMIT: Duration = Duration::from_hours(2);
 
@@ -24,7 +30,7 @@ const TIME_LIMIT: Duration = Duration::from_hours(2);
 pub enum Origin {
     /// The first commit in which the log fails.
     Commit(String),
-    /// The candidates, if some do not build or fail in another way first.
+    /// The candidates, if some do not build or panic first.
     OneOf(Vec<String>),
     /// The log also fails in this commit, that of the night before.
     NotAfter(String),
@@ -62,6 +68,32 @@ fn git(folder: &Path, arguments: &[&str]) -> Result<String, String> {
     let output = output.map_err(|error| format!("git: {error}"))?;
     let text = |bytes| String::from_utf8_lossy(bytes).trim().to_owned();
     if output.status.success() { Ok(text(&output.stdout)) } else { Err(text(&output.stderr)) }
+}
+
+/// The part of the output of `replay --json` that decides a commit.
+#[derive(Deserialize)]
+struct Replayed {
+    verdict: String,
+    property: Option<String>,
+    signature: Option<String>,
+}
+
+/// A copy of a log whose run continues after these failures.
+fn continued(log: &Path, known: &[Signature]) -> io::Result<NamedTempFile> {
+    let text = read_text(log, LOG, u32::MAX.into()).map_err(io::Error::other)?;
+    let mut log: Value = serde_json::from_str(&text)?;
+    for signature in known {
+        let deviation = json!(Deviation::<()>::KnownFailure(KnownFailure(signature.clone())));
+        for (list, item) in
+            [("/deviations", deviation), ("/context/places", json!(Place::default()))]
+        {
+            if let Some(Value::Array(list)) = log.pointer_mut(list) {
+                list.push(item);
+            }
+        }
+    }
+    let file = NamedTempFile::with_suffix(".json")?;
+    std::fs::write(&file, log.to_string()).map(|()| file)
 }
 
 /// A second checkout of the current folder's repository. All bisections of a night share it and its build cache.
@@ -136,32 +168,38 @@ impl<'w> Worktree<'w> {
         })
     }
 
-    /// Replays a log in a commit. Goes by the output, since a failed build may have any exit code.
+    /// True if a log fails in a commit. The run continues after other failures, such as bugs that were fixed since.
     fn fails(&self, commit: &str, log: &Path) -> Result<bool, String> {
-        #[derive(Deserialize)]
-        struct Replayed {
-            verdict: String,
-            signature: Option<String>,
-        }
         self.git(&["checkout", "--force", "--detach", commit])?;
-        let (out, errors) = self.replay(log).map_err(|error| format!("sh: {error}"))?;
-        // The build may have printed lines before.
-        let out = format!("\n{out}");
-        match out.rfind("\n{").and_then(|start| serde_json::from_str(&out[start..]).ok()) {
-            Some(Replayed { verdict, .. }) if verdict != Verdict::Absent.name() => Ok(true),
-            Some(Replayed { signature: None, .. }) => Ok(false),
-            Some(Replayed { signature: Some(other), .. }) => {
-                Err(format!("the log violates another property: {other}"))
+        let (mut replayed, mut others) = (self.replay(log)?, Vec::new());
+        while replayed.verdict == Verdict::Absent.name() {
+            let Some((property, text)) = replayed.property.zip(replayed.signature) else {
+                return Ok(false);
+            };
+            let other = signature_of(&property, &text);
+            if others.contains(&other) || others.len() == MOST_OTHERS {
+                return Err(format!("the log violates another property: {other}"));
             }
-            None => {
-                let last = errors.trim_end().lines().last().unwrap_or("no output");
-                Err(format!("the command does not replay the log: {last}"))
-            }
+            others.push(other);
+            replayed =
+                self.replay(continued(log, &others).map_err(|error| error.to_string())?.path())?;
         }
+        Ok(true)
+    }
+
+    /// Replays a log in the worktree. Goes by the output, since a failed build may have any exit code.
+    fn replay(&self, log: &Path) -> Result<Replayed, String> {
+        let (out, errors) = self.run(log).map_err(|error| format!("sh: {error}"))?;
+        // The build may have printed lines before.
+        let start = out.rfind("\n{").unwrap_or_default();
+        serde_json::from_str(&out[start..]).map_err(|_| {
+            let last = errors.trim_end().lines().last().unwrap_or("no output");
+            format!("the command does not replay the log: {last}")
+        })
     }
 
     /// Runs the command, and returns its standard output and its standard error.
-    fn replay(&self, log: &Path) -> io::Result<(String, String)> {
+    fn run(&self, log: &Path) -> io::Result<(String, String)> {
         let (out, errors) = (tempfile::tempfile()?, tempfile::tempfile()?);
         let mut shell = Command::new("sh")
             .args(["-c", &format!("{} replay \"$1\" --json", self.command.trim_end()), "sh"])
