@@ -8,6 +8,7 @@ mod lock;
 mod log;
 mod membership;
 mod queue;
+mod raft;
 mod store;
 
 /// A healthy machine passes all seeds.
