@@ -141,4 +141,12 @@ fn the_chain_leaves_out_a_step_without_which_the_run_fails_as_well() {
         ["2 node 0 timer \"Arm\": has done 0 → 1", "4 node 0 timer \"Fire\": has done 2 → 3"];
     assert_eq!(summary.steps, steps);
     assert_eq!((chain.steps, chain.irrelevant), (summary.steps, vec![3]));
+    assert_eq!(summary.states, ["node 0 [Waiting] has done 3"]);
+
+    let timeline = traps.run(0, true).timeline.expect("it was wanted");
+    let has_light = |irrelevant| {
+        let story = timeline.story_without(irrelevant, Form::default()).join("\n");
+        story.split_once("causal chain").expect("it fails").1.contains("Light")
+    };
+    assert!(has_light(&[]) && !has_light(&summary.irrelevant));
 }

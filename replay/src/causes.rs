@@ -67,6 +67,11 @@ pub(crate) enum LeadsTo {
 impl Chain {
     /// The chain of a run; empty if no property was violated.
     pub(crate) fn of(trace: &Trace) -> Chain {
+        Chain::without(trace, &[])
+    }
+
+    /// The same, if the changes of nodes in the steps with these numbers are known not to matter.
+    pub(crate) fn without(trace: &Trace, irrelevant: &[usize]) -> Chain {
         let mut chain = Chain {
             paths: Vec::new(),
             members: BTreeSet::new(),
@@ -74,7 +79,10 @@ impl Chain {
             cut_short: trace.forgotten > 0,
         };
         let Some(violation) = &trace.violation else { return chain };
-        let changes = changes(trace);
+        let mut changes = changes(trace);
+        for of_place in changes.values_mut() {
+            of_place.retain(|number| !irrelevant.contains(&(number + 1)));
+        }
         let latest = |place: Place, before: usize| -> Option<usize> {
             let of_place = changes.get(&place)?;
             let end = of_place.partition_point(|number| *number < before);

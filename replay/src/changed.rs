@@ -1,5 +1,7 @@
 //! The parts of a node's description that a step has changed.
 
+use std::collections::BTreeSet;
+
 use crate::trace::Snapshot;
 
 /// Describes how a node changed: `committed up to 12 → 13; becomes Leader`. Empty if it did not.
@@ -23,9 +25,14 @@ pub(crate) fn changed(before: &Snapshot, after: &Snapshot) -> String {
 
 /// Longer lists are reduced to the part that differs.
 const LONGEST: usize = 48;
+/// Maximum number of nested structs that are compared field by field.
+const DEEPEST: usize = 4;
 
 /// Two clauses that begin with so many equal words, as `committed up to 12 → 13`.
 fn difference(then: &str, now: &str, same: usize) -> String {
+    if let Some(changes) = changed_fields(then, now, DEEPEST) {
+        return changes;
+    }
     let [then, now] = [then, now].map(|text| text.split(' ').collect::<Vec<_>>());
     let length = |words: &[&str]| words.iter().map(|word| word.len() + 1).sum::<usize>();
     if length(&then[same..]).max(length(&now[same..])) <= LONGEST {
@@ -44,6 +51,45 @@ fn difference(then: &str, now: &str, same: usize) -> String {
     let [then, now] = [&then[begin..then.len() - last], &now[first..now.len() - last]];
     let or_nothing = |text: String| if text.is_empty() { "nothing".to_owned() } else { text };
     format!("{subject} … {} → {}", or_nothing(then.join(" ")), or_nothing(now.join(" ")))
+}
+
+/// The fields that differ in two long values of the same struct: `balance 3 → 2; owner None → Some(1)`.
+fn changed_fields(then: &str, now: &str, depth: usize) -> Option<String> {
+    let depth = depth.checked_sub(1).filter(|_| then.len().max(now.len()) > LONGEST)?;
+    let [then, now] = [then, now].map(|text| text.strip_suffix(" }")?.split_once(" { "));
+    let ((name, then), (new_name, now)) = then.zip(now)?;
+    let (then, now, mut changes) = (clauses(then), clauses(now), Vec::new());
+    if name != new_name || then.len() != now.len() {
+        return None;
+    }
+    for (then, now) in then.into_iter().zip(now).filter(|(then, now)| then != now) {
+        let (field, then) = then.split_once(": ")?;
+        let now = now.strip_prefix(field)?.strip_prefix(": ")?;
+        let inner = changed_fields(then, now, depth).or_else(|| changed_items(then, now));
+        changes.push(format!("{field} {}", inner.unwrap_or_else(|| format!("{then} → {now}"))));
+    }
+    Some(changes.join("; "))
+}
+
+/// The items that differ in two long lists or maps: `loses 1: Open, gains 2: Open`.
+fn changed_items(then: &str, now: &str) -> Option<String> {
+    let is_long = then.len().max(now.len()) > LONGEST;
+    let [then, now] = [then, now]
+        .map(|text| Some(clauses(text.strip_prefix(['[', '{'])?.strip_suffix([']', '}'])?)));
+    let (then, now) = then.zip(now).filter(|_| is_long)?;
+    let [lost, gained] = [(&then, &now), (&now, &then)].map(|(these, others)| {
+        let others = BTreeSet::from_iter(others);
+        Vec::from_iter(these.iter().filter(|item| !others.contains(item)).copied())
+    });
+    match (&lost[..], &gained[..]) {
+        ([], []) => None,
+        ([], _) => Some(format!("gains {}", gained.join(", "))),
+        (_, []) => Some(format!("loses {}", lost.join(", "))),
+        ([then], [now]) if let Some(fields) = changed_fields(then, now, 1) => {
+            Some(format!("{} {fields}", now.split(' ').next()?))
+        }
+        _ => Some(format!("loses {}, gains {}", lost.join(", "), gained.join(", "))),
+    }
 }
 
 /// Splits a description at the commas outside of brackets.
@@ -100,7 +146,16 @@ mod tests {
             );
             &*text.leak()
         };
-        assert_eq!(change(["", state(1)], ["", state(2)]), "state State … accounts: {1: 1}, → 2},");
+        assert_eq!(change(["", state(1)], ["", state(2)]), "accounts {1: 1} → {1: 2}");
+        let none = "has Shop { orders: {}, next: 1 }";
+        let open =
+            "has Shop { orders: {1: Order { customer: 7, cents: 1200, status: Open }}, next: 2 }";
+        let paid = &*open.replace("Open", "Paid").leak();
+        assert_eq!(
+            change(["", none], ["", open]),
+            "orders gains 1: Order { customer: 7, cents: 1200, status: Open }; next 1 → 2"
+        );
+        assert_eq!(change(["", open], ["", paid]), "orders 1: status Open → Paid");
         assert_eq!(change(["", ""], ["", "knows 3"]), "knows 3");
         assert_eq!(change(["", "knows ä"], ["", "knows ö"]), "knows ä → ö");
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::abridge::abridged;
 use crate::any::AnyWorld;
 use crate::causes::Chain;
 use crate::changed::changed;
@@ -12,7 +13,6 @@ use crate::log::Log;
 use crate::runs::Until;
 use crate::shown::shown;
 use crate::trace::{Entry, EntryKind, Trace};
-use crate::wrap::shortened;
 
 /// Maximum number of steps in the chain of an explanation.
 const MOST_STEPS: usize = 16;
@@ -36,21 +36,21 @@ impl dyn AnyWorld + '_ {
     pub fn decisive_steps(&self, log: &Log) -> Option<DecisiveSteps> {
         let traced = self.trace(log.seed, &log.deviations, Until::END, None);
         let mut judge = Judge::new(self, log, &traced.replayed.outcome)?;
-        Some(DecisiveSteps::latest(MOST_STEPS, &traced.trace, &mut judge))
+        Some(DecisiveSteps::latest(&traced.trace, &mut judge))
     }
 }
 
 impl DecisiveSteps {
-    /// Judges the chain from its end, until so many steps are decisive.
-    pub(crate) fn latest(most: usize, trace: &Trace, judge: &mut Judge<'_>) -> Self {
+    /// Judges the chain from its end, until enough steps are decisive.
+    pub(crate) fn latest(trace: &Trace, judge: &mut Judge<'_>) -> Self {
         let last = trace.violation.as_ref().and_then(|violation| violation.at);
         let (mut steps, mut irrelevant) = (Vec::new(), Vec::new());
-        for number in candidates(trace, last).take(most * JUDGED_PER_STEP) {
+        for number in candidates(trace, last).take(MOST_STEPS * JUDGED_PER_STEP) {
             let entry = trace.entry(number);
-            if steps.len() == most {
+            if steps.len() == MOST_STEPS {
                 break;
             } else if Some(number) == last {
-                steps.push(format!("{} {}", number + 1, describe_in_full(entry)));
+                steps.push(format!("{} {}", number + 1, describe_in_full(trace, number)));
             } else if judge.is_irrelevant(trace, number) {
                 irrelevant.push(number + 1);
             } else {
@@ -89,21 +89,43 @@ pub(crate) fn describe(entry: &Entry) -> String {
     let change = change(entry);
     let change = if change.is_empty() { entry.summary.join("; ") } else { change };
     let colon = if change.is_empty() { "" } else { ": " };
-    shortened(&shown(&format!("{}{colon}{change}", entry.brief)), LONGEST_STEP)
+    abridged(&shown(&format!("{}{colon}{change}", entry.brief)), LONGEST_STEP)
 }
 
 /// A step with the values of its input, its change, and its effects. Timers come last, where a line may end.
-fn describe_in_full(entry: &Entry) -> String {
+pub(crate) fn describe_in_full(trace: &Trace, number: usize) -> String {
+    let entry = trace.entry(number);
     let input = if entry.brief.ends_with("{…}") { &entry.text } else { &entry.brief };
-    let mut effects = entry.effects.clone();
+    let mut effects = joined(&entry.effects);
+    // The effects after a flush are listed with the step that has made them.
+    if entry.kind == EntryKind::Continue
+        && let Some(step) = trace.cause(number)
+    {
+        let all = &trace.entry(step).effects;
+        effects = joined(all.rsplit(|effect| effect == "flushes").next().unwrap_or_default());
+    }
     effects.sort_by_key(|effect| effect.starts_with("sets ") || effect.starts_with("cancels "));
-    let mut text = shortened(input, LONGEST_PART);
+    let mut text = abridged(input, LONGEST_PART);
     for (separator, part) in [(": ", change(entry)), (" → ", effects.join("; "))] {
         if !part.is_empty() {
-            text = text + separator + &shortened(&part, LONGEST_PART);
+            text = text + separator + &abridged(&part, LONGEST_PART);
         }
     }
     shown(&text)
+}
+
+/// The effects, with a message to several nodes as one.
+fn joined(effects: &[String]) -> Vec<String> {
+    let (mut all, mut latest) = (Vec::<String>::new(), None);
+    for effect in effects {
+        let sent = effect.strip_prefix("sends ").and_then(|sent| sent.rsplit_once(" to "));
+        match (sent, all.last_mut()) {
+            (Some((message, to)), Some(last)) if latest == Some(message) => last.extend([", ", to]),
+            _ => all.push(effect.clone()),
+        }
+        latest = sent.map(|(message, _)| message);
+    }
+    all
 }
 
 fn change(entry: &Entry) -> String {

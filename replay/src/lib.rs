@@ -57,6 +57,7 @@
 
 #![forbid(unsafe_code)]
 
+mod abridge;
 mod align;
 mod any;
 mod catalogue;
@@ -67,6 +68,7 @@ mod context;
 mod decisive;
 mod divergence;
 mod drift;
+mod ending;
 mod error;
 mod file;
 mod future;

@@ -136,16 +136,20 @@ impl<S: Scenario> Watch<S::Machine> for Story<'_, S> {
 /// The lines of the story of a run that has ended. If there would be too many, lists only the most important
 /// entries, each on one line.
 pub(crate) fn render(trace: &Trace, form: Form) -> Vec<String> {
-    let chain = Chain::of(trace);
-    let all = listed(trace, &chain);
-    let whole = written(Lines::new(trace, form), &chain, &all);
+    render_with(trace, &Chain::of(trace), form)
+}
+
+/// The same with this causal chain.
+pub(crate) fn render_with(trace: &Trace, chain: &Chain, form: Form) -> Vec<String> {
+    let all = listed(trace, chain);
+    let whole = written(Lines::new(trace, form), chain, &all);
     if form.full || whole.len() <= MOST_LINES {
         return whole;
     }
-    let order = by_importance(trace, &chain, all);
+    let order = by_importance(trace, chain, all);
     let with = |count: usize| {
         let lines = Lines { is_brief: true, ..Lines::new(trace, form) };
-        written(lines, &chain, &order[..count].iter().copied().collect())
+        written(lines, chain, &order[..count].iter().copied().collect())
     };
     // Each takes a line.
     let counts: Vec<_> = (0..=order.len().min(MOST_LINES)).collect();

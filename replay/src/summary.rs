@@ -5,8 +5,10 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use stormglass_simulator::Deviation;
 
+use crate::abridge::abridged;
 use crate::any::AnyWorld;
 use crate::decisive::DecisiveSteps;
+use crate::ending::{repeats, states};
 use crate::judge::Judge;
 use crate::log::Log;
 use crate::runs::Until;
@@ -20,9 +22,11 @@ const MOST_LINES: usize = 12;
 /// Maximum number of deviations and of steps that are listed.
 const MOST_NEEDS: usize = 5;
 const MOST_STEPS: usize = 4;
-/// Maximum number of lines for the violation or the last step, and for an earlier step.
+/// Maximum number of lines for the violation or the last step, and for other parts.
 const LONG_PART: usize = 3;
 const SHORT_PART: usize = 2;
+/// Number of columns that a line break usually leaves empty.
+const RAGGED: usize = 6;
 
 /// The shortest explanation of a failing run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,6 +37,15 @@ pub struct Summary {
     pub needs: Vec<Need>,
     /// The latest decisive steps.
     pub steps: Vec<String>,
+    /// Numbers of the steps without each of which the run fails in the same way.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub irrelevant: Vec<usize>,
+    /// The steps that repeat until a liveness property is violated.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub repeats: Vec<String>,
+    /// The final states of the nodes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub states: Vec<String>,
 }
 
 /// A deviation of a failing run.
@@ -68,28 +81,45 @@ impl Summary {
             let widest = widest.min(room.saturating_sub(without.chars().count()));
             let deviation = match deviation.chars().count() <= widest {
                 true => deviation.clone(),
-                false => shortened(deviation, widest.saturating_sub(2)),
+                false => abridged(deviation, widest.saturating_sub(2)),
             };
             let head = if nth == 0 { "  it takes  " } else { MARGIN };
             lines.push(format!("{head}{deviation:widest$}{without}").trim_end().to_owned());
         }
-        // The last steps matter most.
-        let (mut steps, mut left) = (Vec::new(), most.saturating_sub(lines.len()));
-        for step in self.steps.iter().rev() {
-            if left == 0 {
-                break;
-            }
-            let height = if steps.is_empty() { LONG_PART } else { SHORT_PART };
-            let step = part(MARGIN, step, room, height.min(left));
-            left -= step.len();
-            steps.push(step);
-        }
-        let first = lines.len();
-        lines.extend(steps.into_iter().rev().flatten());
-        if let Some(line) = lines.get_mut(first) {
-            line.replace_range(..MARGIN.len(), "  steps     ");
-        }
+        lines.extend(self.course(room, most.saturating_sub(lines.len())));
         lines
+    }
+
+    /// The steps, repetitions and states that fit on so many lines.
+    fn course(&self, room: usize, mut left: usize) -> Vec<String> {
+        let (mut steps, mut repeats, mut states) = (Vec::new(), Vec::new(), Vec::new());
+        let mut add = |parts: &mut Vec<Vec<String>>, text: Option<&String>, height: usize| {
+            if let Some(text) = text.filter(|_| left > 0) {
+                let part = part(MARGIN, text, room, height.min(left));
+                left -= part.len();
+                parts.push(part);
+            }
+        };
+        // In the order of importance.
+        let mut latest = self.steps.iter().rev();
+        add(&mut steps, latest.next(), LONG_PART);
+        add(&mut repeats, self.repeats.first(), SHORT_PART);
+        add(&mut steps, latest.next(), SHORT_PART);
+        add(&mut steps, latest.next(), SHORT_PART);
+        add(&mut states, self.states.first(), SHORT_PART);
+        add(&mut repeats, self.repeats.get(1), SHORT_PART);
+        add(&mut steps, latest.next(), SHORT_PART);
+        self.states.iter().skip(1).for_each(|state| add(&mut states, Some(state), 1));
+        steps.reverse();
+        let named = |(name, parts): (&str, Vec<Vec<String>>)| {
+            let mut lines = parts.concat();
+            if let Some(line) = lines.first_mut() {
+                line.replace_range(..name.len(), name);
+            }
+            lines
+        };
+        let all = [("  steps", steps), ("  repeats", repeats), ("  ends as", states)];
+        all.into_iter().flat_map(named).collect()
     }
 }
 
@@ -111,6 +141,9 @@ fn room(form: Form) -> usize {
 /// A text on at most so many lines.
 fn part(head: &str, text: &str, room: usize, most: usize) -> Vec<String> {
     let mut lines = wrap(text, room);
+    if lines.len() > most {
+        lines = wrap(&abridged(text, room * most - 2 - RAGGED * (most - 1)), room);
+    }
     if lines.len() > most {
         lines.truncate(most);
         lines[most - 1] = shortened(&format!("{} …", lines[most - 1]), room.saturating_sub(2));
@@ -141,8 +174,11 @@ impl dyn AnyWorld + '_ {
             None => failure.signature().to_string(),
         };
         let needs = self.needs(plan, &mut judge);
-        let steps = DecisiveSteps::latest(MOST_STEPS, &traced.trace, &mut judge).steps;
-        Some(Summary { violated: shown(&violated), needs, steps })
+        let DecisiveSteps { mut steps, irrelevant } =
+            DecisiveSteps::latest(&traced.trace, &mut judge);
+        steps.drain(..steps.len().saturating_sub(MOST_STEPS));
+        let (repeats, states) = (repeats(&traced.trace), states(&traced.trace));
+        Some(Summary { violated: shown(&violated), needs, steps, irrelevant, repeats, states })
     }
 
     /// The deviations of a list. Of long lists, requests are only counted.

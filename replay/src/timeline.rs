@@ -59,6 +59,12 @@ impl Timeline {
         story::render(&self.trace, form)
     }
 
+    /// The story with a causal chain that leaves out the [irrelevant](crate::Summary::irrelevant) steps, unless one
+    /// sent the message or set the timer of another step in it.
+    pub fn story_without(&self, irrelevant: &[usize], form: Form) -> Vec<String> {
+        story::render_with(&self.trace, &Chain::without(&self.trace, irrelevant), form)
+    }
+
     /// The number of the step that violated a property: the last one if a liveness property did not hold in time.
     pub fn violating_step(&self) -> Option<usize> {
         let violation = self.trace.violation.as_ref()?;

@@ -41,14 +41,14 @@ pub(crate) fn replay_opened(
     arguments: &Replay,
 ) -> Result<Exit, Problem> {
     let mut replay = log.scenario.replay(&log.raw)?;
-    if arguments.story {
-        replay.story = replay.timeline.story(session.form(arguments.full));
-    }
-    let is_short = arguments.story || arguments.bisect || session.json;
-    let summary = match is_short || replay.verdict == "absent" {
+    let mut summary = match arguments.bisect || session.json || replay.verdict == "absent" {
         true => None,
         false => log.scenario.summary(&log.raw)?,
     };
+    if arguments.story {
+        let irrelevant = summary.take().map(|summary| summary.irrelevant).unwrap_or_default();
+        replay.story = replay.timeline.story_without(&irrelevant, session.form(arguments.full));
+    }
     let summary = summary.map(|summary| summary.lines(session.form(false)));
     let replayed = Replayed {
         replay: &replay,

@@ -47,10 +47,11 @@ impl Picture {
         Picture { verdict, trace, chain, title: title(log), about, summary: None }
     }
 
-    /// Adds the summary of the run, for the page.
+    /// Adds the summary of the run, for the page. Its irrelevant steps leave the causal chain.
     #[must_use]
     pub fn with_summary(self, summary: Option<Summary>) -> Picture {
-        Picture { summary, ..self }
+        let irrelevant = summary.as_ref().map_or(&[][..], |summary| &summary.irrelevant);
+        Picture { chain: Chain::without(&self.trace, irrelevant), summary, ..self }
     }
 
     /// The verdict on the log.
