@@ -32,7 +32,7 @@ impl Failing<'_> {
     /// Runs a list. If it fails in the same way, returns the number of its events, and the deviations
     /// that took effect.
     pub(crate) fn verdict(&self, list: &[Deviation], most_events: u64) -> Verdict {
-        self.observer.attempt(list);
+        self.observer.attempt(self.seed, list);
         let Replayed { outcome, matched } = self.world.replay(self.seed, list, most_events);
         match outcome.failure {
             Some(failure) if self.is_same(&failure, list) => {
@@ -124,7 +124,7 @@ impl<'w> Candidates<'w> {
         self.list.clear();
         self.list.extend_from_slice(self.base);
         self.list.extend(items.iter().map(|item| item.deviation.clone()));
-        self.failing.observer.attempt(&self.list);
+        self.failing.observer.attempt(self.failing.seed, &self.list);
     }
 
     /// Adds each request at each moment of each node. Its number among the requests of its client is the

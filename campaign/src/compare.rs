@@ -450,8 +450,7 @@ impl fmt::Display for Changes {
             Trend::Better => "better than the earlier campaign",
             Trend::Same => "no worse than the earlier campaign",
         };
-        let planted = self.planted.as_ref().map(|bug| format!(" with {bug} planted"));
-        writeln!(out, "{}{}: {verdict}", self.scenario, planted.unwrap_or_default())?;
+        writeln!(out, "{}: {verdict}", crate::title(&self.scenario, self.planted.as_deref()))?;
         for Change { trend, what } in &self.changes {
             let mark = match trend {
                 Trend::Worse => "WORSE",

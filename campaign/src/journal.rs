@@ -5,7 +5,7 @@
 //! the process loses it. A checkpoint covers a whole number of seeds: all threads finish their
 //! blocks before it is written, so that a resumed campaign runs each seed exactly once.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -47,6 +47,16 @@ struct State {
     /// The failures that are shrunk.
     #[serde(with = "entries")]
     shrunk: BTreeMap<Signature, Shrunk>,
+    /// The failures whose first log this process has tried to write.
+    #[serde(skip)]
+    tried: BTreeSet<Signature>,
+}
+
+impl State {
+    /// Returns true at the first call for a failure without a log.
+    fn is_new(&mut self, signature: &Signature) -> bool {
+        !self.logs.contains_key(signature) && self.tried.insert(signature.clone())
+    }
 }
 
 /// The progress of a search.
@@ -213,7 +223,7 @@ impl<'o> Journal<'o> {
         signature: &Signature,
         hit: &Hit,
     ) -> Option<String> {
-        if self.state().logs.contains_key(signature) {
+        if !self.state().is_new(signature) {
             return None;
         }
         let one_less = |left: usize| left.checked_sub(1);
@@ -293,7 +303,7 @@ impl<'o> Journal<'o> {
         ShrunkLog { log, size }: &ShrunkLog,
         found: &Found,
     ) -> Result<PathBuf, LogError> {
-        let seed = log.seed;
+        let seed = found.seed;
         let first = self.state().logs.get(signature).cloned();
         let wanted = self.path(scenario, signature, seed);
         let written = match &first {
@@ -301,7 +311,7 @@ impl<'o> Journal<'o> {
                 write_whole(&first.path, &world.encode(&first.path, log)?)?;
                 first.path.clone()
             }
-            _ => self.write_new(scenario, world, log)?,
+            _ => write_new(&wanted, &world.encode(&wanted, log)?)?,
         };
         if let Some(first) = first.filter(|first| first.path != written) {
             // The user may have moved it.

@@ -43,7 +43,7 @@
 //! # Invariants of this crate
 //!
 //! * The failures that a campaign finds depend on its seeds only, never on the number of threads: of each
-//!   distinct failure the lowest seed counts.
+//!   distinct failure the lowest seeds count.
 //! * The one exception: a search in which too many seeds do not end is ended early.
 //! * Threads share nothing that is written per event. Per run, a thread writes the seed that it runs.
 //! * A step that never returns ends a worker process, not the campaign of a command.
@@ -63,6 +63,7 @@ mod check;
 mod checkpoint;
 mod clock;
 mod compare;
+mod exhaustive;
 mod explain;
 mod folder;
 mod incident;
@@ -90,6 +91,7 @@ mod symptoms;
 mod tested;
 mod traced;
 mod triage;
+mod witness;
 mod words;
 mod worker;
 
@@ -101,6 +103,7 @@ pub use check::check;
 pub use checkpoint::ResumeError;
 pub use clock::Stopwatch;
 pub use compare::{Change, Changes, Earlier, EarlierFailure, EarlierReports, Trend, compare};
+pub use exhaustive::{Certificate, Counterexample, ExhaustError, SmallWorld};
 pub use explain::{Closest, Explanation, Likelihood, Margin, Order, TurningPoint};
 pub use incident::{Incident, IncidentReplay, OtherPath, RecordedNode, Recordings};
 pub use measure::Measured;

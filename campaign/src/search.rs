@@ -335,22 +335,11 @@ fn judge(ended: Ended, again: Option<Outcome>) -> Option<(Signature, Hit)> {
     if again.is_some_and(|again| !again.is_same_run(&outcome)) {
         let property = NOT_DETERMINISTIC.to_owned();
         let detail = "run twice, it is two runs".to_owned();
-        let hit = Hit {
-            seed,
-            chain: outcome.chain,
-            count: 1,
-            known: false,
-            follows_known: false,
-            detail,
-            fatal: None,
-        };
+        let hit = Hit::new(seed, outcome.chain, detail);
         return Some((Signature { property, cause: String::new() }, hit));
     }
     let failure = outcome.failure?;
     let (signature, violation) = (failure.signature(), failure.violation);
     let Violation { known, follows_known, detail, .. } = violation;
-    Some((
-        signature,
-        Hit { seed, chain: outcome.chain, count: 1, known, follows_known, detail, fatal },
-    ))
+    Some((signature, Hit { known, follows_known, fatal, ..Hit::new(seed, outcome.chain, detail) }))
 }

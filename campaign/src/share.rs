@@ -48,6 +48,33 @@ pub(crate) struct Hit {
     pub(crate) detail: String,
     /// The step that never returned, if that is the failure.
     pub(crate) fatal: Option<FatalStep>,
+    /// The next lowest seeds, among those that meet no known failure before.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) others: Vec<u64>,
+}
+
+/// Number of further seeds that are kept of a failure.
+const MOST_OTHERS: usize = 7;
+
+impl Hit {
+    /// The failure of one seed.
+    pub(crate) fn new(seed: u64, chain: u64, detail: String) -> Hit {
+        let (known, follows_known) = (false, false);
+        Hit { seed, chain, count: 1, known, follows_known, detail, fatal: None, others: Vec::new() }
+    }
+
+    /// Adds further seeds of the same failure.
+    fn merge(&mut self, mut other: Hit) {
+        if (other.follows_known, other.seed) < (self.follows_known, self.seed) {
+            std::mem::swap(self, &mut other);
+        }
+        self.count += other.count;
+        self.known &= other.known;
+        self.others.extend((!other.follows_known).then_some(other.seed));
+        self.others.extend(other.others);
+        self.others.sort_unstable();
+        self.others.truncate(MOST_OTHERS);
+    }
 }
 
 impl Share {
@@ -83,14 +110,7 @@ impl Share {
             Entry::Vacant(place) => {
                 place.insert(hit);
             }
-            Entry::Occupied(mut place) => {
-                let first = place.get_mut();
-                let (count, known) = (first.count + hit.count, first.known && hit.known);
-                if (hit.follows_known, hit.seed) < (first.follows_known, first.seed) {
-                    *first = hit;
-                }
-                (first.count, first.known) = (count, known);
-            }
+            Entry::Occupied(mut place) => place.get_mut().merge(hit),
         }
     }
 
@@ -103,6 +123,7 @@ impl Share {
                 .hits
                 .values()
                 .all(|hit| was_run(hit.seed) && (1..=self.seeds).contains(&hit.count))
+            && self.hits.values().flat_map(|hit| &hit.others).copied().all(was_run)
             && self.recoveries.values().all(Distribution::is_consistent)
     }
 

@@ -64,10 +64,10 @@ pub fn shrink<S: Scenario>(
 /// Observes the attempts of the shrinker, of which each may be the last if a machine loops or aborts.
 pub(crate) trait Observer {
     /// These deviations are about to be run.
-    fn attempt(&self, _deviations: &[Deviation]) {}
+    fn attempt(&self, _seed: u64, _deviations: &[Deviation]) {}
 
     /// These deviations fail in the same way, and are the best so far.
-    fn better(&self, _deviations: &[Deviation]) {}
+    fn better(&self, _seed: u64, _deviations: &[Deviation]) {}
 }
 
 impl Observer for () {}
@@ -139,7 +139,7 @@ impl Shrinking<'_> {
                 let verdict = failing.verdict(&candidate, within);
                 if let Verdict::FailsAt { cost, .. } = verdict {
                     (fewest, events) = (items.len(), cost);
-                    observer.better(&candidate);
+                    observer.better(seed, &candidate);
                 }
                 verdict
             },

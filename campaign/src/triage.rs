@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 
 use stormglass_replay::AnyWorld;
 use stormglass_shrinker::Budget;
-use stormglass_simulator::{NOT_DETERMINISTIC, Outcome, Recorded, Signature};
+use stormglass_simulator::{NOT_DETERMINISTIC, Outcome, Signature};
 
 use crate::clock::Stopwatch;
 use crate::journal::Journal;
@@ -11,8 +11,9 @@ use crate::reasons::Reasons;
 use crate::report::{ShrunkSize, Size};
 use crate::search::Processes;
 use crate::share::Hit;
-use crate::shrink::{ShrunkLog, shrink_plan};
+use crate::shrink::ShrunkLog;
 use crate::tested::Tested;
+use crate::witness::{Witness, smallest_witness};
 use crate::worker::{Reduced, ShrinkEnd, Shrinker};
 use crate::{Found, Options};
 
@@ -38,7 +39,7 @@ pub(crate) fn triage_all(
     let mut seeds: Vec<_> = unknown.map(|(_, hit)| hit.seed).collect();
     seeds.sort_unstable();
     let last_shrunk = seeds.get(MOST_SHRUNK - 1).copied().unwrap_or(u64::MAX);
-    let mut shrinker = Shrinker::new(processes);
+    let mut shrinker = Shrinker::new(processes, options.progress);
     for (signature, hit) in hits {
         let mut found = Found::new(&signature, hit.detail.clone(), hit.seed, hit.count);
         if options.tolerates(&signature, &hit) {
@@ -95,7 +96,7 @@ fn triage(
         return keep_fatal(scenario, journal, signature, hit, found);
     }
     let world = &*options.world(scenario);
-    let mut recorded = world.record(found.seed, None);
+    let recorded = world.record(found.seed, None);
     let replayed = world.replay(found.seed, &recorded.deviations, u64::MAX).outcome;
     let same = |Outcome { failure, chain: again, .. }: &Outcome| {
         let failed = failure.as_ref().is_some_and(|failure| failure.signature() == *signature);
@@ -114,16 +115,16 @@ fn triage(
             return found.trouble = Some(format!("its requests cannot be read again: {error}"));
         }
     };
-    recorded.deviations = plan;
+    let before = Size { deviations: plan.len(), events: recorded.outcome.events };
+    let first = Witness { seed: found.seed, plan };
     let keep_going = || !options.stopped();
     let attempts = options.shrink_attempts.min(MOST_EVENTS / (1 + recorded.outcome.events));
-    let failing = (found.seed, &recorded);
+    let failing = (&first, &*hit.others, before);
     let by_worker =
         shrink_in_worker((scenario, world), journal, shrinker, failing, attempts, &keep_going);
     let shrunk = by_worker.or_else(|| {
         let budget = Budget::new(attempts).keep_going(&keep_going);
-        let plan = recorded.deviations.clone();
-        Some((shrink_plan(scenario, world, found.seed, plan, budget, &())?, None))
+        Some((smallest_witness((scenario, world), first, &hit.others, budget, &())?, None))
     });
     let Some((shrunk, trouble)) = shrunk else {
         found.trouble = Some("its recording does not fail again".to_owned());
@@ -140,24 +141,23 @@ fn shrink_in_worker(
     (scenario, world): (Tested<'_>, &dyn AnyWorld),
     journal: &Journal,
     shrinker: &mut Shrinker<'_>,
-    (seed, recorded): (u64, &Recorded),
+    (first, others, before): (&Witness, &[u64], Size),
     attempts: u64,
     keep_going: &dyn Fn() -> bool,
 ) -> Option<(ShrunkLog, Option<String>)> {
     let watch = Stopwatch::start();
-    let Reduced { deviations, attempts, end } =
-        shrinker.shrink(world, seed, &recorded.deviations, attempts, keep_going)?;
-    let log = scenario.log_of(world, seed, deviations, None)?;
+    let Reduced { best, attempts, end } =
+        shrinker.shrink(world, (first, others), attempts, keep_going)?;
+    let log = scenario.log_of(world, best.seed, best.plan, None)?;
     let reason = match end {
         ShrinkEnd::Whole(size) => return Some((ShrunkLog { log, size }, None)),
         ShrinkEnd::Lost(symptom) => format!("the process was lost ({symptom})"),
-        ShrinkEnd::Fatal(deviations, fatal) => {
-            let log = journal.fatal(scenario, world, seed, deviations, &fatal);
+        ShrinkEnd::Fatal(Witness { seed, plan }, fatal) => {
+            let log = journal.fatal(scenario, world, seed, plan, &fatal);
             let log = log.map(|log| format!("; {}", log.display())).unwrap_or_default();
             format!("with other faults, {}{log}", fatal.detail)
         }
     };
-    let before = Size { deviations: recorded.deviations.len(), events: recorded.outcome.events };
     let after = Size { deviations: log.deviations.len(), events: log.expected.event };
     let elapsed_s = watch.elapsed().as_secs_f64();
     let size = ShrunkSize { before, after, attempts, elapsed_s, minimal: false };

@@ -9,7 +9,8 @@ use std::thread::ThreadId;
 use std::time::Duration;
 
 use stormglass_campaign::{
-    Earlier, NOT_DETERMINISTIC, Options, Registry, Report, Trend, campaign, check, compare, shrink,
+    Earlier, NOT_DETERMINISTIC, Options, Part, Registry, Report, Reporter, Trend, campaign, check,
+    compare, shrink,
 };
 use stormglass_machine::{Env, Input, Machine, NodeId};
 use stormglass_replay::{RawLog, Verdict, replay, write};
@@ -144,6 +145,26 @@ fn a_machine_that_is_not_deterministic_is_reported_with_the_first_step_that_diff
     assert_eq!((&one.time, one.node, &one.input), (&other.time, other.node, &other.input));
     assert_ne!(one.effects, other.effects);
     assert!(report.to_string().contains(&one.effects[0]), "{report}");
+}
+
+#[test]
+fn a_failure_of_a_part_that_gets_no_log_is_tried_once() {
+    let scenario = scenario(|_| Rumour { reads_shared_state: true, ..Rumour::default() });
+    static STEPS: AtomicU64 = AtomicU64::new(0);
+    let scenario = scenario.always("steps are counted", |_, _| {
+        STEPS.fetch_add(1, Ordering::Relaxed);
+        Ok(())
+    });
+    let out = tempfile::tempdir().expect("there is room for a folder");
+    let options = options(1, &out);
+    let (part, reporter) = (Part::search(&scenario, &options), Reporter::new(&scenario, &options));
+    let makes_runs = || {
+        STEPS.store(0, Ordering::Relaxed);
+        reporter.write_logs(&part);
+        STEPS.load(Ordering::Relaxed) > 0
+    };
+    assert_eq!([makes_runs(), makes_runs()], [true, false]);
+    assert_eq!(out.path().read_dir().expect("it is a folder").count(), 0);
 }
 
 #[test]

@@ -13,3 +13,4 @@ mod processes;
 mod scripted;
 mod shrinking;
 mod tuned;
+mod witness;

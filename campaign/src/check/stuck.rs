@@ -26,16 +26,7 @@ impl Check<'_> {
                 let detail = fatal.detail.clone();
                 let signature = fatal.failure(0).signature();
                 let mut found = Found::new(&signature, detail.clone(), seed, 1);
-                let (chain, fatal) = (outcome.chain, Some(fatal));
-                let hit = Hit {
-                    seed,
-                    chain,
-                    count: 1,
-                    known: false,
-                    follows_known: false,
-                    detail,
-                    fatal,
-                };
+                let hit = Hit { fatal: Some(fatal), ..Hit::new(seed, outcome.chain, detail) };
                 keep_fatal(self.scenario, journal, &signature, &hit, &mut found);
                 self.end(
                     &format!("{}\nIn seed {seed}.", self.story(&found)),

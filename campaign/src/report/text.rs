@@ -105,12 +105,9 @@ impl Report {
     }
 
     fn write_verdict(&self, out: &mut Formatter<'_>) -> fmt::Result {
-        let planted = match &self.planted {
-            Some(bug) => format!(" with {bug} planted"),
-            None => String::new(),
-        };
+        let title = crate::title(&self.scenario, self.planted.as_deref());
         let beyond = if self.beyond { " beyond tolerance" } else { "" };
-        writeln!(out, "{}{planted}{beyond}: {}", self.scenario, self.conclusion())
+        writeln!(out, "{title}{beyond}: {}", self.conclusion())
     }
 
     fn write_size(&self, out: &mut Formatter<'_>) -> fmt::Result {

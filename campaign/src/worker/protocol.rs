@@ -3,11 +3,13 @@
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
-use stormglass_simulator::{FatalStep, Outcome};
+use stormglass_replay::AnyWorld;
+use stormglass_simulator::{Deviation, FatalStep, Outcome};
 
 use crate::explain::{Content, Part};
 use crate::report::ShrunkSize;
 use crate::share::Share;
+use crate::witness::Witness;
 
 /// The prefix of an answer. Other lines are the output of the machine under test.
 pub(super) const MARK: &str = "stormglass-worker ";
@@ -27,9 +29,9 @@ pub(crate) enum Order {
     Check { seeds: Range<u64>, nth: u64 },
     /// Shrink a failing run.
     Shrink {
-        seed: u64,
-        /// Its deviations, in JSON.
-        deviations: String,
+        run: Encoded,
+        /// Further seeds of the same failure.
+        others: Vec<u64>,
         /// Limit of the number of runs.
         attempts: u64,
         /// The first attempt whose deviations are reported.
@@ -43,10 +45,24 @@ pub(crate) enum Order {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum Subject {
     Seed(u64),
-    /// These deviations, in JSON, with a seed.
-    Deviations(u64, String),
+    Plan(Encoded),
     /// A log, in JSON.
     Log(String),
+}
+
+/// A seed, and deviations in JSON.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Encoded(u64, String);
+
+impl Encoded {
+    pub(crate) fn new(world: &dyn AnyWorld, seed: u64, plan: &[Deviation]) -> Encoded {
+        Encoded(seed, world.to_json(plan).unwrap_or_default())
+    }
+
+    /// Returns nothing if the requests could not be written, or cannot be read.
+    pub(crate) fn read(&self, world: &dyn AnyWorld) -> Option<Witness> {
+        Some(Witness { seed: self.0, plan: world.of_json(&self.1).ok()? })
+    }
 }
 
 /// An answer of a worker.
@@ -70,12 +86,12 @@ pub(crate) enum Answer {
     /// Number of attempts so far, with the one that is about to be made. This and the next three are answers
     /// to [`Order::Shrink`].
     Attempts(u64),
-    /// The same, with the deviations of the last attempt in JSON.
-    Attempt(u64, String),
-    /// These deviations, in JSON, fail in the same way, and are the best so far.
-    Better(String),
-    /// The deviations of the shrunk run, in JSON. Nothing if the run does not fail.
-    Shrunk(Option<(String, ShrunkSize)>),
+    /// The same, with the last attempt.
+    Attempt(u64, Encoded),
+    /// This run of so many deviations fails in the same way, and is the best so far.
+    Better(Encoded, usize),
+    /// The shrunk run. Nothing if the run does not fail.
+    Shrunk(Option<(Encoded, ShrunkSize)>),
     /// Another run for an explanation begins.
     Explaining,
     /// A part of an explanation. Nothing if the log makes no sense.

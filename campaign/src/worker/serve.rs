@@ -15,14 +15,15 @@ use stormglass_simulator::{Deviation, Outcome};
 
 use super::launch::Task;
 use super::process::GRACE;
-use super::protocol::{Answer, Ended, MARK, Order, Subject};
+use super::protocol::{Answer, Encoded, Ended, MARK, Order, Subject};
 use crate::check;
 use crate::clock::Stopwatch;
 use crate::explain::{Content, Failing, Part};
 use crate::report::ShrunkSize;
 use crate::share::Share;
-use crate::shrink::{Observer, ShrunkLog, shrink_plan};
+use crate::shrink::{Observer, ShrunkLog};
 use crate::tested::Tested;
+use crate::witness::smallest_witness;
 
 /// Answers for quick seeds are collected for this long.
 const COLLECTED: Duration = Duration::from_millis(10);
@@ -92,7 +93,7 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>) {
                     answer(&Answer::Ended(vec![Ended::new(seed, outcome)]));
                 }
             }
-            Order::Shrink { seed, deviations, attempts, reported_from } => {
+            Order::Shrink { run, others, attempts, reported_from } => {
                 let world = &*scenario.scenario().world(false);
                 let observer = Attempts {
                     world,
@@ -100,7 +101,7 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>) {
                     since: Cell::new(Stopwatch::start()),
                     reported_from,
                 };
-                let shrunk = shrunk(scenario, seed, &deviations, attempts, &observer);
+                let shrunk = shrunk(scenario, &run, &others, attempts, &observer);
                 answer(&Answer::Shrunk(shrunk));
             }
             Order::Explain(part, log) => answer(&Answer::Explained(explain(scenario, part, log))),
@@ -136,16 +137,16 @@ fn run(world: &dyn AnyWorld, seeds: Range<u64>) {
 
 /// Makes a run and reports each event. Returns nothing if the log makes no sense.
 fn trace(scenario: Tested<'_>, task: &Task, subject: &Subject) -> Option<(u64, Outcome)> {
-    let (world, plan, log);
+    let (world, witness, log);
     let (seed, run) = match subject {
         Subject::Seed(seed) => {
             world = task.world(scenario);
             (*seed, RunOf::Seed(*seed))
         }
-        Subject::Deviations(seed, deviations) => {
+        Subject::Plan(run) => {
             world = scenario.scenario().world(false);
-            plan = world.of_json(deviations).ok()?;
-            (*seed, RunOf::Plan(*seed, &plan))
+            witness = run.read(&*world)?;
+            (witness.seed, RunOf::Plan(witness.seed, &witness.plan))
         }
         Subject::Log(text) => {
             world = scenario.scenario().world(false);
@@ -171,17 +172,17 @@ fn explain(scenario: Tested<'_>, part: Part, log: String) -> Option<Box<Content>
 /// Shrinks a failing run.
 fn shrunk(
     scenario: Tested<'_>,
-    seed: u64,
-    deviations: &str,
+    run: &Encoded,
+    others: &[u64],
     attempts: u64,
     observer: &Attempts<'_>,
-) -> Option<(String, ShrunkSize)> {
+) -> Option<(Encoded, ShrunkSize)> {
     let world = observer.world;
-    let plan = world.of_json(deviations).ok()?;
     let keep_going = || !STOP.load(Ordering::Relaxed);
     let budget = Budget::new(attempts).keep_going(&keep_going);
-    let ShrunkLog { log, size } = shrink_plan(scenario, world, seed, plan, budget, observer)?;
-    Some((world.to_json(&log.deviations).ok()?, size))
+    let ShrunkLog { log, size } =
+        smallest_witness((scenario, world), run.read(world)?, others, budget, observer)?;
+    Some((Encoded::new(world, log.seed, &log.deviations), size))
 }
 
 /// Reports the number of attempts now and then, and from one of them on each before it is made: a line for
@@ -194,20 +195,19 @@ struct Attempts<'w> {
 }
 
 impl Observer for Attempts<'_> {
-    fn attempt(&self, deviations: &[Deviation]) {
+    fn attempt(&self, seed: u64, deviations: &[Deviation]) {
         let count = self.count.get() + 1;
         self.count.set(count);
         if count >= self.reported_from {
-            let deviations = self.world.to_json(deviations).unwrap_or_default();
-            answer(&Answer::Attempt(count, deviations));
+            answer(&Answer::Attempt(count, Encoded::new(self.world, seed, deviations)));
         } else if self.since.get().elapsed() >= COLLECTED {
             answer(&Answer::Attempts(count));
             self.since.set(Stopwatch::start());
         }
     }
 
-    fn better(&self, deviations: &[Deviation]) {
-        answer(&Answer::Better(self.world.to_json(deviations).unwrap_or_default()));
+    fn better(&self, seed: u64, deviations: &[Deviation]) {
+        answer(&Answer::Better(Encoded::new(self.world, seed, deviations), deviations.len()));
     }
 }
 

@@ -1,17 +1,23 @@
 use std::time::Duration;
 
 use stormglass_replay::{AnyWorld, Log};
-use stormglass_simulator::{Deviation, FatalStep};
+use stormglass_simulator::FatalStep;
 
 use super::examine::{Examined, examine};
 use super::launch::{Launch, Task};
 use super::process::{Polled, Shown, Worker};
-use super::protocol::{Answer, Order, Subject};
+use super::protocol::{Answer, Encoded, Order, Subject};
 use crate::explain::{Explainer, Failing};
 use crate::reasons::Reasons;
 use crate::report::ShrunkSize;
 use crate::search::Processes;
 use crate::tested::Tested;
+use crate::witness::Witness;
+use crate::words::counted;
+use crate::{Stopwatch, say};
+
+/// Time between two lines of progress.
+const LINE_EVERY: Duration = Duration::from_secs(5);
 
 /// Shrinks failing runs in a worker: a machine may loop or abort with one of the many lists of
 /// deviations that are tried.
@@ -20,14 +26,14 @@ pub(crate) struct Shrinker<'p> {
     task: Task,
     step_limit: Duration,
     limit: Duration,
+    progress: bool,
     /// Kept from one failure to the next.
     worker: Option<Worker>,
 }
 
 /// The result of a worker.
 pub(crate) struct Reduced {
-    /// The best list.
-    pub(crate) deviations: Vec<Deviation>,
+    pub(crate) best: Witness,
     /// Number of lists that were tried.
     pub(crate) attempts: u64,
     pub(crate) end: ShrinkEnd,
@@ -36,65 +42,64 @@ pub(crate) struct Reduced {
 /// The end of the work of a shrinker.
 pub(crate) enum ShrinkEnd {
     Whole(ShrunkSize),
-    /// A step never returns in the run of these deviations.
-    Fatal(Vec<Deviation>, FatalStep),
+    /// A step never returns in this run.
+    Fatal(Witness, FatalStep),
     /// The worker was lost for another reason.
     Lost(String),
 }
 
 impl<'p> Shrinker<'p> {
-    pub(crate) fn new(processes: &Processes<'p>) -> Self {
+    pub(crate) fn new(processes: &Processes<'p>, progress: bool) -> Self {
         let (step_limit, limit) = (processes.limit, processes.seed_limit.get());
         let task = processes.task.clone();
-        Shrinker { launch: processes.shrinker, task, step_limit, limit, worker: None }
+        Shrinker { launch: processes.shrinker, task, step_limit, limit, progress, worker: None }
     }
 
     /// Returns nothing if there is no worker, or if the run does not fail there.
     pub(crate) fn shrink(
         &mut self,
         world: &dyn AnyWorld,
-        seed: u64,
-        deviations: &[Deviation],
+        (first, others): (&Witness, &[u64]),
         attempts: u64,
         keep_going: &dyn Fn() -> bool,
     ) -> Option<Reduced> {
         let launch = self.launch?;
-        let original = world.to_json(deviations).ok()?;
+        let original = Encoded::new(world, first.seed, &first.plan);
         // If an attempt ends the worker, a second one reports each attempt, and so finds it.
         let mut reported_from = u64::MAX;
         loop {
             let start = || Worker::start(launch, &self.task, self.limit, Shown::Nothing);
             let worker = self.worker.take().or_else(start)?;
-            let order =
-                Order::Shrink { seed, deviations: original.clone(), attempts, reported_from };
+            let (run, others) = (original.clone(), others.to_vec());
+            let order = Order::Shrink { run, others, attempts, reported_from };
             let Attempts { count, last, best, symptom } =
                 match self.attempts(worker, &order, keep_going) {
                     Ok(shrunk) => {
-                        let (deviations, size) = shrunk?;
-                        let deviations = world.of_json(&deviations).ok()?;
-                        let end = ShrinkEnd::Whole(size);
-                        return Some(Reduced { deviations, attempts: size.attempts, end });
+                        let (best, size) = shrunk?;
+                        let (best, end) = (best.read(world)?, ShrinkEnd::Whole(size));
+                        return Some(Reduced { best, attempts: size.attempts, end });
                     }
                     Err(lost) => lost,
                 };
-            if last.is_empty() && reported_from == u64::MAX && keep_going() {
+            if last.is_none() && reported_from == u64::MAX && keep_going() {
                 reported_from = count;
                 continue;
             }
-            let subject = Subject::Deviations(seed, last.clone());
-            let end = match examine(launch, &self.task, subject, self.step_limit, keep_going) {
-                Examined::Fatal(fatal) => ShrinkEnd::Fatal(world.of_json(&last).ok()?, fatal),
+            let examined =
+                |subject| examine(launch, &self.task, subject, self.step_limit, keep_going);
+            let end = match last.clone().map(Subject::Plan).map(examined) {
+                Some(Examined::Fatal(fatal)) => ShrinkEnd::Fatal(last?.read(world)?, fatal),
                 // The attempt takes long, and comes to an end. From the beginning, since the result must
                 // not depend on the speed of the computer.
-                Examined::Ended(_) if symptom.is_none() => {
+                Some(Examined::Ended(_)) if symptom.is_none() => {
                     self.limit *= 2;
                     reported_from = u64::MAX;
                     continue;
                 }
                 _ => ShrinkEnd::Lost(symptom.unwrap_or_else(|| "no answer".to_owned())),
             };
-            let deviations = world.of_json(&best.unwrap_or(original)).ok()?;
-            return Some(Reduced { deviations, attempts: count, end });
+            let best = best.unwrap_or(original).read(world)?;
+            return Some(Reduced { best, attempts: count, end });
         }
     }
 
@@ -118,18 +123,24 @@ impl<'p> Shrinker<'p> {
         mut worker: Worker,
         order: &Order,
         keep_going: &dyn Fn() -> bool,
-    ) -> Result<Option<(String, ShrunkSize)>, Attempts> {
+    ) -> Result<Option<(Encoded, ShrunkSize)>, Attempts> {
         worker.order(order);
-        let (mut count, mut last, mut best, mut stopped) = (0, String::new(), None, false);
+        let (mut count, mut last, mut best, mut stopped) = (0, None, None, false);
+        let (mut left, mut since) = (0, Stopwatch::start());
         let symptom = loop {
+            if self.progress && best.is_some() && since.elapsed() >= LINE_EVERY {
+                let (left, runs) = (counted(left as u64, "deviation"), counted(count, "run"));
+                say(&format!("  {left} left after {runs}"));
+                since = Stopwatch::start();
+            }
             if !stopped && !keep_going() {
                 worker.order(&Order::Stop);
                 stopped = true;
             }
             match worker.poll() {
                 Polled::Answer(Answer::Attempts(so_far)) => count = so_far,
-                Polled::Answer(Answer::Attempt(so_far, list)) => (count, last) = (so_far, list),
-                Polled::Answer(Answer::Better(list)) => best = Some(list),
+                Polled::Answer(Answer::Attempt(so_far, run)) => (count, last) = (so_far, Some(run)),
+                Polled::Answer(Answer::Better(run, length)) => (best, left) = (Some(run), length),
                 Polled::Answer(Answer::Shrunk(shrunk)) => {
                     // A worker that was stopped takes no further orders.
                     self.worker = Some(worker).filter(|_| !stopped);
@@ -149,9 +160,9 @@ impl<'p> Shrinker<'p> {
 /// The attempts of a worker that was lost.
 struct Attempts {
     count: u64,
-    /// Empty if the attempts were not reported.
-    last: String,
-    best: Option<String>,
+    /// Nothing if the attempts were not reported.
+    last: Option<Encoded>,
+    best: Option<Encoded>,
     /// The end of its process, if it has ended.
     symptom: Option<String>,
 }

@@ -1,0 +1,251 @@
+//! Small exhaustive worlds: all lists of a few faults at the beginning of a run.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use serde::Serialize;
+use stormglass_replay::{AnyWorld, LogError, Summary, without_copy, write_new};
+use stormglass_shrinker::{Bound, Budget, Exhausted, Run, Space};
+use stormglass_simulator::{Deviation, Outcome};
+
+use crate::item::DeviationItem;
+use crate::journal::file_name;
+use crate::progress::Counting;
+use crate::tested::Tested;
+use crate::{Runnable, Stopwatch};
+
+/// The runs that [`SmallWorld::exhaust`] tries, in the smallest cluster of a scenario.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct SmallWorld {
+    /// Maximum number of faults in a run.
+    pub faults: usize,
+    /// The faults are the candidates of the events up to this time. Each run continues to its end.
+    pub until: Duration,
+    /// Names of the fault families, as in logs. All if it is empty.
+    pub families: Vec<String>,
+    /// Number of requests: the first ones of the seed, at equal distances within the time of the faults.
+    pub requests: u32,
+    /// The seed of the requests and of the nodes' random numbers.
+    pub seed: u64,
+    /// Show progress on standard error, if that is a terminal.
+    pub progress: bool,
+}
+
+/// The result of trying the runs of a [`SmallWorld`].
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Certificate {
+    /// No list of fewer faults than this fails.
+    pub none_below: usize,
+    /// Number of nodes.
+    pub nodes: u32,
+    /// Number of requests in each run.
+    pub requests: usize,
+    /// The fault families that had candidates.
+    pub families: BTreeSet<String>,
+    /// Number of lists that were run.
+    pub lists: u64,
+    /// Number of different runs among them.
+    pub runs: u64,
+    /// Number of lists whose run ended early with a known defect.
+    pub known: u64,
+    /// Real time.
+    pub elapsed_s: f64,
+    /// A failing run with the fewest faults.
+    pub counterexample: Option<Counterexample>,
+}
+
+/// A failing run of a [`SmallWorld`].
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Counterexample {
+    /// Its log.
+    pub log: PathBuf,
+    /// Its summary.
+    pub summary: Summary,
+}
+
+/// The reason why a [`SmallWorld`] has no result.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum ExhaustError {
+    /// The fault-free run has no candidates of a family.
+    #[error(
+        "the run has no candidates of the family {name:?} in this time; choose among {offered:?}"
+    )]
+    Family {
+        /// The family.
+        name: String,
+        /// The families that have candidates.
+        offered: Vec<String>,
+    },
+    /// The time is longer than the fault phase, which has this length.
+    #[error("the fault phase of this scenario ends at {0:?}; choose a time up to that")]
+    TooLong(Duration),
+    /// A run failed only once.
+    #[error(
+        "a failing run passes when it is repeated; find the nondeterminism with `campaign --twice`"
+    )]
+    NotDeterministic,
+    /// The log of a failure cannot be written.
+    #[error(transparent)]
+    Log(#[from] LogError),
+}
+
+impl SmallWorld {
+    /// At most so many faults of all families up to this time, with two requests of seed 0.
+    pub fn new(faults: usize, until: Duration) -> SmallWorld {
+        SmallWorld { faults, until, families: Vec::new(), requests: 2, seed: 0, progress: false }
+    }
+
+    /// Runs all lists, the shortest first, until one fails or the budget ends. Writes the log of a failure to a folder.
+    ///
+    /// # Errors
+    ///
+    /// See [`ExhaustError`].
+    pub fn exhaust(
+        &self,
+        scenario: &dyn Runnable,
+        budget: Budget<'_>,
+        out: &Path,
+    ) -> Result<Certificate, ExhaustError> {
+        let (watch, scenario) = (Stopwatch::start(), scenario.tested());
+        let mut lists = Lists {
+            small: self,
+            world: &*scenario.scenario().world(false),
+            requests: Vec::new(),
+            families: BTreeMap::new(),
+            known: 0,
+            progress: Counting::new(self.progress),
+        };
+        lists.prepare()?;
+        let bound = Bound { items: self.faults, cost: u64::MAX, to_the_end: true };
+        let Exhausted { found, sizes, candidates, runs } =
+            stormglass_shrinker::exhaust(bound, budget, &mut lists);
+        let found = found.map(|(faults, _)| faults);
+        Ok(Certificate {
+            none_below: found.as_ref().map_or(sizes, Vec::len),
+            counterexample: found.map(|faults| lists.write(scenario, &faults, out)).transpose()?,
+            nodes: *scenario.nodes().start(),
+            requests: lists.requests.len(),
+            families: lists.families.into_values().filter(|name| self.has(name)).collect(),
+            lists: candidates,
+            runs,
+            known: lists.known,
+            elapsed_s: watch.elapsed().as_secs_f64(),
+        })
+    }
+
+    fn has(&self, family: &String) -> bool {
+        self.families.is_empty() || self.families.contains(family)
+    }
+}
+
+/// The lists of a small world.
+struct Lists<'w> {
+    small: &'w SmallWorld,
+    world: &'w (dyn AnyWorld + 'w),
+    requests: Vec<Deviation>,
+    /// The name of each variant that was a candidate.
+    families: BTreeMap<u32, String>,
+    known: u64,
+    progress: Counting,
+}
+
+impl<'w> Lists<'w> {
+    /// Draws the requests, and checks the time and the families.
+    fn prepare(&mut self) -> Result<(), ExhaustError> {
+        let SmallWorld { until, requests, seed, ref families, .. } = *self.small;
+        let scenario = self.world.scenario();
+        let (nodes, fault_phase) = (*scenario.nodes().start(), scenario.settings().storm);
+        if until > fault_phase {
+            return Err(ExhaustError::TooLong(fault_phase));
+        }
+        self.requests = self.world.record(seed, None).deviations;
+        self.requests.retain(|deviation| matches!(deviation, Deviation::Request { .. }));
+        self.requests.sort_by_key(Deviation::at);
+        self.requests.truncate(requests as usize);
+        let distance = until / (self.requests.len() as u32 + 1);
+        for (request, nth) in self.requests.iter_mut().zip(1..) {
+            if let Deviation::Request { at, node, .. } = request {
+                (*at, node.0) = (distance * nth, node.0 % nodes);
+            }
+        }
+        self.offers(&[], u64::MAX);
+        let offered: Vec<_> = self.families.values().cloned().collect();
+        match families.iter().find(|name| !offered.contains(name)) {
+            Some(name) => Err(ExhaustError::Family { name: name.clone(), offered }),
+            None => Ok(()),
+        }
+    }
+
+    fn plan(&self, faults: &[DeviationItem<'w>]) -> Vec<Deviation> {
+        self.requests.iter().chain(faults.iter().map(|fault| &fault.deviation)).cloned().collect()
+    }
+
+    /// The smallest limit of events with which the run of a plan passes the time of the faults, or ends.
+    fn horizon(&self, plan: &[Deviation]) -> u64 {
+        let run = |most| self.world.replay(self.small.seed, plan, most).outcome;
+        let (mut low, mut high) = (1, run(u64::MAX).events + 1);
+        while low < high {
+            let middle = low.midpoint(high);
+            match u128::from(run(middle).time.as_nanos()) > self.small.until.as_nanos() {
+                true => high = middle,
+                false => low = middle + 1,
+            }
+        }
+        low
+    }
+
+    fn write(
+        &self,
+        scenario: Tested<'_>,
+        faults: &[DeviationItem<'w>],
+        out: &Path,
+    ) -> Result<Counterexample, ExhaustError> {
+        let world = self.world;
+        let log = scenario.log_of(world, self.small.seed, self.plan(faults), None);
+        let summary = log.as_ref().and_then(|log| world.summary_of(log));
+        let (log, summary) = log.zip(summary).ok_or(ExhaustError::NotDeterministic)?;
+        let name = file_name(scenario.name(), scenario.planted, &log.signature().to_string());
+        let path = out.join(format!("{name}-exhaustive.json"));
+        let written = write_new(&path, &world.encode(&path, &log)?)?;
+        Ok(Counterexample { log: without_copy(&path, written), summary })
+    }
+}
+
+impl<'w> Space<DeviationItem<'w>> for Lists<'w> {
+    fn run(&mut self, faults: &[DeviationItem<'w>], below: u64) -> Run {
+        self.progress.one_more(faults.len());
+        let Outcome { chain, failure, events, .. } =
+            self.world.replay(self.small.seed, &self.plan(faults), below).outcome;
+        let is_known = failure.map(|failure| failure.violation.known);
+        self.known += u64::from(is_known == Some(true));
+        Run { which: chain, cost: (is_known == Some(false) && events < below).then_some(events) }
+    }
+
+    fn offers(&mut self, faults: &[DeviationItem<'w>], below: u64) -> Vec<DeviationItem<'w>> {
+        // One failure is enough.
+        if below < u64::MAX {
+            return Vec::new();
+        }
+        let (world, plan) = (self.world, self.plan(faults));
+        let mut offers = world.menu(self.small.seed, &plan, self.horizon(&plan)).deviations;
+        offers.retain(|offer| {
+            !matches!(offer, Deviation::Nodes { .. })
+                && offer.at().is_none_or(|at| at <= self.small.until)
+                && self.small.has(
+                    self.families.entry(offer.variant()).or_insert_with(|| family(world, offer)),
+                )
+        });
+        offers.into_iter().map(|deviation| DeviationItem { deviation, world }).collect()
+    }
+}
+
+/// The name of a fault's family: its first key in a log.
+fn family(world: &dyn AnyWorld, fault: &Deviation) -> String {
+    let json = world.to_json(std::slice::from_ref(fault)).expect("a fault has no request");
+    json.split('"').nth(1).unwrap_or_default().to_owned()
+}

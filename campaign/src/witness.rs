@@ -1,0 +1,211 @@
+//! Searches for the smallest witness of a failure, if its first seed stays large.
+//!
+//! Most deviations of a large 1-minimal list only keep the timing of its run. Without one of them, the run is
+//! another one, which fails with some probability. So this search tries many such runs: those of other seeds of the
+//! failure, and smaller worlds. It only removes deviations from each that fails, which takes few runs.
+
+use std::cell::Cell;
+
+use stormglass_machine::Dice;
+use stormglass_replay::{AnyWorld, most_events};
+use stormglass_shrinker::{Budget, Item, Verdict};
+use stormglass_simulator::{Deviation, Signature};
+
+use crate::candidates::Failing;
+use crate::clock::Stopwatch;
+use crate::item::DeviationItem;
+use crate::report::ShrunkSize;
+use crate::shrink::{Observer, ShrunkLog, shrink_plan};
+use crate::tested::Tested;
+
+/// A witness of at most so many deviations is small enough.
+const SMALL: usize = 5;
+/// Number of events after which a large list is no longer shrunk by itself, within these numbers of runs. The search
+/// gets twice as many runs.
+const PATIENCE_EVENTS: u64 = 3_000_000;
+const LEAST_PATIENCE: u64 = 300;
+const MOST_PATIENCE: u64 = 3_000;
+/// Limit of the runs that remove deviations from a list, for each of them.
+const REMOVALS: u64 = 4;
+
+/// A failing run.
+#[derive(Clone)]
+pub(crate) struct Witness {
+    /// The seed of the nodes' random numbers.
+    pub(crate) seed: u64,
+    pub(crate) plan: Vec<Deviation>,
+}
+
+/// Shrinks a failing run, or a smaller one that fails in the same way. `others` are further seeds of the failure.
+///
+/// Returns nothing if the run does not fail.
+pub(crate) fn smallest_witness(
+    (scenario, world): (Tested<'_>, &dyn AnyWorld),
+    first: Witness,
+    others: &[u64],
+    budget: Budget<'_>,
+    observer: &dyn Observer,
+) -> Option<ShrunkLog> {
+    let watch = Stopwatch::start();
+    let shrink = |Witness { seed, plan }, budget: Budget<'_>, observer: &dyn Observer| {
+        shrink_plan(scenario, world, seed, plan, budget, observer)
+    };
+    // Only a world beyond tolerance could record its other seeds.
+    if Deviation::goes_beyond(&first.plan) {
+        return shrink(first, budget, observer);
+    }
+    let events = world.replay(first.seed, &first.plan, u64::MAX).outcome.events;
+    let patience = (PATIENCE_EVENTS / events.max(1)).clamp(LEAST_PATIENCE, MOST_PATIENCE);
+    let tally = Tally { observer, attempts: Cell::new(0), fewest: Cell::new(first.plan.len()) };
+    let is_patient = || budget.allows(0) && (tally.is_small() || tally.attempts.get() < patience);
+    let shrunk = shrink(first, budget.keep_going(&is_patient), &tally)?;
+    let (ShrunkLog { log, size }, left) = (&shrunk, budget.less(shrunk.size.attempts));
+    tally.better(log.seed, &log.deviations);
+    if tally.is_small() && size.minimal || !left.allows(LEAST_PATIENCE) {
+        return Some(shrunk);
+    }
+    let mut search = Search {
+        world,
+        signature: log.signature(),
+        tally: &tally,
+        budget: left.half().at_most(2 * patience),
+        attempts: 0,
+        most_events: most_events(events),
+    };
+    let smallest = search.run(Witness { seed: log.seed, plan: log.deviations.clone() }, others);
+    let last = shrink(smallest, left.less(search.attempts), &tally);
+    let (before, attempts) = (size.before, size.attempts + search.attempts);
+    let Some(ShrunkLog { log, size }) = last else { return Some(shrunk) };
+    let (attempts, elapsed_s) = (attempts + size.attempts, watch.elapsed().as_secs_f64());
+    Some(ShrunkLog { log, size: ShrunkSize { before, attempts, elapsed_s, ..size } })
+}
+
+/// Counts the attempts for all witnesses, and passes on only the smallest.
+struct Tally<'o> {
+    observer: &'o dyn Observer,
+    attempts: Cell<u64>,
+    fewest: Cell<usize>,
+}
+
+impl Tally<'_> {
+    fn is_small(&self) -> bool {
+        self.fewest.get() <= SMALL
+    }
+}
+
+impl Observer for Tally<'_> {
+    fn attempt(&self, seed: u64, deviations: &[Deviation]) {
+        self.attempts.update(|attempts| attempts + 1);
+        self.observer.attempt(seed, deviations);
+    }
+
+    fn better(&self, seed: u64, deviations: &[Deviation]) {
+        if deviations.len() <= self.fewest.get() {
+            self.fewest.set(deviations.len());
+            self.observer.better(seed, deviations);
+        }
+    }
+}
+
+struct Search<'s> {
+    world: &'s (dyn AnyWorld + 's),
+    signature: Signature,
+    tally: &'s Tally<'s>,
+    budget: Budget<'s>,
+    attempts: u64,
+    most_events: u64,
+}
+
+impl Search<'_> {
+    /// Returns the witness with the fewest deviations: the first one, unless another has fewer.
+    fn run(&mut self, first: Witness, others: &[u64]) -> Witness {
+        let mut witnesses = vec![first.clone()];
+        for &seed in others {
+            if self.tally.is_small() || !self.budget.half().allows(self.attempts) {
+                break;
+            }
+            let recorded = self.world.record(seed, None);
+            self.most_events = self.most_events.max(most_events(recorded.outcome.events));
+            witnesses.extend(self.thinned(Witness { seed, plan: recorded.deviations }));
+        }
+        let mut rng = Dice::new(first.seed, "witness", 0);
+        while !self.tally.is_small() && self.budget.allows(self.attempts) {
+            witnesses.sort_by_key(|witness| witness.plan.len());
+            // Each gets half as many runs as the next smaller one.
+            let place = rng.next_u32().trailing_zeros() as usize % witnesses.len();
+            if let Some(smaller) = self.thinned(smaller_world(&witnesses[place], &mut rng)) {
+                witnesses[place] = smaller;
+            }
+        }
+        witnesses.retain(|witness| witness.plan.len() < first.plan.len());
+        witnesses.into_iter().min_by_key(|witness| witness.plan.len()).unwrap_or(first)
+    }
+
+    /// Removes deviations from a run. Returns nothing if it does not fail in the same way.
+    fn thinned(&mut self, Witness { seed, plan }: Witness) -> Option<Witness> {
+        let Search { world, ref signature, tally, most_events, .. } = *self;
+        let failing = Failing { world, seed, signature, deviations: &plan, observer: tally };
+        let item = |deviation| Removable(DeviationItem { deviation, world });
+        let plan_of = |items: &[Removable<'_>]| -> Vec<_> {
+            items.iter().map(|item| item.0.deviation.clone()).collect()
+        };
+        let budget = self.budget.less(self.attempts).at_most(1 + REMOVALS * plan.len() as u64);
+        let (items, mut fails) = (plan.iter().cloned().map(item).collect(), false);
+        let shrunk = stormglass_shrinker::shrink(items, budget, |items: &[Removable<'_>]| {
+            self.attempts += 1;
+            let verdict = failing.verdict(&plan_of(items), most_events);
+            fails |= !matches!(verdict, Verdict::Passes);
+            verdict
+        });
+        let plan = plan_of(&shrunk.ok().filter(|_| fails)?.items);
+        tally.better(seed, &plan);
+        Some(Witness { seed, plan })
+    }
+}
+
+/// A deviation that the shrinker may remove, and not simplify.
+#[derive(Clone, Hash)]
+struct Removable<'w>(DeviationItem<'w>);
+
+impl Item for Removable<'_> {
+    fn labels(&self, labels: &mut Vec<u64>) {
+        self.0.labels(labels);
+    }
+
+    fn simpler(&self) -> Vec<Self> {
+        Vec::new()
+    }
+}
+
+/// A run with a part of the deviations of a witness, at other times or with other random numbers.
+///
+/// Like the shrinker, it only removes faults and moves them earlier. So the scenario still tolerates them.
+fn smaller_world(witness: &Witness, rng: &mut Dice) -> Witness {
+    let mut plan = witness.plan.clone();
+    let chosen = plan.remove(rng.below(plan.len() as u64) as usize);
+    match rng.below(4) {
+        // Without a fault family, or without requests, or with fewer nodes.
+        0 => plan.retain(|other| other.variant() != chosen.variant()),
+        1 => plan.retain(|other| other.variant() != chosen.variant() || rng.below(2) == 0),
+        2 => plan.retain(|_| rng.below(4) != 0),
+        _ => {}
+    }
+    let is_reseeded = rng.below(3) != 0;
+    if !is_reseeded || rng.below(2) == 0 {
+        shorten(&mut plan, rng);
+    }
+    Witness { seed: if is_reseeded { rng.below(1_000_000) } else { witness.seed }, plan }
+}
+
+/// Shortens the fault phase: cuts out a part of the time between two successive deviations.
+fn shorten(plan: &mut [Deviation], rng: &mut Dice) {
+    let times: Vec<_> = plan.iter().filter_map(Deviation::at).collect();
+    if times.is_empty() {
+        return;
+    }
+    let from = *rng.pick(&times);
+    let before = times.into_iter().filter(|at| *at < from).max().unwrap_or_default();
+    let by = (from - before) / 1_000 * rng.within(1..=1_000) as u32;
+    let later = plan.iter_mut().filter_map(Deviation::at_mut).filter(|at| **at >= from);
+    later.for_each(|at| *at -= by);
+}
