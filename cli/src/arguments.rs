@@ -2,6 +2,7 @@
 
 mod campaign;
 mod exchange;
+mod exhaust;
 mod history;
 mod incident;
 
@@ -14,6 +15,7 @@ use stormglass_campaign::{SHRINK_ATTEMPTS, parse_seeds};
 
 pub(crate) use campaign::{Campaign, DEFAULT_SEEDS, Reporting};
 pub(crate) use exchange::{Fraction, Merge, Status, Worker};
+pub(crate) use exhaust::Exhaust;
 pub(crate) use history::{History, Model};
 pub(crate) use incident::Incident;
 
@@ -51,6 +53,8 @@ pub(crate) enum Command {
     Worker(Worker),
     Status(Status),
     Planted(Planted),
+    Mutants(Mutants),
+    Exhaust(Exhaust),
     Replay(Replay),
     Story(Story),
     Explain(Explain),
@@ -161,6 +165,21 @@ pub(crate) struct Prove {
     /// Print the story of the replay.
     #[arg(long, requires = "replay")]
     pub(crate) story: bool,
+}
+
+/// Change the code of a machine in many small ways, and list the changes that no property notices.
+#[derive(Debug, Args)]
+#[command(
+    disable_help_flag = true,
+    after_help = "\
+Examples:
+  stormglass mutants PACKAGE
+  stormglass mutants --help"
+)]
+pub(crate) struct Mutants {
+    /// Arguments of the program stormglass-mutants.
+    #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+    pub(crate) arguments: Vec<OsString>,
 }
 
 /// Plant each bug in turn and check that the expected property finds it.

@@ -4,10 +4,12 @@ mod campaign;
 mod convert;
 mod corpus;
 mod exchange;
+mod exhaust;
 mod explain;
 mod history;
 mod incident;
 mod list;
+mod mutants;
 mod new;
 mod planted;
 #[cfg(feature = "scenarios")]
@@ -36,6 +38,8 @@ pub(crate) fn execute(session: &mut Session, command: Command) -> Result<Exit, P
         Command::Worker(arguments) => exchange::worker(session, &arguments),
         Command::Status(arguments) => exchange::status(session, &arguments),
         Command::Planted(arguments) => planted::planted(session, &arguments),
+        Command::Mutants(arguments) => mutants::mutants(session, &arguments),
+        Command::Exhaust(arguments) => exhaust::exhaust(session, &arguments),
         Command::Replay(arguments) if arguments.repair => repair::repair(session, &arguments),
         Command::Replay(arguments) => replay::replay(session, &arguments),
         Command::Story(arguments) => story::story(session, &arguments),

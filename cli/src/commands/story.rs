@@ -2,7 +2,7 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use serde::Serialize;
-use stormglass_campaign::{Runnable, quoted};
+use stormglass_campaign::{Runnable, quoted, title};
 use stormglass_replay::{Form, RawLog, Step, StoredStory, Verdict, write_whole};
 
 use crate::arguments::Story;
@@ -122,8 +122,7 @@ fn text(output: &Output) -> String {
 
 /// The reason why a log cannot be replayed.
 fn unknown(scenario: &str, planted: Option<&str>) -> String {
-    let planted = planted.map(|bug| format!(" with {bug} planted")).unwrap_or_default();
-    format!("this program does not know the scenario {scenario}{planted}")
+    format!("this program does not know the scenario {}", title(scenario, planted))
 }
 
 /// Checks that all pages can be written, and writes them.

@@ -6,6 +6,7 @@ mod compare;
 #[path = "../../examples/counter/scenario.rs"]
 mod counter;
 mod errors;
+mod exhaust;
 mod fatal;
 mod golden;
 mod history;
