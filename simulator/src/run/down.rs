@@ -8,6 +8,7 @@ use stormglass_machine::{Effect, Env, Machine, NodeId};
 use super::{Run, SYSTEM_SENDS};
 use crate::cluster::{QueuedEvent, Unheard};
 use crate::decisions::Decisions;
+use crate::disk::{Kind, RecordOutcome};
 use crate::network::retransmission;
 use crate::{Event, Scenario, Watch, World};
 
@@ -26,7 +27,8 @@ where
     W: Watch<S::Machine> + ?Sized,
 {
     /// Ends the connections of a process that is about to end. Returns the messages with which its
-    /// operating system closes them, and refuses what the process has not read.
+    /// operating system closes them, and refuses what the process has not read. The operating system
+    /// also writes the records that it has cached.
     pub(super) fn disconnect(
         &mut self,
         node: NodeId,
@@ -47,6 +49,11 @@ where
             let (local, wall) = (slot.clock.monotonic(now), slot.clock.wall(now));
             let mut env = Env::new(node, local, wall, &mut slot.rng, &mut messages);
             machine.killed(undone, &mut env);
+            for effect in &messages {
+                if let Effect::Write(record) = effect {
+                    slot.disk.write(record.clone(), Kind::Record, RecordOutcome::Sound);
+                }
+            }
             messages.retain(|effect| matches!(effect, Effect::Send { to, .. } if *to != node));
         }
         while let Some(held) = slot.held.pop_front() {
