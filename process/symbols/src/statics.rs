@@ -1,18 +1,24 @@
 //! The statics of programs. Each node has its own, as in a process of its own.
 //!
 //! They lie in one segment of the executable, which is small: constants are elsewhere. A copy of it is made
-//! before anything has changed it. A program of a node begins with such a copy, and while it runs, its copy is
-//! exchanged for that of the simulation. Statics of shared libraries are not exchanged.
+//! before anything has changed it. The simulation and each program keep only the blocks in which their statics
+//! differ from this copy. So an exchange mostly reads memory that is in the processor's cache. Statics of shared
+//! libraries are not exchanged.
 //!
 //! Other threads would notice. So this happens only in [forked](crate::fork()) processes, where there are none.
 
 use std::cell::Cell;
-use std::ptr::{slice_from_raw_parts_mut, swap_nonoverlapping};
+use std::ptr::slice_from_raw_parts_mut;
 use std::sync::OnceLock;
 
 use libc::{c_int, c_void, dl_phdr_info};
 
 use crate::fiber;
+
+/// The unit in which statics are compared and saved.
+#[derive(Clone, Copy)]
+#[repr(align(32))]
+struct Block([u64; 16]);
 
 thread_local! {
     /// True if this is the only thread of the process but for those of programs.
@@ -20,7 +26,7 @@ thread_local! {
 }
 
 /// The statics as they were when the process began.
-static NEW: OnceLock<Box<[u8]>> = OnceLock::new();
+static NEW: OnceLock<Box<[Block]>> = OnceLock::new();
 
 /// Copies the statics before `main` begins.
 #[used]
@@ -35,8 +41,8 @@ extern "C" fn copy() {
 }
 
 /// The segment with the statics of the executable. Empty if there is none.
-fn segment() -> *mut [u8] {
-    let mut found: *mut [u8] = slice_from_raw_parts_mut(std::ptr::dangling_mut(), 0);
+fn segment() -> *mut [Block] {
+    let mut found: *mut [Block] = slice_from_raw_parts_mut(std::ptr::dangling_mut(), 0);
     // SAFETY: the function gets the address of a pointer to a slice, as it expects.
     unsafe { libc::dl_iterate_phdr(Some(find), (&raw mut found).cast()) };
     found
@@ -62,11 +68,13 @@ unsafe extern "C" fn find(info: *mut dl_phdr_info, _: usize, found: *mut c_void)
             && header.p_vaddr + header.p_memsz > constant_end
     });
     if let Some(header) = writable {
-        let start = header.p_vaddr.max(constant_end);
-        let length = header.p_vaddr + header.p_memsz - start;
-        let address = (base + start) as *mut u8;
+        // Whole blocks do not reach into other pages.
+        let size = size_of::<Block>() as u64;
+        let start = (base + header.p_vaddr.max(constant_end)) / size;
+        let end = (base + header.p_vaddr + header.p_memsz).div_ceil(size);
+        let blocks = slice_from_raw_parts_mut((start * size) as *mut Block, (end - start) as usize);
         // SAFETY: the caller's.
-        unsafe { *found.cast() = slice_from_raw_parts_mut(address, length as usize) };
+        unsafe { *found.cast() = blocks };
     }
     1
 }
@@ -82,15 +90,27 @@ pub(crate) unsafe fn separate() {
 
 /// The statics of a program while it does not run.
 pub(crate) struct Statics {
-    segment: *mut [u8],
+    segment: *mut [Block],
     /// Empty if the program shares the statics of the simulation.
-    other: Box<[u8]>,
+    new: &'static [Block],
+    /// The changed blocks of the side that does not run, with their positions.
+    saved: Vec<(usize, Block)>,
+    /// Room for those of the other side, so that an exchange does not allocate.
+    spare: Vec<(usize, Block)>,
+    has_avx2: bool,
 }
 
 impl Statics {
     pub(crate) fn new() -> Statics {
-        let other = NEW.get().filter(|_| IS_ALONE.get()).cloned().unwrap_or_default();
-        Statics { segment: segment(), other }
+        let new = NEW.get().filter(|_| IS_ALONE.get()).map_or(&[][..], |new| new);
+        let [saved, spare] = [(); 2].map(|()| Vec::with_capacity(new.len()));
+        Statics {
+            segment: segment(),
+            new,
+            saved,
+            spare,
+            has_avx2: is_x86_feature_detected!("avx2"),
+        }
     }
 
     /// Exchanges the statics of the program and those of the simulation.
@@ -99,9 +119,39 @@ impl Statics {
     ///
     /// No reference to a changeable static exists but in the code that is about to continue.
     pub(crate) unsafe fn exchange(&mut self) {
-        // SAFETY: both have the same length, or the copy is empty. No other thread uses the segment.
-        unsafe {
-            swap_nonoverlapping(self.segment.cast(), self.other.as_mut_ptr(), self.other.len());
+        if self.new.is_empty() {
+            return;
         }
+        // SAFETY: the caller's, and no other thread uses the segment.
+        let segment = unsafe { &mut *self.segment };
+        // Without optimisation, the comparison of the C library is faster.
+        if self.has_avx2 && !cfg!(debug_assertions) {
+            // SAFETY: the processor has these instructions.
+            unsafe { self.exchange_with_avx2(segment) }
+        } else {
+            self.exchange_blocks(segment, |one, other| one.0 != other.0);
+        }
+    }
+
+    #[target_feature(enable = "avx2")]
+    fn exchange_with_avx2(&mut self, segment: &mut [Block]) {
+        self.exchange_blocks(segment, |one, other| {
+            one.0.iter().zip(&other.0).fold(0, |bits, (one, other)| bits | (one ^ other)) != 0
+        });
+    }
+
+    #[inline(always)]
+    fn exchange_blocks(&mut self, segment: &mut [Block], differ: impl Fn(&Block, &Block) -> bool) {
+        for (position, (block, new)) in segment.iter_mut().zip(self.new).enumerate() {
+            if differ(block, new) {
+                self.spare.push((position, *block));
+                *block = *new;
+            }
+        }
+        for (position, block) in &self.saved {
+            segment[*position] = *block;
+        }
+        self.saved.clear();
+        std::mem::swap(&mut self.saved, &mut self.spare);
     }
 }
