@@ -18,11 +18,15 @@
 //! ```
 #![forbid(unsafe_code)]
 
+mod checkers;
 mod node;
+mod output;
 mod program;
 mod programs;
 
+pub use checkers::{Members, StoreAnswer, StoreRequest};
 pub use node::Node;
 pub use program::{NoRequest, Program, Wake};
 pub use programs::Programs;
+pub use stormglass_kernel::Classifier;
 pub use stormglass_symbols::publish;

@@ -10,7 +10,7 @@ use std::task::{Poll, Waker};
 
 use serde::{Deserialize, Serialize};
 use stormglass_kernel::files::{Change, Files};
-use stormglass_kernel::{Action, Kernel, Packet};
+use stormglass_kernel::{Action, Classifier, Kernel, Packet};
 use stormglass_machine::{Dice, Effect, Env, Input, Kind, Machine, NodeId, RequestId, Time};
 use stormglass_simulator::{LoggedRequest, panic_at};
 use stormglass_symbols::{Ended, Panic, Process, new_files};
@@ -34,6 +34,7 @@ pub struct Program<Q, A> {
     node: NodeId,
     /// Number of nodes, with those of clients.
     nodes: u32,
+    classifiers: Vec<(u16, Classifier)>,
     main: Option<Start<Q, A>>,
     process: Option<Process>,
     /// The files that its disk has kept.
@@ -91,7 +92,12 @@ fn deliver<M: Machine>(kernel: &mut Kernel, from: NodeId, packet: Packet, env: &
 }
 
 impl<Q: 'static, A: 'static> Program<Q, A> {
-    pub(crate) fn new(node: NodeId, nodes: u32, main: Start<Q, A>) -> Self {
+    pub(crate) fn new(
+        node: NodeId,
+        nodes: u32,
+        classifiers: Vec<(u16, Classifier)>,
+        main: Start<Q, A>,
+    ) -> Self {
         let desk = Desk {
             requests: RefCell::default(),
             answers: RefCell::default(),
@@ -100,6 +106,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         Program {
             node,
             nodes,
+            classifiers,
             main: Some(main),
             process: None,
             files: None,
@@ -122,6 +129,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     fn start(&mut self, rng: &mut Dice) -> Process {
         let kernel = Kernel::new(self.node, self.nodes, Dice::new(rng.next_u64(), "program", 0));
         let kernel = kernel.with_files(self.files.take().unwrap_or_else(new_files));
+        let kernel = kernel.with_classifiers(std::mem::take(&mut self.classifiers));
         let (main, desk) = (self.main.take().expect("a process starts once"), self.desk.clone());
         Process::new(kernel, move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
@@ -160,6 +168,9 @@ where
             Input::Timer(Wake) => self.armed = None,
             Input::Message { from, message } => deliver(process.kernel(), from, message, env),
             Input::Request { id, request } => {
+                // The shrinker tries requests at other nodes. Silence there would look like a stuck service.
+                let has_client = Rc::strong_count(&self.desk) > 1;
+                assert!(has_client, "only the nodes of clients take requests");
                 self.desk.requests.borrow_mut().push_back((id, request));
                 if let Some(waker) = self.desk.waiting.take() {
                     process.call(|| waker.wake());
@@ -184,6 +195,7 @@ where
                 panic_at(&caller, &format!("the system call {call} is not simulated"));
             }
         }
+        process.kernel().reorder_writes(|site| env.sometimes_here(site));
         for action in process.kernel().actions() {
             match action {
                 Action::Send { to, packet } => env.send(to, packet),
@@ -212,6 +224,12 @@ where
             if let Effect::Send { to, message } = effect {
                 kernel.take_back(*to, message);
             }
+        }
+        let is_write_or_packet = |effect: &&Effect<Self>| {
+            matches!(effect, Effect::Write(_) | Effect::Checkpoint(_) | Effect::Send { .. })
+        };
+        for change in kernel.cached_writes(undone.iter().filter(is_write_or_packet).count()) {
+            env.write(change);
         }
         kernel.kill();
         for action in kernel.actions() {

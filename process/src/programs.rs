@@ -7,43 +7,78 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use stormglass_kernel::{Classifier, plane_of};
 use stormglass_machine::{Dice, Kind, NodeId};
 use stormglass_simulator::{
-    Asked, Clients, Isolation, LoggedRequest, MachineInfo, Property, Reply, Scenario, Settings,
-    Verdict, World,
+    Asked, Checker, Clients, Cluster, Event, Isolation, LoggedRequest, MachineInfo, Property,
+    Reply, Scenario, Settings, Verdict, World,
 };
-
 use stormglass_symbols::{fix_addresses, fork};
 
 use crate::program::{Desk, Main, NoRequest, Start};
-use crate::{Node, Program};
+use crate::{Node, Program, output};
 
 /// A cluster whose nodes run an async program.
-pub struct Programs<Q = NoRequest, A = ()>
+pub struct Programs<Q = NoRequest, A = (), C = ()>
 where
     Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
     A: Clone + Hash + Debug + 'static,
+    C: Checker<Program<Q, A>>,
 {
-    name: &'static str,
-    /// Number of nodes that run the program.
-    nodes: u32,
-    program: Arc<dyn Fn(Node) -> Main + Send + Sync>,
-    /// Number of further nodes that ask them.
-    clients: u32,
-    client: Option<Client<Q, A>>,
-    ask: Option<Ask<Q>>,
-    reply: fn(&Q, &A) -> Reply,
+    servers: Servers,
+    workload: Workload<Q, A>,
     properties: Vec<Property<Self>>,
-    settings: Settings,
+    settled: Option<fn(&World<'_, Self>) -> bool>,
 }
 
-/// Number of requests, and the function that draws each.
-type Ask<Q> = (u32, fn(&mut Dice) -> Q);
+/// The nodes that run the program, and their world.
+struct Servers {
+    name: &'static str,
+    count: u32,
+    program: Arc<dyn Fn(Node) -> Main + Send + Sync>,
+    settings: Settings,
+    classifiers: Vec<(u16, Classifier)>,
+    planes: &'static [&'static str],
+    core: Option<u32>,
+}
+
+/// The further nodes that ask them, and their requests.
+struct Workload<Q, A> {
+    clients: u32,
+    client: Option<Client<Q, A>>,
+    /// Number of requests in the fault phase.
+    times: u32,
+    /// Number of requests after it.
+    later: u32,
+    draw: Option<Draw<Q>>,
+    reply: fn(&Q, &A) -> Reply,
+    patience: Duration,
+}
+
+impl<Q, A> Workload<Q, A> {
+    fn new(clients: u32, client: Option<Client<Q, A>>) -> Self {
+        Workload {
+            clients,
+            client,
+            times: 0,
+            later: 0,
+            draw: None,
+            reply: |_, _| Reply::Done,
+            patience: PATIENCE,
+        }
+    }
+}
+
+/// Draws the request with this number.
+type Draw<Q> = Box<dyn Fn(u64, &mut Dice) -> Q + Send + Sync>;
+
+/// The requests after the faults are made within this time.
+const SOON: Duration = Duration::from_secs(1);
 
 /// Creates the main function of a client's node.
 type Client<Q, A> = Arc<dyn Fn(Rc<Desk<Q, A>>) -> Main + Send + Sync>;
 
-/// The longest time for which a client waits for the answer to an operation.
+/// The default time for which a client waits for the answer to an operation.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Runs each seed in a child of this process.
@@ -71,16 +106,20 @@ impl Programs {
     {
         // For the processes that will run the seeds of a test or a campaign.
         fix_addresses();
-        Programs {
+        let servers = Servers {
             name,
-            nodes,
+            count: nodes,
             program: Arc::new(move |node| Box::pin(program(node))),
-            clients: 0,
-            client: None,
-            ask: None,
-            reply: |_, _| Reply::Done,
-            properties: Vec::new(),
             settings: Settings::default(),
+            classifiers: Vec::new(),
+            planes: &[],
+            core: None,
+        };
+        Programs {
+            servers,
+            workload: Workload::new(0, None),
+            properties: Vec::new(),
+            settled: None,
         }
     }
 
@@ -97,8 +136,7 @@ impl Programs {
         A: Clone + Hash + Debug + 'static,
         F: Future<Output = A> + 'static,
     {
-        assert!(self.properties.is_empty(), "clients come before properties");
-        let Programs { name, nodes, program, settings, .. } = self;
+        assert!(self.is_unchecked(), "clients come before properties and `settled`");
         let client: Client<Q, A> = Arc::new(move |desk| {
             let client = client.clone();
             Box::pin(async move {
@@ -109,42 +147,108 @@ impl Programs {
                 }
             })
         });
-        Programs {
-            name,
-            nodes,
-            program,
-            clients: count,
-            client: Some(client),
-            ask: None,
-            reply: |_, _| Reply::Done,
-            properties: Vec::new(),
-            settings,
-        }
+        let workload = Workload::new(count, Some(client));
+        Programs { servers: self.servers, workload, properties: Vec::new(), settled: None }
     }
 }
 
-impl<Q, A> Programs<Q, A>
+impl<Q, A, C> Programs<Q, A, C>
 where
     Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
     A: Clone + Hash + Debug + 'static,
+    C: Checker<Program<Q, A>>,
 {
+    fn is_unchecked(&self) -> bool {
+        self.properties.is_empty() && self.settled.is_none()
+    }
+
+    /// Adds the ghost state and the properties of a [`Checker`].
+    ///
+    /// # Panics
+    ///
+    /// If it is called after a property was added.
+    #[must_use]
+    pub fn checked<D: Checker<Program<Q, A>>>(self) -> Programs<Q, A, D> {
+        assert!(self.is_unchecked(), "a checker comes before properties and `settled`");
+        let Programs { servers, workload, .. } = self;
+        Programs { servers, workload, properties: D::properties(), settled: None }
+    }
+
     /// Lets the clients make requests at random times of the fault phase. `request` draws each.
     #[must_use]
     pub fn ask(self, times: u32, request: fn(&mut Dice) -> Q) -> Self {
-        Programs { ask: Some((times, request)), ..self }
+        self.ask_numbered(times, move |_, rng| request(rng))
+    }
+
+    /// Like [`ask`](Programs::ask), for requests that must differ: `request` also gets the number of each,
+    /// from 1.
+    #[must_use]
+    pub fn ask_numbered(
+        mut self,
+        times: u32,
+        request: impl Fn(u64, &mut Dice) -> Q + Send + Sync + 'static,
+    ) -> Self {
+        self.workload.times = times;
+        self.workload.draw = Some(Box::new(request));
+        self
+    }
+
+    /// Adds requests in the first second of the recovery phase.
+    #[must_use]
+    pub fn ask_later(mut self, times: u32) -> Self {
+        self.workload.later = times;
+        self
+    }
+
+    /// Sets the time after which the outcome of an operation is unknown, and its client begins the next
+    /// one. A client whose node crashes waits as long. The default is a minute.
+    #[must_use]
+    pub fn patience(mut self, patience: Duration) -> Self {
+        self.workload.patience = patience;
+        self
+    }
+
+    /// Names the data to and from a port in logs and stories, for a protocol of your own.
+    #[must_use]
+    pub fn classify(mut self, port: u16, classifier: Classifier) -> Self {
+        self.servers.classifiers.push((port, classifier));
+        self
+    }
+
+    /// Lets links be cut or clogged for one of these ports alone.
+    #[must_use]
+    pub fn ports(mut self, ports: &[u16]) -> Self {
+        self.servers.planes = ports.iter().copied().map(plane_of).collect::<Vec<_>>().leak();
+        self
+    }
+
+    /// Sets the number of nodes that must be enough for liveness; see [`Scenario::core`]. The nodes of
+    /// clients count, too.
+    #[must_use]
+    pub fn core(mut self, size: u32) -> Self {
+        self.servers.core = Some(size);
+        self
+    }
+
+    /// Lets runs end early once nothing more can happen; see [`Scenario::settled`].
+    #[must_use]
+    pub fn settled(self, settled: fn(&World<'_, Self>) -> bool) -> Self {
+        Programs { settled: Some(settled), ..self }
     }
 
     /// Interprets the answers of clients for the [history](stormglass_simulator::Cluster::history). By
     /// default, each operation has taken effect.
     #[must_use]
-    pub fn reply(self, reply: fn(&Q, &A) -> Reply) -> Self {
-        Programs { reply, ..self }
+    pub fn reply(mut self, reply: fn(&Q, &A) -> Reply) -> Self {
+        self.workload.reply = reply;
+        self
     }
 
     /// Sets latencies, durations and allowed faults.
     #[must_use]
-    pub fn settings(self, settings: Settings) -> Self {
-        Programs { settings, ..self }
+    pub fn settings(mut self, settings: Settings) -> Self {
+        self.servers.settings = settings;
+        self
     }
 
     /// Adds a property that holds after every event; see [`Property::always`].
@@ -181,31 +285,33 @@ where
     }
 }
 
-impl<Q, A> Scenario for Programs<Q, A>
+impl<Q, A, C> Scenario for Programs<Q, A, C>
 where
     Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
     A: Clone + Hash + Debug + 'static,
+    C: Checker<Program<Q, A>>,
 {
     type Machine = Program<Q, A>;
-    type Ghost = ();
+    type Ghost = C;
 
     fn name(&self) -> &str {
-        self.name
+        self.servers.name
     }
 
     fn nodes(&self) -> std::ops::RangeInclusive<u32> {
-        let all = self.nodes + self.clients;
+        let all = self.servers.count + self.workload.clients;
         all..=all
     }
 
     fn machine(&self, node: NodeId, count: u32) -> Program<Q, A> {
-        let main: Start<Q, A> = match &self.client {
-            Some(client) if node.0 >= self.nodes => {
+        let main: Start<Q, A> = match &self.workload.client {
+            Some(client) if node.0 >= self.servers.count => {
                 let client = client.clone();
                 Box::new(move |desk| client(desk))
             }
             _ => {
-                let (program, node) = (self.program.clone(), Node::new(node, self.nodes));
+                let (program, node) =
+                    (self.servers.program.clone(), Node::new(node, self.servers.count));
                 Box::new(move |_| {
                     let main = program(node);
                     Box::pin(async move {
@@ -216,7 +322,7 @@ where
                 })
             }
         };
-        Program::new(node, count, main)
+        Program::new(node, count, self.servers.classifiers.clone(), main)
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
@@ -230,31 +336,54 @@ where
 
     /// Describes a program by its last output.
     fn machine_info(&self) -> MachineInfo<Self> {
-        let describe = |program: &Program<Q, A>| program.printed().trim_end().replace('\n', " | ");
-        MachineInfo { describe, ..MachineInfo::default() }
+        let describe = |program: &Program<Q, A>| output::describe(program.printed());
+        MachineInfo { describe, planes: self.servers.planes, ..MachineInfo::default() }
     }
 
     fn settings(&self) -> Settings {
-        let mut settings = self.settings.clone();
+        let mut settings = self.servers.settings.clone();
         // Requests are made on the node that asks.
         settings.faults.client_link = false;
         settings
     }
 
     fn clients(&self) -> Option<Clients<Program<Q, A>>> {
-        self.client.as_ref()?;
-        let clients = Clients::new(self.reply).latency(Duration::ZERO).timeout(PATIENCE);
+        self.workload.client.as_ref()?;
+        let clients = Clients::new(self.workload.reply)
+            .latency(Duration::ZERO)
+            .timeout(self.workload.patience);
         Some(clients.attempts(1))
     }
 
+    fn core(&self, _: u32) -> Option<u32> {
+        self.servers.core
+    }
+
+    fn settled(&self, world: &World<'_, Self>) -> bool {
+        self.settled.is_some_and(|settled| settled(world))
+    }
+
+    fn observe(
+        &self,
+        checker: &mut C,
+        cluster: &Cluster<Program<Q, A>>,
+        event: Event<'_, Program<Q, A>>,
+    ) {
+        checker.observe(cluster, event);
+    }
+
     fn requests(&self, _: u32, rng: &mut Dice, asked: &mut Vec<Asked<Q>>) {
-        let Some((times, request)) = self.ask else { return };
-        let millis = self.settings.storm.as_millis() as u64;
-        for _ in 0..times {
-            let at = Duration::from_millis(rng.below(millis + 1));
-            let client = rng.below(u64::from(self.clients)) as u32;
-            let node = NodeId(self.nodes + client);
-            asked.push(Asked { client, at, node, request: request(rng) });
+        let Workload { clients, times, later, draw: Some(ref draw), .. } = self.workload else {
+            return;
+        };
+        let faults = self.servers.settings.storm;
+        for number in 1..=times + later {
+            let (start, span) =
+                if number <= times { (Duration::ZERO, faults) } else { (faults, SOON) };
+            let at = start + Duration::from_millis(rng.below(span.as_millis() as u64 + 1));
+            let client = rng.below(u64::from(clients)) as u32;
+            let node = NodeId(self.servers.count + client);
+            asked.push(Asked { client, at, node, request: draw(number.into(), rng) });
         }
     }
 }

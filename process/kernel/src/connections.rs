@@ -114,6 +114,7 @@ impl Kernel {
         }
         let (kind, names, unsent) = (stream.name_of(bytes), stream.names, stream.output.unsent);
         let connection = stream.connection;
+        let kind = self.classify(names, bytes).unwrap_or(kind);
         if let Some((written, unsent)) = unsent
             && written == step
             && let Some(Action::Send { packet, .. }) = self.actions.get_mut(unsent)
@@ -122,7 +123,7 @@ impl Kernel {
             && *owner == connection
         {
             segment.extend_from_slice(bytes);
-            if packet.kind == names.to.data {
+            if packet.kind == names.to.data || packet.kind == names.from.data {
                 packet.kind = kind;
             }
             return Ok(count);
@@ -408,9 +409,13 @@ impl Kernel {
         if let Object::Datagrams(socket) = &mut self.descriptors.get_mut(id).object {
             socket.local.get_or_insert(SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, port));
         }
-        let names = names_of(to.port());
+        // The port of a client differs from run to run, so an answer is named by that of the service.
+        let is_answer = port < FIRST_FREE && to.port() >= FIRST_FREE;
+        let names = names_of(if is_answer { port } else { to.port() });
+        let direction = if is_answer { &names.from } else { &names.to };
+        let kind = self.classify(names, bytes).unwrap_or(direction.data);
         let segment = Segment::Datagram(bytes.to_vec());
-        self.send(SocketAddrV4::new(from, port), to, segment, names.to.data, names.plane);
+        self.send(SocketAddrV4::new(from, port), to, segment, kind, names.plane);
         Ok(bytes.len())
     }
 

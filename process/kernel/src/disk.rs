@@ -1,7 +1,8 @@
 //! The files of a process, and what the disk has to keep.
 
 use crate::descriptors::Object;
-use crate::files::{FileId, Files, O_DSYNC, PathAt};
+use crate::files::{Change, FileId, Files, O_DSYNC, PathAt, S_IFDIR, S_IFMT};
+use crate::write_back::Scope;
 use crate::{Action, Errno, Kernel, Result, Wait};
 
 impl Kernel {
@@ -30,7 +31,7 @@ impl Kernel {
         let changed = self.files.changed();
         let result = self.files(|files| call(files, file));
         if self.files.changed() > changed && self.files.flags(file)? & O_DSYNC != 0 {
-            self.sync();
+            self.sync_file(descriptor)?;
         }
         result
     }
@@ -62,11 +63,38 @@ impl Kernel {
 
     /// Makes all changes of files durable. What the program does next has no effect before.
     pub fn sync(&mut self) {
+        self.flush(Scope::All);
+    }
+
+    /// Makes the content of a file durable, or the names in a folder. Other changes become durable, too,
+    /// unless they are [reordered](Kernel::reorder_writes).
+    pub fn sync_file(&mut self, descriptor: i32) -> Result<()> {
+        let file = self.file_of(descriptor).map_err(|_| Errno::EINVAL)?;
+        let stat = self.files.fstat(file)?;
+        let is_folder = stat.attributes.mode & S_IFMT == S_IFDIR;
+        self.flush(if is_folder { Scope::Folder(stat.inode) } else { Scope::File(stat.inode) });
+        Ok(())
+    }
+
+    fn flush(&mut self, scope: Scope) {
+        self.write_back.syncs.push((self.actions.len(), scope));
         if self.files.changed() > self.synced {
             self.synced = self.files.changed();
             self.actions.push(Action::Flush);
-            // Nothing that is written later joins a segment from before.
-            self.step += 1;
         }
+        // Nothing that is written later joins a segment from before.
+        self.step += 1;
+    }
+
+    /// Keeps some changes of files in the page cache until they are synced. Called at the end of each step,
+    /// before [`actions`](Kernel::actions). `fires` gets the name of a fault, and returns true if it happens.
+    pub fn reorder_writes(&mut self, mut fires: impl FnMut(&'static str) -> bool) {
+        self.write_back.reorder(&mut self.actions, &mut fires);
+    }
+
+    /// The changes in the page cache, which outlive a killed process. The last `undone` writes and packets
+    /// of its last step have not happened.
+    pub fn cached_writes(&self, undone: usize) -> impl Iterator<Item = Change> {
+        self.write_back.left(undone)
     }
 }

@@ -11,10 +11,11 @@ use crate::datagrams::Datagrams;
 use crate::descriptors::{Descriptors, Object, ObjectId};
 use crate::epoll::Epoll;
 use crate::files::{Change, Files};
-use crate::kinds::names_of;
+use crate::kinds::{Classifier, names_of};
 use crate::packet::Segment;
 use crate::streams::Stream;
 use crate::threads::Threads;
+use crate::write_back::WriteBack;
 use crate::{Errno, Interest, Packet, Readiness, Reported, Result, ThreadId, Wait, Woken};
 
 /// The operating system of a node, for the life of one process.
@@ -34,6 +35,9 @@ pub struct Kernel {
     pub(crate) files: Files,
     /// Number of changes of files before the last flush.
     pub(crate) synced: u64,
+    pub(crate) write_back: WriteBack,
+    /// The classifiers of the user, by the port of the service.
+    pub(crate) classifiers: Vec<(u16, Classifier)>,
     /// What the program has done in this step.
     pub(crate) actions: Vec<Action>,
     /// Number of this step.
@@ -80,6 +84,8 @@ impl Kernel {
             threads: Threads::default(),
             files: Files::new(&[]),
             synced: 0,
+            write_back: WriteBack::default(),
+            classifiers: Vec::new(),
             actions: Vec::new(),
             step: 0,
             rest: None,
@@ -103,6 +109,7 @@ impl Kernel {
 
     /// Returns what the program has done in this step, in order.
     pub fn actions(&mut self) -> impl Iterator<Item = Action> {
+        self.write_back.syncs.clear();
         self.actions.drain(..)
     }
 

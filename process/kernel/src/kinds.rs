@@ -3,10 +3,35 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 
+use crate::Kernel;
 use crate::http2::Request;
+
+/// Names a datagram, or the bytes of one write to a connection. `None` leaves the usual name.
+pub type Classifier = fn(&[u8]) -> Option<&'static str>;
+
+impl Kernel {
+    /// Names the data to and from these ports.
+    #[must_use]
+    pub fn with_classifiers(mut self, classifiers: Vec<(u16, Classifier)>) -> Self {
+        self.classifiers = classifiers;
+        self
+    }
+
+    /// The name that the user gives to data of a service.
+    pub(crate) fn classify(&self, names: &Names, bytes: &[u8]) -> Option<&'static str> {
+        let mut of_port = self.classifiers.iter().filter(|(port, _)| *port == names.port);
+        of_port.find_map(|(_, classifier)| classifier(bytes))
+    }
+}
+
+/// The plane of the packets to and from the port of a service.
+pub fn plane_of(port: u16) -> &'static str {
+    names_of(port).plane
+}
 
 /// The names of the packets of a service.
 pub(crate) struct Names {
+    port: u16,
     pub(crate) connect: &'static str,
     pub(crate) accept: &'static str,
     pub(crate) confirm: &'static str,
@@ -30,6 +55,7 @@ pub(crate) fn names_of(port: u16) -> &'static Names {
     kept.entry(port).or_insert_with(|| {
         let name = |text: &str| &*format!("{text} {port}").leak();
         Box::leak(Box::new(Names {
+            port,
             connect: name("connect to"),
             accept: name("accept from"),
             confirm: name("confirm to"),

@@ -31,12 +31,13 @@ mod kinds;
 mod packet;
 mod streams;
 mod threads;
+mod write_back;
 
 pub use address::{address_of, node_at, resolve};
 pub use descriptors::is_simulated;
 pub use epoll::{Interest, Readiness, Reported};
 pub use errno::{Errno, Result};
 pub use kernel::{Action, Kernel};
-pub use kinds::StreamFaults;
+pub use kinds::{Classifier, StreamFaults, plane_of};
 pub use packet::{Packet, Segment};
 pub use threads::{ThreadId, Wait, Woken};

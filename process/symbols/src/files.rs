@@ -153,11 +153,7 @@ symbols! {
     }
 
     fn fsync(descriptor: c_int) -> c_int, if owns(descriptor) => {
-        returned_int(ask(|kernel| {
-            kernel.file_of(descriptor).map_err(|_| Errno::EINVAL)?;
-            kernel.sync();
-            Ok(())
-        }))
+        returned_int(ask(|kernel| kernel.sync_file(descriptor)))
     }
 
     fn fdatasync(descriptor: c_int) -> c_int, if owns(descriptor) => {
@@ -173,8 +169,11 @@ symbols! {
     }
 
     fn syncfs(descriptor: c_int) -> c_int, if owns(descriptor) => {
-        // SAFETY: the caller's.
-        unsafe { fsync(descriptor) }
+        returned_int(ask(|kernel| {
+            kernel.file_of(descriptor).map_err(|_| Errno::EINVAL)?;
+            kernel.sync();
+            Ok(())
+        }))
     }
 
     fn sync() -> (), if is_simulated() => {

@@ -9,6 +9,7 @@ mod open;
 mod operations;
 mod outside;
 mod real;
+mod reordering;
 
 use stormglass_kernel::Result;
 use stormglass_kernel::files::{

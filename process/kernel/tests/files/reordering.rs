@@ -1,0 +1,107 @@
+//! Changes that stay in the page cache.
+
+use stormglass_kernel::files::{Change, Files, O_CREAT, O_RDONLY, O_RDWR};
+use stormglass_kernel::{Action, Errno, Kernel};
+use stormglass_machine::{Dice, NodeId};
+
+use crate::dump::dump;
+use crate::operations::{Operation, SLOTS};
+use crate::{at, empty, load, rename};
+
+fn kernel() -> Kernel {
+    Kernel::new(NodeId(0), 1, Dice::new(0, "kernel", 0))
+}
+
+fn write(kernel: &mut Kernel, path: &str, text: &str) -> i32 {
+    let file = kernel.open_file(at(path), O_RDWR | O_CREAT, 0o644).unwrap();
+    kernel.write(file, text.as_bytes()).unwrap();
+    file
+}
+
+fn sync_folder(kernel: &mut Kernel) {
+    let folder = kernel.open_file(at("/"), O_RDONLY, 0).unwrap();
+    kernel.sync_file(folder).unwrap();
+}
+
+fn change(action: Action) -> Option<Change> {
+    if let Action::Write(change) = action { Some(change) } else { None }
+}
+
+/// Ends a step with each fault whose name begins with `fault`, and adds the flushed changes to a disk.
+fn end_step(kernel: &mut Kernel, fault: &str, disk: &mut Files) {
+    kernel.reorder_writes(|name| name.starts_with(fault));
+    let actions: Vec<_> = kernel.actions().collect();
+    assert_eq!(actions.last(), Some(&Action::Flush));
+    actions.into_iter().filter_map(change).for_each(|change| disk.restore(&change));
+}
+
+#[test]
+fn a_rename_overtakes_the_data_and_a_sync_saves_only_its_file() {
+    let (mut kernel, mut disk) = (kernel(), empty());
+    write(&mut kernel, "new", "text");
+    let other = write(&mut kernel, "other", "text");
+    kernel.sync_file(other).unwrap();
+    kernel.files(|files| rename(files, "new", "old")).unwrap();
+    sync_folder(&mut kernel);
+    end_step(&mut kernel, "a write", &mut disk);
+    assert_eq!(load(&mut disk, "old").as_deref(), Ok(""));
+    assert_eq!(load(&mut disk, "other").as_deref(), Ok("text"));
+}
+
+#[test]
+fn a_synced_file_has_no_name_until_its_folder_is_synced() {
+    let (mut kernel, mut disk) = (kernel(), empty());
+    let file = write(&mut kernel, "log", "text");
+    kernel.sync_file(file).unwrap();
+    end_step(&mut kernel, "a change of a folder", &mut disk);
+    assert_eq!(load(&mut disk.clone(), "log"), Err(Errno::ENOENT));
+    sync_folder(&mut kernel);
+    end_step(&mut kernel, "a change of a folder", &mut disk);
+    assert_eq!(load(&mut disk, "log").as_deref(), Ok("text"));
+}
+
+#[test]
+fn a_write_is_torn_between_sectors_only() {
+    for (length, kept) in [(512, 512), (513, 512), (4_096, 2_048)] {
+        let (mut kernel, mut disk) = (kernel(), empty());
+        write(&mut kernel, "log", &"x".repeat(length));
+        sync_folder(&mut kernel);
+        end_step(&mut kernel, "the end of a write", &mut disk);
+        assert_eq!(load(&mut disk, "log"), Ok("x".repeat(kept)));
+    }
+}
+
+#[test]
+fn a_process_that_is_killed_in_a_step_leaves_what_it_has_written_so_far() {
+    let mut kernel = kernel();
+    let file = write(&mut kernel, "first", "text");
+    write(&mut kernel, "second", "text");
+    kernel.sync_file(file).unwrap();
+    kernel.reorder_writes(|name| name.starts_with("a write"));
+    // The disk gets both names, and then the first text.
+    assert_eq!([3, 2, 1, 0].map(|undone| kernel.cached_writes(undone).count()), [0, 1, 2, 1]);
+}
+
+#[test]
+fn disk_and_page_cache_together_have_all_changes() {
+    let mut cached = 0;
+    for seed in 0..50 {
+        let mut rng = Dice::new(seed, "files", 0);
+        let (mut kernel, mut open, mut disk) = (kernel(), [None; SLOTS], empty());
+        for step in 0..200 {
+            let _ = kernel.files(|files| Operation::draw(&mut rng).run(files, &mut open));
+            if rng.below(20) == 0 {
+                sync_folder(&mut kernel);
+            }
+            kernel.reorder_writes(|_| rng.below(3) == 0);
+            kernel.actions().filter_map(change).for_each(|change| disk.restore(&change));
+            let mut both = disk.clone();
+            for change in kernel.cached_writes(0) {
+                both.restore(&change);
+                cached += 1;
+            }
+            assert!(dump(&both) == kernel.files(|files| dump(files)), "seed {seed}, step {step}");
+        }
+    }
+    assert!(cached > 1_000, "{cached}");
+}

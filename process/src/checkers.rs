@@ -1,0 +1,106 @@
+//! Ready-made checkers for programs.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use stormglass_checkers::{Member, Membership, Operation, ReplicatedStore, Store};
+use stormglass_machine::{Kind, NodeId};
+use stormglass_simulator::{Reply, Scenario};
+
+use crate::{NoRequest, Program, Programs};
+
+/// The [numbers](crate::Node::id) of the members in a node's view, including its own. The program
+/// [publishes](crate::publish) them for [`Programs::membership`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Members(pub Vec<u32>);
+
+/// An operation of a client of [`Programs::store`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
+pub enum StoreRequest {
+    /// Reads the value of a key.
+    Read {
+        /// The key.
+        key: u64,
+    },
+    /// Sets the value of a key.
+    Write {
+        /// The key.
+        key: u64,
+        /// A value that no other write has.
+        value: u64,
+    },
+}
+
+/// The result of a [`StoreRequest`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum StoreAnswer {
+    /// The value that was read. `None` if the key has none.
+    Value(Option<u64>),
+    /// The write has taken effect.
+    Written,
+    /// The client has given up. The write may still take effect.
+    Unknown,
+}
+
+impl Programs {
+    /// Adds the properties of [`Membership`]: the published [`Members`] are right within 30 s after the
+    /// faults. Extends the recovery phase to this time, so it comes after [`settings`](Programs::settings).
+    #[must_use]
+    pub fn membership(self) -> Programs<NoRequest, (), Membership> {
+        let mut settings = Scenario::settings(&self);
+        settings.calm = settings.calm.max(<Program<NoRequest, ()> as Member>::RECOVERY);
+        self.settings(settings).checked()
+    }
+
+    /// Adds the properties of a linearizable [`Store`], and two clients. They read or write `times`
+    /// times during the faults, and three times after them. `client` must retry a read until it succeeds:
+    /// after the faults, each has 3.5 s.
+    #[must_use]
+    pub fn store<F: Future<Output = StoreAnswer> + 'static>(
+        self,
+        times: u32,
+        client: impl Fn(StoreRequest) -> F + Clone + Send + Sync + 'static,
+    ) -> Programs<StoreRequest, StoreAnswer, Store> {
+        self.clients(2, client)
+            .checked()
+            .reply(|_, answer| Program::reply(answer))
+            .ask_numbered(times, |value, rng| match (rng.below(2), rng.below(2)) {
+                (key, 0) => StoreRequest::Read { key },
+                (key, _) => StoreRequest::Write { key, value },
+            })
+            .ask_later(3)
+            .patience(Duration::from_millis(3_500))
+    }
+}
+
+impl Member for Program<NoRequest, ()> {
+    const RECOVERY: Duration = Duration::from_secs(30);
+
+    fn sees(&self, node: NodeId) -> bool {
+        self.published().is_some_and(|Members(members)| members.contains(&node.0))
+    }
+}
+
+impl ReplicatedStore for Program<StoreRequest, StoreAnswer> {
+    fn request(operation: Operation) -> StoreRequest {
+        match operation {
+            Operation::Read { key } => StoreRequest::Read { key },
+            Operation::Write { key, value } => StoreRequest::Write { key, value },
+        }
+    }
+
+    fn operation(request: &StoreRequest) -> Option<Operation> {
+        Some(match *request {
+            StoreRequest::Read { key } => Operation::Read { key },
+            StoreRequest::Write { key, value } => Operation::Write { key, value },
+        })
+    }
+
+    fn reply(answer: &StoreAnswer) -> Reply {
+        if *answer == StoreAnswer::Unknown { Reply::Unclear(None) } else { Reply::Done }
+    }
+
+    fn value(answer: &StoreAnswer) -> Option<u64> {
+        if let StoreAnswer::Value(value) = answer { *value } else { None }
+    }
+}

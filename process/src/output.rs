@@ -1,0 +1,27 @@
+//! The output of a program, for stories.
+
+/// Puts each line in brackets, so that a story does not divide it into fields.
+pub(crate) fn describe(printed: &str) -> String {
+    let plain = without_colours(printed);
+    let lines = plain.lines().map(str::trim).filter(|line| !line.is_empty());
+    lines.map(|line| format!("[log: {line}]")).collect::<Vec<_>>().join(" ")
+}
+
+/// Removes the control sequences of terminals, each of which ends with a letter.
+fn without_colours(text: &str) -> String {
+    let mut parts = text.split("\x1b[");
+    let first = parts.next();
+    let rest = parts.filter_map(|part| part.split_once(|end: char| end.is_ascii_alphabetic()));
+    first.into_iter().chain(rest.map(|(_, text)| text)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lines_stay_whole_and_lose_their_colours() {
+        assert_eq!(describe("\x1b[32m INFO\x1b[0m a, b\n\nc\n"), "[log: INFO a, b] [log: c]");
+        assert_eq!(describe(""), "");
+    }
+}
