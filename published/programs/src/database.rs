@@ -6,7 +6,10 @@ use std::time::Duration;
 use axum::extract::{Path, State};
 use axum::routing::{get, put};
 use axum::{Json, Router};
-use redb::{Database, Durability, ReadableDatabase as _, TableDefinition, WriteTransaction};
+use redb::{
+    Database, Durability, ReadableDatabase as _, ReadableTable as _, TableDefinition,
+    WriteTransaction,
+};
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Kind;
 use stormglass_process::Programs;
@@ -36,12 +39,12 @@ fn keep(database: &Database, number: u64, durability: Durability) -> Result<(), 
 
 fn read(database: &Database) -> Result<Vec<u64>, redb::Error> {
     let table = database.begin_read()?.open_table(TABLE)?;
-    table.range::<u64>(..)?.map(|entry| Ok(entry?.0.value())).collect()
+    table.iter()?.map(|entry| Ok(entry?.0.value())).collect()
 }
 
 /// Opens a database. It gets its name once it is complete: after a crash, redb does not open a file that it
 /// was creating.
-pub(crate) fn open(
+fn open(
     name: &str,
     tables: impl FnOnce(&WriteTransaction) -> Result<(), redb::Error>,
 ) -> Result<Database, redb::Error> {

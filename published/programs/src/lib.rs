@@ -1,19 +1,23 @@
 //! Published servers and clients, unmodified, as scenarios. Bugs are planted in the code around them.
 
 use stormglass_campaign::{Planted, Registry};
+use stormglass_checkers::Membership;
 
-pub mod consensus;
 pub mod counter;
 pub mod database;
-mod disk;
 pub mod gossip;
 pub mod health;
 pub mod store;
 
 /// All scenarios.
 pub fn registry() -> Registry {
+    scenarios(Registry::new())
+}
+
+/// Adds the scenarios of this crate.
+pub fn scenarios(registry: Registry) -> Registry {
     let bug = |name, about, caught_by| vec![Planted { name, about, caught_by }];
-    Registry::new()
+    registry
         .with_planted(
             "counter",
             "axum, asked by reqwest",
@@ -44,25 +48,12 @@ pub fn registry() -> Registry {
             "members",
             "foca over UDP, with 20 nodes",
             bug(
-                "old-identity",
-                "a member starts again with the identity that was declared down",
-                "all members know each other",
+                "joins-once",
+                "members do not look for each other after a partition",
+                Membership::INCLUDED,
             ),
             gossip::members,
         )
-        .with_planted(
-            "log-in-memory",
-            "openraft with 5 nodes and its storage in memory",
-            bug(
-                "forgotten-log",
-                "nodes crash and forget what they have acknowledged",
-                "no position of the log is written twice",
-            ),
-            consensus::log_in_memory,
-        )
-        .with("log-on-disk", "openraft with 5 nodes and a redb database each", || {
-            consensus::log_on_disk()
-        })
         .with_planted(
             "database",
             "redb behind axum",
