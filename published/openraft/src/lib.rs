@@ -1,0 +1,85 @@
+//! A key-value store on `openraft` over HTTP, with five nodes.
+
+use std::time::Duration;
+
+use stormglass_campaign::{Planted, Registry};
+use stormglass_checkers::Store;
+use stormglass_process::{Programs, StoreAnswer, StoreRequest};
+use stormglass_simulator::{Faults, NO_PANIC, Settings, ensure};
+
+use crate::medium::Medium;
+use crate::server::{Reads, serve};
+use crate::storage::State;
+
+mod client;
+mod medium;
+mod network;
+mod server;
+mod storage;
+
+const NODES: u32 = 5;
+/// The port for other nodes.
+const PEERS: u16 = 21_001;
+/// The port for clients.
+const API: u16 = 80;
+
+openraft::declare_raft_types!(
+    /// A command is a key with its value.
+    Types: D = (u64, u64), R = (), Node = (), SnapshotData = std::io::Cursor<Vec<u8>>
+);
+
+/// Adds the scenarios of this crate.
+pub fn scenarios(registry: Registry) -> Registry {
+    let stale = Planted {
+        name: "stale-read",
+        about: "a node reads without asking a quorum",
+        caught_by: Store::CONSISTENT,
+    };
+    let unsynced = Planted {
+        name: "unsynced-data",
+        about: "a file is renamed and its folder synced, but not its data",
+        caught_by: NO_PANIC,
+    };
+    registry
+        .with_planted(
+            "openraft-memory",
+            "openraft with its storage in memory",
+            vec![stale],
+            |bug| {
+                let reads = if bug.is_some() { Reads::Local } else { Reads::Confirmed };
+                store("openraft-memory", Medium::Memory, reads)
+            },
+        )
+        .with_planted(
+            "openraft-files",
+            "openraft with its storage in files",
+            vec![unsynced],
+            |bug| {
+                let medium = if bug.is_some() { Medium::UnsyncedFiles } else { Medium::Files };
+                store("openraft-files", medium, Reads::Confirmed)
+            },
+        )
+}
+
+fn store(
+    name: &'static str,
+    medium: Medium,
+    reads: Reads,
+) -> Programs<StoreRequest, StoreAnswer, Store> {
+    // Raft does not allow a node to forget its log.
+    let crash = medium != Medium::Memory;
+    let faults = Faults { crash, crash_loop: crash, blackout: crash, ..Faults::ALL };
+    Programs::new(name, NODES, move |node| serve(node, medium, reads))
+        .settings(Settings { storm: Duration::from_secs(3), faults, ..Settings::default() })
+        .ports(&[PEERS, API])
+        .store(10, client::ask)
+        .always("nodes with the same applied index are equal", |world, node| {
+            let Some(state) = world.get(node).and_then(|node| node.published::<State>()) else {
+                return Ok(());
+            };
+            let mut all = world.live().filter_map(|(_, node)| node.published::<State>());
+            let other = all.find(|other| other.contradicts(state));
+            ensure(other.is_none(), || format!("{state:?} and {other:?}"))
+        })
+        .settled(|_| true)
+}
