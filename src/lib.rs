@@ -60,7 +60,9 @@
 #![cfg_attr(doctest, doc = include_str!("../docs/workflow.md"))]
 #![forbid(unsafe_code)]
 
-pub use stormglass_campaign::{Options, Planted, Registry, Report, campaign, check, is_worker};
+pub use stormglass_campaign::{
+    Options, Planted, Registry, Report, SmallWorld, campaign, check, is_worker,
+};
 pub use stormglass_checkers as checkers;
 #[cfg(feature = "cli")]
 pub use stormglass_cli as cli;

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use stormglass_campaign::{Found, Options, Runnable, campaign, shrink};
-use stormglass_machine::{Dice, Env, Input, Machine};
+use stormglass_machine::{Dice, Env, Input, Machine, NodeId};
 use stormglass_replay::RawLog;
 use stormglass_shrinker::Budget;
 use stormglass_simulator::{Faults, Plain, Settings, World, ensure};
@@ -12,8 +12,8 @@ use stormglass_simulator::{Faults, Plain, Settings, World, ensure};
 #[derive(Default)]
 struct Sum {
     sum: u64,
-    /// A random number from 2 to 20.
-    drawn: u64,
+    /// Drawn at the start, unless it is given.
+    limit: Option<u64>,
 }
 
 impl Machine for Sum {
@@ -28,7 +28,7 @@ impl Machine for Sum {
     fn step(&mut self, input: Input<Self>, env: &mut Env<Self>) {
         match input {
             Input::Request { request, .. } => self.sum += request,
-            _ => self.drawn = env.rng().within(2..=20),
+            _ => self.limit = self.limit.or(Some(env.rng().within(2..=20))),
         }
     }
 
@@ -37,14 +37,14 @@ impl Machine for Sum {
     }
 }
 
-/// Twenty requests, whose sum must stay below a limit.
-fn scenario(request: fn(&mut Dice) -> u64, limit: fn(&Sum) -> u64) -> Plain<Sum> {
-    Plain::new("sum", 1, |_| Sum::default())
+/// Twenty requests, whose sum must stay below the limit.
+fn scenario(request: fn(&mut Dice) -> u64, machine: fn(NodeId) -> Sum) -> Plain<Sum> {
+    Plain::new("sum", 1, machine)
         .settings(Settings { faults: Faults::NONE, ..Settings::default() })
         .ask(20, request)
-        .always("the sum is small", move |world, node| {
+        .always("the sum is small", |world, node| {
             let node = world.machine(node);
-            ensure(node.sum < limit(node), || node.sum.to_string())
+            ensure(Some(node.sum) < node.limit, || node.sum.to_string())
         })
 }
 
@@ -68,7 +68,10 @@ fn found(scenario: &Plain<Sum>, seeds: Range<u64>, jobs: usize) -> Found {
 
 #[test]
 fn another_seed_replaces_a_large_first_one_on_any_number_of_threads() {
-    let rare = scenario(|rng| if rng.below(20) == 0 { 12 } else { 1 }, |_| 12);
+    let rare = scenario(
+        |rng| if rng.below(20) == 0 { 12 } else { 1 },
+        |_| Sum { sum: 0, limit: Some(12) },
+    );
     let first = (0..).find(|seed| alone(&rare, *seed) == 12).unwrap();
     assert_eq!(found(&rare, first..first + 1, 1).deviations, Some(12));
     let [one, three] = [1, 3].map(|jobs| found(&rare, first..first + 40, jobs));
@@ -77,7 +80,7 @@ fn another_seed_replaces_a_large_first_one_on_any_number_of_threads() {
 
 #[test]
 fn a_smaller_world_replaces_the_only_seed() {
-    let lucky = scenario(|_| 1, |node| node.drawn);
+    let lucky = scenario(|_| 1, |_| Sum::default());
     let first = (0..).find(|seed| alone(&lucky, *seed) > 15).unwrap();
     let size = found(&lucky, first..first + 1, 1).shrunk.unwrap();
     assert!(size.before.deviations > 15 && size.after.deviations <= 5 && size.minimal, "{size:?}");

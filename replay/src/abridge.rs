@@ -70,11 +70,15 @@ fn remove_none(text: &mut String) -> Option<()> {
     Some(())
 }
 
-/// Removes the middle of a long number, wherever it occurs.
+/// Removes the middle of a long number, wherever it occurs. Different numbers stay different.
 fn shorten_number(text: &mut String) -> Option<()> {
     let words = text.split(|letter: char| !letter.is_ascii_hexdigit());
-    let number = words.max_by_key(|word| word.len()).filter(|word| word.len() > LONGEST_NUMBER)?;
-    *text = text.replace(number, &format!("{}…{}", &number[..2], &number[number.len() - 4..]));
+    let long = words.filter(|word| word.len() > LONGEST_NUMBER);
+    let short = |number: &str| format!("{}…{}", &number[..2], &number[number.len() - 4..]);
+    let is_distinct =
+        |number: &&str| long.clone().all(|other| other == *number || short(other) != short(number));
+    let number = long.clone().filter(is_distinct).max_by_key(|number| number.len())?;
+    *text = text.replace(number, &short(number));
     Some(())
 }
 
@@ -117,6 +121,12 @@ mod tests {
         ] {
             assert_eq!(abridged(text, expected.chars().count()), expected);
         }
+    }
+
+    #[test]
+    fn numbers_that_differ_in_the_middle_stay() {
+        let text = "1704067200000000000 → 1704067200001000000";
+        assert_eq!(shorten_number(&mut text.to_owned()), None);
     }
 
     #[test]

@@ -4,6 +4,7 @@ use stormglass_simulator::{Deviation, span_in_words};
 
 pub(crate) use stormglass_simulator::ordinal;
 
+use crate::abridge::abridged;
 use crate::any::AnyWorld;
 
 /// Longer requests are shortened.
@@ -14,19 +15,12 @@ pub fn in_words(deviation: &Deviation, world: &dyn AnyWorld) -> String {
     match deviation {
         Deviation::Nodes { count } => format!("there are {count} nodes"),
         Deviation::Request { client, at, node, request, .. } => {
-            let request = shortened(&world.debug_request(request));
+            let request = abridged(&world.debug_request(request), LONGEST_REQUEST);
             format!("client {client} asks node {node} at {}: {request}", span_in_words(*at))
         }
         fault => match fault.fault_in_words() {
             Some(words) => words,
             None => "faults may destroy more than is tolerated".to_owned(),
         },
-    }
-}
-
-fn shortened(text: &str) -> String {
-    match text.char_indices().nth(LONGEST_REQUEST) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
     }
 }
