@@ -25,7 +25,7 @@ pub struct SmallWorld {
     pub until: Duration,
     /// Names of the fault families, as in logs. All if it is empty.
     pub families: Vec<String>,
-    /// Number of requests: the first ones of the seed, at equal distances within the time of the faults.
+    /// Number of requests: the first ones of the seed, evenly spaced within the time of the faults.
     pub requests: u32,
     /// The seed of the requests and of the nodes' random numbers.
     pub seed: u64,
@@ -37,7 +37,7 @@ pub struct SmallWorld {
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Certificate {
-    /// No list of fewer faults than this fails.
+    /// No list of fewer faults than this fails. A list is not extended if another one has made the same run.
     pub none_below: usize,
     /// Number of nodes.
     pub nodes: u32,
@@ -73,7 +73,7 @@ pub struct Counterexample {
 pub enum ExhaustError {
     /// The fault-free run has no candidates of a family.
     #[error(
-        "the run has no candidates of the family {name:?} in this time; choose among {offered:?}"
+        "the fault-free run has no candidates of the family {name:?} in this time; name none, or choose among {offered:?}"
     )]
     Family {
         /// The family.
@@ -84,6 +84,9 @@ pub enum ExhaustError {
     /// The time is longer than the fault phase, which has this length.
     #[error("the fault phase of this scenario ends at {0:?}; choose a time up to that")]
     TooLong(Duration),
+    /// No run was checked to its end.
+    #[error("each run ends early with a known defect; choose another seed or fewer requests")]
+    OnlyKnownDefects,
     /// A run failed only once.
     #[error(
         "a failing run passes when it is repeated; find the nondeterminism with `campaign --twice`"
@@ -124,6 +127,9 @@ impl SmallWorld {
         let bound = Bound { items: self.faults, cost: u64::MAX, to_the_end: true };
         let Exhausted { found, sizes, candidates, runs } =
             stormglass_shrinker::exhaust(bound, budget, &mut lists);
+        if candidates > 0 && lists.known == candidates {
+            return Err(ExhaustError::OnlyKnownDefects);
+        }
         let found = found.map(|(faults, _)| faults);
         Ok(Certificate {
             none_below: found.as_ref().map_or(sizes, Vec::len),

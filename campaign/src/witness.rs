@@ -50,18 +50,21 @@ pub(crate) fn smallest_witness(
     let shrink = |Witness { seed, plan }, budget: Budget<'_>, observer: &dyn Observer| {
         shrink_plan(scenario, world, seed, plan, budget, observer)
     };
-    // Only a world beyond tolerance could record its other seeds.
-    if Deviation::goes_beyond(&first.plan) {
+    // Only a world beyond tolerance could record its other seeds, and a small budget is not worth dividing.
+    if Deviation::goes_beyond(&first.plan) || !budget.half().allows(LEAST_PATIENCE) {
         return shrink(first, budget, observer);
     }
     let events = world.replay(first.seed, &first.plan, u64::MAX).outcome.events;
     let patience = (PATIENCE_EVENTS / events.max(1)).clamp(LEAST_PATIENCE, MOST_PATIENCE);
     let tally = Tally { observer, attempts: Cell::new(0), fewest: Cell::new(first.plan.len()) };
-    let is_patient = || budget.allows(0) && (tally.is_small() || tally.attempts.get() < patience);
+    let is_patient = || match tally.is_small() {
+        true => budget.allows(0),
+        false => budget.half().at_most(patience).allows(tally.attempts.get()),
+    };
     let shrunk = shrink(first, budget.keep_going(&is_patient), &tally)?;
     let (ShrunkLog { log, size }, left) = (&shrunk, budget.less(shrunk.size.attempts));
     tally.better(log.seed, &log.deviations);
-    if tally.is_small() && size.minimal || !left.allows(LEAST_PATIENCE) {
+    if tally.is_small() && size.minimal || !left.allows(0) {
         return Some(shrunk);
     }
     let mut search = Search {

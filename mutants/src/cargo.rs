@@ -164,7 +164,10 @@ impl<'a> Project<'a> {
                 errors.map(|one| (one.rendered, one.spans)).unzip();
             if !sources.remove_invalid(&copy, &errors) {
                 let stderr = String::from_utf8_lossy(&stderr);
-                return Err(format!("the build fails, and no mutant explains it:\n{text}{stderr}"));
+                return Err(format!(
+                    "the build fails, and no mutant explains it; the package must compile, and include no \
+                     file from outside of its folder:\n{text}{stderr}"
+                ));
             }
         }
     }

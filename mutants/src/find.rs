@@ -20,7 +20,9 @@ pub fn is_test(attributes: &[Attribute]) -> bool {
     attributes.iter().any(|attribute| match &attribute.meta {
         syn::Meta::List(list) if list.path.is_ident("cfg") => {
             let condition = list.tokens.to_string().replace(' ', "");
-            condition == "test" || condition.starts_with("all(test,")
+            let all = condition.strip_prefix("all(").and_then(|all| all.strip_suffix(')'));
+            let is_plain = !condition.contains("any(") && !condition.contains("not(all(");
+            is_plain && all.unwrap_or(&condition).split(',').any(|one| one == "test")
         }
         other => other.path().is_ident("test"),
     })
@@ -228,6 +230,7 @@ mod tests {
         let source = "const fn a() -> u8 { 1 + 1 }
             fn b() { const C: u8 = 1 + 1; let _: [u8; 1 + 1] = [0; 1 + 1]; }
             #[cfg(test)] mod tests { fn d() { b(); } }
+            #[cfg(all(unix, test))] fn f() { b(); }
             #[cfg(not(test))] fn e() { a(); }";
         assert_eq!(mutants(source), ["a();: left out"]);
     }

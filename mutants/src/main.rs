@@ -115,6 +115,9 @@ fn run(arguments: &Arguments) -> Result<bool> {
     }
     let program = project.build(&mut sources)?;
     let mutants: Vec<_> = sources.mutants.iter().filter(is_chosen).collect();
+    if mutants.is_empty() {
+        return Err(format!("no chosen mutant of {package} compiles; check --only and --skip"));
+    }
     let outcomes = Trials::new(&program, arguments)?.run_all(&mutants)?;
     let report = Report::new(package, listed, mutants, outcomes);
     let text = match arguments.json {

@@ -18,7 +18,10 @@ const NOT_REACHED: &str = "not reached";
 const ADVICE: [(&str, &str); 3] = [
     (UNNOTICED, "runs change and all properties hold; a property may be missing"),
     (SAME_RUNS, "no node behaves differently; the code may be redundant, or matter only rarely"),
-    (NOT_REACHED, "the change never takes effect; a fault, request or knob may be missing"),
+    (
+        NOT_REACHED,
+        "the change never takes effect; a fault, request, knob or feature may be missing",
+    ),
 ];
 
 #[derive(Serialize)]

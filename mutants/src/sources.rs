@@ -50,6 +50,9 @@ impl Sources {
             let line = error.span().start().line;
             format!("{}:{line}: {error}; the package must compile", path.display())
         })?;
+        if is_test(&syntax.attrs) {
+            return Ok(());
+        }
         find(file, text, &syntax, &mut self.mutants);
         self.texts.insert(file.to_owned(), text.to_owned());
         self.read_modules(&syntax.items, &file.with_file_name(""), inner)

@@ -24,6 +24,8 @@ const SLOWDOWN: f64 = 20.0;
 const GRACE: Duration = Duration::from_secs(20);
 /// If fewer seeds show a `sometimes` property without a mutant, chance may explain that none does with it.
 const RARELY: u64 = 10;
+/// The exit code of a campaign that cannot write its files.
+const MISUSE: i32 = 2;
 /// A line of progress is printed once for so many mutants.
 const LINE_EVERY: usize = 50;
 
@@ -125,7 +127,7 @@ impl<'t> Trials<'t> {
         })?;
         if let Some(Failure { property, seed, .. }) = campaign.failures.first() {
             return Err(format!(
-                "{scenario} violates {property:?} in seed {seed} without a mutant; mend that first"
+                "{scenario} violates {property:?} in seed {seed} without a mutant; fix that first"
             ));
         }
         let reached = fs::read_to_string(&path).map_err(in_file(&path))?;
@@ -178,7 +180,11 @@ impl<'t> Trials<'t> {
         let mut command = self.command(&scenario, &folder)?;
         command.env("STORMGLASS_MUTANT", mutant.to_string()).stderr(Stdio::null());
         let limit = GRACE + Duration::from_secs_f64(before.elapsed_s * SLOWDOWN);
-        run_within(&mut command, limit).map_err(in_file(self.program))?;
+        if run_within(&mut command, limit).map_err(in_file(self.program))? == Some(MISUSE) {
+            return Err(in_file(folder.path())(
+                "the command cannot work there; check the free space",
+            ));
+        }
         let Some(Campaign { chains, mut failures, sometimes, .. }) = read(&report(&folder)) else {
             return Ok(Outcome::NoReport { scenario });
         };
@@ -209,14 +215,14 @@ impl<'t> Trials<'t> {
     }
 }
 
-fn run_within(command: &mut Command, limit: Duration) -> std::io::Result<()> {
+/// Runs a command, and returns its exit code unless a signal ends it.
+fn run_within(command: &mut Command, limit: Duration) -> std::io::Result<Option<i32>> {
     let mut child = command.spawn()?;
     if child.wait_timeout(limit)?.is_none() {
         // Its workers end when their input is closed.
         child.kill()?;
-        child.wait()?;
     }
-    Ok(())
+    Ok(child.wait()?.code())
 }
 
 /// Limits the memory of all later processes to 4 GiB each: a mutant may allocate in an endless loop.

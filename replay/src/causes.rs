@@ -70,7 +70,7 @@ impl Chain {
         Chain::without(trace, &[])
     }
 
-    /// The same, if the changes of nodes in the steps with these numbers are known not to matter.
+    /// The chain of a run without the changes that the steps with these numbers made to their nodes.
     pub(crate) fn without(trace: &Trace, irrelevant: &[usize]) -> Chain {
         let mut chain = Chain {
             paths: Vec::new(),

@@ -1,6 +1,6 @@
 //! The parts of a node's description that a step has changed.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use crate::trace::Snapshot;
 
@@ -31,7 +31,9 @@ const DEEPEST: usize = 4;
 /// Two clauses that begin with so many equal words, as `committed up to 12 → 13`.
 fn difference(then: &str, now: &str, same: usize) -> String {
     if let Some(changes) = changed_fields(then, now, DEEPEST) {
-        return changes;
+        // The words before the name of the struct.
+        let subject = now.split_once(" { ").and_then(|(head, _)| head.rsplit_once(' '));
+        return subject.map(|(subject, _)| format!("{subject} {changes}")).unwrap_or(changes);
     }
     let [then, now] = [then, now].map(|text| text.split(' ').collect::<Vec<_>>());
     let length = |words: &[&str]| words.iter().map(|word| word.len() + 1).sum::<usize>();
@@ -78,8 +80,15 @@ fn changed_items(then: &str, now: &str) -> Option<String> {
         .map(|text| Some(clauses(text.strip_prefix(['[', '{'])?.strip_suffix([']', '}'])?)));
     let (then, now) = then.zip(now).filter(|_| is_long)?;
     let [lost, gained] = [(&then, &now), (&now, &then)].map(|(these, others)| {
-        let others = BTreeSet::from_iter(others);
-        Vec::from_iter(these.iter().filter(|item| !others.contains(item)).copied())
+        let mut counts = BTreeMap::<_, isize>::new();
+        others.iter().for_each(|item| *counts.entry(*item).or_default() += 1);
+        let mut surplus = these.clone();
+        surplus.retain(|item| {
+            let count = counts.entry(*item).or_default();
+            *count -= 1;
+            *count < 0
+        });
+        surplus
     });
     match (&lost[..], &gained[..]) {
         ([], []) => None,
@@ -146,16 +155,18 @@ mod tests {
             );
             &*text.leak()
         };
-        assert_eq!(change(["", state(1)], ["", state(2)]), "accounts {1: 1} → {1: 2}");
+        assert_eq!(change(["", state(1)], ["", state(2)]), "state accounts {1: 1} → {1: 2}");
         let none = "has Shop { orders: {}, next: 1 }";
         let open =
             "has Shop { orders: {1: Order { customer: 7, cents: 1200, status: Open }}, next: 2 }";
         let paid = &*open.replace("Open", "Paid").leak();
         assert_eq!(
             change(["", none], ["", open]),
-            "orders gains 1: Order { customer: 7, cents: 1200, status: Open }; next 1 → 2"
+            "has orders gains 1: Order { customer: 7, cents: 1200, status: Open }; next 1 → 2"
         );
-        assert_eq!(change(["", open], ["", paid]), "orders 1: status Open → Paid");
+        assert_eq!(change(["", open], ["", paid]), "has orders 1: status Open → Paid");
+        let [then, now] = ["A, A, B", "A, B, C"].map(|end| format!("[{}{end}]", "X, ".repeat(20)));
+        assert_eq!(changed_items(&then, &now).unwrap(), "loses A, gains C");
         assert_eq!(change(["", ""], ["", "knows 3"]), "knows 3");
         assert_eq!(change(["", "knows ä"], ["", "knows ö"]), "knows ä → ö");
     }

@@ -35,9 +35,7 @@ pub(crate) fn repeats(trace: &Trace) -> Vec<String> {
     let mut kinds = Vec::from_iter(kinds.into_values());
     kinds.retain(|steps| steps.iter().filter(|number| **number >= recent).count() >= OFTEN);
     kinds.sort_unstable();
-    let describe = |steps: &Vec<usize>| {
-        format!("{} × {}", steps.len(), describe_in_full(trace, steps[steps.len() - 1]))
-    };
+    let describe = |steps: &Vec<usize>| describe_in_full(trace, steps[steps.len() - 1]);
     kinds.iter().rev().take(MOST_REPEATS).map(describe).collect()
 }
 

@@ -139,7 +139,7 @@ pub(crate) fn render(trace: &Trace, form: Form) -> Vec<String> {
     render_with(trace, &Chain::of(trace), form)
 }
 
-/// The same with this causal chain.
+/// The lines of a story with this causal chain.
 pub(crate) fn render_with(trace: &Trace, chain: &Chain, form: Form) -> Vec<String> {
     let all = listed(trace, chain);
     let whole = written(Lines::new(trace, form), chain, &all);

@@ -16,7 +16,10 @@ Examples:
   stormglass exhaust SCENARIO
   stormglass exhaust SCENARIO --faults 2 --until 300ms --families message,crash
 
-The faults are the candidates of `shrink --prove`. The exit code is 0 if all lists were run and none \
+The faults are the candidates of `shrink --prove` in a run that ends at --until: each ends about \
+then at the latest, or with the fault phase. A fault that changes nothing is not combined with others.
+
+The exit code is 0 if all lists were run and none \
 failed, and 1 after a failure or at the end of the budget.")]
 pub(crate) struct Exhaust {
     /// Name of the scenario; `list` prints all.
@@ -31,7 +34,7 @@ pub(crate) struct Exhaust {
     /// Fault families, by their names in logs [default: all].
     #[arg(long, value_name = "NAME,…", value_delimiter = ',')]
     pub(crate) families: Vec<String>,
-    /// Number of requests, at equal distances within --until.
+    /// Number of requests, evenly spaced within --until.
     #[arg(long, value_name = "N", default_value_t = 2)]
     pub(crate) requests: u32,
     /// Seed of the requests and of the nodes' random numbers.

@@ -55,8 +55,8 @@ pub trait Machine: Sized {
     /// Closes the connections of a process that is killed while its computer runs on.
     ///
     /// Simulators call it, since in production the operating system does this. Of the effects, only
-    /// messages to other nodes are sent. `undone` has the effects of the last step that have not
-    /// happened and never will, in their order.
+    /// messages to other nodes are sent, and writes reach the disk without an event. `undone` has the effects of the
+    /// last step that have not happened and never will, in their order.
     #[inline]
     fn killed(&mut self, _undone: &[Effect<Self>], _env: &mut Env<'_, Self>) {}
 
