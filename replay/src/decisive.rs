@@ -43,13 +43,21 @@ impl dyn AnyWorld + '_ {
 impl DecisiveSteps {
     /// Judges the chain from its end, until enough steps are decisive.
     pub(crate) fn latest(trace: &Trace, judge: &mut Judge<'_>) -> Self {
-        let last = trace.violation.as_ref().and_then(|violation| violation.at);
+        let violating = trace.violation.as_ref().and_then(|violation| violation.at);
+        // The effects after a flush belong to an earlier step.
+        let begun = |number: &usize| {
+            trace
+                .get(*number)
+                .filter(|entry| entry.kind == EntryKind::Continue)
+                .and_then(|_| trace.cause(*number))
+        };
+        let last = [violating, std::iter::successors(violating, begun).last()];
         let (mut steps, mut irrelevant) = (Vec::new(), Vec::new());
         for number in candidates(trace, last).take(MOST_STEPS * JUDGED_PER_STEP) {
             let entry = trace.entry(number);
             if steps.len() == MOST_STEPS {
                 break;
-            } else if Some(number) == last {
+            } else if last.contains(&Some(number)) {
                 steps.push(format!("{} {}", number + 1, describe_in_full(trace, number)));
             } else if judge.is_irrelevant(trace, number) {
                 irrelevant.push(number + 1);
@@ -64,7 +72,7 @@ impl DecisiveSteps {
 }
 
 /// The violating step, and the requests, crashes and changes of nodes in its chain, the latest first.
-fn candidates(trace: &Trace, last: Option<usize>) -> impl Iterator<Item = usize> {
+fn candidates(trace: &Trace, last: [Option<usize>; 2]) -> impl Iterator<Item = usize> {
     let (chain, mut seen) = (Chain::of(trace), BTreeSet::new());
     let members = trace.numbers().rev().filter(move |number| chain.has(*number));
     members.filter(move |number| {
@@ -80,7 +88,7 @@ fn candidates(trace: &Trace, last: Option<usize>) -> impl Iterator<Item = usize>
             }
             _ => entry.changes() && entry.is_step(),
         };
-        matters || Some(*number) == last
+        matters || last.contains(&Some(*number))
     })
 }
 
