@@ -9,7 +9,7 @@ use stormglass_simulator::{Faults, NO_PANIC, Settings, ensure};
 
 use crate::medium::Medium;
 use crate::server::{Reads, serve};
-use crate::storage::State;
+use crate::storage::{State, Storage};
 
 mod client;
 mod medium;
@@ -41,13 +41,16 @@ pub fn scenarios(registry: Registry) -> Registry {
         caught_by: NO_PANIC,
     };
     registry
+        .with("openraft", "openraft on files, without workarounds for its bugs", || {
+            store("openraft", Medium::Files, Reads::Confirmed, false)
+        })
         .with_planted(
             "openraft-memory",
             "openraft with its storage in memory",
             vec![stale],
             |bug| {
                 let reads = if bug.is_some() { Reads::Local } else { Reads::Confirmed };
-                store("openraft-memory", Medium::Memory, reads)
+                store("openraft-memory", Medium::Memory, reads, true)
             },
         )
         .with_planted(
@@ -56,7 +59,7 @@ pub fn scenarios(registry: Registry) -> Registry {
             vec![unsynced],
             |bug| {
                 let medium = if bug.is_some() { Medium::UnsyncedFiles } else { Medium::Files };
-                store("openraft-files", medium, Reads::Confirmed)
+                store("openraft-files", medium, Reads::Confirmed, true)
             },
         )
 }
@@ -65,21 +68,24 @@ fn store(
     name: &'static str,
     medium: Medium,
     reads: Reads,
+    has_workarounds: bool,
 ) -> Programs<StoreRequest, StoreAnswer, Store> {
     // Raft does not allow a node to forget its log.
     let crash = medium != Medium::Memory;
     let faults = Faults { crash, crash_loop: crash, blackout: crash, ..Faults::ALL };
-    Programs::new(name, NODES, move |node| serve(node, medium, reads))
-        .settings(Settings { storm: Duration::from_secs(3), faults, ..Settings::default() })
-        .ports(&[PEERS, API])
-        .store(10, client::ask)
-        .always("nodes with the same applied index are equal", |world, node| {
-            let Some(state) = world.get(node).and_then(|node| node.published::<State>()) else {
-                return Ok(());
-            };
-            let mut all = world.live().filter_map(|(_, node)| node.published::<State>());
-            let other = all.find(|other| other.contradicts(state));
-            ensure(other.is_none(), || format!("{state:?} and {other:?}"))
-        })
-        .settled(|_| true)
+    Programs::new(name, NODES, move |node| {
+        serve(node, Storage::open(medium, has_workarounds), reads)
+    })
+    .settings(Settings { storm: Duration::from_secs(3), faults, ..Settings::default() })
+    .ports(&[PEERS, API])
+    .store(10, client::ask)
+    .always("nodes with the same applied index are equal", |world, node| {
+        let Some(state) = world.get(node).and_then(|node| node.published::<State>()) else {
+            return Ok(());
+        };
+        let mut all = world.live().filter_map(|(_, node)| node.published::<State>());
+        let other = all.find(|other| other.contradicts(state));
+        ensure(other.is_none(), || format!("{state:?} and {other:?}"))
+    })
+    .settled(|_| true)
 }

@@ -10,7 +10,6 @@ use openraft::{Config, SnapshotPolicy};
 use stormglass_process::{Node, StoreAnswer, StoreRequest};
 use tokio::net::TcpListener;
 
-use crate::medium::Medium;
 use crate::network::Peers;
 use crate::storage::Storage;
 use crate::{API, PEERS, Types};
@@ -26,7 +25,7 @@ pub enum Reads {
     Local,
 }
 
-pub async fn serve(node: Node, medium: Medium, reads: Reads) {
+pub async fn serve(node: Node, storage: Storage, reads: Reads) {
     let config = Config {
         heartbeat_interval: 200,
         election_timeout_min: 350,
@@ -36,7 +35,7 @@ pub async fn serve(node: Node, medium: Medium, reads: Reads) {
         max_in_snapshot_log_to_keep: 1,
         ..Config::default()
     };
-    let (config, storage) = (config.validate().unwrap().into(), Storage::open(medium));
+    let config = config.validate().unwrap().into();
     let (log, state) = Adaptor::new(storage.clone());
     let peers = Peers(reqwest::Client::new());
     let raft = Raft::new(node.id().into(), config, peers, log, state).await.unwrap();

@@ -23,6 +23,8 @@ type Result<T> = std::result::Result<T, StorageError<u64>>;
 #[derive(Clone)]
 pub struct Storage {
     medium: Medium,
+    /// Avoids the two bugs of openraft in `tests/alone.rs`.
+    has_workarounds: bool,
     content: Arc<Mutex<Content>>,
 }
 
@@ -66,12 +68,12 @@ impl State {
 }
 
 impl Storage {
-    pub fn open(medium: Medium) -> Storage {
+    pub fn open(medium: Medium, has_workarounds: bool) -> Storage {
         let snapshot: Option<State> = load("snapshot");
         let state = snapshot.clone().unwrap_or_default();
         let (vote, committed, log) = (load("vote"), load("committed"), load("log"));
         let content = Content { vote, committed, log, snapshot, state };
-        Storage { medium, content: Arc::new(content.into()) }
+        Storage { medium, has_workarounds, content: Arc::new(content.into()) }
     }
 
     pub fn get(&self, key: u64) -> Option<u64> {
@@ -101,6 +103,14 @@ impl RaftLogReader<Types> for Storage {
         range: R,
     ) -> Result<Vec<Entry<Types>>> {
         Ok(self.lock().log.entries.range(range).map(|(_, entry)| entry.clone()).collect())
+    }
+
+    async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> Result<Vec<Entry<Types>>> {
+        // A former leader would send the rest as if it began at `start`.
+        if self.has_workarounds && !self.lock().log.entries.contains_key(&start) {
+            return Ok(Vec::new());
+        }
+        self.try_get_log_entries(start..end).await
     }
 }
 
@@ -160,10 +170,13 @@ impl RaftStorage<Types> for Storage {
     }
 
     async fn purge_logs_upto(&mut self, last: LogId<u64>) -> Result<()> {
-        self.change_log(|log| {
-            log.purged = Some(last);
-            log.entries.retain(|index, _| *index > last.index);
-        });
+        let Content { log, state, .. } = &mut *self.lock();
+        log.purged = Some(last);
+        log.entries.retain(|index, _| *index > last.index);
+        // The file must keep the entries until the snapshot that replaces them is installed.
+        if !self.has_workarounds || state.applied >= log.purged {
+            self.medium.save("log", log);
+        }
         Ok(())
     }
 
