@@ -21,6 +21,7 @@ pub struct Increment;
 type Answer = Result<String, String>;
 
 /// The first number of a new process, to tell it from others.
+#[expect(clippy::disallowed_methods, reason = "a program reads the simulated clock")]
 fn start() -> u128 {
     SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap().as_nanos()
 }

@@ -62,7 +62,7 @@ fn open(
 }
 
 async fn serve(durability: Durability) {
-    let tables = |new: &WriteTransaction| Ok(drop(new.open_table(TABLE)?));
+    let tables = |new: &WriteTransaction| new.open_table(TABLE).map(drop).map_err(Into::into);
     let database = Arc::new(open("numbers.redb", tables).unwrap());
     let service = Router::new()
         .route(
