@@ -118,7 +118,7 @@ impl Machine for Document {
                 for node in others(env.node()) {
                     env.send(node, self.links.pack(node, Message::Ping));
                 }
-                env.set_timer((), Duration::from_millis(300));
+                return env.set_timer((), Duration::from_millis(300));
             }
             Input::Request { id, request: number } => {
                 self.add(number, env.rng()).expect("the document is open");
@@ -130,6 +130,8 @@ impl Machine for Document {
                 let state = self.peers.entry(from).or_default();
                 if reconnected {
                     *state = sync::State::new();
+                } else if let Message::Ping = message {
+                    return;
                 }
                 if let Message::Sync(bytes) = message {
                     let message =

@@ -1,24 +1,43 @@
 //! `foca` as a group of five members.
 
-use std::num::NonZeroU32;
-use std::num::NonZeroUsize;
+use std::num::{NonZeroU32, NonZeroUsize};
 use std::time::Duration;
 
-use foca::{AccumulatingRuntime, Config, Foca, Identity, PeriodicParams, PostcardCodec, Timer};
+use foca::{
+    AccumulatingRuntime, Codec, Config, Foca, Header, Identity, Message, PeriodicParams,
+    PostcardCodec, Timer,
+};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use serde::{Deserialize, Serialize};
 use stormglass_campaign::Registry;
 use stormglass_checkers::{Member, Membership};
 use stormglass_machine::{Env, Input, Kind, Machine, NodeId};
-use stormglass_simulator::Settings;
+use stormglass_simulator::{Faults, Plain, Settings, ensure};
 
 /// Adds the scenarios of this crate.
 pub fn scenarios(registry: Registry) -> Registry {
-    registry.with("foca", "members of foca", || {
-        let settings = Settings { calm: Duration::from_secs(45), ..Settings::default() };
-        Membership::scenario("foca", NODES, |_| Peer::default()).settings(settings).core(3)
-    })
+    registry
+        .with("foca", "members of foca", || group("foca", Faults::ALL, |_| Peer::default()))
+        .with("foca-announcing", "members of foca that announce themselves to missing ones", || {
+            group("foca-announcing", Faults::ALL, |_| Peer { announces: true, ..Peer::default() })
+        })
+        .with("foca-restarts", "members of foca that restart, on a network without faults", || {
+            let faults = Faults { crash: true, ..Faults::NONE };
+            group("foca-restarts", faults, |_| Peer { announces: true, ..Peer::default() }).always(
+                "no member pings itself",
+                |world, _| {
+                    world.live().try_for_each(|(node, peer)| {
+                        ensure(!peer.pinged_itself, || format!("node {node} got its own ping"))
+                    })
+                },
+            )
+        })
+}
+
+fn group(name: &'static str, faults: Faults, peer: fn(NodeId) -> Peer) -> Plain<Peer, Membership> {
+    let settings = Settings { faults, calm: Duration::from_secs(45), ..Settings::default() };
+    Membership::scenario(name, NODES, peer).settings(settings).core(3)
 }
 
 const NODES: u32 = 5;
@@ -48,6 +67,9 @@ impl Identity for Name {
 
 #[derive(Default)]
 struct Peer {
+    /// Announces itself to missing members even if it is not alone.
+    announces: bool,
+    pinged_itself: bool,
     starts: u64,
     foca: Option<Foca<Name, PostcardCodec, StdRng, foca::NoCustomBroadcast>>,
     runtime: AccumulatingRuntime<Name>,
@@ -64,6 +86,11 @@ const JOIN: u32 = u32::MAX;
 fn others(members: usize) -> Option<PeriodicParams> {
     let num_members = NonZeroUsize::new(members)?;
     Some(PeriodicParams { frequency: Duration::from_secs(2), num_members })
+}
+
+fn is_ping(bytes: &[u8]) -> bool {
+    let header: Header<Name> = PostcardCodec.decode_header(bytes).expect("a member has encoded it");
+    matches!(header.message, Message::Ping(_) | Message::IndirectPing { .. })
 }
 
 impl Peer {
@@ -111,8 +138,11 @@ impl Machine for Peer {
         match input {
             Input::Start | Input::Request { .. } => {}
             Input::Timer(JOIN) => {
-                if foca.num_members() == 0 {
-                    for node in (0..NODES).filter(|node| *node != env.node().0) {
+                if self.announces || foca.num_members() == 0 {
+                    let mut known: Vec<_> =
+                        foca.iter_members().map(|member| member.id().node).collect();
+                    known.push(env.node().0);
+                    for node in (0..NODES).filter(|node| !known.contains(node)) {
                         let announced = foca.announce(Name { node, start: 0 }, &mut *runtime);
                         announced.expect("it can be sent");
                     }
@@ -125,7 +155,8 @@ impl Machine for Peer {
                 let _ = foca.handle_timer(timer, &mut *runtime);
             }
             // Others may send what is out of date.
-            Input::Message { message: Datagram(bytes), .. } => {
+            Input::Message { from, message: Datagram(bytes) } => {
+                self.pinged_itself |= from == env.node() && is_ping(&bytes);
                 let _ = foca.handle_data(&bytes, &mut *runtime);
             }
         }

@@ -9,6 +9,7 @@ fn main() -> ExitCode {
         published_automerge::scenarios,
         published_foca::scenarios,
         published_omnipaxos::scenarios,
+        published_quinn_proto::scenarios,
         published_raft::scenarios,
         published_smoltcp::scenarios,
         published_yrs::scenarios,

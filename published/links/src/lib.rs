@@ -1,9 +1,14 @@
 //! Connections for crates that expect the guarantees of TCP: messages arrive in order and once. After
-//! a loss, both ends learn that they have reconnected.
+//! a loss, both ends learn that they have reconnected. Crates that provide these guarantees
+//! carry a [`Stream`].
 
 use std::collections::BTreeMap;
 
 use stormglass_machine::{Dice, Kind, NodeId};
+
+pub use crate::stream::Stream;
+
+mod stream;
 
 /// A message with its place in a connection.
 #[derive(Clone, Hash, Debug)]

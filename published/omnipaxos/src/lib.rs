@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_campaign::Registry;
 use stormglass_checkers::{Entry, Log, ReplicatedLog};
 use stormglass_machine::{Dice, Env, Foreign, Input, Machine, NodeId, RequestId, variant};
-use stormglass_simulator::Reply;
+use stormglass_simulator::{Faults, Plain, Reply, Settings};
 
 use crate::disk::{Disk, Saved};
 
@@ -20,12 +20,18 @@ mod disk;
 /// Adds the scenarios of this crate.
 pub fn scenarios(registry: Registry) -> Registry {
     registry
-        .with("omnipaxos", "omnipaxos without snapshots", || {
-            Log::scenario("omnipaxos", 3, Server::<false>::new)
-        })
+        .with("omnipaxos", "omnipaxos", || log::<false>("omnipaxos", Faults::ALL))
         .with("omnipaxos-snapshots", "omnipaxos with snapshots", || {
-            Log::scenario("omnipaxos-snapshots", 3, Server::<true>::new)
+            log::<true>("omnipaxos-snapshots", Faults::ALL)
         })
+        .with("omnipaxos-network", "omnipaxos without restarts", || {
+            let faults = Faults { drop: true, delay: true, cut: true, clog: true, ..Faults::NONE };
+            log::<false>("omnipaxos-network", faults)
+        })
+}
+
+fn log<const SNAPSHOTS: bool>(name: &'static str, faults: Faults) -> Plain<Server<SNAPSHOTS>, Log> {
+    Log::scenario(name, 3, Server::new).settings(Settings { faults, ..Settings::default() })
 }
 
 /// An entry of the log.
@@ -61,8 +67,6 @@ pub struct Server<const SNAPSHOTS: bool> {
     paxos: Option<OmniPaxos<Number<SNAPSHOTS>, Disk<Number<SNAPSHOTS>>>>,
     links: Links,
     applied: Vec<u64>,
-    /// Length of the decided log that it has applied.
-    read: usize,
     waiting: Vec<(RequestId, u64)>,
 }
 
@@ -72,7 +76,7 @@ impl<const SNAPSHOTS: bool> Server<SNAPSHOTS> {
     fn new(node: NodeId) -> Self {
         let (pid, disk, links) = (u64::from(node.0) + 1, Disk::new(None), Links::default());
         let (applied, waiting) = (Vec::new(), Vec::new());
-        Server { pid, disk, paxos: None, links, applied, read: 0, waiting }
+        Server { pid, disk, paxos: None, links, applied, waiting }
     }
 
     fn start(&mut self, rng: &mut Dice) {
@@ -92,15 +96,13 @@ impl<const SNAPSHOTS: bool> Server<SNAPSHOTS> {
     /// Applies what is decided, makes the storage durable, then sends messages and answers.
     fn finish(&mut self, env: &mut Env<'_, Self>) {
         let paxos = self.paxos.as_mut().expect("it has started");
-        if paxos.get_decided_idx() > self.read {
-            for entry in paxos.read_decided_suffix(self.read).unwrap_or_default() {
-                match entry {
-                    Read::Decided(Number(number)) => self.applied.push(number),
-                    Read::Snapshotted(entry) => self.applied = entry.snapshot.0,
-                    other => panic!("an entry is neither decided nor in a snapshot: {other:?}"),
-                }
+        self.applied.truncate(paxos.get_decided_idx());
+        for entry in paxos.read_decided_suffix(self.applied.len()).unwrap_or_default() {
+            match entry {
+                Read::Decided(Number(number)) => self.applied.push(number),
+                Read::Snapshotted(entry) => self.applied = entry.snapshot.0,
+                other => panic!("an entry is neither decided nor in a snapshot: {other:?}"),
             }
-            self.read = paxos.get_decided_idx();
         }
         if let Some(saved) = self.disk.changed() {
             env.checkpoint(Foreign::new("Saved", saved));

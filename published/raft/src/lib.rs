@@ -5,94 +5,46 @@ use std::time::Duration;
 use protobuf::ProtobufEnum;
 use raft::eraftpb::{Entry as LogEntry, HardState, Message, MessageType, Snapshot};
 use raft::storage::MemStorage;
-use raft::{Config, GetEntriesContext, RaftState, RawNode, SnapshotStatus, StateRole, Storage};
+use raft::{Config, RawNode, SnapshotStatus, StateRole};
 use stormglass_campaign::Registry;
 use stormglass_checkers::{Entry, Log, ReplicatedLog};
 use stormglass_machine::{Dice, Env, Foreign, Input, Machine, NodeId, RequestId};
-use stormglass_simulator::Reply;
+use stormglass_simulator::{Faults, Reply, Settings};
 
 /// Adds the scenarios of this crate.
 pub fn scenarios(registry: Registry) -> Registry {
-    registry.with("raft", "raft of TiKV", || Log::scenario("raft", 3, Server::<false>::new)).with(
-        "raft-pre-vote",
-        "raft of TiKV with pre-votes and quorum checks",
-        || Log::scenario("raft-pre-vote", 3, Server::<true>::new),
-    )
-}
-
-/// The log in memory, with the state machine, which is the list of decided numbers.
-#[derive(Default)]
-struct Store {
-    log: MemStorage,
-    applied: Vec<u64>,
-}
-
-impl Storage for Store {
-    fn initial_state(&self) -> raft::Result<RaftState> {
-        self.log.initial_state()
-    }
-
-    fn entries(
-        &self,
-        low: u64,
-        high: u64,
-        most: impl Into<Option<u64>>,
-        context: GetEntriesContext,
-    ) -> raft::Result<Vec<LogEntry>> {
-        self.log.entries(low, high, most, context)
-    }
-
-    fn term(&self, index: u64) -> raft::Result<u64> {
-        self.log.term(index)
-    }
-
-    fn first_index(&self) -> raft::Result<u64> {
-        self.log.first_index()
-    }
-
-    fn last_index(&self) -> raft::Result<u64> {
-        self.log.last_index()
-    }
-
-    fn snapshot(&self, index: u64, to: u64) -> raft::Result<Snapshot> {
-        let mut snapshot = self.log.snapshot(index, to)?;
-        snapshot.data = self.applied.iter().flat_map(|number| number.to_le_bytes()).collect();
-        Ok(snapshot)
-    }
+    registry
+        .with("raft", "raft of TiKV", || Log::scenario("raft", 3, |_| Server::new(false)))
+        .with("raft-pre-vote", "raft of TiKV with pre-votes and quorum checks", || {
+            Log::scenario("raft-pre-vote", 3, |_| Server::new(true))
+        })
+        .with("raft-majority", "raft of TiKV with pre-votes, while one server stays away", || {
+            let faults = Faults { drop: true, delay: true, cut: true, core: true, ..Faults::NONE };
+            let settings = Settings { faults, ..Settings::default() };
+            Log::scenario("raft-majority", 3, |_| Server::new(true)).settings(settings).core(2)
+        })
 }
 
 /// A change of the disk.
 #[derive(Clone, Debug)]
-pub enum Change {
+enum Change {
     Append(Vec<LogEntry>),
     State(HardState),
     Install(Snapshot),
 }
 
-impl Store {
-    fn change(&mut self, change: &Change) {
-        let mut log = self.log.wl();
-        match change {
-            Change::Append(entries) => log.append(entries).expect("it follows the log"),
-            Change::State(state) => log.set_hardstate(state.clone()),
-            Change::Install(snapshot) => {
-                log.apply_snapshot(snapshot.clone()).expect("it is newer");
-                self.applied = snapshot.data.chunks(8).map(number).collect();
-            }
-        }
-    }
-}
-
+/// The number in an entry. The empty first entry of a term counts as 0.
 fn number(bytes: &[u8]) -> u64 {
-    u64::from_le_bytes(bytes.try_into().expect("a number has eight bytes"))
+    bytes.try_into().map_or(0, u64::from_le_bytes)
 }
 
-/// A server. With `CAREFUL`, it uses pre-votes, and leaders check that they have a quorum.
-pub struct Server<const CAREFUL: bool> {
-    id: u64,
-    /// The content of the disk before the start.
-    restored: Store,
-    raft: Option<RawNode<Store>>,
+struct Server {
+    /// Enables pre-votes, and lets leaders check that they have a quorum.
+    pre_vote: bool,
+    log: MemStorage,
+    /// The state machine: the number in each decided entry.
+    applied: Vec<u64>,
+    raft: Option<RawNode<MemStorage>>,
     waiting: Vec<(RequestId, u64)>,
     /// Determines the election timeouts.
     seed: u64,
@@ -104,30 +56,28 @@ const ELECTION: u64 = 10;
 /// The log is compacted after this many entries.
 const COMPACTED: u64 = 5;
 
-impl<const CAREFUL: bool> Server<CAREFUL> {
-    fn new(node: NodeId) -> Self {
-        let restored = Store::default();
-        restored.log.initialize_with_conf_state((vec![1, 2, 3], vec![]));
-        Server { id: u64::from(node.0) + 1, restored, raft: None, waiting: Vec::new(), seed: 0 }
+impl Server {
+    fn new(pre_vote: bool) -> Self {
+        let log = MemStorage::new_with_conf_state((vec![1, 2, 3], vec![]));
+        Server { pre_vote, log, applied: Vec::new(), raft: None, waiting: Vec::new(), seed: 0 }
     }
 
-    fn start(&mut self) {
-        let store = std::mem::take(&mut self.restored);
+    fn start(&mut self, node: NodeId) {
         let config = Config {
-            id: self.id,
-            applied: store.first_index().expect("it is in memory") - 1,
+            id: u64::from(node.0) + 1,
+            applied: self.applied.len() as u64,
             election_tick: ELECTION as usize,
             heartbeat_tick: 2,
-            check_quorum: CAREFUL,
-            pre_vote: CAREFUL,
+            check_quorum: self.pre_vote,
+            pre_vote: self.pre_vote,
             ..Config::default()
         };
         let logger = slog::Logger::root(slog::Discard, slog::o!());
-        self.raft =
-            Some(RawNode::new(&config, store, &logger).expect("the configuration is valid"));
+        let raft = RawNode::new(&config, self.log.clone(), &logger);
+        self.raft = Some(raft.expect("the configuration is valid"));
     }
 
-    fn raft(&mut self) -> &mut RawNode<Store> {
+    fn raft(&mut self) -> &mut RawNode<MemStorage> {
         self.raft.as_mut().expect("it has started")
     }
 
@@ -154,19 +104,23 @@ impl<const CAREFUL: bool> Server<CAREFUL> {
             self.send(ready.take_persisted_messages(), env);
             let mut rest = self.raft().advance(ready);
             if let Some(commit) = rest.commit_index() {
-                let mut state = self.raft().store().log.rl().hard_state().clone();
+                let mut state = self.log.rl().hard_state().clone();
                 state.commit = commit;
                 self.write(Change::State(state), env);
             }
-            self.send(rest.take_messages(), env);
             self.apply(rest.take_committed_entries(), env);
+            self.send(rest.take_messages(), env);
             self.raft().advance_apply();
         }
     }
 
     fn send(&mut self, messages: Vec<Message>, env: &mut Env<'_, Self>) {
-        for message in messages {
+        for mut message in messages {
             if message.msg_type == MessageType::MsgSnapshot {
+                // The storage has no state machine, so its snapshots are empty.
+                let snapshot = message.mut_snapshot();
+                let numbers = &self.applied[..snapshot.get_metadata().index as usize];
+                snapshot.data = numbers.iter().flat_map(|number| number.to_le_bytes()).collect();
                 // The leader sends nothing more until it knows that the snapshot has left.
                 self.raft().report_snapshot(message.to, SnapshotStatus::Finish);
             }
@@ -176,26 +130,27 @@ impl<const CAREFUL: bool> Server<CAREFUL> {
     }
 
     fn write(&mut self, change: Change, env: &mut Env<'_, Self>) {
-        self.raft().mut_store().change(&change);
-        env.write(Foreign::new("", change));
+        let record = Foreign::new("", change);
+        self.restore(record.clone());
+        env.write(record);
     }
 
     fn apply(&mut self, entries: Vec<LogEntry>, env: &mut Env<'_, Self>) {
         let Some(last) = entries.last().map(|entry| entry.index) else { return };
-        for entry in entries.iter().filter(|entry| !entry.data.is_empty()) {
+        for entry in entries {
             let number = number(&entry.data);
-            self.raft().mut_store().applied.push(number);
+            self.applied.push(number);
             for (id, _) in self.waiting.extract_if(.., |(_, waiting)| *waiting == number) {
                 env.respond(id, true);
             }
         }
         if last % COMPACTED == 0 {
-            self.raft().store().log.wl().compact(last).expect("it is applied");
+            self.log.wl().compact(last).expect("it is applied");
         }
     }
 }
 
-impl<const CAREFUL: bool> Machine for Server<CAREFUL> {
+impl Machine for Server {
     type Message = Foreign<Message>;
     type Request = u64;
     type Response = bool;
@@ -203,7 +158,15 @@ impl<const CAREFUL: bool> Machine for Server<CAREFUL> {
     type Record = Foreign<Change>;
 
     fn restore(&mut self, record: Foreign<Change>) {
-        self.restored.change(&record);
+        let mut log = self.log.wl();
+        match record.into_inner() {
+            Change::Append(entries) => log.append(&entries).expect("it follows the log"),
+            Change::State(state) => log.set_hardstate(state),
+            Change::Install(snapshot) => {
+                self.applied = snapshot.data.chunks(8).map(number).collect();
+                log.apply_snapshot(snapshot).expect("it is newer");
+            }
+        }
     }
 
     fn state(&self) -> &'static str {
@@ -217,12 +180,15 @@ impl<const CAREFUL: bool> Machine for Server<CAREFUL> {
     fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
         match input {
             Input::Start => {
-                self.start();
+                self.start(env.node());
                 self.seed = env.rng().below(u64::MAX);
                 env.set_timer((), TICK);
             }
             Input::Timer(()) => {
                 self.raft().tick();
+                if self.leads().is_some() && env.sometimes_here("leadership is transferred") {
+                    self.raft().transfer_leader(u64::from(env.node().0 + 1) % 3 + 1);
+                }
                 env.set_timer((), TICK);
             }
             Input::Request { id, request: number } => {
@@ -238,19 +204,21 @@ impl<const CAREFUL: bool> Machine for Server<CAREFUL> {
     }
 }
 
-impl<const CAREFUL: bool> ReplicatedLog for Server<CAREFUL> {
+impl ReplicatedLog for Server {
     fn leads(&self) -> Option<u64> {
         let raft = &self.raft.as_ref()?.raft;
         (raft.state == StateRole::Leader).then_some(raft.term)
     }
 
     fn decided(&self) -> u64 {
-        self.raft.as_ref().map_or(0, |raft| raft.store().applied.len() as u64)
+        self.applied.len() as u64
     }
 
     fn entry(&self, position: u64) -> Entry {
-        let raft = self.raft.as_ref().expect("it has decided something");
-        Entry::Proposal(raft.store().applied[position as usize])
+        match self.applied[position as usize] {
+            0 => Entry::Internal(0),
+            number => Entry::Proposal(number),
+        }
     }
 
     fn propose(number: u64) -> u64 {

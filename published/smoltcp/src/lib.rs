@@ -3,31 +3,47 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use links::Stream;
 use smoltcp::iface::{Config, Interface, SocketHandle, SocketSet};
 use smoltcp::phy::{self, Device, DeviceCapabilities, Medium};
-use smoltcp::socket::tcp::{Socket, SocketBuffer};
+use smoltcp::socket::tcp::{CongestionControl, Socket, SocketBuffer};
 use smoltcp::time::Instant;
 use smoltcp::wire::{HardwareAddress, IpAddress, IpCidr};
 use stormglass_campaign::Registry;
 use stormglass_checkers::{MessageQueue, Queue};
 use stormglass_machine::{Env, Input, Kind, Machine, NodeId, Time};
-use stormglass_simulator::{Faults, Reply, Settings};
+use stormglass_simulator::{Faults, Knob, Plain, Reply, Settings};
 
 /// Adds the scenarios of this crate.
 pub fn scenarios(registry: Registry) -> Registry {
-    registry.with("smoltcp", "a TCP connection of smoltcp", || {
-        // A crash ends the connection.
-        let faults = Faults { crash: false, crash_loop: false, blackout: false, ..Faults::ALL };
-        let settings = Settings { faults, calm: Duration::from_secs(100), ..Settings::default() };
-        Queue::scenario("smoltcp", 2, Host::new)
-            .settings(settings)
-            // Checksums must detect a byte that has changed.
-            .corrupt(|Packet(bytes), random| {
-                let (mut bytes, place) = (bytes.clone(), random as usize % bytes.len());
-                bytes[place] ^= 1 << (random >> 32 & 7);
-                Some(Packet(bytes))
+    registry.with("smoltcp", "a TCP connection of smoltcp", || connection("smoltcp")).with(
+        "smoltcp-tuned",
+        "smoltcp with congestion control and other buffers",
+        || {
+            let knobs =
+                [Knob::one_of("buffer", 1_024, [64, 200]), Knob::within("control", 0, 0..=2)];
+            connection("smoltcp-tuned").tuned(knobs, |_, knobs| {
+                Host::new(knobs.get("buffer") as usize, CONTROLS[knobs.get("control") as usize])
             })
-    })
+        },
+    )
+}
+
+const CONTROLS: [CongestionControl; 3] =
+    [CongestionControl::None, CongestionControl::Reno, CongestionControl::Cubic];
+
+fn connection(name: &'static str) -> Plain<Host, Queue> {
+    // A crash ends the connection.
+    let faults = Faults { crash: false, crash_loop: false, blackout: false, ..Faults::ALL };
+    let settings = Settings { faults, calm: Duration::from_secs(100), ..Settings::default() };
+    Queue::scenario(name, 2, |_| Host::new(128, CongestionControl::None))
+        .settings(settings)
+        // Checksums must detect a byte that has changed.
+        .corrupt(|Packet(bytes), random| {
+            let (mut bytes, place) = (bytes.clone(), random as usize % bytes.len());
+            bytes[place] ^= 1 << (random >> 32 & 7);
+            Some(Packet(bytes))
+        })
 }
 
 #[derive(Clone, Hash, Debug, Kind)]
@@ -80,14 +96,13 @@ impl Device for Wire {
 }
 
 struct Host {
-    node: NodeId,
+    /// Size of each buffer of the socket.
+    buffer: usize,
+    control: CongestionControl,
     wire: Wire,
     /// The interface, and the socket in its set.
     network: Option<(Interface, SocketSet<'static>, SocketHandle)>,
-    /// The numbers that this host has sent or received.
-    numbers: Vec<u64>,
-    /// Numbers that do not fit into the buffer of the socket yet.
-    waiting: VecDeque<u8>,
+    stream: Stream<200>,
 }
 
 const PORT: u16 = 80;
@@ -101,9 +116,8 @@ fn instant(time: Time) -> Instant {
 }
 
 impl Host {
-    fn new(node: NodeId) -> Self {
-        let (wire, numbers, waiting) = (Wire::default(), Vec::new(), VecDeque::new());
-        Host { node, wire, network: None, numbers, waiting }
+    fn new(buffer: usize, control: CongestionControl) -> Self {
+        Host { buffer, control, wire: Wire::default(), network: None, stream: Stream::default() }
     }
 
     fn start(&mut self, env: &mut Env<'_, Self>) {
@@ -111,11 +125,12 @@ impl Host {
         config.random_seed = env.rng().below(u64::MAX);
         let mut interface = Interface::new(config, &mut self.wire, instant(env.now()));
         interface.update_ip_addrs(|addresses| {
-            addresses.push(IpCidr::new(address(self.node.0), 24)).expect("there is room");
+            addresses.push(IpCidr::new(address(env.node().0), 24)).expect("there is room");
         });
-        let buffer = || SocketBuffer::new(vec![0; 64]);
+        let buffer = || SocketBuffer::new(vec![0; self.buffer]);
         let mut socket = Socket::new(buffer(), buffer());
-        if self.node == NodeId(0) {
+        socket.set_congestion_control(self.control);
+        if env.node() == NodeId(0) {
             let connects = socket.connect(interface.context(), (address(1), PORT), 50_000);
             connects.expect("it is not connected yet");
         } else {
@@ -132,18 +147,15 @@ impl Host {
         for _ in 0..2 {
             interface.poll(now, &mut self.wire, sockets);
             let socket = sockets.get_mut::<Socket<'_>>(*handle);
-            while socket.can_send() && !self.waiting.is_empty() {
-                let sent = socket.send_slice(self.waiting.make_contiguous()).expect("it can send");
-                self.waiting.drain(..sent);
-            }
-            while socket.recv_queue() >= 8 {
-                let mut bytes = [0; 8];
-                socket.recv_slice(&mut bytes).expect("there are eight bytes");
-                self.numbers.push(u64::from_le_bytes(bytes));
+            self.stream.write_with(|bytes| socket.send_slice(bytes).unwrap_or(0));
+            while socket.can_recv() {
+                socket
+                    .recv(|bytes| (bytes.len(), self.stream.receive(bytes)))
+                    .expect("it has data");
             }
         }
         for packet in self.wire.sent.drain(..) {
-            env.send(NodeId(1 - self.node.0), Packet(packet));
+            env.send(NodeId(1 - env.node().0), Packet(packet));
         }
         match interface.poll_delay(now, sockets) {
             Some(delay) => env.set_timer((), Duration::from_micros(delay.total_micros().max(1))),
@@ -169,12 +181,9 @@ impl Machine for Host {
         match input {
             Input::Start => self.start(env),
             Input::Timer(()) => {}
-            Input::Request { id, .. } if self.node != NodeId(0) => return env.respond(id, false),
+            Input::Request { id, .. } if env.node() != NodeId(0) => return env.respond(id, false),
             Input::Request { id, request: number } => {
-                if !self.numbers.contains(&number) {
-                    self.numbers.push(number);
-                    self.waiting.extend(number.to_le_bytes());
-                }
+                self.stream.send(number);
                 env.respond(id, true);
             }
             Input::Message { message: Packet(packet), .. } => self.wire.received.push_back(packet),
@@ -188,11 +197,11 @@ impl MessageQueue for Host {
     const RECOVERY: Duration = Duration::from_secs(95);
 
     fn delivered(&self) -> u64 {
-        if self.node == NodeId(1) { self.numbers.len() as u64 } else { 0 }
+        self.stream.received().len() as u64
     }
 
     fn delivery(&self, position: u64) -> u64 {
-        self.numbers[position as usize]
+        self.stream.received()[position as usize]
     }
 
     fn send(number: u64) -> u64 {

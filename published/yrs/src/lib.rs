@@ -1,93 +1,110 @@
-//! `yrs` as a document with an array, a text and a map.
+//! `yrs` as a document whose replicas broadcast their updates.
 
 use std::time::Duration;
 
 use stormglass_campaign::Registry;
-use stormglass_checkers::{Crdt, Replica, digest};
-use stormglass_machine::{Dice, Env, Input, Kind, Machine, NodeId};
+use stormglass_checkers::{Crdt, Replica};
+use stormglass_machine::{Env, Input, Kind, Machine, NodeId};
 use yrs::updates::decoder::Decode;
 use yrs::updates::encoder::Encode;
-use yrs::{
-    Array, ArrayRef, Doc, GetString, Map, MapRef, ReadTxn, StateVector, Text, TextRef, Transact,
-    Update,
-};
+use yrs::{ReadTxn, StateVector, Transact};
+
+use crate::document::Document;
+
+mod document;
 
 /// Adds the scenarios of this crate.
 pub fn scenarios(registry: Registry) -> Registry {
-    registry.with("yrs", "documents of yrs", || Crdt::scenario("yrs", NODES, |_| Document::new(0)))
+    registry
+        .with("yrs", "documents of yrs that get each update once, in any order", || {
+            Crdt::scenario("yrs", NODES, |_| Editor::new(Delivery::AnyOrder))
+        })
+        .with("yrs-causal", "documents of yrs that get updates in causal order", || {
+            Crdt::scenario("yrs-causal", NODES, |_| Editor::new(Delivery::Causal))
+        })
+        .with("yrs-diffs", "documents of yrs that repair losses with state vectors", || {
+            Crdt::scenario("yrs-diffs", NODES, |_| Editor::new(Delivery::Diffs))
+        })
 }
 
 const NODES: u32 = 3;
 
-/// A replica of the document.
-struct Document {
-    doc: Doc,
-    array: ArrayRef,
-    text: TextRef,
-    map: MapRef,
-    /// The version and the numbers in the array, as of the latest change.
-    version: u64,
-    numbers: Vec<u64>,
+#[derive(PartialEq)]
+enum Delivery {
+    /// Lost updates are sent again, and applied as they arrive.
+    AnyOrder,
+    /// An update is ignored until the replica has all edits that its author had.
+    Causal,
+    /// As `Causal`, but lost updates are replaced by the difference to a state vector.
+    Diffs,
+}
+
+/// A set of edits, with one bit for the number of each. It does not rely on the crate.
+type Edits = u64;
+
+#[derive(Clone, Hash, Debug)]
+struct Update {
+    edits: Edits,
+    /// The edits that it may depend on.
+    after: Edits,
+    bytes: Vec<u8>,
 }
 
 #[derive(Clone, Hash, Debug, Kind)]
 enum Message {
-    /// Asks for what is missing.
-    State(Vec<u8>),
-    Update(Vec<u8>),
+    /// Asks for missing edits, with the state vector.
+    State(Edits, Vec<u8>),
+    Update(Update),
 }
 
-impl Document {
-    fn new(client: u64) -> Self {
-        let doc = Doc::with_client_id(client);
-        let (array, text) = (doc.get_or_insert_array("array"), doc.get_or_insert_text("text"));
-        let map = doc.get_or_insert_map("map");
-        Document { doc, array, text, map, version: 0, numbers: Vec::new() }
+/// A replica of the document.
+struct Editor {
+    delivery: Delivery,
+    document: Document,
+    updates: Vec<Update>,
+    edits: Edits,
+    /// The numbers in the document, as of the latest update.
+    numbers: Vec<u64>,
+}
+
+impl Editor {
+    fn new(delivery: Delivery) -> Self {
+        let document = Document::new(0);
+        Editor { delivery, document, updates: Vec::new(), edits: 0, numbers: Vec::new() }
     }
 
-    fn apply(&mut self, update: &[u8]) {
-        let update = Update::decode_v1(update).expect("it was encoded by a replica");
-        self.doc.transact_mut().apply_update(update).expect("it fits the document");
+    fn has(&self, edits: Edits) -> bool {
+        edits & !self.edits == 0
     }
 
-    /// Changes all parts of the document. Returns the update.
-    fn add(&mut self, number: u64, rng: &mut Dice) -> Vec<u8> {
-        let mut change = self.doc.transact_mut();
-        let place = rng.below(u64::from(self.array.len(&change)) + 1) as u32;
-        self.array.insert(&mut change, place, number as i64);
-        let length = u64::from(self.text.len(&change));
-        let start = rng.below(length + 1);
-        self.text.insert(&mut change, start as u32, &format!("<{number}>"));
-        let start = rng.below(length + 1);
-        let removed = rng.below(length - start + 1);
-        self.text.remove_range(&mut change, start as u32, removed as u32);
-        self.map.insert(&mut change, format!("key {}", number % 2), number as i64);
-        change.encode_update_v1()
+    /// Stores an update that the document has got.
+    fn store(&mut self, update: Update, env: &mut Env<'_, Self>) {
+        self.numbers = self.document.numbers();
+        self.restore(update.clone());
+        env.persist(update);
     }
 
-    /// Reads the version and the numbers. True if they have changed.
-    fn read(&mut self) -> bool {
-        let view = self.doc.transact();
-        let snapshot = view.snapshot();
-        let mut state: Vec<_> = snapshot.state_map.iter().collect();
-        state.sort();
-        let numbers = self.array.iter(&view).filter_map(|value| value.cast::<i64>().ok());
-        self.numbers = numbers.map(|number| number as u64).collect();
-        // A replica also has updates after one that is missing. The state vector does not show these.
-        let version = digest((state, format!("{:?}", snapshot.delete_set), &self.numbers));
-        std::mem::replace(&mut self.version, version) != version
+    /// The updates for a replica with these edits and this state vector.
+    fn missing(&self, edits: Edits, state: &[u8]) -> Vec<Update> {
+        if self.delivery == Delivery::Diffs && self.edits & !edits != 0 {
+            let state = StateVector::decode_v1(state).expect("it was encoded by a replica");
+            let bytes = self.document.doc.transact().encode_diff_v1(&state);
+            return vec![Update { edits: self.edits, after: edits, bytes }];
+        }
+        self.updates.iter().filter(|update| update.edits & !edits != 0).cloned().collect()
     }
 }
 
-impl Machine for Document {
+impl Machine for Editor {
     type Message = Message;
     type Request = u64;
     type Response = ();
     type Timer = ();
-    type Record = Vec<u8>;
+    type Record = Update;
 
-    fn restore(&mut self, update: Vec<u8>) {
-        self.apply(&update);
+    fn restore(&mut self, update: Update) {
+        self.edits |= update.edits;
+        self.updates.push(update);
     }
 
     fn state(&self) -> &'static str {
@@ -95,53 +112,53 @@ impl Machine for Document {
     }
 
     fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
+        if let Input::Start = input {
+            // Each process has another client id, as the crate demands.
+            self.document = Document::new(env.rng().below(1 << 32));
+            self.updates.iter().for_each(|update| self.document.apply(&update.bytes));
+            self.numbers = self.document.numbers();
+        }
         match input {
             Input::Start | Input::Timer(()) => {
-                if let Input::Start = input {
-                    // Each process has another client id, as the crate demands.
-                    let content =
-                        self.doc.transact().encode_state_as_update_v1(&StateVector::default());
-                    *self = Document::new(env.rng().below(1 << 32));
-                    self.apply(&content);
-                    self.read();
-                }
-                let next = NodeId((env.node().0 + 1) % NODES);
-                env.send(next, Message::State(self.doc.transact().state_vector().encode_v1()));
+                let state = self.document.doc.transact().state_vector().encode_v1();
+                env.send(NodeId((env.node().0 + 1) % NODES), Message::State(self.edits, state));
                 env.set_timer((), Duration::from_millis(300));
             }
             Input::Request { id, request: number } => {
-                let update = self.add(number, env.rng());
-                self.read();
-                env.persist(update.clone());
+                let bytes = self.document.add(number, env.rng());
+                let update = Update { edits: 1 << number, after: self.edits, bytes };
+                self.store(update.clone(), env);
                 env.respond(id, ());
                 for step in 1..NODES {
                     let node = NodeId((env.node().0 + step) % NODES);
                     env.send(node, Message::Update(update.clone()));
                 }
             }
-            Input::Message { from, message: Message::State(state) } => {
-                let state = StateVector::decode_v1(&state).expect("it was encoded by a replica");
-                env.send(from, Message::Update(self.doc.transact().encode_diff_v1(&state)));
+            Input::Message { from, message: Message::State(edits, state) } => {
+                for update in self.missing(edits, &state) {
+                    env.send(from, Message::Update(update));
+                }
             }
             Input::Message { message: Message::Update(update), .. } => {
-                self.apply(&update);
-                if self.read() {
-                    env.persist(update);
+                let is_due = self.delivery == Delivery::AnyOrder || self.has(update.after);
+                if is_due && !self.has(update.edits) {
+                    self.document.apply(&update.bytes);
+                    self.store(update, env);
                 }
             }
         }
     }
 }
 
-impl Replica for Document {
+impl Replica for Editor {
     fn version(&self) -> u64 {
-        self.version
+        self.edits
     }
 
+    /// Documents may differ while an update waits for an earlier one.
     fn value(&self) -> u64 {
-        let view = self.doc.transact();
-        let keys = ["key 0", "key 1"].map(|key| format!("{:?}", self.map.get(&view, key)));
-        digest((&self.numbers, self.text.get_string(&view), keys))
+        let is_complete = self.updates.iter().all(|update| self.has(update.after));
+        if is_complete { self.document.value() } else { 0 }
     }
 
     fn contains(&self, number: u64) -> bool {
