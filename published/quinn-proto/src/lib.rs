@@ -19,26 +19,28 @@ mod tls;
 
 /// Adds the scenarios of this crate.
 pub fn scenarios(registry: Registry) -> Registry {
-    registry.with("quinn-proto", "a QUIC stream of quinn-proto", || stream("quinn-proto")).with(
-        "quinn-proto-tuned",
-        "quinn-proto with small windows and fewer ACKs",
-        || {
+    registry
+        .with("quinn-proto", "a QUIC stream of quinn-proto", || stream("quinn-proto", FAULTS))
+        .with("quinn-proto-delays", "quinn-proto on a network that reorders packets", || {
+            stream("quinn-proto-delays", Faults { delay: true, ..Faults::NONE })
+        })
+        .with("quinn-proto-tuned", "quinn-proto with small windows and fewer ACKs", || {
             let knobs =
                 [Knob::one_of("window", 4_000, [500, 20_000]), Knob::within("acks", 2, 0..=5)];
-            stream("quinn-proto-tuned").tuned(knobs, |_, knobs| {
+            stream("quinn-proto-tuned", FAULTS).tuned(knobs, |_, knobs| {
                 let (mut host, mut acks) = (Host::default(), AckFrequencyConfig::default());
                 acks.ack_eliciting_threshold((knobs.get("acks") as u32).into());
                 host.transport.ack_frequency_config(Some(acks));
                 host.transport.stream_receive_window((knobs.get("window") as u32).into());
                 host
             })
-        },
-    )
+        })
 }
 
-fn stream(name: &'static str) -> Plain<Host, Queue> {
-    // A crash ends the connection.
-    let faults = Faults { crash: false, crash_loop: false, blackout: false, ..Faults::ALL };
+/// A crash would end the connection.
+const FAULTS: Faults = Faults { crash: false, crash_loop: false, blackout: false, ..Faults::ALL };
+
+fn stream(name: &'static str, faults: Faults) -> Plain<Host, Queue> {
     let settings = Settings { faults, calm: Duration::from_secs(300), ..Settings::default() };
     Queue::scenario(name, 2, |_| Host::default()).settings(settings)
 }

@@ -16,25 +16,29 @@ use stormglass_simulator::{Faults, Knob, Plain, Reply, Settings};
 
 /// Adds the scenarios of this crate.
 pub fn scenarios(registry: Registry) -> Registry {
-    registry.with("smoltcp", "a TCP connection of smoltcp", || connection("smoltcp")).with(
-        "smoltcp-tuned",
-        "smoltcp with congestion control and other buffers",
-        || {
+    registry
+        .with("smoltcp", "a TCP connection of smoltcp", || connection("smoltcp", FAULTS))
+        .with(
+            "smoltcp-losses",
+            "smoltcp on a network that loses packets, and keeps their order",
+            || connection("smoltcp-losses", Faults { drop: true, cut: true, ..Faults::NONE }),
+        )
+        .with("smoltcp-tuned", "smoltcp with congestion control and other buffers", || {
             let knobs =
                 [Knob::one_of("buffer", 1_024, [64, 200]), Knob::within("control", 0, 0..=2)];
-            connection("smoltcp-tuned").tuned(knobs, |_, knobs| {
+            connection("smoltcp-tuned", FAULTS).tuned(knobs, |_, knobs| {
                 Host::new(knobs.get("buffer") as usize, CONTROLS[knobs.get("control") as usize])
             })
-        },
-    )
+        })
 }
 
 const CONTROLS: [CongestionControl; 3] =
     [CongestionControl::None, CongestionControl::Reno, CongestionControl::Cubic];
 
-fn connection(name: &'static str) -> Plain<Host, Queue> {
-    // A crash ends the connection.
-    let faults = Faults { crash: false, crash_loop: false, blackout: false, ..Faults::ALL };
+/// A crash would end the connection.
+const FAULTS: Faults = Faults { crash: false, crash_loop: false, blackout: false, ..Faults::ALL };
+
+fn connection(name: &'static str, faults: Faults) -> Plain<Host, Queue> {
     let settings = Settings { faults, calm: Duration::from_secs(100), ..Settings::default() };
     Queue::scenario(name, 2, |_| Host::new(128, CongestionControl::None))
         .settings(settings)

@@ -9,7 +9,7 @@ use yrs::updates::decoder::Decode;
 use yrs::updates::encoder::Encode;
 use yrs::{ReadTxn, StateVector, Transact};
 
-use crate::document::Document;
+use crate::document::{Document, deletes};
 
 mod document;
 
@@ -19,7 +19,7 @@ pub fn scenarios(registry: Registry) -> Registry {
         .with("yrs", "documents of yrs that get each update once, in any order", || {
             Crdt::scenario("yrs", NODES, |_| Editor::new(Delivery::AnyOrder))
         })
-        .with("yrs-causal", "documents of yrs that get updates in causal order", || {
+        .with("yrs-causal", "documents of yrs that get insertions in causal order", || {
             Crdt::scenario("yrs-causal", NODES, |_| Editor::new(Delivery::Causal))
         })
         .with("yrs-diffs", "documents of yrs that repair losses with state vectors", || {
@@ -33,9 +33,9 @@ const NODES: u32 = 3;
 enum Delivery {
     /// Lost updates are sent again, and applied as they arrive.
     AnyOrder,
-    /// An update is ignored until the replica has all edits that its author had.
+    /// An insertion is ignored until the replica has all edits that its author had.
     Causal,
-    /// As `Causal`, but lost updates are replaced by the difference to a state vector.
+    /// All updates are in causal order. Lost ones are replaced by the difference to a state vector.
     Diffs,
 }
 
@@ -125,7 +125,7 @@ impl Machine for Editor {
                 env.set_timer((), Duration::from_millis(300));
             }
             Input::Request { id, request: number } => {
-                let bytes = self.document.add(number, env.rng());
+                let bytes = self.document.edit(number);
                 let update = Update { edits: 1 << number, after: self.edits, bytes };
                 self.store(update.clone(), env);
                 env.respond(id, ());
@@ -140,7 +140,12 @@ impl Machine for Editor {
                 }
             }
             Input::Message { message: Message::Update(update), .. } => {
-                let is_due = self.delivery == Delivery::AnyOrder || self.has(update.after);
+                let is_due = self.has(update.after)
+                    || match self.delivery {
+                        Delivery::AnyOrder => true,
+                        Delivery::Causal => deletes(update.edits.ilog2().into()),
+                        Delivery::Diffs => false,
+                    };
                 if is_due && !self.has(update.edits) {
                     self.document.apply(&update.bytes);
                     self.store(update, env);
@@ -162,7 +167,7 @@ impl Replica for Editor {
     }
 
     fn contains(&self, number: u64) -> bool {
-        self.numbers.contains(&number)
+        deletes(number) || self.numbers.contains(&number)
     }
 
     fn add(number: u64) -> u64 {
