@@ -139,7 +139,9 @@ impl Queue {
                     acknowledged: None,
                     delivered: false,
                 };
-                return self.sent.extend(M::sent(request).map(new));
+                // Shrinking may repeat a request. That is a retry, not another message.
+                let is_new = |number: &u64| self.sent.iter().all(|sent| sent.number != *number);
+                return self.sent.extend(M::sent(request).filter(is_new).map(new));
             }
             ClientEvent::Completed { .. } => true,
             ClientEvent::Failed | ClientEvent::GaveUp => false,
