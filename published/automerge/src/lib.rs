@@ -25,6 +25,8 @@ struct Document {
     doc: AutoCommit,
     list: ObjId,
     text: ObjId,
+    /// Number of earlier processes. Each has written an empty record.
+    starts: u64,
     links: Links,
     /// The state of the sync protocol with each replica.
     peers: BTreeMap<NodeId, sync::State>,
@@ -49,7 +51,7 @@ impl Document {
         doc.commit();
         doc.save_incremental();
         let (links, peers, numbers) = (Links::default(), BTreeMap::new(), Vec::new());
-        Document { doc, list, text, links, peers, heads: 0, numbers }
+        Document { doc, list, text, starts: 0, links, peers, heads: 0, numbers }
     }
 
     fn add(&mut self, number: u64, rng: &mut Dice) -> Result<(), automerge::AutomergeError> {
@@ -98,7 +100,11 @@ impl Machine for Document {
     type Record = Vec<u8>;
 
     fn restore(&mut self, changes: Vec<u8>) {
-        self.doc.load_incremental(&changes).expect("it was saved by this replica");
+        if changes.is_empty() {
+            self.starts += 1;
+        } else {
+            self.doc.load_incremental(&changes).expect("it was saved by this replica");
+        }
     }
 
     fn state(&self) -> &'static str {
@@ -111,7 +117,8 @@ impl Machine for Document {
                 // Each process is another actor, as the crate demands.
                 self.doc.set_actor(ActorId::from(env.rng().below(u64::MAX).to_le_bytes()));
                 self.doc.save_incremental();
-                self.links = Links::new(env.rng());
+                env.persist(Vec::new());
+                self.links = Links::new(self.starts + 1);
                 env.set_timer((), Duration::from_millis(300));
             }
             Input::Timer(()) => {

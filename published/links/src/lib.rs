@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use stormglass_machine::{Dice, Kind, NodeId};
+use stormglass_machine::{Kind, NodeId};
 
 pub use crate::stream::Stream;
 
@@ -38,16 +38,16 @@ pub struct Links {
 #[derive(Clone, Default)]
 struct Link {
     sent: u32,
-    /// The processes of the peer, the current one last.
-    processes: Vec<u64>,
+    /// The latest process of the peer, or 0.
+    process: u64,
     received: u32,
     connection: u32,
 }
 
 impl Links {
-    /// The connections of a new process.
-    pub fn new(rng: &mut Dice) -> Self {
-        Links { process: rng.below(u64::MAX), peers: BTreeMap::new() }
+    /// The connections of a new process. A node numbers its processes from 1, on its disk.
+    pub fn new(process: u64) -> Self {
+        Links { process, peers: BTreeMap::new() }
     }
 
     /// Prepares a message to be sent.
@@ -63,13 +63,13 @@ impl Links {
     pub fn unpack<T>(&mut self, from: NodeId, packet: Packet<T>) -> Option<(T, bool)> {
         let link = self.peers.entry(from).or_default();
         let Packet { process, nth, connection, message } = packet;
-        let is_first = link.processes.is_empty();
-        let is_new = !link.processes.contains(&process);
+        let is_first = link.process == 0;
+        let is_new = process > link.process;
         if is_new {
-            link.processes.push(process);
+            link.process = process;
             link.received = 0;
         }
-        if link.processes.last() != Some(&process) || nth <= link.received {
+        if process < link.process || nth <= link.received {
             return None;
         }
         let follows = nth == link.received + 1 && (is_first || !is_new);
@@ -86,13 +86,17 @@ mod tests {
 
     const PEER: NodeId = NodeId(1);
 
-    fn links(seed: u64) -> Links {
-        Links::new(&mut Dice::new(seed, "links", 0))
+    #[test]
+    fn a_late_packet_of_an_unknown_process_does_not_replace_the_current_one() {
+        let (mut before, mut after, mut receiver) = (Links::new(1), Links::new(2), Links::new(1));
+        assert_eq!(receiver.unpack(PEER, after.pack(PEER, 2)), Some((2, false)));
+        assert_eq!(receiver.unpack(PEER, before.pack(PEER, 1)), None);
+        assert_eq!(receiver.unpack(PEER, after.pack(PEER, 3)), Some((3, false)));
     }
 
     #[test]
     fn messages_arrive_in_order_and_once() {
-        let (mut sender, mut receiver) = (links(1), links(2));
+        let (mut sender, mut receiver) = (Links::new(1), Links::new(2));
         let [one, two, three] = [1, 2, 3].map(|message| sender.pack(PEER, message));
         assert_eq!(receiver.unpack(PEER, one.clone()), Some((1, false)));
         assert_eq!(receiver.unpack(PEER, one), None);
@@ -104,7 +108,7 @@ mod tests {
 
     #[test]
     fn a_restart_closes_the_connection() {
-        let (mut before, mut after, mut receiver) = (links(1), links(3), links(2));
+        let (mut before, mut after, mut receiver) = (Links::new(1), Links::new(3), Links::new(2));
         let [one, late] = [1, 2].map(|message| before.pack(PEER, message));
         assert_eq!(receiver.unpack(PEER, one), Some((1, false)));
         assert_eq!(receiver.unpack(PEER, after.pack(PEER, 3)), Some((3, true)));

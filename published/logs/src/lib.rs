@@ -1,5 +1,7 @@
 //! The test of a package's committed logs.
 
+use std::path::Path;
+
 use stormglass_campaign::Registry;
 use stormglass_replay::RawLog;
 
@@ -9,14 +11,17 @@ use stormglass_replay::RawLog;
 ///
 /// If there is no log, or if a run does not fail exactly as its log says.
 pub fn assert_all_fail(scenarios: fn(Registry) -> Registry) {
-    let registry = scenarios(Registry::new());
     let files: Vec<_> = std::fs::read_dir("logs").expect("the package has logs").collect();
     assert!(!files.is_empty(), "the folder of logs is empty");
     for file in files {
         let path = file.expect("the folder can be read").path();
-        let log = RawLog::open(&path).expect("the file is a log");
-        let scenario = registry.of(&log, false).expect("the package has its scenario");
-        let replay = scenario.replay(&log).expect("the log fits its scenario");
-        assert_eq!(replay.verdict, "exact", "{}: {}", path.display(), replay.expected);
+        assert_eq!(verdict(scenarios, &path), "exact", "{}", path.display());
     }
+}
+
+/// Replays a log. Returns `exact`, `drifted` or `absent`.
+pub fn verdict(scenarios: fn(Registry) -> Registry, path: &Path) -> &'static str {
+    let log = RawLog::open(path).expect("the file is a log");
+    let scenario = scenarios(Registry::new()).of(&log, false).expect("its scenario exists");
+    scenario.replay(&log).expect("the log fits its scenario").verdict
 }

@@ -28,13 +28,11 @@ pub struct Disk<T: Entry>(Rc<RefCell<(MemoryStorage<T>, bool)>>);
 
 impl<T: Entry> Disk<T> {
     pub fn new(content: Option<Saved<T>>) -> Self {
-        Disk(Rc::new(RefCell::new((
-            content.map_or_else(MemoryStorage::default, |saved| saved.0),
-            false,
-        ))))
+        let storage = content.map_or_else(MemoryStorage::default, |saved| saved.0);
+        Disk(Rc::new(RefCell::new((storage, true))))
     }
 
-    /// The content, if it has changed since the last call.
+    /// The content, if it is new or has changed since the last call.
     pub fn changed(&self) -> Option<Saved<T>> {
         let (storage, changed) = &mut *self.0.borrow_mut();
         std::mem::take(changed).then(|| Saved(storage.clone()))

@@ -10,7 +10,7 @@ use omnipaxos::{ClusterConfig, OmniPaxos, OmniPaxosConfig, ServerConfig};
 use serde::{Deserialize, Serialize};
 use stormglass_campaign::Registry;
 use stormglass_checkers::{Entry, Log, ReplicatedLog};
-use stormglass_machine::{Dice, Env, Foreign, Input, Machine, NodeId, RequestId, variant};
+use stormglass_machine::{Env, Foreign, Input, Machine, NodeId, RequestId, variant};
 use stormglass_simulator::{Faults, Plain, Reply, Settings};
 
 use crate::disk::{Disk, Saved};
@@ -63,6 +63,7 @@ impl<const SNAPSHOTS: bool> Snapshot<Number<SNAPSHOTS>> for Numbers<SNAPSHOTS> {
 /// A server, whose state machine is the list of decided numbers.
 pub struct Server<const SNAPSHOTS: bool> {
     pid: u64,
+    starts: u64,
     disk: Disk<Number<SNAPSHOTS>>,
     paxos: Option<OmniPaxos<Number<SNAPSHOTS>, Disk<Number<SNAPSHOTS>>>>,
     links: Links,
@@ -76,10 +77,10 @@ impl<const SNAPSHOTS: bool> Server<SNAPSHOTS> {
     fn new(node: NodeId) -> Self {
         let (pid, disk, links) = (u64::from(node.0) + 1, Disk::new(None), Links::default());
         let (applied, waiting) = (Vec::new(), Vec::new());
-        Server { pid, disk, paxos: None, links, applied, waiting }
+        Server { pid, starts: 0, disk, paxos: None, links, applied, waiting }
     }
 
-    fn start(&mut self, rng: &mut Dice) {
+    fn start(&mut self) {
         let nodes = vec![1, 2, 3];
         let cluster_config = ClusterConfig { configuration_id: 1, nodes, ..Default::default() };
         let server_config = ServerConfig {
@@ -90,7 +91,8 @@ impl<const SNAPSHOTS: bool> Server<SNAPSHOTS> {
         };
         let config = OmniPaxosConfig { cluster_config, server_config };
         self.paxos = Some(config.build(self.disk.clone()).expect("the configuration is valid"));
-        self.links = Links::new(rng);
+        self.starts += 1;
+        self.links = Links::new(self.starts);
     }
 
     /// Applies what is decided, makes the storage durable, then sends messages and answers.
@@ -105,7 +107,7 @@ impl<const SNAPSHOTS: bool> Server<SNAPSHOTS> {
             }
         }
         if let Some(saved) = self.disk.changed() {
-            env.checkpoint(Foreign::new("Saved", saved));
+            env.checkpoint((self.starts, Foreign::new("Saved", saved)));
         }
         let mut messages = Vec::new();
         paxos.take_outgoing_messages(&mut messages);
@@ -129,10 +131,10 @@ impl<const SNAPSHOTS: bool> Machine for Server<SNAPSHOTS> {
     type Request = u64;
     type Response = ();
     type Timer = ();
-    type Record = Foreign<Saved<Number<SNAPSHOTS>>>;
+    type Record = (u64, Foreign<Saved<Number<SNAPSHOTS>>>);
 
-    fn restore(&mut self, record: Self::Record) {
-        self.disk = Disk::new(Some(record.into_inner()));
+    fn restore(&mut self, (starts, saved): Self::Record) {
+        (self.starts, self.disk) = (starts, Disk::new(Some(saved.into_inner())));
     }
 
     fn state(&self) -> &'static str {
@@ -141,7 +143,7 @@ impl<const SNAPSHOTS: bool> Machine for Server<SNAPSHOTS> {
 
     fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
         if let Input::Start = input {
-            self.start(env.rng());
+            self.start();
         }
         let paxos = self.paxos.as_mut().expect("it has started");
         match input {

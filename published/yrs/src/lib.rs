@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use stormglass_campaign::Registry;
-use stormglass_checkers::{Crdt, Replica};
+use stormglass_checkers::{Crdt, Replica, digest};
 use stormglass_machine::{Env, Input, Kind, Machine, NodeId};
 use yrs::updates::decoder::Decode;
 use yrs::updates::encoder::Encode;
@@ -39,8 +39,11 @@ enum Delivery {
     Diffs,
 }
 
-/// A set of edits, with one bit for the number of each. It does not rely on the crate.
-type Edits = u64;
+/// A set of edits, with one bit for each node and number. It does not rely on the crate.
+type Edits = u128;
+
+/// All numbers are below this.
+const NUMBERS: u32 = 32;
 
 #[derive(Clone, Hash, Debug)]
 struct Update {
@@ -125,8 +128,12 @@ impl Machine for Editor {
                 env.set_timer((), Duration::from_millis(300));
             }
             Input::Request { id, request: number } => {
+                let edits = 1 << (env.node().0 * NUMBERS + number as u32);
+                if self.has(edits) {
+                    return env.respond(id, ());
+                }
                 let bytes = self.document.edit(number);
-                let update = Update { edits: 1 << number, after: self.edits, bytes };
+                let update = Update { edits, after: self.edits, bytes };
                 self.store(update.clone(), env);
                 env.respond(id, ());
                 for step in 1..NODES {
@@ -143,7 +150,7 @@ impl Machine for Editor {
                 let is_due = self.has(update.after)
                     || match self.delivery {
                         Delivery::AnyOrder => true,
-                        Delivery::Causal => deletes(update.edits.ilog2().into()),
+                        Delivery::Causal => deletes((update.edits.ilog2() % NUMBERS).into()),
                         Delivery::Diffs => false,
                     };
                 if is_due && !self.has(update.edits) {
@@ -157,7 +164,7 @@ impl Machine for Editor {
 
 impl Replica for Editor {
     fn version(&self) -> u64 {
-        self.edits
+        digest(self.edits)
     }
 
     /// Documents may differ while an update waits for an earlier one.
