@@ -127,7 +127,13 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("stormglass-symbols", &["stormglass-machine", "stormglass-kernel"]),
     (
         "stormglass-process",
-        &["stormglass-machine", "stormglass-simulator", "stormglass-kernel", "stormglass-symbols"],
+        &[
+            "stormglass-machine",
+            "stormglass-simulator",
+            "stormglass-checkers",
+            "stormglass-kernel",
+            "stormglass-symbols",
+        ],
     ),
     // Hold tests only.
     ("stormglass-corpus", &[]),

@@ -50,6 +50,8 @@ pub(crate) fn smallest_witness(
     let shrink = |Witness { seed, plan }, budget: Budget<'_>, observer: &dyn Observer| {
         shrink_plan(scenario, world, seed, plan, budget, observer)
     };
+    // Even the first run may take so long that its worker is examined.
+    observer.attempt(first.seed, &first.plan);
     // Only a world beyond tolerance could record its other seeds, and a small budget is not worth dividing.
     if Deviation::goes_beyond(&first.plan) || !budget.half().allows(LEAST_PATIENCE) {
         return shrink(first, budget, observer);

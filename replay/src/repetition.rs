@@ -91,7 +91,7 @@ enum Gist<'t> {
 
 /// The gist of an entry; `None` if it is listed every time.
 fn gist(entry: &Entry) -> Option<Gist<'_>> {
-    if entry.weight == Weight::Deviates {
+    if entry.weight == Weight::Deviates || entry.printed().is_some() {
         return None;
     }
     let [before, after] =

@@ -365,6 +365,9 @@ fn outcome(entry: &Entry, form: Form) -> String {
     if let Some(state) = entry.becomes() {
         text.push_str(&format!(" — becomes {state}"));
     }
+    if let Some(printed) = entry.printed() {
+        text.push_str(&format!(" {}", form.shortened(printed, LONGEST_EFFECTS)));
+    }
     let effects = if form.full { &entry.effects } else { &entry.summary };
     if !effects.is_empty() {
         let effects = form.shortened(&effects.join("; "), LONGEST_EFFECTS);

@@ -16,10 +16,9 @@ fn a_story_has_the_lines_of_each_node_at_their_times() {
         panic!("the end");
     });
     let logging = logging.settings(Settings { faults: Faults::NONE, ..Settings::default() });
-    let timeline = logging.run(0, true).timeline.unwrap();
-    for (time, node) in [(0.01, 0), (0.03, 1)] {
-        let step = timeline.steps().into_iter().find(|step| step.time_s == time).unwrap();
-        let line = format!("[log: INFO awake, at last node={node}]");
-        assert_eq!(timeline.nodes_after(step.number)[node].change, line);
+    let story = logging.run(0, true).story;
+    for (time, node) in [("0.010", 0), ("0.030", 1)] {
+        let text = format!("[log: INFO awake, at last node={node}]");
+        assert!(story.iter().any(|line| line.contains(time) && line.contains(&text)), "{story:#?}");
     }
 }

@@ -271,6 +271,12 @@ impl Entry {
         (before.state != after.state).then_some(&*after.state)
     }
 
+    /// The lines that a program has printed in this step. They are the description of its node.
+    pub(crate) fn printed(&self) -> Option<&str> {
+        let description = &self.after.as_ref()?.description;
+        (description.starts_with("[log: ") && self.changes()).then_some(description)
+    }
+
     /// True if it is a step of a machine.
     pub(crate) fn is_step(&self) -> bool {
         use EntryKind::{Message, Request, Start, Timer};

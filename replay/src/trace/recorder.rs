@@ -258,7 +258,7 @@ impl Recorder {
             entry.effects = effects.iter().map(effect_in_full).collect();
             entry.summary = summary(effects);
             entry.effect_kinds = kinds(effects);
-            if entry.becomes().is_some() {
+            if entry.becomes().is_some() || entry.printed().is_some() {
                 entry.weight = entry.weight.max(Weight::Matters);
             }
         }
