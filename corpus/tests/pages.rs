@@ -114,8 +114,11 @@ fn a_click_shows_what_a_step_did(browser: &mut Browser, log: &str) {
     // The sentence beside it is marked, and a click on another one leads to its step.
     let marked = browser.ask("document.querySelector('.sentences .chosen button').dataset.entry");
     assert_eq!(marked, number.to_string());
-    browser.click(".sentences li.told button");
-    assert_eq!(chosen(browser), 1, "{log}");
+    let other = ".sentences li.told:not(.chosen) button";
+    let its_step = browser.ask(&format!("Number(document.querySelector('{other}').dataset.entry)"));
+    assert_ne!(its_step, number, "{log}");
+    browser.click(other);
+    assert_eq!(its_step, chosen(browser), "{log}");
 }
 
 fn the_slider_shows_the_states_of_all_nodes(browser: &mut Browser, log: &str) {
