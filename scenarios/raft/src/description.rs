@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use stormglass_machine::NodeId;
-use stormglass_raft::{Log, Role};
+use stormglass_raft::{Configuration, Log, Role};
 
 use super::host::Node;
 use super::store::Command;
@@ -31,8 +31,12 @@ pub fn describe(raft: &Node) -> String {
     if let Some((index, bytes)) = raft.incoming_snapshot() {
         let _ = write!(told, ", has {bytes} bytes of a snapshot up to {index}");
     }
-    let configuration = raft.configuration();
-    let _ = write!(told, ", voters {}", listed(configuration.voters()));
+    format!("{told}, {}", members(raft.configuration()))
+}
+
+/// Describes a configuration: `voters [0, 1], learners [2]`.
+pub(crate) fn members(configuration: &Configuration) -> String {
+    let mut told = format!("voters {}", listed(configuration.voters()));
     for (name, nodes) in [
         ("outgoing", configuration.outgoing()),
         ("learners", configuration.learners()),
@@ -59,7 +63,7 @@ pub fn describe_groups<'a>(groups: impl Iterator<Item = (u64, &'a Node)>) -> Str
     format!("leads {led} of {all} groups{busy}")
 }
 
-fn listed(nodes: &[NodeId]) -> String {
+pub(crate) fn listed(nodes: &[NodeId]) -> String {
     let numbers: Vec<_> = nodes.iter().map(|node| node.0).collect();
     format!("{numbers:?}")
 }

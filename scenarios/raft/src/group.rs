@@ -243,7 +243,8 @@ impl Group {
         let Witness { seen: before, heard, .. } = *self.of(node);
         let silent = heard.append.is_some() && !heard.append_answered;
         self.ensure(!silent, Judge::AppendAnswered, "", |_| {
-            format!("node {node} does not answer an append: {:?}", heard.append)
+            let (leader, term) = heard.append.expect("there is one");
+            format!("node {node} does not answer an append of node {leader} in term {term}")
         });
         let step = Step { node, raft, before, heard, now, since_faults, around };
         judge::terms::stepped(self, &step);

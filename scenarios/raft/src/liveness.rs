@@ -68,12 +68,12 @@ fn describe<S: Judged>(world: &World<'_, S>, group: usize) -> Violation {
         .map(|node| match part(world, node, group) {
             None => format!("node {node} is down"),
             Some(raft) => format!(
-                "node {node} is {:?} of term {}, has {} of {} committed, and goes by {:?}",
+                "node {node} is {:?} of term {}, has committed {} of {} entries, {}",
                 raft.role(),
                 raft.current_term(),
                 raft.commit_index(),
                 raft.log().last_index(),
-                raft.configuration(),
+                crate::description::members(raft.configuration()),
             ),
         })
         .collect();

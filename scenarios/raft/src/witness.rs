@@ -74,6 +74,14 @@ pub struct Grants {
     pub repeated: bool,
 }
 
+impl std::fmt::Display for Grants {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let voters: Vec<_> = (0..u32::BITS).filter(|node| self.has(NodeId(*node))).collect();
+        let repeated = if self.repeated { ", one of them twice" } else { "" };
+        write!(out, "those of {voters:?} for term {}{repeated}", self.term)
+    }
+}
+
 impl Grants {
     fn note(&mut self, term: Term, from: NodeId) {
         if term > self.term {

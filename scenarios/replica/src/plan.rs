@@ -121,9 +121,13 @@ impl Replication {
     }
 }
 
+pub(crate) fn in_words(node: Option<NodeId>) -> String {
+    node.map_or("nobody".to_owned(), |node| format!("node {node}"))
+}
+
 fn describe(machine: &Replica) -> String {
     let (log, epoch) = (machine.log(), machine.epoch());
-    let believes = machine.belief().map_or("nobody".to_owned(), |node| format!("node {node}"));
+    let believes = in_words(machine.belief());
     let (first, next, durable) = (log.first_seq(), log.next_seq(), machine.durable_tail());
     let asked = machine.outstanding().tokens().len();
     format!(

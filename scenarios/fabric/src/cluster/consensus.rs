@@ -66,9 +66,12 @@ impl Ghost {
         let index = snapshot.metadata.last_included_index;
         let Some(model) = self.model(index) else { return };
         let mut machine = RoleMachine::default();
-        let is_whole = machine.restore(&snapshot.data).is_ok() && model.is(machine.shape());
-        self.ensure(is_whole, Judge::SnapshotWhole, || {
-            format!("the snapshot of node {node} is not the shape at {index}")
+        let difference = match machine.restore(&snapshot.data) {
+            Ok(()) => model.difference(machine.shape()),
+            Err(_) => Some(format!("{} bytes that cannot be read", snapshot.data.len())),
+        };
+        self.ensure(difference.is_none(), Judge::SnapshotWhole, || {
+            format!("the snapshot of node {node} at {index} has {}", difference.unwrap_or_default())
         });
     }
 
@@ -97,9 +100,9 @@ impl Ghost {
         (process.term, process.commit, process.applied) = (term, commit, applied);
         (process.leads, process.last) = (leads(machine), machine.shape().last_applied.index);
         if let Some(model) = self.model(applied) {
-            let is_fold = model.is(machine.shape());
-            self.ensure(is_fold, Judge::ShapeIsFold, || {
-                format!("node {node} has another shape than its log leads to, at {applied}")
+            let difference = model.difference(machine.shape());
+            self.ensure(difference.is_none(), Judge::ShapeIsFold, || {
+                format!("after entry {applied}, node {node} has {}", difference.unwrap_or_default())
             });
         }
     }
@@ -174,7 +177,10 @@ impl Ghost {
                 format!("node {node} commits {to} by counting copies of another leader's entry")
             });
             self.ensure(is_durable(cluster, node, to), Judge::CommitDurable, || {
-                format!("node {node} commits {to}, which is not on the disks of a majority")
+                let voters = raft.configuration().voters();
+let copies = voters.iter().filter(|voter| **voter == node || raft.leadership().match_index(**voter) >= Some(to));
+format!("node {node} commits {to} with {} known copies among {} voters, and no majority \
+                 has it on disk", copies.count(), voters.len())
             });
         }
     }

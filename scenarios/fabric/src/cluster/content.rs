@@ -158,7 +158,7 @@ impl Ghost {
         let Some((from, known)) = self.process(node).blobs.late.take() else { return };
         let is_same = machine.content().wants().advertised(from) == known.as_ref();
         self.ensure(is_same, Judge::NewestHave, || {
-            format!("node {node} goes by what node {from} said before it said otherwise")
+            format!("node {node} replaces the newest advertisement of node {from} by an older one")
         });
     }
 
@@ -175,7 +175,11 @@ impl Ghost {
         let last_needed = blobs.last_needed.get(&hash).copied().unwrap_or(blobs.started);
         let (is_needed, since) = (blobs.needed.contains(&hash), held.max(last_needed));
         self.ensure(!is_needed, Judge::ReferencedStays, || {
-            format!("node {node} throws {hash} away, which is needed there")
+            format!(
+                "node {node} collects the blob {hash:?}, which it stored {:?} ago, although a \
+                 workload on this node refers to it now",
+                clock.since(held)
+            )
         });
         let retention = machine.options().strategy.content.gc_retention_ms;
         let kept = clock.since(since).as_millis() >= u128::from(retention);

@@ -92,7 +92,9 @@ pub fn answered(world: &Worlds<'_>) -> Verdict {
         let clock = world.clock(node);
         let asked = world.ghost().node(node).process.asked.values();
         if let Some(asked) = asked.map(|at| clock.since(*at)).find(|since| *since > most) {
-            return Err(Violation::new(format!("node {node} was asked {asked:?} ago")));
+            return Err(Violation::new(format!(
+                "node {node} has not answered a request for {asked:?}"
+            )));
         }
     }
     Ok(())
@@ -267,7 +269,13 @@ pub fn advertised(world: &Worlds<'_>) -> Verdict {
         for (node, other) in machines(world).filter(|(node, _)| *node != holder) {
             let known = other.content().wants().advertised(holder);
             let is_so = known.is_some_and(|known| known.iter().eq(held.keys()));
-            ensure(is_so, || format!("node {node} does not know what node {holder} has"))?;
+            ensure(is_so, || {
+                let (known, held) = (Vec::from_iter(known.into_iter().flatten()), held.keys());
+                format!(
+                    "node {holder} has had the blobs {held:?} for {silence:?}, but advertised \
+                 {known:?} to node {node}"
+                )
+            })?;
         }
     }
     Ok(())

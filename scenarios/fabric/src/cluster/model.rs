@@ -68,6 +68,27 @@ impl Model {
         }
     }
 
+    /// Describes the first part in which a shape differs from this model.
+    pub fn difference(&self, shape: &MeshShape) -> Option<String> {
+        if self.is(shape) {
+            return None;
+        }
+        let members = self.roles.keys().chain(shape.assignments.keys());
+        let roles = members.map(|member| {
+            let tokens = shape.assignment(*member).map(|held| {
+                held.roles().filter_map(|role| Some((role, held.token(role)?))).collect()
+            });
+            (member, tokens, self.roles.get(member).cloned())
+        });
+        Some(match { roles }.find(|(_, actual, expected)| actual != expected) {
+            Some((member, actual, expected)) => {
+                let [actual, expected] = [actual, expected].map(describe);
+                format!("{actual} for member {member:?}, but the log leads to {expected}")
+            }
+            None => format!("{shape:?}, but the log leads to {self:?}"),
+        })
+    }
+
     fn grant(&mut self, member: MemberId, role: NodeRole, token: FencingToken) {
         self.roles.entry(member).or_default().entry(role).or_insert(token);
     }
@@ -116,4 +137,10 @@ impl Model {
             && self.placements.len() == shape.placements.len()
             && self.placements.iter().all(placed)
     }
+}
+
+fn describe(roles: Option<BTreeMap<NodeRole, FencingToken>>) -> String {
+    let Some(roles) = roles else { return "no entry".to_owned() };
+    let roles = roles.iter().map(|(role, token)| format!("{role:?} with token {}", token.index));
+    format!("the roles [{}]", roles.collect::<Vec<_>>().join(", "))
 }

@@ -27,7 +27,12 @@ impl Ghost {
         process.plans = plan.number;
         let looked = process.looked.take();
         self.ensure(looked.is_none_or(|looked| looked <= plan.after), Judge::ActsInTime, || {
-            format!("node {node} acts on {}, and {looked:?} was committed", plan.after)
+            format!(
+                "node {node} plans with the state at index {}, but {} was committed before it \
+                 looked",
+                plan.after,
+                looked.unwrap_or_default()
+            )
         });
         self.tally.plans += 1;
         self.judge_determinism(machine, node, plan);
@@ -104,7 +109,10 @@ impl Ghost {
                 let has = |model: &Model| roles.iter().any(|role| model.has(*node_id, *role));
                 self.tally.role_commands += 1;
                 self.ensure(!has(before) && !roles.is_empty(), Judge::NothingInVain, || {
-                    format!("{command:?}, which it has")
+                    format!(
+                        "a plan proposes roles that the member already has in the committed state: \
+                 {command:?}"
+                    )
                 });
                 let is_fit = plan.view.contains(node_id)
                     && !shape.has(*node_id, NodeRole::Quarantined)
@@ -160,8 +168,12 @@ impl Ghost {
             || counts().max().unwrap_or(0) <= counts().min().unwrap_or(0) + 1;
         let keeps = nodes.iter().all(may_run) && setup::is_kept(policy, nodes) && is_level;
         self.ensure(keeps, Judge::PolicyKept, || {
-            let places: Vec<_> = nodes.iter().filter_map(|member| node_of(*member)).collect();
-            format!("workload {} goes to {places:?}", workload.0)
+            let places: Vec<_> = nodes
+                .iter()
+                .filter_map(|member| node_of(*member))
+                .map(setup::describe_location)
+                .collect();
+            format!("under {policy:?}, workload {} goes to {}", workload.0, places.join(", "))
         });
         let existing = shape.placements.get(&workload).map_or(&[][..], |one| &one.0);
         let wanted = shape.workloads.get(&workload).map_or(0, |one| one.replicas as usize);

@@ -253,3 +253,10 @@ pub fn corrupt(message: &FabricMessage, value: u64) -> Option<FabricMessage> {
     let bytes = Arc::from(bytes);
     Some(FabricMessage::Content(ContentMessage::Blob { hash: *hash, bytes }))
 }
+
+/// Describes a node by the attributes that placement policies use.
+pub(super) fn describe_location(node: NodeId) -> String {
+    let [zone, rack] = [zone(node), rack(node)].map(|name| name.unwrap_or("unknown"));
+    let p99 = p99_ms(node).map_or("unknown".to_owned(), |ms| format!("{ms} ms"));
+    format!("node {node} (zone {zone}, rack {rack}, p99 {p99})")
+}

@@ -38,6 +38,20 @@ impl Arrivals {
         self.intervals.clear();
     }
 
+    /// Describes the figures by which the member is alive or dead.
+    pub fn describe(&self, now: Time, rule: &Rule) -> String {
+        let Some(last) = self.last else { return "without any heartbeat".to_owned() };
+        let count = self.intervals.len() as u128;
+        let mean = self.intervals.iter().sum::<u128>() / count.max(1);
+        format!(
+            "after a silence of {:?} by its monotonic clock; the failsafe is {:?}, and {count} \
+             intervals since the member was last dead have a mean of {:?}",
+            now.since(last),
+            rule.failsafe,
+            Duration::from_nanos(mean as u64),
+        )
+    }
+
     /// True if the member is alive.
     pub fn is_alive(&self, now: Time, rule: &Rule) -> bool {
         let Some(last) = self.last else { return false };

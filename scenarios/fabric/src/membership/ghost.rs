@@ -155,7 +155,10 @@ impl Ghost {
             let is_same = !is_news && Arc::ptr_eq(&known.record, peer.record());
             if !is_same && !is_published(&self.published, peer.record()) {
                 let roles = &peer.record().record.roles;
-                let detail = format!("node {node} believes of {identity:?}: {roles:?}");
+                let detail = format!(
+                    "node {node} shows the roles {roles:?} for {identity:?}, which never published \
+                 this record"
+                );
                 memory.wrong.push((NO_INVENTION, detail));
             }
             if !is_news && peer.heartbeat() > known.heartbeat {
@@ -164,9 +167,9 @@ impl Ghost {
             let is_live = peer.standing() == Standing::Live;
             if memory.is_round && known.arrivals.is_alive(now, &rule) != is_live {
                 let detail = format!(
-                    "node {node} thinks of {identity:?}: {:?}, after {:?}",
-                    peer.standing(),
-                    known.arrivals
+                    "node {node} takes {identity:?} for {} {}",
+                    if is_live { "alive" } else { "dead" },
+                    known.arrivals.describe(now, &rule)
                 );
                 memory.wrong.push((JUSTIFIED, detail));
                 self.unjustified += 1;

@@ -51,7 +51,7 @@ fn first<S: Judged>(
         None => Ok(()),
         Some((node, machine)) => {
             let state = machine.view().peer_state().name();
-            let detail = format!("node {node} is {state} at the end of the calm");
+            let detail = format!("node {node} is {state} at the end of the recovery phase");
             Err(Violation::new(detail).because(format!("still {state}")))
         }
     }

@@ -121,7 +121,10 @@ fn justify(group: &mut Group, node: NodeId, leader: Term, upto: LogIndex) {
 #[cold]
 fn unjustified(group: &mut Group, node: NodeId, configuration: &Configuration, upto: LogIndex) {
     let mut with_leader: Vec<NodeId> = configuration.voters().to_vec();
-    let detail = format!("node {node} commits {upto}, which no quorum of {configuration:?} has");
+    let detail = format!(
+        "node {node} commits {upto}, which no quorum has: {}",
+        crate::description::members(configuration)
+    );
     if !configuration.is_voter(node) {
         let term = group.of(node).memory.at(upto);
         with_leader

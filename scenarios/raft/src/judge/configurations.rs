@@ -74,6 +74,10 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
     let newest = group.of(step.node).configurations.newest().0;
     let in_force = step.raft.configuration_index();
     group.ensure(in_force == newest, Judge::ConfigurationChain, "not the newest", |_| {
-        format!("node {} goes by the members of {in_force}, and not of {newest}", step.node)
+        format!(
+            "node {} uses the configuration of index {in_force}, but the newest in its log \
+                 is at {newest}",
+            step.node
+        )
     });
 }

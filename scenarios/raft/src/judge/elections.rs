@@ -3,6 +3,7 @@
 use stormglass_machine::{NodeId, Time};
 use stormglass_raft::{LogIndex, Message, Role};
 
+use crate::description::{listed, members};
 use crate::findings::Judge;
 use crate::group::{Group, Step, quorum};
 use crate::host::{Node, RaftMessage};
@@ -78,8 +79,8 @@ fn pre_votes_were_granted(group: &mut Group, step: &Step<'_>) {
         false => (Judge::ElectionSafety, "without the pre-votes of a quorum"),
     };
     group.ensure(enough, judge, cause, |group| {
-        let configuration = group.of(step.node).configuration();
-        format!("node {} stands with the pre-votes {grants:?} of {configuration:?}", step.node)
+        let members = members(group.of(step.node).configuration());
+        format!("node {} stands with its own pre-vote and {grants}; {members}", step.node)
     });
 }
 
@@ -95,7 +96,7 @@ fn votes_were_granted(group: &mut Group, step: &Step<'_>) {
         !again && (granted || *node == step.node)
     });
     group.ensure(honest, Judge::Electorate, "votes", |_| {
-        format!("node {} counts the votes {votes:?}, and {grants:?} were given", step.node)
+        format!("node {} counts the votes {}, but has got {grants}", step.node, listed(votes))
     });
 }
 
@@ -108,7 +109,12 @@ fn elected_by_a_quorum(group: &mut Group, step: &Step<'_>) {
     let elected = quorum(configuration, granted);
     group.ensure(elected, Judge::ElectionSafety, "without a quorum", |group| {
         let (votes, configuration) = (step.raft.votes(), group.of(step.node).configuration());
-        format!("node {} leads by the votes {votes:?} of {configuration:?}", step.node)
+        format!(
+            "node {} leads by the votes {} of {}",
+            step.node,
+            listed(votes),
+            members(configuration)
+        )
     });
 }
 

@@ -28,7 +28,11 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
         let follows =
             term > of || raft.current_leader() == Some(leader) || raft.role() == Role::Leader;
         group.ensure(term >= of && follows, Judge::GroupIsolation, "not reached", |_| {
-            format!("node {} was told of term {of} by {leader}, and is in term {term}", step.node)
+            format!(
+                "node {} receives an append of leader {leader} in term {of}, but the addressed \
+                 group does not follow it, and is in term {term}",
+                step.node
+            )
         });
     }
     let stands = raft.voted_for() == Some(step.node);

@@ -55,7 +55,14 @@ fn matches(
         let same = last_term.is_some_and(|term| group.entries.add(index, entry, term));
         group.ensure(same, Judge::LogMatching, "", |group| {
             let known = group.entries.get(index, entry.term);
-            format!("node {node} has {entry:?} at {index} behind {last_term:?}; known is {known:?}")
+            let entry_after = |payload, before| format!("after term {before}, {payload:?}");
+            let own = entry_after(&entry.payload, last_term.unwrap_or_default());
+            let known =
+                known.map_or("missing".to_owned(), |one| entry_after(&one.payload, one.before));
+            format!(
+                "entry {index} of term {} is on node {node}: {own}; elsewhere: {known}",
+                entry.term
+            )
         });
         last_term = Some(entry.term);
     }
@@ -98,9 +105,12 @@ fn installed(
     let index = snapshot.metadata.last_included_index;
     let whole = group.snapshots.get(&index).is_none_or(|bytes| *bytes == snapshot.data);
     group.ensure(whole, Judge::ChunkAssembly, "", |group| {
-        let bytes = group.snapshots.get(&index).map(|bytes| bytes.len());
+        let bytes = group.snapshots.get(&index).map_or(0, |bytes| bytes.len());
         let length = snapshot.data.len();
-        format!("node {node} has put {length} bytes together for {index}; there are {bytes:?}")
+        format!(
+            "node {node} assembles {length} bytes from chunks, which differ from the \
+                 {bytes} bytes of the snapshot at {index}"
+        )
     });
     let term = group.history.term(index);
     let said = snapshot.metadata.last_included_term;

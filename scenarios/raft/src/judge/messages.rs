@@ -33,7 +33,11 @@ fn append(group: &mut Group, node: NodeId, raft: &Node, request: &AppendEntries<
     group.ensure(meets, Judge::MessageTruth, "what comes before", |group| {
         let term = group.of(node).memory.at(before);
         let said = request.prev_log_term;
-        format!("node {node} says that term {said} stands at {before}, and it is {term:?}")
+        let term = term.map_or("no such entry".to_owned(), |term| format!("term {term}"));
+        format!(
+            "node {node} sends prev_log_index {before} with term {said}, but its log has \
+                 {term}"
+        )
     });
     group.ensure(same, Judge::MessageTruth, "entries", |_| {
         format!("node {node} sends entries behind {before} that its log does not have")

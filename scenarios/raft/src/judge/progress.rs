@@ -40,10 +40,17 @@ fn follower_is_as_thought(group: &mut Group, step: &Step<'_>, follower: NodeId) 
     let known = &mut group.of_mut(step.node).matched[follower.index()];
     let before = std::mem::replace(known, matched);
     group.ensure(matched >= before, Judge::ProgressSane, "falls", |_| {
-        format!("node {} knew {before} of {follower}, and now {matched}", step.node)
+        format!(
+            "leader {} lowers the match index of node {follower} from {before} to {matched}",
+            step.node
+        )
     });
     group.ensure(next > matched, Judge::ProgressSane, "sends what is there", |_| {
-        format!("node {} sends {follower} {next}, which has {matched}", step.node)
+        format!(
+            "leader {} sets the next index of node {follower} to {next}, although its match \
+                 index is {matched}",
+            step.node
+        )
     });
     if matched > before {
         match_is_sound(group, step, follower, matched);

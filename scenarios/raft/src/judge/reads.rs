@@ -3,6 +3,7 @@
 use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_raft::{Message, Response, Role, Term};
 
+use crate::description::members;
 use crate::findings::Judge;
 use crate::group::{Group, Step, quorum};
 use crate::host::{Node, RaftMessage, RaftResponse};
@@ -46,7 +47,10 @@ pub fn served(
     let Some(round) = pending.and_then(|pending| pending.round) else { return };
     group.ensure(may_answer(raft, round, clock), Judge::FreshRead, "unconfirmed", |_| {
         let confirmed = raft.leadership().confirmed_round();
-        format!("node {node} answers a read asked in round {round}; confirmed is {confirmed}")
+        format!(
+            "node {node} answers a read that arrived after heartbeat round {round} began; a \
+                 quorum has confirmed only round {confirmed}"
+        )
     });
 }
 
@@ -69,7 +73,8 @@ pub fn allowed(
     group.ensure(may_answer(raft, round, clock), Judge::FreshRead, "unconfirmed", |_| {
         let confirmed = raft.leadership().confirmed_round();
         format!(
-            "node {node} lets {to} answer what it asked in round {round}; confirmed is {confirmed}"
+            "node {node} lets follower {to} answer a read that arrived after heartbeat \
+                 round {round} began; a quorum has confirmed only round {confirmed}"
         )
     });
 }
@@ -85,10 +90,13 @@ fn a_quorum_has_answered(group: &mut Group, step: &Step<'_>, confirmed: u64) {
     let enough = in_force(u64::MAX) || in_force(step.before.configuration);
     group.ensure(enough, Judge::Electorate, "rounds", |group| {
         let witness = group.of(step.node);
-        let (answered, configuration) = (witness.answered, witness.configuration());
+        let others = (0..).zip(witness.answered).filter(|(_, round)| *round >= confirmed);
+        let others: Vec<u32> = others.map(|(node, _)| node).collect();
         format!(
-            "node {} takes round {confirmed} for confirmed: {answered:?} of {configuration:?}",
-            step.node
+            "node {} takes heartbeat round {confirmed} for confirmed by the answers of \
+                 {others:?}, with {}",
+            step.node,
+            members(witness.configuration())
         )
     });
 }
@@ -99,10 +107,10 @@ fn nobody_else_has_one(group: &mut Group, step: &Step<'_>) {
         let node = NodeId(*node);
         node != step.node && witness.lease.is_some_and(|(_, end)| step.around.clock(node) < end)
     });
-    let other = other.map(|(node, _)| node);
-    group.ensure(other.is_none(), Judge::LeaseExclusive, "two leases", |_| {
-        format!("nodes {} and {other:?} hold leases at {}", step.node, step.now)
-    });
+    let Some((other, _)) = other else { return };
+    let detail =
+        format!("node {} has a lease, but {}", step.node, lease(group, step, NodeId(other)));
+    group.findings.add(Judge::LeaseExclusive, "two leases", || detail);
 }
 
 /// No later term commits an entry while an earlier lease is valid.
@@ -110,8 +118,18 @@ fn no_earlier_lease(group: &mut Group, step: &Step<'_>, term: Term) {
     let holder = (0..).zip(&group.witnesses).find(|(node, witness)| {
         witness.lease.is_some_and(|(of, end)| of < term && step.around.clock(NodeId(*node)) < end)
     });
-    let holder = holder.map(|(node, witness)| (node, witness.lease));
-    group.ensure(holder.is_none(), Judge::LeaseExclusive, "a commit meanwhile", |_| {
-        format!("term {term} commits at {}, and there is an earlier lease: {holder:?}", step.now)
-    });
+    let Some((holder, _)) = holder else { return };
+    let detail = format!("term {term} commits, but {}", lease(group, step, NodeId(holder)));
+    group.findings.add(Judge::LeaseExclusive, "a commit meanwhile", || detail);
+}
+
+/// Describes the lease of a node.
+fn lease(group: &Group, step: &Step<'_>, node: NodeId) -> String {
+    let (term, end) = group.of(node).lease.unwrap_or_default();
+    let (now, lasts) = (step.around.clock(node), step.raft.options().lease_duration);
+    format!(
+        "the lease of node {node} in term {term} ends at {end}, and its monotonic clock shows \
+         {now}; leases last {:?}",
+        lasts.unwrap_or_default()
+    )
 }

@@ -27,7 +27,12 @@ fn bounds(group: &mut Group, step: &Step<'_>) {
         raft.log().last_index(),
     ];
     group.ensure(chain.is_sorted(), Judge::Bounds, "out of order", |_| {
-        format!("node {} has {chain:?}: base, snapshot, applied, committed, last", step.node)
+        let [base, snapshot, applied, committed, last] = chain;
+        format!(
+            "node {} has a log from {base} to {last}, a snapshot at {snapshot}, applied \
+                 {applied} and committed {committed}",
+            step.node
+        )
     });
     let fell = raft.commit_index() < step.before.commit && !step.heard.start;
     group.ensure(!fell, Judge::Bounds, "the commit index falls", |_| {

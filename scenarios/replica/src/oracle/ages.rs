@@ -53,7 +53,15 @@ impl Ages {
         }
         let first = step.machine.log().first_seq();
         self.findings.expect(Swept, first == self.first, || {
-            format!("a sweep of node {} leaves {first}.., not {}..", step.node, self.first)
+            let age = self.entries.front().map(|oldest| step.clock.since(oldest.since));
+            format!(
+                "a sweep of node {} at {} keeps the entries from {first} on, not from {}, which \
+                 is {:?} old; the limits are {limits:?}",
+                step.node,
+                step.clock,
+                self.first,
+                age.unwrap_or_default()
+            )
         });
     }
 

@@ -86,7 +86,8 @@ impl Answers {
         let (available, left) = (step.machine.budget().available(), self.budget.bytes());
         self.findings.expect(Rule::Budget, counted == charged && available == left, || {
             format!(
-                "node {} has {available} bytes left and counted {counted}, not {left} and {charged}",
+                "node {} answers with {charged} bytes, counts {counted}, and has a budget of \
+                 {available} instead of {left}",
                 step.node
             )
         });
@@ -160,7 +161,8 @@ impl Answers {
                 let nothing = question.since < log.next_seq() && log.is_empty();
                 self.findings.expect(Rule::Refusal, nothing && nack.floor == floor, || {
                     format!(
-                        "node {} holds {}..{}, is asked for {}, and names {}",
+                        "node {} holds the entries {}..{}, refuses to send entry {}, and says that its \
+                         log begins at {}",
                         step.node,
                         log.first_seq(),
                         log.next_seq(),
@@ -185,7 +187,8 @@ impl Answers {
                 let cost = slice(step.machine, question).cost;
                 let admitted = self.budget.admit(question.class, cost, step.clock);
                 self.findings.expect(Rule::Budget, !admitted, || {
-                    format!("node {} could have sent {cost} bytes", step.node)
+                    format!("node {} refuses {cost} bytes of class {:?} for lack of budget, although it has \
+                 to admit them; {} bytes are available", step.node, question.class, step.machine.budget().available())
                 });
             }
             NackCode::NotLeader | NackCode::ChannelClosed => {}

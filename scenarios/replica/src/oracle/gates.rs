@@ -114,7 +114,15 @@ impl Gates {
                     | SyncAction::Truncated { .. }
             )
         });
-        let detail = || format!("node {} acted on {:?}", step.node, step.handling);
+        let detail = || {
+            format!(
+                "node {} takes {} for the leader, and acts on the answer to {} request: {:?}",
+                step.node,
+                crate::plan::in_words(step.before.belief),
+                if live { "an open" } else { "an answered, expired or unknown" },
+                step.handling
+            )
+        };
         let believed = step.before.belief == Some(from);
         self.findings.expect(Rule::Believed, !acted || believed, detail);
         self.findings.expect(Rule::Asked, !acted || live || !believed, detail);

@@ -10,6 +10,7 @@ use stormglass_replica::{NackCode, Role, Signal, Stamp};
 
 use super::handling::{Handling, Heard};
 use super::step::Step;
+use crate::plan::in_words;
 use stormglass_simulator::Findings;
 
 #[derive(Clone, Copy, Debug)]
@@ -102,7 +103,12 @@ impl Knowledge {
     fn belief(&mut self, step: &Step<'_>, wanted: Option<NodeId>, rule: Rule) {
         let belief = step.machine.belief();
         self.findings.expect(rule, belief == wanted, || {
-            format!("node {} believes in {belief:?}, not {wanted:?}", step.node)
+            let [before, belief, wanted] = [step.before.belief, belief, wanted].map(in_words);
+            format!(
+                "node {} took {before} for the leader, and now takes {belief} instead of \
+                 {wanted}, after {:?}",
+                step.node, step.handling
+            )
         });
     }
 
@@ -117,7 +123,11 @@ impl Knowledge {
         self.peers[from.index()] = Some(peer);
         let seen = step.machine.tracker().peer(from).map(|peer| peer.last_seen);
         self.findings.expect(Rule::Silence, seen == Some(step.clock), || {
-            format!("node {} heard of {from} at {} and notes {seen:?}", step.node, step.clock)
+            let seen = seen.map_or("no time".to_owned(), |time| time.to_string());
+            format!(
+                "node {} hears node {from} at {} by its monotonic clock, and records {seen}",
+                step.node, step.clock
+            )
         });
         let believed = step.before.belief;
         if role == Role::Leader {
@@ -150,7 +160,15 @@ impl Knowledge {
         let makes_way = step.machine.role() == Role::Replica;
         let rule = if higher { Rule::MakesWay } else { Rule::StandsFirm };
         self.findings.expect(rule, higher == makes_way, || {
-            format!("node {} hears leader {from}; it makes way: {makes_way}", step.node)
+            let [own, other] = [&own, peer].map(|one| {
+                format!("epoch {}, tail {}, {} when elected", one.epoch, one.tail, one.elected_at)
+            });
+            let action = if makes_way { "steps down" } else { "still leads" };
+            format!(
+                "leader {} ({own}) hears leader {from} ({other}), and {action}; a tie goes to \
+                 the lower id",
+                step.node
+            )
         });
     }
 
@@ -173,7 +191,14 @@ impl Knowledge {
         let stood = attempts.clone().any(|attempt| missed(attempt.signal));
         let should_stand = stands && step.before.role == Role::Replica;
         self.findings.expect(Rule::Silence, stood == should_stand, || {
-            format!("node {} misses its leader: {should_stand}; it stood: {stood}", step.node)
+            let action = if stood { "stands" } else { "does not stand" };
+            let length = if misses { "at least" } else { "less than" };
+            format!(
+                "node {} {action} for election after a silence of {length} {silence:?}; it took \
+                 {} for the leader",
+                step.node,
+                in_words(step.before.belief)
+            )
         });
         let election = stands.then(|| self.election(step, silence));
         let seen = attempts.find_map(|attempt| match attempt.signal {
@@ -183,7 +208,13 @@ impl Knowledge {
         });
         let wanted = election.filter(|election| *election != Election::Nobody);
         self.findings.expect(Rule::Winner, seen == wanted, || {
-            format!("node {} came to {seen:?}, not {wanted:?}", step.node)
+            let [seen, wanted] = [seen, wanted].map(|result| match result {
+                Some(Election::Won) => "won",
+                Some(Election::Lost) => "lost",
+                Some(Election::Nobody) | None => "not held",
+            });
+            let (node, candidates) = (step.node, describe(step, &self.peers, silence));
+            format!("the election of node {node} is {seen}, not {wanted}, among {candidates}")
         });
         let ended = wanted.is_some();
         self.belief(step, step.before.belief.filter(|_| !ended), Rule::Election);
@@ -227,4 +258,17 @@ fn stand(step: &Step<'_>, node: NodeId, peer: &Peer) -> (u64, u64, Reverse<NodeI
         true => (peer.epoch, peer.elected_at, Reverse(node)),
         false => (0, peer.tail, Reverse(node)),
     }
+}
+
+/// Describes the members that a node may elect.
+fn describe(step: &Step<'_>, peers: &[Option<Peer>], silence: Duration) -> String {
+    let mut all = vec![format!("itself (tail {})", step.before.tail)];
+    for (node, peer) in peers.iter().enumerate() {
+        if let Some(Peer { at, tail, distance, .. }) = peer
+            && step.clock.since(*at) < silence
+        {
+            all.push(format!("node {node} (tail {tail}, distance {distance:?})"));
+        }
+    }
+    all.join(", ")
 }

@@ -50,18 +50,37 @@ impl Tag {
             } else {
                 let gone = idle && (announced.is_none() || self.failed);
                 self.findings.expect(Rule::Closed, gone && machine.is_closed(), || {
-                    format!("node {} closes as {:?}: {announced:?}", step.node, machine.role())
+                    format!(
+                        "node {} is {:?} after {:?}, and announces {}",
+                        step.node,
+                        machine.role(),
+                        step.handling,
+                        describe(announced)
+                    )
                 });
             }
         }
         self.findings.expect(Rule::Right, self.failed || idle == announced.is_none(), || {
-            format!("node {} is {:?}, and its tag {announced:?}", step.node, machine.role())
+            format!(
+                "node {} goes from {:?} to {:?}, and announces {}",
+                step.node,
+                step.before.role,
+                machine.role(),
+                describe(announced)
+            )
         });
         if step.handling == Handling::Tick && step.intended().tag_refresh {
             let tried = trace.tag_calls.last().is_some_and(|(_, succeeded)| !succeeded);
             let wanted = (!idle).then(|| machine.advertised_tail());
             self.findings.expect(Rule::Mended, tried || announced == wanted, || {
-                format!("node {} has the tag {announced:?}, not {wanted:?}", step.node)
+                format!(
+                    "node {} announces {} instead of {}, and its tick makes {} calls to the tag \
+                 sink",
+                    step.node,
+                    describe(announced),
+                    describe(wanted),
+                    trace.tag_calls.len()
+                )
             });
             self.failed = tried;
         }
@@ -78,4 +97,8 @@ impl Tag {
             format!("node {} counted {counted} tags left behind, not {wanted}", step.node)
         });
     }
+}
+
+fn describe(tag: Option<u64>) -> String {
+    tag.map_or("no tag".to_owned(), |tail| format!("a tag with the tail {tail}"))
 }

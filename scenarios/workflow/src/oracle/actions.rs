@@ -62,7 +62,10 @@ impl<E: Example> Unfinished<E> {
         let ids: BTreeSet<_> = tracked::<E>(&one.0).map(|action| action.id()).collect();
         for action in trial.tracked() {
             findings.expect(Rule::Stored, ids.contains(action.id()), || {
-                format!("{action:?} was asked for, and a restart forgets it")
+                format!(
+                    "a transition asks for {action:?}, but from the state that it commits, a \
+                 restart asks only for {ids:?}"
+                )
             });
         }
         let is_exact = ids.iter().copied().eq(self.all.keys()) && ids.len() == one.0.len();

@@ -71,7 +71,11 @@ impl<E: Example> Sent<E> {
     pub fn untracked(&mut self, untracked: &E::UntrackedAction, findings: &mut Findings) {
         let next = self.untracked.pop_front();
         findings.expect(Rule::Untracked, next.as_ref() == Some(untracked), || {
-            format!("{untracked:?} is executed where {next:?} is due")
+            let next = next.as_ref().map_or("none".to_owned(), |next| format!("{next:?}"));
+            format!(
+                "{untracked:?} is executed, but the next action of the committed transition is \
+                 {next}"
+            )
         });
     }
 }

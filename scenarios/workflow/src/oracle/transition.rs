@@ -1,6 +1,6 @@
 //! Transitions: each is a function of state and input, and atomic.
 
-use stormglass_workflow::SnapshotOf;
+use stormglass_workflow::{Process, SnapshotOf};
 
 use super::findings::{Findings, Rule};
 use super::trial::{InputOf, Trial, processes};
@@ -14,12 +14,22 @@ pub fn deterministic<E: Example>(
 ) -> Trial<E> {
     let [one, other] =
         processes().map(|process| Trial::<E>::run(before, input, &process, usize::MAX));
-    let is_same =
-        one.result == other.result && one.state == other.state && one.actions == other.actions;
-    findings.expect(Rule::Deterministic, is_same, || {
+    let is_same = |other: &Trial<E>| {
+        one.result == other.result && one.state == other.state && one.actions == other.actions
+    };
+    findings.expect(Rule::Deterministic, is_same(&other), || {
+        let [first, second] = processes();
+        let later =
+            Trial::<E>::run(before, input, &Process { wall: second.wall, ..first }, usize::MAX);
+        let source = if is_same(&later) { "randomness" } else { "wall clock" };
+        let [one, other] = [&one, &other].map(|trial| {
+            match one.actions == other.actions && one.result == other.result {
+                true => format!("{:?}", trial.state),
+                false => format!("{:?} with {:?}", trial.result, trial.actions),
+            }
+        });
         format!(
-            "{input:?} is {:?} with {:?} in one process, and {:?} with {:?} in another",
-            one.result, one.actions, other.result, other.actions
+            "the {source} of the process decides whether {input:?} leads to {one} or to {other}"
         )
     });
     one
