@@ -6,7 +6,15 @@ use super::{Call, Operation};
 /// what it has written. No operation happens before itself, and no read returns a value that was
 /// overwritten before the read.
 pub fn check(calls: &[Call]) -> Result<(), String> {
-    let order = Order::of(calls)?;
+    // The shrinker may repeat a write. The source of a read of its value is unknown.
+    let is_ambiguous = |call: &Call| {
+        let (Operation::Read { key }, Some(value)) = (call.operation, call.read) else {
+            return false;
+        };
+        calls.iter().filter(|other| other.operation == Operation::Write { key, value }).count() > 1
+    };
+    let calls: Vec<_> = calls.iter().copied().filter(|call| !is_ambiguous(call)).collect();
+    let order = Order::of(&calls)?;
     for (reader, call) in calls.iter().enumerate() {
         let Operation::Read { key } = call.operation else { continue };
         let written = |other: &Call| match other.operation {
@@ -109,6 +117,12 @@ mod tests {
         assert!(check(&[write(0, 1, 10), read(0, 1, None)]).is_err(), "reads its own write");
         let back = [write(0, 1, 10), write(0, 1, 20), read(1, 1, Some(20)), read(1, 1, Some(10))];
         assert!(check(&back).is_err(), "does not go back");
+    }
+
+    #[test]
+    fn a_value_may_be_written_again() {
+        let calls = [write(0, 1, 10), write(0, 1, 20), write(0, 1, 10), read(0, 1, Some(10))];
+        assert_eq!(check(&calls), Ok(()));
     }
 
     #[test]
