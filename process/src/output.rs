@@ -7,6 +7,16 @@ pub(crate) fn describe(printed: &str) -> String {
     lines.map(|line| format!("[log: {line}]")).collect::<Vec<_>>().join(" ")
 }
 
+/// Number of lines that a failure shows of the output in its last step.
+const LAST_LINES: usize = 3;
+
+/// Adds the last output to the message with which a program ends. It may name the cause, such as a panic in a task.
+pub(crate) fn with_output(message: &str, printed: &str) -> String {
+    let lines: Vec<_> = printed.lines().collect();
+    let last = lines[lines.len().saturating_sub(LAST_LINES)..].join("\n");
+    format!("{message} {}", describe(&last)).trim_end().to_owned()
+}
+
 /// Removes the control sequences of terminals, each of which ends with a letter.
 fn without_colours(text: &str) -> String {
     let mut parts = text.split("\x1b[");

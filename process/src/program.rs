@@ -7,16 +7,22 @@ use std::hash::Hash;
 use std::pin::Pin;
 use std::rc::Rc;
 use std::task::{Poll, Waker};
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_kernel::files::{Change, Files};
-use stormglass_kernel::{Action, Classifier, Kernel, Packet};
+use stormglass_kernel::{Action, Classifier, DiskCall, Kernel, Packet};
 use stormglass_machine::{Dice, Effect, Env, Input, Kind, Machine, NodeId, RequestId, Time};
 use stormglass_simulator::{LoggedRequest, panic_at};
 use stormglass_symbols::{Ended, Panic, Process, new_files};
 
+use crate::output::with_output;
+
 /// Buggify point of each step: of two threads that can run, the second one runs first.
 const THREADS: &str = "threads run in another order";
+
+/// Time until a program starts again that has ended after an error of its disk.
+const RESTART: Duration = Duration::from_millis(500);
 
 /// The main function of a node.
 pub(crate) type Main = Pin<Box<dyn Future<Output = ()>>>;
@@ -35,7 +41,8 @@ pub struct Program<Q, A> {
     /// Number of nodes, with those of clients.
     nodes: u32,
     classifiers: Vec<(u16, Classifier)>,
-    main: Option<Start<Q, A>>,
+    disk_errors: Vec<DiskCall>,
+    main: Start<Q, A>,
     process: Option<Process>,
     /// The files that its disk has kept.
     files: Option<Files>,
@@ -47,7 +54,7 @@ pub struct Program<Q, A> {
 }
 
 /// Creates the main function, which may answer requests.
-pub(crate) type Start<Q, A> = Box<dyn FnOnce(Rc<Desk<Q, A>>) -> Main>;
+pub(crate) type Start<Q, A> = Rc<dyn Fn(Rc<Desk<Q, A>>) -> Main>;
 
 /// The place where the simulation leaves requests for a program, and the program its answers.
 pub(crate) struct Desk<Q, A> {
@@ -96,6 +103,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         node: NodeId,
         nodes: u32,
         classifiers: Vec<(u16, Classifier)>,
+        disk_errors: Vec<DiskCall>,
         main: Start<Q, A>,
     ) -> Self {
         let desk = Desk {
@@ -107,7 +115,8 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             node,
             nodes,
             classifiers,
-            main: Some(main),
+            disk_errors,
+            main,
             process: None,
             files: None,
             desk: desk.into(),
@@ -130,12 +139,56 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         let kernel = Kernel::new(self.node, self.nodes, Dice::new(rng.next_u64(), "program", 0));
         let kernel = kernel.with_files(self.files.take().unwrap_or_else(new_files));
         let kernel = kernel.with_classifiers(std::mem::take(&mut self.classifiers));
-        let (main, desk) = (self.main.take().expect("a process starts once"), self.desk.clone());
+        self.spawn(kernel.with_disk_errors(self.disk_errors.clone()), Duration::ZERO)
+    }
+
+    fn spawn(&self, kernel: Kernel, delay: Duration) -> Process {
+        let (main, desk) = (self.main.clone(), self.desk.clone());
         Process::new(kernel, move || {
+            #[expect(clippy::disallowed_methods, reason = "this thread has the virtual clock")]
+            std::thread::sleep(delay);
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             let runtime = runtime.expect("the simulated system has all that a runtime needs");
             tokio::task::LocalSet::new().block_on(&runtime, main(desk));
         })
+    }
+
+    /// Runs the program until all its threads wait. `fires` decides each buggify point.
+    fn run(&mut self, fires: &mut dyn FnMut(&'static str) -> bool) {
+        let process = self.process.as_mut().expect("it has been started");
+        let mut running = process.run();
+        while running.is_ok()
+            && (process.kernel().resume_disk_call(&mut *fires) || process.kernel().deliver_rest())
+        {
+            running = process.run();
+        }
+        let printed = process.take_printed();
+        if !printed.is_empty() {
+            self.printed.clone_from(&printed);
+        }
+        match running {
+            Ok(()) => {}
+            Err(Ended::Escaped { call, caller }) => {
+                panic_at(&caller, &format!("the system call {call} is not simulated"))
+            }
+            // To stop is a correct reaction to an error of the disk.
+            Err(_) if process.kernel().has_disk_failed() => {
+                process.kernel().kill();
+                let kernel = process.kernel().restarted();
+                // No destructor of the old process may run.
+                std::mem::forget(self.desk.waiting.take());
+                self.process = Some(self.spawn(kernel, RESTART));
+                self.run(fires);
+            }
+            Err(Ended::Panicked(Panic { place, message })) => {
+                let own = format!("panicked at {place}: {message}\n");
+                panic_at(&place, &with_output(&message, &printed.replace(&own, "")))
+            }
+            Err(Ended::Exited(status)) => {
+                let message = format!("the program has exited with status {status}");
+                panic_at("exit", &with_output(&message, &printed))
+            }
+        }
     }
 }
 
@@ -177,24 +230,8 @@ where
                 }
             }
         }
-        let mut running = process.run();
-        while running.is_ok() && process.kernel().deliver_rest() {
-            running = process.run();
-        }
-        let printed = process.take_printed();
-        if !printed.is_empty() {
-            self.printed = printed;
-        }
-        match running {
-            Ok(()) => {}
-            Err(Ended::Panicked(Panic { place, message })) => panic_at(&place, &message),
-            Err(Ended::Exited(status)) => {
-                panic_at("exit", &format!("the program has exited with status {status}"));
-            }
-            Err(Ended::Escaped { call, caller }) => {
-                panic_at(&caller, &format!("the system call {call} is not simulated"));
-            }
-        }
+        self.run(&mut |site| env.sometimes_here(site));
+        let process = self.process.as_mut().expect("it has been started");
         process.kernel().reorder_writes(|site| env.sometimes_here(site));
         for action in process.kernel().actions() {
             match action {

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_kernel::{Classifier, plane_of};
+use stormglass_kernel::{Classifier, DiskCall, plane_of};
 use stormglass_machine::{Dice, Kind, NodeId};
 use stormglass_simulator::{
     Asked, Checker, Clients, Cluster, Event, Isolation, LoggedRequest, MachineInfo, Property,
@@ -307,12 +307,12 @@ where
         let main: Start<Q, A> = match &self.workload.client {
             Some(client) if node.0 >= self.servers.count => {
                 let client = client.clone();
-                Box::new(move |desk| client(desk))
+                Rc::new(move |desk| client(desk))
             }
             _ => {
                 let (program, node) =
                     (self.servers.program.clone(), Node::new(node, self.servers.count));
-                Box::new(move |_| {
+                Rc::new(move |_| {
                     let main = program(node);
                     Box::pin(async move {
                         main.await;
@@ -322,7 +322,10 @@ where
                 })
             }
         };
-        Program::new(node, count, self.servers.classifiers.clone(), main)
+        let faults = &self.servers.settings.faults;
+        let calls = [(DiskCall::Write, faults.full_disk), (DiskCall::Sync, faults.failing_flush)];
+        let failing = calls.into_iter().filter_map(|(call, fails)| fails.then_some(call));
+        Program::new(node, count, self.servers.classifiers.clone(), failing.collect(), main)
     }
 
     fn properties(&self) -> Vec<Property<Self>> {

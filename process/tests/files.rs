@@ -5,8 +5,8 @@ use std::io;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::Kind;
-use stormglass_process::Programs;
+use stormglass_machine::{Kind, NodeId};
+use stormglass_process::{Programs, publish};
 use stormglass_simulator::{Faults, Settings, World, ensure};
 use tokio::fs::{self, File};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -20,14 +20,20 @@ struct Draw;
 struct Syncs {
     file: bool,
     folder: bool,
+    /// A failed sync of the file is repeated.
+    retried: bool,
 }
+
+const SAFE: Syncs = Syncs { file: true, folder: true, retried: false };
 
 /// Replaces the number in the file.
 async fn save(number: u64, syncs: Syncs) -> io::Result<()> {
     let mut file = File::create("number.new").await?;
     file.write_all(number.to_string().as_bytes()).await?;
     file.flush().await?;
-    if syncs.file {
+    if syncs.retried {
+        while file.sync_all().await.is_err() {}
+    } else if syncs.file {
         file.sync_all().await?;
     }
     fs::rename("number.new", "number").await?;
@@ -71,15 +77,64 @@ fn failures(syncs: Syncs, faults: Faults) -> usize {
 
 #[test]
 fn only_synced_files_survive_every_crash() {
-    assert_eq!(failures(Syncs { file: true, folder: true }, Faults::ALL), 0);
-    assert!(failures(Syncs { file: false, folder: false }, Faults::ALL) > 0);
+    assert_eq!(failures(SAFE, Faults::ALL), 0);
+    assert!(failures(Syncs { file: false, folder: false, ..SAFE }, Faults::ALL) > 0);
 }
 
 #[test]
 fn a_rename_without_its_data_needs_reordering_and_a_power_failure() {
-    let syncs = Syncs { file: false, folder: true };
+    let syncs = Syncs { file: false, ..SAFE };
     let faults = Faults { crash: true, lose_unflushed: true, sites: true, ..Faults::NONE };
     assert!(failures(syncs, faults.clone()) > 0);
     assert_eq!(failures(syncs, Faults { sites: false, ..faults }), 0);
     assert_eq!(failures(syncs, Faults { lose_unflushed: false, ..faults }), 0);
+}
+
+#[test]
+fn a_repeated_sync_succeeds_without_the_data() {
+    let syncs = Syncs { retried: true, ..SAFE };
+    let faults = Faults { crash: true, failing_flush: true, sites: true, ..Faults::NONE };
+    assert!(failures(syncs, faults.clone()) > 0);
+    assert_eq!(failures(SAFE, faults.clone()), 0);
+    assert_eq!(failures(syncs, Faults { failing_flush: false, ..faults }), 0);
+}
+
+/// Counts to 20 in a file, and passes each result of a save to `handle`. Returns the details of the failures.
+fn count(faults: Faults, handle: fn(io::Result<()>)) -> BTreeSet<String> {
+    let program = move |_| async move {
+        loop {
+            let last = fs::read_to_string("number").await.map_or(0, |text| text.parse().unwrap());
+            publish::<u64>(last);
+            if last == 20 {
+                return;
+            }
+            handle(save(last + 1, SAFE).await);
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    let counting = Programs::new("counting", 1, program)
+        .settings(Settings { faults: Faults { sites: true, ..faults }, ..Settings::default() })
+        .finally("it counts to the end without errors", |world| {
+            let program = world.machine(NodeId(0));
+            ensure(program.published() == Some(&20_u64), || "it is stuck".to_owned())?;
+            let error = program.published::<io::Error>();
+            ensure(error.is_none(), || error.unwrap().to_string())
+        });
+    let mut world = World::new(&counting);
+    (0..40)
+        .filter_map(|seed| world.search(seed).failure)
+        .map(|failure| failure.violation.detail)
+        .collect()
+}
+
+#[test]
+fn a_program_sees_the_errors_of_its_disk_and_may_continue_or_stop() {
+    for (faults, errno) in [
+        (Faults { full_disk: true, ..Faults::NONE }, 28),
+        (Faults { failing_flush: true, ..Faults::NONE }, 5),
+    ] {
+        let error = io::Error::from_raw_os_error(errno).to_string();
+        assert_eq!(count(faults.clone(), |saved| saved.unwrap_or_else(publish)), [error].into());
+        assert_eq!(count(faults, |saved| saved.unwrap()), [].into());
+    }
 }

@@ -109,3 +109,14 @@ fn a_killed_server_ends_its_connections_without_an_answer() {
     let text = failure.violation.detail;
     assert!(text.contains(r#"result: Ok("")"#), "{text}");
 }
+
+#[test]
+fn a_failure_shows_the_panic_of_the_task_that_has_caused_it() {
+    let program = Programs::new("tasks", 1, |_| async {
+        let ended = tokio::spawn(async { panic!("the cause") }).await;
+        assert!(ended.is_ok(), "the consequence");
+    });
+    let detail = World::new(&program).search(0).failure.expect("it panics").violation.detail;
+    assert_eq!(detail.matches("the consequence").count(), 1, "{detail}");
+    assert!(detail.contains("the cause"), "{detail}");
+}

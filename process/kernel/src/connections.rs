@@ -200,6 +200,11 @@ impl Kernel {
 
     /// Takes a packet from another node.
     pub fn deliver(&mut self, from: NodeId, packet: Packet) {
+        if let Segment::Data { nth, .. } = packet.segment
+            && let Some((id, _)) = self.connection_of(from, &packet)
+        {
+            self.stream(id).note_request(nth, packet.kind);
+        }
         let source = SocketAddrV4::new(address_of(from), packet.from);
         let destination = SocketAddrV4::new(self.address, packet.to);
         self.receive(source, destination, packet.segment);

@@ -69,8 +69,13 @@ impl Kernel {
     /// Makes the content of a file durable, or the names in a folder. Other changes become durable, too,
     /// unless they are [reordered](Kernel::reorder_writes).
     pub fn sync_file(&mut self, descriptor: i32) -> Result<()> {
+        let fails = std::mem::take(&mut self.disk_errors.next_sync_fails);
         let file = self.file_of(descriptor).map_err(|_| Errno::EINVAL)?;
         let stat = self.files.fstat(file)?;
+        if fails {
+            self.write_back.lose_unsynced(stat.inode, &self.actions);
+            return Err(Errno::EIO);
+        }
         let is_folder = stat.attributes.mode & S_IFMT == S_IFDIR;
         self.flush(if is_folder { Scope::Folder(stat.inode) } else { Scope::File(stat.inode) });
         Ok(())

@@ -9,6 +9,7 @@ use crate::buffer::{Buffer, Pipe};
 use crate::connections::{Connection, FIRST_FREE, Key};
 use crate::datagrams::Datagrams;
 use crate::descriptors::{Descriptors, Object, ObjectId};
+use crate::disk_errors::DiskErrors;
 use crate::epoll::Epoll;
 use crate::files::{Change, Files};
 use crate::kinds::{Classifier, names_of};
@@ -36,6 +37,7 @@ pub struct Kernel {
     /// Number of changes of files before the last flush.
     pub(crate) synced: u64,
     pub(crate) write_back: WriteBack,
+    pub(crate) disk_errors: DiskErrors,
     /// The classifiers of the user, by the port of the service.
     pub(crate) classifiers: Vec<(u16, Classifier)>,
     /// What the program has done in this step.
@@ -85,6 +87,7 @@ impl Kernel {
             files: Files::new(&[]),
             synced: 0,
             write_back: WriteBack::default(),
+            disk_errors: DiskErrors::default(),
             classifiers: Vec::new(),
             actions: Vec::new(),
             step: 0,
@@ -105,11 +108,13 @@ impl Kernel {
         self.step += 1;
         self.threads.swaps = false;
         self.threads.expire(now);
+        self.end_full_disk(now);
     }
 
     /// Returns what the program has done in this step, in order.
     pub fn actions(&mut self) -> impl Iterator<Item = Action> {
         self.write_back.syncs.clear();
+        self.write_back.lost.clear();
         self.actions.drain(..)
     }
 

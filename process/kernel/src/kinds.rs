@@ -97,15 +97,29 @@ const MOST_NAMES: usize = 4096;
 /// Longest name. The rest is cut off.
 const LONGEST: usize = 64;
 
-/// The name of data that a client or a service sends.
-pub(crate) fn kind_of(names: &'static Names, to_service: bool, bytes: &[u8]) -> &'static str {
+/// The name of data that a client sends.
+pub(crate) fn kind_of(names: &'static Names, bytes: &[u8]) -> &'static str {
     let mut name = Name::default();
-    let is_known = match to_service {
-        true => name.http_request(bytes) || name.redis_command(bytes),
-        false => name.http_status(bytes),
-    };
-    let port = if to_service { names.to.data } else { names.from.data };
-    if is_known { name.kept().unwrap_or(port) } else { port }
+    let is_known = name.http_request(bytes) || name.redis_command(bytes);
+    is_known.then(|| name.kept()).flatten().unwrap_or(names.to.data)
+}
+
+/// The name of data that a service sends. A response is named with its request, so that requests to other routes
+/// do not change its number.
+pub(crate) fn kind_of_response(
+    names: &'static Names,
+    request: Option<&str>,
+    bytes: &[u8],
+) -> &'static str {
+    let mut name = Name::default();
+    if !name.http_status(bytes) {
+        return names.from.data;
+    }
+    if let Some(request) = request {
+        name.extend(b" for ");
+        name.extend(request.as_bytes());
+    }
+    name.kept().unwrap_or(names.from.data)
 }
 
 /// The name of an HTTP/2 request. One of gRPC is named by its service and method.
@@ -240,14 +254,14 @@ mod tests {
     #[test]
     fn data_is_named_by_what_it_says() {
         let names = names_of(7000);
-        let to = |text: &str| kind_of(names, true, text.as_bytes());
+        let to = |text: &str| kind_of(names, text.as_bytes());
         assert_eq!(to("GET /v2/orders/17?full=1 HTTP/1.1\r\nhost: a\r\n\r\n"), "GET /v2/orders/#");
         assert_eq!(to("POST / HTTP/1.1\r\n\r\n"), "POST /");
         assert_eq!(to("*3\r\n$3\r\nset\r\n$1\r\na\r\n$1\r\nb\r\n"), "SET");
         assert_eq!(to("something else"), "to 7000");
         assert_eq!(to(""), "to 7000");
-        let from = |text: &str| kind_of(names, false, text.as_bytes());
-        assert_eq!(from("HTTP/1.1 404 Not Found\r\n"), "HTTP 404");
+        let from = |text: &str| kind_of_response(names, Some("GET /"), text.as_bytes());
+        assert_eq!(from("HTTP/1.1 404 Not Found\r\n"), "HTTP 404 for GET /");
         assert_eq!(from("+OK\r\n"), "from 7000");
         let long = format!("GET /{} HTTP/1.1\r\n", "a".repeat(99));
         assert_eq!(to(&long).len(), LONGEST);

@@ -22,6 +22,7 @@ mod connections;
 mod datagrams;
 mod descriptors;
 mod disk;
+mod disk_errors;
 mod epoll;
 mod errno;
 pub mod files;
@@ -35,6 +36,7 @@ mod write_back;
 
 pub use address::{address_of, node_at, resolve};
 pub use descriptors::is_simulated;
+pub use disk_errors::DiskCall;
 pub use epoll::{Interest, Readiness, Reported};
 pub use errno::{Errno, Result};
 pub use kernel::{Action, Kernel};

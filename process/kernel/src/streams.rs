@@ -6,7 +6,7 @@ use std::net::SocketAddrV4;
 use crate::buffer::Buffer;
 use crate::epoll::Readiness;
 use crate::http2::Http2;
-use crate::kinds::{Names, kind_of, kind_of_request};
+use crate::kinds::{Names, kind_of, kind_of_request, kind_of_response};
 use crate::{Errno, Result};
 
 /// Most bytes that one side writes before the other has read them.
@@ -27,6 +27,8 @@ pub(crate) struct Stream {
     pub(crate) is_forgotten: bool,
     /// The requests that this side writes, if it speaks HTTP/2.
     pub(crate) http2: Option<Box<Http2>>,
+    /// The name of the latest request to this side.
+    pub(crate) request: Option<&'static str>,
     pub(crate) input: Input,
     pub(crate) output: Output,
 }
@@ -85,6 +87,7 @@ impl Stream {
             error: None,
             is_forgotten: false,
             http2: None,
+            request: None,
             input: Input::default(),
             output: Output::default(),
         }
@@ -116,6 +119,13 @@ impl Stream {
         self.input.buffer.push(bytes);
     }
 
+    /// Keeps the name of an arriving segment if it begins a new request.
+    pub(crate) fn note_request(&mut self, nth: u32, kind: &'static str) {
+        if self.is_service && nth >= self.input.next && kind != self.names.to.data {
+            self.request = Some(kind);
+        }
+    }
+
     /// The name of data that this side writes next.
     pub(crate) fn name_of(&mut self, bytes: &[u8]) -> &'static str {
         if self.output.next == 0 && !self.is_service {
@@ -126,7 +136,8 @@ impl Stream {
                 Some(request) => kind_of_request(self.names, &request),
                 None => self.names.to.data,
             },
-            None => kind_of(self.names, !self.is_service, bytes),
+            None if self.is_service => kind_of_response(self.names, self.request, bytes),
+            None => kind_of(self.names, bytes),
         }
     }
 

@@ -4,6 +4,8 @@ use std::collections::VecDeque;
 
 use stormglass_machine::Time;
 
+use crate::DiskCall;
+
 /// A thread of the process, by the order of creation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ThreadId(pub u32);
@@ -19,6 +21,8 @@ pub enum Wait {
     Object(usize),
     /// Until a lock on a file is released or changed.
     FileLock,
+    /// Until the simulation has decided whether this call fails.
+    Disk(DiskCall),
     /// Until another thread has finished.
     Thread(ThreadId),
 }

@@ -45,6 +45,8 @@ pub(crate) struct WriteBack {
     cached: Vec<Cached>,
     /// The syncs of this step, each with the number of actions before it.
     pub(crate) syncs: Vec<(usize, Scope)>,
+    /// The positions of the writes among the actions of this step that a failed sync has lost.
+    pub(crate) lost: Vec<usize>,
     /// Number of writes and packets of the last step.
     count: usize,
 }
@@ -85,9 +87,26 @@ impl WriteBack {
                 actions.push(Action::Flush);
             }
             match action {
+                Some(_) if self.lost.contains(&position) => {}
                 Some(Action::Write(change)) => self.write(change, actions, fires),
                 Some(other) => self.push(other, actions),
                 None => {}
+            }
+        }
+    }
+
+    /// Loses the data of a file that a sync after these actions would have to write.
+    pub(crate) fn lose_unsynced(&mut self, file: Ino, actions: &[Action]) {
+        let is_unsynced = |change: &Change, next: usize| {
+            edit_of(change).is_some_and(|edit| {
+                matches!(edit, Edit::Write { inode, .. } if *inode == file)
+                    && !self.syncs.iter().any(|(at, scope)| *at >= next && scope.covers(edit))
+            })
+        };
+        self.cached.retain(|cached| !is_unsynced(&cached.change, 0));
+        for (position, action) in actions.iter().enumerate() {
+            if matches!(action, Action::Write(change) if is_unsynced(change, position + 1)) {
+                self.lost.push(position);
             }
         }
     }

@@ -82,6 +82,19 @@ fn all_that_is_written_in_a_step_arrives_as_one_segment() {
 }
 
 #[test]
+fn a_response_is_named_with_its_request() {
+    let (mut network, client, server) = Network::connected();
+    for route in ["GET /health", "POST /orders"] {
+        for part in [&format!("{route} HTTP/1.1\r\n\r\n"), "a late body"] {
+            network.0[0].write(client, part.as_bytes()).unwrap();
+            network.deliver();
+        }
+        network.0[1].write(server, b"HTTP/1.1 200 OK\r\n").unwrap();
+        assert_eq!(network.deliver(), [format!("HTTP 200 for {route}")]);
+    }
+}
+
+#[test]
 fn a_closed_connection_ends_and_then_breaks() {
     let (mut network, client, server) = Network::connected();
     network.0[0].write(client, b"bye").unwrap();

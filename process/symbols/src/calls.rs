@@ -1,7 +1,7 @@
 //! How C functions are defined, and how they return.
 
 use libc::c_int;
-use stormglass_kernel::{Errno, Kernel, Result, Woken};
+use stormglass_kernel::{DiskCall, Errno, Kernel, Result, Wait, Woken};
 use stormglass_machine::Time;
 
 use crate::process::{is_simulated, pause, with};
@@ -95,6 +95,13 @@ pub(crate) fn ask<T>(call: impl FnOnce(&mut Kernel) -> T) -> T {
 #[inline]
 pub(crate) fn owns(descriptor: c_int) -> bool {
     stormglass_kernel::is_simulated(descriptor) && is_simulated()
+}
+
+/// Lets the simulation decide whether the next call fails, if the descriptor is that of a file.
+pub(crate) fn wait_for_disk(descriptor: c_int, call: DiskCall) {
+    if ask(|kernel| kernel.may_fail(descriptor, call)) {
+        pause(Wait::Disk(call), None);
+    }
 }
 
 /// Asks the kernel, and lets the calling thread wait until the call no longer would block. The program

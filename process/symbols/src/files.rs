@@ -2,9 +2,9 @@
 
 use libc::{AT_FDCWD, c_char, c_int, c_uint, c_void, mode_t, off_t};
 use stormglass_kernel::files::{FileId, Files, PathAt};
-use stormglass_kernel::{Errno, Result};
+use stormglass_kernel::{DiskCall, Errno, Result};
 
-use crate::calls::{ask, large, owns, returned, returned_int, symbols};
+use crate::calls::{ask, large, owns, returned, returned_int, symbols, wait_for_disk};
 use crate::paths::{folder_of, is_here, place};
 use crate::process::is_simulated;
 use crate::real::real;
@@ -109,6 +109,7 @@ large! {
     ) -> isize, if owns(descriptor) => {
         // SAFETY: the program passes a valid buffer.
         let from = unsafe { bytes(from, length) };
+        wait_for_disk(descriptor, DiskCall::Write);
         returned(on_file(descriptor, |files, file| files.pwrite(file, from, offset)))
     }
 
@@ -153,6 +154,7 @@ symbols! {
     }
 
     fn fsync(descriptor: c_int) -> c_int, if owns(descriptor) => {
+        wait_for_disk(descriptor, DiskCall::Sync);
         returned_int(ask(|kernel| kernel.sync_file(descriptor)))
     }
 

@@ -5,10 +5,10 @@ use std::slice::{from_raw_parts, from_raw_parts_mut};
 use std::time::Duration;
 
 use libc::{c_int, c_ulong, c_void, iovec, sockaddr, sockaddr_in, socklen_t};
-use stormglass_kernel::{Errno, Kernel, Readiness, Result};
+use stormglass_kernel::{DiskCall, Errno, Kernel, Readiness, Result};
 use stormglass_machine::Time;
 
-use crate::calls::{ask, blocking, owns, returned, returned_int, symbols};
+use crate::calls::{ask, blocking, owns, returned, returned_int, symbols, wait_for_disk};
 use crate::locks::control;
 use crate::process::{is_simulated, with};
 
@@ -145,6 +145,7 @@ fn write_from(descriptor: c_int, from: &[u8], flags: c_int) -> Result<usize> {
     if flags & libc::MSG_DONTWAIT != 0 {
         return ask(|kernel| kernel.write(descriptor, from));
     }
+    wait_for_disk(descriptor, DiskCall::Write);
     let (until, mut written) = (gives_up(descriptor, false), 0);
     loop {
         match blocking(descriptor, until, |kernel| kernel.write(descriptor, &from[written..])) {

@@ -126,10 +126,20 @@ impl Files {
     /// makes the next restart much faster.
     pub fn take_changes(&mut self) -> Vec<Change> {
         if self.weight > CHECKPOINT_MIN.max(CHECKPOINT_RATIO * self.tree.weight()) {
-            self.changes.push(Change::Checkpoint(Arc::new(self.tree.named())));
+            self.changes.push(self.checkpoint());
             (self.changed, self.weight) = (self.changed + 1, 0);
         }
         mem::take(&mut self.changes)
+    }
+
+    /// The change that replaces all earlier ones.
+    pub(crate) fn checkpoint(&self) -> Change {
+        Change::Checkpoint(Arc::new(self.tree.named()))
+    }
+
+    /// The same files for another process, which has none of them open.
+    pub(crate) fn reopened(&self) -> Files {
+        Files { tree: self.tree.named(), outside: self.outside.clone(), ..Files::new(&[]) }
     }
 
     /// Applies a change that the disk has kept. Called for each of them, oldest first, before any

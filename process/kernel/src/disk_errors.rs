@@ -1,0 +1,92 @@
+//! The errors of a disk that programs see: a failed sync, and a full disk.
+//!
+//! The simulation cannot decide on a fault while a program runs. So a thread waits before each call that may
+//! fail, and the simulation [lets it continue](Kernel::resume_disk_call) in the same step.
+
+use std::time::Duration;
+
+use stormglass_machine::{Dice, Time};
+
+use crate::{Action, Kernel, Wait};
+
+/// Time for which a disk stays full.
+const FULL_FOR: Duration = Duration::from_millis(500);
+
+/// A call on a file that a fault may affect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DiskCall {
+    /// Before a write, the disk may fill up. For a while, all calls that need space fail with `ENOSPC`.
+    Write,
+    /// A sync may fail with `EIO`. The data that it had to write stays readable, and no later sync writes it.
+    Sync,
+}
+
+#[derive(Default)]
+pub(crate) struct DiskErrors {
+    /// The calls that may fail.
+    allowed: Vec<DiskCall>,
+    pub(crate) next_sync_fails: bool,
+    /// The time at which a full disk has space again, and its capacity then.
+    full: Option<(Time, u64)>,
+    has_failed: bool,
+}
+
+impl Kernel {
+    /// Lets these calls fail.
+    #[must_use]
+    pub fn with_disk_errors(mut self, calls: Vec<DiskCall>) -> Self {
+        self.disk_errors.allowed = calls;
+        self
+    }
+
+    /// True if a thread must wait with [`Wait::Disk`] before this call.
+    pub fn may_fail(&self, descriptor: i32, call: DiskCall) -> bool {
+        self.disk_errors.allowed.contains(&call) && self.file_of(descriptor).is_ok()
+    }
+
+    /// Wakes one thread that waits before a call. Returns false if there is none. `fires` gets the name of a
+    /// fault, and returns true if it happens.
+    pub fn resume_disk_call(&mut self, fires: impl FnOnce(&'static str) -> bool) -> bool {
+        if self.wake(Wait::Disk(DiskCall::Write), 1) > 0 {
+            if fires("the disk fills up") && self.disk_errors.full.is_none() {
+                let capacity = self.files.capacity();
+                self.files.set_capacity(capacity - self.files.free());
+                self.disk_errors.full = Some((self.now() + FULL_FOR, capacity));
+            }
+        } else if self.wake(Wait::Disk(DiskCall::Sync), 1) > 0 {
+            self.disk_errors.next_sync_fails = fires("a sync fails");
+        } else {
+            return false;
+        }
+        let errors = &mut self.disk_errors;
+        errors.has_failed |= errors.next_sync_fails || errors.full.is_some();
+        true
+    }
+
+    pub(crate) fn end_full_disk(&mut self, now: Time) {
+        if let Some((_, capacity)) = self.disk_errors.full.take_if(|(until, _)| *until <= now) {
+            self.files.set_capacity(capacity);
+        }
+    }
+
+    /// True if the disk has failed during the life of this process.
+    pub fn has_disk_failed(&self) -> bool {
+        self.disk_errors.has_failed
+    }
+
+    /// The kernel of the next process, after this one was [killed](Kernel::kill) in the same step. It has a
+    /// healthy disk, to which it first writes all files.
+    #[must_use]
+    pub fn restarted(&mut self) -> Kernel {
+        let rng = Dice::new(self.rng.next_u64(), "program", 0);
+        let mut next = Kernel::new(self.node(), self.nodes, rng)
+            .with_files(self.files.reopened())
+            .with_classifiers(self.classifiers.clone())
+            .with_disk_errors(self.disk_errors.allowed.clone());
+        next.begin_step(self.now(), self.wall);
+        next.write_back = std::mem::take(&mut self.write_back);
+        next.actions = std::mem::take(&mut self.actions);
+        next.actions.extend([Action::Write(next.files.checkpoint()), Action::Flush]);
+        next
+    }
+}
