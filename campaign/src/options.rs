@@ -34,6 +34,9 @@ pub struct Options {
     pub out: PathBuf,
     /// Limit of the runs that shrink one failure.
     pub shrink_attempts: u64,
+    /// Limit of the real time that shrinks one failure. If it is reached, the log depends on the speed of the
+    /// computer.
+    pub shrink_time: Option<Duration>,
     /// Show progress on standard error: with the feature `progress`, as a bar if that is a terminal.
     pub progress: bool,
     /// Interval of checkpoints, which are written to `out`: from one, the campaign can be resumed after its
@@ -65,6 +68,7 @@ impl Options {
             beyond: false,
             out: PathBuf::from("stormglass-logs"),
             shrink_attempts: SHRINK_ATTEMPTS,
+            shrink_time: None,
             progress: false,
             checkpoint: None,
             resume: false,

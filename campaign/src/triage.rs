@@ -117,7 +117,9 @@ fn triage(
     };
     let before = Size { deviations: plan.len(), events: recorded.outcome.events };
     let first = Witness { seed: found.seed, plan };
-    let keep_going = || !options.stopped();
+    let watch = Stopwatch::start();
+    let has_time = || options.shrink_time.is_none_or(|limit| watch.elapsed() < limit);
+    let keep_going = || !options.stopped() && has_time();
     let attempts = options.shrink_attempts.min(MOST_EVENTS / (1 + recorded.outcome.events));
     let failing = (&first, &*hit.others, before);
     let by_worker =

@@ -553,6 +553,18 @@ fn check_panics_with_the_summary_and_the_line_that_replays_it() {
 }
 
 #[test]
+fn a_failure_without_time_to_shrink_keeps_its_whole_log() {
+    let out = tempfile::tempdir().expect("there is room for a folder");
+    let [whole, shrunk] = [Some(std::time::Duration::ZERO), None].map(|shrink_time| {
+        let report = campaign(&says_it_once(), &Options { shrink_time, ..options(1, &out) });
+        assert!(report.failures[0].log.is_some());
+        report.failures[0].shrunk.expect("it has a size")
+    });
+    assert!(!whole.minimal && whole.after.deviations == whole.before.deviations, "{whole:?}");
+    assert!(shrunk.minimal && shrunk.after.deviations < whole.after.deviations, "{shrunk:?}");
+}
+
+#[test]
 fn only_the_lowest_seeds_of_countless_causes_are_shrunk() {
     let scenario = says_it_once().finally("nobody knows anything", |world| {
         Err(Violation::new("somebody does").because(world.chain().to_string()))

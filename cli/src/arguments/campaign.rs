@@ -124,6 +124,9 @@ pub(crate) struct Reporting {
     /// Number of runs that shrinking one failure may take.
     #[arg(long, value_name = "N", default_value_t = SHRINK_ATTEMPTS, allow_hyphen_values = true)]
     pub(crate) shrink_attempts: u64,
+    /// Time that shrinking one failure may take, such as 30s.
+    #[arg(long, value_name = "TIME", value_parser = parse_time, allow_hyphen_values = true)]
+    pub(crate) shrink_for: Option<Duration>,
     /// Folder with the failures of earlier nights. Updates it, and reports the changes.
     #[arg(long, value_name = "DIR", conflicts_with = "compare", help_heading = NIGHTS)]
     pub(crate) ledger: Option<PathBuf>,

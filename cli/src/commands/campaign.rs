@@ -129,6 +129,7 @@ fn reporting_options(
     Ok(Options {
         out: arguments.out.clone(),
         shrink_attempts: arguments.shrink_attempts,
+        shrink_time: arguments.shrink_for,
         progress: session.progress,
         stop: session.interrupt.heed(),
         ..search
