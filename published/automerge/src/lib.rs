@@ -133,14 +133,14 @@ impl Machine for Document {
                 return env.respond(id, ());
             }
             Input::Message { from, message } => {
-                let Some((message, reconnected)) = self.links.unpack(from, message) else { return };
+                let (reconnected, message) = self.links.unpack(from, message);
                 let state = self.peers.entry(from).or_default();
                 if reconnected {
                     *state = sync::State::new();
-                } else if let Message::Ping = message {
+                } else if let Some(Message::Ping) | None = message {
                     return;
                 }
-                if let Message::Sync(bytes) = message {
+                if let Some(Message::Sync(bytes)) = message {
                     let message =
                         sync::Message::decode(&bytes).expect("it was encoded by a replica");
                     let received = self.doc.sync().receive_sync_message(state, message);

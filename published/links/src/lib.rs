@@ -58,9 +58,9 @@ impl Links {
         Packet { process, nth, connection, message }
     }
 
-    /// The message, and whether the nodes have reconnected before it. `None` for a copy, and for a
-    /// message that was overtaken: its connection is closed.
-    pub fn unpack<T>(&mut self, from: NodeId, packet: Packet<T>) -> Option<(T, bool)> {
+    /// Returns true if the nodes have reconnected, and then the message, unless it is a copy or its connection
+    /// is closed.
+    pub fn unpack<T>(&mut self, from: NodeId, packet: Packet<T>) -> (bool, Option<T>) {
         let link = self.peers.entry(from).or_default();
         let Packet { process, nth, connection, message } = packet;
         let is_first = link.process == 0;
@@ -70,13 +70,14 @@ impl Links {
             link.received = 0;
         }
         if process < link.process || nth <= link.received {
-            return None;
+            return (false, None);
         }
         let follows = nth == link.received + 1 && (is_first || !is_new);
         link.received = nth;
         let before = link.connection;
-        link.connection = connection.max(before + u32::from(!follows));
-        Some((message, link.connection > before))
+        // The lost packets may belong to the newest connection of the sender.
+        link.connection = connection.max(before) + u32::from(!follows);
+        (link.connection > before, (connection == link.connection).then_some(message))
     }
 }
 
@@ -89,30 +90,33 @@ mod tests {
     #[test]
     fn a_late_packet_of_an_unknown_process_does_not_replace_the_current_one() {
         let (mut before, mut after, mut receiver) = (Links::new(1), Links::new(2), Links::new(1));
-        assert_eq!(receiver.unpack(PEER, after.pack(PEER, 2)), Some((2, false)));
-        assert_eq!(receiver.unpack(PEER, before.pack(PEER, 1)), None);
-        assert_eq!(receiver.unpack(PEER, after.pack(PEER, 3)), Some((3, false)));
+        assert_eq!(receiver.unpack(PEER, after.pack(PEER, 2)), (false, Some(2)));
+        assert_eq!(receiver.unpack(PEER, before.pack(PEER, 1)), (false, None));
+        assert_eq!(receiver.unpack(PEER, after.pack(PEER, 3)), (false, Some(3)));
     }
 
     #[test]
     fn messages_arrive_in_order_and_once() {
         let (mut sender, mut receiver) = (Links::new(1), Links::new(2));
-        let [one, two, three] = [1, 2, 3].map(|message| sender.pack(PEER, message));
-        assert_eq!(receiver.unpack(PEER, one.clone()), Some((1, false)));
-        assert_eq!(receiver.unpack(PEER, one), None);
-        assert_eq!(receiver.unpack(PEER, three), Some((3, true)), "the second is missing");
-        assert_eq!(receiver.unpack(PEER, two), None);
-        let answer = receiver.pack(PEER, 4);
-        assert_eq!(sender.unpack(PEER, answer), Some((4, true)), "the other end has noticed");
+        let [one, two, three, four] = [1, 2, 3, 4].map(|message| sender.pack(PEER, message));
+        assert_eq!(receiver.unpack(PEER, one.clone()), (false, Some(1)));
+        assert_eq!(receiver.unpack(PEER, one), (false, None));
+        assert_eq!(receiver.unpack(PEER, three), (true, None), "the second is missing");
+        assert_eq!(receiver.unpack(PEER, two), (false, None));
+        assert_eq!(receiver.unpack(PEER, four), (false, None), "its connection is closed");
+        assert_eq!(sender.unpack(PEER, receiver.pack(PEER, 5)), (true, Some(5)));
+        assert_eq!(receiver.unpack(PEER, sender.pack(PEER, 6)), (false, Some(6)));
     }
 
     #[test]
-    fn a_restart_closes_the_connection() {
-        let (mut before, mut after, mut receiver) = (Links::new(1), Links::new(3), Links::new(2));
+    fn a_restart_closes_the_connection_and_a_loss_closes_the_next_one() {
+        let (mut before, mut after, mut other) = (Links::new(1), Links::new(3), Links::new(2));
         let [one, late] = [1, 2].map(|message| before.pack(PEER, message));
-        assert_eq!(receiver.unpack(PEER, one), Some((1, false)));
-        assert_eq!(receiver.unpack(PEER, after.pack(PEER, 3)), Some((3, true)));
-        assert_eq!(receiver.unpack(PEER, late), None);
-        assert_eq!(receiver.unpack(PEER, after.pack(PEER, 4)), Some((4, false)));
+        assert_eq!(other.unpack(PEER, one), (false, Some(1)));
+        assert_eq!(other.unpack(PEER, after.pack(PEER, 3)), (true, None));
+        assert_eq!(other.unpack(PEER, late), (false, None));
+        let [_lost, next] = [4, 5].map(|message| other.pack(PEER, message));
+        assert_eq!(after.unpack(PEER, next), (true, None));
+        assert_eq!(other.unpack(PEER, after.pack(PEER, 6)), (true, Some(6)));
     }
 }

@@ -157,11 +157,13 @@ impl<const SNAPSHOTS: bool> Machine for Server<SNAPSHOTS> {
                 paxos.append(Number(number)).expect("there is no reconfiguration");
             }
             Input::Message { from, message } => {
-                let Some((message, reconnected)) = self.links.unpack(from, message) else { return };
+                let (reconnected, message) = self.links.unpack(from, message);
                 if reconnected {
                     paxos.reconnected(u64::from(from.0) + 1);
                 }
-                paxos.handle_incoming(message.into_inner());
+                if let Some(message) = message {
+                    paxos.handle_incoming(message.into_inner());
+                }
             }
         }
         self.finish(env);
