@@ -1,4 +1,4 @@
-//! The stormglass command with the scenarios of published state machines.
+//! The stormglass command with the scenarios of all published crates.
 
 use std::process::ExitCode;
 
@@ -6,9 +6,12 @@ use stormglass_campaign::Registry;
 
 fn main() -> ExitCode {
     let crates = [
+        programs::scenarios,
         published_automerge::scenarios,
+        published_chitchat::scenarios,
         published_foca::scenarios,
         published_omnipaxos::scenarios,
+        published_openraft::scenarios,
         published_quinn_proto::scenarios,
         published_raft::scenarios,
         published_smoltcp::scenarios,

@@ -19,6 +19,26 @@ pub fn assert_all_fail(scenarios: fn(Registry) -> Registry) {
     }
 }
 
+/// Replays the log of each planted bug in the folder `tests/planted`. A log contains its run hash, so this also
+/// compares debug and release builds.
+///
+/// # Panics
+///
+/// If a log is missing, has more than five deviations, or does not fail exactly as it says.
+pub fn assert_planted(scenarios: fn(Registry) -> Registry) {
+    for entry in scenarios(Registry::new()).entries() {
+        for bug in &entry.bugs {
+            let path = format!("tests/planted/{}-{}.json", entry.name, bug.name);
+            let log = RawLog::open(Path::new(&path)).expect("the bug has a log");
+            let scenario = entry.build(Some(bug.name)).expect("the bug can be planted");
+            let replay = scenario.replay(&log).expect("the log fits its scenario");
+            assert_eq!(replay.verdict, "exact", "{path}: {:?}", replay.first_difference);
+            assert_eq!(replay.property.as_deref(), Some(bug.caught_by), "{path}");
+            assert!(replay.deviations <= 5, "{path}");
+        }
+    }
+}
+
 /// Replays a log. Returns `exact`, `drifted` or `absent`.
 pub fn verdict(scenarios: fn(Registry) -> Registry, path: &Path) -> &'static str {
     let log = RawLog::open(path).expect("the file is a log");

@@ -6,8 +6,8 @@ use std::time::Duration;
 use reqwest::Client;
 use stormglass_process::{StoreAnswer, StoreRequest};
 
+use crate::API;
 use crate::network::url;
-use crate::{API, NODES};
 
 thread_local! {
     static POOL: Client = Client::new();
@@ -15,14 +15,14 @@ thread_local! {
 }
 
 /// Retries a request until it succeeds, or until a write may have taken effect.
-pub async fn ask(request: StoreRequest) -> StoreAnswer {
+pub async fn ask(nodes: u32, request: StoreRequest) -> StoreAnswer {
     let is_write = matches!(request, StoreRequest::Write { .. });
     loop {
         let answer = ask_node(LEADER.get(), request).await;
         if let Ok(Some(answer)) = answer {
             return answer;
         }
-        LEADER.set((LEADER.get() + 1) % NODES);
+        LEADER.set((LEADER.get() + 1) % nodes);
         if is_write && answer.is_err_and(|error| !error.is_connect()) {
             return StoreAnswer::Unknown;
         }

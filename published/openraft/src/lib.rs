@@ -1,4 +1,4 @@
-//! A key-value store on `openraft` over HTTP, with five nodes.
+//! A key-value store on `openraft` over HTTP.
 
 use std::time::Duration;
 
@@ -17,7 +17,6 @@ mod network;
 mod server;
 mod storage;
 
-const NODES: u32 = 5;
 /// The port for other nodes.
 const PEERS: u16 = 21_001;
 /// The port for clients.
@@ -41,16 +40,18 @@ pub fn scenarios(registry: Registry) -> Registry {
         caught_by: NO_PANIC,
     };
     registry
-        .with("openraft", "openraft on files, without workarounds for its bugs", || {
-            store("openraft", Medium::Files, Reads::Confirmed, false)
-        })
+        .with(
+            "openraft",
+            "three nodes of openraft on files, without workarounds for its bugs",
+            || store("openraft", 3, Medium::Files, Reads::Confirmed, false),
+        )
         .with_planted(
             "openraft-memory",
             "openraft with its storage in memory",
             vec![stale],
             |bug| {
                 let reads = if bug.is_some() { Reads::Local } else { Reads::Confirmed };
-                store("openraft-memory", Medium::Memory, reads, true)
+                store("openraft-memory", 5, Medium::Memory, reads, true)
             },
         )
         .with_planted(
@@ -59,13 +60,14 @@ pub fn scenarios(registry: Registry) -> Registry {
             vec![unsynced],
             |bug| {
                 let medium = if bug.is_some() { Medium::UnsyncedFiles } else { Medium::Files };
-                store("openraft-files", medium, Reads::Confirmed, true)
+                store("openraft-files", 5, medium, Reads::Confirmed, true)
             },
         )
 }
 
 fn store(
     name: &'static str,
+    nodes: u32,
     medium: Medium,
     reads: Reads,
     has_workarounds: bool,
@@ -73,12 +75,12 @@ fn store(
     // Raft does not allow a node to forget its log.
     let crash = medium != Medium::Memory;
     let faults = Faults { crash, crash_loop: crash, blackout: crash, ..Faults::ALL };
-    Programs::new(name, NODES, move |node| {
+    Programs::new(name, nodes, move |node| {
         serve(node, Storage::open(medium, has_workarounds), reads)
     })
     .settings(Settings { storm: Duration::from_secs(3), faults, ..Settings::default() })
     .ports(&[PEERS, API])
-    .store(10, client::ask)
+    .store(10, move |request| client::ask(nodes, request))
     .always("nodes with the same applied index are equal", |world, node| {
         let Some(state) = world.get(node).and_then(|node| node.published::<State>()) else {
             return Ok(());

@@ -9,11 +9,6 @@ pub mod gossip;
 pub mod health;
 pub mod store;
 
-/// All scenarios.
-pub fn registry() -> Registry {
-    scenarios(Registry::new())
-}
-
 /// Adds the scenarios of this crate.
 pub fn scenarios(registry: Registry) -> Registry {
     let bug = |name, about, caught_by| vec![Planted { name, about, caught_by }];

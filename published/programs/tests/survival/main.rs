@@ -57,7 +57,7 @@ fn the_table_of_survival_is_up_to_date() {
         }
         let [before, after] = [0, repaired].map(|more| 100 * (exact + drifted + more) / logs.len());
         table += &format!("| {name} | {exact} | {drifted} | {absent} | {before} % | {after} % |\n");
-        assert!(after >= 90, "\n{table}");
+        assert!(before >= 90, "\n{table}");
     }
     stormglass_generated::check_section("../../docs/programs.md", "survival", &table);
 }
