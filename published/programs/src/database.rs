@@ -54,9 +54,10 @@ fn open(
         let transaction = new.begin_write()?;
         tables(&transaction)?;
         transaction.commit()?;
-        drop(new);
         std::fs::rename("new", name)?;
         std::fs::File::open(".")?.sync_all()?;
+        // It stays open: `drop` could not report a failed sync, and `open` would trust the page cache.
+        return Ok(new);
     }
     Ok(Database::open(name)?)
 }
