@@ -10,8 +10,8 @@ use std::time::Duration;
 use stormglass_kernel::{Classifier, DiskCall, plane_of};
 use stormglass_machine::{Dice, Kind, NodeId};
 use stormglass_simulator::{
-    Asked, Checker, Clients, Cluster, Event, Isolation, LoggedRequest, MachineInfo, Property,
-    Reply, Scenario, Settings, Verdict, World,
+    Asked, Checker, Clients, Closures, Cluster, Event, Isolation, LoggedRequest, MachineInfo,
+    Property, Reply, Scenario, Settings, Verdict, World,
 };
 use stormglass_symbols::{fix_addresses, fork};
 
@@ -28,6 +28,7 @@ where
     servers: Servers,
     workload: Workload<Q, A>,
     properties: Vec<Property<Self>>,
+    closures: Closures<Self>,
     settled: Option<fn(&World<'_, Self>) -> bool>,
 }
 
@@ -115,12 +116,7 @@ impl Programs {
             planes: &[],
             core: None,
         };
-        Programs {
-            servers,
-            workload: Workload::new(0, None),
-            properties: Vec::new(),
-            settled: None,
-        }
+        Programs::of(servers, Workload::new(0, None))
     }
 
     /// Adds `count` nodes with a client each. `client` handles one request, by asking the other nodes
@@ -147,8 +143,7 @@ impl Programs {
                 }
             })
         });
-        let workload = Workload::new(count, Some(client));
-        Programs { servers: self.servers, workload, properties: Vec::new(), settled: None }
+        Programs::of(self.servers, Workload::new(count, Some(client)))
     }
 }
 
@@ -158,6 +153,11 @@ where
     A: Clone + Hash + Debug + 'static,
     C: Checker<Program<Q, A>>,
 {
+    fn of(servers: Servers, workload: Workload<Q, A>) -> Self {
+        let (properties, closures) = (C::properties(), Closures::default());
+        Programs { servers, workload, properties, closures, settled: None }
+    }
+
     fn is_unchecked(&self) -> bool {
         self.properties.is_empty() && self.settled.is_none()
     }
@@ -170,13 +170,12 @@ where
     #[must_use]
     pub fn checked<D: Checker<Program<Q, A>>>(self) -> Programs<Q, A, D> {
         assert!(self.is_unchecked(), "a checker comes before properties and `settled`");
-        let Programs { servers, workload, .. } = self;
-        Programs { servers, workload, properties: D::properties(), settled: None }
+        Programs::of(self.servers, self.workload)
     }
 
     /// Lets the clients make requests at random times of the fault phase. `request` draws each.
     #[must_use]
-    pub fn ask(self, times: u32, request: fn(&mut Dice) -> Q) -> Self {
+    pub fn ask(self, times: u32, request: impl Fn(&mut Dice) -> Q + Send + Sync + 'static) -> Self {
         self.ask_numbered(times, move |_, rng| request(rng))
     }
 
@@ -254,27 +253,34 @@ where
     /// Adds a property that holds after every event; see [`Property::always`].
     #[must_use]
     pub fn always(
-        self,
+        mut self,
         name: &'static str,
-        check: fn(&World<'_, Self>, NodeId) -> Verdict,
+        check: impl Fn(&World<'_, Self>, NodeId) -> Verdict + Send + Sync + 'static,
     ) -> Self {
-        self.property(Property::always(name, check))
+        let property = self.closures.always(name, check);
+        self.property(property)
     }
 
     /// Adds a property that holds at the end of the run; see [`Property::finally`].
     #[must_use]
-    pub fn finally(self, name: &'static str, check: fn(&World<'_, Self>) -> Verdict) -> Self {
-        self.property(Property::finally(name, check))
+    pub fn finally(
+        mut self,
+        name: &'static str,
+        check: impl Fn(&World<'_, Self>) -> Verdict + Send + Sync + 'static,
+    ) -> Self {
+        let property = self.closures.finally(name, check);
+        self.property(property)
     }
 
     /// Adds a state that some seed reaches; see [`Property::sometimes`].
     #[must_use]
     pub fn sometimes(
-        self,
+        mut self,
         name: &'static str,
-        check: fn(&World<'_, Self>, NodeId) -> bool,
+        check: impl Fn(&World<'_, Self>, NodeId) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.property(Property::sometimes(name, check))
+        let property = self.closures.sometimes(name, check);
+        self.property(property)
     }
 
     /// Adds a property.
@@ -330,6 +336,10 @@ where
 
     fn properties(&self) -> Vec<Property<Self>> {
         self.properties.clone()
+    }
+
+    fn closures(&self) -> Option<&Closures<Self>> {
+        Some(&self.closures)
     }
 
     /// Programs have statics, which a new run must find as the first one did.

@@ -76,6 +76,7 @@ mod checker;
 mod checkpoints;
 mod clients;
 mod clock;
+mod closures;
 mod cluster;
 mod counters;
 mod coverage;
@@ -126,6 +127,8 @@ pub use checkpoints::Checkpoints;
 pub use checkpoints::Copies;
 pub use clients::{Attempt, ClientEvent, Clients, Reply};
 pub use clock::MAX_DRIFT_PPM;
+#[doc(hidden)]
+pub use closures::Closures;
 pub use cluster::Cluster;
 #[doc(hidden)]
 pub use counters::Counters as Facts;

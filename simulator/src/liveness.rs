@@ -81,7 +81,7 @@ impl<S: Scenario> Liveness<S> {
     /// The verdict of the nth property.
     #[cfg(feature = "mirror")]
     pub(crate) fn verdict(&self, nth: usize, world: &World<'_, S>) -> crate::Verdict {
-        (self.goals[nth].asked.check)(world)
+        self.goals[nth].asked.check.verdict(world)
     }
 
     pub(crate) fn begin(&mut self, heal: Time) {
@@ -135,7 +135,8 @@ impl<S: Scenario> World<'_, S> {
                 return;
             }
             let (name, check) = &self.finally[position];
-            if let Some(violation) = check(self).err().filter(|found| !self.overlooks(name, found))
+            if let Some(violation) =
+                check.verdict(self).err().filter(|found| !self.overlooks(name, found))
             {
                 self.never_true(name, violation, None);
             }
@@ -160,7 +161,7 @@ impl<S: Scenario> World<'_, S> {
         if goal.is_done() {
             return None;
         }
-        let verdict = (goal.asked.check)(self);
+        let verdict = goal.asked.check.verdict(self);
         let (now, goal) = (self.cluster.now, &mut self.liveness.goals[position]);
         match verdict {
             Ok(()) => {
@@ -211,7 +212,8 @@ impl<S: Scenario> World<'_, S> {
         }
         self.scenario.settled(self)
             && self.cluster.queue.items().chain([next]).all(QueuedEvent::is_of_machine)
-            && (self.liveness.stuck || self.finally.iter().all(|(_, check)| check(self).is_ok()))
+            && (self.liveness.stuck
+                || self.finally.iter().all(|(_, check)| check.verdict(self).is_ok()))
     }
 
     /// Ends the run with a violation, unless the cluster is unrecoverable by design.

@@ -5,6 +5,7 @@
 
 use stormglass_machine::{Effect, Input, Machine, NodeId};
 
+use crate::closures::Function;
 use crate::disk::Version;
 use crate::property::{Check, Eventually};
 use crate::{Cluster, Event, Property, Scenario, Verdict, Violation, World};
@@ -145,7 +146,7 @@ impl<S: Scenario<Machine: Clone>> Mirror<S> {
         }
         let world = &self.world;
         world.always.iter().try_for_each(|(name, check)| {
-            check(world, node).map_err(|violation| instead(name, violation))
+            check.call(world, node).map_err(|violation| instead(name, violation))
         })
     }
 
@@ -155,7 +156,7 @@ impl<S: Scenario<Machine: Clone>> Mirror<S> {
         self.world.cluster.clients.history.clone_from(&cluster.clients.history);
         let world = &self.world;
         world.finally.iter().try_for_each(|(name, check)| {
-            check(world).map_err(|violation| instead(name, violation))
+            check.verdict(world).map_err(|violation| instead(name, violation))
         })
     }
 
@@ -175,7 +176,7 @@ impl<S: Scenario<Machine: Clone>> Mirror<S> {
         });
         let mirrored = |(nth, (name, asked)): (usize, (&'static str, Eventually<S>))| {
             let Eventually { within, stays, .. } = asked;
-            let asked = Eventually { within, stays, check: checks[nth] };
+            let asked = Eventually { within, stays, check: Function::Pointer(checks[nth]) };
             Property { name, check: Check::Eventually(asked) }
         };
         goals.enumerate().map(mirrored).collect()

@@ -1,19 +1,23 @@
 use std::ops::RangeInclusive;
+use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
 use stormglass_machine::{Dice, Machine, NodeId, Time};
 
+use crate::closures::Stored;
 use crate::{
-    Asked, Checker, Clients, Cluster, Event, Isolation, Knob, Knobs, LoggedRequest, MachineInfo,
-    Property, Redundancy, Scenario, Settings, Verdict, World,
+    Asked, Checker, Clients, Closures, Cluster, Event, Isolation, Knob, Knobs, LoggedRequest,
+    MachineInfo, Property, Redundancy, Scenario, Settings, Verdict, World,
 };
 
 /// A scenario for tests of a few lines: all nodes have the same machine, and the only ghost state
 /// is that of a [`Checker`], if there is one. For anything else, implement [`Scenario`].
+///
+/// The methods that end in `_fn` take closures that capture values, such as a parameter of the test.
 pub struct Plain<M: Machine<Request: LoggedRequest>, C: Checker<M> = ()> {
     name: &'static str,
     nodes: RangeInclusive<u32>,
-    machine: fn(NodeId) -> M,
+    machine: Create<M>,
     knobs: Vec<Knob>,
     tuned: Option<fn(NodeId, &Knobs) -> M>,
     versions: &'static [&'static str],
@@ -24,6 +28,7 @@ pub struct Plain<M: Machine<Request: LoggedRequest>, C: Checker<M> = ()> {
     /// Each client has a node of its own.
     sticky: bool,
     properties: Vec<Property<Self>>,
+    closures: Closures<Self>,
     settings: Settings,
     domains: fn(u32) -> Vec<Vec<NodeId>>,
     core: Option<u32>,
@@ -34,6 +39,12 @@ pub struct Plain<M: Machine<Request: LoggedRequest>, C: Checker<M> = ()> {
     info: MachineInfo<Self>,
     /// An `always` property is not one of the checker.
     has_own: bool,
+}
+
+/// The function that creates the machine of a node.
+enum Create<M> {
+    Pointer(fn(NodeId) -> M),
+    Closure(Stored<dyn Fn(NodeId) -> M + Send + Sync>),
 }
 
 /// The requests of a scenario.
@@ -51,7 +62,10 @@ enum Draw<M: Machine> {
     Any(fn(&mut Dice) -> M::Request),
     /// It gets the number of the request, from 1.
     Numbered(fn(u64, &mut Dice) -> M::Request),
+    Closure(DrawClosure<M::Request>),
 }
+
+type DrawClosure<R> = Stored<dyn Fn(&mut Dice) -> R + Send + Sync>;
 
 /// The requests after the faults are sent within this time.
 const SOON: Duration = Duration::from_secs(1);
@@ -61,11 +75,24 @@ impl<M: Machine<Request: LoggedRequest>> Plain<M> {
     pub fn new(name: &'static str, nodes: u32, machine: fn(NodeId) -> M) -> Self {
         Plain::checked(name, nodes, machine)
     }
+
+    /// Like [`new`](Plain::new), with a closure.
+    pub fn from_fn(
+        name: &'static str,
+        nodes: u32,
+        machine: impl Fn(NodeId) -> M + Send + Sync + 'static,
+    ) -> Self {
+        Plain::with(name, nodes, Create::Closure(AssertUnwindSafe(Box::new(machine))))
+    }
 }
 
 impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Plain<M, C> {
     /// Creates a scenario with the ghost state and the properties of a [`Checker`].
     pub fn checked(name: &'static str, nodes: u32, machine: fn(NodeId) -> M) -> Self {
+        Plain::with(name, nodes, Create::Pointer(machine))
+    }
+
+    fn with(name: &'static str, nodes: u32, machine: Create<M>) -> Self {
         Plain {
             name,
             nodes: nodes..=nodes,
@@ -78,6 +105,7 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Plain<M, C> {
             clients: None,
             sticky: false,
             properties: C::properties(),
+            closures: Closures::default(),
             settings: Settings::default(),
             domains: |_| Vec::new(),
             core: None,
@@ -114,6 +142,17 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Plain<M, C> {
     #[must_use]
     pub fn ask(self, times: u32, request: fn(&mut Dice) -> M::Request) -> Self {
         Plain { ask: Questions { times, draw: Draw::Any(request), ..self.ask }, ..self }
+    }
+
+    /// Like [`ask`](Plain::ask), with a closure.
+    #[must_use]
+    pub fn ask_fn(
+        self,
+        times: u32,
+        request: impl Fn(&mut Dice) -> M::Request + Send + Sync + 'static,
+    ) -> Self {
+        let draw = Draw::Closure(AssertUnwindSafe(Box::new(request)));
+        Plain { ask: Questions { times, draw, ..self.ask }, ..self }
     }
 
     /// Like [`ask`](Plain::ask), for requests that must differ: `request` also gets the number of
@@ -183,6 +222,51 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Plain<M, C> {
         check: fn(&World<'_, Self>) -> Verdict,
     ) -> Self {
         self.property(Property::eventually(name, within, check))
+    }
+
+    /// Like [`always`](Plain::always), with a closure.
+    #[must_use]
+    pub fn always_fn(
+        mut self,
+        name: &'static str,
+        check: impl Fn(&World<'_, Self>, NodeId) -> Verdict + Send + Sync + 'static,
+    ) -> Self {
+        let property = self.closures.always(name, check);
+        self.property(property)
+    }
+
+    /// Like [`finally`](Plain::finally), with a closure.
+    #[must_use]
+    pub fn finally_fn(
+        mut self,
+        name: &'static str,
+        check: impl Fn(&World<'_, Self>) -> Verdict + Send + Sync + 'static,
+    ) -> Self {
+        let property = self.closures.finally(name, check);
+        self.property(property)
+    }
+
+    /// Like [`sometimes`](Plain::sometimes), with a closure.
+    #[must_use]
+    pub fn sometimes_fn(
+        mut self,
+        name: &'static str,
+        check: impl Fn(&World<'_, Self>, NodeId) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let property = self.closures.sometimes(name, check);
+        self.property(property)
+    }
+
+    /// Like [`eventually`](Plain::eventually), with a closure.
+    #[must_use]
+    pub fn eventually_fn(
+        mut self,
+        name: &'static str,
+        within: Duration,
+        check: impl Fn(&World<'_, Self>) -> Verdict + Send + Sync + 'static,
+    ) -> Self {
+        let property = self.closures.eventually(name, within, check);
+        self.property(property)
     }
 
     /// Sets the number of nodes that must be enough for liveness; see [`Scenario::core`].
@@ -274,17 +358,20 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Scenario for Plain<M, C>
     }
 
     fn machine(&self, node: NodeId, _: u32) -> M {
-        (self.machine)(node)
+        match &self.machine {
+            Create::Pointer(create) => create(node),
+            Create::Closure(create) => create.0(node),
+        }
     }
 
     fn knobs(&self) -> Vec<Knob> {
         self.knobs.clone()
     }
 
-    fn tuned_machine(&self, node: NodeId, _: u32, knobs: &Knobs) -> M {
+    fn tuned_machine(&self, node: NodeId, count: u32, knobs: &Knobs) -> M {
         match self.tuned {
             Some(machine) => machine(node, knobs),
-            None => (self.machine)(node),
+            None => self.machine(node, count),
         }
     }
 
@@ -298,6 +385,10 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Scenario for Plain<M, C>
 
     fn properties(&self) -> Vec<Property<Self>> {
         self.properties.clone()
+    }
+
+    fn closures(&self) -> Option<&Closures<Self>> {
+        Some(&self.closures)
     }
 
     fn settings(&self) -> Settings {
@@ -356,6 +447,7 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Scenario for Plain<M, C>
             let request = match draw {
                 Draw::Nothing => return,
                 Draw::Any(draw) => draw(rng),
+                Draw::Closure(draw) => draw.0(rng),
                 Draw::Numbered(draw) => draw(u64::from(number) + 1, rng),
             };
             let client = self.clients.map_or(0, |(count, _)| rng.below(u64::from(count)) as u32);

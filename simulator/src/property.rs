@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_history::CallId;
 use stormglass_machine::NodeId;
 
+use crate::closures::{Function, NodeCheck, NodeCondition, WorldCheck};
 use crate::{Scenario, World};
 
 /// The result of checking a property.
@@ -103,9 +104,9 @@ impl<S: Scenario> Copy for Property<S> {}
 
 /// The time at which a property is checked, with the function that checks it.
 pub(crate) enum Check<S: Scenario> {
-    Always(fn(&World<'_, S>, NodeId) -> Verdict),
-    Finally(fn(&World<'_, S>) -> Verdict),
-    Sometimes(fn(&World<'_, S>, NodeId) -> bool),
+    Always(NodeCheck<S>),
+    Finally(WorldCheck<S>),
+    Sometimes(NodeCondition<S>),
     Eventually(Eventually<S>),
 }
 
@@ -116,7 +117,7 @@ pub(crate) struct Eventually<S: Scenario> {
     pub(crate) within: Option<Duration>,
     /// It must also continue to hold.
     pub(crate) stays: bool,
-    pub(crate) check: fn(&World<'_, S>) -> Verdict,
+    pub(crate) check: WorldCheck<S>,
 }
 
 impl<S: Scenario> Clone for Eventually<S> {
@@ -139,18 +140,18 @@ impl<S: Scenario> Property<S> {
     /// Creates a property that holds after every event. The function gets the node of the event, so
     /// that it can check only what may have changed.
     pub fn always(name: &'static str, check: fn(&World<'_, S>, NodeId) -> Verdict) -> Self {
-        Property { name, check: Check::Always(check) }
+        Property { name, check: Check::Always(Function::Pointer(check)) }
     }
 
     /// Creates a property that holds at the end of the recovery phase.
     pub fn finally(name: &'static str, check: fn(&World<'_, S>) -> Verdict) -> Self {
-        Property { name, check: Check::Finally(check) }
+        Property { name, check: Check::Finally(Function::Pointer(check)) }
     }
 
     /// Creates a coverage property: some seed of a campaign must reach the state. Otherwise the
     /// campaign does not pass.
     pub fn sometimes(name: &'static str, check: fn(&World<'_, S>, NodeId) -> bool) -> Self {
-        Property { name, check: Check::Sometimes(check) }
+        Property { name, check: Check::Sometimes(Function::Pointer(check)) }
     }
 
     /// Creates a liveness property: it holds at some moment within this time after the fault phase.
@@ -160,7 +161,7 @@ impl<S: Scenario> Property<S> {
         within: Duration,
         check: fn(&World<'_, S>) -> Verdict,
     ) -> Self {
-        let within = Some(within);
+        let (within, check) = (Some(within), Function::Pointer(check));
         Property { name, check: Check::Eventually(Eventually { within, stays: false, check }) }
     }
 
@@ -169,6 +170,7 @@ impl<S: Scenario> Property<S> {
     /// cluster reaches a state for the second time (see [`MachineInfo::fingerprint`](crate::MachineInfo::fingerprint)). So the function
     /// must depend only on that state, not on the time, the ghost state or the history.
     pub fn inevitable(name: &'static str, check: fn(&World<'_, S>) -> Verdict) -> Self {
+        let check = Function::Pointer(check);
         Property {
             name,
             check: Check::Eventually(Eventually { within: None, stays: false, check }),

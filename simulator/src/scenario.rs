@@ -11,8 +11,8 @@ use crate::faults::LONGEST_DELAY;
 use crate::machine_info::MessageOf;
 use crate::span::LONGEST;
 use crate::{
-    Clients, Cluster, Copies, Counters, Event, Faults, Isolation, Knob, Knobs, MachineInfo,
-    Property, Redundancy, RequestOf, World,
+    Clients, Closures, Cluster, Copies, Counters, Event, Faults, Isolation, Knob, Knobs,
+    MachineInfo, Property, Redundancy, RequestOf, World,
 };
 
 /// Describes a world and the properties that must hold in it.
@@ -197,6 +197,12 @@ pub trait Scenario: Sized + Sync {
 
     /// Name of the planted bug, if there is one. Logs contain it.
     fn planted(&self) -> Option<&str> {
+        None
+    }
+
+    /// The closures that properties of this scenario call.
+    #[doc(hidden)]
+    fn closures(&self) -> Option<&Closures<Self>> {
         None
     }
 

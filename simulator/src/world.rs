@@ -7,6 +7,7 @@ use stormglass_machine::{Effect, NodeId, SiteTally, Sites, Time};
 
 use crate::chain::Chain;
 use crate::clock::Clock;
+use crate::closures::{NodeCheck, NodeCondition, WorldCheck};
 use crate::cluster::{Cluster, QueuedEvent};
 use crate::counters::Counters;
 use crate::coverage::Coverage;
@@ -15,13 +16,9 @@ use crate::faults::{Onset, Planner, RequestOf, Setting, WrongClock};
 use crate::knob::Knobs;
 use crate::liveness::Liveness;
 use crate::panic;
-use crate::property::{BOUNDED_EVENTS, Check, Failure, TIME_GOES_ON, Verdict, Violation};
+use crate::property::{BOUNDED_EVENTS, Check, Failure, TIME_GOES_ON, Violation};
 use crate::scenario::{Asked, Scenario, Settings};
 use crate::{KnownFailure, Signature};
-
-type Always<S> = (&'static str, fn(&World<'_, S>, NodeId) -> Verdict);
-type Finally<S> = (&'static str, fn(&World<'_, S>) -> Verdict);
-type Sometimes<S> = fn(&World<'_, S>, NodeId) -> bool;
 
 /// Runs the cluster of a scenario, one seed after the other.
 ///
@@ -29,9 +26,9 @@ type Sometimes<S> = fn(&World<'_, S>, NodeId) -> bool;
 pub struct World<'s, S: Scenario> {
     pub(crate) scenario: &'s S,
     pub(crate) settings: Settings,
-    pub(crate) always: Vec<Always<S>>,
-    pub(crate) finally: Vec<Finally<S>>,
-    sometimes: Vec<Sometimes<S>>,
+    pub(crate) always: Vec<(&'static str, NodeCheck<S>)>,
+    pub(crate) finally: Vec<(&'static str, WorldCheck<S>)>,
+    sometimes: Vec<NodeCondition<S>>,
     /// The `sometimes` properties that this run has not shown yet.
     pub(crate) unseen: Vec<usize>,
     /// Number of searches that have shown each `sometimes` property.
@@ -326,7 +323,7 @@ impl<'s, S: Scenario> World<'s, S> {
         if self.cluster.is_up(node) {
             if self.scenario.has_findings(&self.ghost) {
                 for (name, check) in &self.always {
-                    if let Err(violation) = check(self, node) {
+                    if let Err(violation) = check.call(self, node) {
                         return self.violated(node, name, violation);
                     }
                 }
@@ -348,7 +345,7 @@ impl<'s, S: Scenario> World<'s, S> {
             return;
         }
         let other = self.always.iter().find_map(|(name, check)| {
-            let violation = check(self, node).err()?;
+            let violation = check.call(self, node).err()?;
             (!self.overlooks(name, &violation)).then_some((*name, violation))
         });
         match other {
@@ -397,7 +394,7 @@ impl<'s, S: Scenario> World<'s, S> {
         // The list is complete while checks run: a property that panics has not been shown.
         let mut next = 0;
         while let Some(position) = self.unseen.get(next).copied() {
-            match self.sometimes[position](self, node) {
+            match self.sometimes[position].holds(self, node) {
                 true => drop(self.unseen.remove(next)),
                 false => next += 1,
             }

@@ -4,6 +4,7 @@ mod allocation;
 mod clients;
 mod clock_origin;
 mod clones;
+mod closures;
 mod connections;
 mod crowd;
 mod disk;
