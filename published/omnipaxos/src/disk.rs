@@ -22,20 +22,19 @@ impl<T: Entry> Debug for Saved<T> {
     }
 }
 
-/// The storage of a server, which shares it with its replica, and whether it has changed.
-#[derive(Clone)]
+/// The storage of a server, which shares it with its replica, and whether it is saved.
+#[derive(Clone, Default)]
 pub struct Disk<T: Entry>(Rc<RefCell<(MemoryStorage<T>, bool)>>);
 
 impl<T: Entry> Disk<T> {
-    pub fn new(content: Option<Saved<T>>) -> Self {
-        let storage = content.map_or_else(MemoryStorage::default, |saved| saved.0);
-        Disk(Rc::new(RefCell::new((storage, true))))
+    pub fn new(Saved(storage): Saved<T>) -> Self {
+        Disk(Rc::new(RefCell::new((storage, false))))
     }
 
     /// The content, if it is new or has changed since the last call.
     pub fn changed(&self) -> Option<Saved<T>> {
-        let (storage, changed) = &mut *self.0.borrow_mut();
-        std::mem::take(changed).then(|| Saved(storage.clone()))
+        let (storage, is_saved) = &mut *self.0.borrow_mut();
+        (!std::mem::replace(is_saved, true)).then(|| Saved(storage.clone()))
     }
 }
 
@@ -46,8 +45,8 @@ macro_rules! forward {
             self.0.borrow().0.$read($($index),*)
         })*
         $(fn $write(&mut self, $($new: $type),*) -> StorageResult<()> {
-            let (storage, changed) = &mut *self.0.borrow_mut();
-            *changed = true;
+            let (storage, is_saved) = &mut *self.0.borrow_mut();
+            *is_saved = false;
             storage.$write($($new),*)
         })*
     };

@@ -8,51 +8,31 @@ use omnipaxos::storage::{Entry as LogEntry, Snapshot};
 use omnipaxos::util::LogEntry as Read;
 use omnipaxos::{ClusterConfig, OmniPaxos, OmniPaxosConfig, ServerConfig};
 use serde::{Deserialize, Serialize};
-use stormglass_campaign::Registry;
-use stormglass_checkers::{Entry, Log, ReplicatedLog};
+use stormglass_checkers::{Entry, ReplicatedLog};
 use stormglass_machine::{Env, Foreign, Input, Machine, NodeId, RequestId, variant};
-use stormglass_simulator::{Faults, Plain, Reply, Settings};
+use stormglass_simulator::Reply;
 
 use crate::disk::{Disk, Saved};
+pub use crate::scenarios::scenarios;
 
 mod disk;
+mod scenarios;
 
-/// Adds the scenarios of this crate.
-pub fn scenarios(registry: Registry) -> Registry {
-    registry
-        .with("omnipaxos", "omnipaxos", || log::<false>("omnipaxos", Faults::ALL))
-        .with("omnipaxos-snapshots", "omnipaxos with snapshots", || {
-            log::<true>("omnipaxos-snapshots", Faults::ALL)
-        })
-        .with("omnipaxos-network", "omnipaxos without restarts", || {
-            let faults = Faults { drop: true, delay: true, cut: true, clog: true, ..Faults::NONE };
-            log::<false>("omnipaxos-network", faults)
-        })
-}
-
-fn log<const SNAPSHOTS: bool>(name: &'static str, faults: Faults) -> Plain<Server<SNAPSHOTS>, Log> {
-    Log::scenario(name, 3, Server::new).settings(Settings { faults, ..Settings::default() })
-}
-
-/// An entry of the log.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+/// An entry of the log. A snapshot is the list of the numbers.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Number<const SNAPSHOTS: bool>(u64);
 
-/// The snapshot of a log: the list of its numbers.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Numbers<const SNAPSHOTS: bool>(Vec<u64>);
-
 impl<const SNAPSHOTS: bool> LogEntry for Number<SNAPSHOTS> {
-    type Snapshot = Numbers<SNAPSHOTS>;
+    type Snapshot = Vec<u64>;
 }
 
-impl<const SNAPSHOTS: bool> Snapshot<Number<SNAPSHOTS>> for Numbers<SNAPSHOTS> {
+impl<const SNAPSHOTS: bool> Snapshot<Number<SNAPSHOTS>> for Vec<u64> {
     fn create(entries: &[Number<SNAPSHOTS>]) -> Self {
-        Numbers(entries.iter().map(|entry| entry.0).collect())
+        entries.iter().map(|entry| entry.0).collect()
     }
 
     fn merge(&mut self, later: Self) {
-        self.0.extend(later.0);
+        self.extend(later);
     }
 
     fn use_snapshots() -> bool {
@@ -61,8 +41,8 @@ impl<const SNAPSHOTS: bool> Snapshot<Number<SNAPSHOTS>> for Numbers<SNAPSHOTS> {
 }
 
 /// A server, whose state machine is the list of decided numbers.
+#[derive(Default)]
 pub struct Server<const SNAPSHOTS: bool> {
-    pid: u64,
     starts: u64,
     disk: Disk<Number<SNAPSHOTS>>,
     paxos: Option<OmniPaxos<Number<SNAPSHOTS>, Disk<Number<SNAPSHOTS>>>>,
@@ -71,28 +51,15 @@ pub struct Server<const SNAPSHOTS: bool> {
     waiting: Vec<(RequestId, u64)>,
 }
 
-const TICK: Duration = Duration::from_millis(100);
-
 impl<const SNAPSHOTS: bool> Server<SNAPSHOTS> {
-    fn new(node: NodeId) -> Self {
-        let (pid, disk, links) = (u64::from(node.0) + 1, Disk::new(None), Links::default());
-        let (applied, waiting) = (Vec::new(), Vec::new());
-        Server { pid, starts: 0, disk, paxos: None, links, applied, waiting }
-    }
-
-    fn start(&mut self) {
-        let nodes = vec![1, 2, 3];
+    fn start(&mut self, node: NodeId) {
+        let (pid, nodes) = (u64::from(node.0) + 1, vec![1, 2, 3]);
         let cluster_config = ClusterConfig { configuration_id: 1, nodes, ..Default::default() };
-        let server_config = ServerConfig {
-            pid: self.pid,
-            election_tick_timeout: 5,
-            resend_message_tick_timeout: 10,
-            ..Default::default()
-        };
+        let timeouts = ServerConfig { election_tick_timeout: 5, ..Default::default() };
+        let server_config = ServerConfig { pid, resend_message_tick_timeout: 10, ..timeouts };
         let config = OmniPaxosConfig { cluster_config, server_config };
         self.paxos = Some(config.build(self.disk.clone()).expect("the configuration is valid"));
-        self.starts += 1;
-        self.links = Links::new(self.starts);
+        (self.starts, self.links) = (self.starts + 1, Links::new(self.starts + 1));
     }
 
     /// Applies what is decided, makes the storage durable, then sends messages and answers.
@@ -102,7 +69,7 @@ impl<const SNAPSHOTS: bool> Server<SNAPSHOTS> {
         for entry in paxos.read_decided_suffix(self.applied.len()).unwrap_or_default() {
             match entry {
                 Read::Decided(Number(number)) => self.applied.push(number),
-                Read::Snapshotted(entry) => self.applied = entry.snapshot.0,
+                Read::Snapshotted(entry) => self.applied = entry.snapshot,
                 other => panic!("an entry is neither decided nor in a snapshot: {other:?}"),
             }
         }
@@ -134,7 +101,7 @@ impl<const SNAPSHOTS: bool> Machine for Server<SNAPSHOTS> {
     type Record = (u64, Foreign<Saved<Number<SNAPSHOTS>>>);
 
     fn restore(&mut self, (starts, saved): Self::Record) {
-        (self.starts, self.disk) = (starts, Disk::new(Some(saved.into_inner())));
+        (self.starts, self.disk) = (starts, Disk::new(saved.into_inner()));
     }
 
     fn state(&self) -> &'static str {
@@ -143,15 +110,15 @@ impl<const SNAPSHOTS: bool> Machine for Server<SNAPSHOTS> {
 
     fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
         if let Input::Start = input {
-            self.start();
+            self.start(env.node());
+        }
+        if let Input::Start | Input::Timer(()) = input {
+            env.set_timer((), Duration::from_millis(100));
         }
         let paxos = self.paxos.as_mut().expect("it has started");
         match input {
-            Input::Start => env.set_timer((), TICK),
-            Input::Timer(()) => {
-                paxos.tick();
-                env.set_timer((), TICK);
-            }
+            Input::Start => {}
+            Input::Timer(()) => paxos.tick(),
             Input::Request { id, request: number } => {
                 self.waiting.push((id, number));
                 paxos.append(Number(number)).expect("there is no reconfiguration");
@@ -174,7 +141,7 @@ impl<const SNAPSHOTS: bool> ReplicatedLog for Server<SNAPSHOTS> {
     fn leads(&self) -> Option<u64> {
         let paxos = self.paxos.as_ref()?;
         let ballot = paxos.get_promise();
-        let leads = paxos.get_current_leader() == Some((self.pid, true));
+        let leads = paxos.get_current_leader() == Some((paxos.get_pid(), true));
         leads.then_some(u64::from(ballot.n) * 10 + ballot.pid)
     }
 

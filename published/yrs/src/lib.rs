@@ -2,30 +2,17 @@
 
 use std::time::Duration;
 
-use stormglass_campaign::Registry;
-use stormglass_checkers::{Crdt, Replica, digest};
+use stormglass_checkers::{Replica, digest};
 use stormglass_machine::{Env, Input, Kind, Machine, NodeId};
 use yrs::updates::decoder::Decode;
 use yrs::updates::encoder::Encode;
 use yrs::{ReadTxn, StateVector, Transact};
 
 use crate::document::{Document, deletes};
+pub use crate::scenarios::scenarios;
 
 mod document;
-
-/// Adds the scenarios of this crate.
-pub fn scenarios(registry: Registry) -> Registry {
-    registry
-        .with("yrs", "documents of yrs that get each update once, in any order", || {
-            Crdt::scenario("yrs", NODES, |_| Editor::new(Delivery::AnyOrder))
-        })
-        .with("yrs-causal", "documents of yrs that get insertions in causal order", || {
-            Crdt::scenario("yrs-causal", NODES, |_| Editor::new(Delivery::Causal))
-        })
-        .with("yrs-diffs", "documents of yrs that repair losses with state vectors", || {
-            Crdt::scenario("yrs-diffs", NODES, |_| Editor::new(Delivery::Diffs))
-        })
-}
+mod scenarios;
 
 const NODES: u32 = 3;
 
