@@ -149,6 +149,10 @@ impl Example for Counter {
         BTreeMap::from([(Key::Count, START), (Key::Step, step)])
     }
 
+    fn describe(state: &SnapshotOf<Self>) -> String {
+        format!("{{Count: MAX-{}, Step: {}}}", u64::MAX - state[&Key::Count], state[&Key::Step])
+    }
+
     fn external(_bug: Option<Bug>) -> Listener {
         Listener
     }

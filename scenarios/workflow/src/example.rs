@@ -44,6 +44,11 @@ pub trait Example:
     /// The initial state.
     fn initial(bug: Option<Self::Bug>) -> SnapshotOf<Self>;
 
+    /// Prints a state.
+    fn describe(state: &SnapshotOf<Self>) -> String {
+        format!("{state:?}")
+    }
+
     /// The external system.
     fn external(bug: Option<Self::Bug>) -> Self::External;
 

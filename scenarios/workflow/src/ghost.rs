@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use stormglass_machine::{Effect, Input, Kind, NodeId};
 use stormglass_simulator::{Cluster, Event, Facts};
 use stormglass_workflow::{
-    Cause, CommitOf, IdOf, Message, Node, Outcome, Record, Request, Response, SnapshotOf,
+    Cause, CommitOf, IdOf, Message, Node, Outcome, Record, Request, Response, SnapshotOf, Timer,
 };
 
 use super::example::{Example, Meets};
@@ -32,7 +32,11 @@ pub struct Ghost<E: Example> {
     flushing: Option<Model<E>>,
     sent: Sent<E>,
     /// True during the first step after a start.
-    is_start: bool,
+    pub is_start: bool,
+    /// Numbers of queued inputs and completions before the worker's last step.
+    pub queued: (usize, usize),
+    /// Number of times that a transition was resumed since the last commit or start.
+    pub resumed: usize,
     pairs: BTreeMap<(&'static str, &'static str), u64>,
     counts: BTreeMap<&'static str, u64>,
     /// Number of starts since the last input.
@@ -73,6 +77,8 @@ impl<E: Example> Default for Ghost<E> {
             flushing: None,
             sent: Sent::default(),
             is_start: false,
+            queued: (0, 0),
+            resumed: 0,
             pairs: BTreeMap::new(),
             counts: BTreeMap::new(),
             starts: 0,
@@ -97,12 +103,19 @@ impl<E: Example> Ghost<E> {
                 if !self.is_start {
                     self.starts = 0;
                 }
+                self.resumed += usize::from(matches!(input, Input::Timer(Timer::Attempt(_))));
+                let worker = cluster.get(WORKER).and_then(Node::as_worker);
+                self.queued = worker.map_or((0, 0), |worker| worker.waiting());
             }
             Event::Stepped { node: WORKER, effects } => {
                 let writes = |effect: &Effect<_>| matches!(effect, Effect::Checkpoint(_));
                 let changes = self.is_start && effects.iter().any(writes);
                 self.findings.expect(Rule::Pure, !changes, || {
-                    "a restart has committed something before there was any input".into()
+                    let last = self.durable.as_ref().map_or(0, |model| model.history.number);
+                    format!(
+                        "node 0 writes a new commit in its restart step, without any input. A \
+                         restart must only read the last commit (number {last})"
+                    )
                 });
             }
             Event::Effect { node: WORKER, effect } => self.effect(cluster, effect),
@@ -118,6 +131,7 @@ impl<E: Example> Ghost<E> {
     /// The disk tells whether a commit that a crash has interrupted is durable.
     fn started(&mut self, cluster: &Cluster<Node<E>>) {
         self.starts += 1;
+        self.resumed = 0;
         self.most_starts = self.most_starts.max(self.starts);
         if self.durable.is_none() {
             let worker = cluster.machine(WORKER).as_worker().expect("the first node is the worker");
@@ -165,7 +179,7 @@ impl<E: Example> Ghost<E> {
                 self.sent.execute(command, history, unfinished, &mut self.findings);
             }
             Effect::Send { message: Message::Untracked(untracked), .. } => {
-                self.sent.untracked(untracked, &mut self.findings);
+                self.sent.untracked(untracked, model.history.number, &mut self.findings);
             }
             _ => {}
         }
@@ -174,6 +188,7 @@ impl<E: Example> Ghost<E> {
     /// Checks a commit when it is written.
     fn commit(&mut self, commit: &CommitOf<E>) {
         self.durable = self.flushing.take().or_else(|| self.durable.take());
+        self.resumed = 0;
         let mut model = self.durable.clone().expect("a worker that commits has started");
         let input: InputOf<E> = match &commit.cause {
             Cause::Asked(Request { input, .. }) => {
@@ -203,7 +218,14 @@ impl<E: Example> Ghost<E> {
         findings.expect(Rule::Sound, sound.is_ok(), || sound.err().unwrap_or_default());
         let (finished, most) = E::finished(&commit.state);
         findings.expect(Rule::Bounded, finished <= most, || {
-            format!("{finished} finished records are kept, and {most} should be at most")
+            let [old, new] = [&before, &commit.state].map(|state| {
+                let finished = E::items(state).into_iter().filter(|item| item.is_final);
+                finished.map(|item| item.id).collect::<Vec<_>>()
+            });
+            format!(
+                "the state keeps {finished} finished records, but must drop old ones beyond \
+                 {most}: {input:?} changes their ids from {old:?} to {new:?}"
+            )
         });
         self.flushing = Some(model);
     }

@@ -29,6 +29,7 @@ pub mod loyalty_client;
 pub mod loyalty_server;
 mod oracle;
 pub mod payment;
+mod print;
 mod properties;
 mod scenario;
 

@@ -2,13 +2,15 @@
 
 use std::time::Duration;
 
-use stormglass_machine::NodeId;
+use stormglass_machine::{Machine, NodeId};
 use stormglass_simulator::{Property, Verdict, World, ensure};
-use stormglass_workflow::{Phase, Worker};
+use stormglass_workflow::{Cause, Input, Phase, Record, Stage, Worker};
 
 use super::example::Example;
 use super::ghost::{SYSTEM, WORKER};
 use super::oracle::findings::Rule;
+use super::oracle::trial::{Trial, processes};
+use super::print::{counted, queued};
 use super::scenario::Flow;
 
 /// The names of the properties, with their numbers in `docs/workflow.md`.
@@ -73,6 +75,9 @@ pub mod name {
 /// seconds.
 pub const BOUND: Duration = Duration::from_secs(8);
 
+/// Number of resumptions without a commit after which a violation describes the stuck input.
+const STUCK: usize = 3;
+
 /// A property that reports the violations of a rule.
 macro_rules! found {
     ($name:expr, $rule:expr) => {
@@ -134,7 +139,12 @@ fn settled<'w, E: Example>(world: &'w World<'_, Flow<E>>) -> Option<&'w Worker<E
 /// At most one attempt at a transition may commit (F15).
 fn alone<E: Example>(world: &World<'_, Flow<E>>, _: NodeId) -> Verdict {
     let running = settled(world).map_or(0, Worker::running);
-    ensure(running <= 1, || format!("{running} transitions are being made at once"))
+    ensure(running <= 1, || {
+        format!(
+            "node 0 runs {running} transitions that may both commit: it began the second while \
+             the first still waited for the store, and did not fence the first with a new epoch"
+        )
+    })
 }
 
 /// The queues stay within their bounds; other actions wait in the state (F22).
@@ -143,8 +153,15 @@ fn queues<E: Example>(world: &World<'_, Flow<E>>, _: NodeId) -> Verdict {
     let (inputs, completions) = worker.waiting();
     let bound = world.knobs().get("queue") as usize;
     let most = bound + worker.outstanding().iter().len();
-    ensure(inputs <= bound && completions <= most, || {
-        format!("{inputs} inputs and {completions} completions wait, and {bound} should at most")
+    ensure(inputs <= bound && completions <= most, || match inputs > bound {
+        true => format!(
+            "node 0 has queued {inputs} client inputs, but its limit is {bound}: it accepted \
+                 an input into a full queue instead of answering Busy"
+        ),
+        false => format!(
+            "node 0 has queued {completions} completions, but its limit is {most}: {bound} \
+                 plus one for each unfinished action"
+        ),
     })
 }
 
@@ -152,8 +169,22 @@ fn queues<E: Example>(world: &World<'_, Flow<E>>, _: NodeId) -> Verdict {
 fn kept<E: Example>(world: &World<'_, Flow<E>>, node: NodeId) -> Verdict {
     let Some(worker) = settled(world).filter(|_| node == WORKER) else { return Ok(()) };
     let answered = worker.outstanding().iter().filter(|(.., phase)| *phase == Phase::Answered);
-    let lost = answered.map(|(id, ..)| id).find(|id| !worker.is_answered(id));
-    ensure(lost.is_none(), || format!("the answer to {lost:?} has come and is gone"))
+    let Some(lost) = answered.map(|(id, ..)| id).find(|id| !worker.is_answered(id)) else {
+        return Ok(());
+    };
+    let last = match world.records(WORKER).last() {
+        Some(Record::Commit(commit)) => match &commit.cause {
+            Cause::Asked(request) => format!("the client input {:?}", request.input),
+            Cause::Completed { id, .. } => format!("a completion of action {id:?}"),
+        },
+        _ => "nothing".to_owned(),
+    };
+    let (before, after) = (queued(world.ghost().queued), queued(worker.waiting()));
+    Err(format!(
+        "node 0 dropped the completion of action {lost:?} without committing it. In this step its \
+         queue went from {before} to {after}; its last commit consumed {last}"
+    )
+    .into())
 }
 
 /// The worker tracks the actions that commits have left unfinished, and no others (F5).
@@ -165,8 +196,19 @@ fn under_way<E: Example>(world: &World<'_, Flow<E>>, node: NodeId) -> Verdict {
     }
     let known = worker.outstanding().iter().map(|(id, ..)| id);
     ensure(known.eq(model.unfinished.all.keys()), || {
-        let known: Vec<_> = worker.outstanding().iter().collect();
-        format!("{:?} are unfinished, and {known:?} are waited for", model.unfinished.all)
+        let known: Vec<_> = worker.outstanding().iter().map(|(id, ..)| id).collect();
+        let subject = match world.ghost().is_start {
+            true => {
+                let state = world.machine(WORKER).state();
+                format!("node 0 has restarted and already takes inputs (in state {state}), but it")
+            }
+            false => "node 0".to_owned(),
+        };
+        format!(
+            "{subject} has registered the actions {known:?}, while its commits have left {:?} \
+             unfinished",
+            model.unfinished.all
+        )
     })
 }
 
@@ -175,23 +217,41 @@ fn no_circle<E: Example>(world: &World<'_, Flow<E>>, node: NodeId) -> Verdict {
     let Some(worker) = settled(world).filter(|_| node == WORKER) else { return Ok(()) };
     let waiting = worker.waiting();
     ensure(worker.stage().is_some() || waiting == (0, 0), || {
-        format!("{waiting:?} inputs and completions wait, and nothing is done about them")
+        format!("node 0 runs no transition, although its queue holds {}", queued(waiting))
     })
 }
 
 /// No input is queued or being consumed (FL5).
 fn done_with<E: Example>(world: &World<'_, Flow<E>>) -> Verdict {
-    let Some(worker) = settled(world) else { return Err("the worker is busy or down".into()) };
-    ensure(worker.stage().is_none() && worker.waiting() == (0, 0), || {
-        format!("{:?} inputs and completions wait", worker.waiting())
+    let Some(worker) = settled(world) else { return Err("node 0 is busy or down".into()) };
+    ensure(worker.stage().is_none() && worker.waiting() == (0, 0), || match worker.stage() {
+        Some(_) if world.ghost().resumed >= STUCK => stuck(world, worker),
+        Some(Stage::Reading) => "node 0 waits for a read of its store".to_owned(),
+        Some(Stage::BackingOff) => "node 0 backs off before it retries an input".to_owned(),
+        Some(Stage::Unsure(_)) => "node 0 waits for its store to confirm a commit".to_owned(),
+        None => format!("node 0 does not take from its queue {}", queued(worker.waiting())),
     })
+}
+
+/// Describes a worker that keeps retrying, with the result of the oldest unanswered input.
+fn stuck<E: Example>(world: &World<'_, Flow<E>>, worker: &Worker<E>) -> String {
+    let times = counted(world.ghost().resumed, "time");
+    let retries = format!("node 0 has retried a transition {times} without a commit");
+    let mut calls = world.history().calls().iter();
+    let Some(call) = calls.find(|call| call.completion().is_none()) else { return retries };
+    let (input, [process, _]) = (Input::Normal(call.operation.input.clone()), processes());
+    let result = match Trial::<E>::run(worker.committed(), &input, &process, usize::MAX).result {
+        Ok(()) => "accepts it".to_owned(),
+        Err(error) => format!("refuses it each time ({error:?}), but the client is not told"),
+    };
+    format!("{retries}. The oldest unanswered input is {input:?}: the state machine {result}")
 }
 
 /// No action is unfinished, however often the worker has started (FL1, FL3).
 fn finished<E: Example>(world: &World<'_, Flow<E>>) -> Verdict {
-    let Some(worker) = settled(world) else { return Err("the worker is busy or down".into()) };
+    let Some(worker) = settled(world) else { return Err("node 0 is busy or down".into()) };
     let unfinished: Vec<_> = worker.outstanding().iter().collect();
-    ensure(unfinished.is_empty(), || format!("{unfinished:?} are unfinished"))
+    ensure(unfinished.is_empty(), || format!("node 0 has not finished the actions {unfinished:?}"))
 }
 
 /// The state and the ledger of the external system agree (F17 to F20).

@@ -11,6 +11,7 @@ use stormglass_workflow::{Bug, Config, Node, Phase, Planted, Request, Response, 
 
 use super::example::{Example, OwnBug};
 use super::ghost::{Ghost, WORKER, pair_name};
+use super::print::queued;
 use super::properties;
 
 /// The scenario of a workflow: a worker, an unreliable external system, and a few clients.
@@ -203,12 +204,11 @@ fn describe_worker<E: Example>(worker: &Worker<E>) -> String {
         };
         format!("{id:?} {phase}")
     });
-    let unfinished = unfinished.collect::<Vec<_>>().join(", ");
-    let (inputs, completions) = worker.waiting();
-    format!(
-        "{} committed, state {:?}, unfinished [{unfinished}], {inputs} inputs and {completions} \
-         completions wait",
-        worker.number(),
-        worker.committed(),
-    )
+    // Empty lists are printed: a story does not show a clause that disappears.
+    let unfinished = match E::IS_TRACKED {
+        true => format!(", unfinished [{}]", unfinished.collect::<Vec<_>>().join(", ")),
+        false => String::new(),
+    };
+    let (state, queue) = (E::describe(worker.committed()), queued(worker.waiting()));
+    format!("{} committed, state {state}{unfinished}, queue {queue}", worker.number())
 }

@@ -13,6 +13,7 @@ use super::flawed;
 use super::processor::Processor;
 use super::week::{Appointment, GRID, Range, Slot, is_open, overlap};
 use crate::example::bugs;
+use crate::print::debug_fields;
 
 bugs! {
     /// A hold counts whatever the request has come to, so that one told twice lets its own slot go.
@@ -35,7 +36,7 @@ bugs! {
 pub struct Dentist;
 
 /// The appointment book.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 pub struct State {
     /// The appointments.
     pub bookings: BTreeMap<Slot, Booking>,
@@ -44,6 +45,8 @@ pub struct State {
     next_id: u64,
     bug: Option<Bug>,
 }
+
+debug_fields!(State { bookings, requests, next_id });
 
 /// An appointment.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]

@@ -105,7 +105,12 @@ impl Example for LoyaltyClient {
     fn sound(confirmed: &u32, state: &State) -> Judgement {
         match state.balance + confirmed == BALANCE {
             true => Ok(()),
-            false => Err(format!("{confirmed} points were confirmed: {state:?}")),
+            false => Err(format!(
+                "the balance is {}, expected {}: {BALANCE} at the start minus {confirmed} that \
+                 the server has confirmed",
+                state.balance,
+                i64::from(BALANCE) - i64::from(*confirmed)
+            )),
         }
     }
 

@@ -11,6 +11,7 @@ use stormglass_workflow::{
 use super::flawed;
 use super::server::Server;
 use crate::example::bugs;
+use crate::print::debug_fields;
 
 bugs! {
     /// The points of a cancelled order that the server has taken all the same are not asked back.
@@ -27,7 +28,7 @@ bugs! {
 pub struct LoyaltyClient;
 
 /// The app's knowledge of its user.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 pub struct State {
     /// The points of the user.
     pub balance: u32,
@@ -39,6 +40,8 @@ pub struct State {
     pub next_id: u64,
     bug: Option<Bug>,
 }
+
+debug_fields!(State { balance, total, pending, next_id });
 
 /// Points that are being redeemed.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]

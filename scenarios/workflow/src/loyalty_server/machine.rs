@@ -12,6 +12,7 @@ use stormglass_workflow::{
 use super::flawed;
 use super::till::Till;
 use crate::example::bugs;
+use crate::print::debug_fields;
 
 bugs! {
     /// A redemption is sent to the till and is not kept in the state.
@@ -38,7 +39,7 @@ bugs! {
 pub struct LoyaltyServer;
 
 /// The points of all users.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 pub struct State {
     /// The points of each user that are not being redeemed.
     pub points: BTreeMap<u32, u32>,
@@ -48,6 +49,8 @@ pub struct State {
     pub(super) process: Process,
     bug: Option<Bug>,
 }
+
+debug_fields!(State { points, pending, next_id });
 
 /// Points that become a discount.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]

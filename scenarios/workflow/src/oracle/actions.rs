@@ -62,9 +62,14 @@ impl<E: Example> Unfinished<E> {
         let ids: BTreeSet<_> = tracked::<E>(&one.0).map(|action| action.id()).collect();
         for action in trial.tracked() {
             findings.expect(Rule::Stored, ids.contains(action.id()), || {
+                let record = match E::items(state).iter().find(|item| item.id == *action.id()) {
+                    Some(item) => format!("records this id as {}", item.status),
+                    None => "has no record of this id".to_owned(),
+                };
                 format!(
-                    "a transition asks for {action:?}, but from the state that it commits, a \
-                 restart asks only for {ids:?}"
+                    "a transition starts the tracked action {action:?}, but the state that it \
+                     commits {record}. `restore` returns the ids {ids:?}, so a restart would \
+                     lose the action"
                 )
             });
         }

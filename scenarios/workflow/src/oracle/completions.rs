@@ -8,6 +8,7 @@ use stormglass_workflow::{IdOf, Input, ResultOf, SnapshotOf};
 use super::findings::{Findings, Rule};
 use super::trial::{InputOf, Trial, processes};
 use crate::example::{Example, Item};
+use crate::print::changes;
 
 /// Number of recent completions that are repeated after each commit.
 const REMEMBERED: usize = 6;
@@ -68,7 +69,24 @@ fn changes_nothing<E: Example>(
     let trial = Trial::<E>::run(state, input, &process, usize::MAX);
     let nothing = trial.state == *state && (trial.result.is_err() || trial.tracked().count() == 0);
     findings.expect(rule, nothing, || {
-        format!("{input:?} in {state:?} leads to {:?} with {:?}", trial.state, trial.actions)
+        let subject = match input {
+            Input::TrackedActionCompleted { result, .. } if rule == Rule::Unknown => {
+                format!("the completion {result:?} for an id that no action has")
+            }
+            _ => format!("{input:?}, applied a second time,"),
+        };
+        let mut effects = Vec::new();
+        if trial.state != *state {
+            effects.push(format!("changes {}", changes::<E>(state, &trial.state)));
+        }
+        let tracked: Vec<_> = trial.tracked().collect();
+        if trial.result.is_ok() && !tracked.is_empty() {
+            let items = E::items(state).into_iter();
+            let items = items.filter(|item| tracked.iter().any(|action| *action.id() == item.id));
+            let statuses = items.map(|item| format!(", while {:?} is {}", item.id, item.status));
+            effects.push(format!("asks for {tracked:?}{}", statuses.collect::<String>()));
+        }
+        format!("{subject} must do nothing, but it {}", effects.join(" and "))
     });
 }
 

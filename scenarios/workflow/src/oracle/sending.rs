@@ -11,17 +11,22 @@ use super::history::History;
 use super::trial::{processes, restored, tracked};
 use crate::example::Example;
 
+/// Number of executed untracked actions that are kept for the text of a violation.
+const REMEMBERED: usize = 8;
+
 /// The actions that a worker has sent.
 pub struct Sent<E: Example> {
     /// Number of transmissions of each action that must be sent at most once.
     single: BTreeMap<IdOf<E>, u32>,
     /// The untracked actions of the last commit that were not sent yet.
     untracked: VecDeque<<E as StateMachine>::UntrackedAction>,
+    /// The last executed untracked actions, each with the number of its commit.
+    executed: [Option<(u64, E::UntrackedAction)>; REMEMBERED],
 }
 
 impl<E: Example> Default for Sent<E> {
     fn default() -> Self {
-        Sent { single: BTreeMap::new(), untracked: VecDeque::new() }
+        Sent { single: BTreeMap::new(), untracked: VecDeque::new(), executed: Default::default() }
     }
 }
 
@@ -47,6 +52,7 @@ impl<E: Example> Sent<E> {
         unfinished: &Unfinished<E>,
         findings: &mut Findings,
     ) {
+        let (id, action) = (&command.id, &command.action);
         let is_wanted = unfinished.all.get(&command.id).is_some_and(|action| {
             *action == command.action || {
                 let [process, _] = processes();
@@ -56,27 +62,44 @@ impl<E: Example> Sent<E> {
             }
         });
         findings.expect(Rule::Committed, is_wanted, || {
-            format!("{command:?} is executed, and no commit wants it")
+            format!("node 0 sends {action:?} as {id:?}, which no durable commit has asked for")
         });
         if E::is_single(&command.action) {
             let times = self.single.entry(command.id.clone()).or_default();
             *times += 1;
             findings.expect(Rule::Once, *times == 1, || {
-                format!("{command:?} is sent {times} times, to a system that does it each time")
+                let [process, _] = processes();
+                let (restored, _) = restored::<E>(&durable.state, &process);
+                format!(
+                    "node 0 has sent {action:?} as {id:?} {times} times, but it is not \
+                     idempotent. Timeouts and restarts send the actions that `restore` returns, \
+                     here {restored:?}"
+                )
             });
         }
     }
 
     /// Checks an untracked action: it is the next one of the last commit (F21).
-    pub fn untracked(&mut self, untracked: &E::UntrackedAction, findings: &mut Findings) {
+    pub fn untracked(
+        &mut self,
+        untracked: &E::UntrackedAction,
+        commit: u64,
+        findings: &mut Findings,
+    ) {
         let next = self.untracked.pop_front();
         findings.expect(Rule::Untracked, next.as_ref() == Some(untracked), || {
             let next = next.as_ref().map_or("none".to_owned(), |next| format!("{next:?}"));
+            let earlier = self.executed.iter().flatten().find(|(_, action)| action == untracked);
+            let earlier = earlier.map_or(String::new(), |(number, _)| {
+                format!(". It has already executed {untracked:?} for commit {number}")
+            });
             format!(
-                "{untracked:?} is executed, but the next action of the committed transition is \
-                 {next}"
+                "node 0 executes {untracked:?} after commit {commit}, whose next untracked action \
+                 is {next}{earlier}"
             )
         });
+        self.executed.rotate_right(1);
+        self.executed[0] = next.map(|action| (commit, action));
     }
 }
 

@@ -5,6 +5,7 @@ use stormglass_workflow::{Process, SnapshotOf};
 use super::findings::{Findings, Rule};
 use super::trial::{InputOf, Trial, processes};
 use crate::example::Example;
+use crate::print::changes;
 
 /// Checks that the transition of a commit does the same in two different processes (F2).
 pub fn deterministic<E: Example>(
@@ -22,17 +23,32 @@ pub fn deterministic<E: Example>(
         let later =
             Trial::<E>::run(before, input, &Process { wall: second.wall, ..first }, usize::MAX);
         let source = if is_same(&later) { "randomness" } else { "wall clock" };
-        let [one, other] = [&one, &other].map(|trial| {
-            match one.actions == other.actions && one.result == other.result {
-                true => format!("{:?}", trial.state),
-                false => format!("{:?} with {:?}", trial.result, trial.actions),
-            }
-        });
         format!(
-            "the {source} of the process decides whether {input:?} leads to {one} or to {other}"
+            "{input:?} depends on the {source} of the process. Run in two processes on the same \
+             state, {}",
+            difference(&one, &other)
         )
     });
     one
+}
+
+/// The first difference between two runs of a transition.
+fn difference<E: Example>(one: &Trial<E>, other: &Trial<E>) -> String {
+    if one.result != other.result {
+        return format!("it returns {:?} in one and {:?} in the other", one.result, other.result);
+    }
+    match one.tracked().zip(other.tracked()).find(|(one, other)| one != other) {
+        Some((one, other)) if one.action() == other.action() => format!(
+            "it gives the action {:?} the id {:?} in one and the id {:?} in the other",
+            one.action(),
+            one.id(),
+            other.id()
+        ),
+        _ if one.actions != other.actions => {
+            format!("it asks for {:?} in one and {:?} in the other", one.actions, other.actions)
+        }
+        _ => format!("the new states differ in {}", changes::<E>(&one.state, &other.state)),
+    }
 }
 
 /// Checks that a failing transition leaves the state unchanged, also if it fails since there is no

@@ -155,10 +155,26 @@ impl Example for Payments {
             Charged::Examined | Charged::Declined => 0,
         };
         let charged: u64 = ledger.values().map(cents).sum();
-        match charged == money.charged && state.pending.is_empty() {
-            true => Ok(()),
-            false => Err(format!("{charged} cents were charged, and {} paid", money.charged)),
+        if charged == money.charged && state.pending.is_empty() {
+            return Ok(());
         }
+        let mut text = format!(
+            "in cents, the processor (node 1) has booked {charged}, and the accounts (node 0) \
+             have paid {}",
+            money.charged
+        );
+        for receipt in &state.receipts {
+            let (id, asked) = (receipt.id, receipt.payment.cents);
+            let booked = ledger.get(&id).map_or(0, cents);
+            if booked != if receipt.charged { asked } else { 0 } {
+                let status = if receipt.charged { "charged" } else { "declined" };
+                text += &format!("; charge {id} ({status}) asked for {asked}, booked {booked}");
+            }
+        }
+        for id in state.pending.keys() {
+            text += &format!("; charge {id} is still pending");
+        }
+        Err(text)
     }
 
     fn status(state: &State, input: Meets<'_, Self>) -> &'static str {

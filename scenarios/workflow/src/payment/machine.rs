@@ -12,6 +12,7 @@ use stormglass_workflow::{
 use super::flawed;
 use super::processor::Processor;
 use crate::example::bugs;
+use crate::print::debug_fields;
 
 bugs! {
     /// The id of a payment is drawn by chance.
@@ -42,7 +43,7 @@ bugs! {
 pub struct Payments;
 
 /// Accounts and their payments.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 pub struct State {
     /// The cents of each user that are not set aside.
     pub accounts: BTreeMap<u32, u64>,
@@ -54,6 +55,8 @@ pub struct State {
     pub(super) process: Process,
     bug: Option<Bug>,
 }
+
+debug_fields!(State { accounts, pending, receipts, next_id });
 
 /// A payment.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
