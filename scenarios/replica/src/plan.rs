@@ -125,14 +125,23 @@ pub(crate) fn in_words(node: Option<NodeId>) -> String {
     node.map_or("nobody".to_owned(), |node| format!("node {node}"))
 }
 
+/// Describes the entries from `first` up to, but without, `next`.
+pub(crate) fn entries_in_words(first: u64, next: u64) -> String {
+    match next.saturating_sub(first) {
+        0 => format!("no entries (tail {next})"),
+        1 => format!("entry {first}"),
+        _ => format!("entries {first} to {}", next - 1),
+    }
+}
+
 fn describe(machine: &Replica) -> String {
     let (log, epoch) = (machine.log(), machine.epoch());
     let believes = in_words(machine.belief());
-    let (first, next, durable) = (log.first_seq(), log.next_seq(), machine.durable_tail());
-    let asked = machine.outstanding().tokens().len();
+    let entries = entries_in_words(log.first_seq(), log.next_seq());
+    let (durable, asked) = (machine.durable_tail(), machine.outstanding().tokens().len());
     format!(
-        "believes in {believes}, epoch {epoch}, log {first}..{next}, durable up to {durable}, \
-         {asked} unanswered"
+        "believes in {believes}, epoch {epoch}, holds {entries}, durable tail {durable}, \
+         open requests {asked}"
     )
 }
 

@@ -5,6 +5,7 @@ use stormglass_faction::{Conclusion, FactionNode, Message, Record};
 use stormglass_machine::{Effect, NodeId};
 use stormglass_simulator::{Cluster, Property, Verdict, Violation, World};
 
+use super::promise::describe_disk;
 use crate::ghost::{Judged, MOST_NODES};
 
 /// A conclusion never changes while a node is up.
@@ -70,5 +71,6 @@ fn survives<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
         return Ok(());
     }
     let state = view.peer_state().name();
-    Err(format!("node {node} had concluded {binding:?} and is {state} now").into())
+    let disk = describe_disk(node, world);
+    Err(format!("node {node} had concluded {binding:?} and is {state} now; {disk}").into())
 }

@@ -35,7 +35,7 @@ pub fn nobody_left_behind<S: Judged>() -> Property<S> {
         first(world, |node, machine| match machine.view().peer_state() {
             PeerState::Fresh | PeerState::Pinging => true,
             PeerState::Collecting => {
-                countable(world, node) >= machine.config().cluster.required_count()
+                countable(world, node).count() >= machine.config().cluster.required_count()
             }
             PeerState::Bootstrapped | PeerState::TimedOut => false,
         })
@@ -51,26 +51,48 @@ fn first<S: Judged>(
         None => Ok(()),
         Some((node, machine)) => {
             let state = machine.view().peer_state().name();
-            let detail = format!("node {node} is {state} at the end of the recovery phase");
+            let detail = format!("node {node} ends as {state}: {}", lack(world, node));
             Err(Violation::new(detail).because(format!("still {state}")))
         }
     }
 }
 
-/// Number of nodes that a node can count: itself, and all ready members that have it as a member,
+/// Describes the progress that a stuck node lacks.
+fn lack<S: Judged>(world: &World<'_, S>, node: NodeId) -> String {
+    let view = world.machine(node).view();
+    let (counted, required) = (view.collecting_peers(), view.required_count());
+    let uncounted: Vec<PeerId> = countable(world, node)
+        .filter(|other| *other != node)
+        .map(|other| PeerId::from(other.0))
+        .filter(|peer_id| !counted.contains(peer_id))
+        .collect();
+    let own = match view.is_pinging_completed() {
+        true => "it is ready".to_owned(),
+        false => {
+            format!("its own participation is not complete (it knows {:?})", view.pinging_peers())
+        }
+    };
+    let peers = match uncounted.is_empty() {
+        true => "no ready peer is uncounted".to_owned(),
+        false => format!("it has not counted the peers {uncounted:?}, although they are ready"),
+    };
+    format!("{own}; it counts {counted:?} and needs {required}; {peers}")
+}
+
+/// The nodes that a node can count: itself, and all ready members that have it as a member,
 /// since a node does not talk to others.
-fn countable<S: Judged>(world: &World<'_, S>, node: NodeId) -> usize {
+fn countable<S: Judged>(world: &World<'_, S>, node: NodeId) -> impl Iterator<Item = NodeId> {
     let lists = |machine: &FactionNode, other: NodeId| {
         machine.config().cluster.is_member(PeerId::from(other.0))
     };
     let itself = world.machine(node);
-    let counts = |(other, machine): &(NodeId, &FactionNode)| {
+    let counts = move |(other, machine): &(NodeId, &FactionNode)| {
         *other == node
             || machine.view().is_pinging_completed()
                 && lists(itself, *other)
                 && lists(machine, node)
     };
-    world.live().filter(counts).count()
+    world.live().filter(counts).map(|(other, _)| other)
 }
 
 /// Counts the final states.

@@ -89,6 +89,18 @@ pub fn says_ready(record: &Record) -> bool {
     }
 }
 
+/// Describes the last durable record of a node, which decides its state after a restart.
+pub(super) fn describe_disk(node: NodeId, cluster: &Cluster<FactionNode>) -> String {
+    match cluster.records(node).last() {
+        None => "its disk holds no record".to_owned(),
+        Some(Record::Ready { .. }) => "the last durable record on its disk says Ready".to_owned(),
+        Some(Record::Concluded { conclusion, is_pinging_completed, .. }) => {
+            let ready = if *is_pinging_completed { "ready" } else { "not ready" };
+            format!("the last durable record on its disk says Concluded ({conclusion:?}, {ready})")
+        }
+    }
+}
+
 fn durable_conclusion(node: NodeId, cluster: &Cluster<FactionNode>) -> Option<Conclusion> {
     match cluster.records(node).last() {
         Some(Record::Concluded { conclusion, .. }) => Some(*conclusion),
@@ -132,7 +144,10 @@ fn kept<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
     let view = world.machine(node).view();
     ensure(!announced || view.is_pinging_completed(), || {
         let state = view.peer_state().name();
-        format!("node {node} had announced that it is ready, and is {state} now")
+        let disk = describe_disk(node, world);
+        format!(
+            "node {node} had announced that it is ready, and is {state} and not ready now; {disk}"
+        )
     })
 }
 

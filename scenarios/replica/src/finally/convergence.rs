@@ -9,7 +9,7 @@ use stormglass_simulator::{Verdict, Violation, World};
 use super::{is_pressed, participants};
 use crate::Replication;
 use crate::defects::Defect;
-use crate::plan::{LATEST, SETTLED};
+use crate::plan::{LATEST, SETTLED, in_words};
 
 /// Exactly one node leads, and has led since shortly after the faults.
 ///
@@ -35,16 +35,21 @@ pub fn one_leader(world: &World<'_, Replication>) -> Verdict {
             ))
             .because("late"))
         }
-        _ => Err(Violation::new(format!("these lead: {leaders:?}")).because("more than one")),
+        [one, other, ..] => {
+            let count = leaders.len();
+            let detail = format!("node {one} and node {other} both lead ({count} leaders in all)");
+            Err(Violation::new(detail).because("more than one"))
+        }
     }
 }
 
 fn leaderless(world: &World<'_, Replication>) -> Violation {
     let detail = || {
         let states = participants(world).map(|(node, machine)| {
-            format!("{node} is {:?} and believes in {:?}", machine.role(), machine.belief())
+            let belief = in_words(machine.belief());
+            format!("node {node} is {:?} and believes in {belief}", machine.role())
         });
-        format!("nobody leads: {}", states.collect::<Vec<_>>().join(", "))
+        format!("{}; no node leads", states.collect::<Vec<_>>().join(", "))
     };
     let mut worst = None;
     for (_, machine) in participants(world) {
@@ -98,7 +103,7 @@ pub fn caught_up(world: &World<'_, Replication>) -> Verdict {
             continue;
         }
         let violation = Violation::new(format!(
-            "node {node} is at {}, leader {leader} at {}",
+            "node {node} has tail {}, but its leader, node {leader}, has tail {}",
             machine.tail(),
             leading.tail()
         ));

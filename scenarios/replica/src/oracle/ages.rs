@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use stormglass_machine::Time;
-use stormglass_replica::SyncAction;
+use stormglass_replica::{Retention, SyncAction};
 
 use super::handling::Handling;
 use super::step::Step;
@@ -24,6 +24,8 @@ pub struct Ages {
 struct Known {
     since: Time,
     bytes: u64,
+    /// True if the process has read the entry from its disk.
+    recovered: bool,
 }
 
 impl Ages {
@@ -40,6 +42,7 @@ impl Ages {
     fn sweep(&mut self, step: &Step<'_>) {
         let limits = step.machine.config().retention;
         let mut bytes: u64 = self.entries.iter().map(|known| known.bytes).sum();
+        let mut evicted = None;
         while let Some(oldest) = self.entries.front() {
             let exceeds = limits.entries.is_some_and(|most| self.entries.len() > most)
                 || limits.bytes.is_some_and(|most| bytes > most)
@@ -48,19 +51,33 @@ impl Ages {
                 break;
             }
             bytes -= oldest.bytes;
-            self.entries.pop_front();
+            evicted = self.entries.pop_front();
             self.first += 1;
         }
         let first = step.machine.log().first_seq();
         self.findings.expect(Swept, first == self.first, || {
-            let age = self.entries.front().map(|oldest| step.clock.since(oldest.since));
+            let (node, count) = (step.node, self.entries.len());
+            let (action, seq, known, count, bytes) = match (evicted, self.entries.front()) {
+                (Some(known), _) if first < self.first => {
+                    ("keeps", self.first - 1, known, count + 1, bytes + known.bytes)
+                }
+                (_, Some(known)) if first > self.first => {
+                    ("evicts", self.first, *known, count, bytes)
+                }
+                _ => {
+                    return format!(
+                        "after a sweep the log of node {node} begins at {first}, not {}",
+                        self.first
+                    );
+                }
+            };
+            let origin = if known.recovered { "recovered at a restart" } else { "received" };
             format!(
-                "a sweep of node {} at {} keeps the entries from {first} on, not from {}, which \
-                 is {:?} old; the limits are {limits:?}",
-                step.node,
+                "node {node} {action} entry {seq}, {origin} {:?} ago (its clock reads {}); from \
+                 there on it held {count} entries, {bytes} bytes; limits: {}",
+                step.clock.since(known.since),
                 step.clock,
-                self.first,
-                age.unwrap_or_default()
+                describe(limits)
             )
         });
     }
@@ -92,7 +109,17 @@ impl Ages {
         let next = self.first + self.entries.len() as u64;
         self.entries.extend(log.entries_from(next).map(|entry| {
             let bytes = entry.bytes.len() as u64;
-            Known { since: step.clock, bytes }
+            Known { since: step.clock, bytes, recovered: step.handling == Handling::Start }
         }));
     }
+}
+
+fn describe(limits: Retention) -> String {
+    let all = [
+        limits.age.map(|most| format!("age {most:?}")),
+        limits.entries.map(|most| format!("{most} entries")),
+        limits.bytes.map(|most| format!("{most} bytes")),
+    ];
+    let set: Vec<String> = all.into_iter().flatten().collect();
+    if set.is_empty() { "none".to_owned() } else { set.join(", ") }
 }

@@ -12,6 +12,7 @@ use stormglass_replica::{
 use super::budget::Budget;
 use super::handling::{Handling, Heard};
 use super::step::Step;
+use crate::plan::entries_in_words;
 use stormglass_simulator::Findings;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -140,7 +141,8 @@ impl Answers {
             _ => Rule::Budget,
         };
         self.findings.expect(rule, admitted || step.before.role != Role::Leader, || {
-            format!("node {} sends {} bytes it has no budget for", step.node, slice.cost)
+            let budget = self.budget.describe(question.class, self.budget.bytes());
+            format!("node {} sends {} bytes that it must refuse: {budget}", step.node, slice.cost)
         });
         slice.cost
     }
@@ -160,15 +162,7 @@ impl Answers {
                 };
                 let nothing = question.since < log.next_seq() && log.is_empty();
                 self.findings.expect(Rule::Refusal, nothing && nack.floor == floor, || {
-                    format!(
-                        "node {} holds the entries {}..{}, refuses to send entry {}, and says that its \
-                         log begins at {}",
-                        step.node,
-                        log.first_seq(),
-                        log.next_seq(),
-                        question.since,
-                        nack.floor
-                    )
+                    wrong_refusal(step, question.since, nack.floor, floor)
                 });
             }
             NackCode::PrefixMismatch => {
@@ -187,12 +181,38 @@ impl Answers {
                 let cost = slice(step.machine, question).cost;
                 let admitted = self.budget.admit(question.class, cost, step.clock);
                 self.findings.expect(Rule::Budget, !admitted, || {
-                    format!("node {} refuses {cost} bytes of class {:?} for lack of budget, although it has \
-                 to admit them; {} bytes are available", step.node, question.class, step.machine.budget().available())
+                    let available = step.machine.budget().available();
+                    let budget = self.budget.describe(question.class, available);
+                    format!(
+                        "node {} refuses a response of {cost} bytes that it must admit: {budget}",
+                        step.node
+                    )
                 });
             }
             NackCode::NotLeader | NackCode::ChannelClosed => {}
         }
+    }
+}
+
+/// Describes a wrong `BadRange` refusal of the entries from `since` on.
+fn wrong_refusal(step: &Step<'_>, since: u64, said: u64, floor: u64) -> String {
+    let (node, log, config) = (step.node, step.machine.log(), step.machine.config());
+    let held = entries_in_words(log.first_seq(), log.next_seq());
+    match log.get(since) {
+        Some(entry) => format!(
+            "node {node} refuses entry {since} as out of range, but holds it; the entry has {} \
+             bytes, and the limit for an append is {} bytes, so that it fits a response of {}",
+            entry.bytes.len(),
+            config.entry_bytes_max(),
+            config.response_bytes_max
+        ),
+        None if said != floor => format!(
+            "node {node} refuses entry {since} and says that its log begins at {said} instead of \
+             {floor}; it holds {held}"
+        ),
+        None => format!(
+            "node {node} refuses the entries from {since} on instead of responding; it holds {held}"
+        ),
     }
 }
 

@@ -33,6 +33,21 @@ impl Budget {
         (self.level / NANOS) as u64
     }
 
+    /// Describes the budget with `available` bytes left, and the limit of a class.
+    pub(super) fn describe(&self, class: BandwidthClass, available: u64) -> String {
+        let most = match class {
+            BandwidthClass::Foreground => self.rate,
+            BandwidthClass::Background => self.background / NANOS,
+            BandwidthClass::Realtime => self.rate / 2,
+        };
+        let full = if u128::from(available) == self.rate { " (full)" } else { "" };
+        format!(
+            "the share of class {class:?} is {most} bytes, and the budget holds {available} of \
+             {} bytes{full}",
+            self.rate
+        )
+    }
+
     /// Takes this many bytes out of the budget. False if they are not available.
     pub fn admit(&mut self, class: BandwidthClass, bytes: u64, now: Time) -> bool {
         let full = self.rate * NANOS;

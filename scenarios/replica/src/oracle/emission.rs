@@ -59,9 +59,11 @@ impl Emission {
                     let truth = heartbeat.role == role && heartbeat.tail == step.machine.tail();
                     self.findings.expect(Rule::Truthful, truth, || {
                         format!(
-                            "node {}, {role:?} with tail {}, says {heartbeat:?}",
+                            "node {} is {role:?} with tail {}, but its heartbeat says {:?} with tail {}",
                             step.node,
-                            step.machine.tail()
+                            step.machine.tail(),
+                            heartbeat.role,
+                            heartbeat.tail
                         )
                     });
                 }
@@ -70,9 +72,10 @@ impl Emission {
                         step.machine.belief() == Some(*to) && step.machine.role() == Role::Replica;
                     self.findings.expect(Rule::Asks, asks, || {
                         format!(
-                            "node {} asks {to} and believes in {:?}",
+                            "node {} asks node {to} for entries while it is {:?} and believes in {}",
                             step.node,
-                            step.machine.belief()
+                            step.machine.role(),
+                            crate::plan::in_words(step.machine.belief())
                         )
                     });
                 }
@@ -97,8 +100,13 @@ impl Emission {
             let quiet = matches!(step.before.role, Role::Idle | Role::Candidate);
             let rule = if quiet && led == 0 { Rule::Silent } else { Rule::Once };
             self.findings.expect(rule, said == wanted && led < 2, || {
-                let said = said + led;
-                format!("node {} says {said} times to node {node} that it is there", step.node)
+                let (kind, sent, wanted) =
+                    if led > 1 { ("new leader's", led, 1) } else { ("periodic", said, wanted) };
+                format!(
+                    "node {} sends {sent} {kind} heartbeats to node {node} in one step ({}, as \
+                     {:?}), instead of {wanted}",
+                    step.node, step.handling, step.before.role
+                )
             });
             self.findings.expect(Rule::Announces, (led > 0) == (announces && peer), || {
                 format!("node {} leads, and says so {led} times to node {node}", step.node)

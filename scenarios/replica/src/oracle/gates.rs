@@ -38,6 +38,8 @@ struct Token {
 #[derive(Clone, Debug, Default)]
 pub struct Gates {
     tokens: Vec<Token>,
+    /// The request that was answered last, and the time of the answer.
+    used: Option<(Token, Time)>,
     /// Number of responses in the recovery phase for which there was no room.
     pub pressed_in_calm: u64,
     pub gaps: u64,
@@ -49,6 +51,7 @@ pub struct Gates {
 impl Gates {
     /// Resets the state of a process that starts.
     pub fn reset(&mut self) {
+        self.used = None;
         self.tokens.clear();
     }
 
@@ -69,10 +72,10 @@ impl Gates {
 
     fn use_up(&mut self, leader: NodeId, request_id: u64, clock: Time) -> bool {
         let known = |token: &Token| token.leader == leader && token.request_id == request_id;
-        match self.tokens.iter().position(known) {
-            Some(position) => self.tokens.remove(position).is_live(clock),
-            None => false,
-        }
+        let Some(position) = self.tokens.iter().position(known) else { return false };
+        let token = self.tokens.remove(position);
+        self.used = Some((token, clock));
+        token.is_live(clock)
     }
 
     pub fn step(&mut self, step: &Step<'_>, live: bool, calm: bool) {
@@ -114,24 +117,31 @@ impl Gates {
                     | SyncAction::Truncated { .. }
             )
         });
-        let detail = || {
-            format!(
-                "node {} takes {} for the leader, and acts on the answer to {} request: {:?}",
-                step.node,
-                crate::plan::in_words(step.before.belief),
-                if live { "an open" } else { "an answered, expired or unknown" },
-                step.handling
-            )
-        };
+        let (node, answer) = (step.node, step.handling);
         let believed = step.before.belief == Some(from);
-        self.findings.expect(Rule::Believed, !acted || believed, detail);
-        self.findings.expect(Rule::Asked, !acted || live || !believed, detail);
+        self.findings.expect(Rule::Believed, !acted || believed, || {
+            let leader = crate::plan::in_words(step.before.belief);
+            format!("node {node} acts on {answer}, but believes in {leader}")
+        });
+        self.findings.expect(Rule::Asked, !acted || live || !believed, || {
+            let request = match self.used.filter(|(token, _)| token.is_answered_by(answer)) {
+                Some((token, at)) if token.is_live(at) => {
+                    format!("was already answered {:?} ago", step.clock.since(at))
+                }
+                Some((token, _)) => format!(
+                    "is {:?} old, and expired after {REQUEST_LIFETIME:?}",
+                    step.clock.since(token.at)
+                ),
+                None => "is not open: it was answered, abandoned or never sent".to_owned(),
+            };
+            format!("node {node} acts on {answer}, but the request with that id {request}")
+        });
     }
 
     fn tail(&mut self, step: &Step<'_>, right: bool, wanted: u64) {
         self.findings.expect(Rule::Growth, right, || {
             format!(
-                "node {} went from {} to {}, not to {wanted}, by {:?}",
+                "the tail of node {} goes from {} to {} instead of {wanted} after {}",
                 step.node,
                 step.before.tail,
                 step.machine.tail(),
@@ -161,9 +171,7 @@ impl Gates {
             });
         }
         let there = !gap || step.machine.tail() >= first;
-        self.findings.expect(Rule::Skip, there, || {
-            format!("node {} stays at {} before a gap", step.node, before.tail)
-        });
+        self.findings.expect(Rule::Skip, there, || wrong_skip(step, first, first));
         if !there {
             return;
         }
@@ -194,9 +202,8 @@ impl Gates {
                 self.bad_ranges += 1;
                 let target = if floor > 0 { floor } else { since.saturating_add(1) };
                 let wanted = if can_skip(step) { before.tail.max(target) } else { before.tail };
-                self.findings.expect(Rule::Skip, tail == wanted, || {
-                    format!("node {} skipped to {tail}, not to {wanted}", step.node)
-                });
+                self.findings
+                    .expect(Rule::Skip, tail == wanted, || wrong_skip(step, floor, wanted));
             }
             NackCode::PrefixMismatch
                 if gate && mended && before.role == Role::Replica && since == before.tail =>
@@ -240,9 +247,33 @@ impl Gates {
 }
 
 impl Token {
+    fn is_answered_by(&self, answer: Handling) -> bool {
+        matches!(
+            answer,
+            Handling::Message(from, Heard::Response { request_id, .. } | Heard::Nack { request_id, .. })
+                if from == self.leader && request_id == self.request_id
+        )
+    }
+
     fn is_live(&self, clock: Time) -> bool {
         clock.since(self.at) < REQUEST_LIFETIME
     }
+}
+
+/// Describes a wrong tail after the leader has said that its log begins at `floor`.
+fn wrong_skip(step: &Step<'_>, floor: u64, wanted: u64) -> String {
+    let storage = match step.machine.config().storage {
+        Storage::Heap => "in memory",
+        Storage::Persistent => "on disk",
+    };
+    format!(
+        "node {} (log {storage}, tail {}) learns by {} that the leader's log begins at {floor}; \
+         its tail is now {} instead of {wanted}",
+        step.node,
+        step.before.tail,
+        step.handling,
+        step.machine.tail()
+    )
 }
 
 fn can_skip(step: &Step<'_>) -> bool {

@@ -2,6 +2,7 @@
 //! independent model of the lanes, so that every oracle knows the subject of a step.
 
 use std::collections::VecDeque;
+use std::fmt;
 
 use stormglass_machine::{Effect, Input, NodeId, RequestId};
 use stormglass_replica::{
@@ -9,6 +10,7 @@ use stormglass_replica::{
     SyncRequest, SyncResponse, Timer,
 };
 
+use crate::plan::entries_in_words;
 use stormglass_simulator::Findings;
 
 /// The subject of a step.
@@ -36,6 +38,36 @@ pub enum Handling {
     Shutdown,
     /// The channel is closed at once, because the lane was full.
     ShutdownAtOnce,
+}
+
+impl fmt::Display for Handling {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Handling::Nothing => f.write_str("a step that handles nothing"),
+            Handling::Start => f.write_str("its start"),
+            Handling::Tick => f.write_str("a tick"),
+            Handling::Select => f.write_str("its selection"),
+            Handling::Message(from, Heard::Heartbeat { role, .. }) => {
+                write!(f, "a {role:?} heartbeat from node {from}")
+            }
+            Handling::Message(from, Heard::Request { since, .. }) => {
+                write!(f, "a request for entry {since} from node {from}")
+            }
+            Handling::Message(from, Heard::Response { first, count, .. }) => {
+                let entries = entries_in_words(*first, first.saturating_add(*count));
+                write!(f, "a response with {entries} from node {from}")
+            }
+            Handling::Message(from, Heard::Nack { code, .. }) => {
+                write!(f, "a {code:?} refusal from node {from}")
+            }
+            Handling::Append => f.write_str("an append"),
+            Handling::Transition(role, signal) => write!(f, "an order to be {role:?} ({signal:?})"),
+            Handling::Sweep => f.write_str("a sweep"),
+            Handling::FailTagCalls => f.write_str("an order to fail tag calls"),
+            Handling::Shutdown => f.write_str("a shutdown from its lane"),
+            Handling::ShutdownAtOnce => f.write_str("a shutdown that found its lane full"),
+        }
+    }
 }
 
 /// A message, without its payloads.

@@ -10,6 +10,7 @@ use stormglass_replica::{NackCode, Role, Signal, Stamp};
 
 use super::handling::{Handling, Heard};
 use super::step::Step;
+use super::tags::calls_in_words;
 use crate::plan::in_words;
 use stormglass_simulator::Findings;
 
@@ -50,6 +51,8 @@ pub enum Rule {
 pub struct Knowledge {
     peers: Vec<Option<Peer>>,
     waiting_since: Time,
+    /// The time of the last change of the role.
+    role_since: Time,
     pub findings: Findings<Rule>,
 }
 
@@ -98,17 +101,22 @@ impl Knowledge {
         if cleared || became_replica || tried {
             self.waiting_since = step.clock;
         }
+        if step.before.role != step.machine.role() {
+            self.role_since = step.clock;
+        }
     }
 
     fn belief(&mut self, step: &Step<'_>, wanted: Option<NodeId>, rule: Rule) {
         let belief = step.machine.belief();
         self.findings.expect(rule, belief == wanted, || {
-            let [before, belief, wanted] = [step.before.belief, belief, wanted].map(in_words);
-            format!(
-                "node {} took {before} for the leader, and now takes {belief} instead of \
-                 {wanted}, after {:?}",
-                step.node, step.handling
-            )
+            let mut text = format!("{} after {}", wrong_belief(step, wanted), step.handling);
+            if step.before.role != step.machine.role() {
+                text += &format!(" that makes it {:?}", step.machine.role());
+            }
+            if !step.machine.trace().tag_calls.is_empty() {
+                text += &format!("; {}", calls_in_words(step));
+            }
+            text
         });
     }
 
@@ -131,10 +139,19 @@ impl Knowledge {
         });
         let believed = step.before.belief;
         if role == Role::Leader {
-            let known = believed.and_then(|node| Some((node, self.peer(node)?)));
+            let known = believed.and_then(|node| Some((node, *self.peer(node)?)));
             let moves = known
-                .is_none_or(|(node, known)| stand(step, from, &peer) > stand(step, node, known));
-            self.belief(step, if moves { Some(from) } else { believed }, Rule::Moves);
+                .is_none_or(|(node, known)| stand(step, from, &peer) > stand(step, node, &known));
+            let wanted = if moves { Some(from) } else { believed };
+            self.findings.expect(Rule::Moves, step.machine.belief() == wanted, || {
+                let reason = match known {
+                    Some((node, known)) if node != from => {
+                        compare_leaders(step, (from, &peer), (node, &known))
+                    }
+                    _ => "it knows no other leader".to_owned(),
+                };
+                format!("{} after {}: {reason}", wrong_belief(step, wanted), step.handling)
+            });
             self.way(step, from, &peer);
         } else {
             let revoked = step.intended().revoke_demoted_leader && believed == Some(from);
@@ -160,15 +177,9 @@ impl Knowledge {
         let makes_way = step.machine.role() == Role::Replica;
         let rule = if higher { Rule::MakesWay } else { Rule::StandsFirm };
         self.findings.expect(rule, higher == makes_way, || {
-            let [own, other] = [&own, peer].map(|one| {
-                format!("epoch {}, tail {}, {} when elected", one.epoch, one.tail, one.elected_at)
-            });
             let action = if makes_way { "steps down" } else { "still leads" };
-            format!(
-                "leader {} ({own}) hears leader {from} ({other}), and {action}; a tie goes to \
-                 the lower id",
-                step.node
-            )
+            let reason = compare_leaders(step, (step.node, &own), (from, peer));
+            format!("node {} {action} after {}: {reason}", step.node, step.handling)
         });
     }
 
@@ -207,15 +218,10 @@ impl Knowledge {
             _ => None,
         });
         let wanted = election.filter(|election| *election != Election::Nobody);
-        self.findings.expect(Rule::Winner, seen == wanted, || {
-            let [seen, wanted] = [seen, wanted].map(|result| match result {
-                Some(Election::Won) => "won",
-                Some(Election::Lost) => "lost",
-                Some(Election::Nobody) | None => "not held",
-            });
-            let (node, candidates) = (step.node, describe(step, &self.peers, silence));
-            format!("the election of node {node} is {seen}, not {wanted}, among {candidates}")
-        });
+        if seen != wanted {
+            let text = self.wrong_election(step, silence, seen, wanted);
+            self.findings.expect(Rule::Winner, false, || text);
+        }
         let ended = wanted.is_some();
         self.belief(step, step.before.belief.filter(|_| !ended), Rule::Election);
     }
@@ -225,30 +231,89 @@ impl Knowledge {
     }
 
     fn election(&self, step: &Step<'_>, silence: Duration) -> Election {
-        let mut best: Option<Rank> = None;
-        for member in step.members().iter().copied() {
-            let own = member == step.node;
-            if !own && !self.is_healthy(member, step.clock, silence) {
-                continue;
-            }
-            let (epoch, tail, distance) = match self.peer(member).filter(|_| !own) {
-                Some(peer) => (peer.last.epoch, peer.tail, peer.distance),
-                None => (step.before.last.epoch, step.before.tail, Duration::ZERO),
-            };
-            let key = match step.intended().tail_aware_election {
-                true => (Reverse((epoch, tail)), Duration::ZERO, member),
-                false => (Reverse((0, 0)), distance, member),
-            };
-            if best.is_none_or(|best| key < best) {
-                best = Some(key);
-            }
-        }
-        match best {
+        match self.ranks(step, silence).min() {
             Some((.., winner)) if winner == step.node => Election::Won,
             Some(_) => Election::Lost,
             None => Election::Nobody,
         }
     }
+
+    /// The ranks of the members that a node may elect.
+    fn ranks(&self, step: &Step<'_>, silence: Duration) -> impl Iterator<Item = Rank> {
+        let eligible = move |member: &NodeId| {
+            *member == step.node || self.is_healthy(*member, step.clock, silence)
+        };
+        step.members().iter().copied().filter(eligible).map(|member| {
+            let (epoch, tail, distance) = self.standing(step, member);
+            match step.intended().tail_aware_election {
+                true => (Reverse((epoch, tail)), Duration::ZERO, member),
+                false => (Reverse((0, 0)), distance, member),
+            }
+        })
+    }
+
+    /// The epoch of a member's last entry, its tail and its distance.
+    fn standing(&self, step: &Step<'_>, member: NodeId) -> (u64, u64, Duration) {
+        match self.peer(member).filter(|_| member != step.node) {
+            Some(peer) => (peer.last.epoch, peer.tail, peer.distance),
+            None => (step.before.last.epoch, step.before.tail, Duration::ZERO),
+        }
+    }
+
+    /// Describes a wrong election: the expected winner, against the node itself or the runner-up.
+    #[cold]
+    fn wrong_election(
+        &self,
+        step: &Step<'_>,
+        silence: Duration,
+        seen: Option<Election>,
+        wanted: Option<Election>,
+    ) -> String {
+        let node = step.node;
+        let actual = match seen {
+            Some(Election::Won) => format!("node {node} elects itself"),
+            Some(_) => format!("node {node} concedes its election"),
+            None if step.before.role == Role::Candidate => format!(
+                "node {node} has been Candidate for {:.1?}, and its tick holds no election",
+                step.clock.since(self.role_since)
+            ),
+            None => format!("node {node} misses its leader, and its tick holds no election"),
+        };
+        let mut ranks: Vec<Rank> = self.ranks(step, silence).collect();
+        ranks.sort_unstable();
+        let Some(best) = ranks.first().filter(|_| wanted.is_some()) else {
+            return format!("{actual}, but no election is due, or no member is eligible");
+        };
+        let describe = |member: NodeId| {
+            let (epoch, tail, distance) = self.standing(step, member);
+            match member == node {
+                true => format!("itself (log epoch {epoch}, tail {tail}, no distance)"),
+                false => {
+                    format!("node {member} (log epoch {epoch}, tail {tail}, {distance:.1?} away)")
+                }
+            }
+        };
+        let winner = describe(best.2);
+        let rival = ranks[1..].iter().find(|rank| rank.2 == node).or(ranks.get(1));
+        let Some(rival) = rival.filter(|_| seen.is_some()) else {
+            return format!("{actual}; it should elect {winner}");
+        };
+        let criterion = match step.intended().tail_aware_election {
+            true if best.0 == rival.0 => "the logs tie, so the lower id wins",
+            true => "the higher log epoch wins, then the higher tail",
+            false => "the shorter distance wins, then the lower id",
+        };
+        format!("{actual}, but {winner} beats {}: {criterion}", describe(rival.2))
+    }
+}
+
+fn wrong_belief(step: &Step<'_>, wanted: Option<NodeId>) -> String {
+    let (before, belief) = (step.before.belief, step.machine.belief());
+    let change = match before == belief {
+        true => "still believes in".to_owned(),
+        false => format!("moves its belief from {} to", in_words(before)),
+    };
+    format!("node {} {change} {} instead of {}", step.node, in_words(belief), in_words(wanted))
 }
 
 /// The rank of a leader: by its epoch and its tail at the election, or by its current tail. A lower
@@ -260,15 +325,21 @@ fn stand(step: &Step<'_>, node: NodeId, peer: &Peer) -> (u64, u64, Reverse<NodeI
     }
 }
 
-/// Describes the members that a node may elect.
-fn describe(step: &Step<'_>, peers: &[Option<Peer>], silence: Duration) -> String {
-    let mut all = vec![format!("itself (tail {})", step.before.tail)];
-    for (node, peer) in peers.iter().enumerate() {
-        if let Some(Peer { at, tail, distance, .. }) = peer
-            && step.clock.since(*at) < silence
-        {
-            all.push(format!("node {node} (tail {tail}, distance {distance:?})"));
-        }
-    }
-    all.join(", ")
+/// Says which of two leaders ranks higher, and by which criterion.
+fn compare_leaders(step: &Step<'_>, one: (NodeId, &Peer), other: (NodeId, &Peer)) -> String {
+    let rank = |(node, peer): (NodeId, &Peer)| stand(step, node, peer);
+    let (high, low) = if rank(one) > rank(other) { (one, other) } else { (other, one) };
+    let criterion = if rank(high).0 != rank(low).0 {
+        "by its higher epoch"
+    } else if rank(high).1 == rank(low).1 {
+        "in a tie, by its lower id"
+    } else if step.intended().epoch_order {
+        "by its higher tail when elected"
+    } else {
+        "by its higher tail"
+    };
+    let [high, low] = [high, low].map(|(node, Peer { epoch, tail, elected_at, .. })| {
+        format!("node {node} (epoch {epoch}, tail {tail}, {elected_at} when elected)")
+    });
+    format!("{high} outranks {low} {criterion}")
 }

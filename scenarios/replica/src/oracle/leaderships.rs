@@ -44,9 +44,12 @@ impl Leaderships {
         let known = self.announced.iter().find(|known| (known.0, known.1) == (node, epoch));
         match known {
             Some((_, _, before)) if *before == since => {}
-            Some(_) if self.ambiguous.is_none() => {
-                self.ambiguous =
-                    Some(format!("node {node} leads in epoch {epoch}, as it has done before"));
+            Some((_, _, before)) if self.ambiguous.is_none() => {
+                self.ambiguous = Some(format!(
+                    "node {node} announces epoch {epoch} for two leaderships, won {:.1?} apart: \
+                     its second win did not begin a new epoch, so peers cannot rank them by epoch",
+                    since.since(*before)
+                ));
             }
             Some(_) => {}
             None => self.announced.push((node, epoch, since)),

@@ -8,6 +8,7 @@ use stormglass_replica::{Record, Replica, Storage, SyncAction};
 
 use super::history::{History, digest};
 use super::step::Step;
+use crate::plan::entries_in_words;
 use stormglass_simulator::Findings;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,10 +84,10 @@ impl Shadow {
         let same = log.next_seq() == tail && log.first_seq() == first;
         self.findings.expect(Rule::Recovered, same, || {
             format!(
-                "node {} comes up with {}..{}; its disk had {first}..{tail}",
+                "node {} starts with {}, but its disk holds {}",
                 machine.config().node,
-                log.first_seq(),
-                log.next_seq()
+                entries_in_words(log.first_seq(), log.next_seq()),
+                entries_in_words(first, tail)
             )
         });
         self.compare(machine, history);
@@ -161,11 +162,16 @@ impl Shadow {
             let heap = step.machine.config().storage == Storage::Heap;
             let same = heap || image.first == first && image.digests == self.digests;
             self.findings.expect(Rule::Recovered, same, || {
+                let fault = if image.tail() < tail {
+                    format!("ends {} before the tail of its log", tail - image.tail())
+                } else {
+                    "differs from its log".to_owned()
+                };
                 format!(
-                    "a checkpoint of node {} has {}..{}, and its log is {first}..{tail}",
+                    "node {} writes a checkpoint that {fault}: the checkpoint has {}, the log has {}",
                     step.node,
-                    image.first,
-                    image.tail()
+                    entries_in_words(image.first, image.tail()),
+                    entries_in_words(first, tail)
                 )
             });
         }

@@ -1,6 +1,6 @@
 //! The tag exists exactly while the node is not idle, unless calls to the sink fail.
 
-use stormglass_replica::{CoordinatorError, Role};
+use stormglass_replica::{CoordinatorError, Role, TagCall};
 
 use super::handling::Handling;
 use super::step::Step;
@@ -23,6 +23,8 @@ pub enum Rule {
 pub struct Tag {
     /// True if the last call has failed.
     pub failed: bool,
+    /// The last call of this process, and whether it succeeded.
+    last_call: Option<(TagCall, bool)>,
     pub findings: Findings<Rule>,
 }
 
@@ -30,15 +32,22 @@ impl Tag {
     /// Resets the state of a process that starts.
     pub fn reset(&mut self) {
         self.failed = false;
+        self.last_call = None;
     }
 
     pub fn step(&mut self, step: &Step<'_>) {
         let machine = step.machine;
         let trace = machine.trace();
-        if let Some((_, succeeded)) = trace.tag_calls.last() {
+        if let Some(&(call, succeeded)) = trace.tag_calls.last() {
+            self.last_call = Some((call, succeeded));
             self.failed = !succeeded;
             self.counted(step);
         }
+        let last_call = self.last_call;
+        let calls = || match last_call.filter(|_| trace.tag_calls.is_empty()) {
+            Some(call) => format!("{}; before that, {}", calls_in_words(step), call_in_words(call)),
+            None => calls_in_words(step),
+        };
         let announced = machine.tag().announced();
         let idle = machine.role() == Role::Idle;
         let closes = matches!(step.handling, Handling::Shutdown | Handling::ShutdownAtOnce);
@@ -51,22 +60,24 @@ impl Tag {
                 let gone = idle && (announced.is_none() || self.failed);
                 self.findings.expect(Rule::Closed, gone && machine.is_closed(), || {
                     format!(
-                        "node {} is {:?} after {:?}, and announces {}",
+                        "node {} is {:?} and announces {} after {}; {}",
                         step.node,
                         machine.role(),
+                        describe(announced),
                         step.handling,
-                        describe(announced)
+                        calls()
                     )
                 });
             }
         }
         self.findings.expect(Rule::Right, self.failed || idle == announced.is_none(), || {
             format!(
-                "node {} goes from {:?} to {:?}, and announces {}",
+                "node {} goes from {:?} to {:?}, and announces {}; {}",
                 step.node,
                 step.before.role,
                 machine.role(),
-                describe(announced)
+                describe(announced),
+                calls()
             )
         });
         if step.handling == Handling::Tick && step.intended().tag_refresh {
@@ -74,12 +85,11 @@ impl Tag {
             let wanted = (!idle).then(|| machine.advertised_tail());
             self.findings.expect(Rule::Mended, tried || announced == wanted, || {
                 format!(
-                    "node {} announces {} instead of {}, and its tick makes {} calls to the tag \
-                 sink",
+                    "node {} announces {} instead of {} after a tick; {}",
                     step.node,
                     describe(announced),
                     describe(wanted),
-                    trace.tag_calls.len()
+                    calls()
                 )
             });
             self.failed = tried;
@@ -99,6 +109,23 @@ impl Tag {
     }
 }
 
+/// Describes the calls to the tag sink in a step, with their results.
+pub(super) fn calls_in_words(step: &Step<'_>) -> String {
+    let calls: Vec<_> = step.machine.trace().tag_calls.iter().copied().map(call_in_words).collect();
+    match calls.is_empty() {
+        true => "this step makes no tag call".to_owned(),
+        false => format!("in this step {}", calls.join(", ")),
+    }
+}
+
+fn call_in_words((call, succeeded): (TagCall, bool)) -> String {
+    let result = if succeeded { "succeeded" } else { "failed" };
+    match call {
+        TagCall::Announce { tail } => format!("its tag call to announce tail {tail} {result}"),
+        TagCall::Withdraw => format!("its tag call to withdraw {result}"),
+    }
+}
+
 fn describe(tag: Option<u64>) -> String {
-    tag.map_or("no tag".to_owned(), |tail| format!("a tag with the tail {tail}"))
+    tag.map_or("no tag".to_owned(), |tail| format!("a tag with tail {tail}"))
 }
