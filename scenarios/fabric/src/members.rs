@@ -36,3 +36,13 @@ pub fn member(node: NodeId) -> MemberId {
 pub fn node_of(member: MemberId) -> Option<NodeId> {
     all().iter().position(|(_, id)| *id == member).map(|index| NodeId(index as u32))
 }
+
+/// Names a member by its node.
+pub fn name(member: MemberId) -> String {
+    node_of(member).map_or_else(|| format!("member {member:?}"), |node| format!("node {node}"))
+}
+
+/// The numbers of the members' nodes.
+pub fn numbers<'a>(members: impl IntoIterator<Item = &'a MemberId>) -> Vec<u32> {
+    members.into_iter().filter_map(|member| Some(node_of(*member)?.0)).collect()
+}

@@ -46,7 +46,7 @@ impl Ghost {
         let blocks = ledger.chain().blocks();
         let known = self.node(node).chain.len();
         for block in blocks.get(known..).into_iter().flatten() {
-            self.appended(node, block);
+            self.appended(machine, node, block);
         }
     }
 
@@ -59,14 +59,27 @@ impl Ghost {
         });
     }
 
-    fn appended(&mut self, node: NodeId, block: &Block) {
+    fn appended(&mut self, machine: &FabricNode, node: NodeId, block: &Block) {
         self.tally.blocks += 1;
         let memory = &self.nodes[node.index()];
         let (previous, is_spoiled) =
             (memory.chain.last().copied().unwrap_or(NOTHING), memory.is_spoiled);
         let index = block.raft_log_index;
-        self.ensure(is_spoiled || block.prev_hash == previous.hash, Judge::ChainGrows, || {
-            format!("the block for {index} on node {node} does not follow the last one")
+        let follows = is_spoiled || block.prev_hash == previous.hash;
+        self.findings.expect(Judge::ChainGrows, follows, || {
+            let parent = match memory.chain.iter().position(|link| link.hash == block.prev_hash) {
+                Some(at) => format!("block {}", at + 1),
+                None if block.prev_hash == BlockHash::NONE => {
+                    "block 0 (the empty chain)".to_owned()
+                }
+                None => "an unknown block".to_owned(),
+            };
+            format!(
+                "node {node} appends a block for entry {index} whose parent is {parent}, not its \
+                 last block {}; its chain is sealed up to block {}",
+                memory.chain.len(),
+                machine.ledger().seals().sealed().length
+            )
         });
         let exact = is_spoiled || self.is_exact(block, previous.index);
         self.ensure(exact, Judge::ChainExact, || {

@@ -8,8 +8,18 @@ use stormglass_simulator::Cluster;
 
 use super::ghost::Ghost;
 use super::judge::Judge;
+use super::model::describe_payload;
 
 type Written = Record<Proposal, RoleResponse>;
+
+/// A log entry as it was first written.
+#[derive(Clone, Debug)]
+pub struct FirstWrite {
+    node: NodeId,
+    /// The term of its predecessor, if known.
+    before: Option<u64>,
+    payload: Payload<Proposal>,
+}
 
 impl Ghost {
     /// Records what a node writes to its log.
@@ -38,15 +48,29 @@ impl Ghost {
         entries: &[Entry<Proposal>],
     ) {
         for (index, entry) in (first..).zip(entries) {
-            let written = || (before, entry.payload.clone());
+            let written = || FirstWrite { node, before, payload: entry.payload.clone() };
             let known = self.written.entry((index, entry.term)).or_insert_with(written);
-            let is_behind_same = known.0.zip(before).is_none_or(|(known, own)| known == own);
-            let is_same = is_behind_same && known.1 == entry.payload;
-            known.0 = known.0.or(before);
-            self.ensure(is_same, Judge::LogsMatch, || {
-                let term = entry.term;
-                format!("node {node} has another entry of term {term} at {index}, or before it")
+            let conflict = known.before.zip(before).filter(|(known, own)| known != own);
+            let is_same = conflict.is_none() && known.payload == entry.payload;
+            self.findings.expect(Judge::LogsMatch, is_same, || {
+                let (term, other) = (entry.term, known.node);
+                match conflict {
+                    Some((theirs, own)) => format!(
+                        "node {node} appends entry {index} of term {term} after its entry {0} of \
+                         term {own}, but node {other} wrote it after entry {0} of term {theirs}",
+                        index - 1
+                    ),
+                    None => format!(
+                        "node {node} writes {} as entry {index} of term {term}, but node {other} \
+                         wrote another one: {}",
+                        describe_payload(&entry.payload),
+                        describe_payload(&known.payload)
+                    ),
+                }
             });
+            if known.before.is_none() {
+                (known.node, known.before) = (node, before);
+            }
             before = Some(entry.term);
         }
     }
@@ -68,11 +92,28 @@ impl Ghost {
         let mut machine = RoleMachine::default();
         let difference = match machine.restore(&snapshot.data) {
             Ok(()) => model.difference(machine.shape()),
-            Err(_) => Some(format!("{} bytes that cannot be read", snapshot.data.len())),
+            Err(_) => Some(format!(
+                "{} bytes and cannot be restored; it should have {}",
+                snapshot.data.len(),
+                model.contents()
+            )),
         };
-        self.ensure(difference.is_none(), Judge::SnapshotWhole, || {
-            format!("the snapshot of node {node} at {index} has {}", difference.unwrap_or_default())
+        let installed = &mut self.nodes[node.index()].process.installed;
+        self.findings.expect(Judge::SnapshotWhole, difference.is_none(), || {
+            let earlier = installed.and_then(|at| Some((at, &self.models.get(at as usize)?.0)));
+            let earlier = earlier.map(|(at, model)| {
+                format!("; before, it installed one at {at} with {}", model.contents())
+            });
+            format!(
+                "node {node} {} a snapshot at {index} that has {}{}",
+                if is_install { "installs" } else { "takes" },
+                difference.unwrap_or_default(),
+                earlier.unwrap_or_default()
+            )
         });
+        if is_install {
+            *installed = Some(index);
+        }
     }
 
     pub(super) fn consensus_stepped(&mut self, cluster: &Cluster<FabricNode>, node: NodeId) {
@@ -101,8 +142,11 @@ impl Ghost {
         (process.leads, process.last) = (leads(machine), machine.shape().last_applied.index);
         if let Some(model) = self.model(applied) {
             let difference = model.difference(machine.shape());
-            self.ensure(difference.is_none(), Judge::ShapeIsFold, || {
-                format!("after entry {applied}, node {node} has {}", difference.unwrap_or_default())
+            self.findings.expect(Judge::ShapeIsFold, difference.is_none(), || {
+                let entry = self.committed.get(&applied);
+                let entry = entry.map_or("none".to_owned(), |one| describe_payload(&one.1));
+                let difference = difference.unwrap_or_default();
+                format!("node {node} has {difference}, after entry {applied}: {entry}")
             });
         }
     }
@@ -214,7 +258,7 @@ format!("node {node} commits {to} with {} known copies among {} voters, and no m
                 let said = response.outcome.match_index().unwrap_or(0);
                 let last = last_durable(cluster, node);
                 self.ensure(said <= last, Judge::PromiseDurable, || {
-                    format!("node {node} says that it has {said}, and its disk ends at {last}")
+                    format!("node {node} acknowledges entry {said}, but its disk ends at {last}")
                 });
             }
             _ => {}
@@ -223,8 +267,19 @@ format!("node {node} commits {to} with {} known copies among {} voters, and no m
 
     fn grants(&mut self, cluster: &Cluster<FabricNode>, node: NodeId, to: NodeId, term: u64) {
         let ballot = cluster.records(node).filter_map(ballot).last();
-        self.ensure(ballot == Some((term, Some(to))), Judge::PromiseDurable, || {
-            format!("node {node} grants term {term} to node {to} and has on its disk {ballot:?}")
+        let vote = Some((term, Some(to)));
+        let is_written = self.node(node).process.ballot == vote;
+        self.ensure(ballot == vote, Judge::PromiseDurable, || {
+            let disk = match ballot {
+                Some((term, Some(whom))) => format!("a vote for node {whom} in term {term}"),
+                Some((term, None)) => format!("term {term} without a vote"),
+                None => "no term and no vote".to_owned(),
+            };
+            let when = if is_written { "before it is flushed" } else { "without writing it" };
+            format!(
+                "node {node} sends its vote for node {to} in term {term} {when}; its disk \
+                 has {disk}"
+            )
         });
         let granted = &mut self.nodes[node.index()].granted;
         let latest = granted.last_key_value().map_or(0, |(term, _)| *term);
@@ -273,7 +328,8 @@ fn leads(machine: &FabricNode) -> Option<u64> {
     (raft.role() == Role::Leader).then(|| raft.current_term())
 }
 
-fn ballot(record: &FabricRecord) -> Option<(u64, Option<NodeId>)> {
+/// The term and the vote in a record.
+pub(super) fn ballot(record: &FabricRecord) -> Option<(u64, Option<NodeId>)> {
     match record {
         FabricRecord::Consensus(Record::Ballot { term, voted_for }) => Some((*term, *voted_for)),
         FabricRecord::Consensus(Record::Image(image)) => Some((image.term, image.voted_for)),

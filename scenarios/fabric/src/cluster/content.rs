@@ -21,6 +21,8 @@ pub struct Blobs {
     /// The last applied command when `needed` was computed.
     looked: Option<u64>,
     needed: BTreeSet<ContentHash>,
+    /// Time at which a blob last became needed.
+    needed_since: BTreeMap<ContentHash, Time>,
     /// Time until which a blob was needed.
     last_needed: BTreeMap<ContentHash, Time>,
     /// The stored blobs, and the times of their arrival.
@@ -29,6 +31,8 @@ pub struct Blobs {
     newest: BTreeMap<NodeId, (u64, u64)>,
     /// The pending requests, with the requested node and the timeout.
     fetching: BTreeMap<ContentHash, (NodeId, Time)>,
+    /// Number of blobs in its own last advertisement.
+    pub listed: usize,
     /// Time of the last change.
     pub changed: Time,
     /// The peer whose advertisement has just arrived late, and the blobs that it was known to have
@@ -94,6 +98,7 @@ impl Ghost {
             let needed = needed(machine.shape(), node);
             let over = blobs.needed.difference(&needed).map(|hash| (*hash, clock));
             blobs.last_needed.extend(over);
+            blobs.needed_since.extend(needed.difference(&blobs.needed).map(|hash| (*hash, clock)));
             (blobs.needed, blobs.looked) = (needed, last);
         } else if !self.node(node).process.input.is_about_content {
             return;
@@ -174,14 +179,23 @@ impl Ghost {
         let held = blobs.held.remove(&hash).unwrap_or(blobs.started);
         let last_needed = blobs.last_needed.get(&hash).copied().unwrap_or(blobs.started);
         let (is_needed, since) = (blobs.needed.contains(&hash), held.max(last_needed));
+        let needed_since = blobs.needed_since.get(&hash).copied().unwrap_or(blobs.started);
+        let retention = machine.options().strategy.content.gc_retention_ms;
         self.ensure(!is_needed, Judge::ReferencedStays, || {
+            let ago = |time| clock.since(time).as_millis();
+            let before = if needed_since <= held {
+                format!("it was stored {}ms ago", ago(held))
+            } else if last_needed > held {
+                format!("it had lost its former reference {}ms ago", ago(last_needed))
+            } else {
+                format!("it was stored without a reference {}ms ago", ago(held))
+            };
             format!(
-                "node {node} collects the blob {hash:?}, which it stored {:?} ago, although a \
-                 workload on this node refers to it now",
-                clock.since(held)
+                "node {node} collects blob {hash:?}, which a workload on it has referenced for the \
+                 last {}ms; {before}, and the retention is {retention}ms",
+                ago(needed_since)
             )
         });
-        let retention = machine.options().strategy.content.gc_retention_ms;
         let kept = clock.since(since).as_millis() >= u128::from(retention);
         self.ensure(kept, Judge::RetentionKept, || {
             format!("node {node} throws {hash} away after {:?}", clock.since(since))

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use stormglass_fabric::MemberId;
-use stormglass_fabric::content::ContentHash;
+use stormglass_fabric::content::{ContentHash, ContentMessage};
 use stormglass_fabric::membership::SignedRecord;
 use stormglass_fabric::node::{FabricMessage, FabricNode, FabricRecord, FabricTimer};
 use stormglass_fabric::roles::{Command, Proposal, Reason};
@@ -13,7 +13,7 @@ use stormglass_raft::{Entry, Message, Payload};
 use stormglass_simulator::{Cluster, DiskFault, Event, Verdict};
 
 use super::chain::Link;
-use super::consensus::votes_alone;
+use super::consensus::{FirstWrite, ballot, votes_alone};
 use super::content::Blobs;
 use super::judge::{Findings, Judge};
 use super::model::Model;
@@ -25,8 +25,8 @@ use super::times::Times;
 #[derive(Clone, Debug, Default)]
 pub struct Ghost {
     pub(super) nodes: Vec<NodeState>,
-    /// All written log entries by index and term, each with the term of its predecessor.
-    pub(super) written: BTreeMap<(u64, u64), (Option<u64>, Payload<Proposal>)>,
+    /// All written log entries by index and term.
+    pub(super) written: BTreeMap<(u64, u64), FirstWrite>,
     /// The committed entry at each index, with its term.
     pub(super) committed: BTreeMap<u64, (u64, Payload<Proposal>)>,
     /// The term in which each entry was first committed.
@@ -84,6 +84,10 @@ pub struct ProcessState {
     pub last: u64,
     /// The term that it leads.
     pub leads: Option<u64>,
+    /// The last term and vote that it has written, flushed or not.
+    pub ballot: Option<(u64, Option<NodeId>)>,
+    /// Index of the last snapshot that it has installed.
+    pub installed: Option<u64>,
     /// Number of its plans.
     pub plans: u64,
     /// The last committed command when the process first tried to plan since its last plan.
@@ -286,6 +290,8 @@ impl Ghost {
     }
 
     fn record_write(&mut self, node: NodeId, record: &FabricRecord) {
+        let process = self.process(node);
+        process.ballot = ballot(record).or(process.ballot);
         match record {
             FabricRecord::Consensus(record) => self.log_written(node, record),
             FabricRecord::Image(image) => self.image_written(node, &image.consensus),
@@ -315,6 +321,12 @@ impl Ghost {
             }
             Effect::Send { to, message: FabricMessage::Consensus(message) } => {
                 self.message_leaves(cluster, node, *to, message);
+            }
+            Effect::Send {
+                message: FabricMessage::Content(ContentMessage::Have { hashes, .. }),
+                ..
+            } => {
+                self.process(node).blobs.listed = hashes.len();
             }
             Effect::Send { message: FabricMessage::Sealed(seal), .. } => {
                 let memory = &mut self.nodes[node.index()];

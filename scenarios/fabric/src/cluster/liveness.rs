@@ -7,12 +7,12 @@ use stormglass_fabric::MemberId;
 use stormglass_fabric::attestation::SealStatus;
 use stormglass_fabric::node::FabricNode;
 use stormglass_fabric::reconciliation::Target;
-use stormglass_fabric::roles::NodeRole;
+use stormglass_fabric::roles::{Command, NodeRole};
 use stormglass_machine::NodeId;
 use stormglass_raft::Role;
 use stormglass_simulator::{Property, Verdict, Violation, World, ensure};
 
-use super::super::members::{member, node_of};
+use super::super::members::{member, node_of, numbers};
 use super::bounds::Bounds;
 use super::{Fabric, content, setup, sink};
 
@@ -152,8 +152,27 @@ pub fn formed(world: &Worlds<'_>) -> Verdict {
     let masters = shape.holders(NodeRole::Etcd);
     let ideal = topology.ideal_masters(eligible.len());
     ensure(masters.len() == ideal && masters.is_subset(&eligible), || {
-        let nodes: Vec<_> = masters.iter().filter_map(|one| node_of(*one)).collect();
-        format!("the masters are {nodes:?}, and there should be {ideal} of {}", eligible.len())
+        let state = format!(
+            "{ideal} masters wanted of the eligible {:?}, present {:?}, lost {:?}, \
+             evicted earlier {:?}",
+            numbers(&eligible),
+            numbers(masters.intersection(&eligible)),
+            numbers(masters.difference(&eligible)),
+            numbers(&world.ghost().given_up().collect::<BTreeSet<_>>())
+        );
+        let Some((node, machine)) = leader(world) else { return format!("no leader; {state}") };
+        let Some(plan) = machine.controller().last_plan() else {
+            return format!("node {node} leads and has no plan yet; {state}");
+        };
+        let promoted = plan.commands.iter().filter_map(|command| match command {
+            Command::Promote { node_id, .. } => Some(node_id),
+            _ => None,
+        });
+        format!(
+            "node {node} leads with {state}; its last plan sees {:?} and promotes {:?}",
+            numbers(&plan.view),
+            numbers(promoted)
+        )
     })
 }
 
@@ -173,7 +192,7 @@ pub fn replaced(world: &Worlds<'_>) -> Verdict {
         let holders = shape.holders(role);
         let wanted = target.of(role).unwrap_or(0).min(eligible.len());
         if holders.len() != wanted || !holders.is_subset(&eligible) {
-            let nodes: Vec<_> = holders.iter().filter_map(|one| node_of(*one)).collect();
+            let nodes = numbers(&holders);
             let detail = format!("{role:?} is {nodes:?}, and there should be {wanted}");
             return Err(Violation::new(detail));
         }
@@ -260,8 +279,8 @@ pub fn collected(world: &Worlds<'_>) -> Verdict {
 pub fn advertised(world: &Worlds<'_>) -> Verdict {
     for (holder, machine) in machines(world) {
         let sync_ms = machine.options().strategy.content.sync_cadence_ms;
-        let changed = world.ghost().node(holder).process.blobs.changed;
-        let silence = world.clock(holder).since(changed);
+        let blobs = &world.ghost().node(holder).process.blobs;
+        let silence = world.clock(holder).since(blobs.changed);
         if silence < Duration::from_millis(3 * u64::from(sync_ms)) {
             continue;
         }
@@ -270,10 +289,18 @@ pub fn advertised(world: &Worlds<'_>) -> Verdict {
             let known = other.content().wants().advertised(holder);
             let is_so = known.is_some_and(|known| known.iter().eq(held.keys()));
             ensure(is_so, || {
-                let (known, held) = (Vec::from_iter(known.into_iter().flatten()), held.keys());
+                let extra = known.into_iter().flatten().find(|hash| !held.contains_key(hash));
+                let missing = held.keys().find(|hash| known.is_some_and(|all| !all.contains(hash)));
+                let belief = match (extra, missing) {
+                    (Some(hash), _) => format!("lists {hash:?} for it, which it does not hold"),
+                    (_, Some(hash)) => format!("does not know that it holds {hash:?}"),
+                    _ => "has no Have from it".to_owned(),
+                };
                 format!(
-                    "node {holder} has had the blobs {held:?} for {silence:?}, but advertised \
-                 {known:?} to node {node}"
+                    "node {holder} has held {} blobs for {silence:?}, and the last Have that it \
+                     sent lists {}; node {node} {belief}",
+                    held.len(),
+                    blobs.listed
                 )
             })?;
         }

@@ -8,6 +8,8 @@ use stormglass_fabric::roles::{
 };
 use stormglass_raft::Payload;
 
+use super::super::members::{name, numbers};
+
 /// The shape after an entry.
 #[derive(Clone, Debug, Default)]
 pub struct Model {
@@ -73,20 +75,72 @@ impl Model {
         if self.is(shape) {
             return None;
         }
-        let members = self.roles.keys().chain(shape.assignments.keys());
-        let roles = members.map(|member| {
-            let tokens = shape.assignment(*member).map(|held| {
-                held.roles().filter_map(|role| Some((role, held.token(role)?))).collect()
-            });
-            (member, tokens, self.roles.get(member).cloned())
-        });
-        Some(match { roles }.find(|(_, actual, expected)| actual != expected) {
-            Some((member, actual, expected)) => {
-                let [actual, expected] = [actual, expected].map(describe);
-                format!("{actual} for member {member:?}, but the log leads to {expected}")
+        if *shape == MeshShape::default() {
+            return Some(format!("an empty shape, but the log leads to {}", self.contents()));
+        }
+        let mut members = self.roles.keys().chain(shape.assignments.keys());
+        if let Some(roles) = members.find_map(|member| self.role_difference(shape, *member)) {
+            return Some(roles);
+        }
+        let mut workloads = self.workloads.keys().chain(shape.workloads.keys());
+        if let Some(id) = workloads.find(|id| self.workloads.get(id) != shape.workloads.get(id)) {
+            let (actual, expected) = (shape.workloads.get(id), self.workloads.get(id));
+            return Some(format!("the workload {actual:?}, but the log leads to {expected:?}"));
+        }
+        for id in self.placements.keys().chain(shape.placements.keys()) {
+            let actual = shape.placements.get(id).map(|one| (one.nodes.clone(), one.token));
+            let both = [actual.as_ref(), self.placements.get(id)];
+            if both[0] != both[1] {
+                let [actual, expected] = both.map(|one| match one {
+                    Some((nodes, token)) => {
+                        format!("{:?} with {}", numbers(nodes), describe_token(*token))
+                    }
+                    None => "no node".to_owned(),
+                });
+                return Some(format!(
+                    "workload {} on {actual}, but the log leads to {expected}",
+                    id.0
+                ));
             }
-            None => format!("{shape:?}, but the log leads to {self:?}"),
+        }
+        Some(if self.last == shape.last_applied {
+            let ahead = i128::from(shape.clock_ms) - i128::from(self.clock_ms);
+            format!("a clock that differs by {ahead:+}ms from the log's")
+        } else {
+            let [actual, expected] = [shape.last_applied, self.last].map(describe_token);
+            format!("{actual} as its last command, but the log leads to {expected}")
         })
+    }
+
+    fn role_difference(&self, shape: &MeshShape, member: MemberId) -> Option<String> {
+        let (actual, expected) = (shape.assignment(member), self.roles.get(&member));
+        let tokens = |role| {
+            [
+                actual.and_then(|held| held.token(role)),
+                expected.and_then(|held| held.get(&role).copied()),
+            ]
+        };
+        let roles = actual.into_iter().flat_map(|held| held.roles());
+        let mut roles = roles.chain(expected.into_iter().flat_map(BTreeMap::keys).copied());
+        let whose = name(member);
+        let Some(role) = roles.find(|role| tokens(*role)[0] != tokens(*role)[1]) else {
+            return (actual.is_some() && expected.is_none()).then(|| {
+                format!("an entry without roles for {whose}, but the log leads to no entry")
+            });
+        };
+        let [actual, expected] =
+            tokens(role).map(|token| token.map_or("no grant".to_owned(), describe_token));
+        Some(format!(
+            "{actual} for {role:?} of {whose}, but the log leads to {expected} and the \
+             holders {:?}",
+            numbers(&self.holders(role))
+        ))
+    }
+
+    /// Summary of the roles and workloads.
+    pub fn contents(&self) -> String {
+        let (members, workloads) = (numbers(self.roles.keys()), self.workloads.len());
+        format!("roles for nodes {members:?} and {workloads} workloads")
     }
 
     fn grant(&mut self, member: MemberId, role: NodeRole, token: FencingToken) {
@@ -139,8 +193,34 @@ impl Model {
     }
 }
 
-fn describe(roles: Option<BTreeMap<NodeRole, FencingToken>>) -> String {
-    let Some(roles) = roles else { return "no entry".to_owned() };
-    let roles = roles.iter().map(|(role, token)| format!("{role:?} with token {}", token.index));
-    format!("the roles [{}]", roles.collect::<Vec<_>>().join(", "))
+fn describe_token(token: FencingToken) -> String {
+    format!("token {} (term {})", token.index, token.term)
+}
+
+/// Describes a command, with members named by their nodes.
+pub fn describe_command(command: &Command) -> String {
+    match command {
+        Command::Promote { node_id, roles, .. } => {
+            format!("Promote {} to {roles:?}", name(*node_id))
+        }
+        Command::Demote { node_id, roles_relinquished, .. } => {
+            format!("Demote {} from {roles_relinquished:?}", name(*node_id))
+        }
+        Command::Quarantine { node_id, .. } => format!("Quarantine {}", name(*node_id)),
+        Command::Restore { node_id } => format!("Restore {}", name(*node_id)),
+        Command::Submit { workload } => format!("Submit workload {}", workload.id.0),
+        Command::Withdraw { workload } => format!("Withdraw workload {}", workload.0),
+        Command::Place { workload, nodes } => {
+            format!("Place workload {} on {:?}", workload.0, numbers(nodes))
+        }
+    }
+}
+
+/// Describes the payload of a log entry.
+pub fn describe_payload(payload: &Payload<Proposal>) -> String {
+    match payload {
+        Payload::Command { command: proposal, .. } => describe_command(&proposal.command),
+        Payload::Configuration(_) => "a configuration".to_owned(),
+        _ => "no command".to_owned(),
+    }
 }

@@ -6,11 +6,12 @@ use stormglass_fabric::reconciliation::{Controller, Inputs, Plan};
 use stormglass_fabric::roles::{Command, FencingToken, MeshShape, NodeRole, WorkloadId};
 use stormglass_fabric::strategy::PlacementPolicy;
 use stormglass_machine::{NodeId, Time};
+use stormglass_raft::Payload;
 
-use super::super::members::node_of;
+use super::super::members::{node_of, numbers};
 use super::ghost::Ghost;
 use super::judge::Judge;
-use super::model::Model;
+use super::model::{Model, describe_command};
 use super::{content, setup};
 
 /// Later than any real token.
@@ -25,13 +26,20 @@ impl Ghost {
         }
         let process = self.process(node);
         process.plans = plan.number;
-        let looked = process.looked.take();
+        let (looked, is_tick) = (process.looked.take(), process.input.is_tick);
         self.ensure(looked.is_none_or(|looked| looked <= plan.after), Judge::ActsInTime, || {
+            let when = if is_tick {
+                "on its timer, not on a majority's confirmation of its leadership,"
+            } else {
+                "after its timer"
+            };
             format!(
-                "node {node} plans with the state at index {}, but {} was committed before it \
-                 looked",
+                "node {node} plans {when} with the state at index {}, but {} was committed before; \
+                 it is in term {} and has committed up to {}",
                 plan.after,
-                looked.unwrap_or_default()
+                looked.unwrap_or_default(),
+                machine.raft().current_term(),
+                machine.raft().commit_index()
             )
         });
         self.tally.plans += 1;
@@ -48,7 +56,7 @@ impl Ghost {
             let mut after = shape.clone();
             after.apply(command, TOKEN);
             self.judge_authority(plan, command);
-            self.judge_effect(plan, command, &before, &shape);
+            self.judge_effect(node, plan, command, &before, &shape);
             self.judge_holders(plan, &shape, &after);
             if let Command::Place { workload, nodes } = command {
                 self.judge_placement(policy, plan, *workload, nodes, &shape);
@@ -70,7 +78,16 @@ impl Ghost {
         let reversed: Vec<_> = plan.view.iter().rev().copied().collect();
         let again = concluded(&reversed, machine.shape());
         self.ensure(first == again, Judge::SameAgain, || {
-            format!("node {node} wants {first:?}, or by the same view {again:?}")
+            let at = first.iter().zip(&again).take_while(|(one, other)| one == other).count();
+            let [one, other] = [&first, &again]
+                .map(|plan| plan.get(at).map_or("nothing".to_owned(), describe_command));
+            format!(
+                "node {node} plans {one} with its view in the order {:?}, but {other} with the \
+                 order {:?} (command {} of the plan)",
+                numbers(&plan.view),
+                numbers(&reversed),
+                at + 1
+            )
         });
         let mut after = machine.shape().clone();
         first.iter().for_each(|command| after.foresee(command));
@@ -103,15 +120,37 @@ impl Ghost {
     }
 
     /// Checks that a command has an effect, and a useful one.
-    fn judge_effect(&mut self, plan: &Plan, command: &Command, before: &Model, shape: &Model) {
+    fn judge_effect(
+        &mut self,
+        node: NodeId,
+        plan: &Plan,
+        command: &Command,
+        before: &Model,
+        shape: &Model,
+    ) {
         match command {
             Command::Promote { node_id, roles, .. } => {
                 let has = |model: &Model| roles.iter().any(|role| model.has(*node_id, *role));
                 self.tally.role_commands += 1;
-                self.ensure(!has(before) && !roles.is_empty(), Judge::NothingInVain, || {
+                let is_new = !has(before) && !roles.is_empty();
+                self.findings.expect(Judge::NothingInVain, is_new, || {
+                    let proposal = format!("node {node} proposes {}", describe_command(command));
+                    let held = |role| Some((role, before.roles.get(node_id)?.get(role)?.index));
+                    let Some((role, index)) = roles.iter().find_map(held) else { return proposal };
+                    let is_same = matches!(
+                        self.committed.get(&index),
+                        Some((_, Payload::Command { command: old, .. }))
+                            if old.command.promoted() == Some(roles)
+                    );
+                    let earlier = if is_same {
+                        "the same promotion".to_owned()
+                    } else {
+                        format!("its grant of {role:?}")
+                    };
                     format!(
-                        "a plan proposes roles that the member already has in the committed state: \
-                 {command:?}"
+                        "{proposal}, but {earlier} was committed at {index}, and it plans with the \
+                         state at {}",
+                        plan.after
                     )
                 });
                 let is_fit = plan.view.contains(node_id)
@@ -142,8 +181,7 @@ impl Ghost {
         for role in NodeRole::CONTROL_PLANE {
             let is_left = shape.holders(role).is_empty() || !after.holders(role).is_empty();
             self.ensure(is_left, Judge::NeverWithoutHolder, || {
-                let number = |member: &MemberId| node_of(*member).map_or(0, |node| node.0);
-                let view: Vec<_> = plan.view.iter().map(number).collect();
+                let view = numbers(&plan.view);
                 let commands = &plan.commands;
                 format!("nobody is {role:?} any more, of {view:?} somebody could be: {commands:?}")
             });

@@ -41,27 +41,30 @@ impl Arrivals {
     /// Describes the figures by which the member is alive or dead.
     pub fn describe(&self, now: Time, rule: &Rule) -> String {
         let Some(last) = self.last else { return "without any heartbeat".to_owned() };
-        let count = self.intervals.len() as u128;
-        let mean = self.intervals.iter().sum::<u128>() / count.max(1);
+        let (count, sum) = self.window(rule);
+        let limit_ms = rule.threshold_per_million * sum / (count + 5) / 1_000_000_000_000;
         format!(
-            "after a silence of {:?} by its monotonic clock; the failsafe is {:?}, and {count} \
-             intervals since the member was last dead have a mean of {:?}",
-            now.since(last),
+            "after {}ms of monotonic silence; limits: failsafe {:?}, {limit_ms}ms by the {count} \
+             intervals since it appeared or came back",
+            now.since(last).as_millis(),
             rule.failsafe,
-            Duration::from_nanos(mean as u64),
         )
+    }
+
+    /// Number of recent intervals, and their sum with five expected ones.
+    fn window(&self, rule: &Rule) -> (u128, u128) {
+        let window = &self.intervals[self.intervals.len().saturating_sub(1_000)..];
+        (window.len() as u128, window.iter().sum::<u128>() + 5 * rule.expected.as_nanos())
     }
 
     /// True if the member is alive.
     pub fn is_alive(&self, now: Time, rule: &Rule) -> bool {
         let Some(last) = self.last else { return false };
         let silence = now.since(last);
-        let window = &self.intervals[self.intervals.len().saturating_sub(1_000)..];
-        let count = window.len() as u128;
+        let (count, sum) = self.window(rule);
         if count == 0 || silence >= rule.failsafe {
             return false;
         }
-        let sum = window.iter().sum::<u128>() + 5 * rule.expected.as_nanos();
         silence.as_nanos() * (count + 5) * 1_000_000 <= rule.threshold_per_million * sum
     }
 }

@@ -8,6 +8,7 @@ use stormglass_fabric::membership::{
 use stormglass_machine::{Input, NodeId};
 use stormglass_simulator::{Cluster, Event};
 
+use super::super::members::name;
 use super::arrivals::{Arrivals, Rule};
 
 /// Records by the member's life and their version. After the loss of its disk, a node may publish another record
@@ -56,6 +57,8 @@ struct Known {
     record: Arc<SignedRecord>,
     standing: Standing,
     arrivals: Arrivals,
+    /// Number of intervals in the node's own detector before the step.
+    intervals: usize,
 }
 
 /// Every known record was published by its member.
@@ -156,8 +159,9 @@ impl Ghost {
             if !is_same && !is_published(&self.published, peer.record()) {
                 let roles = &peer.record().record.roles;
                 let detail = format!(
-                    "node {node} shows the roles {roles:?} for {identity:?}, which never published \
-                 this record"
+                    "node {node} shows the roles {roles:?} for {}, which never published \
+                     this record",
+                    describe(*identity)
                 );
                 memory.wrong.push((NO_INVENTION, detail));
             }
@@ -167,9 +171,11 @@ impl Ghost {
             let is_live = peer.standing() == Standing::Live;
             if memory.is_round && known.arrivals.is_alive(now, &rule) != is_live {
                 let detail = format!(
-                    "node {node} takes {identity:?} for {} {}",
+                    "node {node} takes {} for {} {}; its detector used {} intervals",
+                    name(identity.member),
                     if is_live { "alive" } else { "dead" },
-                    known.arrivals.describe(now, &rule)
+                    known.arrivals.describe(now, &rule),
+                    known.intervals
                 );
                 memory.wrong.push((JUSTIFIED, detail));
                 self.unjustified += 1;
@@ -183,8 +189,13 @@ impl Ghost {
                 known.record.clone_from(peer.record());
             }
             known.standing = peer.standing();
+            known.intervals = peer.detector().intervals();
         }
     }
+}
+
+fn describe(identity: Identity) -> String {
+    format!("{} (life {})", name(identity.member), identity.incarnation)
 }
 
 impl Memory {
@@ -198,18 +209,32 @@ impl Memory {
     fn meet(&mut self, identity: Identity, peer: &Peer) -> bool {
         if let Some(known) = self.known.get(&identity) {
             if peer.heartbeat() < known.heartbeat || peer.record().version < known.record.version {
-                self.wrong.push((GROWS, format!("what is known of {identity:?} has gone back")));
+                let detail = format!(
+                    "the record of {} goes from version {} to {}, and its heartbeat from {} to {}",
+                    describe(identity),
+                    known.record.version,
+                    peer.record().version,
+                    known.heartbeat,
+                    peer.heartbeat()
+                );
+                self.wrong.push((GROWS, detail));
             }
             return false;
         }
         let (heartbeat, record) = (peer.heartbeat(), peer.record().clone());
         let gone = self.gone.get(&identity.member);
         if let Some(last) = gone.filter(|last| (identity.incarnation, heartbeat) <= **last) {
-            let detail = format!("{identity:?} is back with {heartbeat}, and was gone at {last:?}");
+            let detail = format!(
+                "{} is back with heartbeat {heartbeat}, but was forgotten in life {} at \
+                 heartbeat {}",
+                describe(identity),
+                last.0,
+                last.1
+            );
             self.wrong.push((NO_RESURRECTION, detail));
         }
         let (standing, arrivals) = (peer.standing(), Arrivals::default());
-        self.known.insert(identity, Known { heartbeat, record, standing, arrivals });
+        self.known.insert(identity, Known { heartbeat, record, standing, arrivals, intervals: 0 });
         true
     }
 }

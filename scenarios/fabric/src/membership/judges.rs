@@ -76,12 +76,28 @@ fn each_once(world: &Worlds<'_>, node: NodeId) -> Verdict {
     let Some(machine) = world.get(node) else { return Ok(()) };
     let view = machine.view();
     let in_order = view.windows(2).all(|two| two[0].record.node_id < two[1].record.node_id);
-    ensure(in_order, || format!("node {node} sees {:?}", summary(machine)))
+    ensure(in_order, || {
+        format!("node {node} has a duplicate or unsorted view: {}", describe(machine))
+    })
 }
 
-/// Summary of a view: nodes and incarnations.
-fn summary(machine: &Membership) -> Vec<(NodeId, u64)> {
-    machine.view().iter().map(|one| (one.record.gossip_addr, one.incarnation)).collect()
+/// Describes the first difference between the view of a node and the latest records.
+fn lack(node: NodeId, machine: &Membership, latest: &[&Arc<SignedRecord>]) -> String {
+    let view = machine.view();
+    let is_seen = |own: &SignedRecord| view.iter().any(|seen| seen.signature == own.signature);
+    let Some(own) = latest.iter().find(|own| !is_seen(own)) else {
+        return format!("node {node} should see {} members: {}", latest.len(), describe(machine));
+    };
+    let mut peers = machine.table().peers().values();
+    let known = peers.rfind(|peer| peer.record().record.node_id == own.record.node_id);
+    let known = known.map_or("no record of it".to_owned(), |peer| {
+        let (record, standing) = (peer.record(), peer.standing());
+        format!("life {}, version {}, as {standing:?}", record.incarnation, record.version)
+    });
+    format!(
+        "node {node} does not see node {} in life {}, version {}; it has {known}",
+        own.record.gossip_addr, own.incarnation, own.version
+    )
 }
 
 fn no_strangers(world: &Worlds<'_>, node: NodeId) -> Verdict {
@@ -122,7 +138,7 @@ fn all_see_all(world: &Worlds<'_>) -> Verdict {
             Arc::ptr_eq(seen, own) || seen.signature == own.signature
         };
         if view.len() != latest.len() || !view.iter().zip(&latest).all(is_latest) {
-            return Err(Violation::new(format!("node {node} sees {:?}", summary(machine))));
+            return Err(Violation::new(lack(node, machine, &latest)));
         }
     }
     Ok(())
