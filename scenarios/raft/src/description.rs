@@ -1,9 +1,10 @@
-//! Descriptions of nodes for stories.
+//! Descriptions of nodes for stories and violations.
 
 use std::fmt::Write as _;
+use std::time::Duration;
 
-use stormglass_machine::NodeId;
-use stormglass_raft::{Configuration, Log, Role};
+use stormglass_machine::{NodeId, Time};
+use stormglass_raft::{Configuration, Log, Payload, Role, Term};
 
 use super::host::Node;
 use super::store::Command;
@@ -68,7 +69,50 @@ pub(crate) fn listed(nodes: &[NodeId]) -> String {
     format!("{numbers:?}")
 }
 
-fn vote(raft: &Node) -> String {
+/// Describes a duration, rounded to a unit that suits its length.
+pub(crate) fn span(duration: Duration) -> String {
+    const YEAR: u64 = 365 * 24 * 3_600;
+    match duration.as_secs() {
+        0 => format!("{}ms", duration.as_micros() as f64 / 1e3),
+        1..YEAR => format!("{:.3}s", duration.as_secs_f64()),
+        seconds => format!("{} years", seconds / YEAR),
+    }
+}
+
+/// Describes a node's last contact with a leader, relative to `clock`.
+pub(crate) fn contact(node: NodeId, led_by: Option<(Time, NodeId)>, clock: Time) -> String {
+    let Some((at, leader)) = led_by else { return "had heard no leader".to_owned() };
+    let since = span(clock.since(at));
+    match leader == node {
+        true => format!("had restarted {since} earlier"),
+        false => format!("had heard node {leader} as leader {since} earlier"),
+    }
+}
+
+/// Describes a node that may be absent: `node 2` or `no node`.
+pub(crate) fn named(node: Option<NodeId>) -> String {
+    node.map_or("no node".to_owned(), |node| format!("node {node}"))
+}
+
+/// Describes the term of an entry that may be absent.
+pub(crate) fn entry_term(term: Option<Term>) -> String {
+    term.map_or("no known term".to_owned(), |term| format!("term {term}"))
+}
+
+/// Describes the content of an entry by the request that it came from.
+pub(crate) fn payload(payload: &Payload<Command>) -> String {
+    match payload {
+        Payload::Noop => "a no-op".to_owned(),
+        Payload::Command { command, session: None } => format!("{command:?}"),
+        Payload::Command { command, session: Some(stamp) } => {
+            format!("{command:?} (client {}, sequence {})", stamp.client.0, stamp.sequence)
+        }
+        Payload::Register(client) => format!("the registration of client {}", client.0),
+        Payload::Configuration(configuration) => members(configuration),
+    }
+}
+
+pub(crate) fn vote(raft: &Node) -> String {
     match raft.voted_for() {
         Some(node) if node == raft.id() => "votes for itself".to_owned(),
         Some(node) => format!("votes for node {node}"),

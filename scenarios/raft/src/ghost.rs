@@ -9,7 +9,7 @@ use stormglass_simulator::{Cluster, Event, Verdict};
 
 use super::findings::{Findings, Judge};
 use super::group::{Group, Tally, quorum};
-use super::host::{GroupInput, Host};
+use super::host::{GroupEffect, GroupInput, Host};
 use super::witness::{Asked, MOST_NODES};
 
 /// The ghost state of a run.
@@ -98,7 +98,9 @@ impl Ghost {
             let new = |group| Group::new(machine.raft(group), M::hosts(cluster.count()));
             self.groups = (0..machine.groups()).map(new).collect();
             let many = self.groups.len() > 1;
-            self.groups.iter_mut().for_each(|group| group.has_neighbours = many);
+            for (number, group) in self.groups.iter_mut().enumerate() {
+                (group.number, group.has_neighbours) = (number, many);
+            }
         }
         self.read_disk(cluster, node);
         for group in 0..self.groups.len() {
@@ -157,8 +159,13 @@ impl Ghost {
         let (machine, count) = (cluster.machine(node), self.groups.len());
         let (now, clock) = (cluster.now(), cluster.clock(node));
         let heals = |node| cluster.core().any(|core| core == node);
+        let mut senders = None;
         for effect in effects {
             M::acts(effect, count, |group, act| {
+                if let GroupEffect::Send { .. } = act {
+                    let (lowest, highest) = senders.unwrap_or((group, group));
+                    senders = Some((lowest.min(group), highest.max(group)));
+                }
                 let raft = machine.raft(group);
                 self.in_group(group, |state| state.planned(node, raft, act, clock));
             });
@@ -170,7 +177,11 @@ impl Ghost {
             // its vote: it may be slow for ever.
             let in_time = |_: &Duration| heals(node) && quorum(raft.configuration(), heals);
             let since_faults = cluster.calm().filter(in_time);
-            self.in_group(group, |state| state.stepped(node, raft, now, since_faults, cluster));
+            let addressed = self.touched.len();
+            self.in_group(group, |state| {
+                (state.addressed, state.senders) = (addressed, senders);
+                state.stepped(node, raft, now, since_faults, cluster);
+            });
         }
     }
 

@@ -15,7 +15,7 @@ use super::history::History;
 use super::host::{GroupEffect, GroupInput, Node};
 use super::judge;
 use super::store::Answer;
-use super::witness::{Heard, Seen, Witness};
+use super::witness::{Heard, Seen, Vote, Witness};
 
 /// The global knowledge about one group.
 #[derive(Clone, Debug)]
@@ -25,6 +25,11 @@ pub struct Group {
     pub entries: Entries,
     /// True if the nodes are members of other groups as well.
     pub has_neighbours: bool,
+    pub number: usize,
+    /// Number of groups that the input of the current step addresses.
+    pub addressed: usize,
+    /// The lowest and the highest group that send a message in the current step.
+    pub senders: Option<(usize, usize)>,
     /// The leader of each term.
     pub leaders: Vec<Option<NodeId>>,
     /// The bytes of all snapshots by index.
@@ -124,6 +129,9 @@ impl Group {
             history: History::new(Arc::new(first), raft.options().session_limit),
             entries: Entries::default(),
             has_neighbours: false,
+            number: 0,
+            addressed: 0,
+            senders: None,
             leaders: Vec::new(),
             snapshots: BTreeMap::new(),
             answers: BTreeMap::new(),
@@ -209,8 +217,14 @@ impl Group {
                 judge::elections::would_vote(self, node, raft, to, message, clock);
                 judge::transfers::hands_over(self, node, to, message);
                 judge::reads::allowed(self, node, raft, to, message, clock);
-                if let Message::AppendEntriesResponse(_) = message {
-                    self.of_mut(node).heard.append_answered = true;
+                let witness = self.of_mut(node);
+                match message {
+                    Message::AppendEntriesResponse(_) => witness.heard.append_answered = true,
+                    Message::RequestVoteResponse(response) if response.vote_granted => {
+                        let (term, led_by) = (response.term, witness.led_by);
+                        witness.last_vote = Some(Vote { term, candidate: to, clock, led_by });
+                    }
+                    _ => {}
                 }
             }
             GroupEffect::Write(record) => {

@@ -43,6 +43,7 @@ mod sizes;
 mod snapshots;
 mod steady;
 mod store;
+mod stuck;
 mod transfers;
 mod witness;
 mod workload;

@@ -10,6 +10,7 @@ use super::ghost::Ghost;
 use super::group::quorum;
 use super::host::{Host, Node};
 use super::properties::COMMITTED;
+use super::stuck;
 
 /// A scenario that works with these judges.
 pub trait Judged: Scenario<Machine: Host, Ghost = Ghost> {}
@@ -17,7 +18,11 @@ pub trait Judged: Scenario<Machine: Host, Ghost = Ghost> {}
 impl<S: Scenario<Machine: Host, Ghost = Ghost>> Judged for S {}
 
 /// A node's member of a group, if the node is up.
-fn part<'a, S: Judged>(world: &'a World<'_, S>, node: NodeId, group: usize) -> Option<&'a Node> {
+pub fn part<'a, S: Judged>(
+    world: &'a World<'_, S>,
+    node: NodeId,
+    group: usize,
+) -> Option<&'a Node> {
     world.get(node).map(|machine| machine.raft(group))
 }
 
@@ -59,33 +64,28 @@ fn everywhere<S: Judged>(world: &World<'_, S>, check: impl Fn(usize) -> Verdict)
 /// Violations are described only after this time. Earlier ones are usually temporary.
 const WORTH_WORDS: Duration = Duration::from_secs(2);
 
-fn describe<S: Judged>(world: &World<'_, S>, group: usize) -> Violation {
+fn describe<S: Judged>(
+    world: &World<'_, S>,
+    group: usize,
+    text: impl FnOnce() -> String,
+) -> Violation {
     if world.calm().is_none_or(|calm| calm < WORTH_WORDS) {
         return Violation::new(String::new());
     }
-    let parts: Vec<String> = world
-        .core()
-        .map(|node| match part(world, node, group) {
-            None => format!("node {node} is down"),
-            Some(raft) => format!(
-                "node {node} is {:?} of term {}, has committed {} of {} entries, {}",
-                raft.role(),
-                raft.current_term(),
-                raft.commit_index(),
-                raft.log().last_index(),
-                crate::description::members(raft.configuration()),
-            ),
-        })
-        .collect();
-    Violation::new(format!("in group {group} {}", parts.join("; ")))
+    Violation::new(match world.ghost().groups.len() {
+        1 => text(),
+        _ => format!("{} (group {group})", text()),
+    })
+}
+
+/// The leader that a quorum follows, or the violation that there is none.
+fn elected<'a, S: Judged>(world: &'a World<'_, S>, group: usize) -> Result<&'a Node, Violation> {
+    leader(world, group).ok_or_else(|| describe(world, group, || stuck::election(world, group)))
 }
 
 /// A quorum follows one leader.
 pub fn leader_elected<S: Judged>(world: &World<'_, S>) -> Verdict {
-    everywhere(world, |group| match leader(world, group) {
-        Some(_) => Ok(()),
-        None => Err(describe(world, group)),
-    })
+    everywhere(world, |group| elected(world, group).map(|_| ()))
 }
 
 /// True at the deadline if a leader that stays partly broken has committed new entries in its term. With a slow
@@ -101,30 +101,28 @@ fn is_overloaded<S: Judged>(world: &World<'_, S>, leader: &Node, group: usize) -
 /// The leader has committed its whole log in its own term, unless it is overloaded, and accepts proposals.
 pub fn commit_in_time<S: Judged>(world: &World<'_, S>) -> Verdict {
     everywhere(world, |group| {
-        let ready = leader(world, group).is_some_and(|raft| {
-            (raft.commit_index() == raft.log().last_index() || is_overloaded(world, raft, group))
-                && raft.log().last_term() == raft.current_term()
-                && raft.configuration().is_voter(raft.id())
-                && raft.leadership().transfer_target().is_none()
-        });
-        if ready { Ok(()) } else { Err(describe(world, group)) }
+        let raft = elected(world, group)?;
+        let ready = (raft.commit_index() == raft.log().last_index()
+            || is_overloaded(world, raft, group))
+            && raft.log().last_term() == raft.current_term()
+            && raft.configuration().is_voter(raft.id())
+            && raft.leadership().transfer_target().is_none();
+        if ready { Ok(()) } else { Err(describe(world, group, || stuck::leader(raft))) }
     })
 }
 
 /// Every live member with undisturbed links to the leader has the leader's log and state.
 pub fn follower_catches_up<S: Judged>(world: &World<'_, S>) -> Verdict {
     everywhere(world, |group| {
-        let Some(leader) = leader(world, group) else { return Err(describe(world, group)) };
-        let level = in_touch(world, leader).all(|node| {
-            let member = leader.configuration().contains(node);
-            part(world, node, group).is_none_or(|raft| {
-                !member
-                    || raft.log().last_index() == leader.log().last_index()
-                        && raft.last_applied() == leader.last_applied()
-                        && raft.current_term() == leader.current_term()
-            })
+        let leader = elected(world, group)?;
+        let members = in_touch(world, leader).filter(|node| leader.configuration().contains(*node));
+        let lagging = members.filter_map(|node| part(world, node, group)).find(|raft| {
+            raft.log().last_index() != leader.log().last_index()
+                || raft.last_applied() != leader.last_applied()
+                || raft.current_term() != leader.current_term()
         });
-        if level { Ok(()) } else { Err(describe(world, group)) }
+        let Some(raft) = lagging else { return Ok(()) };
+        Err(describe(world, group, || stuck::follower(world, group, raft, leader)))
     })
 }
 
@@ -132,13 +130,13 @@ pub fn follower_catches_up<S: Judged>(world: &World<'_, S>) -> Verdict {
 /// undisturbed links to the leader.
 pub fn change_finishes<S: Judged>(world: &World<'_, S>) -> Verdict {
     everywhere(world, |group| {
-        let Some(leader) = leader(world, group) else { return Err(describe(world, group)) };
+        let leader = elected(world, group)?;
         let up = |node: &NodeId| {
             in_touch(world, leader).any(|other| other == *node) && world.is_up(*node)
         };
         let configuration = leader.configuration();
         let waits = configuration.is_joint() || configuration.joining().iter().any(up);
-        if waits { Err(describe(world, group)) } else { Ok(()) }
+        if waits { Err(describe(world, group, || stuck::change(leader))) } else { Ok(()) }
     })
 }
 

@@ -2,6 +2,7 @@
 //! step, and the input of the current step.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_raft::{
@@ -41,6 +42,10 @@ pub struct Witness {
     pub matched: [LogIndex; MOST_NODES],
     /// Time of the last message from a leader by the node's clock, and that leader.
     pub led_by: Option<(Time, NodeId)>,
+    /// The last append from a current leader.
+    pub last_append: Option<Append>,
+    /// The last vote that it has granted to another node.
+    pub last_vote: Option<Vote>,
     /// Last index at which its committed entries were compared with the history.
     pub compared: LogIndex,
     /// Last index that it has committed as a leader and that a quorum was confirmed to have.
@@ -52,16 +57,47 @@ pub struct Witness {
     pub verified: Option<LogIndex>,
     /// Its lease: the term, and the end by the node's clock.
     pub lease: Option<(Term, Time)>,
+    /// Configured duration of its leases.
+    pub lease_duration: Duration,
     pub transfer_since: Option<Time>,
     /// The term for which a leader has asked it to start an election.
     pub asked_to_stand: Term,
     pub pending: Vec<Pending>,
-    /// For a leader: the reads that followers have forwarded, with their tickets and the round at
-    /// the first request.
-    pub tickets: Vec<(NodeId, u64, u64)>,
+    /// For a leader: the reads that followers have forwarded.
+    pub tickets: Vec<Ticket>,
     /// True if the timer is set.
     pub election_armed: bool,
     pub heartbeat_armed: bool,
+}
+
+/// A received append.
+#[derive(Clone, Copy, Debug)]
+pub struct Append {
+    pub prev_log_index: LogIndex,
+    pub entries: usize,
+    /// Last index of the receiver's log on arrival.
+    pub log_end: LogIndex,
+}
+
+/// A granted vote, with the voter's clock and its last contact with a leader at that time.
+#[derive(Clone, Copy, Debug)]
+pub struct Vote {
+    pub term: Term,
+    pub candidate: NodeId,
+    pub clock: Time,
+    pub led_by: Option<(Time, NodeId)>,
+}
+
+/// A read that a follower has forwarded to the leader.
+#[derive(Clone, Copy, Debug)]
+pub struct Ticket {
+    pub from: NodeId,
+    pub number: u64,
+    /// Time and heartbeat round of the first arrival.
+    pub at: Time,
+    pub round: u64,
+    /// Heartbeat round of the last repeated arrival.
+    pub again: Option<u64>,
 }
 
 /// The votes or pre-votes of one term.
@@ -199,11 +235,14 @@ impl Witness {
             heard_at: [Time::ZERO; MOST_NODES],
             matched: [0; MOST_NODES],
             led_by: None,
+            last_append: None,
+            last_vote: None,
             compared: 0,
             justified: 0,
             claim: (0, Vec::new()),
             verified: None,
             lease: None,
+            lease_duration: raft.options().lease_duration.unwrap_or_default(),
             transfer_since: None,
             asked_to_stand: 0,
             pending: Vec::new(),
@@ -235,7 +274,7 @@ impl Witness {
             GroupInput::Message { from, message } => {
                 let term = raft.current_term();
                 self.heard.note_message(*from, message, term);
-                self.hears(raft, *from, message, clock);
+                self.hears(raft, *from, message, now, clock);
             }
             GroupInput::Timer(timer) => self.arm(*timer, false),
             GroupInput::Request { id, request } => {
@@ -246,7 +285,7 @@ impl Witness {
         }
     }
 
-    fn hears(&mut self, raft: &Node, from: NodeId, message: &RaftMessage, clock: Time) {
+    fn hears(&mut self, raft: &Node, from: NodeId, message: &RaftMessage, now: Time, clock: Time) {
         let (term, current) = (message.term(), raft.current_term());
         match message {
             Message::TimeoutNow { term } => self.asked_to_stand = term + 1,
@@ -256,9 +295,15 @@ impl Witness {
             Message::RequestVoteResponse(response) if response.vote_granted => {
                 self.granted.note(response.term, from);
             }
-            Message::AppendEntries(_) | Message::InstallSnapshot(_) if term >= current => {
+            Message::AppendEntries(request) if term >= current => {
                 self.led_by = Some((clock, from));
+                self.last_append = Some(Append {
+                    prev_log_index: request.prev_log_index,
+                    entries: request.entries.len(),
+                    log_end: raft.log().last_index(),
+                });
             }
+            Message::InstallSnapshot(_) if term >= current => self.led_by = Some((clock, from)),
             Message::AppendEntriesResponse(response) if term == current => {
                 // A response to an earlier term confirms no round.
                 let stale = response.outcome == AppendOutcome::Stale;
@@ -268,11 +313,10 @@ impl Witness {
                 self.is_answered(from, response.round, clock);
             }
             Message::ReadIndexRequest(request) if raft.role() == Role::Leader => {
-                let known = |(node, ticket, _): &(NodeId, u64, u64)| {
-                    (*node, *ticket) == (from, request.ticket)
-                };
-                if !self.tickets.iter().any(known) {
-                    self.tickets.push((from, request.ticket, raft.leadership().round()));
+                let (number, round) = (request.ticket, raft.leadership().round());
+                match self.tickets.iter_mut().find(|one| (one.from, one.number) == (from, number)) {
+                    Some(known) => known.again = Some(round),
+                    None => self.tickets.push(Ticket { from, number, at: now, round, again: None }),
                 }
             }
             _ => {}

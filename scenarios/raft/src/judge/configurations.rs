@@ -4,6 +4,7 @@ use stormglass_machine::NodeId;
 use stormglass_raft::{Configuration, Entry, LogIndex, Payload, Role};
 
 use super::commits;
+use crate::description::members;
 use crate::findings::Judge;
 use crate::group::{Group, Step};
 use crate::host::Node;
@@ -73,11 +74,20 @@ fn follows(before: &Configuration, next: &Configuration) -> bool {
 pub fn stepped(group: &mut Group, step: &Step<'_>) {
     let newest = group.of(step.node).configurations.newest().0;
     let in_force = step.raft.configuration_index();
-    group.ensure(in_force == newest, Judge::ConfigurationChain, "not the newest", |_| {
+    group.ensure(in_force == newest, Judge::ConfigurationChain, "not the newest", |group| {
+        let name = |index| match index {
+            0 => "the initial configuration".to_owned(),
+            _ => format!("the configuration of entry {index}"),
+        };
         format!(
-            "node {} uses the configuration of index {in_force}, but the newest in its log \
-                 is at {newest}",
-            step.node
+            "node {}{} uses {} ({}), but its log requires {} ({}); its commit index is {}",
+            step.node,
+            if step.heard.start { " restarts and" } else { "" },
+            name(in_force),
+            members(step.raft.configuration()),
+            name(newest),
+            members(group.of(step.node).configuration()),
+            step.raft.commit_index()
         )
     });
 }

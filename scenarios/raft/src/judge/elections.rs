@@ -3,7 +3,7 @@
 use stormglass_machine::{NodeId, Time};
 use stormglass_raft::{LogIndex, Message, Role};
 
-use crate::description::{listed, members};
+use crate::description::{contact, listed, members, span};
 use crate::findings::Judge;
 use crate::group::{Group, Step, quorum};
 use crate::host::{Node, RaftMessage};
@@ -175,8 +175,12 @@ pub fn would_depose(
         None => false,
     };
     group.ensure(!hears, Judge::StableLeader, "", |group| {
-        let led_by = group.of(node).led_by;
-        format!("node {node} would vote for {to}, and has heard its leader: {led_by:?}")
+        format!(
+            "node {node} grants node {to} a pre-vote, although it {}; the shortest election \
+             timeout is {}",
+            contact(node, group.of(node).led_by, clock),
+            span(shortest)
+        )
     });
 }
 
@@ -200,7 +204,17 @@ pub fn would_vote(
     let free = raft.role() != Role::Leader && (silent || raft.current_leader() == Some(to));
     let own = (witness.memory.at(witness.memory.last()).unwrap_or(0), witness.memory.last());
     let refuses = free && term > raft.current_term() && last >= own;
-    group.ensure(!refuses, Judge::VoteGiven, "", |_| {
-        format!("node {node} refuses {to} its pre-vote for term {term}, without a reason")
+    group.ensure(!refuses, Judge::VoteGiven, "", |group| {
+        let who = match raft.current_leader() == Some(to) {
+            true => ", its own leader,",
+            false => "",
+        };
+        format!(
+            "node {node} refuses node {to}{who} a pre-vote, although term {term} is above its term \
+             {} and the candidate's log is up to date. It {}; the shortest election timeout is {}",
+            raft.current_term(),
+            contact(node, group.of(node).led_by, clock),
+            span(shortest)
+        )
     });
 }

@@ -3,6 +3,7 @@
 use stormglass_machine::NodeId;
 use stormglass_raft::Role;
 
+use crate::description::named;
 use crate::findings::Judge;
 use crate::group::{Group, Step};
 use crate::host::Node;
@@ -16,7 +17,20 @@ pub fn untouched(group: &mut Group, node: NodeId, raft: &Node) {
         && seen.commit == raft.commit_index()
         && seen.last == raft.log().last_index();
     group.ensure(same, Judge::GroupIsolation, "touched by another", |group| {
-        format!("another group has changed {:?} of node {node}", group.of(node).seen)
+        let seen = &group.of(node).seen;
+        format!(
+            "node {node} changes group {} without an input for it: {} → {}, term {} → {}, commit \
+             index {} → {}, last index {} → {}",
+            group.number,
+            seen.role.name(),
+            raft.role().name(),
+            seen.term,
+            raft.current_term(),
+            seen.commit,
+            raft.commit_index(),
+            seen.last,
+            raft.log().last_index()
+        )
     });
 }
 
@@ -27,17 +41,38 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
     if let Some((leader, of)) = heard.append {
         let follows =
             term > of || raft.current_leader() == Some(leader) || raft.role() == Role::Leader;
-        group.ensure(term >= of && follows, Judge::GroupIsolation, "not reached", |_| {
+        group.ensure(term >= of && follows, Judge::GroupIsolation, "not reached", |group| {
             format!(
-                "node {} receives an append of leader {leader} in term {of}, but the addressed \
-                 group does not follow it, and is in term {term}",
-                step.node
+                "node {} receives an append of node {leader} in term {of} for group {}, but that \
+                 group follows {} in term {term}. {}",
+                step.node,
+                group.number,
+                named(raft.current_leader()),
+                routing(group)
             )
         });
     }
     let stands = raft.voted_for() == Some(step.node);
     let told = step.before.term.max(heard.higher_term) + u64::from(stands);
-    group.ensure(term <= told || heard.start, Judge::GroupIsolation, "told by another", |_| {
-        format!("node {} is in term {term}, and nobody has told it of one", step.node)
+    group.ensure(term <= told || heard.start, Judge::GroupIsolation, "told by another", |group| {
+        format!(
+            "node {} moves group {} to term {term}, but the inputs of that group justify only \
+             term {told}. {}",
+            step.node,
+            group.number,
+            routing(group)
+        )
     });
+}
+
+/// Compares the groups that a step addresses with the groups that send messages in it.
+fn routing(group: &Group) -> String {
+    let senders = match group.senders {
+        None => "no group sends messages".to_owned(),
+        Some((lowest, highest)) if lowest == highest => {
+            format!("only group {lowest} sends messages")
+        }
+        Some((lowest, highest)) => format!("groups between {lowest} and {highest} send messages"),
+    };
+    format!("The input addresses {} of the groups; in this step {senders}", group.addressed)
 }

@@ -9,6 +9,7 @@ use stormglass_raft::{
 };
 
 use super::{commits, configurations, terms};
+use crate::description::entry_term;
 use crate::disk::Written;
 use crate::findings::Judge;
 use crate::group::Group;
@@ -83,8 +84,15 @@ fn imaged(group: &mut Group, node: NodeId, raft: &Node, image: &Image<Command, A
     }
     commits::up_to(group, node, raft, index.min(raft.commit_index()));
     let own = group.of(node).memory.at(index);
-    group.ensure(own == Some(term), Judge::SnapshotExact, "term", |_| {
-        format!("node {node} takes a snapshot at {index} of term {term}, and it is {own:?}")
+    group.ensure(own == Some(term), Judge::SnapshotExact, "term", |group| {
+        let log = &group.of(node).memory;
+        format!(
+            "node {node} gives its snapshot up to entry {index} term {term}, but that entry has \
+             {}; its last entry, {}, has {}",
+            entry_term(own),
+            log.last(),
+            entry_term(log.at(log.last()))
+        )
     });
     exact(group, node, snapshot);
     group.tally.snapshots_taken += 1;
@@ -115,7 +123,8 @@ fn installed(
     let term = group.history.term(index);
     let said = snapshot.metadata.last_included_term;
     group.ensure(term.is_none_or(|term| term == said), Judge::SnapshotExact, "term", |_| {
-        format!("node {node} installs a snapshot at {index} of term {said}, and it is {term:?}")
+        let term = entry_term(term);
+        format!("node {node} installs a snapshot at {index} of term {said}; that entry has {term}")
     });
     exact(group, node, snapshot);
     // The first entry after a snapshot follows the snapshot's last entry.
@@ -169,10 +178,20 @@ pub fn durable(group: &mut Group, node: NodeId, record: &Written) {
                 image.base <= index,
                 Judge::Bounds,
                 "compacted without a snapshot",
-                |_| {
+                |group| {
+                    let disk = &group.of(node).disk;
+                    let name = |index| match index {
+                        0 => "no snapshot".to_owned(),
+                        _ => format!("a snapshot up to {index}"),
+                    };
                     format!(
-                        "the disk of node {node} begins behind {}; its snapshot is {index}",
-                        image.base
+                        "node {node} makes a checkpoint durable that has {} and a log compacted up \
+                         to {}; a crash now loses those entries. Before, its disk had {} and a log \
+                         up to {}",
+                        name(index),
+                        image.base,
+                        name(disk.snapshot),
+                        disk.log.last()
                     )
                 },
             );

@@ -15,13 +15,19 @@ pub fn truth(group: &mut Group, node: NodeId, raft: &Node, to: NodeId, message: 
         format!("node {node} sends itself {message:?}")
     });
     match message {
-        Message::AppendEntries(request) => append(group, node, raft, request),
+        Message::AppendEntries(request) => append(group, node, raft, to, request),
         Message::InstallSnapshot(request) => piece(group, node, request),
         _ => {}
     }
 }
 
-fn append(group: &mut Group, node: NodeId, raft: &Node, request: &AppendEntries<Command>) {
+fn append(
+    group: &mut Group,
+    node: NodeId,
+    raft: &Node,
+    to: NodeId,
+    request: &AppendEntries<Command>,
+) {
     let log = &group.of(node).memory;
     let before = request.prev_log_index;
     let meets = log.at(before) == Some(request.prev_log_term);
@@ -31,12 +37,16 @@ fn append(group: &mut Group, node: NodeId, raft: &Node, request: &AppendEntries<
         .zip(before + 1..)
         .all(|(entry, index)| log.at(index) == Some(entry.term));
     group.ensure(meets, Judge::MessageTruth, "what comes before", |group| {
-        let term = group.of(node).memory.at(before);
-        let said = request.prev_log_term;
-        let term = term.map_or("no such entry".to_owned(), |term| format!("term {term}"));
+        let log = &group.of(node).memory;
+        let actual = match log.at(before) {
+            Some(term) => format!("that entry has term {term}"),
+            None if before < log.base() => format!("its log is compacted up to {}", log.base()),
+            None => format!("its log ends at {}", log.last()),
+        };
         format!(
-            "node {node} sends prev_log_index {before} with term {said}, but its log has \
-                 {term}"
+            "node {node} sends node {to} an append with prev_log_index {before} and prev_log_term \
+             {}, but {actual}",
+            request.prev_log_term
         )
     });
     group.ensure(same, Judge::MessageTruth, "entries", |_| {

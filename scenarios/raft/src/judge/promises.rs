@@ -7,6 +7,7 @@ use stormglass_raft::{AppendOutcome, LogIndex, Message, Term};
 use crate::findings::Judge;
 use crate::group::Group;
 use crate::host::RaftMessage;
+use crate::witness::Append;
 
 /// Called when a message is sent.
 pub fn sent(group: &mut Group, node: NodeId, to: NodeId, message: &RaftMessage) {
@@ -19,11 +20,11 @@ pub fn sent(group: &mut Group, node: NodeId, to: NodeId, message: &RaftMessage) 
         }
         Message::AppendEntriesResponse(response) => {
             if let AppendOutcome::Success { match_index } = response.outcome {
-                has(group, node, match_index, "entries");
+                has(group, node, to, match_index, "entries");
             }
         }
         Message::InstallSnapshotResponse(response) if response.done => {
-            has(group, node, response.last_included_index, "a snapshot");
+            has(group, node, to, response.last_included_index, "a snapshot");
         }
         _ => {}
     }
@@ -54,11 +55,21 @@ fn vote(group: &mut Group, node: NodeId, term: Term, candidate: NodeId) {
     });
 }
 
-fn has(group: &mut Group, node: NodeId, index: LogIndex, what: &'static str) {
+fn has(group: &mut Group, node: NodeId, to: NodeId, index: LogIndex, what: &'static str) {
     let last = group.of(node).disk.log.last();
-    group.ensure(last >= index, Judge::PromiseOnDisk, what, |_| {
+    group.ensure(last >= index, Judge::PromiseOnDisk, what, |group| {
+        let witness = group.of(node);
+        let append = match witness.last_append {
+            Some(Append { prev_log_index, entries, log_end }) if what == "entries" => format!(
+                ". The last append had prev_log_index {prev_log_index} and {entries} entries, and \
+                 arrived when its log ended at {log_end}"
+            ),
+            _ => String::new(),
+        };
         format!(
-            "node {node} says that it has everything up to {index}, and its disk ends at {last}"
+            "node {node} acknowledges {what} up to {index} to node {to}, but its log ends at \
+             {last} on disk and at {} in memory{append}",
+            witness.memory.last()
         )
     });
 }

@@ -1,12 +1,15 @@
 //! Checks the conditions for linearizable reads: confirmed rounds and leases.
 
+use std::time::Duration;
+
 use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_raft::{Message, Response, Role, Term};
 
-use crate::description::members;
+use crate::description::{contact, members, span};
 use crate::findings::Judge;
 use crate::group::{Group, Step, quorum};
 use crate::host::{Node, RaftMessage, RaftResponse};
+use crate::witness::Ticket;
 
 /// Called after a step.
 pub fn stepped(group: &mut Group, step: &Step<'_>) {
@@ -44,13 +47,9 @@ pub fn served(
         return;
     }
     let pending = group.of(node).pending.iter().find(|pending| pending.id == id);
-    let Some(round) = pending.and_then(|pending| pending.round) else { return };
+    let Some((at, round)) = pending.and_then(|one| Some((one.at, one.round?))) else { return };
     group.ensure(may_answer(raft, round, clock), Judge::FreshRead, "unconfirmed", |_| {
-        let confirmed = raft.leadership().confirmed_round();
-        format!(
-            "node {node} answers a read that arrived after heartbeat round {round} began; a \
-                 quorum has confirmed only round {confirmed}"
-        )
+        format!("node {node} answers a read {}", unconfirmed(raft, at, round))
     });
 }
 
@@ -68,15 +67,32 @@ pub fn allowed(
         return;
     }
     let tickets = &group.of(node).tickets;
-    let asked = tickets.iter().find(|one| (one.0, one.1) == (to, response.ticket));
-    let Some((_, _, round)) = asked.copied() else { return };
-    group.ensure(may_answer(raft, round, clock), Judge::FreshRead, "unconfirmed", |_| {
-        let confirmed = raft.leadership().confirmed_round();
-        format!(
-            "node {node} lets follower {to} answer a read that arrived after heartbeat \
-                 round {round} began; a quorum has confirmed only round {confirmed}"
-        )
+    let asked = tickets.iter().find(|one| (one.from, one.number) == (to, response.ticket));
+    let Some(Ticket { at, round, again, .. }) = asked.copied() else { return };
+    group.ensure(may_answer(raft, round, clock), Judge::FreshRead, "unconfirmed", |group| {
+        let mut tickets = group.of(node).tickets.iter();
+        let repeated = match (again, tickets.rfind(|one| one.again >= Some(round))) {
+            (Some(again), _) => format!(". The same read arrived again in round {again}"),
+            (None, Some(Ticket { from, round, again: Some(again), .. })) => format!(
+                ". It arrived once; another read, of node {from}, arrived in round {round} and \
+                 again in round {again}"
+            ),
+            _ => String::new(),
+        };
+        format!("node {node} allows node {to} a read {}{repeated}", unconfirmed(raft, at, round))
     });
+}
+
+/// Compares the round that a read needs with the confirmed round.
+fn unconfirmed(raft: &Node, at: Time, round: u64) -> String {
+    format!(
+        "that arrived at {} in heartbeat round {round} and needs round {}; round {} is the last \
+         begun, {} the last confirmed; no valid lease",
+        span(at.since(Time::ZERO)),
+        round + 1,
+        raft.leadership().round(),
+        raft.leadership().confirmed_round()
+    )
 }
 
 /// A quorum must have answered a confirmed round.
@@ -108,8 +124,9 @@ fn nobody_else_has_one(group: &mut Group, step: &Step<'_>) {
         node != step.node && witness.lease.is_some_and(|(_, end)| step.around.clock(node) < end)
     });
     let Some((other, _)) = other else { return };
-    let detail =
-        format!("node {} has a lease, but {}", step.node, lease(group, step, NodeId(other)));
+    let term = step.raft.current_term();
+    let lease = lease(group, step, NodeId(other), term);
+    let detail = format!("node {} has a lease in term {term}, but {lease}", step.node);
     group.findings.add(Judge::LeaseExclusive, "two leases", || detail);
 }
 
@@ -119,17 +136,38 @@ fn no_earlier_lease(group: &mut Group, step: &Step<'_>, term: Term) {
         witness.lease.is_some_and(|(of, end)| of < term && step.around.clock(NodeId(*node)) < end)
     });
     let Some((holder, _)) = holder else { return };
-    let detail = format!("term {term} commits, but {}", lease(group, step, NodeId(holder)));
+    let detail = format!("term {term} commits, but {}", lease(group, step, NodeId(holder), term));
     group.findings.add(Judge::LeaseExclusive, "a commit meanwhile", || detail);
 }
 
-/// Describes the lease of a node.
-fn lease(group: &Group, step: &Step<'_>, node: NodeId) -> String {
+/// Describes the lease of a node, and the election of the term that conflicts with it.
+fn lease(group: &Group, step: &Step<'_>, node: NodeId, rival: Term) -> String {
     let (term, end) = group.of(node).lease.unwrap_or_default();
-    let (now, lasts) = (step.around.clock(node), step.raft.options().lease_duration);
+    let (left, lasts) = (end.since(step.around.clock(node)), group.of(node).lease_duration);
+    let cause = match left > lasts {
+        true => String::new(),
+        false => election(group, step, term.max(rival)).unwrap_or_default(),
+    };
     format!(
-        "the lease of node {node} in term {term} ends at {end}, and its monotonic clock shows \
-         {now}; leases last {:?}",
-        lasts.unwrap_or_default()
+        "the lease of node {node} (term {term}) has {} left by its monotonic clock; its leases \
+         last {}{cause}",
+        span(left),
+        span(lasts)
     )
+}
+
+/// Describes the vote of a term that came soonest after a message from a leader.
+fn election(group: &Group, step: &Step<'_>, term: Term) -> Option<String> {
+    let leader = (*group.leaders.get(term as usize)?)?;
+    let votes = (0..).zip(&group.witnesses).filter_map(|(node, one)| Some((node, one.last_vote?)));
+    let (voter, vote) =
+        votes.filter(|(_, vote)| (vote.term, vote.candidate) == (term, leader)).min_by_key(
+            |(_, vote)| vote.led_by.map_or(Duration::MAX, |(at, _)| vote.clock.since(at)),
+        )?;
+    let reason = match group.of(leader).asked_to_stand == term {
+        true => "for a leadership transfer".to_owned(),
+        false => format!("(timeout ≥ {})", span(step.raft.options().election_timeout_min())),
+    };
+    let contact = contact(NodeId(voter), vote.led_by, vote.clock);
+    Some(format!("; node {leader} stood {reason}, and node {voter} {contact} when it voted"))
 }

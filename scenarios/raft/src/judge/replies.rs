@@ -3,6 +3,7 @@
 use stormglass_machine::{NodeId, RequestId};
 use stormglass_raft::{ClientError, LogIndex, Payload, Response};
 
+use crate::description::payload;
 use crate::findings::Judge;
 use crate::group::{Group, quorum};
 use crate::history::Reply;
@@ -71,8 +72,7 @@ fn applied(group: &mut Group, node: NodeId, pending: &Pending, index: LogIndex, 
         _ => false,
     };
     group.ensure(same, Judge::ReplyTruth, "another command", |group| {
-        let there = group.history.entry(index).map(|fact| &fact.payload);
-        format!("node {node} says that {command:?} is applied at {index}, and there is {there:?}")
+        mismatch(group, node, &pending.asked, index)
     });
     let fact = group.history.entry(index).map(|fact| &fact.reply);
     let right = fact == Some(&Reply::Applied(index, answer.clone()));
@@ -93,12 +93,33 @@ fn registered(group: &mut Group, node: NodeId, pending: &Pending, index: LogInde
         _ => false,
     };
     group.ensure(same, Judge::ReplyTruth, "another session", |group| {
-        let there = group.history.entry(index).map(|fact| &fact.payload);
-        format!(
-            "node {node} says that {:?} is done at {index}, and there is {there:?}",
-            pending.asked
-        )
+        mismatch(group, node, &pending.asked, index)
     });
+}
+
+/// Describes a response whose index belongs to another request.
+fn mismatch(group: &Group, node: NodeId, asked: &Asked, index: LogIndex) -> String {
+    let own = match asked {
+        Asked::Command(command, session) => {
+            Payload::Command { command: command.clone().into(), session: *session }
+        }
+        Asked::Register(client) => Payload::Register(*client),
+        Asked::Read | Asked::Other => {
+            return format!("node {node} answers with entry {index}, but the request has no entry");
+        }
+    };
+    let history = &group.history;
+    let content = |index| history.entry(index).map(|entry| &entry.payload);
+    let mut indices = history.forgotten() + 1..=history.last();
+    let position = indices.rfind(|index| content(*index) == Some(&own));
+    format!(
+        "node {node} answers {} with the result of entry {index}, which is {}; {}",
+        payload(&own),
+        content(index).map_or("not committed".to_owned(), payload),
+        position.map_or("no committed entry equals the request".to_owned(), |index| {
+            format!("the request is entry {index}")
+        })
+    )
 }
 
 /// A quorum must have the entry on disk.

@@ -3,6 +3,7 @@
 use stormglass_machine::NodeId;
 use stormglass_raft::Term;
 
+use crate::description::named;
 use crate::findings::Judge;
 use crate::group::{Group, Step};
 use crate::host::Node;
@@ -35,7 +36,15 @@ pub fn durable(group: &mut Group, node: NodeId, term: Term, vote: Option<NodeId>
         format!("the disk of node {node} goes from term {before} to {term}")
     });
     let taken_back = term == before && given.is_some() && vote != given;
-    group.ensure(!taken_back, Judge::OneVote, "taken back", |_| {
-        format!("the vote of node {node} for {given:?} in term {term} becomes {vote:?} on disk")
+    group.ensure(!taken_back, Judge::OneVote, "taken back", |group| {
+        let seen = &group.of(node).seen;
+        format!(
+            "node {node} replaces its vote for {} on disk by a vote for {}, while the term on disk \
+             stays {term}; in memory it is in term {} and votes for {}",
+            named(given),
+            named(vote),
+            seen.term,
+            named(seen.vote)
+        )
     });
 }
