@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use stormglass_campaign::{Explanation, Options, Runnable, campaign};
-use stormglass_machine::{Env, Input, Machine};
+use stormglass_machine::{Env, Input, Kind, Machine, NodeId};
 use stormglass_replay::{Form, RawLog};
 use stormglass_simulator::{Faults, Plain, Scenario, Settings, ensure};
 use tempfile::tempdir;
@@ -149,4 +149,57 @@ fn the_chain_leaves_out_a_step_without_which_the_run_fails_as_well() {
         story.split_once("causal chain").expect("it fails").1.contains("Light")
     };
     assert!(has_light(&[]) && !has_light(&summary.irrelevant));
+}
+
+/// Node 0 greets node 1 once. It forgets to try again when its timer fires.
+#[derive(Default)]
+struct Greeter {
+    is_answered: bool,
+}
+
+impl Machine for Greeter {
+    type Message = Greeting;
+    type Request = ();
+    type Response = ();
+    type Timer = Greeting;
+    type Record = ();
+
+    fn restore(&mut self, (): ()) {}
+
+    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
+        match input {
+            Input::Start if env.node() == NodeId(0) => {
+                env.send(NodeId(1), Greeting::Hello);
+                env.set_timer(Greeting::Hello, Duration::from_secs(1));
+            }
+            Input::Message { from, message: Greeting::Hello } => env.send(from, Greeting::Welcome),
+            Input::Message { .. } => self.is_answered = true,
+            _ => {}
+        }
+    }
+
+    fn state(&self) -> &'static str {
+        if self.is_answered { "Answered" } else { "Waiting" }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Kind)]
+enum Greeting {
+    Hello,
+    Welcome,
+}
+
+#[test]
+fn a_stuck_node_is_shown_with_the_timer_and_the_message_that_it_gives_up() {
+    let scenario = Plain::new("greeters", 2, |_| Greeter::default())
+        .settings(Settings { faults: Faults { drop: true, ..Faults::NONE }, ..Settings::default() })
+        .finally("the greeting is answered", |world| {
+            ensure(world.machine(NodeId(0)).is_answered, || "node 0 waits")
+        });
+    let out = tempdir().expect("a folder");
+    let options = Options { out: out.path().to_owned(), ..Options::new(0..200) };
+    let summary = campaign(&scenario, &options).failures.remove(0).summary.expect("it was shrunk");
+    let [message, timer] = &summary.stops[..] else { panic!("{summary}") };
+    assert!(message.ends_with(" is lost; never sent again"), "{summary}");
+    assert!(timer.ends_with(" node 0 timer Hello: no effect; never set again"), "{summary}");
 }

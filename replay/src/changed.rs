@@ -56,9 +56,13 @@ fn difference(then: &str, now: &str, same: usize) -> String {
 }
 
 /// The fields that differ in two long values of the same struct: `balance 3 → 2; owner None → Some(1)`.
-fn changed_fields(then: &str, now: &str, depth: usize) -> Option<String> {
+fn changed_fields<'t>(then: &'t str, now: &'t str, depth: usize) -> Option<String> {
     let depth = depth.checked_sub(1).filter(|_| then.len().max(now.len()) > LONGEST)?;
-    let [then, now] = [then, now].map(|text| text.strip_suffix(" }")?.split_once(" { "));
+    let fields = |text: &'t str| {
+        let inner = text.strip_prefix("Some(").and_then(|rest| rest.strip_suffix(')'));
+        inner.unwrap_or(text).strip_suffix(" }")?.split_once(" { ")
+    };
+    let [then, now] = [then, now].map(fields);
     let ((name, then), (new_name, now)) = then.zip(now)?;
     let (then, now, mut changes) = (clauses(then), clauses(now), Vec::new());
     if name != new_name || then.len() != now.len() {
@@ -165,6 +169,9 @@ mod tests {
             "has orders gains 1: Order { customer: 7, cents: 1200, status: Open }; next 1 → 2"
         );
         assert_eq!(change(["", open], ["", paid]), "has orders 1: status Open → Paid");
+        let [open, paid] = ["Open", "Paid"]
+            .map(|status| format!("Some(Order {{ customer: 7, cents: 1200, status: {status} }})"));
+        assert_eq!(changed_fields(&open, &paid, 1).unwrap(), "status Open → Paid");
         let [then, now] = ["A, A, B", "A, B, C"].map(|end| format!("[{}{end}]", "X, ".repeat(20)));
         assert_eq!(changed_items(&then, &now).unwrap(), "loses A, gains C");
         assert_eq!(change(["", ""], ["", "knows 3"]), "knows 3");

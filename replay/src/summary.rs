@@ -8,7 +8,7 @@ use stormglass_simulator::Deviation;
 use crate::abridge::abridged;
 use crate::any::AnyWorld;
 use crate::decisive::DecisiveSteps;
-use crate::ending::{repeats, states};
+use crate::ending::{repeats, states, stops};
 use crate::judge::Judge;
 use crate::log::Log;
 use crate::runs::Until;
@@ -40,6 +40,9 @@ pub struct Summary {
     /// Numbers of the steps without each of which the run fails in the same way.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub irrelevant: Vec<usize>,
+    /// The timers and lost messages that are not retried before a liveness property is violated.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub stops: Vec<String>,
     /// The steps that repeat until a liveness property is violated.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub repeats: Vec<String>,
@@ -77,7 +80,10 @@ impl Summary {
         let widest = self.needs.iter().map(width).max().unwrap_or_default();
         for (nth, Need { deviation, without }) in self.needs.iter().enumerate() {
             let without = without.as_ref().map(|without| format!("  without it: {without}"));
-            let without = shortened(&without.unwrap_or_default(), room / 2);
+            let without = shortened(
+                &without.unwrap_or_default(),
+                room.saturating_sub(deviation.chars().count() + 2).max(room / 3),
+            );
             let widest = widest.min(room.saturating_sub(without.chars().count()));
             let deviation = match deviation.chars().count() <= widest {
                 true => deviation.clone(),
@@ -90,9 +96,10 @@ impl Summary {
         lines
     }
 
-    /// The steps, repetitions and states that fit on so many lines.
+    /// The steps, stops, repetitions and states that fit on so many lines.
     fn course(&self, room: usize, mut left: usize) -> Vec<String> {
-        let (mut steps, mut repeats, mut states) = (Vec::new(), Vec::new(), Vec::new());
+        let [mut steps, mut stops, mut repeats, mut states] = [const { Vec::new() }; 4];
+        let has_room = left >= 2 * LONG_PART + SHORT_PART;
         let mut add = |parts: &mut Vec<Vec<String>>, text: Option<&String>, height: usize| {
             if let Some(text) = text.filter(|_| left > 0) {
                 let part = part(MARGIN, text, room, height.min(left));
@@ -103,8 +110,9 @@ impl Summary {
         // In the order of importance.
         let mut latest = self.steps.iter().rev();
         add(&mut steps, latest.next(), LONG_PART);
+        self.stops.iter().for_each(|stop| add(&mut stops, Some(stop), SHORT_PART));
         add(&mut repeats, self.repeats.first(), SHORT_PART);
-        add(&mut steps, latest.next(), SHORT_PART);
+        add(&mut steps, latest.next(), if has_room { LONG_PART } else { SHORT_PART });
         add(&mut steps, latest.next(), SHORT_PART);
         add(&mut states, self.states.first(), SHORT_PART);
         add(&mut repeats, self.repeats.get(1), SHORT_PART);
@@ -118,7 +126,8 @@ impl Summary {
             }
             lines
         };
-        let all = [("  steps", steps), ("  repeats", repeats), ("  ends as", states)];
+        let all =
+            [("  steps", steps), ("  stops", stops), ("  repeats", repeats), ("  ends as", states)];
         all.into_iter().flat_map(named).collect()
     }
 }
@@ -174,11 +183,19 @@ impl dyn AnyWorld + '_ {
             None => failure.signature().to_string(),
         };
         let needs = self.needs(plan, &mut judge);
-        let DecisiveSteps { mut steps, irrelevant } =
-            DecisiveSteps::latest(&traced.trace, &mut judge);
-        steps.drain(..steps.len().saturating_sub(MOST_STEPS));
-        let (repeats, states) = (repeats(&traced.trace), states(&traced.trace));
-        Some(Summary { violated: shown(&violated), needs, steps, irrelevant, repeats, states })
+        let trace = &traced.trace;
+        let DecisiveSteps { steps, irrelevant } =
+            DecisiveSteps::latest(trace, &mut judge, MOST_STEPS);
+        let (stops, repeats, states) = (stops(trace), repeats(trace), states(trace));
+        Some(Summary {
+            violated: shown(&violated),
+            needs,
+            steps,
+            irrelevant,
+            stops,
+            repeats,
+            states,
+        })
     }
 
     /// The deviations of a list. Of long lists, requests are only counted.

@@ -44,6 +44,8 @@ pub(crate) struct Trace {
     operations: Vec<Operation>,
     /// The final state of each node; `None` if it is down.
     pub(crate) last: Vec<Option<Snapshot>>,
+    /// The kinds of timers that nodes have given up.
+    pub(crate) stopped: Vec<timers::StoppedTimer>,
     pub(crate) end: Time,
     pub(crate) violation: Option<Violated>,
 }
@@ -61,6 +63,16 @@ pub(crate) struct Violated {
     /// The entries of other operations that a wrong answer contradicts: their answers, or their
     /// requests if they have no answer.
     pub(crate) contradicts: Vec<usize>,
+}
+
+impl Violated {
+    /// The nodes that the description names as `node 3`, in order.
+    pub(crate) fn nodes(&self) -> impl Iterator<Item = Place> {
+        self.detail[0].split("node ").skip(1).filter_map(|rest| {
+            let digits = rest.split(|letter: char| !letter.is_ascii_digit()).next()?;
+            digits.parse().ok().map(Place::Node)
+        })
+    }
 }
 
 /// An operation of a client, by its entries.
@@ -96,6 +108,8 @@ pub(crate) struct Entry {
     pub(crate) cause: Option<Cause>,
     /// If a client retries: the entry in which its operation began.
     pub(crate) retries: Option<usize>,
+    /// If a crash interrupts a step: its latest entry, and the number of its effects that have happened.
+    pub(crate) interrupts: Option<(usize, usize)>,
     /// The timer that fires, if faults can delay it.
     pub(crate) timer: Option<TimerName>,
     pub(crate) weight: Weight,
@@ -295,6 +309,7 @@ impl Trace {
             spans: Vec::new(),
             operations: Vec::new(),
             last: Vec::new(),
+            stopped: Vec::new(),
             end: Time::ZERO,
             violation: None,
         }
@@ -332,6 +347,26 @@ impl Trace {
     pub(crate) fn cause(&self, number: usize) -> Option<usize> {
         let cause = self.get(number)?.cause?;
         self.get(cause.number).map(|_| cause.number)
+    }
+
+    /// The step whose effects continue in an entry; otherwise that entry.
+    pub(crate) fn step_of(&self, mut number: usize) -> usize {
+        while let Some(cause) = self.cause(number)
+            && self.entry(number).kind == EntryKind::Continue
+        {
+            number = cause;
+        }
+        number
+    }
+
+    /// True if the run has violated a liveness property, and so has no violating step.
+    pub(crate) fn is_stuck(&self) -> bool {
+        self.violation.as_ref().is_some_and(|violation| violation.at.is_none())
+    }
+
+    /// The first node that the violation of a liveness property names.
+    pub(crate) fn stuck_node(&self) -> Option<Place> {
+        self.violation.as_ref().filter(|_| self.is_stuck())?.nodes().next()
     }
 
     fn push(&mut self, entry: Entry) -> usize {

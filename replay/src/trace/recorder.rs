@@ -71,6 +71,7 @@ pub(super) fn entry(time: Time, place: Place, kind: EntryKind, text: String) -> 
         after: None,
         cause: None,
         retries: None,
+        interrupts: None,
         weight: Weight::Matters,
     }
 }
@@ -138,6 +139,7 @@ impl Recorder {
             self.trace.messages.extend(conversations.end(&self.trace.spans));
         }
         self.trace.spans.sort_by_key(|span| (span.from, span.state, span.place));
+        self.trace.stopped = self.nodes.iter().flat_map(|node| node.timers.stopped()).collect();
         self.trace.last = self.nodes.into_iter().map(|node| node.snapshot).collect();
         let at_an_event = failure.is_some_and(|failure| {
             let property = failure.property.as_str();
@@ -215,7 +217,8 @@ impl Recorder {
     }
 
     fn timer(&mut self, node: NodeId, timer: &Value<'_>, has_faults: bool) -> Given {
-        let (set, name) = self.node(node).timers.take(timer).unzip();
+        let number = self.trace.numbers().end;
+        let (set, name) = self.node(node).timers.fire(timer, number).unzip();
         let text = format!("timer {}", in_full(timer));
         let cause = set.map(|number| Cause { number, relation: Relation::Set });
         let timer = name.filter(|_| has_faults);
@@ -283,7 +286,7 @@ impl Recorder {
                 self.trace.messages.extend(settled);
             }
             Effect::SetTimer { timer, .. } => slot.timers.set(timer, step),
-            Effect::CancelTimer { timer } => drop(slot.timers.take(timer)),
+            Effect::CancelTimer { timer } => slot.timers.cancel(timer),
             Effect::Respond { id, response } => {
                 if let Some(conversations) = &mut self.conversations {
                     let kind = briefly(response, "answer");
@@ -383,7 +386,8 @@ impl Recorder {
         let mut text = format!("node {node} CRASHES");
         let relation = Relation::Follows;
         let mut cause = slot.disk_fault.map(|number| Cause { number, relation });
-        if slot.happened < slot.effects {
+        let interrupts = (slot.happened < slot.effects).then_some((slot.step, slot.happened));
+        if interrupts.is_some() {
             let (happened, all) = (slot.happened, slot.effects);
             text.push_str(&format!(" after {happened} of the {all} effects of its step"));
             cause = cause.or(Some(Cause { number: slot.step, relation }));
@@ -397,7 +401,7 @@ impl Recorder {
         let before = slot.snapshot.clone();
         let entry = entry(now, place, EntryKind::Crash, text);
         let weight = Weight::Deviates;
-        let number = self.trace.push(Entry { name, before, cause, weight, ..entry });
+        let number = self.trace.push(Entry { name, before, cause, interrupts, weight, ..entry });
         let crash = self.flights.crashed(node, now, (moment.has_power)(node));
         // A crash ends a pause.
         self.close(number, |_, span| span.state == Lasting::Paused && span.place == place);
@@ -406,7 +410,7 @@ impl Recorder {
         let slot = self.node(node);
         (slot.snapshot, slot.disk_fault, slot.effects, slot.happened) = (None, None, 0, 0);
         slot.crash = Some((number, crash));
-        slot.timers.clear();
+        slot.timers.crash(number);
     }
 
     /// Applies the outcome of the message that is being sent. Returns its description, if it is a
