@@ -444,6 +444,12 @@ impl<M: Machine> Cluster<M> {
         self.nodes[node.index()].clock.wall(self.now)
     }
 
+    /// Begins the impairment of links at a position of the plan.
+    pub(crate) fn impair(&mut self, position: usize) {
+        let count = self.count();
+        self.network.impair(&self.plan, position, count);
+    }
+
     /// True during the fault phase.
     pub(crate) fn in_fault_phase(&self) -> bool {
         self.now < self.heal

@@ -235,15 +235,11 @@ where
     D: Decisions + ?Sized,
     W: Watch<S::Machine> + ?Sized,
 {
-    /// Checks the liveness properties at the end of a moment of the recovery phase. Returns `next`,
-    /// the event that follows at `time`, unless the run is over.
+    /// Checks the liveness properties at the end of a moment of the recovery phase. `next` is the
+    /// event that follows at `time`. False if the run is over.
     #[cold]
     #[inline(never)]
-    pub(crate) fn check_liveness(
-        &mut self,
-        time: Time,
-        next: QueuedEvent<S::Machine>,
-    ) -> Option<QueuedEvent<S::Machine>> {
+    pub(crate) fn check_liveness(&mut self, time: Time, next: &QueuedEvent<S::Machine>) -> bool {
         let world = &mut *self.world;
         world.check_recoverable();
         let mut open = None;
@@ -258,27 +254,27 @@ where
                     open.get_or_insert((position, violation));
                 }
                 Some(deadline) if deadline < time => {
-                    world.pass_deadline(position, &next);
+                    world.pass_deadline(position, next);
                     if world.failure.is_some() {
-                        return None;
+                        return false;
                     }
                 }
                 Some(_) => {}
             }
         }
-        if world.has_settled(&next) {
-            return None;
+        if world.has_settled(next) {
+            return false;
         }
         if world.liveness.stuck || world.liveness.goals.iter().all(Goal::is_done) {
             world.liveness.check_from = world.liveness.settled_from;
-            return Some(next);
+            return true;
         }
-        let Some((position, violation)) = open else { return Some(next) };
-        let Some(before) = world.seen_before(time, &next) else { return Some(next) };
-        let cycle = self.repeat_cycle(before, (time, next));
+        let Some((position, violation)) = open else { return true };
+        let Some(before) = world.seen_before(time, next) else { return true };
+        let cycle = self.repeat_cycle(before, (time, next.clone()));
         let name = self.liveness.goals[position].name;
         self.world.never_true(name, violation, Some(cycle));
-        None
+        false
     }
 }
 

@@ -9,7 +9,7 @@ use crate::deviation::Deviation;
 use crate::faults::{Handling, Impairment};
 
 /// The impairments of links, as one list for cuts, clogs, throttles and those of single planes.
-/// Whole links are not in it, so a message usually only asks if the list is empty.
+/// Whole links are not in it, so a message usually only tests one bit.
 ///
 /// The arrival of a message is settled when it is sent. So no event ever moves in the queue,
 /// waiting messages keep their order, and a clog delays only messages that are sent later, as a cut
@@ -17,9 +17,41 @@ use crate::faults::{Handling, Impairment};
 #[derive(Clone, Default)]
 pub(crate) struct Network {
     /// The current impairments, by their positions in the plan.
-    impaired: Vec<usize>,
+    impaired: Vec<(usize, LinkFilter)>,
+    /// The links of all of them.
+    any: LinkFilter,
     /// For each throttle and link, when it is free for the next message.
     free: Table<(usize, NodeId, NodeId), Time>,
+}
+
+/// A superset of the links of an impairment, so that most messages need not look at the plan. It is exact in small
+/// clusters, and has all links in others.
+#[derive(Clone, Copy, Default)]
+struct LinkFilter(u64);
+
+impl LinkFilter {
+    /// Size of the largest cluster with a bit for each link.
+    const NODES: u32 = 8;
+
+    fn of(impairment: Impairment<'_>, count: u32) -> Self {
+        if count > Self::NODES {
+            return LinkFilter(u64::MAX);
+        }
+        let links =
+            (0..count).flat_map(|from| (0..count).map(move |to| (NodeId(from), NodeId(to))));
+        let covered = links.filter(|(from, to)| impairment.links.cover(*from, *to, count));
+        LinkFilter(covered.fold(0, |bits, (from, to)| bits | Self::bit(from, to)))
+    }
+
+    #[inline]
+    fn bit(from: NodeId, to: NodeId) -> u64 {
+        1 << (from.0 % Self::NODES * Self::NODES + to.0 % Self::NODES)
+    }
+
+    #[inline]
+    fn has(self, from: NodeId, to: NodeId) -> bool {
+        self.0 & Self::bit(from, to) != 0
+    }
 }
 
 /// A message that is being sent.
@@ -53,35 +85,46 @@ pub(crate) fn retransmission(first: Time, lost_until: Time) -> Time {
 
 impl Network {
     /// True if no link is impaired.
-    #[inline]
     pub(crate) fn is_whole(&self) -> bool {
         self.impaired.is_empty()
     }
 
-    pub(crate) fn impair(&mut self, position: usize) {
-        self.impaired.push(position);
+    /// False only if this link is whole.
+    #[inline]
+    pub(crate) fn may_impair(&self, from: NodeId, to: NodeId) -> bool {
+        self.any.has(from, to)
+    }
+
+    /// Begins the impairment at a position of the plan.
+    pub(crate) fn impair(&mut self, plan: &[Deviation], position: usize, count: u32) {
+        let links =
+            LinkFilter::of(plan[position].impairment().expect("only links are impaired"), count);
+        self.impaired.push((position, links));
+        self.any.0 |= links.0;
     }
 
     /// The impairment that began first.
     pub(crate) fn oldest(&self) -> Option<usize> {
-        self.impaired.first().copied()
+        self.impaired.first().map(|(position, _)| *position)
     }
 
     /// True if this impairment has begun and not ended.
     pub(crate) fn is_impaired_by(&self, position: usize) -> bool {
-        self.impaired.contains(&position)
+        self.impaired.iter().any(|(impaired, _)| *impaired == position)
     }
 
     /// Ends an impairment. False if it is over already.
     pub(crate) fn ends(&mut self, position: usize) -> bool {
         let before = self.impaired.len();
-        self.impaired.retain(|impaired| *impaired != position);
+        self.impaired.retain(|(impaired, _)| *impaired != position);
+        self.any.0 = self.impaired.iter().fold(0, |bits, (_, links)| bits | links.0);
         self.impaired.len() < before
     }
 
     /// Makes all links whole.
     pub(crate) fn mend(&mut self) {
         self.impaired.clear();
+        self.any = LinkFilter::default();
         self.free.clear();
     }
 
@@ -101,7 +144,7 @@ impl Network {
     }
 
     fn has(&self, plan: &[Deviation], is_such: impl Fn(Impairment<'_>) -> bool) -> bool {
-        self.impaired.iter().any(|position| plan[*position].impairment().is_some_and(&is_such))
+        self.impaired.iter().any(|(position, _)| plan[*position].impairment().is_some_and(&is_such))
     }
 
     /// Time of arrival of a message that is sent now; `None` if its link loses it.
@@ -113,7 +156,7 @@ impl Network {
         heal: Time,
     ) -> Option<Time> {
         let Sent { from, to, plane, mut arrives, .. } = sent;
-        for position in &self.impaired {
+        for (position, _) in self.impaired.iter().filter(|(_, links)| links.has(from, to)) {
             let impairment = plan[*position].impairment().expect("only links are impaired");
             if impairment.plane.is_some_and(|only| only != plane)
                 || !impairment.links.cover(from, to, count)

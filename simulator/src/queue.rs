@@ -97,6 +97,19 @@ impl<T> EventQueue<T> {
     /// Removes the earliest item.
     #[inline(always)]
     pub(crate) fn pop(&mut self) -> Option<(Time, T)> {
+        let (time, slot) = self.unlink()?;
+        Some((time, self.unlinked(slot).take().expect("a slot in a list is full")))
+    }
+
+    /// The content of a slot that was just [unlinked](Self::unlink).
+    #[inline(always)]
+    pub(crate) fn unlinked(&mut self, slot: u32) -> &mut Option<T> {
+        &mut self.slots[slot as usize].item
+    }
+
+    /// Frees the slot of the earliest item, and returns it. The item must be taken before any other use of the queue.
+    #[inline(always)]
+    pub(crate) fn unlink(&mut self) -> Option<(Time, u32)> {
         loop {
             let level = self.levels.trailing_zeros() as usize;
             let digit = self.occupied.get(level)?.trailing_zeros() as usize;
@@ -109,11 +122,10 @@ impl<T> EventQueue<T> {
                 slot.next = self.free;
                 self.free = first;
                 self.last = slot.time;
-                let item = slot.item.take().expect("a slot in a list is full");
                 if first == last {
                     self.vacate(level, digit);
                 }
-                return Some((Time::from_nanos(self.last), item));
+                return Some((Time::from_nanos(self.last), first));
             }
             self.vacate(level, digit);
             self.split(List { first, last });

@@ -68,7 +68,7 @@ impl<M: Machine> Clone for Effect<M> {
 }
 
 impl<M: Machine> Hash for Effect<M> {
-    #[inline]
+    #[inline(always)]
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         // Hashes the variant and the node as one number.
         match self {

@@ -119,7 +119,8 @@ impl Fault for Crash {
         let when = match after_effects {
             None => format!("at {}", span_in_words(*at)),
             Some(effects) => {
-                format!("after {effects} effects of a step from {} on", span_in_words(*at))
+                let noun = if *effects == 1 { "effect" } else { "effects" };
+                format!("after {effects} {noun} of a step from {} on", span_in_words(*at))
             }
         };
         Words::Change(format!("{nodes} {when}, for {}", span_in_words(*down)))

@@ -108,6 +108,7 @@ pub enum Fate {
 
 impl Fate {
     /// The same outcome with at most this delay. A message without a delay is not affected.
+    #[inline]
     pub(crate) fn at_most(self, most: Duration) -> Fate {
         match self {
             Fate::Delayed { by } if by.min(most).is_zero() => Fate::Dull,

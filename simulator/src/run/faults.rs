@@ -50,7 +50,7 @@ where
         match episode {
             Episode::Links(impairment) => {
                 let ends = impairment.ends(cluster.heal);
-                cluster.network.impair(position);
+                cluster.impair(position);
                 cluster.queue.push(ends, QueuedEvent::ImpairmentEnds(position));
                 self.apply(position);
             }
@@ -221,7 +221,7 @@ where
             let cluster = &mut self.world.cluster;
             let node = match cluster.plan[position].onset().and_then(Onset::episode) {
                 Some(Episode::Crash(nodes)) => nodes.get(nth).copied(),
-                Some(Episode::Links(_)) => return cluster.network.impair(position),
+                Some(Episode::Links(_)) => return cluster.impair(position),
                 _ => return cluster.bad_disks.push(position),
             };
             let Some(node) = node else { return };

@@ -28,7 +28,7 @@ where
         if to.index() >= self.cluster.nodes.len() {
             return self.unknown_receiver(from, to, &message);
         }
-        let mut arrives = self.cluster.now + self.settings.latency;
+        let arrives = self.cluster.now + self.settings.latency;
         if from == to {
             let cluster = &mut self.world.cluster;
             let slot = &mut cluster.nodes[from.index()];
@@ -36,10 +36,29 @@ where
             let arrival = QueuedEvent::ToItself { node: from, boot: slot.boot };
             return cluster.queue.push(arrives, arrival);
         }
-        let mut fate = Fate::Dull;
-        if self.cluster.in_fault_phase() {
+        let fate = match self.cluster.in_fault_phase() {
             // Even on a cut link: otherwise a cut would change the numbers of later messages.
-            fate = self.decisions.message(from, to, message.kind());
+            true => self.decisions.message(from, to, message.kind()),
+            false => Fate::Dull,
+        };
+        match matches!(fate, Fate::Dull) && !self.cluster.network.may_impair(from, to) {
+            true => {
+                self.world.cluster.queue.push(arrives, QueuedEvent::Message { from, to, message })
+            }
+            false => self.send_with_faults((from, to), message, arrives, fate),
+        }
+    }
+
+    /// Sends a message that has a fault, or whose link may have one.
+    #[inline(never)]
+    fn send_with_faults(
+        &mut self,
+        (from, to): (NodeId, NodeId),
+        message: <S::Machine as Machine>::Message,
+        mut arrives: Time,
+        mut fate: Fate,
+    ) {
+        if !matches!(fate, Fate::Dull) {
             fate = fate.at_most(self.cluster.until_heal(arrives, Duration::MAX));
             if message.is_retransmitted() {
                 fate = fate.if_retransmitted();
@@ -74,7 +93,6 @@ where
     }
 
     /// Time of arrival of a message while some links are impaired; `None` if it is lost.
-    #[inline(never)]
     fn through(
         &mut self,
         from: NodeId,

@@ -80,27 +80,60 @@ where
     /// Handles the next event of the queue. False if the run is over.
     #[inline(always)]
     pub(crate) fn next_event(&mut self) -> bool {
-        let Some((time, mut event)) = self.world.cluster.queue.pop() else { return false };
+        match self.cluster.now >= self.liveness.check_from {
+            true => self.next_event_with_liveness(),
+            false => self.handle_or_next(&mut None),
+        }
+    }
+
+    #[inline(never)]
+    fn next_event_with_liveness(&mut self) -> bool {
+        let Some((time, event)) = self.world.cluster.queue.pop() else { return false };
         if time > self.cluster.now {
-            if self.cluster.now >= self.liveness.check_from {
-                match self.check_liveness(time, event) {
-                    Some(same) => event = same,
-                    None => return false,
-                }
+            if !self.check_liveness(time, &event) {
+                return false;
             }
             self.world.advance_to(time);
         }
-        if matches!(event, QueuedEvent::End) {
-            if !self.cluster.beyond {
-                self.world.check_at_end();
-            }
-            return false;
-        }
-        self.handle(event);
-        true
+        self.handle_or_next(&mut Some(event))
     }
 
+    /// Handles an event that is not in the queue.
     pub(crate) fn handle(&mut self, event: QueuedEvent<S::Machine>) {
+        self.handle_or_next(&mut Some(event));
+    }
+
+    /// Handles the given event, or else the next of the queue. False if the run is over.
+    ///
+    /// It takes the event from its slot itself: each copy on the way would stall the processor.
+    #[inline(never)]
+    fn handle_or_next(&mut self, given: &mut Option<QueuedEvent<S::Machine>>) -> bool {
+        let slot = if given.is_some() {
+            given
+        } else {
+            let Some((time, slot)) = self.world.cluster.queue.unlink() else { return false };
+            if time > self.cluster.now {
+                self.world.advance_to(time);
+            }
+            self.world.cluster.queue.unlinked(slot)
+        };
+        match slot.take() {
+            None => unreachable!("a slot in a list is full"),
+            Some(QueuedEvent::End) => {
+                if !self.cluster.beyond {
+                    self.world.check_at_end();
+                }
+                false
+            }
+            Some(event) => {
+                self.dispatch(event);
+                true
+            }
+        }
+    }
+
+    #[inline(always)]
+    fn dispatch(&mut self, event: QueuedEvent<S::Machine>) {
         let (node, input) = match event {
             QueuedEvent::Message { from, to, message } => {
                 let now = self.cluster.now;
@@ -121,7 +154,7 @@ where
                     return;
                 }
                 if !slot.takes_input() {
-                    return slot.hold(event);
+                    return slot.hold(QueuedEvent::ToItself { node, boot });
                 }
                 let message = slot.to_itself.pop_front().expect("this process has sent it");
                 (node, Input::Message { from: node, message })
@@ -129,7 +162,7 @@ where
             QueuedEvent::Timer { node, token } => {
                 let slot = &mut self.world.cluster.nodes[node.index()];
                 if !slot.takes_input() {
-                    return slot.hold(event);
+                    return slot.hold(QueuedEvent::Timer { node, token });
                 }
                 let Some(timer) = slot.take_timer(token) else { return };
                 (node, Input::Timer(timer))
