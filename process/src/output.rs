@@ -1,10 +1,15 @@
 //! The output of a program, for stories.
 
+use stormglass_symbols::portable_path;
+
 /// Puts each line in brackets, so that a story does not divide it into fields.
 pub(crate) fn describe(printed: &str) -> String {
     let plain = without_colours(printed);
     let lines = plain.lines().map(str::trim).filter(|line| !line.is_empty());
-    lines.map(|line| format!("[log: {line}]")).collect::<Vec<_>>().join(" ")
+    let portable = |line: &str| -> String {
+        line.split_inclusive([' ', '"', '=']).map(portable_path).collect()
+    };
+    lines.map(|line| format!("[log: {}]", portable(line))).collect::<Vec<_>>().join(" ")
 }
 
 /// Number of lines that a failure shows of the output in its last step.
@@ -33,5 +38,12 @@ mod tests {
     fn lines_stay_whole_and_lose_their_colours() {
         assert_eq!(describe("\x1b[32m INFO\x1b[0m a, b\n\nc\n"), "[log: INFO a, b] [log: c]");
         assert_eq!(describe(""), "");
+    }
+
+    #[test]
+    fn paths_of_published_crates_are_the_same_on_all_computers() {
+        let line = "panicked at /cargo/registry/src/index/redb-3.1.0/src/db.rs:7:9: no";
+        assert_eq!(describe("a=\"/registry/src/index/b\""), "[log: a=\"b\"]");
+        assert_eq!(describe(line), "[log: panicked at redb-3.1.0/src/db.rs:7:9: no]");
     }
 }

@@ -22,7 +22,7 @@ const LONGEST_STATE: usize = 600;
 
 /// The latest timer and messages that are not retried, in a run that has missed a liveness property.
 pub(crate) fn stops(trace: &Trace) -> Vec<String> {
-    if !trace.is_stuck() {
+    if !trace.is_stuck() || trace.violation.as_ref().is_some_and(|violation| violation.cuts_short) {
         return Vec::new();
     }
     let sent = unrepeated_message(trace, |message| may_be_stuck(trace, message.from));
@@ -61,7 +61,8 @@ fn stopped_timer(trace: &Trace) -> Option<(usize, String)> {
     Some((number, format!("{text}; never set again")))
 }
 
-/// The latest of these messages that is lost, and after which its link carries no other of its kind.
+/// The latest of these messages that is lost in the fault phase, and after which its link carries no other of its
+/// kind. Later losses are those of links that stay broken, on which the sender may retry to the end.
 fn unrepeated_message(
     trace: &Trace,
     is_chosen: impl Fn(&Message) -> bool,
@@ -75,7 +76,7 @@ fn unrepeated_message(
         let is_last = later.insert((from, to, kind));
         let is_lost =
             matches!(message.delivery, Delivery::Lost | Delivery::CutOff | Delivery::Missed);
-        (is_last && is_lost).then(|| {
+        (is_last && is_lost && message.nth.is_some()).then(|| {
             let kind = if kind.is_empty() { "a message" } else { kind };
             (message.sent, format!("{kind} from {from} to {to} is lost; never sent again"))
         })
@@ -127,7 +128,7 @@ pub(crate) fn states(trace: &Trace) -> Vec<String> {
     }
     let subjects = Vec::from_iter(trace.violation.iter().flat_map(|violation| {
         let violating = violation.at.and_then(|number| trace.get(number));
-        violating.map(|entry| entry.place).into_iter().chain(violation.nodes())
+        violating.map(|entry| entry.place).into_iter().chain(violation.nodes.iter().copied())
     }));
     states.sort_by_key(|(_, nodes)| {
         let is_among = |subject: &Place| nodes.iter().any(|node| Place::Node(*node) == *subject);

@@ -3,6 +3,7 @@
 //! A [`Property`] is `Copy`, so it cannot own a closure. The scenario owns it, and the property has its position.
 
 use std::panic::AssertUnwindSafe;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use stormglass_machine::NodeId;
@@ -14,8 +15,15 @@ use crate::{Property, Scenario, Verdict, World, ensure};
 #[derive(Clone, Copy)]
 pub(crate) enum Function<F> {
     Pointer(F),
-    /// The position among the [`Closures`] of the scenario.
-    Closure(usize),
+    Closure(Position),
+}
+
+/// The place of a closure.
+#[derive(Clone, Copy)]
+pub(crate) struct Position {
+    /// The id of its [`Closures`].
+    owner: u32,
+    index: u32,
 }
 
 pub(crate) type NodeCheck<S> = Function<fn(&World<'_, S>, NodeId) -> Verdict>;
@@ -52,9 +60,10 @@ impl<S: Scenario> WorldCheck<S> {
 }
 
 #[inline]
-fn call_closure<S: Scenario>(world: &World<'_, S>, position: usize, node: NodeId) -> Verdict {
-    let closure = world.scenario.closures().and_then(|closures| closures.0.get(position));
-    closure.expect("a property with a closure must stay in its scenario").0(world, node)
+fn call_closure<S: Scenario>(world: &World<'_, S>, position: Position, node: NodeId) -> Verdict {
+    let closures = world.scenario.closures().filter(|closures| closures.id == position.owner);
+    let closures = closures.expect("a property with a closure must stay in its scenario");
+    closures.all[position.index as usize].0(world, node)
 }
 
 /// A closure in a scenario. Programs may rely on scenarios being unwind safe.
@@ -63,11 +72,16 @@ pub(crate) type Stored<F> = AssertUnwindSafe<Box<F>>;
 type Closure<S> = dyn Fn(&World<'_, S>, NodeId) -> Verdict + Send + Sync;
 
 /// The closures of a scenario's properties. Each method stores one, and returns its property.
-pub struct Closures<S: Scenario>(Vec<Stored<Closure<S>>>);
+pub struct Closures<S: Scenario> {
+    /// Differs between scenarios, so that a property of another one is detected.
+    id: u32,
+    all: Vec<Stored<Closure<S>>>,
+}
 
 impl<S: Scenario> Default for Closures<S> {
     fn default() -> Self {
-        Closures(Vec::new())
+        static NEXT_ID: AtomicU32 = AtomicU32::new(0);
+        Closures { id: NEXT_ID.fetch_add(1, Ordering::Relaxed), all: Vec::new() }
     }
 }
 
@@ -115,7 +129,8 @@ impl<S: Scenario> Closures<S> {
     }
 
     fn store<F>(&mut self, closure: Box<Closure<S>>) -> Function<F> {
-        self.0.push(AssertUnwindSafe(closure));
-        Function::Closure(self.0.len() - 1)
+        let index = self.all.len() as u32;
+        self.all.push(AssertUnwindSafe(closure));
+        Function::Closure(Position { owner: self.id, index })
     }
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use stormglass_machine::{Env, Input, Machine, NodeId};
-use stormglass_simulator::{Faults, Plain, Settings, Verdict, World, ensure};
+use stormglass_simulator::{Faults, Plain, Scenario, Settings, Verdict, World, ensure};
 
 /// The sum of all requests.
 struct Sum(u64);
@@ -77,4 +77,12 @@ fn expected_states_capture_values() {
     let mut world = World::new(&scenario);
     assert_eq!(world.search(0).failure, None);
     assert_eq!(world.sometimes(), [("reached", 1), ("missed", 0)]);
+}
+
+#[test]
+fn a_property_never_calls_the_closure_of_another_scenario() {
+    let foreign = sums().always_fn("foreign", |_, _| Ok(())).properties()[0];
+    let scenario = sums().always_fn("own", |_, _| Ok(())).property(foreign);
+    let violated = violation(&scenario).expect("it is refused");
+    assert!(violated.ends_with("must stay in its scenario"), "{violated}");
 }

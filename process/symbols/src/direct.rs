@@ -272,13 +272,15 @@ fn caller(backtrace: &str) -> Option<String> {
         if is_on_the_way(function, place) {
             continue;
         }
-        let Some(place) = place else { return Some(function.to_owned()) };
-        // Published crates lie in a folder for their registry.
-        let published =
-            place.split_once("/registry/src/").and_then(|(_, path)| path.split_once('/'));
-        return Some(published.map_or(place, |(_, path)| path).to_owned());
+        return Some(place.map_or(function, portable_path).to_owned());
     }
     None
+}
+
+/// The path of a published crate's file without the folder of its registry. Returns other paths as they are.
+pub fn portable_path(path: &str) -> &str {
+    let published = path.split_once("/registry/src/").and_then(|(_, rest)| rest.split_once('/'));
+    published.map_or(path, |(_, rest)| rest)
 }
 
 /// True for the functions between the system call and the backtrace.

@@ -31,7 +31,7 @@ mod sockets;
 mod statics;
 mod threads;
 
-pub use direct::simulates_direct_calls;
+pub use direct::{portable_path, simulates_direct_calls};
 pub use files::new_files;
 pub use fork::{fix_addresses, fork};
 pub use process::{Ended, Panic, Process, publish};

@@ -45,6 +45,9 @@ pub fn scenarios(registry: Registry) -> Registry {
             "three nodes of openraft on files, without workarounds for its bugs",
             || store("openraft", 3, Medium::Files, Reads::Confirmed, false),
         )
+        .with("openraft-five", "five such nodes", || {
+            store("openraft-five", 5, Medium::Files, Reads::Confirmed, false)
+        })
         .with_planted(
             "openraft-memory",
             "openraft with its storage in memory",

@@ -18,8 +18,12 @@ pub enum Medium {
 impl Medium {
     /// Replaces a value atomically.
     pub fn save(self, name: &str, value: &impl Serialize) {
-        if self != Medium::Memory {
-            self.replace(name, value).expect("a node cannot continue without its disk");
+        if self != Medium::Memory
+            && let Err(error) = self.replace(name, value)
+        {
+            // A panic would end only this task, and the node would continue without its storage.
+            eprintln!("cannot save {name}: {error}");
+            std::process::exit(1);
         }
     }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Time;
-use stormglass_simulator::Failure;
+use stormglass_simulator::{BOUNDED_EVENTS, Failure, TIME_GOES_ON};
 
 use crate::name::Sort;
 
@@ -63,16 +63,18 @@ pub(crate) struct Violated {
     /// The entries of other operations that a wrong answer contradicts: their answers, or their
     /// requests if they have no answer.
     pub(crate) contradicts: Vec<usize>,
+    /// The nodes that the first line of its description names.
+    pub(crate) nodes: Vec<Place>,
+    /// True if it is a bound of events, which ends a run at any point.
+    pub(crate) cuts_short: bool,
 }
 
-impl Violated {
-    /// The nodes that the description names as `node 3`, in order.
-    pub(crate) fn nodes(&self) -> impl Iterator<Item = Place> {
-        self.detail[0].split("node ").skip(1).filter_map(|rest| {
-            let digits = rest.split(|letter: char| !letter.is_ascii_digit()).next()?;
-            digits.parse().ok().map(Place::Node)
-        })
-    }
+/// The nodes of a cluster that a text names as `node 3`, in order.
+fn named_nodes(text: &str, count: u32) -> Vec<Place> {
+    let words = Vec::from_iter(text.split(|letter: char| !letter.is_alphanumeric()));
+    let numbers =
+        words.windows(2).filter(|pair| pair[0] == "node").flat_map(|pair| pair[1].parse());
+    numbers.filter(|node| *node < count).map(Place::Node).collect()
 }
 
 /// An operation of a client, by its entries.
@@ -366,7 +368,7 @@ impl Trace {
 
     /// The first node that the violation of a liveness property names.
     pub(crate) fn stuck_node(&self) -> Option<Place> {
-        self.violation.as_ref().filter(|_| self.is_stuck())?.nodes().next()
+        self.violation.as_ref().filter(|_| self.is_stuck())?.nodes.first().copied()
     }
 
     fn push(&mut self, entry: Entry) -> usize {
@@ -397,6 +399,8 @@ impl Trace {
             let calls: Vec<_> = calls.collect();
             let wrong = calls.first().copied().flatten();
             Violated {
+                nodes: named_nodes(detail.first().map_or("", |line| line), self.nodes),
+                cuts_short: [BOUNDED_EVENTS, TIME_GOES_ON].contains(&&*failure.property),
                 signature: words::as_it_is(&failure.signature().to_string()),
                 detail: if detail.is_empty() { vec![String::new()] } else { detail },
                 at: wrong.or_else(|| self.last_checked().filter(|_| at_an_event)),
@@ -430,5 +434,16 @@ impl Trace {
             entry.is_step() || matches!(entry.kind, EntryKind::Continue | EntryKind::Crash)
         })?;
         (self.entry(last).time == self.end).then_some(last)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_whole_words_name_nodes_of_the_cluster() {
+        let text = "inode 1 of node 2 (node 0), node 7, node 1x, node -1, node";
+        assert_eq!(named_nodes(text, 3), [Place::Node(2), Place::Node(0)]);
     }
 }

@@ -139,7 +139,9 @@ impl Recorder {
             self.trace.messages.extend(conversations.end(&self.trace.spans));
         }
         self.trace.spans.sort_by_key(|span| (span.from, span.state, span.place));
-        self.trace.stopped = self.nodes.iter().flat_map(|node| node.timers.stopped()).collect();
+        // Effects that wait for a flush may still set a timer.
+        let idle = self.nodes.iter().filter(|node| node.happened >= node.effects);
+        self.trace.stopped = idle.flat_map(|node| node.timers.stopped()).collect();
         self.trace.last = self.nodes.into_iter().map(|node| node.snapshot).collect();
         let at_an_event = failure.is_some_and(|failure| {
             let property = failure.property.as_str();

@@ -142,7 +142,7 @@ fn alone<E: Example>(world: &World<'_, Flow<E>>, _: NodeId) -> Verdict {
     ensure(running <= 1, || {
         format!(
             "node 0 runs {running} transitions that may both commit: it began the second while \
-             the first still waited for the store, and did not fence the first with a new epoch"
+             the first still waited for the store"
         )
     })
 }
@@ -236,13 +236,13 @@ fn done_with<E: Example>(world: &World<'_, Flow<E>>) -> Verdict {
 /// Describes a worker that keeps retrying, with the result of the oldest unanswered input.
 fn stuck<E: Example>(world: &World<'_, Flow<E>>, worker: &Worker<E>) -> String {
     let times = counted(world.ghost().resumed, "time");
-    let retries = format!("node 0 has retried a transition {times} without a commit");
+    let retries = format!("node 0 has resumed a transition {times} without a commit");
     let mut calls = world.history().calls().iter();
     let Some(call) = calls.find(|call| call.completion().is_none()) else { return retries };
     let (input, [process, _]) = (Input::Normal(call.operation.input.clone()), processes());
     let result = match Trial::<E>::run(worker.committed(), &input, &process, usize::MAX).result {
         Ok(()) => "accepts it".to_owned(),
-        Err(error) => format!("refuses it each time ({error:?}), but the client is not told"),
+        Err(error) => format!("refuses it ({error:?}), but the client is not told"),
     };
     format!("{retries}. The oldest unanswered input is {input:?}: the state machine {result}")
 }

@@ -15,6 +15,7 @@ type Written = Record<Proposal, RoleResponse>;
 /// A log entry as it was first written.
 #[derive(Clone, Debug)]
 pub struct FirstWrite {
+    /// The first node that has written it with a known predecessor, or else the latest one.
     node: NodeId,
     /// The term of its predecessor, if known.
     before: Option<u64>,

@@ -71,7 +71,7 @@ impl Ages {
                     );
                 }
             };
-            let origin = if known.recovered { "recovered at a restart" } else { "received" };
+            let origin = if known.recovered { "recovered at a restart" } else { "stored" };
             format!(
                 "node {node} {action} entry {seq}, {origin} {:?} ago (its clock reads {}); from \
                  there on it held {count} entries, {bytes} bytes; limits: {}",

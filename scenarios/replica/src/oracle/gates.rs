@@ -203,7 +203,7 @@ impl Gates {
                 let target = if floor > 0 { floor } else { since.saturating_add(1) };
                 let wanted = if can_skip(step) { before.tail.max(target) } else { before.tail };
                 self.findings
-                    .expect(Rule::Skip, tail == wanted, || wrong_skip(step, floor, wanted));
+                    .expect(Rule::Skip, tail == wanted, || wrong_skip(step, target, wanted));
             }
             NackCode::PrefixMismatch
                 if gate && mended && before.role == Role::Replica && since == before.tail =>
