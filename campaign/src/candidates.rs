@@ -193,3 +193,9 @@ pub(crate) fn closure<T: PartialEq>(all: &mut Vec<T>, most: usize, simpler: impl
         next += 1;
     }
 }
+
+/// A list without the items at these positions.
+pub(crate) fn without<T: Clone>(all: &[T], places: &[usize]) -> Vec<T> {
+    let kept = all.iter().enumerate().filter(|(place, _)| !places.contains(place));
+    kept.map(|(_, one)| one.clone()).collect()
+}

@@ -70,6 +70,7 @@ mod incident;
 mod item;
 mod journal;
 mod measure;
+mod merge;
 mod novelty;
 mod options;
 mod parts;

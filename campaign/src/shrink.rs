@@ -12,9 +12,10 @@ use stormglass_replay::{AnyWorld, Log, LogOf, TypedWorld, most_events};
 use stormglass_shrinker::{Budget, Space, Verdict};
 use stormglass_simulator::{Deviation, RequestOf, Scenario, Signature};
 
-use crate::candidates::{Candidates, Failing};
+use crate::candidates::{Candidates, Failing, without};
 use crate::clock::Stopwatch;
 use crate::item::DeviationItem;
+use crate::merge::merged;
 use crate::rank::rank_plan;
 use crate::report::{ShrunkSize, Size};
 use crate::tested::Tested;
@@ -40,6 +41,9 @@ const REPLACEMENT_EVENTS: u64 = 1_000_000;
 /// No replacement is looked for if the run of a list has more events: its candidates would fill the memory,
 /// and hardly any of them could be tried.
 const LONGEST_RUN: u64 = 20_000;
+
+/// A list of at most so many deviations has few pairs, so that each gets enough arbitrary candidates.
+const SHORT_LIST: usize = 5;
 
 /// The number of events after which a run is cut off that may replace one of so many.
 pub(crate) fn within_events(events: u64) -> u64 {
@@ -162,9 +166,31 @@ impl Shrinking<'_> {
         let without_one = (0..size).map(|place| without(list, &[place])).collect();
         // The passes would not accept a longer run as a failure.
         let within = within_events(best.events).min(self.most_events);
-        self.one_more(best, without_all, within)
+        self.merge(best, within)
+            .or_else(|| self.one_more(best, without_all, within))
             .or_else(|| self.one_more(best, without_two, within))
             .or_else(|| self.one_more(best, without_one, best.events))
+    }
+
+    /// A list in which a cut replaces two successive faults, if it fails within this number of events.
+    fn merge(&mut self, best: &Best, within: u64) -> Option<Vec<Deviation>> {
+        let Shrinking { seed, observer, ref signature, world, .. } = *self;
+        let budget = self.budget.half();
+        let is_long = best.deviations.len() > SHORT_LIST && within <= LONGEST_RUN;
+        if !is_long || !world.scenario().settings().faults.cut || !budget.allows(self.attempts) {
+            return None;
+        }
+        let failing = Failing { world, seed, signature, deviations: &best.deviations, observer };
+        for list in merged(&failing, best.events).take((REPLACEMENT_EVENTS / within) as usize) {
+            if !budget.allows(self.attempts) {
+                break;
+            }
+            self.attempts += 1;
+            if matches!(failing.verdict(&list, within), Verdict::FailsAt { .. }) {
+                return Some(list);
+            }
+        }
+        None
     }
 
     /// One of these lists with one more deviation, if it fails before this number of events.
@@ -214,11 +240,6 @@ fn scattered(length: usize) -> impl Iterator<Item = usize> {
 
 fn greatest_common_divisor(a: usize, b: usize) -> usize {
     if b == 0 { a } else { greatest_common_divisor(b, a % b) }
-}
-
-fn without<T: Clone>(all: &[T], places: &[usize]) -> Vec<T> {
-    let kept = all.iter().enumerate().filter(|(place, _)| !places.contains(place));
-    kept.map(|(_, one)| one.clone()).collect()
 }
 
 #[cfg(test)]

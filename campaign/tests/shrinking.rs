@@ -209,6 +209,57 @@ fn three_faults_make_way_for_one_that_was_never_drawn() {
     assert_eq!(again, (2, true));
 }
 
+/// Node 0 sends a hundred numbers to five others, which note those that they miss.
+#[derive(Default)]
+struct Numbers {
+    next: u64,
+    missed: Vec<u64>,
+}
+
+impl Machine for Numbers {
+    type Message = u64;
+    type Request = u64;
+    type Response = ();
+    type Timer = ();
+    type Record = ();
+
+    fn restore(&mut self, (): ()) {}
+
+    fn step(&mut self, input: Input<Self>, env: &mut Env<Self>) {
+        if let Input::Message { message, .. } = input {
+            self.missed.extend(self.next..message);
+            self.next = message + 1;
+        } else if env.node() == NodeId(0) && self.next < 100 {
+            (1..6).for_each(|node| env.send(NodeId(node), self.next));
+            env.set_timer((), Duration::from_millis(20));
+            self.next += 1;
+        }
+    }
+
+    fn state(&self) -> &'static str {
+        "Counting"
+    }
+}
+
+#[test]
+fn one_cut_replaces_two_successive_losses_in_a_long_list() {
+    const MISSED: [&[u64]; 6] = [&[], &[5, 25], &[15, 35], &[60], &[60], &[]];
+    let faults = Faults { drop: true, cut: true, ..Faults::NONE };
+    let scenario = Plain::new("numbers", 6, |_| Numbers::default())
+        .settings(Settings { faults, ..Settings::default() })
+        .finally("other numbers are missed", |world| {
+            let missed = world.live().map(|(_, node)| &*node.missed);
+            ensure(missed.ne(MISSED), || "exactly these are")
+        });
+    let losses = (0..).zip(MISSED).flat_map(|(node, numbers)| {
+        numbers.iter().map(move |number| message(0, node, *number as u32, Fate::Dropped))
+    });
+    let shrunk = shrink(&scenario, 0, losses.collect(), Budget::new(1_000)).expect("it fails");
+    let list = shrunk.log.deviations;
+    let cuts = list.iter().filter(|one| matches!(one, Deviation::Cut(_))).count();
+    assert_eq!((list.len(), cuts), (5, 1), "{list:?}");
+}
+
 /// As far as a budget goes.
 fn whole(budget: Budget<'_>) -> Proving<'_> {
     Proving { budget, within_events: None, to_the_end: true, progress: false }
