@@ -6,7 +6,7 @@ use stormglass_machine::{NodeId, Time};
 
 use crate::decisions::Table;
 use crate::deviation::Deviation;
-use crate::faults::{Handling, Impairment};
+use crate::faults::{Handling, Impairment, Links};
 
 /// The impairments of links, as one list for cuts, clogs, throttles and those of single planes.
 /// Whole links are not in it, so a message usually only tests one bit.
@@ -16,12 +16,27 @@ use crate::faults::{Handling, Impairment};
 /// does.
 #[derive(Clone, Default)]
 pub(crate) struct Network {
-    /// The current impairments, by their positions in the plan.
-    impaired: Vec<(usize, LinkFilter)>,
+    /// The current impairments, oldest first.
+    impaired: Vec<Current>,
     /// The links of all of them.
     any: LinkFilter,
     /// For each throttle and link, when it is free for the next message.
     free: Table<(usize, NodeId, NodeId), Time>,
+}
+
+/// An impairment that has begun, with a copy of the values that each message needs.
+#[derive(Clone, Copy)]
+struct Current {
+    /// Its position in the plan.
+    position: usize,
+    links: LinkFilter,
+    /// True if it affects all messages on all links of the filter.
+    is_exact: bool,
+    handling: Handling,
+    /// Time of its end, unless the fault phase ends first.
+    ends: Time,
+    /// True if it outlasts the fault phase.
+    for_ever: bool,
 }
 
 /// A superset of the links of an impairment, so that most messages need not look at the plan. It is exact in small
@@ -33,13 +48,13 @@ impl LinkFilter {
     /// Size of the largest cluster with a bit for each link.
     const NODES: u32 = 8;
 
-    fn of(impairment: Impairment<'_>, count: u32) -> Self {
+    fn of(impaired: Links<'_>, count: u32) -> Self {
         if count > Self::NODES {
             return LinkFilter(u64::MAX);
         }
         let links =
             (0..count).flat_map(|from| (0..count).map(move |to| (NodeId(from), NodeId(to))));
-        let covered = links.filter(|(from, to)| impairment.links.cover(*from, *to, count));
+        let covered = links.filter(|(from, to)| impaired.cover(*from, *to, count));
         LinkFilter(covered.fold(0, |bits, (from, to)| bits | Self::bit(from, to)))
     }
 
@@ -97,27 +112,34 @@ impl Network {
 
     /// Begins the impairment at a position of the plan.
     pub(crate) fn impair(&mut self, plan: &[Deviation], position: usize, count: u32) {
-        let links =
-            LinkFilter::of(plan[position].impairment().expect("only links are impaired"), count);
-        self.impaired.push((position, links));
+        let impairment = plan[position].impairment().expect("only links are impaired");
+        let links = LinkFilter::of(impairment.links, count);
+        self.impaired.push(Current {
+            position,
+            links,
+            is_exact: count <= LinkFilter::NODES && impairment.plane.is_none(),
+            handling: impairment.handling,
+            ends: impairment.ends(Time::MAX),
+            for_ever: impairment.lasts.is_zero(),
+        });
         self.any.0 |= links.0;
     }
 
     /// The impairment that began first.
     pub(crate) fn oldest(&self) -> Option<usize> {
-        self.impaired.first().map(|(position, _)| *position)
+        self.impaired.first().map(|one| one.position)
     }
 
     /// True if this impairment has begun and not ended.
     pub(crate) fn is_impaired_by(&self, position: usize) -> bool {
-        self.impaired.iter().any(|(impaired, _)| *impaired == position)
+        self.impaired.iter().any(|one| one.position == position)
     }
 
     /// Ends an impairment. False if it is over already.
     pub(crate) fn ends(&mut self, position: usize) -> bool {
         let before = self.impaired.len();
-        self.impaired.retain(|(impaired, _)| *impaired != position);
-        self.any.0 = self.impaired.iter().fold(0, |bits, (_, links)| bits | links.0);
+        self.impaired.retain(|one| one.position != position);
+        self.any.0 = self.impaired.iter().fold(0, |bits, one| bits | one.links.0);
         self.impaired.len() < before
     }
 
@@ -144,7 +166,7 @@ impl Network {
     }
 
     fn has(&self, plan: &[Deviation], is_such: impl Fn(Impairment<'_>) -> bool) -> bool {
-        self.impaired.iter().any(|(position, _)| plan[*position].impairment().is_some_and(&is_such))
+        self.impaired.iter().any(|one| plan[one.position].impairment().is_some_and(&is_such))
     }
 
     /// Time of arrival of a message that is sent now; `None` if its link loses it.
@@ -156,26 +178,26 @@ impl Network {
         heal: Time,
     ) -> Option<Time> {
         let Sent { from, to, plane, mut arrives, .. } = sent;
-        for (position, _) in self.impaired.iter().filter(|(_, links)| links.has(from, to)) {
-            let impairment = plan[*position].impairment().expect("only links are impaired");
-            if impairment.plane.is_some_and(|only| only != plane)
-                || !impairment.links.cover(from, to, count)
-            {
+        let affects = |impairment: Impairment<'_>| {
+            impairment.plane.is_none_or(|only| only == plane)
+                && impairment.links.cover(from, to, count)
+        };
+        for one in self.impaired.iter().filter(|one| one.links.has(from, to)) {
+            if !one.is_exact && !plan[one.position].impairment().is_some_and(affects) {
                 continue;
             }
             // Messages that wait arrive when the impairment ends. The queue keeps their order.
-            let ends = impairment.ends(heal);
-            match impairment.handling {
+            let ends = one.ends.min(heal);
+            match one.handling {
                 Handling::Lose if !sent.is_retransmitted => return None,
                 Handling::Lose => {
                     arrives = arrives.max(retransmission(sent.arrives, ends + sent.latency));
                 }
                 Handling::Keep => arrives = arrives.max(ends),
-                // For ever.
-                Handling::Delay(by) if impairment.lasts.is_zero() => arrives = arrives + by,
+                Handling::Delay(by) if one.for_ever => arrives = arrives + by,
                 Handling::Delay(by) => arrives = (arrives + by).min(arrives.max(ends)),
                 Handling::Space(every) => {
-                    let free = self.free.entry((*position, from, to)).or_default();
+                    let free = self.free.entry((one.position, from, to)).or_default();
                     arrives = arrives.max((*free).min(ends));
                     *free = arrives + every;
                 }

@@ -93,7 +93,7 @@ pub use read_error::ReadError;
 pub use replaced_disk::ReplacedDisk;
 pub use rotten_record::RottenRecord;
 pub use shape::Shape;
-pub(crate) use shape::{Handling, Impairment};
+pub(crate) use shape::{Handling, Impairment, Links};
 pub use site::SiteFires;
 #[doc(hidden)]
 pub use size::Size;
