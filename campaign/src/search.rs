@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_simulator::{
-    BOUNDED_EVENTS, NOT_DETERMINISTIC, Outcome, Scenario, Signature, TIME_GOES_ON, Violation,
+    NOT_DETERMINISTIC, Outcome, Scenario, Signature, Violation, bounds_events,
 };
 
 use crate::clock::Stopwatch;
@@ -311,7 +311,7 @@ impl Stage<'_> {
         if let Some(fatal) = &hit.fatal {
             done.fatal.store(true, Ordering::Relaxed);
             done.say(&format!("{}: seed {seed}: {}", scenario.name(), fatal.detail));
-        } else if [BOUNDED_EVENTS, TIME_GOES_ON].contains(&&*signature.property) {
+        } else if bounds_events(&signature.property) {
             share.runaways += 1;
             let events = share.events;
             done.runaway(seed, &format!("does not end, {events} events so far"));

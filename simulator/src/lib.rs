@@ -156,7 +156,7 @@ pub use panic::{panic_at, panic_stack};
 pub use plain::Plain;
 pub use property::{
     BOUNDED_EVENTS, Failure, KNOWN_RECEIVER, NO_PANIC, Property, STEP_RETURNS, Signature,
-    TIME_GOES_ON, Verdict, Violation, ensure,
+    TIME_GOES_ON, Verdict, Violation, bounds_events, ensure,
 };
 pub use requests::RequestNumber;
 pub use run::{Happened, Process};

@@ -216,6 +216,13 @@ pub const BOUNDED_EVENTS: &str = "the run stays within its bound of events";
 /// Property that a machine violates if it causes so many events at one moment that the clock never
 /// advances.
 pub const TIME_GOES_ON: &str = "time goes on";
+
+/// True for the properties that bound the events of a run. No run continues after their violation.
+#[doc(hidden)]
+pub fn bounds_events(property: &str) -> bool {
+    [BOUNDED_EVENTS, TIME_GOES_ON].contains(&property)
+}
+
 /// Property that a message to a node outside the cluster violates.
 pub const KNOWN_RECEIVER: &str = "messages are sent to nodes of the cluster";
 

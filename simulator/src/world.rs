@@ -16,7 +16,7 @@ use crate::faults::{Onset, Planner, RequestOf, Setting, WrongClock};
 use crate::knob::Knobs;
 use crate::liveness::Liveness;
 use crate::panic;
-use crate::property::{BOUNDED_EVENTS, Check, Failure, TIME_GOES_ON, Violation};
+use crate::property::{BOUNDED_EVENTS, Check, Failure, TIME_GOES_ON, Violation, bounds_events};
 use crate::scenario::{Asked, Scenario, Settings};
 use crate::{KnownFailure, Signature};
 
@@ -196,7 +196,7 @@ impl<'s, S: Scenario> World<'s, S> {
     /// events still do.
     pub fn overlook(&mut self, properties: &[String]) {
         self.overlooked = properties.to_vec();
-        self.overlooked.retain(|property| ![BOUNDED_EVENTS, TIME_GOES_ON].contains(&&**property));
+        self.overlooked.retain(|property| !bounds_events(property));
     }
 
     /// Lets the runs of the next seeds continue after these failures: see [`KnownFailure`].

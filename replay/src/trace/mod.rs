@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Time;
-use stormglass_simulator::{BOUNDED_EVENTS, Failure, TIME_GOES_ON};
+use stormglass_simulator::{Failure, bounds_events};
 
 use crate::name::Sort;
 
@@ -400,7 +400,7 @@ impl Trace {
             let wrong = calls.first().copied().flatten();
             Violated {
                 nodes: named_nodes(detail.first().map_or("", |line| line), self.nodes),
-                cuts_short: [BOUNDED_EVENTS, TIME_GOES_ON].contains(&&*failure.property),
+                cuts_short: bounds_events(&failure.property),
                 signature: words::as_it_is(&failure.signature().to_string()),
                 detail: if detail.is_empty() { vec![String::new()] } else { detail },
                 at: wrong.or_else(|| self.last_checked().filter(|_| at_an_event)),

@@ -3,9 +3,7 @@
 use std::time::Duration;
 
 use stormglass_machine::{Effect, Input, Kind as _, NodeId, RequestId, Time};
-use stormglass_simulator::{
-    BOUNDED_EVENTS, Deviation, Event, Failure, Fate, Scenario, Settings, TIME_GOES_ON,
-};
+use stormglass_simulator::{Deviation, Event, Failure, Fate, Scenario, Settings, bounds_events};
 
 use super::clients::Conversations;
 use super::flights::{Crash, Flights};
@@ -145,7 +143,7 @@ impl Recorder {
         self.trace.last = self.nodes.into_iter().map(|node| node.snapshot).collect();
         let at_an_event = failure.is_some_and(|failure| {
             let property = failure.property.as_str();
-            ![BOUNDED_EVENTS, TIME_GOES_ON].contains(&property) && !self.late.contains(&property)
+            !bounds_events(property) && !self.late.contains(&property)
         });
         self.trace.ends(failure, at_an_event, end);
         self.trace

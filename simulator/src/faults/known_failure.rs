@@ -7,7 +7,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Drawn, Entry, Fault, Fields, Onset, Setting, Size, Words};
-use crate::{BOUNDED_EVENTS, Counters, Deviation, Signature, TIME_GOES_ON};
+use crate::{Counters, Deviation, Signature, bounds_events};
 
 pub(super) const ENTRY: Entry =
     Entry { families: &[], drawn: Drawn::Otherwise, recorded: |_| None, candidates: |_, _| {} };
@@ -38,7 +38,7 @@ impl KnownFailure {
 
     /// The position in a plan of the deviation that lets a run continue after this failure.
     pub(crate) fn position(plan: &[Deviation], property: &str, cause: &str) -> Option<usize> {
-        if [BOUNDED_EVENTS, TIME_GOES_ON].contains(&property) {
+        if bounds_events(property) {
             return None;
         }
         plan.iter().position(|deviation| {
