@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 /// Counts the orders of inputs: a machine's state with the kinds of two inputs that one node gets one after
 /// the other. The pairs of state and input kind follow from them.
 ///
-/// The hot path compares the addresses of the texts. Texts with several addresses are joined
-/// when the counts are read.
+/// The hot path compares the addresses of the texts. The cells of a text with several addresses
+/// share their counts of runs.
 #[derive(Clone, Debug)]
 pub(crate) struct Coverage {
     /// A hash table with open addressing. Its size is a power of two, and at most half of it is
@@ -16,6 +16,7 @@ pub(crate) struct Coverage {
     /// The names of all kinds. The first is that of no input.
     kinds: Vec<&'static str>,
     pairs: Vec<Pair>,
+    orders: Vec<Order>,
     /// Number of counted runs.
     runs: u64,
 }
@@ -34,10 +35,19 @@ struct Cell {
     count: u64,
     /// The count at the end of the last counted run.
     counted: u64,
-    /// The counted runs that reached it.
-    seeds: Seeds,
-    /// Position of its pair.
+    /// Position of its order.
+    order: usize,
+}
+
+/// An order of inputs.
+#[derive(Clone, Copy, Debug)]
+struct Order {
+    /// Position of its pair, and the kind of the input before.
     pair: usize,
+    before: KindId,
+    /// The counted runs that reached it, and the last of them.
+    seeds: Seeds,
+    last: u64,
 }
 
 /// A pair of state and input kind.
@@ -69,20 +79,11 @@ impl Seeds {
 impl Default for Coverage {
     fn default() -> Self {
         let cells = vec![EMPTY; 64];
-        Coverage { cells, used: 0, kinds: vec![""], pairs: Vec::new(), runs: 0 }
+        Coverage { cells, used: 0, kinds: vec![""], pairs: Vec::new(), orders: Vec::new(), runs: 0 }
     }
 }
 
-const EMPTY: Cell = Cell {
-    state: "",
-    kind: "",
-    before: 0,
-    id: 0,
-    count: 0,
-    counted: 0,
-    seeds: Seeds { count: 0, one: 0 },
-    pair: 0,
-};
+const EMPTY: Cell = Cell { state: "", kind: "", before: 0, id: 0, count: 0, counted: 0, order: 0 };
 
 impl Coverage {
     /// Counts an input. `latest` is the kind of the node's latest input.
@@ -118,12 +119,18 @@ impl Coverage {
             self.pairs.push(Pair { state, kind, runs: 0, last: 0 });
             self.pairs.len() - 1
         });
+        let order =
+            self.orders.iter().position(|order| (order.pair, order.before) == (pair, before));
+        let order = order.unwrap_or_else(|| {
+            self.orders.push(Order { pair, before, seeds: Seeds::default(), last: 0 });
+            self.orders.len() - 1
+        });
         let id = self.kinds.iter().skip(1).position(|known| *known == kind).unwrap_or_else(|| {
             self.kinds.push(kind);
             self.kinds.len() - 2
         });
         let id = id as KindId + 1;
-        put(&mut self.cells, Cell { state, kind, before, id, count: 1, pair, ..EMPTY });
+        put(&mut self.cells, Cell { state, kind, before, id, count: 1, order, ..EMPTY });
         self.used += 1;
         if self.used * 2 > self.cells.len() {
             let larger = vec![EMPTY; self.cells.len() * 2];
@@ -139,8 +146,10 @@ impl Coverage {
         self.runs += 1;
         for cell in self.cells.iter_mut().filter(|cell| cell.count > cell.counted) {
             cell.counted = cell.count;
-            cell.seeds.add(Seeds { count: 1, one: seed });
-            let pair = &mut self.pairs[cell.pair];
+            let order = &mut self.orders[cell.order];
+            order.seeds.add(Seeds { count: u64::from(order.last < self.runs), one: seed });
+            order.last = self.runs;
+            let pair = &mut self.pairs[order.pair];
             pair.runs += u64::from(pair.last < self.runs);
             pair.last = self.runs;
         }
@@ -163,16 +172,11 @@ impl Coverage {
     /// The counted runs that reached each order of inputs: a state, and the kinds of the input before and of
     /// the input in it.
     pub(crate) fn orders(&self) -> BTreeMap<[&'static str; 3], Seeds> {
-        let mut orders: BTreeMap<_, Seeds> = BTreeMap::new();
-        for cell in self.cells.iter().filter(|cell| cell.seeds.count > 0) {
-            let before = self.kinds[cell.before as usize];
-            let most = orders.entry([cell.state, before, cell.kind]).or_default();
-            // Texts with several addresses are reached in the same runs, or nearly so.
-            if cell.seeds.count > most.count {
-                *most = cell.seeds;
-            }
-        }
-        orders
+        let named = |order: &Order| {
+            let Pair { state, kind, .. } = self.pairs[order.pair];
+            ([state, self.kinds[order.before as usize], kind], order.seeds)
+        };
+        self.orders.iter().filter(|order| order.seeds.count > 0).map(named).collect()
     }
 }
 
@@ -241,5 +245,14 @@ mod tests {
         assert_eq!(seeds("a", "b").map(|seeds| seeds.count), Some(2));
         assert_eq!(seeds("b", "a"), Some(Seeds { count: 1, one: 5 }));
         assert_eq!(seeds("a", "a"), None);
+    }
+
+    #[test]
+    fn counts_each_seed_once_whatever_the_addresses() {
+        let (mut coverage, twin) = (Coverage::default(), &*"a".to_owned().leak());
+        run(&mut coverage, 0, &[("up", "a"), ("up", "a")]);
+        run(&mut coverage, 1, &[("up", "a"), ("up", twin)]);
+        run(&mut coverage, 2, &[("up", "a"), ("up", "a"), ("up", twin)]);
+        assert_eq!(coverage.orders()[&["up", "a", "a"]].count, 3);
     }
 }
