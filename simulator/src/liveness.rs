@@ -198,8 +198,7 @@ impl<S: Scenario> World<'_, S> {
             return false;
         }
         let settling = self.settings.calm / SETTLING;
-        // Some `finally` properties are expensive.
-        self.liveness.settled_from = now + settling.max(now.since(heal));
+        self.liveness.settled_from = now + settling;
         if !self.liveness.stuck {
             let mut since = self.liveness.goals.iter().map(|goal| goal.since);
             let Some(held) = since.try_fold(heal, |held, since| Some(held.max(since?))) else {
@@ -210,10 +209,14 @@ impl<S: Scenario> World<'_, S> {
                 return false;
             }
         }
-        self.scenario.settled(self)
-            && self.cluster.queue.items().chain([next]).all(QueuedEvent::is_of_machine)
-            && (self.liveness.stuck
-                || self.finally.iter().all(|(_, check)| check.verdict(self).is_ok()))
+        if !self.scenario.settled(self)
+            || !self.cluster.queue.items().chain([next]).all(QueuedEvent::is_of_machine)
+        {
+            return false;
+        }
+        // Some `finally` properties are expensive.
+        self.liveness.settled_from = now + settling.max(now.since(heal));
+        self.liveness.stuck || self.finally.iter().all(|(_, check)| check.verdict(self).is_ok())
     }
 
     /// Ends the run with a violation, unless the cluster is unrecoverable by design.

@@ -60,7 +60,7 @@ fn it_goes_on_until_all_holds_and_no_request_is_to_come() {
     let at = Duration::from_secs(13);
     let request = Deviation::Request { client: 0, nth: 0, at, node: NodeId(0), request: 0 };
     let end = seconds(&run(&beats().settled(|_| true), &[request]));
-    assert!((13.0..20.0).contains(&end), "{end}");
+    assert!((13.0..13.5).contains(&end), "{end}");
 }
 
 #[test]
