@@ -138,8 +138,8 @@ impl Planted {
 
     #[cfg(feature = "planted-bugs")]
     fn without(self, bugs: &[Bug]) -> Planted {
-        let others = Bug::ALL.iter().filter(|bug| self.has(**bug) && !bugs.contains(bug));
-        others.copied().map(Planted::new).fold(Planted::default(), Planted::and)
+        let removed = bugs.iter().copied().map(Planted::new).fold(Planted::default(), Planted::and);
+        Planted { bugs: self.bugs & !removed.bugs }
     }
 }
 

@@ -90,6 +90,7 @@ pub mod face;
 #[cfg(feature = "planted-bugs")]
 mod flawed;
 mod hex;
+mod json;
 mod life;
 mod member;
 pub mod membership;

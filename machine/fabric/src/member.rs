@@ -1,5 +1,6 @@
 //! Identities of members.
 
+use core::cmp::Ordering;
 use core::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -7,9 +8,27 @@ use serde::{Deserialize, Serialize};
 use crate::hex;
 
 /// The public ed25519 key that names a member of the fabric. In JSON a list of 32 numbers.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct MemberId(pub [u8; 32]);
+
+/// By bytes. The first one nearly always decides, which saves a call of `memcmp`.
+impl Ord for MemberId {
+    #[inline]
+    fn cmp(&self, other: &MemberId) -> Ordering {
+        match self == other {
+            true => Ordering::Equal,
+            false => self.0[0].cmp(&other.0[0]).then_with(|| self.0.cmp(&other.0)),
+        }
+    }
+}
+
+impl PartialOrd for MemberId {
+    #[inline]
+    fn partial_cmp(&self, other: &MemberId) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
 
 /// All 64 hex digits.
 impl fmt::Display for MemberId {

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::key::{Signature, Signer};
 use crate::hex;
+use crate::json::Object;
 use crate::member::MemberId;
 use crate::roles::Command;
 
@@ -86,26 +87,26 @@ pub struct Witness {
     pub signature: Signature,
 }
 
-/// The signed and hashed bytes: these six fields in this order, as compact JSON.
-#[derive(Serialize)]
-struct Payload<'a> {
-    prev_hash: BlockHash,
-    assignment: &'a Attested,
-    committed_at_ms: u64,
-    raft_term: u64,
-    raft_log_index: u64,
-    leader: MemberId,
-}
-
 impl Block {
     /// Signs a block that follows `prev_hash`.
     pub fn sign(
         prev_hash: BlockHash,
         assignment: Attested,
         committed_at_ms: u64,
-        (raft_term, raft_log_index): (u64, u64),
+        place: (u64, u64),
         signer: &Signer,
     ) -> Block {
+        Block::sign_with_payload(prev_hash, assignment, committed_at_ms, place, signer).0
+    }
+
+    /// Signs a block, and also returns the signed bytes.
+    pub(super) fn sign_with_payload(
+        prev_hash: BlockHash,
+        assignment: Attested,
+        committed_at_ms: u64,
+        (raft_term, raft_log_index): (u64, u64),
+        signer: &Signer,
+    ) -> (Block, Vec<u8>) {
         let mut block = Block {
             prev_hash,
             assignment,
@@ -116,21 +117,21 @@ impl Block {
             leader_signature: Signature([0; 64]),
             witness_signatures: Vec::new(),
         };
-        block.leader_signature = signer.sign(&block.payload());
-        block
+        let payload = block.payload();
+        block.leader_signature = signer.sign(&payload);
+        (block, payload)
     }
 
-    /// The signed bytes.
+    /// The signed and hashed bytes: all fields but the signatures, as compact JSON.
     pub fn payload(&self) -> Vec<u8> {
-        let payload = Payload {
-            prev_hash: self.prev_hash,
-            assignment: &self.assignment,
-            committed_at_ms: self.committed_at_ms,
-            raft_term: self.raft_term,
-            raft_log_index: self.raft_log_index,
-            leader: self.leader,
-        };
-        serde_json::to_vec(&payload).expect("numbers, names and lists can be serialised")
+        let mut payload = Object::new();
+        payload.field("prev_hash").bytes(&self.prev_hash.0);
+        payload.field("assignment").value(&self.assignment);
+        payload.field("committed_at_ms").number(self.committed_at_ms);
+        payload.field("raft_term").number(self.raft_term);
+        payload.field("raft_log_index").number(self.raft_log_index);
+        payload.field("leader").bytes(&self.leader.0);
+        payload.finish()
     }
 
     /// The hash, which does not cover the signatures.

@@ -23,6 +23,8 @@ use crate::roles::Applied;
 pub struct Ledger {
     pub(crate) signer: Signer,
     pub(crate) chain: Chain,
+    /// The hash of the last block, if this process has signed it.
+    last_hash: Option<BlockHash>,
     pub(crate) seals: Seals,
     pub(crate) planted: Planted,
     #[cfg(feature = "planted-bugs")]
@@ -46,6 +48,7 @@ impl Ledger {
         Ledger {
             signer,
             chain: Chain::default(),
+            last_hash: None,
             seals,
             planted,
             #[cfg(feature = "planted-bugs")]
@@ -64,6 +67,7 @@ impl Ledger {
     }
 
     /// The last log index that the chain accounts for.
+    #[inline]
     pub fn last_index(&self) -> u64 {
         self.chain.blocks().last().map_or(0, |block| block.raft_log_index)
     }
@@ -71,6 +75,7 @@ impl Ledger {
     /// Restores a record from disk. Records come oldest first.
     #[flawed_by(ForksAtSeal)]
     pub fn restore(&mut self, record: LedgerRecord) {
+        self.last_hash = None;
         match record {
             LedgerRecord::Block(block) => self.chain.push(block),
             LedgerRecord::Seal(seal) => self.seals.restore(seal),
@@ -135,13 +140,16 @@ impl Ledger {
         if place.1 <= self.last_index() {
             return None;
         }
-        let block = self.append(Attested::Base { shape_hash }, at_ms, place);
-        Some(LedgerRecord::Block(block))
+        self.append(Attested::Base { shape_hash }, at_ms, place);
+        self.chain.blocks().last().cloned().map(LedgerRecord::Block)
     }
 
     #[flawed_by(ForksAtSeal)]
-    pub(crate) fn append(&mut self, what: Attested, at_ms: u64, place: (u64, u64)) -> Block {
-        self.chain.append(what, at_ms, place, &self.signer).clone()
+    pub(crate) fn append(&mut self, what: Attested, at_ms: u64, place: (u64, u64)) {
+        let previous = self.last_hash.unwrap_or_else(|| self.chain.head().hash);
+        let (block, payload) = Block::sign_with_payload(previous, what, at_ms, place, &self.signer);
+        self.last_hash = Some(BlockHash::of(&payload));
+        self.chain.push(block);
     }
 
     /// Adds the signature of an operator to a seal.

@@ -136,9 +136,10 @@ impl Verifier {
         if !block.leader_signature.is_by(block.leader, payload) {
             return Err(ChainError::InvalidLeaderSignature(number).into());
         }
-        let mut known = BTreeSet::from([self.owner]);
+        let mut known = BTreeSet::new();
         for one in &block.witness_signatures {
-            if !self.trusted.contains(&one.witness) || !known.insert(one.witness) {
+            let is_other = one.witness != self.owner && known.insert(one.witness);
+            if !is_other || !self.trusted.contains(&one.witness) {
                 return Err(VerifierError::Witness(number));
             }
             if !one.signature.is_by(one.witness, payload) {

@@ -33,6 +33,7 @@ pub enum ContentMessage {
 }
 
 impl Kind for ContentMessage {
+    #[inline]
     fn kind(&self) -> &'static str {
         match self {
             ContentMessage::Have { .. } => "Have",

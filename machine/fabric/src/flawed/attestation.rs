@@ -22,13 +22,11 @@ impl Ledger {
         self.unattested.sealed = Some(self.seals.sealed().hash);
     }
 
-    pub(crate) fn flawed_append(&mut self, what: Attested, at_ms: u64, place: (u64, u64)) -> Block {
+    pub(crate) fn flawed_append(&mut self, what: Attested, at_ms: u64, place: (u64, u64)) {
         let Some(sealed) = self.unattested.sealed.take() else {
             return self.without(&[Bug::ForksAtSeal], |ledger| ledger.append(what, at_ms, place));
         };
-        let block = Block::sign(sealed, what, at_ms, place, &self.signer);
-        self.chain.push(block.clone());
-        block
+        self.chain.push(Block::sign(sealed, what, at_ms, place, &self.signer));
     }
 
     pub(crate) fn flawed_attest(

@@ -6,7 +6,9 @@ use stormglass_machine::{Env, Time};
 
 use crate::bug::Bug;
 use crate::member::MemberId;
-use crate::membership::{DetectorOptions, Identity, MemberTable, Membership, Peer, SignedRecord};
+use crate::membership::{
+    DetectorOptions, Identity, MemberTable, Membership, Peer, SignedRecord, Standing,
+};
 
 impl DetectorOptions {
     pub(crate) fn flawed_is_expired(&self, _: Duration, by_wall: Duration) -> bool {
@@ -30,10 +32,14 @@ impl MemberTable {
 
     /// Keeps the intervals of those that have died.
     pub(crate) fn flawed_evaluate(&mut self, now: Time, wall: Time) {
-        let before = self.peers.clone();
+        let dies = |peer: &Peer| {
+            peer.standing() == Standing::Live && !peer.detector.is_alive(now, wall, &self.options)
+        };
+        let dying = self.peers.iter().filter(|(_, peer)| dies(peer));
+        let kept: Vec<_> = dying.map(|(id, peer)| (*id, peer.detector.clone())).collect();
         self.without(&[Bug::WindowKept], |table| table.evaluate(now, wall));
-        for (identity, peer) in &mut self.peers {
-            peer.detector.clone_from(&before[identity].detector);
+        for (identity, detector) in kept {
+            self.peers.entry(identity).and_modify(|peer| peer.detector = detector);
         }
     }
 }

@@ -1,3 +1,4 @@
+use alloc::borrow::Cow;
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use core::mem;
@@ -118,7 +119,7 @@ impl Controller {
     pub(crate) fn flawed_add_due(
         &self,
         found: Vec<Command>,
-        _: &mut MeshShape,
+        _: &mut Cow<'_, MeshShape>,
         commands: &mut Vec<Command>,
     ) {
         commands.extend(self.due(found));

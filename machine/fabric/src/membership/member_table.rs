@@ -220,10 +220,9 @@ impl MemberTable {
 
     /// The members that gossip mentions: all but those that were silent for so long that others
     /// have begun to forget them.
-    pub(super) fn mentioned(&self, now: Time) -> impl Iterator<Item = (&Identity, &Peer)> {
-        let half = self.grace / 2;
-        self.peers.iter().filter(move |(_, peer)| {
-            peer.silent_since().is_none_or(|since| now.since(since) < half)
+    pub(super) fn mentioned(&self, now: Time) -> impl Iterator<Item = &Peer> {
+        self.peers.values().filter(move |peer| {
+            peer.silent_since().is_none_or(|since| now.since(since) < self.grace / 2)
         })
     }
 

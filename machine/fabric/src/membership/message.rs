@@ -60,6 +60,7 @@ pub enum MembershipMessage {
 }
 
 impl Kind for MembershipMessage {
+    #[inline]
     fn kind(&self) -> &'static str {
         match self {
             MembershipMessage::Syn { .. } => "Syn",

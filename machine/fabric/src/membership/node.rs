@@ -54,6 +54,8 @@ pub struct Membership {
     heartbeat: u64,
     /// The node's own record, from its start.
     pub(crate) own: Option<Arc<SignedRecord>>,
+    /// Number of own records that this process has published.
+    published: u64,
     pub(crate) table: MemberTable,
 }
 
@@ -61,7 +63,15 @@ impl Membership {
     /// A node before its start.
     pub fn new(options: MembershipOptions) -> Membership {
         let table = MemberTable::new(options.detector, options.grace);
-        Membership { options, incarnation: 0, has_gap: false, heartbeat: 0, own: None, table }
+        Membership {
+            options,
+            incarnation: 0,
+            has_gap: false,
+            heartbeat: 0,
+            own: None,
+            published: 0,
+            table,
+        }
     }
 
     /// The number of this life.
@@ -85,8 +95,9 @@ impl Membership {
     }
 
     /// Grows whenever the view changes.
+    #[inline]
     pub fn revision(&self) -> u64 {
-        self.table.revision() + self.own.as_ref().map_or(0, |own| own.version)
+        self.table.revision() + self.published
     }
 
     /// The records of the live members in order, this node included: each member once, in its
@@ -133,6 +144,7 @@ impl Membership {
         let (cluster, signer) = (&self.options.cluster, &self.options.signer);
         let signed = SignedRecord::sign(cluster, self.incarnation, version, record, signer);
         self.own = Some(Arc::new(signed));
+        self.published += 1;
     }
 
     fn gossip(&mut self, env: &mut Env<'_, Self>) {
@@ -192,9 +204,12 @@ impl Membership {
             heartbeat,
             version: record.version,
         };
-        let own = self.own.iter().map(|record| entry(self.heartbeat, record));
-        let others = self.table.mentioned(env.now());
-        own.chain(others.map(|(_, peer)| entry(peer.heartbeat(), peer.record()))).collect()
+        let mut digest = Vec::with_capacity(self.table.peers().len() + 1);
+        digest.extend(self.own.iter().map(|record| entry(self.heartbeat, record)));
+        for peer in self.table.mentioned(env.now()) {
+            digest.push(entry(peer.heartbeat(), peer.record()));
+        }
+        digest
     }
 
     /// The records that `to` lacks, by its digest: first those of unknown lives, and its own if it
@@ -215,18 +230,21 @@ impl Membership {
             }
         };
         let own = self.own.iter().map(|record| (self.heartbeat, record));
-        let others = self.table.mentioned(env.now());
-        let all = own.chain(others.map(|(_, peer)| (peer.heartbeat(), peer.record())));
-        let mut unknown: Vec<_> = all
-            .filter_map(|(heartbeat, record)| {
-                let record = record.clone();
-                Some((lag(heartbeat, &record)?, DeltaEntry { heartbeat, record }))
-            })
-            .collect();
+        let others = self.table.mentioned(env.now()).map(|peer| (peer.heartbeat(), peer.record()));
+        let mut unknown = Vec::new();
+        own.chain(others).for_each(|(heartbeat, record)| {
+            if let Some(lag) = lag(heartbeat, record) {
+                unknown.push((lag, DeltaEntry { heartbeat, record: record.clone() }));
+            }
+        });
+        let forgotten = self.forgotten(known, to);
+        if unknown.is_empty() && forgotten.is_none() {
+            return Delta::new();
+        }
         unknown.sort_by_key(|(lag, entry)| (u64::MAX - lag, entry.record.identity()));
         unknown.truncate(self.options.records_per_message);
         let unknown = unknown.into_iter().map(|(_, entry)| entry);
-        unknown.chain(self.forgotten(known, to).cloned()).collect()
+        unknown.chain(forgotten.cloned()).collect()
     }
 
     /// The record of `to`, if it was forgotten and does not know how long it has lived.

@@ -13,12 +13,17 @@ use crate::roles::MeshShape;
 
 impl FabricNode {
     /// Attests the commands applied since the last call.
+    #[inline]
     pub(super) fn attest(&mut self, env: &mut Env<'_, Self>) {
-        let machine = self.raft.state_machine();
-        let last = machine.shape().last_applied.index;
-        if last == self.attested {
-            return;
+        let last = self.shape().last_applied.index;
+        if last != self.attested {
+            self.attest_up_to(last, env);
         }
+    }
+
+    #[inline(never)]
+    fn attest_up_to(&mut self, last: u64, env: &mut Env<'_, Self>) {
+        let machine = self.raft.state_machine();
         let mut records = Vec::new();
         let base = match machine.keeps_all_after(self.ledger.last_index()) {
             true => machine.installed(),

@@ -5,6 +5,7 @@ use stormglass_machine::{AfterGap, Env, Gap, Input, Machine, NodeId, RequestId, 
 use stormglass_raft::{Raft, ReadError, Request, Response, Role};
 
 use super::options::FabricOptions;
+use super::parts::Buffers;
 use super::protocol::{FabricMessage, FabricRecord, FabricRequest, FabricResponse, FabricTimer};
 use super::reconcile::{Purpose, wall_ms};
 use crate::attestation::{Head, Ledger, Seal, Verifier};
@@ -32,6 +33,7 @@ pub struct FabricNode {
     pub(super) next_request: u64,
     /// The longest head seen of each other member's chain.
     heads: BTreeMap<MemberId, Head>,
+    pub(super) buffers: Buffers,
 }
 
 impl FabricNode {
@@ -54,6 +56,7 @@ impl FabricNode {
             pending: BTreeMap::new(),
             next_request: 0,
             heads: BTreeMap::new(),
+            buffers: Buffers::default(),
             options,
         }
     }

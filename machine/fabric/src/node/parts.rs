@@ -1,7 +1,8 @@
 //! Steps the parts and passes their effects on.
 
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
+use core::mem;
 use core::time::Duration;
 
 use stormglass_machine::{Effect, Env, Input, Machine, NodeId, RequestId, flawed_by};
@@ -13,6 +14,14 @@ use super::reconcile::OWN_REQUESTS;
 use crate::content::Content;
 use crate::membership::Membership;
 use crate::roles::{RoleMachine, RoleResponse};
+
+/// The lists for the effects of the parts. Empty between steps, and kept to save allocations.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Buffers {
+    membership: Vec<Effect<Membership>>,
+    content: Vec<Effect<Content>>,
+    consensus: Vec<Effect<Raft<RoleMachine>>>,
+}
 
 /// A part of the node: each of its effects has a counterpart among the node's.
 trait Part: Machine {
@@ -69,6 +78,7 @@ impl Part for Raft<RoleMachine> {
 
 /// Passes an effect on. A part's checkpoint replaces only the records of that part, so for the node
 /// it is an ordinary record.
+#[inline]
 fn forward<P: Part>(effect: Effect<P>, env: &mut Env<'_, FabricNode>) {
     match effect {
         Effect::Send { to, message } => env.send(to, P::message(message)),
@@ -85,8 +95,11 @@ impl FabricNode {
     pub(super) fn peers(&self) -> Vec<NodeId> {
         let own = self.options.node();
         let view = self.membership.view();
-        let all: BTreeSet<_> = view.iter().map(|one| one.record.gossip_addr).collect();
-        all.into_iter().filter(|node| *node != own).collect()
+        let mut all: Vec<_> = view.iter().map(|one| one.record.gossip_addr).collect();
+        all.retain(|node| *node != own);
+        all.sort_unstable();
+        all.dedup();
+        all
     }
 
     /// The latency that members report of themselves.
@@ -104,18 +117,18 @@ impl FabricNode {
         input: Input<Membership>,
         env: &mut Env<'_, FabricNode>,
     ) {
-        let (mut effects, before) = (Vec::new(), self.membership.revision());
-        self.membership.step(input, &mut env.part(&mut effects));
-        effects.into_iter().for_each(|effect| forward(effect, env));
+        let (effects, before) = (&mut self.buffers.membership, self.membership.revision());
+        self.membership.step(input, &mut env.part(effects));
+        effects.drain(..).for_each(|effect| forward(effect, env));
         if self.membership.revision() != before {
             self.content.set_peers(self.peers(), self.latency());
         }
     }
 
     pub(super) fn step_content(&mut self, input: Input<Content>, env: &mut Env<'_, FabricNode>) {
-        let mut effects = Vec::new();
-        self.content.step(input, &mut env.part(&mut effects));
-        effects.into_iter().for_each(|effect| forward(effect, env));
+        let effects = &mut self.buffers.content;
+        self.content.step(input, &mut env.part(effects));
+        effects.drain(..).for_each(|effect| forward(effect, env));
     }
 
     #[flawed_by(AcksBeforeDurable)]
@@ -124,7 +137,7 @@ impl FabricNode {
         input: Input<Raft<RoleMachine>>,
         env: &mut Env<'_, FabricNode>,
     ) -> Vec<Effect<Raft<RoleMachine>>> {
-        let mut effects = Vec::new();
+        let mut effects = mem::take(&mut self.buffers.consensus);
         self.raft.step(input, &mut env.part(&mut effects));
         effects
     }
@@ -136,24 +149,25 @@ impl FabricNode {
         input: Input<Raft<RoleMachine>>,
         env: &mut Env<'_, FabricNode>,
     ) {
-        let effects = self.step_raft(input, env);
+        let mut effects = self.step_raft(input, env);
         // A single voter commits entries that no other disk has, so it writes the log before the
         // chain that vouches for it.
-        let votes_alone = self.raft.configuration().voters() == [self.options.node()];
+        let votes_alone = || self.raft.configuration().voters() == [self.options.node()];
         let is_log = |effect: &_| matches!(effect, Effect::Write(Record::Append { .. }));
-        let log_ends = effects.iter().rposition(is_log).filter(|_| votes_alone);
+        let log_ends = effects.iter().rposition(is_log).filter(|_| votes_alone());
         if log_ends.is_none() {
             self.attest(env);
         }
         let mut answers: Vec<(RequestId, Response<RoleResponse>)> = Vec::new();
-        let mut effects = effects.into_iter().enumerate().peekable();
-        while let Some((at, effect)) = effects.next() {
+        let mut checkpoint_flush = None;
+        for (at, effect) in effects.drain(..).enumerate() {
             match effect {
                 Effect::Checkpoint(Record::Image(image)) => {
-                    // The node's checkpoint has a flush of its own.
-                    effects.next_if(|(_, next)| matches!(next, Effect::Flush));
                     env.checkpoint(FabricRecord::Image(self.image(image)));
+                    checkpoint_flush = Some(at + 1);
                 }
+                // The node's checkpoint has a flush of its own.
+                Effect::Flush if checkpoint_flush == Some(at) => {}
                 Effect::Respond { id, response } if id.0 >= OWN_REQUESTS => {
                     answers.push((id, response));
                 }
@@ -163,6 +177,7 @@ impl FabricNode {
                 self.attest(env);
             }
         }
+        self.buffers.consensus = effects;
         self.update_references(env);
         for (id, response) in answers {
             self.receive_response(id, response, env);

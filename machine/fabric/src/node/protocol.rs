@@ -32,6 +32,7 @@ pub enum FabricMessage {
 }
 
 impl Kind for FabricMessage {
+    #[inline]
     fn kind(&self) -> &'static str {
         match self {
             FabricMessage::Membership(message) => message.kind(),
@@ -65,6 +66,7 @@ pub enum FabricTimer {
 }
 
 impl Kind for FabricTimer {
+    #[inline]
     fn kind(&self) -> &'static str {
         match self {
             FabricTimer::Membership(timer) => timer.kind(),

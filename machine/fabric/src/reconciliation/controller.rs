@@ -4,6 +4,7 @@
 //! condition that no other command has been applied in between, and waits for each until a
 //! deadline. The rest of a failed plan is dropped: the next tick plans anew.
 
+use alloc::borrow::Cow;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 use core::time::Duration;
@@ -193,7 +194,7 @@ impl Controller {
         let damping = self.options.damping;
         self.moved.retain(|_, moved| now.since(*moved) < damping);
         let mut commands = Vec::new();
-        let mut shape = inputs.shape.clone();
+        let mut shape = Cow::Borrowed(inputs.shape);
         if let Some(formation) = self.options.policies.formation {
             let found = formation.evaluate(&Inputs { shape: &shape, ..*inputs });
             self.add_due(found, &mut shape, &mut commands);
@@ -231,9 +232,14 @@ impl Controller {
     /// Adds the commands of a policy that are due, and applies them to the shape that the next
     /// policy sees.
     #[flawed_by(StaleShape)]
-    fn add_due(&self, found: Vec<Command>, shape: &mut MeshShape, commands: &mut Vec<Command>) {
+    fn add_due(
+        &self,
+        found: Vec<Command>,
+        shape: &mut Cow<'_, MeshShape>,
+        commands: &mut Vec<Command>,
+    ) {
         for command in self.due(found) {
-            shape.foresee(&command);
+            shape.to_mut().foresee(&command);
             commands.push(command);
         }
     }

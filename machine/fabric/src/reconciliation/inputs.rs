@@ -1,4 +1,3 @@
-use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
 use super::reactor::NoQuorum;
@@ -33,8 +32,11 @@ impl Inputs<'_> {
 
     /// The live members outside quarantine, in order.
     pub(super) fn eligible(&self) -> Vec<MemberId> {
-        let all = self.view.iter().copied().collect::<BTreeSet<_>>().into_iter();
-        all.filter(|member| !self.is_quarantined(*member)).collect()
+        let mut all = self.view.to_vec();
+        all.retain(|member| !self.is_quarantined(*member));
+        all.sort_unstable();
+        all.dedup();
+        all
     }
 
     /// The members with roles that are dead or in quarantine, in order.

@@ -55,7 +55,9 @@ impl NoQuorum {
     ///
     /// The numbers, if there are too few.
     pub fn check(voters: &[MemberId], in_sight: &[MemberId]) -> Result<(), NoQuorum> {
-        let voters: BTreeSet<_> = voters.iter().collect();
+        let mut voters: Vec<_> = voters.iter().collect();
+        voters.sort_unstable();
+        voters.dedup();
         let reachable = voters.iter().filter(|voter| in_sight.contains(voter)).count();
         let configured = voters.len();
         match configured == 0 || reachable > configured / 2 {

@@ -74,10 +74,12 @@ impl Replacement {
     pub(crate) fn evaluate_role(&self, role: NodeRole, inputs: &Inputs<'_>) -> Vec<Command> {
         let Some(target) = self.target.of(role) else { return Vec::new() };
         let holders = inputs.shape.holders(role);
-        let (able, unable): (Vec<_>, Vec<_>) = holders
-            .iter()
-            .copied()
-            .partition(|member| inputs.is_alive(*member) && !inputs.is_quarantined(*member));
+        let is_able =
+            |member: &MemberId| inputs.is_alive(*member) && !inputs.is_quarantined(*member);
+        if holders.len() == target && holders.iter().all(is_able) {
+            return Vec::new();
+        }
+        let (able, unable): (Vec<_>, Vec<_>) = holders.iter().copied().partition(is_able);
         let candidates = self.candidates(&holders, inputs);
         let promoted = candidates.into_iter().take(target.saturating_sub(able.len()));
         let promotions = promoted.map(|node_id| Command::Promote {

@@ -93,8 +93,11 @@ impl MeshShape {
 
     /// The holders of a role, in order.
     pub fn holders(&self, role: NodeRole) -> BTreeSet<MemberId> {
-        let holders = self.assignments.iter().filter(|(_, assignment)| assignment.has(role));
-        holders.map(|(member, _)| *member).collect()
+        // Unlike `collect`, this needs no temporary list.
+        let mut holders = BTreeSet::new();
+        let all = self.assignments.iter().filter(|(_, assignment)| assignment.has(role));
+        holders.extend(all.map(|(member, _)| *member));
+        holders
     }
 
     /// Applies a command that is not yet committed, to plan ahead.

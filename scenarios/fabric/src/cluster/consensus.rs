@@ -28,7 +28,9 @@ impl Ghost {
         match record {
             Record::Append { first, entries } => {
                 let log = &mut self.process(node).entries;
-                log.split_off(first);
+                if log.last_key_value().is_some_and(|(last, _)| last >= first) {
+                    log.split_off(first);
+                }
                 let before = log.last_key_value().map(|(_, entry)| entry.term);
                 log.extend((*first..).zip(entries.iter().cloned()));
                 self.check_log_matching(node, *first, before, entries);
@@ -202,13 +204,12 @@ impl Ghost {
         let current = cluster.machine(node).raft().current_term();
         for index in from + 1..=to {
             self.committed_in.entry(index).or_insert(current);
-            let entry = self.node(node).process.entries.get(&index);
-            let Some(entry) = entry.map(|entry| (entry.term, entry.payload.clone())) else {
+            let Some(entry) = self.nodes[node.index()].process.entries.get(&index) else {
                 continue;
             };
-            let term = entry.0;
-            let known = self.committed.entry(index).or_insert(entry.clone());
-            let is_same = *known == entry;
+            let (term, payload) = (entry.term, &entry.payload);
+            let known = self.committed.entry(index).or_insert_with(|| (term, payload.clone()));
+            let is_same = known.0 == term && known.1 == *payload;
             self.ensure(is_same, Judge::SameCommands, || {
                 format!("node {node} commits another entry of term {term} at {index}")
             });
@@ -257,7 +258,9 @@ format!("node {node} commits {to} with {} known copies among {} voters, and no m
             }
             Message::AppendEntriesResponse(response) => {
                 let said = response.outcome.match_index().unwrap_or(0);
-                let last = last_durable(cluster, node);
+                let known = &mut self.process(node).last_durable;
+                let last = known.unwrap_or_else(|| last_durable(cluster, node));
+                *known = (cluster.unflushed(node) == 0).then_some(last);
                 self.ensure(said <= last, Judge::PromiseDurable, || {
                     format!("node {node} acknowledges entry {said}, but its disk ends at {last}")
                 });

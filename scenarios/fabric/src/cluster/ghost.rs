@@ -17,7 +17,7 @@ use super::consensus::{FirstWrite, ballot, votes_alone};
 use super::content::Blobs;
 use super::judge::{Findings, Judge};
 use super::model::Model;
-use super::result_cache::ResultCache;
+use super::result_cache::{Fingerprint, ResultCache};
 use super::sink::Sink;
 use super::times::Times;
 
@@ -77,6 +77,10 @@ pub struct NodeState {
 pub struct ProcessState {
     /// Its log since the last compaction at its start.
     pub entries: BTreeMap<u64, Entry<Proposal>>,
+    /// Its state after the last step.
+    pub fingerprint: Option<Fingerprint>,
+    /// The last log index on its disk, unless a write may have changed it.
+    pub last_durable: Option<u64>,
     pub term: u64,
     pub commit: u64,
     pub applied: u64,
@@ -111,6 +115,7 @@ pub struct InputKind {
 }
 
 impl InputKind {
+    #[inline]
     fn of(input: &Input<FabricNode>) -> InputKind {
         let mut kind = InputKind::default();
         match input {
@@ -162,6 +167,7 @@ impl Ghost {
     }
 
     /// The state of a node.
+    #[inline]
     pub fn node(&self, node: NodeId) -> &NodeState {
         &self.nodes[node.index()]
     }
@@ -175,7 +181,21 @@ impl Ghost {
     }
 
     /// Updates the state after an event.
+    #[inline(always)]
     pub fn observe(&mut self, cluster: &Cluster<FabricNode>, event: Event<'_, FabricNode>) {
+        match event {
+            Event::Input { node, input } => self.input_arrives(cluster, node, input),
+            Event::Stepped { node, effects } => self.stepped(cluster, node, effects),
+            Event::Effect { node, effect } => self.effect_applies(cluster, node, effect),
+            _ => self.observe_between_steps(cluster, event),
+        }
+    }
+
+    fn observe_between_steps(
+        &mut self,
+        cluster: &Cluster<FabricNode>,
+        event: Event<'_, FabricNode>,
+    ) {
         if self.models.is_empty() {
             self.models.push((Model::default(), false));
             self.nodes.resize_with(cluster.count() as usize, NodeState::default);
@@ -190,9 +210,6 @@ impl Ghost {
         }
         match event {
             Event::Started { node } => self.started(cluster, node),
-            Event::Input { node, input } => self.input_arrives(cluster, node, input),
-            Event::Stepped { node, effects } => self.stepped(cluster, node, effects),
-            Event::Effect { node, effect } => self.effect_applies(cluster, node, effect),
             Event::Crashed { node, .. } => self.crashed(cluster, node),
             Event::Replaced { node, .. } => self.nodes[node.index()] = NodeState::default(),
             // Unflushed and torn records were never promised.
@@ -232,23 +249,23 @@ impl Ghost {
         self.chain_restored(machine, node);
     }
 
+    #[inline]
     fn input_arrives(
         &mut self,
         cluster: &Cluster<FabricNode>,
         node: NodeId,
         input: &Input<FabricNode>,
     ) {
-        let newest = self.newest().last.index;
-        let clock = cluster.clock(node);
-        let leads = cluster.machine(node).raft().role() == stormglass_raft::Role::Leader;
-        let process = self.process(node);
-        process.input = InputKind::of(input);
-        if process.input.is_tick && leads {
-            process.looked.get_or_insert(newest);
-        }
+        self.process(node).input = InputKind::of(input);
         match input {
+            Input::Timer(FabricTimer::Reconcile)
+                if cluster.machine(node).raft().role() == stormglass_raft::Role::Leader =>
+            {
+                let newest = self.newest().last.index;
+                self.process(node).looked.get_or_insert(newest);
+            }
             Input::Request { id, request } => {
-                process.asked.insert(*id, clock);
+                self.process(node).asked.insert(*id, cluster.clock(node));
                 self.record_stored_blob(node, request);
             }
             Input::Message { from, message: FabricMessage::Content(message) } => {
@@ -265,7 +282,33 @@ impl Ghost {
         effects: &[Effect<FabricNode>],
     ) {
         let machine = cluster.machine(node);
-        self.result_cache.stepped(machine, node, effects);
+        let process = self.process(node);
+        let (input, state) = (process.input, Some(Fingerprint::of(machine)));
+        let is_write = |effect: &_| matches!(effect, Effect::Write(_) | Effect::Checkpoint(_));
+        if process.fingerprint != state || effects.iter().any(is_write) {
+            process.fingerprint = state;
+            self.changed(cluster, node, effects);
+        } else if input.is_about_content {
+            self.content_stepped(cluster, node, effects);
+        }
+        if input.is_seal {
+            self.check_seal(machine, node);
+        }
+        if input.is_tick {
+            self.act_on_sink(machine, node);
+        }
+    }
+
+    /// Checks a step that has done more than to exchange heartbeats.
+    #[inline(never)]
+    fn changed(
+        &mut self,
+        cluster: &Cluster<FabricNode>,
+        node: NodeId,
+        effects: &[Effect<FabricNode>],
+    ) {
+        let machine = cluster.machine(node);
+        self.result_cache.invalidate();
         for effect in effects {
             if let Effect::Write(record) | Effect::Checkpoint(record) = effect {
                 self.record_write(node, record);
@@ -281,12 +324,6 @@ impl Ghost {
         self.planned(machine, node);
         self.content_stepped(cluster, node, effects);
         self.view_stepped(machine, node, cluster.now());
-        if self.node(node).process.input.is_seal {
-            self.check_seal(machine, node);
-        }
-        if self.node(node).process.input.is_tick {
-            self.act_on_sink(machine, node);
-        }
     }
 
     fn record_write(&mut self, node: NodeId, record: &FabricRecord) {
@@ -299,6 +336,7 @@ impl Ghost {
         }
     }
 
+    #[inline]
     fn effect_applies(
         &mut self,
         cluster: &Cluster<FabricNode>,
@@ -332,6 +370,7 @@ impl Ghost {
                 let memory = &mut self.nodes[node.index()];
                 memory.announced = memory.announced.max(seal.count);
             }
+            Effect::Write(_) | Effect::Checkpoint(_) => self.process(node).last_durable = None,
             Effect::Respond { id, response } => {
                 self.process(node).asked.remove(id);
                 self.response_leaves(cluster, node, response);

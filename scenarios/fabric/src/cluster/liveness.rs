@@ -35,9 +35,17 @@ type Worlds<'a> = World<'a, Fabric>;
 
 /// Runs a check only if the state has changed since its last result, which is cached in a slot.
 macro_rules! since_change {
-    ($slot:literal $name:ident, $within:expr, $check:ident) => {
-        Property::eventually($name, $within, |world: &Worlds<'_>| {
-            world.ghost().result_cache.verdict($slot, || $check(world))
+    ($slot:literal $name:ident, $bounds:ident.$within:ident, $check:ident) => {
+        Property::eventually($name, $bounds.$within, |world: &Worlds<'_>| {
+            if world.ghost().result_cache.holds($slot, || $check(world).is_ok()) {
+                return Ok(());
+            }
+            // A violation is reported only from the time limit on, and needs no description before.
+            let within = world.scenario().bounds().$within;
+            match world.calm().is_some_and(|passed| passed < within) {
+                true => Err(Violation::new("")),
+                false => $check(world),
+            }
         })
         .stays()
     };
@@ -45,21 +53,20 @@ macro_rules! since_change {
 
 /// All liveness properties.
 pub fn all(bounds: &Bounds) -> Vec<Property<Fabric>> {
-    let Bounds { answered: waiting, seen: sight, led: election, settled, .. } = *bounds;
     vec![
-        Property::eventually(ALL_ANSWERED, waiting * 2, answered).stays(),
-        since_change!(0 ONE_LEADER, election, led),
-        since_change!(1 ALL_SEEN, sight, seen),
-        since_change!(2 FORMED, settled, formed),
-        since_change!(3 REPLACED, settled, replaced),
-        since_change!(4 QUIET, settled, quiet),
-        since_change!(10 ADMITTED, settled, admitted),
-        since_change!(5 PLACED, settled, placed),
-        since_change!(6 ALL_EQUAL, settled, equal),
+        Property::eventually(ALL_ANSWERED, bounds.answered * 2, answered).stays(),
+        since_change!(0 ONE_LEADER, bounds.led, led),
+        since_change!(1 ALL_SEEN, bounds.seen, seen),
+        since_change!(2 FORMED, bounds.settled, formed),
+        since_change!(3 REPLACED, bounds.settled, replaced),
+        since_change!(4 QUIET, bounds.settled, quiet),
+        since_change!(10 ADMITTED, bounds.settled, admitted),
+        since_change!(5 PLACED, bounds.settled, placed),
+        since_change!(6 ALL_EQUAL, bounds.settled, equal),
         since_change!(7 BLOBS_THERE, bounds.fetched, fetched),
         Property::finally(BLOBS_GONE, collected),
         Property::finally(ADVERTISED, advertised),
-        since_change!(8 ATTESTED, settled, attested),
+        since_change!(8 ATTESTED, bounds.settled, attested),
         since_change!(9 ALL_SEALED, bounds.sealed, sealed),
     ]
 }

@@ -226,6 +226,7 @@ impl Scenario for Fabric {
         zones.map(nodes).collect()
     }
 
+    #[inline(always)]
     fn observe(
         &self,
         ghost: &mut Ghost,

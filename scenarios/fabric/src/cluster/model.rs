@@ -167,6 +167,11 @@ impl Model {
         holders.map(|(member, _)| *member).collect()
     }
 
+    /// True if the role has a holder.
+    pub fn is_held(&self, role: NodeRole) -> bool {
+        self.roles.values().any(|roles| roles.contains_key(&role))
+    }
+
     fn only_holder(&self, role: NodeRole) -> Option<MemberId> {
         let holders = self.holders(role);
         holders.first().copied().filter(|_| holders.len() == 1)

@@ -2,6 +2,7 @@
 
 use stormglass_fabric::MemberId;
 use stormglass_fabric::node::FabricNode;
+use stormglass_fabric::placement::NodeFacts;
 use stormglass_fabric::reconciliation::{Controller, Inputs, Plan};
 use stormglass_fabric::roles::{Command, FencingToken, MeshShape, NodeRole, WorkloadId};
 use stormglass_fabric::strategy::PlacementPolicy;
@@ -49,6 +50,9 @@ impl Ghost {
         self.ensure(is_so, Judge::RunsCommitted, || {
             format!("node {node} holds what was only proposed for needed")
         });
+        if plan.commands.is_empty() {
+            return;
+        }
         let Some(before) = self.model(plan.after).cloned() else { return };
         let policy = &machine.options().strategy.placement;
         let mut shape = before.clone();
@@ -69,14 +73,14 @@ impl Ghost {
     /// be empty.
     fn judge_determinism(&mut self, machine: &FabricNode, node: NodeId, plan: &Plan) {
         let options = machine.options().controller();
-        let concluded = |view: &[MemberId], shape: &MeshShape| {
-            let (voters, facts) = (&plan.voters, machine.facts(shape));
-            let inputs = Inputs { view, voters, facts: &facts, shape };
+        let concluded = |view: &[MemberId], shape: &MeshShape, facts: &[NodeFacts]| {
+            let inputs = Inputs { view, voters: &plan.voters, facts, shape };
             Controller::new(options.clone()).plan(Time::ZERO, &inputs)
         };
-        let first = concluded(&plan.view, machine.shape());
+        let facts = machine.facts(machine.shape());
+        let first = concluded(&plan.view, machine.shape(), &facts);
         let reversed: Vec<_> = plan.view.iter().rev().copied().collect();
-        let again = concluded(&reversed, machine.shape());
+        let again = concluded(&reversed, machine.shape(), &facts);
         self.ensure(first == again, Judge::SameAgain, || {
             let at = first.iter().zip(&again).take_while(|(one, other)| one == other).count();
             let [one, other] = [&first, &again]
@@ -89,6 +93,9 @@ impl Ghost {
                 at + 1
             )
         });
+        if first.is_empty() {
+            return;
+        }
         let mut after = machine.shape().clone();
         first.iter().for_each(|command| after.foresee(command));
         // Commands without effect violate another property.
@@ -97,7 +104,7 @@ impl Ghost {
             then.foresee(command);
             then != after
         };
-        let mut more = concluded(&plan.view, &after);
+        let mut more = concluded(&plan.view, &after, &machine.facts(&after));
         more.retain(changes);
         let is_last = more.is_empty() || first.len() >= options.commands_per_tick;
         self.ensure(is_last, Judge::OneLook, || {
@@ -179,7 +186,7 @@ impl Ghost {
             return;
         }
         for role in NodeRole::CONTROL_PLANE {
-            let is_left = shape.holders(role).is_empty() || !after.holders(role).is_empty();
+            let is_left = !shape.is_held(role) || after.is_held(role);
             self.ensure(is_left, Judge::NeverWithoutHolder, || {
                 let view = numbers(&plan.view);
                 let commands = &plan.commands;

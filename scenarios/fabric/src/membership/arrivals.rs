@@ -1,5 +1,5 @@
-//! An independent implementation of the failure detector, which keeps all heartbeats and recomputes
-//! the result from the whole list.
+//! An independent implementation of the failure detector, which keeps all heartbeats instead of a
+//! window.
 
 use std::time::Duration;
 
@@ -8,7 +8,8 @@ use stormglass_machine::Time;
 /// The heartbeats of one life of a member, as one node has received them.
 #[derive(Clone, Debug, Default)]
 pub struct Arrivals {
-    intervals: Vec<u128>,
+    /// The sum of the measured intervals after each of them.
+    totals: Vec<u128>,
     last: Option<Time>,
 }
 
@@ -28,14 +29,15 @@ impl Arrivals {
     /// Records a heartbeat.
     pub fn hear(&mut self, now: Time) {
         let interval = self.last.map(|last| now.since(last));
-        self.intervals
-            .extend(interval.filter(|one| *one <= LONGEST_INTERVAL).map(|one| one.as_nanos()));
+        if let Some(interval) = interval.filter(|one| *one <= LONGEST_INTERVAL) {
+            self.totals.push(self.total(self.totals.len()) + interval.as_nanos());
+        }
         self.last = Some(now);
     }
 
     /// Forgets the measured intervals.
     pub fn forget(&mut self) {
-        self.intervals.clear();
+        self.totals.clear();
     }
 
     /// Describes the figures by which the member is alive or dead.
@@ -53,8 +55,14 @@ impl Arrivals {
 
     /// Number of recent intervals, and their sum with five expected ones.
     fn window(&self, rule: &Rule) -> (u128, u128) {
-        let window = &self.intervals[self.intervals.len().saturating_sub(1_000)..];
-        (window.len() as u128, window.iter().sum::<u128>() + 5 * rule.expected.as_nanos())
+        let (first, end) = (self.totals.len().saturating_sub(1_000), self.totals.len());
+        let sum = self.total(end) - self.total(first);
+        ((end - first) as u128, sum + 5 * rule.expected.as_nanos())
+    }
+
+    /// The sum of the first `count` intervals.
+    fn total(&self, count: usize) -> u128 {
+        self.totals[..count].last().copied().unwrap_or(0)
     }
 
     /// True if the member is alive.

@@ -1,11 +1,12 @@
 use std::collections::BTreeMap;
+use std::mem;
 use std::sync::Arc;
 
 use stormglass_fabric::MemberId;
 use stormglass_fabric::membership::{
     Identity, Membership, MembershipTimer, Peer, SignedRecord, Standing,
 };
-use stormglass_machine::{Input, NodeId};
+use stormglass_machine::{Input, NodeId, Time};
 use stormglass_simulator::{Cluster, Event};
 
 use super::super::members::name;
@@ -25,7 +26,9 @@ fn is_published(published: &Published, record: &Arc<SignedRecord>) -> bool {
 pub struct Ghost {
     /// All records that members have published.
     published: Published,
-    nodes: BTreeMap<NodeId, Memory>,
+    nodes: Vec<Memory>,
+    /// True if the last step has changed what a view is made of, or has violated a property.
+    needs_check: bool,
     /// The last incarnation of each node before its present process.
     former: BTreeMap<NodeId, u64>,
     deaths: u64,
@@ -43,7 +46,11 @@ struct Memory {
     incarnation: Option<u64>,
     /// True if the last step has started another life.
     is_overtaken: bool,
-    known: BTreeMap<Identity, Known>,
+    own: Option<Arc<SignedRecord>>,
+    /// The other members, in the order of the node's table.
+    known: Vec<Known>,
+    /// The view after its last change, with its revision.
+    view: (Vec<Arc<SignedRecord>>, u64),
     /// The latest forgotten life of each member, with its last heartbeat.
     gone: BTreeMap<MemberId, (u64, u64)>,
     /// Violations in the last step, by property.
@@ -53,9 +60,10 @@ struct Memory {
 /// One life of a member, as this process knows it.
 #[derive(Clone)]
 struct Known {
+    identity: Identity,
     heartbeat: u64,
     record: Arc<SignedRecord>,
-    standing: Standing,
+    is_live: bool,
     arrivals: Arrivals,
     /// Number of intervals in the node's own detector before the step.
     intervals: usize,
@@ -96,131 +104,189 @@ impl Ghost {
 
     /// True if the last step of the node has started another life without a restart.
     pub fn is_overtaken(&self, node: NodeId) -> bool {
-        self.nodes.get(&node).is_some_and(|memory| memory.is_overtaken)
+        self.nodes.get(node.index()).is_some_and(|memory| memory.is_overtaken)
     }
 
     /// The violation of a property in the last step of a node.
     pub fn against(&self, node: NodeId, judge: &'static str) -> Option<&str> {
-        let wrong = &self.nodes.get(&node)?.wrong;
+        let wrong = &self.nodes.get(node.index())?.wrong;
         wrong.iter().find(|(name, _)| *name == judge).map(|(_, detail)| detail.as_str())
     }
 
+    /// True if the last step may have violated a property.
+    pub fn needs_check(&self) -> bool {
+        self.needs_check
+    }
+
     /// Updates the state after an event.
+    #[inline(always)]
     pub fn observe(&mut self, cluster: &Cluster<Membership>, event: Event<'_, Membership>) {
         match event {
-            Event::Started { node } => {
-                let before = self.nodes.insert(node, Memory::default());
-                let life = before.and_then(|memory| memory.incarnation);
-                self.former.extend(life.map(|life| (node, life)));
-            }
+            Event::Started { node } => self.started(cluster, node),
             Event::Input { node, input } => {
-                let memory = self.nodes.entry(node).or_default();
-                memory.is_round = matches!(input, Input::Timer(MembershipTimer::Gossip));
+                let is_round = matches!(input, Input::Timer(MembershipTimer::Gossip));
+                self.nodes[node.index()].is_round = is_round;
             }
             Event::Stepped { node, .. } => self.stepped(cluster, node),
             _ => {}
         }
     }
 
+    fn started(&mut self, cluster: &Cluster<Membership>, node: NodeId) {
+        self.nodes.resize_with(cluster.count() as usize, Memory::default);
+        let before = mem::take(&mut self.nodes[node.index()]);
+        self.former.extend(before.incarnation.map(|life| (node, life)));
+    }
+
     fn stepped(&mut self, cluster: &Cluster<Membership>, node: NodeId) {
         let machine = cluster.machine(node);
-        if let Some(own) = machine.own() {
-            let name = (own.identity(), own.version);
-            let all = self.published.entry(name).or_default();
-            if all.last().is_none_or(|last| !Arc::ptr_eq(last, own)) {
-                all.push(own.clone());
-            }
+        self.nodes[node.index()].wrong.clear();
+        let has_published = self.update_own(machine, node);
+        let has_other_members = self.update_members(machine, node);
+        let has_other_peers = self.update_peers(machine, node, cluster.clock(node));
+        let is_changed = has_published || has_other_members || has_other_peers;
+        let memory = &mut self.nodes[node.index()];
+        if is_changed {
+            memory.check_revision(machine, node);
         }
-        let memory = self.nodes.entry(node).or_default();
-        memory.wrong.clear();
+        self.needs_check = is_changed || !memory.wrong.is_empty();
+    }
+
+    /// Records the life and the record of the node itself. True if the record is another one.
+    fn update_own(&mut self, machine: &Membership, node: NodeId) -> bool {
+        let memory = &mut self.nodes[node.index()];
         let before = memory.incarnation.replace(machine.incarnation());
         memory.is_overtaken = before.is_some_and(|before| before != machine.incarnation());
         if before.is_none() && self.former.get(&node) == Some(&machine.incarnation()) {
             self.lives_of_one_number += 1;
         }
-        let peers = machine.table().peers();
-        let lost: Vec<_> =
-            memory.known.keys().filter(|one| !peers.contains_key(one)).copied().collect();
-        for identity in lost {
-            self.forgotten += 1;
-            memory.give_up(identity);
+        let Some(own) = machine.own() else { return true };
+        if memory.own.as_ref().is_some_and(|known| Arc::ptr_eq(known, own)) {
+            return false;
         }
-        let now = cluster.clock(node);
+        memory.own = Some(own.clone());
+        self.published.entry((own.identity(), own.version)).or_default().push(own.clone());
+        true
+    }
+
+    /// Records the lives that have entered or left the table. True if there are any.
+    fn update_members(&mut self, machine: &Membership, node: NodeId) -> bool {
+        let (memory, peers) = (&mut self.nodes[node.index()], machine.table().peers());
+        let mut pairs = memory.known.iter().zip(peers.keys());
+        if memory.known.len() == peers.len() && pairs.all(|(known, id)| known.identity == *id) {
+            return false;
+        }
+        for lost in memory.known.extract_if(.., |known| !peers.contains_key(&known.identity)) {
+            self.forgotten += 1;
+            let last = memory.gone.entry(lost.identity.member).or_default();
+            *last = (*last).max((lost.identity.incarnation, lost.heartbeat));
+        }
+        for (place, (identity, peer)) in peers.iter().enumerate() {
+            if memory.known.get(place).is_none_or(|known| known.identity != *identity) {
+                memory.meet(place, *identity, peer);
+                memory.wrong.extend(invention(&self.published, node, *identity, peer));
+            }
+        }
+        true
+    }
+
+    /// Checks the known members. True if the record or the status of one has changed.
+    fn update_peers(&mut self, machine: &Membership, node: NodeId, now: Time) -> bool {
+        let Memory { known, wrong, is_round, .. } = &mut self.nodes[node.index()];
         let options = &machine.options().detector;
-        let rule = Rule {
+        let rule = is_round.then(|| Rule {
             threshold_per_million: options.phi_threshold.per_million().into(),
             expected: options.expected_interval,
             failsafe: options.failsafe,
-        };
-        for (identity, peer) in peers {
-            let is_news = memory.meet(*identity, peer);
-            let known = memory.known.get_mut(identity).expect("it was just met");
-            let is_same = !is_news && Arc::ptr_eq(&known.record, peer.record());
-            if !is_same && !is_published(&self.published, peer.record()) {
-                let roles = &peer.record().record.roles;
-                let detail = format!(
-                    "node {node} shows the roles {roles:?} for {}, which never published \
-                     this record",
-                    describe(*identity)
-                );
-                memory.wrong.push((NO_INVENTION, detail));
+        });
+        let mut is_changed = false;
+        for (known, peer) in known.iter_mut().zip(machine.table().peers().values()) {
+            if peer.heartbeat() < known.heartbeat || peer.record().version < known.record.version {
+                wrong.push((GROWS, known.describe_decrease(peer)));
             }
-            if !is_news && peer.heartbeat() > known.heartbeat {
+            if !Arc::ptr_eq(&known.record, peer.record()) {
+                wrong.extend(invention(&self.published, node, known.identity, peer));
+                known.record.clone_from(peer.record());
+                is_changed = true;
+            }
+            if peer.heartbeat() > known.heartbeat {
                 known.arrivals.hear(now);
             }
             let is_live = peer.standing() == Standing::Live;
-            if memory.is_round && known.arrivals.is_alive(now, &rule) != is_live {
+            if let Some(rule) = &rule
+                && known.arrivals.is_alive(now, rule) != is_live
+            {
                 let detail = format!(
                     "node {node} takes {} for {} {}; its detector used {} intervals",
-                    name(identity.member),
+                    name(known.identity.member),
                     if is_live { "alive" } else { "dead" },
-                    known.arrivals.describe(now, &rule),
+                    known.arrivals.describe(now, rule),
                     known.intervals
                 );
-                memory.wrong.push((JUSTIFIED, detail));
+                wrong.push((JUSTIFIED, detail));
                 self.unjustified += 1;
             }
-            if known.standing == Standing::Live && !is_live {
+            if known.is_live && !is_live {
                 self.deaths += 1;
                 known.arrivals.forget();
             }
-            known.heartbeat = peer.heartbeat();
-            if !is_same {
-                known.record.clone_from(peer.record());
-            }
-            known.standing = peer.standing();
+            is_changed |= known.is_live != is_live;
+            (known.heartbeat, known.is_live) = (peer.heartbeat(), is_live);
             known.intervals = peer.detector().intervals();
         }
+        is_changed
     }
+}
+
+/// The violation, if the member has not published the record that a node shows for it.
+fn invention(
+    published: &Published,
+    node: NodeId,
+    identity: Identity,
+    peer: &Peer,
+) -> Option<(&'static str, String)> {
+    (!is_published(published, peer.record())).then(|| {
+        let (roles, whose) = (&peer.record().record.roles, describe(identity));
+        let detail = format!(
+            "node {node} shows the roles {roles:?} for {whose}, which never published this record"
+        );
+        (NO_INVENTION, detail)
+    })
 }
 
 fn describe(identity: Identity) -> String {
     format!("{} (life {})", name(identity.member), identity.incarnation)
 }
 
+impl Known {
+    #[cold]
+    fn describe_decrease(&self, peer: &Peer) -> String {
+        format!(
+            "the record of {} goes from version {} to {}, and its heartbeat from {} to {}",
+            describe(self.identity),
+            self.record.version,
+            peer.record().version,
+            self.heartbeat,
+            peer.heartbeat()
+        )
+    }
+}
+
 impl Memory {
-    fn give_up(&mut self, identity: Identity) {
-        let Some(known) = self.known.remove(&identity) else { return };
-        let last = self.gone.entry(identity.member).or_default();
-        *last = (*last).max((identity.incarnation, known.heartbeat));
+    /// Checks that the revision has grown if the view has changed.
+    fn check_revision(&mut self, machine: &Membership, node: NodeId) {
+        let (view, revision) = mem::replace(&mut self.view, (machine.view(), machine.revision()));
+        if machine.revision() <= revision && view != self.view.0 {
+            let detail = format!(
+                "the view of node {node} changes, and its revision goes from {revision} to {}",
+                machine.revision()
+            );
+            self.wrong.push((GROWS, detail));
+        }
     }
 
-    /// Records a new life and checks it. True if it is new.
-    fn meet(&mut self, identity: Identity, peer: &Peer) -> bool {
-        if let Some(known) = self.known.get(&identity) {
-            if peer.heartbeat() < known.heartbeat || peer.record().version < known.record.version {
-                let detail = format!(
-                    "the record of {} goes from version {} to {}, and its heartbeat from {} to {}",
-                    describe(identity),
-                    known.record.version,
-                    peer.record().version,
-                    known.heartbeat,
-                    peer.heartbeat()
-                );
-                self.wrong.push((GROWS, detail));
-            }
-            return false;
-        }
+    /// Records a new life and checks it.
+    fn meet(&mut self, place: usize, identity: Identity, peer: &Peer) {
         let (heartbeat, record) = (peer.heartbeat(), peer.record().clone());
         let gone = self.gone.get(&identity.member);
         if let Some(last) = gone.filter(|last| (identity.incarnation, heartbeat) <= **last) {
@@ -233,8 +299,8 @@ impl Memory {
             );
             self.wrong.push((NO_RESURRECTION, detail));
         }
-        let (standing, arrivals) = (peer.standing(), Arrivals::default());
-        self.known.insert(identity, Known { heartbeat, record, standing, arrivals, intervals: 0 });
-        true
+        let (is_live, arrivals) = (peer.standing() == Standing::Live, Arrivals::default());
+        let known = Known { identity, heartbeat, record, is_live, arrivals, intervals: 0 };
+        self.known.insert(place, known);
     }
 }

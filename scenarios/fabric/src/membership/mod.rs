@@ -130,6 +130,7 @@ impl Scenario for Gossip {
         }
     }
 
+    #[inline(always)]
     fn observe(
         &self,
         ghost: &mut Ghost,
@@ -137,6 +138,10 @@ impl Scenario for Gossip {
         event: Event<'_, Membership>,
     ) {
         ghost.observe(cluster, event);
+    }
+
+    fn has_findings(&self, ghost: &Ghost) -> bool {
+        ghost.needs_check()
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
