@@ -12,14 +12,12 @@ use crate::hex;
 #[serde(transparent)]
 pub struct MemberId(pub [u8; 32]);
 
-/// By bytes. The first one nearly always decides, which saves a call of `memcmp`.
+/// The order of the bytes. Two comparisons of numbers are faster than a call of `memcmp`.
 impl Ord for MemberId {
     #[inline]
     fn cmp(&self, other: &MemberId) -> Ordering {
-        match self == other {
-            true => Ordering::Equal,
-            false => self.0[0].cmp(&other.0[0]).then_with(|| self.0.cmp(&other.0)),
-        }
+        let half = |id: &MemberId, at: usize| u128::from_be_bytes(id.0.as_chunks().0[at]);
+        (half(self, 0), half(self, 1)).cmp(&(half(other, 0), half(other, 1)))
     }
 }
 

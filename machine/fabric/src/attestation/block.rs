@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::key::{Signature, Signer};
 use crate::hex;
-use crate::json::Object;
+use crate::json;
 use crate::member::MemberId;
 use crate::roles::Command;
 
@@ -87,6 +87,17 @@ pub struct Witness {
     pub signature: Signature,
 }
 
+/// The signed and hashed bytes: these six fields in this order, as compact JSON.
+#[derive(Serialize)]
+struct Payload<'a> {
+    prev_hash: BlockHash,
+    assignment: &'a Attested,
+    committed_at_ms: u64,
+    raft_term: u64,
+    raft_log_index: u64,
+    leader: MemberId,
+}
+
 impl Block {
     /// Signs a block that follows `prev_hash`.
     pub fn sign(
@@ -122,16 +133,17 @@ impl Block {
         (block, payload)
     }
 
-    /// The signed and hashed bytes: all fields but the signatures, as compact JSON.
+    /// The signed bytes.
     pub fn payload(&self) -> Vec<u8> {
-        let mut payload = Object::new();
-        payload.field("prev_hash").bytes(&self.prev_hash.0);
-        payload.field("assignment").value(&self.assignment);
-        payload.field("committed_at_ms").number(self.committed_at_ms);
-        payload.field("raft_term").number(self.raft_term);
-        payload.field("raft_log_index").number(self.raft_log_index);
-        payload.field("leader").bytes(&self.leader.0);
-        payload.finish()
+        let payload = Payload {
+            prev_hash: self.prev_hash,
+            assignment: &self.assignment,
+            committed_at_ms: self.committed_at_ms,
+            raft_term: self.raft_term,
+            raft_log_index: self.raft_log_index,
+            leader: self.leader,
+        };
+        json::to_vec(&payload)
     }
 
     /// The hash, which does not cover the signatures.

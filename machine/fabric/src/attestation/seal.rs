@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::block::{Block, BlockHash};
 use super::chain::{Chain, Head};
 use super::key::{Signature, Signer};
-use crate::json::Object;
+use crate::json;
 use crate::member::MemberId;
 
 /// The signature of a node under its chain up to one block, optionally with that of an operator.
@@ -32,6 +32,17 @@ pub struct Seal {
     /// An operator and its signature.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub operator_signature: Option<(MemberId, Signature)>,
+}
+
+/// The bytes under both signatures.
+#[derive(Serialize)]
+struct Payload {
+    from_index: u64,
+    to_index: u64,
+    head_hash: BlockHash,
+    count: u64,
+    prev_seal_hash: BlockHash,
+    node: MemberId,
 }
 
 /// The completeness of a seal.
@@ -77,16 +88,17 @@ impl Seal {
         self.node_signature.is_by(self.node, &self.payload())
     }
 
-    /// The bytes under both signatures: all other fields, as compact JSON.
+    /// The signed bytes.
     pub fn payload(&self) -> Vec<u8> {
-        let mut payload = Object::new();
-        payload.field("from_index").number(self.from_index);
-        payload.field("to_index").number(self.to_index);
-        payload.field("head_hash").bytes(&self.head_hash.0);
-        payload.field("count").number(self.count);
-        payload.field("prev_seal_hash").bytes(&self.prev_seal_hash.0);
-        payload.field("node").bytes(&self.node.0);
-        payload.finish()
+        let payload = Payload {
+            from_index: self.from_index,
+            to_index: self.to_index,
+            head_hash: self.head_hash,
+            count: self.count,
+            prev_seal_hash: self.prev_seal_hash,
+            node: self.node,
+        };
+        json::to_vec(&payload)
     }
 
     /// The hash, which does not cover the signatures.

@@ -62,6 +62,7 @@ pub struct Detector {
 
 impl Detector {
     /// Records a heartbeat. The first one only starts an interval.
+    #[inline]
     pub fn arrival(&mut self, now: Time, wall: Time, options: &DetectorOptions) {
         if let Some(last) = self.last {
             let interval = now.since(last);

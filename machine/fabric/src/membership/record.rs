@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_machine::NodeId;
 
 use crate::attestation::{Signature, Signer};
+use crate::json;
 use crate::member::MemberId;
 use crate::roles::NodeRole;
 
@@ -107,6 +108,5 @@ impl SignedRecord {
 }
 
 fn payload(cluster: &str, incarnation: u64, version: u64, record: &NodeRecord) -> Vec<u8> {
-    serde_json::to_vec(&Payload { cluster, incarnation, version, record })
-        .expect("numbers, names and lists can be serialised")
+    json::to_vec(&Payload { cluster, incarnation, version, record })
 }

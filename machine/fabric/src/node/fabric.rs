@@ -235,6 +235,7 @@ impl Machine for FabricNode {
         }
     }
 
+    #[inline]
     fn state(&self) -> &'static str {
         self.raft.state()
     }

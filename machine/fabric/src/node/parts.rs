@@ -112,6 +112,7 @@ impl FabricNode {
         known.collect()
     }
 
+    #[inline]
     pub(super) fn step_membership(
         &mut self,
         input: Input<Membership>,
@@ -125,6 +126,7 @@ impl FabricNode {
         }
     }
 
+    #[inline]
     pub(super) fn step_content(&mut self, input: Input<Content>, env: &mut Env<'_, FabricNode>) {
         let effects = &mut self.buffers.content;
         self.content.step(input, &mut env.part(effects));
@@ -132,6 +134,7 @@ impl FabricNode {
     }
 
     #[flawed_by(AcksBeforeDurable)]
+    #[inline]
     pub(crate) fn step_raft(
         &mut self,
         input: Input<Raft<RoleMachine>>,

@@ -11,6 +11,7 @@ use super::command::{Command, NodeRole, Proposal, WorkloadId};
 use super::shape::{FencingToken, MeshShape, Placement};
 use crate::attestation::BlockHash;
 use crate::bug::Planted;
+use crate::json;
 use crate::member::MemberId;
 
 /// Maximal number of applied commands that are kept for attestation. A chain that falls behind by
@@ -107,7 +108,7 @@ impl RoleMachine {
 
     /// The hash of the shape. Equal shapes have equal hashes.
     pub fn shape_hash(&self) -> BlockHash {
-        BlockHash::of(&encode(&self.shape))
+        BlockHash::of(&json::to_vec(&self.shape))
     }
 
     /// The last installed snapshot, if any.
@@ -187,7 +188,7 @@ impl StateMachine for RoleMachine {
 
     #[flawed_by(SnapshotLossy, InstalledSnapshotDropped)]
     fn snapshot(&self) -> Vec<u8> {
-        encode(&self.shape)
+        json::to_vec(&self.shape)
     }
 
     #[flawed_by(SnapshotLossy)]
@@ -198,8 +199,4 @@ impl StateMachine for RoleMachine {
         self.installed = Some(self.present());
         Ok(())
     }
-}
-
-fn encode(shape: &MeshShape) -> Vec<u8> {
-    serde_json::to_vec(shape).expect("numbers, names and lists can be serialised")
 }

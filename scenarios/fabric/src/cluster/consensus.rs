@@ -9,6 +9,7 @@ use stormglass_simulator::Cluster;
 use super::ghost::Ghost;
 use super::judge::Judge;
 use super::model::describe_payload;
+use super::result_cache::Subject;
 
 type Written = Record<Proposal, RoleResponse>;
 
@@ -91,16 +92,10 @@ impl Ghost {
         self.tally.snapshots += u64::from(!is_install);
         self.tally.installed += u64::from(is_install);
         let index = snapshot.metadata.last_included_index;
-        let Some(model) = self.model(index) else { return };
-        let mut machine = RoleMachine::default();
-        let difference = match machine.restore(&snapshot.data) {
-            Ok(()) => model.difference(machine.shape()),
-            Err(_) => Some(format!(
-                "{} bytes and cannot be restored; it should have {}",
-                snapshot.data.len(),
-                model.contents()
-            )),
-        };
+        if self.model(index).is_none() {
+            return;
+        }
+        let difference = self.snapshot_difference(index, &snapshot.data);
         let installed = &mut self.nodes[node.index()].process.installed;
         self.findings.expect(Judge::SnapshotWhole, difference.is_none(), || {
             let earlier = installed.and_then(|at| Some((at, &self.models.get(at as usize)?.0)));
@@ -117,6 +112,26 @@ impl Ghost {
         if is_install {
             *installed = Some(index);
         }
+    }
+
+    /// Describes how a snapshot differs from the shape at its index.
+    fn snapshot_difference(&mut self, index: u64, snapshot: &[u8]) -> Option<String> {
+        if self.snapshots.get(&index).is_some_and(|known| known == snapshot) {
+            return None;
+        }
+        let (model, mut machine) = (self.model(index)?, RoleMachine::default());
+        let difference = match machine.restore(snapshot) {
+            Ok(()) => model.difference(machine.shape()),
+            Err(_) => Some(format!(
+                "{} bytes and cannot be restored; it should have {}",
+                snapshot.len(),
+                model.contents()
+            )),
+        };
+        if difference.is_none() {
+            self.snapshots.insert(index, snapshot.to_vec());
+        }
+        difference
     }
 
     pub(super) fn consensus_stepped(&mut self, cluster: &Cluster<FabricNode>, node: NodeId) {
@@ -238,6 +253,7 @@ format!("node {node} commits {to} with {} known copies among {} voters, and no m
             let mut model = self.newest().clone();
             let is_applied = model.take(FencingToken { term: *term, index }, payload);
             self.models.push((model, is_applied));
+            self.result_cache.changed(Subject::Log);
         }
     }
 
@@ -317,6 +333,7 @@ format!("node {node} commits {to} with {} known copies among {} voters, and no m
     pub(super) fn retract(&mut self, last: u64) {
         self.committed.split_off(&(last + 1));
         self.committed_in.split_off(&(last + 1));
+        self.snapshots.split_off(&(last + 1));
         self.models.truncate(last as usize + 1);
     }
 }

@@ -17,7 +17,7 @@ use super::consensus::{FirstWrite, ballot, votes_alone};
 use super::content::Blobs;
 use super::judge::{Findings, Judge};
 use super::model::Model;
-use super::result_cache::{Fingerprint, ResultCache};
+use super::result_cache::{Fingerprint, ResultCache, Subject};
 use super::sink::Sink;
 use super::times::Times;
 
@@ -33,6 +33,8 @@ pub struct Ghost {
     pub(super) committed_in: BTreeMap<u64, u64>,
     /// The shape after each index, starting at zero, and whether the entry there has changed it.
     pub(super) models: Vec<(Model, bool)>,
+    /// The last correct snapshot at each index. Equal ones need no check.
+    pub(super) snapshots: BTreeMap<u64, Vec<u8>>,
     /// The leader of each term.
     pub(super) leaders: BTreeMap<u64, NodeId>,
     pub(super) sink: Sink,
@@ -249,7 +251,7 @@ impl Ghost {
         self.chain_restored(machine, node);
     }
 
-    #[inline]
+    #[inline(always)]
     fn input_arrives(
         &mut self,
         cluster: &Cluster<FabricNode>,
@@ -308,7 +310,7 @@ impl Ghost {
         effects: &[Effect<FabricNode>],
     ) {
         let machine = cluster.machine(node);
-        self.result_cache.invalidate();
+        self.result_cache.changed(Subject::Anything);
         for effect in effects {
             if let Effect::Write(record) | Effect::Checkpoint(record) = effect {
                 self.record_write(node, record);
@@ -336,7 +338,7 @@ impl Ghost {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     fn effect_applies(
         &mut self,
         cluster: &Cluster<FabricNode>,
@@ -385,6 +387,7 @@ impl Ghost {
             return;
         }
         self.process(node).revision = revision;
+        self.result_cache.changed(Subject::Views);
         let view = machine.membership().view();
         let in_order = view.windows(2).all(|two| two[0].record.node_id < two[1].record.node_id);
         self.ensure(in_order, Judge::ViewOnce, || {

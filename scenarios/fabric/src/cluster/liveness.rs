@@ -14,6 +14,7 @@ use stormglass_simulator::{Property, Verdict, Violation, World, ensure};
 
 use super::super::members::{member, node_of, numbers};
 use super::bounds::Bounds;
+use super::result_cache::Subject;
 use super::{Fabric, content, setup, sink};
 
 pub const ALL_SEEN: &str = "M-L3: everybody sees everybody";
@@ -33,11 +34,12 @@ pub const ALL_SEALED: &str = "A-L2: everything is sealed";
 
 type Worlds<'a> = World<'a, Fabric>;
 
-/// Runs a check only if the state has changed since its last result, which is cached in a slot.
+/// Runs a check only if its subject has changed since its last result, which is cached in a slot.
 macro_rules! since_change {
-    ($slot:literal $name:ident, $bounds:ident.$within:ident, $check:ident) => {
+    ($slot:literal $name:ident, $bounds:ident.$within:ident, $check:ident, $subject:ident) => {
         Property::eventually($name, $bounds.$within, |world: &Worlds<'_>| {
-            if world.ghost().result_cache.holds($slot, || $check(world).is_ok()) {
+            if world.ghost().result_cache.holds($slot, Subject::$subject, || $check(world).is_ok())
+            {
                 return Ok(());
             }
             // A violation is reported only from the time limit on, and needs no description before.
@@ -55,19 +57,19 @@ macro_rules! since_change {
 pub fn all(bounds: &Bounds) -> Vec<Property<Fabric>> {
     vec![
         Property::eventually(ALL_ANSWERED, bounds.answered * 2, answered).stays(),
-        since_change!(0 ONE_LEADER, bounds.led, led),
-        since_change!(1 ALL_SEEN, bounds.seen, seen),
-        since_change!(2 FORMED, bounds.settled, formed),
-        since_change!(3 REPLACED, bounds.settled, replaced),
-        since_change!(4 QUIET, bounds.settled, quiet),
-        since_change!(10 ADMITTED, bounds.settled, admitted),
-        since_change!(5 PLACED, bounds.settled, placed),
-        since_change!(6 ALL_EQUAL, bounds.settled, equal),
-        since_change!(7 BLOBS_THERE, bounds.fetched, fetched),
+        since_change!(0 ONE_LEADER, bounds.led, led, Anything),
+        since_change!(1 ALL_SEEN, bounds.seen, seen, Views),
+        since_change!(2 FORMED, bounds.settled, formed, Log),
+        since_change!(3 REPLACED, bounds.settled, replaced, Log),
+        since_change!(4 QUIET, bounds.settled, quiet, Anything),
+        since_change!(10 ADMITTED, bounds.settled, admitted, Anything),
+        since_change!(5 PLACED, bounds.settled, placed, Anything),
+        since_change!(6 ALL_EQUAL, bounds.settled, equal, Anything),
+        since_change!(7 BLOBS_THERE, bounds.fetched, fetched, Anything),
         Property::finally(BLOBS_GONE, collected),
         Property::finally(ADVERTISED, advertised),
-        since_change!(8 ATTESTED, bounds.settled, attested),
-        since_change!(9 ALL_SEALED, bounds.sealed, sealed),
+        since_change!(8 ATTESTED, bounds.settled, attested, Anything),
+        since_change!(9 ALL_SEALED, bounds.sealed, sealed, Anything),
     ]
 }
 
@@ -150,7 +152,9 @@ pub fn equal(world: &Worlds<'_>) -> Verdict {
 
 /// The number of masters is right for the available members.
 pub fn formed(world: &Worlds<'_>) -> Verdict {
-    let Some(topology) = world.scenario().plan().topology else { return Ok(()) };
+    let (Some(topology), _) = world.scenario().plan().policies(world.knobs()) else {
+        return Ok(());
+    };
     let shape = world.ghost().newest();
     let eligible = eligible(world);
     if eligible.len() < topology.min_nodes() {
@@ -185,11 +189,11 @@ pub fn formed(world: &Worlds<'_>) -> Verdict {
 
 /// The number of holders of each role is right for the available members.
 pub fn replaced(world: &Worlds<'_>) -> Verdict {
-    let plan = world.scenario().plan();
-    let Some(mut target) = plan.target else { return Ok(()) };
+    let (topology, target) = world.scenario().plan().policies(world.knobs());
+    let Some(mut target) = target else { return Ok(()) };
     let shape = world.ghost().newest();
     let eligible = eligible(world);
-    if let Some(topology) = plan.topology {
+    if let Some(topology) = topology {
         if eligible.len() < topology.min_nodes() {
             return Ok(());
         }

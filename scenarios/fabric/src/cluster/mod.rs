@@ -15,6 +15,7 @@ mod ghost;
 mod judge;
 mod liveness;
 mod model;
+mod options;
 mod planned;
 mod plans;
 #[cfg(feature = "list")]
@@ -138,7 +139,7 @@ impl Fabric {
 
 /// Adds the scenarios of the composed node.
 pub fn register<C: Catalogue>(catalogue: C) -> C {
-    plans::ALL.into_iter().fold(catalogue, |catalogue, plan| {
+    plans::ALL.into_iter().chain([&options::OPTIONS]).fold(catalogue, |catalogue, plan| {
         let properties = Fabric::new(plan, None).properties();
         let planted = plan.bugs.iter().map(|bug| listed(*bug, &properties)).collect();
         catalogue.with_planted(plan.name, plan.about, planted, move |name| {
@@ -171,7 +172,9 @@ impl Scenario for Fabric {
 
     fn tuned_machine(&self, node: NodeId, count: u32, knobs: &Knobs) -> FabricNode {
         let strategy = (self.plan.tune)(self.strategy.clone(), knobs);
-        FabricNode::new(setup::options(node, count, self.plan, strategy, self.bugs()))
+        let mut options = setup::options(node, count, self.plan, strategy, self.bugs());
+        self.plan.tune_options(&mut options, knobs);
+        FabricNode::new(options)
     }
 
     fn properties(&self) -> Vec<Property<Self>> {

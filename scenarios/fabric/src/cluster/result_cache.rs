@@ -41,28 +41,45 @@ impl Fingerprint {
     }
 }
 
+/// The state that a check depends on, besides the nodes that are up.
+#[derive(Clone, Copy, Debug)]
+pub enum Subject {
+    /// The views of the nodes.
+    Views,
+    /// The committed entries.
+    Log,
+    Anything,
+}
+
 /// Number of cached checks.
 const SLOTS: usize = 16;
 
 /// Counts changes, and caches the results of checks with the number of the change.
 #[derive(Clone, Debug, Default)]
 pub struct ResultCache {
-    changes: u64,
+    /// For each subject.
+    changes: [u64; 3],
     results: [Cell<Option<(u64, bool)>>; SLOTS],
 }
 
 impl ResultCache {
     /// Invalidates all results.
     pub fn invalidate(&mut self) {
-        self.changes += 1;
+        self.changes = self.changes.map(|count| count + 1);
+    }
+
+    /// Invalidates the results of the checks with this subject.
+    pub fn changed(&mut self, subject: Subject) {
+        self.changes[subject as usize] += 1;
     }
 
     /// The cached result of a check, or a new one.
     #[inline]
-    pub fn holds(&self, slot: usize, check: impl FnOnce() -> bool) -> bool {
-        let known = self.results[slot].get().filter(|(when, _)| *when == self.changes);
+    pub fn holds(&self, slot: usize, subject: Subject, check: impl FnOnce() -> bool) -> bool {
+        let changes = self.changes[subject as usize];
+        let known = self.results[slot].get().filter(|(when, _)| *when == changes);
         let holds = known.map_or_else(check, |(_, holds)| holds);
-        self.results[slot].set(Some((self.changes, holds)));
+        self.results[slot].set(Some((changes, holds)));
         holds
     }
 }

@@ -10,6 +10,7 @@ use stormglass_machine::NodeId;
 use super::super::members::member;
 use super::ghost::Ghost;
 use super::judge::Judge;
+use super::result_cache::Subject;
 
 /// The resource, with the last admitted token of each role.
 #[derive(Clone, Debug, Default)]
@@ -52,7 +53,7 @@ impl Ghost {
             }
             let last = self.sink.last.insert(role, token).unwrap_or_default();
             if last != token {
-                self.result_cache.invalidate();
+                self.result_cache.changed(Subject::Anything);
             }
             self.ensure(last <= token, Judge::TokensGrow, || {
                 format!("node {node} acts as {role:?} under {token:?}, after {last:?}")

@@ -3,6 +3,7 @@
 mod arrivals;
 mod ghost;
 mod judges;
+mod options;
 mod setup;
 
 use std::ops::RangeInclusive;
@@ -12,8 +13,8 @@ use stormglass_fabric::{Bug, Planted as Bugs};
 use stormglass_machine::{Dice, NodeId};
 use stormglass_replay::Catalogue;
 use stormglass_simulator::{
-    Asked, Cluster, Event, Facts, Faults, MachineInfo, Property, Redundancy, Scenario, Settings,
-    World,
+    Asked, Cluster, Event, Facts, Faults, Knob, Knobs, MachineInfo, Property, Redundancy, Scenario,
+    Settings, World,
 };
 
 use super::{has_number, listed};
@@ -33,6 +34,8 @@ pub struct Gossip {
     defects: &'static [Bug],
     /// The number of the only checked property, unless all are checked.
     only: Option<&'static str>,
+    /// True if seeds vary the options of the nodes.
+    varies_options: bool,
 }
 
 impl Gossip {
@@ -40,6 +43,8 @@ impl Gossip {
     pub const NAME: &'static str = "fabric-membership";
     /// The name of the scenario with all defects of the original.
     pub const COMPATIBLE: &'static str = "fabric-compatible-membership";
+    /// The name of the scenario that varies the options.
+    const OPTIONS: &'static str = "fabric-membership-options";
 
     /// A scenario with this bug, or without any.
     pub fn new(planted: Option<Bug>) -> Gossip {
@@ -84,11 +89,17 @@ pub fn register<C: Catalogue>(catalogue: C) -> C {
         Vec::new(),
         |_| Gossip::compatible(),
     );
-    catalogue.with_planted(
+    let catalogue = catalogue.with_planted(
         Gossip::NAME,
         "Crashes, partitions and forged records; in the end all members see each other.",
         BUGS.iter().map(|bug| listed(*bug, &properties)).collect(),
         |name| Gossip::new(bug_called(name, Bug::ALL, Bug::name)),
+    );
+    catalogue.with_planted(
+        Gossip::OPTIONS,
+        "Members with small messages, short memories, few seeds and other detectors.",
+        Vec::new(),
+        |_| Gossip { varies_options: true, ..Gossip::default() },
     )
 }
 
@@ -97,7 +108,11 @@ impl Scenario for Gossip {
     type Ghost = Ghost;
 
     fn name(&self) -> &str {
-        if self.defects.is_empty() { Gossip::NAME } else { Gossip::COMPATIBLE }
+        match self.defects {
+            [] if self.varies_options => Gossip::OPTIONS,
+            [] => Gossip::NAME,
+            _ => Gossip::COMPATIBLE,
+        }
     }
 
     fn nodes(&self) -> RangeInclusive<u32> {
@@ -106,6 +121,18 @@ impl Scenario for Gossip {
 
     fn machine(&self, node: NodeId, count: u32) -> Membership {
         Membership::new(setup::options(node, count, self.bugs))
+    }
+
+    fn knobs(&self) -> Vec<Knob> {
+        if self.varies_options { options::knobs() } else { Vec::new() }
+    }
+
+    fn tuned_machine(&self, node: NodeId, count: u32, knobs: &Knobs) -> Membership {
+        let mut options = setup::options(node, count, self.bugs);
+        if self.varies_options {
+            options::tune(&mut options, count, knobs);
+        }
+        Membership::new(options)
     }
 
     fn settings(&self) -> Settings {
