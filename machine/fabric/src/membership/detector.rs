@@ -65,9 +65,9 @@ impl Detector {
     #[inline]
     pub fn arrival(&mut self, now: Time, wall: Time, options: &DetectorOptions) {
         if let Some(last) = self.last {
-            let interval = now.since(last);
-            if interval <= options.interval_max {
-                self.push(interval.as_nanos() as u64);
+            let interval = now.as_nanos().saturating_sub(last.as_nanos());
+            if u128::from(interval) <= options.interval_max.as_nanos() {
+                self.push(interval);
             }
         }
         (self.last, self.last_wall) = (Some(now), wall);

@@ -104,6 +104,7 @@ impl MemberTable {
     }
 
     /// Notes the heartbeat of a known member, unless a later one is known.
+    #[inline]
     pub(super) fn record_heartbeat(
         &mut self,
         identity: Identity,

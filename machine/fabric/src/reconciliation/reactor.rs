@@ -84,12 +84,12 @@ impl Reactor {
         if let (false, Err(withheld)) = (lost.is_empty(), seen.witness) {
             return Reaction { transitions, withheld: Some(withheld) };
         }
+        // A table without voters has not begun, unlike one that is about to lose its last voter.
+        let has_begun = after.voters().next().is_some();
         let reacted = self.topology.react_to_loss(&after, &lost);
         after.apply(&reacted);
         transitions.extend(reacted);
-        // Masters can be missing or too many without any loss. A table without voters has not
-        // begun.
-        let has_begun = after.voters().next().is_some();
+        // Masters can be missing or too many without any loss.
         if has_begun && seen.witness.is_ok() {
             self.complete(&after, &mut transitions);
         }

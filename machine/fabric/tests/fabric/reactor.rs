@@ -106,6 +106,17 @@ fn both_halves_of_a_partition_promote_only_with_a_bug() {
 }
 
 #[test]
+fn the_last_master_is_replaced_when_it_is_evicted() {
+    for topology in Topology::ALL {
+        let mut table = table(&[(0, Active(Master))]);
+        let (eligible, failed) = (members([1, 2]), members([0]));
+        let seen = Observation { eligible: &eligible, failed: &failed, witness: Ok(()) };
+        table.apply(&reactor(topology, Planted::default()).observe(&table, seen).transitions);
+        assert_eq!(table.voters().count(), topology.ideal_masters(2), "{topology:?}");
+    }
+}
+
+#[test]
 fn a_duplicate_node_is_admitted_once() {
     let reactor = reactor(Topology::Quorum3m, Planted::default());
     let twice = members([1, 1, 0, 1, 2]);

@@ -98,9 +98,9 @@ pub fn eligible(world: &Worlds<'_>) -> BTreeSet<MemberId> {
 pub fn answered(world: &Worlds<'_>) -> Verdict {
     let most = world.scenario().bounds().answered;
     for (node, _) in world.live() {
-        let clock = world.clock(node);
         let asked = world.ghost().node(node).process.asked.values();
-        if let Some(asked) = asked.map(|at| clock.since(*at)).find(|since| *since > most) {
+        let mut waiting = asked.map(|at| world.clock(node).since(*at));
+        if let Some(asked) = waiting.find(|since| *since > most) {
             return Err(Violation::new(format!(
                 "node {node} has not answered a request for {asked:?}"
             )));
