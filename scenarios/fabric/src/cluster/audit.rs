@@ -65,9 +65,16 @@ pub fn own_key(world: &Worlds<'_>) -> Verdict {
 
 pub fn head(world: &Worlds<'_>) -> Verdict {
     let Some((auditor, owner)) = pair(world) else { return Ok(()) };
-    let verifier = world.machine(auditor).verifier(member(owner));
+    let mut verifier = world.machine(auditor).verifier(member(owner));
     let Some(shorter) = verifier.seen.length.checked_sub(1) else { return Ok(()) };
     let blocks = world.machine(owner).ledger().chain().blocks();
-    let chain: Chain = blocks.iter().take(shorter as usize).cloned().collect();
-    ensure(verifier.verify(&chain).is_err(), || "a chain that has lost its end is believed")
+    let first = |count: usize| blocks.iter().take(count).cloned().collect::<Chain>();
+    let short = first(FEW.min(shorter as usize));
+    let mut is_noticed = verifier.verify(&short).is_err();
+    // The loss of a single block, which is cheaper to show with a short chain.
+    if let Some(shorter) = short.blocks().len().checked_sub(1) {
+        verifier.seen = short.head();
+        is_noticed &= verifier.verify(&first(shorter)).is_err();
+    }
+    ensure(is_noticed, || "a chain that has lost its end is believed")
 }
