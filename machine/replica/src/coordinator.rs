@@ -44,16 +44,19 @@ impl Coordinator {
     }
 
     /// The role.
+    #[inline]
     pub fn role(&self) -> Role {
         self.role
     }
 
     /// The tail for the next announcement. It never decreases.
+    #[inline]
     pub fn tail(&self) -> u64 {
         self.tail
     }
 
     /// The tag sink.
+    #[inline]
     pub fn tag(&self) -> &TagSink {
         &self.tag
     }

@@ -112,6 +112,7 @@ impl Inbox {
     }
 
     /// True if there is no task.
+    #[inline]
     pub fn is_empty(&self) -> bool {
         self.high.is_empty() && self.low.is_empty() && !self.tick_due
     }
@@ -125,21 +126,25 @@ impl Inbox {
     }
 
     /// Number of waiting answers and shutdowns.
+    #[inline]
     pub fn high_len(&self) -> usize {
         self.high.len()
     }
 
     /// Number of waiting heartbeats and requests.
+    #[inline]
     pub fn low_len(&self) -> usize {
         self.low.len()
     }
 
     /// Number of answers and shutdowns lost because their lane was full.
+    #[inline]
     pub fn dropped_high(&self) -> u64 {
         self.dropped_high
     }
 
     /// Number of heartbeats and requests lost because their lane was full.
+    #[inline]
     pub fn dropped_low(&self) -> u64 {
         self.dropped_low
     }

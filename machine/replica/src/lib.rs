@@ -25,7 +25,8 @@
 //! * Every change of the role passes [`check_transition`].
 //! * Replication never invents or changes an entry. With the prefix check it may truncate a suffix;
 //!   otherwise entries are removed from the front only.
-//! * A replica with a log on disk never advertises an entry that is not durable. A leader may.
+//! * A replica with a log on disk advertises received entries only after they are durable. A node
+//!   may advertise its own appends before that, even after it has stepped down.
 //! * An answer counts only if it was requested, only once, and only from the believed leader.
 //! * `no_std` with `alloc`; no `unsafe`, no clock, no floats, no hash maps.
 //!

@@ -58,11 +58,13 @@ impl Log {
     }
 
     /// The tail: the sequence number of the next entry.
+    #[inline]
     pub fn next_seq(&self) -> u64 {
         self.next_seq
     }
 
     /// The lowest sequence number held. The tail if the log is empty.
+    #[inline]
     pub fn first_seq(&self) -> u64 {
         self.held.front().map_or(self.next_seq, |held| held.entry.seq)
     }
@@ -78,6 +80,7 @@ impl Log {
     }
 
     /// Number of payload bytes held.
+    #[inline]
     pub fn live_bytes(&self) -> u64 {
         self.live_bytes
     }
@@ -98,6 +101,7 @@ impl Log {
     }
 
     /// True if the log has no holes between the first entry and the tail.
+    #[inline]
     pub fn is_contiguous(&self) -> bool {
         let last = self.held.back().map_or(self.next_seq, |held| held.entry.seq + 1);
         last == self.next_seq && self.next_seq - self.first_seq() == self.held.len() as u64
@@ -109,6 +113,7 @@ impl Log {
     }
 
     /// The stamp of the entry before the tail, even if it is not held any more.
+    #[inline]
     pub fn last_stamp(&self) -> Stamp {
         self.held.back().map_or(self.base, |held| held.entry.stamp)
     }

@@ -174,6 +174,7 @@ pub enum Message {
 
 impl Message {
     /// The channel of the message.
+    #[inline]
     pub fn channel(&self) -> ChannelId {
         match self {
             Message::Heartbeat(heartbeat) => heartbeat.channel,

@@ -69,6 +69,7 @@ impl Outstanding {
     }
 
     /// The unanswered requests, oldest first.
+    #[inline]
     pub fn tokens(&self) -> &[Token] {
         &self.tokens
     }

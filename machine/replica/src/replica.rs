@@ -98,27 +98,32 @@ impl Replica {
     }
 
     /// The configuration.
+    #[inline]
     pub fn config(&self) -> &Config {
         &self.config
     }
 
     /// The role.
+    #[inline]
     pub fn role(&self) -> Role {
         self.coordinator.role()
     }
 
     /// The next sequence number.
+    #[inline]
     pub fn tail(&self) -> u64 {
         self.log.next_seq()
     }
 
     /// The log.
+    #[inline]
     pub fn log(&self) -> &Log {
         &self.log
     }
 
     /// The tail of the log on disk once all requested flushes are complete. Does not include the
     /// appends of a leader since the last flush. For a log on the heap, this is the tail.
+    #[inline]
     pub fn durable_tail(&self) -> u64 {
         match self.config.storage {
             Storage::Heap => self.tail(),
@@ -127,26 +132,31 @@ impl Replica {
     }
 
     /// The peer believed to lead.
+    #[inline]
     pub fn belief(&self) -> Option<NodeId> {
         self.tracker.believed()
     }
 
     /// The knowledge of the peers.
+    #[inline]
     pub fn tracker(&self) -> &Tracker {
         &self.tracker
     }
 
     /// The counters.
+    #[inline]
     pub fn metrics(&self) -> &Metrics {
         &self.metrics
     }
 
     /// The tag sink.
+    #[inline]
     pub fn tag(&self) -> &TagSink {
         self.coordinator.tag()
     }
 
     /// The tail for the next announcement of the tag.
+    #[inline]
     pub fn advertised_tail(&self) -> u64 {
         self.coordinator.tail()
     }
@@ -157,6 +167,7 @@ impl Replica {
     }
 
     /// The unanswered requests.
+    #[inline]
     pub fn outstanding(&self) -> &Outstanding {
         &self.outstanding
     }
@@ -167,6 +178,7 @@ impl Replica {
     }
 
     /// The waiting messages and shutdowns.
+    #[inline]
     pub fn inbox(&self) -> &Inbox {
         &self.inbox
     }
@@ -187,11 +199,13 @@ impl Replica {
     }
 
     /// True if the channel is closed on this node.
+    #[inline]
     pub fn is_closed(&self) -> bool {
         self.closed
     }
 
     /// The details of the latest step.
+    #[inline]
     pub fn trace(&self) -> &Trace {
         &self.trace
     }
@@ -353,6 +367,7 @@ impl Machine for Replica {
         self.check_invariants();
     }
 
+    #[inline]
     fn state(&self) -> &'static str {
         if self.closed { "Closed" } else { self.role().name() }
     }

@@ -28,6 +28,7 @@ pub struct TagSink {
 
 impl TagSink {
     /// The announced tail, if there is a tag.
+    #[inline]
     pub fn announced(&self) -> Option<u64> {
         self.announced
     }

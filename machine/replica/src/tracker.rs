@@ -96,11 +96,13 @@ impl Tracker {
     }
 
     /// The last heartbeat of this peer.
+    #[inline]
     pub fn peer(&self, node: NodeId) -> Option<&Peer> {
         self.peers.iter().find(|(known, _)| *known == node).map(|(_, peer)| peer)
     }
 
     /// The peer believed to lead.
+    #[inline]
     pub fn believed(&self) -> Option<NodeId> {
         self.believed
     }

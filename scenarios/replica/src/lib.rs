@@ -1,4 +1,5 @@
-//! Scenarios of the replica machine: five plans, each with and without hardening.
+//! Scenarios of the replica machine: five plans, each with and without hardening, and two that
+//! vary every option.
 //!
 //! With hardening all properties must hold: after the faults there is one stable leader, every node
 //! with enough room has its log, and no two logs differ. Without it, only the guarantees of the
@@ -24,6 +25,7 @@ mod disk_pressure;
 mod facts;
 mod failover;
 mod finally;
+mod options;
 mod oracle;
 mod partition;
 mod plan;
@@ -36,7 +38,7 @@ pub use plan::{Mode, Plan, Replication};
 
 use stormglass_replay::bug_called;
 
-/// All plans.
+/// The plans that run with and without hardening.
 pub static PLANS: [&Plan; 5] =
     [&failover::PLAN, &partition::PLAN, &deaf_leader::PLAN, &catch_up::PLAN, &disk_pressure::PLAN];
 
@@ -48,7 +50,7 @@ pub fn list() -> Vec<stormglass_replay::Listed> {
 
 /// Adds the scenarios of this machine.
 pub fn register<C: Catalogue>(catalogue: C) -> C {
-    PLANS.into_iter().fold(catalogue, |catalogue, plan| {
+    let catalogue = PLANS.into_iter().fold(catalogue, |catalogue, plan| {
         let bugs = plan.bugs.iter().map(|(bug, caught_by)| planted(*bug, caught_by)).collect();
         catalogue
             .with_planted(plan.names[0], plan.about[0], bugs, move |name| {
@@ -58,6 +60,11 @@ pub fn register<C: Catalogue>(catalogue: C) -> C {
             .with_planted(plan.names[1], plan.about[1], Vec::new(), move |_| {
                 Replication::new(plan, Mode::Faithful)
             })
+    });
+    options::PLANS.into_iter().fold(catalogue, |catalogue, plan| {
+        catalogue.with_planted(plan.names[0], plan.about[0], Vec::new(), move |_| {
+            Replication::with_options(plan)
+        })
     })
 }
 

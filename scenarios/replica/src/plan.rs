@@ -10,14 +10,16 @@ use stormglass_simulator::{
 };
 
 use super::oracle::Ghost;
-use super::{asks, facts, properties};
+use super::{asks, facts, options, properties};
 
 /// The heartbeat interval of all nodes: the shortest one that is valid.
 pub const INTERVAL: Duration = Duration::from_millis(100);
 /// The latency of messages.
 pub const LATENCY: Duration = Duration::from_millis(10);
+/// The longest delay of a message, in latencies.
+const LONGEST_DELAY: u32 = 128;
 /// The longest delay of messages and timers beyond the end of the fault phase.
-pub const LATEST: Duration = Duration::from_millis(1_280);
+pub const LATEST: Duration = LATENCY.saturating_mul(LONGEST_DELAY);
 /// The time in which a cluster without faults must have one leader: ten intervals and ten
 /// latencies.
 pub const SETTLED: Duration = Duration::from_millis(1_100);
@@ -72,12 +74,21 @@ pub struct Replication {
     mode: Mode,
     bug: Option<Bug>,
     storm: Duration,
+    latency: Duration,
+    /// True if every option is a knob.
+    varies_options: bool,
 }
 
 impl Replication {
     /// This plan in this mode.
     pub fn new(plan: &'static Plan, mode: Mode) -> Self {
-        Replication { plan, mode, bug: None, storm: (plan.settings)().storm }
+        let Settings { storm, latency, .. } = (plan.settings)();
+        Replication { plan, mode, bug: None, storm, latency, varies_options: false }
+    }
+
+    /// This plan with every option as a knob.
+    pub(crate) fn with_options(plan: &'static Plan) -> Self {
+        Replication { varies_options: true, ..Replication::new(plan, Mode::Hardened) }
     }
 
     /// The same with a bug planted.
@@ -119,6 +130,11 @@ impl Replication {
     pub fn storm(&self) -> Duration {
         self.storm
     }
+
+    /// The time after the fault phase in which nodes with this interval must have one leader.
+    pub(crate) fn settling(&self, interval: Duration) -> Duration {
+        self.latency * LONGEST_DELAY + (interval + self.latency) * 10
+    }
 }
 
 pub(crate) fn in_words(node: Option<NodeId>) -> String {
@@ -158,10 +174,17 @@ impl Scenario for Replication {
     }
 
     fn machine(&self, node: NodeId, count: u32) -> Replica {
-        Replica::new(self.config(node, count))
+        let config = self.config(node, count);
+        Replica::new(match self.varies_options {
+            true => options::tune(config, count, options::usual),
+            false => config,
+        })
     }
 
     fn knobs(&self) -> Vec<Knob> {
+        if self.varies_options {
+            return options::knobs();
+        }
         let knob = |tuning: &Tuning| Knob::one_of(tuning.name, tuning.usual, [tuning.other]);
         self.tuning().map(knob).into_iter().collect()
     }
@@ -170,6 +193,7 @@ impl Scenario for Replication {
         let config = self.config(node, count);
         Replica::new(match self.tuning() {
             Some(tuning) => (tuning.tune)(config, knobs.get(tuning.name)),
+            None if self.varies_options => options::tune(config, count, |name| knobs.get(name)),
             None => config,
         })
     }
@@ -189,11 +213,22 @@ impl Scenario for Replication {
     }
 
     fn machine_info(&self) -> MachineInfo<Self> {
-        MachineInfo { describe, simpler: asks::simpler, ..MachineInfo::cloned() }
+        let info = MachineInfo { describe, simpler: asks::simpler, ..MachineInfo::cloned() };
+        if self.varies_options { MachineInfo { corrupt: options::corrupt, ..info } } else { info }
     }
 
+    #[inline(always)]
     fn observe(&self, ghost: &mut Ghost, cluster: &Cluster<Replica>, event: Event<'_, Replica>) {
         ghost.observe(cluster, event);
+    }
+
+    #[inline]
+    fn has_findings(&self, ghost: &Ghost) -> bool {
+        ghost.has_findings
+    }
+
+    fn recoverable(&self, world: &World<'_, Self>) -> bool {
+        !self.varies_options || options::converges(world.knobs(), world.count())
     }
 
     fn facts(&self, world: &World<'_, Self>, facts: &mut Facts) {

@@ -6,8 +6,8 @@ use super::Replication;
 use super::defects::Defect;
 use super::finally::{agreement, convergence, losses};
 use super::oracle::{
-    Witness, ages, answers, durability, emission, gates, handling, heard, roles, shadow, strangers,
-    tags,
+    Witness, ages, answers, disk, durability, emission, epochs, gates, handling, heard, pulls,
+    replies, roles, shadow, strangers, tags, timers,
 };
 
 /// The names of the properties, for the lists of planted bugs.
@@ -70,11 +70,12 @@ pub mod name {
     pub const TAGS_AT_LAST: &str = "every tag is right in the end";
 }
 
-/// An `always` property that reports the findings of one oracle for the node of the event.
+/// An `always` property that reports the findings of oracles for the node of the event.
 macro_rules! found {
-    ($name:expr, $oracle:ident, $rule:expr) => {
+    ($name:expr, $($oracle:ident, $rule:expr),+) => {
         Property::always($name, |world: &World<'_, Replication>, node| {
-            world.ghost().of(node).$oracle.findings.verdict($rule)
+            $(world.ghost().of(node).$oracle.findings.verdict($rule)?;)+
+            Ok(())
         })
     };
 }
@@ -101,17 +102,35 @@ pub fn all(faithful: bool) -> Vec<Property<Replication>> {
 
 fn during_steps() -> Vec<Property<Replication>> {
     vec![
-        found!(name::MATRIX, roles, roles::Rule::Matrix),
+        found!(
+            name::MATRIX,
+            roles,
+            roles::Rule::Matrix,
+            roles,
+            roles::Rule::Reason,
+            replies,
+            replies::Rule::Transition,
+            timers,
+            timers::Rule::Select
+        ),
         found!(name::OWN_WISH, roles, roles::Rule::OwnWish),
-        found!(name::COUNTERS, roles, roles::Rule::Counters),
+        found!(
+            name::COUNTERS,
+            roles,
+            roles::Rule::Counters,
+            gates,
+            gates::Rule::Counters,
+            knowledge,
+            heard::Rule::Lag
+        ),
         found!(name::EVENTS, roles, roles::Rule::Events),
-        found!(name::LANES, lanes, handling::Rule::Lanes),
-        found!(name::SHUTDOWNS, lanes, handling::Rule::Answered),
+        found!(name::LANES, lanes, handling::Rule::Lanes, timers, timers::Rule::Work),
+        found!(name::SHUTDOWNS, lanes, handling::Rule::Answered, replies, replies::Rule::Closed),
         found!(name::STRANGERS, strangers, strangers::Heeded),
         found!(name::ITSELF, emission, emission::Rule::Itself),
         found!(name::SILENT, emission, emission::Rule::Silent),
         found!(name::ANNOUNCES, emission, emission::Rule::Announces),
-        found!(name::ONCE, emission, emission::Rule::Once),
+        found!(name::ONCE, emission, emission::Rule::Once, timers, timers::Rule::Tick),
         found!(name::TRUTHFUL, emission, emission::Rule::Truthful),
         found!(name::CLOSED_SILENT, emission, emission::Rule::Closed),
         found!(name::SILENCE, knowledge, heard::Rule::Silence),
@@ -123,34 +142,42 @@ fn during_steps() -> Vec<Property<Replication>> {
         found!(name::UNASKED, knowledge, heard::Rule::Unasked),
         found!(name::MAKES_WAY, knowledge, heard::Rule::MakesWay),
         found!(name::STANDS_FIRM, knowledge, heard::Rule::StandsFirm),
-        found!(name::ASKS, emission, emission::Rule::Asks),
+        found!(name::ASKS, emission, emission::Rule::Asks, pulls, pulls::Misasked),
         found!(name::ONLY_LEADERS_ANSWER, answers, answers::Rule::Role),
         found!(name::CONTENT, answers, answers::Rule::Content),
         found!(name::REFUSAL, answers, answers::Rule::Refusal),
         found!(name::RESERVE, answers, answers::Rule::Reserve),
         found!(name::BUDGET, answers, answers::Rule::Budget),
         found!(name::PROVENANCE, shadow, shadow::Rule::Provenance),
-        found!(name::RECOVERED, shadow, shadow::Rule::Recovered),
+        found!(name::RECOVERED, shadow, shadow::Rule::Recovered, disk, disk::Rule::Complete),
         found!(name::IMMUTABLE, shadow, shadow::Rule::Immutable),
         found!(name::CONTIGUOUS, shadow, shadow::Rule::Contiguous),
         found!(name::FORWARD, shadow, shadow::Rule::Forward),
-        found!(name::RETENTION, ages, ages::Swept),
-        found!(name::DURABLE, durability, durability::Early),
+        found!(
+            name::RETENTION,
+            ages,
+            ages::Swept,
+            replies,
+            replies::Rule::Sweep,
+            disk,
+            disk::Rule::Compact
+        ),
+        found!(name::DURABLE, durability, durability::Early, disk, disk::Rule::Flushed),
         found!(name::BELIEVED, gates, gates::Rule::Believed),
         found!(name::ASKED, gates, gates::Rule::Asked),
         found!(name::SKIP, gates, gates::Rule::Skip),
         found!(name::PREFIX, gates, gates::Rule::Prefix),
         found!(name::PRESSURE, gates, gates::Rule::Pressure),
-        found!(name::GROWTH, gates, gates::Rule::Growth),
+        found!(name::GROWTH, gates, gates::Rule::Growth, replies, replies::Rule::Append),
         found!(name::BOUND, gates, gates::Rule::Bound),
         found!(name::TAG_CLOSED, tag, tags::Rule::Closed),
-        found!(name::TAG, tag, tags::Rule::Right),
+        found!(name::TAG, tag, tags::Rule::Right, tag, tags::Rule::Tail),
         found!(name::TAG_MENDED, tag, tags::Rule::Mended),
         found!(name::TAG_COUNTED, tag, tags::Rule::Counted),
         Property::always(name::GATE, |world, node| gate(world.ghost().of(node))),
-        Property::always(name::EPOCHS, |world, _| match &world.ghost().leaderships.ambiguous {
+        Property::always(name::EPOCHS, |world, node| match &world.ghost().leaderships.ambiguous {
             Some(detail) => Err(Violation::new(detail.clone())),
-            None => Ok(()),
+            None => world.ghost().of(node).epochs.findings.verdict(epochs::Mislabelled),
         }),
     ]
 }

@@ -9,7 +9,7 @@ use stormglass_simulator::{Verdict, Violation, World};
 use super::{is_pressed, participants};
 use crate::Replication;
 use crate::defects::Defect;
-use crate::plan::{LATEST, SETTLED, in_words};
+use crate::plan::in_words;
 
 /// Exactly one node leads, and has led since shortly after the faults.
 ///
@@ -25,7 +25,8 @@ pub fn one_leader(world: &World<'_, Replication>) -> Verdict {
         [] => Err(leaderless(world)),
         [leader] => {
             let since = world.ghost().leaderships.changed_at;
-            let settled = LATEST + SETTLED;
+            let settled =
+                world.scenario().settling(world.machine(leader).config().heartbeat_interval);
             let calm_then = since.since(stormglass_machine::Time::ZERO + world.scenario().storm());
             if calm_then <= settled {
                 return Ok(());
@@ -99,7 +100,7 @@ pub fn caught_up(world: &World<'_, Replication>) -> Verdict {
             let detail = format!("node {node} is a candidate, and nothing moves it");
             return Err(Violation::new(detail).known(Defect::StuckCandidate.to_string()));
         }
-        if level || is_pressed(world, node) || waits(world, node, machine, leader) {
+        if level || is_pressed(world, node) || waits(world, node, leader) || starves(world, node) {
             continue;
         }
         let violation = Violation::new(format!(
@@ -117,8 +118,14 @@ pub fn caught_up(world: &World<'_, Replication>) -> Verdict {
 
 /// True if this node pauses its requests, after the leader has advertised entries without
 /// delivering them.
-fn waits(world: &World<'_, Replication>, node: NodeId, machine: &Replica, leader: NodeId) -> bool {
-    machine.backoff().pauses(leader, world.clock(node))
+fn waits(world: &World<'_, Replication>, node: NodeId, leader: NodeId) -> bool {
+    world.ghost().of(node).pulls.pauses(leader, world.clock(node))
+}
+
+/// True if this node is refused for lack of budget while one without room asks at each tick.
+fn starves(world: &World<'_, Replication>, node: NodeId) -> bool {
+    world.ghost().of(node).gates.throttled
+        && participants(world).any(|(other, _)| is_pressed(world, other))
 }
 
 fn cannot_skip(world: &World<'_, Replication>, machine: &Replica, leading: &Replica) -> bool {

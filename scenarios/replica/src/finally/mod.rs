@@ -17,12 +17,15 @@ pub fn participants<'w>(
     world.live().filter(|(node, machine)| is_member(world, *node) && !machine.is_closed())
 }
 
-/// True if this node is in its own replica set and in that of the first node.
+/// True if this node is in its own replica set and in that of the first node, on its channel.
 pub fn is_member(world: &World<'_, Replication>, node: NodeId) -> bool {
     let lists = |lister: NodeId| {
         world.get(lister).is_none_or(|machine| machine.config().replica_set.contains(&node))
     };
-    lists(node) && lists(NodeId(0))
+    let channel = |node| world.get(node).map(|machine| machine.config().channel);
+    lists(node)
+        && lists(NodeId(0))
+        && channel(NodeId(0)).is_none_or(|first| channel(node) == Some(first))
 }
 
 /// True if this node had no room for a response even in the recovery phase, and so cannot catch up.

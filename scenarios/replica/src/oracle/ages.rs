@@ -3,8 +3,9 @@
 use std::collections::VecDeque;
 
 use stormglass_machine::Time;
-use stormglass_replica::{Retention, SyncAction};
+use stormglass_replica::{OnUnderCapacity, Retention, SyncAction};
 
+use super::gates::Change;
 use super::handling::Handling;
 use super::step::Step;
 use stormglass_simulator::Findings;
@@ -29,11 +30,24 @@ struct Known {
 }
 
 impl Ages {
-    pub fn step(&mut self, step: &Step<'_>) {
+    pub fn step(&mut self, step: &Step<'_>, change: Change) {
+        let evicts = change == Change::NoRoom
+            && step.config().on_under_capacity == OnUnderCapacity::EvictOldest;
         match step.handling {
             Handling::Start => self.entries.clear(),
             Handling::Sweep => self.sweep(step),
-            _ => self.cut(step),
+            _ if evicts => {
+                self.cut(step);
+                self.sweep(step);
+            }
+            _ if step.changed_log() => {
+                self.cut(step);
+                let (node, first) = (step.node, step.machine.log().first_seq());
+                self.findings.expect(Swept, first == self.first, || {
+                    format!("node {node} evicts the entries below {first} after {}", step.handling)
+                });
+            }
+            _ => return,
         }
         self.follow(step);
     }
@@ -88,9 +102,11 @@ impl Ages {
             match *action {
                 SyncAction::Skipped { tail_before, tail_after, .. } if tail_after > tail_before => {
                     self.entries.clear();
+                    self.first = tail_after;
                 }
                 SyncAction::Truncated { tail_after, .. } => {
                     self.entries.truncate(tail_after.saturating_sub(self.first) as usize);
+                    self.first = self.first.min(tail_after);
                 }
                 _ => {}
             }
@@ -109,7 +125,7 @@ impl Ages {
         let next = self.first + self.entries.len() as u64;
         self.entries.extend(log.entries_from(next).map(|entry| {
             let bytes = entry.bytes.len() as u64;
-            Known { since: step.clock, bytes, recovered: step.handling == Handling::Start }
+            Known { since: step.clock, bytes, recovered: *step.handling == Handling::Start }
         }));
     }
 }

@@ -1,8 +1,9 @@
 //! A replica advertises received entries only after they are durable.
 
 use stormglass_machine::{Effect, NodeId};
-use stormglass_replica::{Message, Record, Replica, Role, Storage, SyncAction};
+use stormglass_replica::{Message, Record, Replica, Role};
 
+use super::handling::Handling;
 use super::step::Step;
 use stormglass_simulator::Findings;
 
@@ -13,7 +14,7 @@ pub struct Early;
 /// they need not be durable.
 #[derive(Clone, Debug, Default)]
 pub struct Durability {
-    /// True if the current step writes received entries.
+    /// True if the current step handles a message, and so writes only what it has received.
     receiving: bool,
     /// The tail of the received entries that are not durable.
     loose: Option<u64>,
@@ -28,18 +29,17 @@ impl Durability {
     }
 
     pub fn step(&mut self, step: &Step<'_>) {
-        self.receiving = step.machine.config().storage == Storage::Persistent
-            && step.machine.trace().sync.iter().any(
-                |action| matches!(action, SyncAction::Applied { entries, .. } if *entries > 0),
-            );
+        self.receiving = matches!(step.handling, Handling::Message(..));
     }
 
     /// Follows an effect. Effects after a flush happen when it is complete.
+    #[inline]
     pub fn effect(&mut self, node: NodeId, effect: &Effect<Replica>) {
         match effect {
             Effect::Write(Record::Append(entry)) if self.receiving => {
                 self.loose = Some(entry.seq + 1);
             }
+            Effect::Write(Record::Skip { to, .. }) => self.loose = Some(*to),
             Effect::Flush => self.loose = None,
             Effect::Send { message: Message::Heartbeat(heartbeat), .. }
                 if heartbeat.role == Role::Replica =>

@@ -1,7 +1,7 @@
 //! The messages that nodes send: heartbeats at ticks, and requests to believed leaders.
 
 use stormglass_machine::{Effect, NodeId};
-use stormglass_replica::{Message, Role};
+use stormglass_replica::{Heartbeat, Message, Role};
 
 use super::handling::Handling;
 use super::step::Step;
@@ -17,7 +17,7 @@ pub enum Rule {
     Announces,
     /// Each tick sends one heartbeat to each peer. There are no others.
     Once,
-    /// A heartbeat has the role and the tail of its sender.
+    /// A heartbeat has the channel, the role, the end of the log and the wall clock of its sender.
     Truthful,
     /// Only replicas send requests, to the leader that they believe in.
     Asks,
@@ -34,16 +34,23 @@ pub struct Emission {
 const MOST: usize = 16;
 
 impl Emission {
+    #[inline]
     pub fn step(&mut self, step: &Step<'_>) {
+        let sends = step.effects.iter().any(|effect| matches!(effect, Effect::Send { .. }));
         if step.before.closed {
-            return self.closed(step);
+            return self.findings.expect(Rule::Closed, !sends, || {
+                format!("node {} is closed and sends something", step.node)
+            });
         }
-        let speaks = step.handling == Handling::Tick
+        let speaks = matches!(step.handling, Handling::Tick)
             && matches!(step.before.role, Role::Leader | Role::Replica);
         let announces = step.won() && step.intended().announce_on_winning;
-        if step.effects.is_empty() && !speaks && !announces {
-            return;
+        if sends || speaks || announces {
+            self.messages(step, speaks, announces);
         }
+    }
+
+    fn messages(&mut self, step: &Step<'_>, speaks: bool, announces: bool) {
         let (mut said, mut led) = ([0_u8; MOST], [0_u8; MOST]);
         for effect in step.effects {
             let Effect::Send { to, message } = effect else { continue };
@@ -56,16 +63,7 @@ impl Emission {
                     let counts = if announcement { &mut led } else { &mut said };
                     counts[to.index()] += 1;
                     let role = if announcement { Role::Leader } else { step.before.role };
-                    let truth = heartbeat.role == role && heartbeat.tail == step.machine.tail();
-                    self.findings.expect(Rule::Truthful, truth, || {
-                        format!(
-                            "node {} is {role:?} with tail {}, but its heartbeat says {:?} with tail {}",
-                            step.node,
-                            step.machine.tail(),
-                            heartbeat.role,
-                            heartbeat.tail
-                        )
-                    });
+                    self.heartbeat(step, heartbeat, role);
                 }
                 Message::SyncRequest(_) => {
                     let asks =
@@ -82,10 +80,32 @@ impl Emission {
                 Message::SyncResponse(_) | Message::SyncNack(_) => {}
             }
         }
-        self.counts(step, speaks, announces, &said, &led);
+        let mut wanted = [[0_u8; MOST]; 2];
+        for peer in step.peers() {
+            (wanted[0][peer.index()], wanted[1][peer.index()]) = (speaks.into(), announces.into());
+        }
+        if [said, led] != wanted {
+            self.wrong_counts(step, speaks, announces, &said, &led);
+        }
     }
 
-    fn counts(
+    fn heartbeat(&mut self, step: &Step<'_>, heartbeat: &Heartbeat, role: Role) {
+        let tail = step.machine.tail();
+        self.findings.expect(Rule::Truthful, (heartbeat.role, heartbeat.tail) == (role, tail), || {
+            format!(
+                "node {} is {role:?} with tail {tail}, but its heartbeat says {:?} with tail {}",
+                step.node, heartbeat.role, heartbeat.tail
+            )
+        });
+        let said = (heartbeat.channel, heartbeat.last, heartbeat.wall_clock);
+        let wanted = (step.config().channel, step.before.last, step.wall.as_nanos());
+        self.findings.expect(Rule::Truthful, said == wanted, || {
+            format!("a heartbeat of node {} says {said:?} instead of {wanted:?}", step.node)
+        });
+    }
+
+    #[cold]
+    fn wrong_counts(
         &mut self,
         step: &Step<'_>,
         speaks: bool,
@@ -94,7 +114,7 @@ impl Emission {
         led: &[u8; MOST],
     ) {
         for node in (0..MOST as u32).map(NodeId) {
-            let peer = step.is_peer(node);
+            let peer = step.peers().any(|peer| peer == node);
             let (said, led) = (said[node.index()], led[node.index()]);
             let wanted = u8::from(speaks && peer);
             let quiet = matches!(step.before.role, Role::Idle | Role::Candidate);
@@ -112,12 +132,5 @@ impl Emission {
                 format!("node {} leads, and says so {led} times to node {node}", step.node)
             });
         }
-    }
-
-    fn closed(&mut self, step: &Step<'_>) {
-        let says = step.effects.iter().any(|effect| matches!(effect, Effect::Send { .. }));
-        self.findings.expect(Rule::Closed, !says, || {
-            format!("node {} is closed and sends something", step.node)
-        });
     }
 }

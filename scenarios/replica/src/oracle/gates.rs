@@ -2,6 +2,7 @@
 //! from the believed leader; then it changes the log exactly as specified.
 
 use stormglass_machine::{Effect, NodeId, Time};
+use stormglass_replica::catch_up::ApplyError;
 use stormglass_replica::constants::{REQUEST_LIFETIME, REQUEST_REGISTRY_CAPACITY};
 use stormglass_replica::{Message, NackCode, OnUnderCapacity, Role, Storage, SyncAction};
 
@@ -25,6 +26,25 @@ pub enum Rule {
     Pressure,
     /// The registry of unanswered requests is bounded.
     Bound,
+    /// The metrics count skips, truncations and responses without room.
+    Counters,
+}
+
+/// The expected result of an answer that counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Change {
+    /// None that other oracles depend on.
+    Other,
+    /// The response has no entries.
+    Empty,
+    /// The entries of the response follow the tail, and are appended.
+    Extended,
+    /// The entries of the response do not fit.
+    NoRoom,
+    /// A suffix is truncated.
+    Truncated,
+    /// The leader has closed the channel.
+    Closed,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -42,6 +62,8 @@ pub struct Gates {
     used: Option<(Token, Time)>,
     /// Number of responses in the recovery phase for which there was no room.
     pub pressed_in_calm: u64,
+    /// True if the last answer was a refusal for lack of budget.
+    pub throttled: bool,
     pub gaps: u64,
     pub bad_ranges: u64,
     pub truncations: u64,
@@ -58,13 +80,12 @@ impl Gates {
     /// Uses up the request of the current answer, if the earlier checks pass. True if there was
     /// such a request and it had not expired.
     pub fn take(&mut self, step: &Step<'_>) -> bool {
-        match step.handling {
+        match *step.handling {
             Handling::Message(from, Heard::Response { request_id, .. }) => {
-                step.members().contains(&from) && self.use_up(from, request_id, step.clock)
+                self.use_up(from, request_id, step.clock)
             }
             Handling::Message(from, Heard::Nack { request_id, .. }) => {
-                let counts = step.members().contains(&from) && step.before.belief == Some(from);
-                counts && self.use_up(from, request_id, step.clock)
+                step.before.belief == Some(from) && self.use_up(from, request_id, step.clock)
             }
             _ => false,
         }
@@ -78,18 +99,22 @@ impl Gates {
         token.is_live(clock)
     }
 
-    pub fn step(&mut self, step: &Step<'_>, live: bool, calm: bool) {
-        match step.handling {
+    pub fn step(&mut self, step: &Step<'_>, live: bool, calm: bool) -> Change {
+        let mut change = Change::Other;
+        match *step.handling {
             Handling::Message(from, answer @ Heard::Response { .. }) => {
                 self.answered(step, from, live);
+                self.throttled = false;
                 let gate = live && step.before.belief == Some(from);
-                self.response(step, answer, gate && step.before.role == Role::Replica, calm);
+                change = self.response(step, answer, gate && step.before.role == Role::Replica);
+                self.pressed_in_calm += u64::from(calm && change == Change::NoRoom);
             }
-            Handling::Message(from, answer @ Heard::Nack { .. }) => {
+            Handling::Message(from, answer @ Heard::Nack { code, .. }) => {
                 self.answered(step, from, live);
-                self.nack(step, answer, live && step.before.belief == Some(from));
+                self.throttled = code == NackCode::Backpressure;
+                change = self.nack(step, answer, live && step.before.belief == Some(from));
             }
-            Handling::Append => {
+            Handling::Append(_) => {
                 let (before, tail) = (step.before.tail, step.machine.tail());
                 self.tail(step, tail == before || tail == before + 1, before);
             }
@@ -97,12 +122,40 @@ impl Gates {
             Handling::Start => {}
             _ => self.tail(step, step.machine.tail() == step.before.tail, step.before.tail),
         }
-        self.abandon(step);
+        self.abandon(step, change);
         self.register(step);
         let tokens = step.machine.outstanding().tokens().len();
         let bounded = step.intended().registry_bound;
         self.findings.expect(Rule::Bound, !bounded || tokens <= REQUEST_REGISTRY_CAPACITY, || {
             format!("node {} waits for {tokens} answers", step.node)
+        });
+        self.findings.expect(Rule::Bound, tokens >= self.tokens.len(), || {
+            format!("node {} keeps {tokens} of {} open requests", step.node, self.tokens.len())
+        });
+        change
+    }
+
+    fn counters(&mut self, step: &Step<'_>) {
+        let mut wanted = [0; 3];
+        for action in &step.machine.trace().sync {
+            match action {
+                SyncAction::Skipped { .. } => wanted[0] += 1,
+                SyncAction::Truncated { .. } => wanted[1] += 1,
+                SyncAction::Rejected { error: ApplyError::AppendFailed(_), .. } => wanted[2] += 1,
+                _ => {}
+            }
+        }
+        let (old, new) = (&step.before.metrics, step.machine.metrics());
+        let counted = [
+            new.skip_ahead - old.skip_ahead,
+            new.truncations - old.truncations,
+            new.under_capacity - old.under_capacity,
+        ];
+        self.findings.expect(Rule::Counters, counted == wanted, || {
+            format!(
+                "node {} counts {counted:?} skips, truncations and full logs, not {wanted:?}",
+                step.node
+            )
         });
     }
 
@@ -117,7 +170,8 @@ impl Gates {
                     | SyncAction::Truncated { .. }
             )
         });
-        let (node, answer) = (step.node, step.handling);
+        self.counters(step);
+        let (node, answer) = (step.node, *step.handling);
         let believed = step.before.belief == Some(from);
         self.findings.expect(Rule::Believed, !acted || believed, || {
             let leader = crate::plan::in_words(step.before.belief);
@@ -150,39 +204,52 @@ impl Gates {
         });
     }
 
-    fn response(&mut self, step: &Step<'_>, answer: Heard, gate: bool, calm: bool) {
-        let Heard::Response { first, count, bytes, previous, .. } = answer else { return };
+    /// The tail must not move.
+    fn ignores(&mut self, step: &Step<'_>) -> Change {
+        self.tail(step, step.machine.tail() == step.before.tail, step.before.tail);
+        Change::Other
+    }
+
+    fn response(&mut self, step: &Step<'_>, answer: Heard, gate: bool) -> Change {
         let before = step.before;
-        if !gate || count == 0 || first < before.tail {
-            return self.tail(step, step.machine.tail() == before.tail, before.tail);
+        let Heard::Response { first, count, bytes, previous, valid: true, .. } = answer else {
+            return self.ignores(step);
+        };
+        if !gate || first < before.tail {
+            return self.ignores(step);
+        }
+        if count == 0 {
+            self.ignores(step);
+            return Change::Empty;
         }
         let gap = first > before.tail;
         self.gaps += u64::from(gap);
         if gap && !can_skip(step) {
-            return self.tail(step, step.machine.tail() == before.tail, before.tail);
+            return self.ignores(step);
         }
         if !gap && step.intended().prefix_check && previous != before.last {
             let stays = step.machine.tail() == before.tail;
-            return self.findings.expect(Rule::Prefix, stays, || {
+            self.findings.expect(Rule::Prefix, stays, || {
                 format!(
                     "node {} takes what comes after {previous:?}, not {:?}",
                     step.node, before.last
                 )
             });
+            return Change::Other;
         }
         let there = !gap || step.machine.tail() >= first;
         self.findings.expect(Rule::Skip, there, || wrong_skip(step, first, first));
         if !there {
-            return;
+            return Change::Other;
         }
         let held = if gap { 0 } else { before.live_bytes };
         let config = step.machine.config();
         if held + bytes <= config.segment_bytes {
             let wanted = first + count;
-            return self.tail(step, step.machine.tail() == wanted, wanted);
+            self.tail(step, step.machine.tail() == wanted, wanted);
+            return if gap { Change::Other } else { Change::Extended };
         }
         self.tail(step, step.machine.tail() == first, first);
-        self.pressed_in_calm += u64::from(calm);
         let role = match config.on_under_capacity {
             OnUnderCapacity::Withdraw => Role::Idle,
             OnUnderCapacity::EvictOldest => Role::Replica,
@@ -190,10 +257,11 @@ impl Gates {
         self.findings.expect(Rule::Pressure, step.machine.role() == role, || {
             format!("node {} has no room and is {:?}", step.node, step.machine.role())
         });
+        Change::NoRoom
     }
 
-    fn nack(&mut self, step: &Step<'_>, answer: Heard, gate: bool) {
-        let Heard::Nack { code, since, floor, .. } = answer else { return };
+    fn nack(&mut self, step: &Step<'_>, answer: Heard, gate: bool) -> Change {
+        let Heard::Nack { code, since, floor, .. } = answer else { return Change::Other };
         let before = step.before;
         let tail = step.machine.tail();
         let mended = step.intended().prefix_check;
@@ -204,6 +272,7 @@ impl Gates {
                 let wanted = if can_skip(step) { before.tail.max(target) } else { before.tail };
                 self.findings
                     .expect(Rule::Skip, tail == wanted, || wrong_skip(step, target, wanted));
+                Change::Other
             }
             NackCode::PrefixMismatch
                 if gate && mended && before.role == Role::Replica && since == before.tail =>
@@ -211,21 +280,32 @@ impl Gates {
                 self.truncations += 1;
                 let wanted = before.tail.min(floor);
                 self.tail(step, tail == wanted, wanted);
+                if wanted < before.tail { Change::Truncated } else { Change::Other }
             }
-            _ => self.tail(step, tail == before.tail, before.tail),
+            NackCode::ChannelClosed if gate => {
+                self.ignores(step);
+                Change::Closed
+            }
+            _ => self.ignores(step),
         }
     }
 
     /// Drops the requests to a leader that is no longer believed in. After a truncation all
     /// requests are dropped, since their ranges are obsolete.
-    fn abandon(&mut self, step: &Step<'_>) {
-        let cut = |action: &SyncAction| matches!(action, SyncAction::Truncated { .. });
-        if step.machine.trace().sync.iter().any(cut) {
-            self.tokens.clear();
+    fn abandon(&mut self, step: &Step<'_>, change: Change) {
+        let abandoned = step.before.belief.filter(|_| step.machine.belief().is_none());
+        if abandoned.is_none() && change != Change::Truncated {
+            return;
         }
-        if let (Some(leader), None) = (step.before.belief, step.machine.belief()) {
-            self.tokens.retain(|token| token.leader != leader);
-        }
+        let is_dropped = |leader| change == Change::Truncated || abandoned == Some(leader);
+        let open = step.machine.outstanding().tokens();
+        let kept = self.tokens.iter().find(|token| {
+            is_dropped(token.leader) && open.iter().any(|open| open.request_id == token.request_id)
+        });
+        self.findings.expect(Rule::Asked, kept.is_none(), || {
+            format!("node {} keeps an obsolete request open after {}", step.node, step.handling)
+        });
+        self.tokens.retain(|token| !is_dropped(token.leader));
     }
 
     fn register(&mut self, step: &Step<'_>) {

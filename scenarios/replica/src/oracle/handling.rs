@@ -7,16 +7,18 @@ use std::fmt;
 use stormglass_machine::{Effect, Input, NodeId, RequestId};
 use stormglass_replica::{
     BandwidthClass, Heartbeat, Message, NackCode, Replica, Request, Role, Signal, Stamp, SyncNack,
-    SyncRequest, SyncResponse, Timer,
+    SyncResponse, Timer,
 };
 
+use super::history::hash;
 use crate::plan::entries_in_words;
 use stormglass_simulator::Findings;
 
 /// The subject of a step.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub enum Handling {
     /// None: the node is closed, its lanes are empty, or the input was only added to a lane.
+    #[default]
     Nothing,
     /// The process has started.
     Start,
@@ -26,14 +28,16 @@ pub enum Handling {
     Select,
     /// A message.
     Message(NodeId, Heard),
+    /// A message of a node outside the replica set, or of another channel.
+    Foreign(NodeId),
     /// A client appends.
-    Append,
+    Append(Payload),
     /// An operator changes the role.
     Transition(Role, Signal),
     /// An operator starts a retention sweep.
     Sweep,
     /// The next calls to the tag sink will fail.
-    FailTagCalls,
+    FailTagCalls(u32),
     /// The channel is closed by a shutdown from the lane.
     Shutdown,
     /// The channel is closed at once, because the lane was full.
@@ -50,7 +54,7 @@ impl fmt::Display for Handling {
             Handling::Message(from, Heard::Heartbeat { role, .. }) => {
                 write!(f, "a {role:?} heartbeat from node {from}")
             }
-            Handling::Message(from, Heard::Request { since, .. }) => {
+            Handling::Message(from, Heard::Request(Question { since, .. })) => {
                 write!(f, "a request for entry {since} from node {from}")
             }
             Handling::Message(from, Heard::Response { first, count, .. }) => {
@@ -60,13 +64,27 @@ impl fmt::Display for Handling {
             Handling::Message(from, Heard::Nack { code, .. }) => {
                 write!(f, "a {code:?} refusal from node {from}")
             }
-            Handling::Append => f.write_str("an append"),
+            Handling::Foreign(from) => write!(f, "a foreign message from node {from}"),
+            Handling::Append(_) => f.write_str("an append"),
             Handling::Transition(role, signal) => write!(f, "an order to be {role:?} ({signal:?})"),
             Handling::Sweep => f.write_str("a sweep"),
-            Handling::FailTagCalls => f.write_str("an order to fail tag calls"),
+            Handling::FailTagCalls(_) => f.write_str("an order to fail tag calls"),
             Handling::Shutdown => f.write_str("a shutdown from its lane"),
             Handling::ShutdownAtOnce => f.write_str("a shutdown that found its lane full"),
         }
+    }
+}
+
+/// The payload of a client.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Payload {
+    pub bytes: u64,
+    hash: u64,
+}
+
+impl Payload {
+    pub fn of(bytes: &[u8]) -> Payload {
+        Payload { bytes: bytes.len() as u64, hash: hash(bytes) }
     }
 }
 
@@ -74,15 +92,20 @@ impl fmt::Display for Handling {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Heard {
     Heartbeat { role: Role, tail: u64, wall: u64, epoch: u64, elected_at: u64, last: Stamp },
-    Request { since: u64, chunk_max: u64, class: BandwidthClass, last: Stamp },
-    Response { request_id: u64, first: u64, count: u64, bytes: u64, previous: Stamp },
-    Nack { request_id: u64, code: NackCode, since: u64, floor: u64 },
+    Request(Question),
+    Response { request_id: u64, first: u64, count: u64, bytes: u64, previous: Stamp, valid: bool },
+    Nack { request_id: u64, code: NackCode, since: u64, floor: u64, base: Stamp },
 }
 
-#[derive(Clone, Copy, Debug)]
-enum Waiting {
-    Message(NodeId, Heard),
-    Shutdown,
+/// A request for entries.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Question {
+    pub request_id: u64,
+    pub since: u64,
+    pub chunk_max: u64,
+    pub class: BandwidthClass,
+    pub last: Stamp,
+    pub run_start: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -96,9 +119,11 @@ pub enum Rule {
 /// The lanes of one node.
 #[derive(Clone, Debug, Default)]
 pub struct Lanes {
-    high: VecDeque<Waiting>,
-    low: VecDeque<Waiting>,
+    high: VecDeque<Handling>,
+    low: VecDeque<Handling>,
     tick_due: bool,
+    /// Number of items that found the high and the low lane full.
+    dropped: (u64, u64),
     /// The unanswered shutdowns.
     unanswered: Vec<RequestId>,
     pub findings: Findings<Rule>,
@@ -108,6 +133,7 @@ impl Lanes {
     /// Resets the state of a process that starts.
     pub fn started(&mut self) {
         self.unanswered.clear();
+        self.dropped = (0, 0);
         self.reset();
     }
 
@@ -117,7 +143,14 @@ impl Lanes {
         self.tick_due = false;
     }
 
+    /// True if an item or a tick waits.
+    #[inline]
+    pub fn has_work(&self) -> bool {
+        self.tick_due || !self.high.is_empty() || !self.low.is_empty()
+    }
+
     /// The subject of the step with this input. `machine` is the node before the step.
+    #[inline]
     pub fn take(&mut self, machine: &Replica, input: &Input<Replica>) -> Handling {
         if machine.is_closed() {
             return Handling::Nothing;
@@ -141,73 +174,86 @@ impl Lanes {
     }
 
     /// Compares the lanes after a step, and finds shutdowns that will never be answered.
+    #[inline]
     pub fn check(&mut self, machine: &Replica, effects: &[Effect<Replica>]) {
         if !self.unanswered.is_empty() {
-            for effect in effects {
-                let Effect::Respond { id, .. } = effect else { continue };
-                self.unanswered.retain(|waiting| waiting != id);
-            }
-            let ends = machine.is_closed() && !self.unanswered.is_empty();
-            self.findings.expect(Rule::Answered, !ends, || {
-                let (node, waiting) = (machine.config().node, self.unanswered.len());
-                format!("node {node} is closed, and {waiting} more shutdowns wait for an answer")
-            });
+            self.check_shutdowns(machine, effects);
         }
-        let (high, low) = (self.high.len(), self.low.len());
-        let same = machine.inbox().high_len() == high && machine.inbox().low_len() == low;
+        let (inbox, high, low) = (machine.inbox(), self.high.len(), self.low.len());
+        let same = inbox.high_len() == high && inbox.low_len() == low;
         self.findings.expect(Rule::Lanes, same, || {
             format!(
                 "node {}: {} answers and {} others wait, not {high} and {low}",
                 machine.config().node,
-                machine.inbox().high_len(),
-                machine.inbox().low_len()
+                inbox.high_len(),
+                inbox.low_len()
             )
+        });
+        let counted = (inbox.dropped_high(), inbox.dropped_low());
+        self.findings.expect(Rule::Lanes, counted == self.dropped, || {
+            let node = machine.config().node;
+            format!("node {node} counts {counted:?} dropped items, not {:?}", self.dropped)
         });
     }
 
+    fn check_shutdowns(&mut self, machine: &Replica, effects: &[Effect<Replica>]) {
+        let (node, waited) = (machine.config().node, self.unanswered.len());
+        for effect in effects {
+            let Effect::Respond { id, .. } = effect else { continue };
+            self.unanswered.retain(|waiting| waiting != id);
+        }
+        let waiting = self.unanswered.len();
+        self.findings.expect(Rule::Answered, !machine.is_closed() || waiting == 0, || {
+            format!("node {node} is closed, and {waiting} more shutdowns wait for an answer")
+        });
+        self.findings.expect(Rule::Answered, machine.is_closed() || waiting == waited, || {
+            format!("node {node} answers a shutdown, but is not closed")
+        });
+    }
+
+    #[inline]
     fn arrive(&mut self, machine: &Replica, from: NodeId, message: &Message) -> Handling {
         let config = machine.config();
-        let (waiting, first) = (Waiting::Message(from, heard(message)), is_answer(message));
-        let (lane, capacity) = match first {
-            true => (&mut self.high, config.high_lane_capacity),
-            false => (&mut self.low, config.low_lane_capacity),
+        let (lane, capacity, dropped) = match is_answer(message) {
+            true => (&mut self.high, config.high_lane_capacity, &mut self.dropped.0),
+            false => (&mut self.low, config.low_lane_capacity, &mut self.dropped.1),
         };
-        if lane.len() < capacity {
-            lane.push_back(waiting);
+        if lane.len() >= capacity {
+            *dropped += 1;
+        } else if message.channel() == config.channel && config.replica_set.contains(&from) {
+            lane.push_back(Handling::Message(from, heard(message)));
+        } else {
+            lane.push_back(Handling::Foreign(from));
         }
         Handling::Nothing
     }
 
+    #[inline]
     fn next(&mut self) -> Handling {
-        let item = match self.high.pop_front() {
-            Some(item) => item,
-            None if std::mem::take(&mut self.tick_due) => return Handling::Tick,
-            None => match self.low.pop_front() {
-                Some(item) => item,
-                None => return Handling::Nothing,
-            },
-        };
-        match item {
-            Waiting::Message(from, heard) => Handling::Message(from, heard),
-            Waiting::Shutdown => {
+        match self.high.pop_front() {
+            Some(Handling::Shutdown) => {
                 self.reset();
                 Handling::Shutdown
             }
+            Some(answer) => answer,
+            None if std::mem::take(&mut self.tick_due) => Handling::Tick,
+            None => self.low.pop_front().unwrap_or_default(),
         }
     }
 
     fn asked(&mut self, machine: &Replica, request: &Request) -> Handling {
         match request {
-            Request::Append(_) => Handling::Append,
+            Request::Append(bytes) => Handling::Append(Payload::of(bytes)),
             Request::Transition { target, signal } => Handling::Transition(*target, *signal),
             Request::SweepRetention => Handling::Sweep,
-            Request::FailNextTagCalls(_) => Handling::FailTagCalls,
+            Request::FailNextTagCalls(calls) => Handling::FailTagCalls(*calls),
             Request::Shutdown if self.high.len() < machine.config().high_lane_capacity => {
-                self.high.push_back(Waiting::Shutdown);
+                self.high.push_back(Handling::Shutdown);
                 Handling::Nothing
             }
             Request::Shutdown => {
                 self.reset();
+                self.dropped.0 += 1;
                 Handling::ShutdownAtOnce
             }
         }
@@ -218,6 +264,7 @@ fn is_answer(message: &Message) -> bool {
     matches!(message, Message::SyncResponse(_) | Message::SyncNack(_))
 }
 
+#[inline]
 fn heard(message: &Message) -> Heard {
     match message {
         Message::Heartbeat(Heartbeat {
@@ -226,10 +273,14 @@ fn heard(message: &Message) -> Heard {
             let (wall, epoch, elected_at) = (*wall_clock, *epoch, *elected_at);
             Heard::Heartbeat { role: *role, tail: *tail, wall, epoch, elected_at, last: *last }
         }
-        Message::SyncRequest(SyncRequest { since_seq, chunk_max, class, last, .. }) => {
-            let (since, chunk_max) = (*since_seq, *chunk_max);
-            Heard::Request { since, chunk_max, class: *class, last: *last }
-        }
+        Message::SyncRequest(request) => Heard::Request(Question {
+            request_id: request.request_id,
+            since: request.since_seq,
+            chunk_max: request.chunk_max,
+            class: request.class,
+            last: request.last,
+            run_start: request.run_start,
+        }),
         Message::SyncResponse(SyncResponse {
             request_id, first_seq, previous, entries, ..
         }) => Heard::Response {
@@ -238,9 +289,10 @@ fn heard(message: &Message) -> Heard {
             count: entries.len() as u64,
             bytes: entries.iter().map(|entry| entry.bytes.len() as u64).sum(),
             previous: *previous,
+            valid: (*first_seq..).zip(entries).all(|(seq, entry)| entry.seq == seq),
         },
-        Message::SyncNack(SyncNack { request_id, code, since_seq, floor, .. }) => {
-            Heard::Nack { request_id: *request_id, code: *code, since: *since_seq, floor: *floor }
+        &Message::SyncNack(SyncNack { request_id, code, since_seq, floor, base, .. }) => {
+            Heard::Nack { request_id, code, since: since_seq, floor, base }
         }
     }
 }

@@ -5,22 +5,23 @@ use std::cmp::Reverse;
 use std::time::Duration;
 
 use stormglass_machine::{NodeId, Time};
-use stormglass_replica::constants::SILENCE_INTERVALS;
 use stormglass_replica::{NackCode, Role, Signal, Stamp};
 
+use super::epochs::Epochs;
 use super::handling::{Handling, Heard};
 use super::step::Step;
 use super::tags::calls_in_words;
 use crate::plan::in_words;
 use stormglass_simulator::Findings;
 
+/// The last heartbeat of a peer.
 #[derive(Clone, Copy, Debug)]
-struct Peer {
-    at: Time,
-    tail: u64,
+pub struct Peer {
+    pub at: Time,
+    pub tail: u64,
     epoch: u64,
     elected_at: u64,
-    last: Stamp,
+    pub last: Stamp,
     distance: Duration,
 }
 
@@ -44,6 +45,8 @@ pub enum Rule {
     MakesWay,
     /// A leader does not step down for any other.
     StandsFirm,
+    /// The metrics have the silence of the leader, or the longest one of a peer.
+    Lag,
 }
 
 /// The expected knowledge of one node.
@@ -75,17 +78,19 @@ impl Knowledge {
         self.waiting_since = Time::ZERO;
     }
 
-    fn peer(&self, node: NodeId) -> Option<&Peer> {
+    /// The highest tail in the last heartbeats of the peers.
+    pub fn highest_tail(&self) -> Option<u64> {
+        self.peers.iter().flatten().map(|peer| peer.tail).max()
+    }
+
+    pub fn peer(&self, node: NodeId) -> Option<&Peer> {
         self.peers.get(node.index())?.as_ref()
     }
 
     /// `live_token` is true if the current answer belongs to an unanswered request.
-    pub fn step(&mut self, step: &Step<'_>, live_token: bool) {
-        match step.handling {
-            Handling::Nothing => self.belief(step, step.before.belief, Rule::Unasked),
-            Handling::Message(from, Heard::Heartbeat { .. }) if step.members().contains(&from) => {
-                self.heartbeat(step, from);
-            }
+    pub fn step(&mut self, step: &Step<'_>, live_token: bool, epochs: &Epochs) {
+        match *step.handling {
+            Handling::Message(from, Heard::Heartbeat { .. }) => self.heartbeat(step, from, epochs),
             Handling::Message(from, Heard::Nack { code: NackCode::NotLeader, .. }) => {
                 let counts = live_token && step.before.belief == Some(from);
                 let wanted = step.before.belief.filter(|_| !counts);
@@ -97,7 +102,8 @@ impl Knowledge {
         let cleared = step.before.belief.is_some() && step.machine.belief().is_none();
         let became_replica =
             step.before.role != Role::Replica && step.machine.role() == Role::Replica;
-        let tried = step.handling == Handling::Tick && !step.machine.trace().transitions.is_empty();
+        let tried =
+            matches!(step.handling, Handling::Tick) && !step.machine.trace().transitions.is_empty();
         if cleared || became_replica || tried {
             self.waiting_since = step.clock;
         }
@@ -120,8 +126,8 @@ impl Knowledge {
         });
     }
 
-    fn heartbeat(&mut self, step: &Step<'_>, from: NodeId) {
-        let Handling::Message(_, heard) = step.handling else { return };
+    fn heartbeat(&mut self, step: &Step<'_>, from: NodeId, epochs: &Epochs) {
+        let Handling::Message(_, heard) = *step.handling else { return };
         let Heard::Heartbeat { role, tail, wall, epoch, elected_at, last } = heard else { return };
         let distance = step.wall.since(Time::from_nanos(wall));
         let peer = Peer { at: step.clock, tail, epoch, elected_at, last, distance };
@@ -152,7 +158,7 @@ impl Knowledge {
                 };
                 format!("{} after {}: {reason}", wrong_belief(step, wanted), step.handling)
             });
-            self.way(step, from, &peer);
+            self.way(step, from, &peer, epochs);
         } else {
             let revoked = step.intended().revoke_demoted_leader && believed == Some(from);
             self.belief(step, believed.filter(|_| !revoked), Rule::Demoted);
@@ -160,7 +166,7 @@ impl Knowledge {
     }
 
     /// Of two leaders, the one that ranks higher stays.
-    fn way(&mut self, step: &Step<'_>, from: NodeId, peer: &Peer) {
+    fn way(&mut self, step: &Step<'_>, from: NodeId, peer: &Peer, epochs: &Epochs) {
         if step.before.role != Role::Leader || from == step.node {
             return;
         }
@@ -168,8 +174,8 @@ impl Knowledge {
         let own = Peer {
             at: step.clock,
             tail: before.tail,
-            epoch: before.stamp.epoch,
-            elected_at: before.elected_at,
+            epoch: epochs.stamp.epoch,
+            elected_at: epochs.elected_at,
             last: before.last,
             distance: Duration::ZERO,
         };
@@ -184,7 +190,8 @@ impl Knowledge {
     }
 
     fn tick(&mut self, step: &Step<'_>) {
-        let silence = step.machine.config().heartbeat_interval.saturating_mul(SILENCE_INTERVALS);
+        let silence = step.silence();
+        self.lag(step);
         let misses = match step.before.belief {
             Some(leader) => !self.is_healthy(leader, step.clock, silence),
             None => {
@@ -226,7 +233,20 @@ impl Knowledge {
         self.belief(step, step.before.belief.filter(|_| !ended), Rule::Election);
     }
 
-    fn is_healthy(&self, node: NodeId, clock: Time, silence: Duration) -> bool {
+    fn lag(&mut self, step: &Step<'_>) {
+        let seen = match step.before.role {
+            Role::Leader => self.peers.iter().flatten().map(|peer| peer.at).min(),
+            Role::Replica => step.before.belief.and_then(|leader| Some(self.peer(leader)?.at)),
+            Role::Candidate | Role::Idle => return,
+        };
+        let wanted = seen.map_or(Duration::ZERO, |at| step.clock.since(at));
+        let lag = step.machine.metrics().lag;
+        self.findings.expect(Rule::Lag, lag == wanted, || {
+            format!("node {} reports a lag of {lag:?} instead of {wanted:?}", step.node)
+        });
+    }
+
+    pub fn is_healthy(&self, node: NodeId, clock: Time, silence: Duration) -> bool {
         self.peer(node).is_some_and(|peer| clock.since(peer.at) < silence)
     }
 

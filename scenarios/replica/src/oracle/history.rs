@@ -174,15 +174,17 @@ pub struct Act {
     pub forgot_tail: bool,
 }
 
-/// FNV-1a hash of the sequence number, the stamp and the payload.
+/// Hash of the sequence number, the stamp and the payload.
 pub fn digest(entry: &Entry) -> u64 {
-    let mut hash = 0xcbf2_9ce4_8422_2325_u64;
-    let mut mix = |word: u64| hash = (hash ^ word).wrapping_mul(0x0100_0000_01b3);
-    mix(entry.seq);
-    mix(entry.stamp.epoch);
-    mix(u64::from(entry.stamp.leader.0));
-    for byte in &entry.bytes {
-        mix(u64::from(*byte));
-    }
-    hash
+    let head = [entry.seq, entry.stamp.epoch, u64::from(entry.stamp.leader.0)];
+    head.into_iter().fold(hash(&entry.bytes), mix)
+}
+
+/// FNV-1a hash.
+pub fn hash(bytes: &[u8]) -> u64 {
+    bytes.iter().map(|byte| u64::from(*byte)).fold(0xcbf2_9ce4_8422_2325, mix)
+}
+
+fn mix(hash: u64, word: u64) -> u64 {
+    (hash ^ word).wrapping_mul(0x0100_0000_01b3)
 }

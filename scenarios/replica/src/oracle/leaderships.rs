@@ -41,7 +41,7 @@ impl Leaderships {
     /// that end before their first heartbeat.
     pub fn announced(&mut self, node: NodeId, epoch: u64) {
         let since = self.stints[node.index()].since;
-        let known = self.announced.iter().find(|known| (known.0, known.1) == (node, epoch));
+        let known = self.announced.iter().rfind(|known| (known.0, known.1) == (node, epoch));
         match known {
             Some((_, _, before)) if *before == since => {}
             Some((_, _, before)) if self.ambiguous.is_none() => {

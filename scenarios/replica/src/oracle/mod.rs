@@ -6,39 +6,50 @@
 pub mod ages;
 pub mod answers;
 pub mod budget;
+pub mod disk;
 pub mod durability;
 pub mod emission;
+pub mod entries;
+pub mod epochs;
 pub mod gates;
 pub mod handling;
 pub mod heard;
 pub mod history;
 pub mod leaderships;
 pub mod politeness;
+pub mod pulls;
+pub mod replies;
 pub mod roles;
 pub mod shadow;
 pub mod step;
 pub mod strangers;
 pub mod tags;
+pub mod timers;
 
-use stormglass_machine::{Effect, NodeId};
-use stormglass_replica::{Message, Replica, Response, Role};
+use stormglass_machine::{Effect, Input, NodeId};
+use stormglass_replica::{Hardening, Message, Replica, Response, Role};
 use stormglass_simulator::{Cluster, Event};
 
 use ages::Ages;
 use answers::Answers;
+use disk::Disk;
 use durability::Durability;
 use emission::Emission;
+use epochs::Epochs;
 use gates::Gates;
 use handling::{Handling, Lanes};
 use heard::Knowledge;
 use history::{Act, History, Stint};
 use leaderships::Leaderships;
 use politeness::Politeness;
+use pulls::Pulls;
+use replies::Replies;
 use roles::Roles;
 use shadow::Shadow;
 use step::{Before, Step};
 use strangers::Strangers;
 use tags::Tag;
+use timers::Timers;
 
 /// The ghost state of one node.
 #[derive(Clone, Debug, Default)]
@@ -54,6 +65,13 @@ pub struct Witness {
     pub emission: Emission,
     pub strangers: Strangers,
     pub roles: Roles,
+    pub disk: Disk,
+    pub epochs: Epochs,
+    pub pulls: Pulls,
+    pub replies: Replies,
+    pub timers: Timers,
+    /// See [`Step::fixes`].
+    fixes: Option<Hardening>,
     /// The role in which it appended for a client without leading.
     pub appended_without_leading: Option<Role>,
     /// True if any start has found an empty log that once had entries.
@@ -62,11 +80,53 @@ pub struct Witness {
     pub turned_away: u64,
 }
 
+impl Witness {
+    /// True if an oracle of this node has found a violation.
+    #[inline]
+    fn has_findings(&self) -> bool {
+        macro_rules! any {
+            ($($oracle:ident)+) => { $(!self.$oracle.findings.is_empty())|+ };
+        }
+        any!(lanes knowledge gates answers tag shadow ages durability emission strangers roles)
+            | any!(disk epochs pulls replies timers)
+            | self.appended_without_leading.is_some()
+    }
+
+    /// Checks a step that handles an item or a request.
+    fn handled(&mut self, step: &Step<'_>, history: &History, calm: bool) {
+        match *step.handling {
+            Handling::Start => self.shadow.check_start(step.machine, history),
+            Handling::Foreign(from) => {
+                self.strangers.step(step, from, self.knowledge.peer(from).map(|peer| peer.at));
+            }
+            _ => {}
+        }
+        let live = self.gates.take(step);
+        self.knowledge.step(step, live, &self.epochs);
+        self.epochs.step(step);
+        self.shadow.step(step, history);
+        self.shadow.check_checkpoints(step);
+        let log = &self.shadow.log;
+        let change = self.gates.step(step, live, calm);
+        self.roles.step(step, change);
+        self.ages.step(step, change);
+        self.pulls.step(step, change, &self.knowledge, log);
+        self.answers.step(step, log);
+        self.tag.step(step, &self.knowledge);
+        self.durability.step(step);
+        self.disk.step(step, log, self.epochs.stamp.epoch);
+    }
+}
+
 /// The ghost state of a run.
 #[derive(Clone, Debug, Default)]
 pub struct Ghost {
     witnesses: Vec<Witness>,
-    under_way: Option<(Before, Handling)>,
+    /// The state before the current step, and its subject.
+    before: Before,
+    handling: Handling,
+    /// True if an oracle has found a violation.
+    pub has_findings: bool,
     pub history: History,
     pub leaderships: Leaderships,
     pub politeness: Politeness,
@@ -76,6 +136,7 @@ pub struct Ghost {
 
 impl Ghost {
     /// The ghost state of a node.
+    #[inline]
     pub fn of(&self, node: NodeId) -> &Witness {
         &self.witnesses[node.index()]
     }
@@ -86,14 +147,11 @@ impl Ghost {
     }
 
     /// Passes an event to the oracles.
+    #[inline(always)]
     pub fn observe(&mut self, cluster: &Cluster<Replica>, event: Event<'_, Replica>) {
         match event {
             Event::Started { node } => self.started(cluster, node),
-            Event::Input { node, input } => {
-                let machine = cluster.machine(node);
-                let handling = self.witnesses[node.index()].lanes.take(machine, input);
-                self.under_way = Some((Before::of(machine), handling));
-            }
+            Event::Input { node, input } => self.input(cluster, node, input),
             Event::Stepped { node, effects } => self.stepped(cluster, node, effects),
             Event::Effect { node, effect } => self.effect(cluster, node, effect),
             Event::Crashed { node, .. } => self.crashed(cluster, node),
@@ -117,43 +175,46 @@ impl Ghost {
         witness.durability.reset();
         witness.shadow.started(machine, cluster.records(node));
         witness.ever_forgot_tail |= witness.shadow.forgot_tail;
+        witness.disk.started(&witness.shadow.log, cluster.records(node));
+        witness.epochs.reset(witness.disk.epoch());
+        witness.pulls.reset();
+        witness.fixes = Some(machine.config().effective_hardening());
+    }
+
+    fn input(&mut self, cluster: &Cluster<Replica>, node: NodeId, input: &Input<Replica>) {
+        let (machine, witness) = (cluster.machine(node), &mut self.witnesses[node.index()]);
+        witness.timers.input(input);
+        witness.replies.input(input);
+        self.handling = witness.lanes.take(machine, input);
+        self.before = Before::of(machine);
     }
 
     fn stepped(&mut self, cluster: &Cluster<Replica>, node: NodeId, effects: &[Effect<Replica>]) {
-        let (before, handling) = self.under_way.take().expect("a step begins with its input");
-        let machine = cluster.machine(node);
+        let (machine, before, handling) = (cluster.machine(node), self.before, self.handling);
+        let fixes = self.of(node).fixes.expect("a process starts before its first step");
         let step = Step {
             node,
             now: cluster.now(),
             clock: cluster.clock(node),
             wall: cluster.wall_clock(node),
+            fixes: &fixes,
             before: &before,
-            handling,
+            handling: &handling,
             machine,
             effects,
         };
-        if handling == Handling::Append && machine.tail() > before.tail {
+        if matches!(handling, Handling::Append(_)) && machine.tail() > before.tail {
             self.appended(&step);
         }
         let witness = &mut self.witnesses[node.index()];
-        if handling == Handling::Start {
-            witness.shadow.check_start(machine, &self.history);
-        }
         witness.lanes.check(machine, effects);
+        witness.timers.step(&step, witness.lanes.has_work());
+        witness.replies.step(&step);
         witness.emission.step(&step);
-        if handling != Handling::Nothing {
-            witness.roles.step(&step);
-            witness.strangers.step(&step);
-            let live = witness.gates.take(&step);
-            witness.knowledge.step(&step, live);
-            witness.shadow.step(&step, &self.history);
-            witness.shadow.check_checkpoints(&step);
-            witness.ages.step(&step);
-            witness.gates.step(&step, live, cluster.calm().is_some());
-            witness.answers.step(&step);
-            witness.tag.step(&step);
-            witness.durability.step(&step);
+        if !matches!(handling, Handling::Nothing) || step.changed() {
+            witness.handled(&step, &self.history, cluster.calm().is_some());
         }
+        self.has_findings |= witness.has_findings();
         if before.role != machine.role() || !machine.trace().transitions.is_empty() {
             self.follow_leadership(cluster, &step);
         }
@@ -196,15 +257,18 @@ impl Ghost {
         self.leaderships.begin(step.node, Stint { since: step.now, tail, longest_other });
     }
 
+    #[inline]
     fn effect(&mut self, cluster: &Cluster<Replica>, node: NodeId, effect: &Effect<Replica>) {
         let witness = &mut self.witnesses[node.index()];
         witness.durability.effect(node, effect);
+        self.has_findings |= !witness.durability.findings.is_empty();
         match effect {
             Effect::Send { message: Message::Heartbeat(heartbeat), .. }
                 if heartbeat.role == Role::Leader
                     && cluster.machine(node).config().hardening.epoch_order =>
             {
                 self.leaderships.announced(node, heartbeat.epoch);
+                self.has_findings |= self.leaderships.ambiguous.is_some();
             }
             Effect::Respond { response: Response::Appended { seq }, .. } => {
                 self.history.acknowledge(*seq, node);

@@ -4,7 +4,8 @@ use stormglass_replica::{
     CoordinatorError, ObserverEvent, Outcome, Role, Signal, TransitionAttempt, TransitionError,
 };
 
-use super::handling::Handling;
+use super::gates::Change;
+use super::handling::{Handling, Heard};
 use super::step::Step;
 use stormglass_simulator::Findings;
 
@@ -39,6 +40,8 @@ pub enum Rule {
     Matrix,
     /// A machine never attempts a refused transition on its own.
     OwnWish,
+    /// Only ticks, orders, placement, other leaders and some answers change the role.
+    Reason,
     /// The metrics count the transitions correctly.
     Counters,
     /// Each transition has its event for observers.
@@ -54,14 +57,36 @@ pub struct Roles {
 }
 
 impl Roles {
-    pub fn step(&mut self, step: &Step<'_>) {
-        let trace = step.machine.trace();
-        if trace.transitions.is_empty()
-            && trace.events.is_empty()
-            && step.before.role == step.machine.role()
-        {
-            return;
+    #[inline]
+    pub fn step(&mut self, step: &Step<'_>, change: Change) {
+        let (trace, before, now) = (step.machine.trace(), step.before.role, step.machine.role());
+        let wanted = match *step.handling {
+            Handling::Select if before == Role::Idle => Role::Replica,
+            _ if change == Change::Closed => Role::Idle,
+            // Other oracles check these.
+            Handling::Start
+            | Handling::Tick
+            | Handling::Transition(..)
+            | Handling::Shutdown
+            | Handling::ShutdownAtOnce => now,
+            Handling::Message(_, Heard::Heartbeat { role: Role::Leader, .. })
+                if before == Role::Leader =>
+            {
+                now
+            }
+            _ if change == Change::NoRoom => now,
+            _ => before,
+        };
+        self.findings.expect(Rule::Reason, now == wanted, || {
+            format!("node {} is {now:?} instead of {wanted:?} after {}", step.node, step.handling)
+        });
+        if !trace.transitions.is_empty() || !trace.events.is_empty() || before != now {
+            self.attempts(step);
         }
+    }
+
+    fn attempts(&mut self, step: &Step<'_>) {
+        let trace = step.machine.trace();
         let mut role = step.before.role;
         let (mut led, mut missed) = (0, 0);
         let mut told = trace.events.iter();

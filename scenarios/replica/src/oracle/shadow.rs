@@ -1,11 +1,11 @@
 //! A model of a node's log, with a digest of each entry. Entries never change, have been appended
 //! by some node, and are evicted from the front only.
 
-use std::collections::VecDeque;
-
 use stormglass_machine::Effect;
-use stormglass_replica::{Record, Replica, Storage, SyncAction};
+use stormglass_replica::{Record, Replica, Stamp, SyncAction};
 
+use super::entries::Entries;
+use super::handling::{Handling, Heard};
 use super::history::{History, digest};
 use super::step::Step;
 use crate::plan::entries_in_words;
@@ -28,8 +28,7 @@ pub enum Rule {
 /// The model of one node's log.
 #[derive(Clone, Debug, Default)]
 pub struct Shadow {
-    first: u64,
-    digests: VecDeque<u64>,
+    pub log: Entries,
     /// True if the process has started with an empty log that once had entries.
     pub forgot_tail: bool,
     /// True if a process has found a checkpoint on its disk.
@@ -38,48 +37,23 @@ pub struct Shadow {
 }
 
 impl Shadow {
-    fn tail(&self) -> u64 {
-        self.first + self.digests.len() as u64
-    }
-
     /// Rebuilds the model from the records on disk, when a process starts.
     pub fn started<'a>(&mut self, machine: &Replica, records: impl Iterator<Item = &'a Record>) {
-        self.digests.clear();
-        self.first = 0;
-        records.for_each(|record| self.read(record));
-        self.forgot_tail = false;
-        if self.digests.is_empty() && !machine.config().hardening.persisted_next_seq {
-            self.forgot_tail = self.first > 0;
-            self.first = 0;
+        self.log.clear(0, Stamp::default());
+        for record in records {
+            self.met_checkpoint |= matches!(record, Record::Image(_));
+            self.log.read(record);
         }
-    }
-
-    fn read(&mut self, record: &Record) {
-        match record {
-            Record::Append(entry) => {
-                if self.digests.is_empty() {
-                    self.first = entry.seq;
-                }
-                self.keep_below(entry.seq);
-                self.digests.push_back(digest(entry));
-            }
-            Record::Evict { before } => self.evict(*before),
-            Record::Skip { to, .. } => {
-                self.digests.clear();
-                self.first = *to;
-            }
-            Record::Truncate { to } => self.keep_below(*to),
-            Record::Epoch(_) | Record::Bootstrapped => {}
-            Record::Image(image) => {
-                self.met_checkpoint = true;
-                image.iter().for_each(|record| self.read(record));
-            }
+        self.forgot_tail = false;
+        if self.log.held.is_empty() && !machine.config().hardening.persisted_next_seq {
+            self.forgot_tail = self.log.first > 0;
+            self.log.clear(0, Stamp::default());
         }
     }
 
     /// Compares the recovered log with the model.
     pub fn check_start(&mut self, machine: &Replica, history: &History) {
-        let (first, tail) = (self.first, self.tail());
+        let (first, tail) = (self.log.first, self.log.tail());
         let log = machine.log();
         let same = log.next_seq() == tail && log.first_seq() == first;
         self.findings.expect(Rule::Recovered, same, || {
@@ -91,15 +65,15 @@ impl Shadow {
             )
         });
         self.compare(machine, history);
+        self.ends(machine);
     }
 
     /// Compares all entries held.
-    pub fn compare(&mut self, machine: &Replica, history: &History) {
+    fn compare(&mut self, machine: &Replica, history: &History) {
         let node = machine.config().node;
         for entry in machine.log().entries() {
             let digest = digest(entry);
-            let place = entry.seq.checked_sub(self.first).map(|offset| offset as usize);
-            let known = place.and_then(|place| self.digests.get(place)).copied();
+            let known = self.log.get(entry.seq).map(|held| held.digest);
             self.findings.expect(
                 Rule::Immutable,
                 known.is_none_or(|known| known == digest),
@@ -115,19 +89,18 @@ impl Shadow {
     pub fn step(&mut self, step: &Step<'_>, history: &History) {
         let log = step.machine.log();
         let (first, tail) = (log.first_seq(), log.next_seq());
-        if (first, tail) == (self.first, self.tail()) && step.machine.trace().sync.is_empty() {
+        if (first, tail) == (self.log.first, self.log.tail()) {
             return;
         }
         let mut cut = false;
         for action in &step.machine.trace().sync {
             match *action {
                 SyncAction::Skipped { tail_before, tail_after, .. } if tail_after > tail_before => {
-                    self.digests.clear();
-                    self.first = tail_after;
+                    self.log.clear(tail_after, base_of_skip(step));
                 }
                 SyncAction::Truncated { tail_after, .. } => {
                     cut = true;
-                    self.keep_below(tail_after);
+                    self.log.keep_below(tail_after);
                 }
                 _ => {}
             }
@@ -136,31 +109,27 @@ impl Shadow {
         self.findings.expect(Rule::Forward, forward, || {
             format!("node {} went from {} back to {tail}", step.node, step.before.tail)
         });
-        for entry in log.entries_from(self.tail()) {
+        for entry in log.entries_from(self.log.tail()) {
             self.findings.expect(Rule::Provenance, history.knows(entry), || {
                 format!("node {} holds {entry:?}, which was never appended", step.node)
             });
-            if self.digests.is_empty() {
-                self.first = entry.seq;
-            }
-            self.digests.push_back(digest(entry));
+            self.log.push(entry);
         }
-        self.evict(first);
+        self.log.evict(first);
         if log.is_empty() {
-            self.first = tail;
+            self.log.first = tail;
         }
-        self.ends(step);
+        self.ends(step.machine);
     }
 
     /// Compares the log in each checkpoint with the model, since it replaces all earlier records.
     pub fn check_checkpoints(&mut self, step: &Step<'_>) {
         for effect in step.effects {
             let Effect::Checkpoint(record) = effect else { continue };
-            let mut image = Shadow::default();
+            let mut image = Entries::default();
             image.read(record);
-            let (first, tail) = (self.first, self.tail());
-            let heap = step.machine.config().storage == Storage::Heap;
-            let same = heap || image.first == first && image.digests == self.digests;
+            let (first, tail) = (self.log.first, self.log.tail());
+            let same = !step.is_persistent() || image == self.log;
             self.findings.expect(Rule::Recovered, same, || {
                 let fault = if image.tail() < tail {
                     format!("ends {} before the tail of its log", tail - image.tail())
@@ -177,35 +146,38 @@ impl Shadow {
         }
     }
 
-    fn ends(&mut self, step: &Step<'_>) {
-        let log = step.machine.log();
+    /// Compares the ends of the log, and the sums that the other oracles rely on.
+    fn ends(&mut self, machine: &Replica) {
+        let (node, log) = (machine.config().node, machine.log());
         let (first, tail) = (log.first_seq(), log.next_seq());
-        let wanted = (self.first, self.tail());
+        let wanted = (self.log.first, self.log.tail());
         let contiguous = tail - first == log.len() as u64 && (first, tail) == wanted;
         self.findings.expect(Rule::Contiguous, contiguous, || {
-            format!(
-                "node {} holds {} entries of {first}..{tail}, not {wanted:?}",
-                step.node,
-                log.len()
-            )
+            format!("node {node} holds {} entries of {first}..{tail}, not {wanted:?}", log.len())
+        });
+        let bytes: u64 = self.log.held.iter().map(|held| held.bytes).sum();
+        self.findings.expect(Rule::Contiguous, log.live_bytes() == bytes, || {
+            format!("node {node} holds {bytes} bytes, but counts {}", log.live_bytes())
         });
         let last = log.entries().next_back().map(digest);
-        self.findings.expect(Rule::Immutable, last == self.digests.back().copied(), || {
-            format!("the last entry of node {} is not what it was", step.node)
+        let same = last == self.log.held.back().map(|held| held.digest);
+        self.findings.expect(Rule::Immutable, same, || {
+            format!("the last entry of node {node} is not what it was")
+        });
+        let stamps = (log.base(), log.last_stamp());
+        let wanted = (self.log.base, self.log.last_stamp());
+        self.findings.expect(Rule::Immutable, stamps == wanted, || {
+            format!("the log of node {node} runs between the stamps {stamps:?}, not {wanted:?}")
         });
     }
+}
 
-    fn keep_below(&mut self, seq: u64) {
-        let keep = seq.saturating_sub(self.first) as usize;
-        self.digests.truncate(keep);
-        if seq < self.first {
-            self.first = seq;
+/// The stamp that the leader has named for the entry before the target of a skip.
+fn base_of_skip(step: &Step<'_>) -> Stamp {
+    match *step.handling {
+        Handling::Message(_, Heard::Response { previous: base, .. } | Heard::Nack { base, .. }) => {
+            base
         }
-    }
-
-    fn evict(&mut self, before: u64) {
-        while self.first < before && self.digests.pop_front().is_some() {
-            self.first += 1;
-        }
+        _ => Stamp::default(),
     }
 }

@@ -1,27 +1,29 @@
 //! One step of one node, for the oracles: the state before, the subject of the step, the state
 //! after, and the effects.
 
+use std::time::Duration;
+
 use stormglass_machine::{Effect, NodeId, Time};
-use stormglass_replica::{Hardening, Metrics, Replica, Role, Stamp};
+use stormglass_replica::constants::SILENCE_INTERVALS;
+use stormglass_replica::{Config, Hardening, Metrics, Replica, Role, Stamp, Storage};
 
 use super::handling::Handling;
 
 /// The state of a node before a step.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub struct Before {
     pub role: Role,
     pub first: u64,
     pub tail: u64,
     pub live_bytes: u64,
     pub last: Stamp,
-    pub stamp: Stamp,
-    pub elected_at: u64,
     pub belief: Option<NodeId>,
     pub closed: bool,
     pub metrics: Metrics,
 }
 
 impl Before {
+    #[inline]
     pub fn of(machine: &Replica) -> Before {
         let log = machine.log();
         Before {
@@ -30,8 +32,6 @@ impl Before {
             tail: log.next_seq(),
             live_bytes: log.live_bytes(),
             last: log.last_stamp(),
-            stamp: machine.stamp(),
-            elected_at: machine.elected_at(),
             belief: machine.belief(),
             closed: machine.is_closed(),
             metrics: *machine.metrics(),
@@ -48,21 +48,41 @@ pub struct Step<'a> {
     /// The node's own clocks.
     pub clock: Time,
     pub wall: Time,
+    /// The hardening without the switch of a planted bug. Rules that such a bug would break before
+    /// its own property use this.
+    pub fixes: &'a Hardening,
     pub before: &'a Before,
-    pub handling: Handling,
+    pub handling: &'a Handling,
     pub machine: &'a Replica,
     pub effects: &'a [Effect<Replica>],
 }
 
 impl Step<'_> {
+    #[inline]
+    pub fn config(&self) -> &Config {
+        self.machine.config()
+    }
+
     /// The configured hardening, from which planted bugs may deviate.
-    pub fn intended(&self) -> Hardening {
-        self.machine.config().hardening
+    #[inline]
+    pub fn intended(&self) -> &Hardening {
+        &self.config().hardening
+    }
+
+    #[inline]
+    pub fn is_persistent(&self) -> bool {
+        self.config().storage == Storage::Persistent
+    }
+
+    /// The time without a heartbeat after which a peer is silent.
+    pub fn silence(&self) -> Duration {
+        self.config().heartbeat_interval.saturating_mul(SILENCE_INTERVALS)
     }
 
     /// The replica set in the node's configuration.
+    #[inline]
     pub fn members(&self) -> &[NodeId] {
-        &self.machine.config().replica_set
+        &self.config().replica_set
     }
 
     /// The members without the node itself.
@@ -70,12 +90,24 @@ impl Step<'_> {
         self.members().iter().copied().filter(|member| *member != self.node)
     }
 
-    pub fn is_peer(&self, node: NodeId) -> bool {
-        node != self.node && self.members().contains(&node)
-    }
-
     /// True if the role became Leader in this step.
+    #[inline]
     pub fn won(&self) -> bool {
         self.before.role != Role::Leader && self.machine.role() == Role::Leader
+    }
+
+    /// True if the beginning or the end of the log has moved.
+    #[inline]
+    pub fn changed_log(&self) -> bool {
+        let log = self.machine.log();
+        (log.first_seq(), log.next_seq()) != (self.before.first, self.before.tail)
+    }
+
+    /// True if the role, the belief or the log has changed.
+    #[inline]
+    pub fn changed(&self) -> bool {
+        self.before.role != self.machine.role()
+            || self.before.belief != self.machine.belief()
+            || self.changed_log()
     }
 }

@@ -1,6 +1,7 @@
-//! Messages of nodes outside the replica set have no effect.
+//! Messages of nodes outside the replica set, and of other channels, have no effect.
 
-use super::handling::Handling;
+use stormglass_machine::{Effect, NodeId, Time};
+
 use super::step::Step;
 use stormglass_simulator::Findings;
 
@@ -15,25 +16,15 @@ pub struct Strangers {
 }
 
 impl Strangers {
-    pub fn step(&mut self, step: &Step<'_>) {
-        let Handling::Message(from, _) = step.handling else { return };
-        if step.members().contains(&from) {
-            return;
-        }
+    /// Checks a step that handles a foreign message. `last_seen` is the time of the sender's last
+    /// heartbeat that counts.
+    pub fn step(&mut self, step: &Step<'_>, from: NodeId, last_seen: Option<Time>) {
         self.seen += 1;
-        let (before, machine) = (step.before, step.machine);
         // Such a step may only set the timer for the next item of the inbox.
-        let sends = step
-            .effects
-            .iter()
-            .any(|effect| !matches!(effect, stormglass_machine::Effect::SetTimer { .. }));
-        let same = before.role == machine.role()
-            && before.belief == machine.belief()
-            && before.tail == machine.tail()
-            && machine.tracker().peer(from).is_none()
-            && !sends;
-        self.findings.expect(Heeded, same, || {
-            format!("node {} heeds the stranger {from}: {:?}", step.node, step.handling)
+        let sends = step.effects.iter().any(|effect| !matches!(effect, Effect::SetTimer { .. }));
+        let seen = step.machine.tracker().peer(from).map(|peer| peer.last_seen);
+        self.findings.expect(Heeded, !step.changed() && !sends && seen == last_seen, || {
+            format!("node {} heeds a message of the stranger {from}", step.node)
         });
     }
 }

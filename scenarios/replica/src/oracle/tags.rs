@@ -3,6 +3,7 @@
 use stormglass_replica::{CoordinatorError, Role, TagCall};
 
 use super::handling::Handling;
+use super::heard::Knowledge;
 use super::step::Step;
 use stormglass_simulator::Findings;
 
@@ -10,6 +11,8 @@ use stormglass_simulator::Findings;
 pub enum Rule {
     /// The tag exists exactly while the node is not idle.
     Right,
+    /// The tag has a tail that never decreases, and that the node and, for a leader, a peer had.
+    Tail,
     /// The next tick repeats a failed call.
     Mended,
     /// Failed withdrawals are counted.
@@ -25,6 +28,12 @@ pub struct Tag {
     pub failed: bool,
     /// The last call of this process, and whether it succeeded.
     last_call: Option<(TagCall, bool)>,
+    /// The tail in the tag, after the successful calls.
+    announced: Option<u64>,
+    /// The tail for the next announcement.
+    tail: u64,
+    /// Number of calls that the operator has ordered to fail.
+    failures_left: u32,
     pub findings: Findings<Rule>,
 }
 
@@ -33,11 +42,14 @@ impl Tag {
     pub fn reset(&mut self) {
         self.failed = false;
         self.last_call = None;
+        (self.announced, self.tail, self.failures_left) = (None, 0, 0);
     }
 
-    pub fn step(&mut self, step: &Step<'_>) {
+    pub fn step(&mut self, step: &Step<'_>, known: &Knowledge) {
         let machine = step.machine;
         let trace = machine.trace();
+        self.advance(step, known);
+        self.follow_calls(step);
         if let Some(&(call, succeeded)) = trace.tag_calls.last() {
             self.last_call = Some((call, succeeded));
             self.failed = !succeeded;
@@ -48,12 +60,15 @@ impl Tag {
             Some(call) => format!("{}; before that, {}", calls_in_words(step), call_in_words(call)),
             None => calls_in_words(step),
         };
-        let announced = machine.tag().announced();
+        let announced = self.announced;
+        self.findings.expect(Rule::Right, machine.tag().announced() == announced, || {
+            format!("the sink of node {} lacks {}; {}", step.node, describe(announced), calls())
+        });
         let idle = machine.role() == Role::Idle;
         let closes = matches!(step.handling, Handling::Shutdown | Handling::ShutdownAtOnce);
         if closes {
             // Without hardening, a node that closes at once leaves its tag behind.
-            let turn = step.handling == Handling::Shutdown;
+            let turn = *step.handling == Handling::Shutdown;
             if !turn && !step.intended().orderly_shutdown {
                 self.failed = true;
             } else {
@@ -80,9 +95,9 @@ impl Tag {
                 calls()
             )
         });
-        if step.handling == Handling::Tick && step.intended().tag_refresh {
+        if matches!(step.handling, Handling::Tick) && step.intended().tag_refresh {
             let tried = trace.tag_calls.last().is_some_and(|(_, succeeded)| !succeeded);
-            let wanted = (!idle).then(|| machine.advertised_tail());
+            let wanted = (!idle).then_some(self.tail);
             self.findings.expect(Rule::Mended, tried || announced == wanted, || {
                 format!(
                     "node {} announces {} instead of {} after a tick; {}",
@@ -93,6 +108,48 @@ impl Tag {
                 )
             });
             self.failed = tried;
+        }
+    }
+
+    /// Checks the tail for the next announcement. The start and each tick must raise it.
+    fn advance(&mut self, step: &Step<'_>, known: &Knowledge) {
+        let (old, new) = (self.tail, step.machine.advertised_tail());
+        if new == old && !matches!(step.handling, Handling::Start | Handling::Tick) {
+            return;
+        }
+        let replicated = known.highest_tail().filter(|_| step.before.role == Role::Leader);
+        let wanted = old.max(step.machine.tail().min(replicated.unwrap_or(u64::MAX)));
+        self.findings.expect(Rule::Tail, new == wanted, || {
+            let (node, role) = (step.node, step.before.role);
+            format!("node {node} advertises the tail {new} instead of {wanted} as {role:?}")
+        });
+        self.tail = new;
+    }
+
+    /// Passes the calls to a model of the sink.
+    fn follow_calls(&mut self, step: &Step<'_>) {
+        if let Handling::FailTagCalls(calls) = *step.handling {
+            self.failures_left = calls;
+        }
+        for &(call, succeeded) in &step.machine.trace().tag_calls {
+            let tag = match call {
+                TagCall::Announce { tail } => Some(tail),
+                TagCall::Withdraw => None,
+            };
+            let wanted = (tag.map(|_| self.tail), self.failures_left == 0);
+            self.findings.expect(Rule::Tail, (tag, succeeded) == wanted, || {
+                format!(
+                    "node {} advertises the tail {}, and {} calls must fail; {}",
+                    step.node,
+                    self.tail,
+                    self.failures_left,
+                    calls_in_words(step)
+                )
+            });
+            self.failures_left = self.failures_left.saturating_sub(1);
+            if succeeded {
+                self.announced = tag;
+            }
         }
     }
 

@@ -1,0 +1,191 @@
+//! A model of a node's disk, from the records that it writes. The disk follows the log, flushes
+//! precede the messages and responses that depend on them, and checkpoints lose nothing.
+
+use stormglass_machine::Effect;
+use stormglass_replica::{FsyncPolicy, Message, Record, Response, Role, Stamp};
+use stormglass_simulator::Findings;
+
+use super::entries::Entries;
+use super::handling::Handling;
+use super::step::Step;
+
+/// A checkpoint takes this many records besides its entries. A node may count them as obsolete.
+const CHECKPOINT_OVERHEAD: usize = 4;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Rule {
+    /// A restart would recover the log, the epoch and the bootstrap.
+    Complete,
+    /// Flushes are as configured, and precede all that depends on them.
+    Flushed,
+    /// A checkpoint replaces the records exactly when too many are obsolete.
+    Compact,
+}
+
+/// The state that a restart recovers, besides the entries.
+#[derive(Clone, Copy, Debug, Default)]
+struct Marks {
+    epoch: u64,
+    bootstrapped: bool,
+}
+
+/// The disk of one node.
+#[derive(Clone, Debug, Default)]
+pub struct Disk {
+    log: Entries,
+    written: Marks,
+    flushed: Marks,
+    flushed_tail: u64,
+    /// Number of records. Of a checkpoint only the entries count.
+    records: usize,
+    pub findings: Findings<Rule>,
+}
+
+impl Disk {
+    /// Reads the records of a process that starts with this log.
+    pub fn started<'a>(&mut self, log: &Entries, records: impl Iterator<Item = &'a Record>) {
+        self.log.clone_from(log);
+        (self.written, self.records) = (Marks::default(), 0);
+        records.for_each(|record| self.count(record));
+        (self.flushed, self.flushed_tail) = (self.written, log.tail());
+    }
+
+    /// The highest epoch in the records.
+    pub fn epoch(&self) -> u64 {
+        self.written.epoch
+    }
+
+    fn count(&mut self, record: &Record) {
+        match record {
+            Record::Append(entry) => self.written.epoch = self.written.epoch.max(entry.stamp.epoch),
+            Record::Epoch(epoch) => self.written.epoch = self.written.epoch.max(*epoch),
+            Record::Bootstrapped => self.written.bootstrapped = true,
+            Record::Image(image) => {
+                image.iter().for_each(|record| self.count(record));
+                self.records =
+                    image.iter().filter(|record| matches!(record, Record::Append(_))).count();
+                return;
+            }
+            Record::Evict { .. } | Record::Skip { .. } | Record::Truncate { .. } => {}
+        }
+        self.records += 1;
+    }
+
+    /// Follows a step. `log` is the node's log after it, and `epoch` that of its latest leadership.
+    pub fn step(&mut self, step: &Step<'_>, log: &Entries, epoch: u64) {
+        let bootstraps = matches!(step.handling, Handling::Start) && self.bootstraps(step);
+        let mut changed = step.changed_log();
+        for effect in step.effects {
+            match effect {
+                Effect::Write(record) => {
+                    self.log.read(record);
+                    self.count(record);
+                    changed = true;
+                }
+                Effect::Checkpoint(record) => self.checkpoint(step, record, epoch),
+                Effect::Flush => self.flush(step),
+                Effect::Send { message: Message::Heartbeat(heartbeat), .. }
+                    if heartbeat.role == Role::Leader =>
+                {
+                    self.leads(step, epoch, bootstraps);
+                }
+                Effect::Respond { response: Response::Appended { seq }, .. } => {
+                    self.acknowledges(step, *seq);
+                }
+                _ => {}
+            }
+        }
+        if step.won() {
+            self.leads(step, epoch, bootstraps);
+        }
+        if changed {
+            self.compare(step, log);
+        }
+        let durable = if step.is_persistent() { self.flushed_tail } else { log.tail() };
+        let claimed = step.machine.durable_tail();
+        self.findings.expect(Rule::Flushed, !changed || claimed == durable, || {
+            format!("node {} reports the durable tail {claimed} instead of {durable}", step.node)
+        });
+    }
+
+    /// True if the node must make itself the first leader at this start.
+    fn bootstraps(&mut self, step: &Step<'_>) -> bool {
+        let wanted = step.config().bootstrap && !self.written.bootstrapped;
+        let role = if wanted { Role::Leader } else { Role::Idle };
+        self.findings.expect(Rule::Complete, step.machine.role() == role, || {
+            format!("node {} starts as {:?} instead of {role:?}", step.node, step.machine.role())
+        });
+        wanted
+    }
+
+    fn flush(&mut self, step: &Step<'_>) {
+        (self.flushed, self.flushed_tail) = (self.written, self.log.tail());
+        let forbidden = matches!(step.handling, Handling::Append(_))
+            && step.config().fsync == FsyncPolicy::Never
+            && !step.effects.iter().any(|effect| matches!(effect, Effect::Checkpoint(_)));
+        self.findings.expect(Rule::Flushed, !forbidden, || {
+            format!("node {} flushes an append, but its policy is Never", step.node)
+        });
+    }
+
+    fn leads(&mut self, step: &Step<'_>, epoch: u64, bootstraps: bool) {
+        let durable = self.flushed.epoch >= epoch && (self.flushed.bootstrapped || !bootstraps);
+        self.findings.expect(Rule::Flushed, durable, || {
+            format!("node {} leads before its epoch {epoch} or its bootstrap is durable", step.node)
+        });
+    }
+
+    fn acknowledges(&mut self, step: &Step<'_>, seq: u64) {
+        let promised = step.is_persistent() && step.config().fsync == FsyncPolicy::EveryAppend;
+        self.findings.expect(Rule::Flushed, !promised || seq < self.flushed_tail, || {
+            format!("node {} acknowledges entry {seq} before it is durable", step.node)
+        });
+    }
+
+    fn checkpoint(&mut self, step: &Step<'_>, record: &Record, epoch: u64) {
+        let (obsolete, limit) = self.obsolete(step);
+        self.findings.expect(Rule::Compact, obsolete + CHECKPOINT_OVERHEAD > limit, || {
+            format!(
+                "node {} writes a checkpoint for {obsolete} obsolete records; the limit is {limit}",
+                step.node
+            )
+        });
+        let old = std::mem::take(&mut self.written);
+        self.log.clear(0, Stamp::default());
+        self.log.read(record);
+        self.count(record);
+        let new = self.written;
+        let kept = new.epoch >= epoch && new.bootstrapped == old.bootstrapped;
+        self.findings.expect(Rule::Complete, kept, || {
+            format!("a checkpoint of node {} replaces {old:?} by {new:?}", step.node)
+        });
+    }
+
+    /// Number of obsolete records, and its limit.
+    fn obsolete(&self, step: &Step<'_>) -> (usize, usize) {
+        let held = self.log.held.len();
+        (self.records.saturating_sub(held), held.max(step.config().checkpoint_threshold))
+    }
+
+    fn compare(&mut self, step: &Step<'_>, log: &Entries) {
+        let same = match step.is_persistent() {
+            true => self.log == *log,
+            false => self.log.tail() == 0,
+        };
+        self.findings.expect(Rule::Complete, same, || {
+            format!(
+                "node {} (storage {:?}) holds {} after {:?}, and its records have {} after {:?}",
+                step.node,
+                step.config().storage,
+                log.describe(),
+                log.base,
+                self.log.describe(),
+                self.log.base
+            )
+        });
+        let (obsolete, limit) = self.obsolete(step);
+        self.findings.expect(Rule::Compact, obsolete <= limit, || {
+            format!("node {} keeps {obsolete} obsolete records; the limit is {limit}", step.node)
+        });
+    }
+}
