@@ -71,7 +71,7 @@ pub fn knobs() -> Vec<Knob> {
         Knob::one_of("first class", 0, [1, 2]),
         Knob::one_of("first reaction to pressure", 0, [1]),
         Knob::one_of("checkpoint threshold", 2, [0, 1, 8, 1_024]),
-        Knob::one_of("segment bytes", 400, [60, 16, 0]),
+        Knob::one_of("segment bytes", 70, [400, 16, 0]),
         Knob::one_of("retained entries", 4, [OFF, 1, 0]),
         Knob::one_of("retained bytes", 40, [OFF, 12, 0]),
         Knob::one_of("retained intervals", 20, [OFF, 2, 0]),
@@ -106,7 +106,7 @@ pub fn tune(config: Config, count: u32, knob: impl Fn(&str) -> u64) -> Config {
     Config {
         channel: ChannelId(if is_last { knob("channel of the last node") } else { 7 }),
         heartbeat_interval: interval,
-        tick_phase: percent(interval * config.node.0 / count, knob("tick phase percent")),
+        tick_phase: percent(config.tick_phase, knob("tick phase percent")),
         storage: [Storage::Persistent, Storage::Persistent, Storage::Heap]
             [turn("first storage", 3)],
         fsync: [FsyncPolicy::EveryAppend, FsyncPolicy::Never][turn("first fsync policy", 2)],
@@ -171,12 +171,15 @@ pub fn corrupt(message: &Message, value: u64) -> Option<Message> {
     match &mut message {
         Message::Heartbeat(heartbeat) => heartbeat.tail += 1,
         Message::SyncRequest(request) => request.channel.0 += 1,
-        Message::SyncResponse(response) => match value % 3 {
+        Message::SyncResponse(response) => match value % 4 {
             0 => response.entries.clear(),
             1 => response.first_seq += 1,
+            2 => response.previous.leader = NodeId(u32::MAX),
             _ => response.entries.extend(response.entries.first().cloned()),
         },
-        Message::SyncNack(nack) => nack.code = NackCode::ChannelClosed,
+        Message::SyncNack(nack) => {
+            nack.code = [NackCode::ChannelClosed, NackCode::PrefixMismatch][value as usize % 2];
+        }
     }
     Some(message)
 }

@@ -98,6 +98,10 @@ impl Answers {
                 step.node
             )
         });
+        let (bucket, debt) = (step.machine.budget(), self.budget.debt());
+        self.findings.expect(Rule::Budget, bucket.balances() && bucket.debt() == debt, || {
+            format!("node {} has a debt of {debt} bytes, but its budget is {bucket:?}", step.node)
+        });
     }
 
     /// Steps without a request must not send answers.

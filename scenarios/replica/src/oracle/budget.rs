@@ -11,6 +11,7 @@ pub struct Budget {
     rate: u128,
     background: u128,
     level: u128,
+    debt: u128,
     at: Time,
     background_at: Time,
     /// True if costs beyond the limit of their class are admitted when the budget is full.
@@ -25,12 +26,17 @@ impl Budget {
         let background = rate * NANOS / 1_000_000 * u128::from(config.background_per_million);
         let level = rate * NANOS;
         let oversized = config.hardening.oversized_grants;
-        Budget { rate, background, level, at, background_at: at, oversized }
+        Budget { rate, background, level, debt: 0, at, background_at: at, oversized }
     }
 
     /// Whole bytes that are left.
     pub fn bytes(&self) -> u64 {
         (self.level / NANOS) as u64
+    }
+
+    /// Whole bytes that class Realtime has taken from an empty budget.
+    pub fn debt(&self) -> u64 {
+        (self.debt / NANOS) as u64
     }
 
     /// Describes the budget with `available` bytes left, and the limit of a class.
@@ -68,6 +74,9 @@ impl Budget {
             BandwidthClass::Realtime => cost <= full / 2 || has_turn(full / 2),
         };
         if admitted {
+            if class == BandwidthClass::Realtime {
+                self.debt += cost.saturating_sub(self.level);
+            }
             self.level = self.level.saturating_sub(cost);
             if class == BandwidthClass::Background {
                 self.background_at = now;

@@ -78,8 +78,7 @@ impl Disk {
         for effect in step.effects {
             match effect {
                 Effect::Write(record) => {
-                    self.log.read(record);
-                    self.count(record);
+                    self.write(step, record);
                     changed = true;
                 }
                 Effect::Checkpoint(record) => self.checkpoint(step, record, epoch),
@@ -116,6 +115,15 @@ impl Disk {
             format!("node {} starts as {:?} instead of {role:?}", step.node, step.machine.role())
         });
         wanted
+    }
+
+    fn write(&mut self, step: &Step<'_>, record: &Record) {
+        let is_mark = matches!(record, Record::Epoch(_) | Record::Bootstrapped);
+        self.findings.expect(Rule::Complete, step.is_persistent() || is_mark, || {
+            format!("node {} has its log on the heap, and writes {record:?}", step.node)
+        });
+        self.log.read(record);
+        self.count(record);
     }
 
     fn flush(&mut self, step: &Step<'_>) {

@@ -315,6 +315,11 @@ impl Gates {
             };
             if self.tokens.len() >= REQUEST_REGISTRY_CAPACITY {
                 self.tokens.retain(|token| token.is_live(step.clock));
+                let oldest = step.machine.outstanding().tokens().first();
+                let age = oldest.map(|token| step.clock.since(token.asked_at)).unwrap_or_default();
+                self.findings.expect(Rule::Bound, age < REQUEST_LIFETIME, || {
+                    format!("the full registry of node {} keeps a request for {age:?}", step.node)
+                });
                 if step.intended().registry_bound && self.tokens.len() >= REQUEST_REGISTRY_CAPACITY
                 {
                     self.tokens.remove(0);

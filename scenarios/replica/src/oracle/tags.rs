@@ -13,7 +13,7 @@ pub enum Rule {
     Right,
     /// The tag has a tail that never decreases, and that the node and, for a leader, a peer had.
     Tail,
-    /// The next tick repeats a failed call.
+    /// The next tick repeats a failed call, and makes no needless one.
     Mended,
     /// Failed withdrawals are counted.
     Counted,
@@ -71,6 +71,9 @@ impl Tag {
             let turn = *step.handling == Handling::Shutdown;
             if !turn && !step.intended().orderly_shutdown {
                 self.failed = true;
+                self.findings.expect(Rule::Closed, trace.tag_calls.is_empty(), || {
+                    format!("node {} closes without the fix, but {}", step.node, calls())
+                });
             } else {
                 let gone = idle && (announced.is_none() || self.failed);
                 self.findings.expect(Rule::Closed, gone && machine.is_closed(), || {
@@ -131,7 +134,8 @@ impl Tag {
         if let Handling::FailTagCalls(calls) = *step.handling {
             self.failures_left = calls;
         }
-        for &(call, succeeded) in &step.machine.trace().tag_calls {
+        let trace = step.machine.trace();
+        for &(call, succeeded) in &trace.tag_calls {
             let tag = match call {
                 TagCall::Announce { tail } => Some(tail),
                 TagCall::Withdraw => None,
@@ -145,6 +149,10 @@ impl Tag {
                     self.failures_left,
                     calls_in_words(step)
                 )
+            });
+            let refreshes = step.intended().tag_refresh && tag != self.announced;
+            self.findings.expect(Rule::Mended, refreshes || !trace.transitions.is_empty(), || {
+                format!("node {} needs no tag call, but {}", step.node, calls_in_words(step))
             });
             self.failures_left = self.failures_left.saturating_sub(1);
             if succeeded {
