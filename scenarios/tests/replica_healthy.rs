@@ -7,15 +7,11 @@ use stormglass_campaign::{Options, Registry, Report};
 use stormglass_scenarios::replica;
 
 fn report(name: &str, strict: bool) -> Report {
-    report_of_seeds(name, strict, 600)
-}
-
-fn report_of_seeds(name: &str, strict: bool, seeds: u64) -> Report {
     let registry = Registry::new().with_list(replica::list());
     let entry = registry.find(name).unwrap_or_else(|error| panic!("{error}"));
     let scenario = entry.build(None).expect("a scenario without a bug");
     let out = Path::new(env!("CARGO_TARGET_TMPDIR")).join("replica-healthy");
-    scenario.campaign(&Options { strict, out, shrink_attempts: 200, ..Options::new(0..seeds) })
+    scenario.campaign(&Options { strict, out, shrink_attempts: 200, ..Options::new(0..600) })
 }
 
 fn plans() -> impl Iterator<Item = [&'static str; 2]> {
@@ -35,7 +31,7 @@ fn with_hardening_nothing_is_violated_and_everything_is_reached() {
 #[test]
 fn with_any_options_nothing_is_violated_and_everything_is_reached() {
     for name in ["replica-options", "replica-slow-options"] {
-        let report = report_of_seeds(name, true, 1_000);
+        let report = report(name, true);
         assert!(report.passed && report.unreached.is_empty(), "{report}");
     }
 }

@@ -201,8 +201,8 @@ fn sometimes() -> Vec<Property<Replication>> {
         Property::sometimes("a request is refused for lack of budget", |world, node| {
             world.ghost().of(node).answers.refused_for_budget > 0
         }),
-        Property::sometimes("a replica pauses its requests", |world, node| {
-            world.ghost().of(node).pulls.paused > 0
+        Property::sometimes("a leader advertises entries and sends none", |world, node| {
+            world.ghost().of(node).pulls.useless > 0
         }),
     ]
 }

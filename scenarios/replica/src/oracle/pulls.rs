@@ -29,8 +29,8 @@ struct Strikes {
 pub struct Pulls {
     /// By the index of the leader.
     strikes: Vec<Strikes>,
-    /// Number of requests that a pause has suppressed.
-    pub paused: u64,
+    /// Number of useless responses.
+    pub useless: u64,
     pub findings: Findings<Misasked>,
 }
 
@@ -57,10 +57,10 @@ impl Pulls {
         }
         let follows = step.before.role == Role::Replica && step.machine.role() == Role::Replica;
         let is_due = follows && (ticks || change == Change::Truncated);
-        let mut wanted = leader.filter(|leader| is_due && lags(step, *leader, known, log));
-        if wanted.take_if(|leader| self.pauses(*leader, step.clock)).is_some() {
-            self.paused += 1;
-        }
+        let wanted = is_due
+            && leader.is_some_and(|leader| {
+                lags(step, leader, known, log) && !self.pauses(leader, step.clock)
+            });
         let mut sent = 0;
         for effect in step.effects {
             if let Effect::Send { message: Message::SyncRequest(request), .. } = effect {
@@ -68,7 +68,7 @@ impl Pulls {
                 self.content(step, request, log);
             }
         }
-        let wanted = u32::from(wanted.is_some());
+        let wanted = u32::from(wanted);
         self.findings.expect(Misasked, sent == wanted, || {
             let (node, handling) = (step.node, step.handling);
             format!("node {node} sends {sent} requests instead of {wanted} after {handling}")
@@ -96,6 +96,7 @@ impl Pulls {
         if !useless {
             return;
         }
+        self.useless += 1;
         self.strikes.resize(self.strikes.len().max(leader.index() + 1), Strikes::default());
         let strikes = &mut self.strikes[leader.index()];
         strikes.count += 1;

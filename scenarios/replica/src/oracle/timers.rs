@@ -87,7 +87,7 @@ impl Timers {
         });
         self.findings.expect(Rule::Tick, right, || {
             format!(
-                "node {} sets its tick to {after:?} at {}; ticks are due every {interval:?} from {}",
+                "node {} sets its tick to {after:?} at {}; one is due every {interval:?} from {}",
                 step.node, step.clock, self.first_tick
             )
         });
