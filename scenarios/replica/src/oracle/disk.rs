@@ -74,7 +74,7 @@ impl Disk {
     /// Follows a step. `log` is the node's log after it, and `epoch` that of its latest leadership.
     pub fn step(&mut self, step: &Step<'_>, log: &Entries, epoch: u64) {
         let bootstraps = matches!(step.handling, Handling::Start) && self.bootstraps(step);
-        let mut changed = step.changed_log();
+        let mut changed = step.changed_log() || matches!(step.handling, Handling::Start);
         for effect in step.effects {
             match effect {
                 Effect::Write(record) => {
@@ -82,7 +82,9 @@ impl Disk {
                     changed = true;
                 }
                 Effect::Checkpoint(record) => self.checkpoint(step, record, epoch),
-                Effect::Flush => self.flush(step),
+                Effect::Flush => {
+                    (self.flushed, self.flushed_tail) = (self.written, self.log.tail())
+                }
                 Effect::Send { message: Message::Heartbeat(heartbeat), .. }
                     if heartbeat.role == Role::Leader =>
                 {
@@ -99,12 +101,8 @@ impl Disk {
         }
         if changed {
             self.compare(step, log);
+            self.durable_tail(step);
         }
-        let durable = if step.is_persistent() { self.flushed_tail } else { log.tail() };
-        let claimed = step.machine.durable_tail();
-        self.findings.expect(Rule::Flushed, !changed || claimed == durable, || {
-            format!("node {} reports the durable tail {claimed} instead of {durable}", step.node)
-        });
     }
 
     /// True if the node must make itself the first leader at this start.
@@ -126,16 +124,6 @@ impl Disk {
         self.count(record);
     }
 
-    fn flush(&mut self, step: &Step<'_>) {
-        (self.flushed, self.flushed_tail) = (self.written, self.log.tail());
-        let forbidden = matches!(step.handling, Handling::Append(_))
-            && step.config().fsync == FsyncPolicy::Never
-            && !step.effects.iter().any(|effect| matches!(effect, Effect::Checkpoint(_)));
-        self.findings.expect(Rule::Flushed, !forbidden, || {
-            format!("node {} flushes an append, but its policy is Never", step.node)
-        });
-    }
-
     fn leads(&mut self, step: &Step<'_>, epoch: u64, bootstraps: bool) {
         let durable = self.flushed.epoch >= epoch && (self.flushed.bootstrapped || !bootstraps);
         self.findings.expect(Rule::Flushed, durable, || {
@@ -145,8 +133,12 @@ impl Disk {
 
     fn acknowledges(&mut self, step: &Step<'_>, seq: u64) {
         let promised = step.is_persistent() && step.config().fsync == FsyncPolicy::EveryAppend;
-        self.findings.expect(Rule::Flushed, !promised || seq < self.flushed_tail, || {
-            format!("node {} acknowledges entry {seq} before it is durable", step.node)
+        self.findings.expect(Rule::Flushed, promised == (seq < self.flushed_tail), || {
+            let moment = if promised { "before" } else { "only after" };
+            let (node, policy) = (step.node, step.config().fsync);
+            format!(
+                "node {node} acknowledges entry {seq} {moment} a flush; its policy is {policy:?}"
+            )
         });
     }
 
@@ -167,6 +159,24 @@ impl Disk {
         self.findings.expect(Rule::Complete, kept, || {
             format!("a checkpoint of node {} replaces {old:?} by {new:?}", step.node)
         });
+    }
+
+    /// A node reports no more than is durable, and all of it after a start or a checkpoint.
+    fn durable_tail(&mut self, step: &Step<'_>) {
+        let durable = if step.is_persistent() { self.flushed_tail } else { step.machine.tail() };
+        let claimed = step.machine.durable_tail();
+        let is_exact = matches!(step.handling, Handling::Start)
+            || step.effects.iter().any(|effect| matches!(effect, Effect::Checkpoint(_)));
+        self.findings.expect(
+            Rule::Flushed,
+            claimed == durable || claimed < durable && !is_exact,
+            || {
+                format!(
+                    "node {} reports the durable tail {claimed} instead of {durable}",
+                    step.node
+                )
+            },
+        );
     }
 
     /// Number of obsolete records, and its limit.
