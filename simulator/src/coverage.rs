@@ -183,7 +183,7 @@ impl Coverage {
 /// The first place of a cell in the table, to which the mask must still be applied.
 #[inline]
 fn place(state: &str, before: KindId, kind: &str) -> usize {
-    let [state, kind] = [state, kind].map(|text| text.as_ptr().addr());
+    let (state, kind) = (state.as_ptr().addr(), kind.as_ptr().addr());
     (state >> 1).wrapping_add(before as usize).wrapping_mul(31) ^ kind
 }
 

@@ -33,6 +33,10 @@
 //! # Not provided
 //!
 //! There is no quorum, no commit index and no lease: the tail in a heartbeat acknowledges nothing.
+//!
+//! There is no fairness among replicas, even with all hardening. One without room for a response asks
+//! at each tick, and can use up the leader's budget. An inbox with less room than two messages for each
+//! peer can drop the same message at each tick.
 
 #![no_std]
 #![forbid(unsafe_code)]

@@ -76,7 +76,7 @@ pub struct Replication {
     storm: Duration,
     latency: Duration,
     /// True if every option is a knob.
-    varies_options: bool,
+    pub(crate) varies_options: bool,
 }
 
 impl Replication {

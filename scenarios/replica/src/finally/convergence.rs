@@ -122,9 +122,11 @@ fn waits(world: &World<'_, Replication>, node: NodeId, leader: NodeId) -> bool {
     world.ghost().of(node).pulls.pauses(leader, world.clock(node))
 }
 
-/// True if this node is refused for lack of budget while one without room asks at each tick.
+/// True if this node is refused for lack of budget while one without room asks at each tick. The machine
+/// allows that, and only plans that vary all options have so little of both.
 fn starves(world: &World<'_, Replication>, node: NodeId) -> bool {
-    world.ghost().of(node).gates.throttled
+    world.scenario().varies_options
+        && world.ghost().of(node).gates.throttled
         && participants(world).any(|(other, _)| is_pressed(world, other))
 }
 
