@@ -102,7 +102,7 @@ pub enum Response<E> {
         /// The outcome.
         outcome: Outcome<E>,
     },
-    /// The queue is full. The input was not consumed, and will not be.
+    /// The queue or the table of sessions is full. The input was not consumed, and will not be.
     Busy,
     /// The client has sent later inputs since.
     Stale,

@@ -19,7 +19,7 @@ impl<W: Workflow> Worker<W> {
         env: &mut EnvOf<'_, W>,
     ) {
         if let Some(session) = request.session {
-            if let Some(response) = self.earlier_response(session) {
+            if let Some(response) = self.immediate_response(session) {
                 return env.respond(id, response);
             }
             if let Some(pending) = self.pending_request(session) {
@@ -28,10 +28,7 @@ impl<W: Workflow> Worker<W> {
                 return;
             }
         }
-        let is_new = |session: Session| !self.sessions.contains_key(&session.client);
-        let has_no_session =
-            self.sessions.len() >= self.config.sessions && request.session.is_some_and(is_new);
-        if has_no_session || self.is_full() {
+        if self.is_full() {
             return env.respond(id, Response::Busy);
         }
         self.inbox.push_back((id, request));
@@ -43,9 +40,11 @@ impl<W: Workflow> Worker<W> {
         self.inbox.len() >= self.config.queue
     }
 
-    /// The response to an input that was consumed before.
-    fn earlier_response(&self, session: Session) -> Option<Response<W::TransitionError>> {
-        let Last { sequence, number, outcome } = self.sessions.get(&session.client)?;
+    /// The response to an input that was consumed before, or for whose client there is no room.
+    fn immediate_response(&self, session: Session) -> Option<Response<W::TransitionError>> {
+        let Some(Last { sequence, number, outcome }) = self.sessions.get(&session.client) else {
+            return (self.sessions.len() >= self.config.sessions).then_some(Response::Busy);
+        };
         match session.sequence.cmp(sequence) {
             Ordering::Less => Some(Response::Stale),
             Ordering::Equal => {
@@ -87,8 +86,8 @@ impl<W: Workflow> Worker<W> {
             return Some(Job::Completion { id, result });
         }
         while let Some((id, request)) = self.inbox.pop_front() {
-            // The client may have sent later inputs meanwhile.
-            match request.session.and_then(|session| self.earlier_response(session)) {
+            // Meanwhile the client may have sent later inputs, or others have taken all sessions.
+            match request.session.and_then(|session| self.immediate_response(session)) {
                 Some(response) => env.respond(id, response),
                 None => return Some(Job::Request { id, request }),
             }
