@@ -8,7 +8,7 @@ use stormglass_scenarios::faction;
 #[test]
 fn nothing_is_violated_and_everything_is_reached() {
     let registry = Registry::new().with_list(faction::list());
-    assert_eq!(registry.entries().len(), 3);
+    assert_eq!(registry.entries().len(), 4);
     for entry in registry.entries() {
         let scenario = entry.build(None).expect("a scenario without a bug");
         let out = Path::new(env!("CARGO_TARGET_TMPDIR")).join("faction-healthy");

@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use stormglass_campaign::{Entry, Registry};
 use stormglass_machine::{Dice, Machine, NodeId};
 use stormglass_scenarios::fabric::{self, Gossip};
-use stormglass_scenarios::faction::{Bootstrap, Churn, Deadline};
+use stormglass_scenarios::faction::{Bootstrap, Churn, Deadline, Options};
 use stormglass_scenarios::raft::{Many, Replicated};
 use stormglass_scenarios::replica::{Mode, Replication};
 use stormglass_scenarios::{raft, replica};
@@ -219,6 +219,9 @@ fn with_changed(registry: Registry, entry: &Entry, change: Change) -> Registry {
         }),
         Deadline::NAME => registry.with_planted(name, about, bugs, move |bug| {
             variant(Deadline { planted: bug.map(of_faction) }, change)
+        }),
+        Options::NAME => registry.with_planted(name, about, bugs, move |bug| {
+            variant(Options { planted: bug.map(of_faction) }, change)
         }),
         Gossip::NAME => registry.with_planted(name, about, bugs, move |bug| {
             variant(Gossip::new(bug.map(of_fabric)), change)

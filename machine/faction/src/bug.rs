@@ -61,4 +61,8 @@ stormglass_machine::bugs! {
         "At its start a node takes for granted that all members take part."
     RetryAfterConclusion "retry-after-conclusion"
         "A node that has concluded keeps asking for readiness."
+    AnswersStrangers "answers-strangers"
+        "A node answers a peer that is not a member."
+    NoBackoff "no-backoff"
+        "The time between two retries never grows."
 }

@@ -130,6 +130,13 @@ impl FactionNode {
         message: Message,
         env: &mut Env<'_, Self>,
     ) {
+        if self.has(Bug::AnswersStrangers) {
+            self.without_bugs(|node| node.on_message(from, message, env));
+            if message.asks() && !self.others.contains(&from) {
+                self.answer(from, env);
+            }
+            return;
+        }
         let misread = match message {
             Message::Participation { .. } if self.has(Bug::AnswersAnswered) => {
                 Message::Participation { asks: true }
@@ -200,9 +207,9 @@ impl FactionNode {
     }
 
     pub(crate) fn flawed_set_retry(&mut self, env: &mut Env<'_, Self>) {
-        let doubled = self.retry_after.saturating_mul(2);
+        let next = self.retry_after.saturating_mul(if self.has(Bug::NoBackoff) { 1 } else { 2 });
         self.without_bugs(|node| node.set_retry(env));
-        self.retry_after = doubled;
+        self.retry_after = next;
     }
 
     pub(crate) fn flawed_restore(&mut self, record: Record) {

@@ -1,12 +1,14 @@
-use stormglass_faction::{Command, FactionNode, Message, PeerState, Request, Timer};
-use stormglass_machine::{Input, Kind as _, NodeId};
-use stormglass_simulator::{Cluster, Event, Scenario};
+use stormglass_faction::{Command, Config, FactionNode, Message, PeerState, Request, Timer};
+use stormglass_machine::{Effect, Input, Kind as _, NodeId};
+use stormglass_simulator::{Cluster, Event, Scenario, Violation};
 
 use super::oracle::cells::Cells;
 use super::oracle::conclusion::Conclusions;
+use super::oracle::messages;
 use super::oracle::promise::Promises;
 use super::oracle::table::Table;
 use super::oracle::talk::Talk;
+use super::oracle::timers::Timers;
 use super::standing::Standing;
 
 /// Upper bound of the cluster size in these scenarios.
@@ -32,6 +34,11 @@ pub struct Ghost {
     pub talk: Talk,
     /// The cells of the transition table that were visited.
     pub cells: Cells,
+    timers: [Timers; MOST_NODES],
+    /// The first wrong or missing message.
+    pub(crate) messages: Option<Violation>,
+    /// The first wrong or missing timer.
+    pub(crate) timing: Option<Violation>,
 }
 
 /// The last input of a node, and its state before.
@@ -43,8 +50,12 @@ pub struct Step {
     pub is_start: bool,
     /// The timer that fired, if the input was a timer.
     pub timer: Option<Timer>,
+    /// The sender, if the input was a message that asks.
+    pub asked_by: Option<NodeId>,
     /// The command that the input stands for, if any.
     pub command: Option<Command>,
+    /// True if the input was a request of an operator.
+    pub is_request: bool,
     /// True if the view has changed or the node has just started.
     pub has_changed: bool,
 }
@@ -64,7 +75,7 @@ impl Ghost {
             }
             Event::Input { node, input } => {
                 let machine = cluster.machine(node);
-                let command = command(input);
+                let command = command(input, &machine.config().cluster);
                 self.steps[node.index()] = Step {
                     before: Standing::of(machine.view()),
                     is_start: matches!(input, Input::Start),
@@ -72,7 +83,12 @@ impl Ghost {
                         Input::Timer(timer) => Some(*timer),
                         _ => None,
                     },
+                    asked_by: match *input {
+                        Input::Message { from, message } if messages::asks(message) => Some(from),
+                        _ => None,
+                    },
                     command,
+                    is_request: matches!(input, Input::Request { .. }),
                     has_changed: false,
                 };
                 self.table.input(node, command, &machine.config().cluster);
@@ -83,6 +99,7 @@ impl Ghost {
                 let step = &mut self.steps[node.index()];
                 step.has_changed = step.is_start || !step.before.is(machine.view());
                 self.talk.stepped(node, machine, step.has_changed, effects);
+                self.table.stepped(node, step, effects);
                 self.cells.stepped(machine);
             }
             Event::Effect { node, effect } => {
@@ -93,6 +110,24 @@ impl Ghost {
             }
             Event::Crashed { lost, .. } => self.promises.crashed(lost),
             _ => {}
+        }
+    }
+
+    /// Checks the messages and timers of the step that was just observed.
+    pub(crate) fn check_effects(
+        &mut self,
+        cluster: &Cluster<FactionNode>,
+        node: NodeId,
+        effects: &[Effect<FactionNode>],
+    ) {
+        let (step, now) = (&self.steps[node.index()], self.table.standing(node));
+        let config = cluster.machine(node).config();
+        let check = |to| messages::check(to, step, now, &config.cluster, effects);
+        if let Err(violation) = cluster.ids().try_for_each(check) {
+            self.messages.get_or_insert(violation);
+        }
+        if let Err(violation) = self.timers[node.index()].check(step, now, config, effects) {
+            self.timing.get_or_insert(violation);
         }
     }
 }
@@ -114,7 +149,8 @@ impl Step {
 }
 
 /// The machine's command for an input.
-fn command(input: &Input<FactionNode>) -> Option<Command> {
+fn command(input: &Input<FactionNode>, cluster: &Config) -> Option<Command> {
+    let peer_id = cluster.peer_id();
     Some(match *input {
         Input::Message { from, message: Message::Participation { .. } } => {
             Command::ParticipationObserved { peer_id: from.0.into() }
@@ -130,6 +166,10 @@ fn command(input: &Input<FactionNode>) -> Option<Command> {
             Command::DeadlineExpired
         }
         Input::Request { request: Request::Probe, .. } => Command::Probe,
+        // A node without other members observes its own participation.
+        Input::Start if cluster.peers().iter().all(|member| *member == peer_id) => {
+            Command::ParticipationObserved { peer_id }
+        }
         Input::Timer(Timer::RetryParticipation | Timer::RetryReady) | Input::Start => return None,
     })
 }

@@ -1,12 +1,13 @@
 //! Scenarios of the faction machine, which decides whether a cluster is ready to begin.
 //!
-//! All three have the same safety properties. They differ in their faults and requests, and in the
-//! final states that they demand:
+//! All share their safety properties. They differ in their faults and requests, and in the final
+//! states that they demand:
 //!
 //! * [`Bootstrap`]: no deadline; all nodes bootstrap.
 //! * [`Churn`]: processes crash and restart, operators send every request, and one node is not a
 //!   member for some of the others.
 //! * [`Deadline`]: a short deadline; all nodes bootstrap or time out.
+//! * [`Options`]: knobs vary every option, and two more properties check each message and timer.
 //!
 //! ```no_run
 //! use stormglass_faction_scenarios::Bootstrap;
@@ -23,6 +24,7 @@ mod bootstrap;
 mod churn;
 mod deadline;
 mod ghost;
+mod options;
 mod oracle;
 mod planted;
 mod setup;
@@ -35,6 +37,7 @@ pub use bootstrap::Bootstrap;
 pub use churn::Churn;
 pub use deadline::Deadline;
 pub use ghost::Ghost;
+pub use options::Options;
 
 use stormglass_replay::bug_called;
 
@@ -64,5 +67,11 @@ pub fn register<C: Catalogue>(catalogue: C) -> C {
             "Time is short: everybody bootstraps or times out, once and for ever.",
             planted::listed(planted::IN_DEADLINE),
             |name| Deadline { planted: bug_called(name, Bug::ALL, Bug::name) },
+        )
+        .with_planted(
+            Options::NAME,
+            "Members, quorum and durations vary, and each message and timer is checked.",
+            planted::listed(planted::IN_OPTIONS),
+            |name| Options { planted: bug_called(name, Bug::ALL, Bug::name) },
         )
 }

@@ -3,7 +3,7 @@
 use stormglass_faction::Bug;
 use stormglass_replay::Planted;
 
-use super::oracle::{conclusion, ending, lists, promise, quorum, table, talk};
+use super::oracle::{conclusion, ending, lists, messages, promise, quorum, table, talk, timers};
 
 /// Pairs of a bug and the property that must find it.
 type Bugs = &'static [(Bug, &'static str)];
@@ -49,6 +49,10 @@ pub const IN_DEADLINE: Bugs = &[
     (Bug::DeadlineNotSetOnRestart, ending::ALL_CONCLUDE),
     (Bug::DeadlineNotRetried, ending::ALL_CONCLUDE),
 ];
+
+/// The bugs to be found in [`Options`](super::Options).
+pub const IN_OPTIONS: Bugs =
+    &[(Bug::AnswersStrangers, messages::NEEDED), (Bug::NoBackoff, timers::CONFIGURED)];
 
 /// The bugs as entries of the registry.
 pub fn listed(bugs: Bugs) -> Vec<Planted> {

@@ -90,6 +90,12 @@ impl Standing {
         matches!(self.state, PeerState::Bootstrapped | PeerState::TimedOut)
     }
 
+    /// True if the node waits for a member: for any signal at first, and then for its readiness.
+    pub fn awaits(&self, peer_id: PeerId) -> bool {
+        let suffices = !self.is_ready && self.pinging.ids().contains(&peer_id);
+        !(self.is_concluded() || suffices || self.collecting.ids().contains(&peer_id))
+    }
+
     /// Applies a command, and returns its expected result.
     pub fn apply(&mut self, command: Command, cluster: &Config) -> Answer {
         use PeerState::{Collecting, Fresh, Pinging};

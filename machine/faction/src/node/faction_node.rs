@@ -135,7 +135,7 @@ impl FactionNode {
         self.set_retry(env);
     }
 
-    #[flawed_by(ParticipationTakenForReady, AnswersAnswered)]
+    #[flawed_by(ParticipationTakenForReady, AnswersAnswered, AnswersStrangers)]
     pub(crate) fn on_message(&mut self, from: NodeId, message: Message, env: &mut Env<'_, Self>) {
         let peer_id = peer_id_of(from);
         self.apply(message.command(peer_id), env);
@@ -296,7 +296,7 @@ impl FactionNode {
         env.send(to, message);
     }
 
-    #[flawed_by(RetryIntervalUnbounded)]
+    #[flawed_by(RetryIntervalUnbounded, NoBackoff)]
     pub(crate) fn set_retry(&mut self, env: &mut Env<'_, Self>) {
         let timer = match self.peer_state() {
             PeerState::Fresh | PeerState::Pinging => Timer::RetryParticipation,

@@ -31,7 +31,7 @@ impl Message {
         }
     }
 
-    pub(super) fn asks(self) -> bool {
+    pub(crate) fn asks(self) -> bool {
         match self {
             Message::Participation { asks } | Message::Ready { asks } => asks,
             Message::Bootstrapped => false,

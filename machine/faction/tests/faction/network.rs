@@ -218,6 +218,7 @@ impl Network {
         machine.step(input.clone(), &mut env);
         self.visited = self.visited | machine.visited();
         for effect in effects {
+            check_effect(&self.slots[node].config, &input, &effect)?;
             if self.slots[node].crash_at == Some(self.slots[node].effects) {
                 self.slots[node].crash_at = None;
                 self.go_down(node);
@@ -272,5 +273,23 @@ impl Network {
     fn schedule(&mut self, after: Duration, event: Event) {
         self.queue.insert((self.now + after, self.scheduled), event);
         self.scheduled += 1;
+    }
+}
+
+fn check_effect(
+    config: &NodeConfig,
+    input: &Input<FactionNode>,
+    effect: &Effect<FactionNode>,
+) -> Result<(), &'static str> {
+    match (input, effect) {
+        (_, Effect::Send { to, .. }) if !config.cluster.is_member(to.0.into()) => {
+            Err("only members get messages")
+        }
+        (Input::Timer(Timer::RetryReady), Effect::SetTimer { after, .. })
+            if *after <= config.retry_interval && *after < config.retry_interval_limit =>
+        {
+            Err("retries back off")
+        }
+        _ => Ok(()),
     }
 }

@@ -1,6 +1,6 @@
 //! The final states of the nodes, at the end of the recovery phase.
 
-use stormglass_faction::{FactionNode, PeerId, PeerState};
+use stormglass_faction::{FactionNode, NodeConfig, PeerId, PeerState};
 use stormglass_machine::NodeId;
 use stormglass_simulator::{Facts, Property, Verdict, Violation, World};
 
@@ -29,15 +29,19 @@ pub fn all_conclude<S: Judged>() -> Property<S> {
 }
 
 /// All nodes conclude, except those that lack a quorum for ever because too many others gave up
-/// before they were ready.
+/// before they were ready, those that no member talks to, and those that only an operator can move.
 pub fn nobody_left_behind<S: Judged>() -> Property<S> {
     Property::finally(NOBODY_LEFT_BEHIND, |world| {
-        first(world, |node, machine| match machine.view().peer_state() {
-            PeerState::Fresh | PeerState::Pinging => true,
-            PeerState::Collecting => {
-                countable(world, node).count() >= machine.config().cluster.required_count()
+        first(world, |node, machine| {
+            let NodeConfig { cluster, collection_window, deadline, .. } = machine.config();
+            match machine.view().peer_state() {
+                PeerState::Fresh => partners(world, node).next().is_some(),
+                PeerState::Pinging => collection_window.or(*deadline).is_some(),
+                PeerState::Collecting => {
+                    deadline.is_some() || countable(world, node).count() >= cluster.required_count()
+                }
+                PeerState::Bootstrapped | PeerState::TimedOut => false,
             }
-            PeerState::Bootstrapped | PeerState::TimedOut => false,
         })
     })
 }
@@ -79,20 +83,19 @@ fn lack<S: Judged>(world: &World<'_, S>, node: NodeId) -> String {
     format!("{own}; it counts {counted:?} and needs {required}; {peers}")
 }
 
-/// The nodes that a node can count: itself, and all ready members that have it as a member,
-/// since a node does not talk to others.
+/// The nodes that a node can count: itself, and its partners that are ready.
 fn countable<S: Judged>(world: &World<'_, S>, node: NodeId) -> impl Iterator<Item = NodeId> {
-    let lists = |machine: &FactionNode, other: NodeId| {
-        machine.config().cluster.is_member(PeerId::from(other.0))
+    let is_ready = |other: &NodeId| world.machine(*other).view().is_pinging_completed();
+    partners(world, node).filter(is_ready).chain([node])
+}
+
+/// The other members of a node that have it as a member, too. A node talks to members only.
+fn partners<S: Judged>(world: &World<'_, S>, node: NodeId) -> impl Iterator<Item = NodeId> {
+    let lists = |one: NodeId, other: NodeId| {
+        world.machine(one).config().cluster.is_member(PeerId::from(other.0))
     };
-    let itself = world.machine(node);
-    let counts = move |(other, machine): &(NodeId, &FactionNode)| {
-        *other == node
-            || machine.view().is_pinging_completed()
-                && lists(itself, *other)
-                && lists(machine, node)
-    };
-    world.live().filter(counts).map(|(other, _)| other)
+    let others = world.live().map(|(other, _)| other).filter(move |other| *other != node);
+    others.filter(move |other| lists(node, *other) && lists(*other, node))
 }
 
 /// Counts the final states.

@@ -4,11 +4,13 @@ pub mod cells;
 pub mod conclusion;
 pub mod ending;
 pub mod lists;
+pub mod messages;
 pub mod promise;
 pub mod quorum;
 pub mod seen;
 pub mod table;
 pub mod talk;
+pub mod timers;
 
 use stormglass_simulator::Property;
 

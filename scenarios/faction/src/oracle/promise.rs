@@ -126,7 +126,11 @@ fn has(nodes: u64, node: NodeId) -> bool {
 
 fn finished<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
     let unfinished = has(world.ghost().promises.unfinished, node);
-    ensure(!unfinished, || format!("node {node} said that it was ready, and was not"))
+    ensure(!unfinished, || format!("node {node} said that it was ready, and was not"))?;
+    let machine = world.machine(node);
+    ensure(!machine.has_announced_ready() || machine.view().is_pinging_completed(), || {
+        format!("node {node} is not ready, and reports that it has announced its readiness")
+    })
 }
 
 fn readiness_durable<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
@@ -148,6 +152,10 @@ fn kept<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
         format!(
             "node {node} had announced that it is ready, and is {state} and not ready now; {disk}"
         )
+    })?;
+    let is_restored = world.ghost().step(node).is_start && view.is_pinging_completed();
+    ensure(!(announced || is_restored) || world.machine(node).has_announced_ready(), || {
+        format!("node {node} has promised that it is ready, and reports that it has not")
     })
 }
 

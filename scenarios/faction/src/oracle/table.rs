@@ -4,12 +4,13 @@ use stormglass_faction::{Command, Config, FactionNode, PeerState};
 use stormglass_machine::{Effect, NodeId};
 use stormglass_simulator::{Property, Verdict, Violation, World, ensure};
 
-use crate::ghost::{Judged, MOST_NODES};
+use crate::ghost::{Judged, MOST_NODES, Step};
 use crate::standing::{Answer, Standing};
 
-/// After each input, a node's view is that of the reference model.
+/// After each input, a node's view is that of the reference model. So is the record that it writes
+/// when it becomes ready or concludes.
 pub const FOLLOWED: &str = "a node moves as the table of states and commands says";
-/// A response to an operator has the result and the view of the reference model.
+/// Each request gets one response, with the result and the view of the reference model.
 pub const TOLD: &str = "an operator is told what the command came to";
 
 /// The reference model of each node.
@@ -20,6 +21,10 @@ pub struct Table {
     answers: [Option<Answer>; MOST_NODES],
     /// The nodes that gave a wrong response, one bit for each.
     wrong_responses: u64,
+    /// The nodes that gave no response to a request, or several.
+    miscounted_responses: u64,
+    /// The nodes that did not record their progress.
+    wrong_records: u64,
 }
 
 impl Table {
@@ -32,6 +37,28 @@ impl Table {
     pub fn input(&mut self, node: NodeId, command: Option<Command>, cluster: &Config) {
         let standing = &mut self.standings[node.index()];
         self.answers[node.index()] = command.map(|command| standing.apply(command, cluster));
+    }
+
+    /// The expected state of a node.
+    pub fn standing(&self, node: NodeId) -> &Standing {
+        &self.standings[node.index()]
+    }
+
+    /// Counts the responses of a step, and compares its record.
+    pub fn stepped(&mut self, node: NodeId, step: &Step, effects: &[Effect<FactionNode>]) {
+        let responses = effects.iter().filter(|effect| matches!(effect, Effect::Respond { .. }));
+        if responses.count() != usize::from(step.is_request) {
+            self.miscounted_responses |= 1 << node.0;
+        }
+        let now = self.standing(node);
+        let records = effects.iter().filter_map(|effect| match effect {
+            Effect::Write(record) | Effect::Checkpoint(record) => Some(record),
+            _ => None,
+        });
+        let must_record = now.state != step.before.state && (now.is_ready || now.is_concluded());
+        if must_record && Standing::recorded(records) != *now {
+            self.wrong_records |= 1 << node.0;
+        }
     }
 
     /// Compares a response. The node has had no other input since the request.
@@ -57,7 +84,9 @@ fn followed<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
     let (ghost, view) = (world.ghost(), world.machine(node).view());
     let standing = &ghost.table.standings[node.index()];
     if standing.is(view) {
-        return Ok(());
+        return ensure(ghost.table.wrong_records & (1 << node.0) == 0, || {
+            format!("node {node} has become {}, and writes no such record", standing.state.name())
+        });
     }
     let Standing { state, is_ready, pinging, collecting } = standing;
     let detail = format!(
@@ -76,5 +105,7 @@ fn followed<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
 
 fn told<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
     let is_wrong = world.ghost().table.wrong_responses & (1 << node.0) != 0;
-    ensure(!is_wrong, || format!("node {node} gave a wrong answer to an operator"))
+    ensure(!is_wrong, || format!("node {node} gave a wrong answer to an operator"))?;
+    let is_miscounted = world.ghost().table.miscounted_responses & (1 << node.0) != 0;
+    ensure(!is_miscounted, || format!("node {node} did not answer a request exactly once"))
 }

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use stormglass_faction::{FactionNode, Message, Timer};
+use stormglass_faction::{FactionNode, Timer};
 use stormglass_machine::{Effect, Input, NodeId, Time};
 use stormglass_simulator::{Property, Verdict, World, ensure};
 
+use super::messages::asks;
 use crate::ghost::Judged;
 
 /// A message that asks nothing gets no answer; otherwise two nodes would never stop.
@@ -32,13 +33,8 @@ pub struct Talk {
 impl Talk {
     /// Classifies the next input.
     pub fn input(&mut self, input: &Input<FactionNode>) {
-        self.input_asks_nothing = match input {
-            Input::Message { message, .. } => match *message {
-                Message::Participation { asks } | Message::Ready { asks } => !asks,
-                Message::Bootstrapped => true,
-            },
-            _ => false,
-        };
+        self.input_asks_nothing =
+            matches!(input, Input::Message { message, .. } if !asks(*message));
     }
 
     /// Checks the effects of a step.
