@@ -36,4 +36,6 @@ stormglass_machine::bugs! {
         "While a transition waits for its store, the next begins."
     StaleWorkerCommits "stale-worker-commits"
         "A worker that has been replaced commits all the same."
+    RetriesAtOnce "retries-at-once"
+        "A commit that the store has refused is tried again without a pause."
 }

@@ -121,6 +121,7 @@ const START: u64 = u64::MAX - 30;
 
 impl Example for Counter {
     const NAME: &'static str = "workflow-counter";
+    const WITH_OPTIONS: &'static str = "workflow-counter-options";
     const ABOUT: &'static str = "A counter in a slow store counts each input once, and says so.";
     const SOUND: &'static str = "the counter has counted every input that was done";
     const AGREES: &'static str = "the counter is right in the end";
@@ -128,6 +129,7 @@ impl Example for Counter {
     const IS_TRACKED: bool = false;
     const AWAITS_STORE: bool = true;
 
+    type Content = ();
     type Bug = Bug;
     /// Number of inputs that were applied.
     type Tally = u64;
@@ -142,6 +144,7 @@ impl Example for Counter {
         (Plant::Runtime(Runtime::ConflictIsFinal), name::CONSUMED),
         (Plant::Runtime(Runtime::AnswersBeforeCommit), name::ANSWERED),
         (Plant::Runtime(Runtime::RestoreCommits), name::PURE),
+        (Plant::Runtime(Runtime::RetriesAtOnce), name::BACKOFF),
     ];
 
     fn initial(bug: Option<Bug>) -> SnapshotOf<Self> {

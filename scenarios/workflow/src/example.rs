@@ -21,6 +21,8 @@ pub trait Example:
 {
     /// The name of the scenario.
     const NAME: &'static str;
+    /// The name of the scenario that varies every option.
+    const WITH_OPTIONS: &'static str;
     /// A description of the scenario, in one sentence.
     const ABOUT: &'static str;
     /// The name of the property that the state fits the commits.
@@ -34,6 +36,11 @@ pub trait Example:
     /// True if its transitions await their store.
     const AWAITS_STORE: bool = false;
 
+    /// The results with which the external system may contradict itself.
+    const RESULTS: &'static [ResultOf<Self>] = &[];
+
+    /// The rest of an item, beside its id and its status.
+    type Content: Eq + Debug;
     /// The mistakes that can be planted in its transitions or in the external system.
     type Bug: OwnBug;
     /// The bugs that are planted in its scenario, each with the property that must find it.
@@ -61,7 +68,7 @@ pub trait Example:
     }
 
     /// The items of a state that have an id.
-    fn items(_state: &SnapshotOf<Self>) -> Vec<Item<IdOf<Self>>> {
+    fn items(_state: &SnapshotOf<Self>) -> Vec<Item<IdOf<Self>, Self::Content>> {
         Vec::new()
     }
 
@@ -148,15 +155,15 @@ pub enum Meets<'a, E: Example> {
 
 /// An item of a state that has an id, such as a payment.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Item<N> {
+pub struct Item<N, C> {
     /// The id.
     pub id: N,
     /// The status.
     pub status: &'static str,
     /// True if the status never changes again.
     pub is_final: bool,
-    /// The rest of the item, as text.
-    pub content: String,
+    /// The rest of the item.
+    pub content: C,
 }
 
 /// A planted mistake of an example.

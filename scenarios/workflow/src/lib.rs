@@ -9,6 +9,8 @@
 //! * [`Dentist`]: requests compete for slots, and those that lose release their holds.
 //! * [`Payments`]: a processor that knows ids, so that commands are repeated until it answers.
 //!
+//! Each has a second scenario, [`Flow::with_options`], which varies every option of the runtime.
+//!
 //! ```no_run
 //! use stormglass_workflow_scenarios::{Flow, Payments};
 //! use stormglass_simulator::World;
@@ -27,6 +29,7 @@ mod example;
 mod ghost;
 pub mod loyalty_client;
 pub mod loyalty_server;
+mod options;
 mod oracle;
 pub mod payment;
 mod print;
@@ -57,15 +60,17 @@ pub fn register<C: Catalogue>(catalogue: C) -> C {
     add::<Payments, C>(add::<Dentist, C>(add::<LoyaltyServer, C>(catalogue)))
 }
 
-/// Adds the scenario of an example.
+/// Adds the scenarios of an example.
 fn add<E: Example, C: Catalogue>(catalogue: C) -> C {
     let planted = E::PLANTED.iter().map(|(plant, caught_by)| Planted {
         name: plant.name(),
         about: plant.description(),
         caught_by,
     });
-    catalogue.with_planted(E::NAME, E::ABOUT, planted.collect(), |name| {
+    let catalogue = catalogue.with_planted(E::NAME, E::ABOUT, planted.collect(), |name| {
         let planted = bug_called(name, E::PLANTED, |(plant, _)| plant.name());
         Flow::<E>::new(planted.map(|(plant, _)| plant))
-    })
+    });
+    let about = "Every option varies, requests are repeated, and answers contradict each other.";
+    catalogue.with_planted(E::WITH_OPTIONS, about, Vec::new(), |_| Flow::<E>::with_options())
 }

@@ -9,7 +9,7 @@ use stormglass_workflow::{Cause, Input, Phase, Record, Stage, Worker};
 use super::example::Example;
 use super::ghost::{SYSTEM, WORKER};
 use super::oracle::findings::Rule;
-use super::oracle::trial::{Trial, processes};
+use super::oracle::trial::{Trial, process};
 use super::print::{counted, queued};
 use super::scenario::Flow;
 
@@ -59,6 +59,8 @@ pub mod name {
     pub const BOUNDED: &str = "finished business is forgotten";
     /// F22, of the worker
     pub const QUEUES: &str = "queues stay within their bounds";
+    /// F23
+    pub const BACKOFF: &str = "retries back off as configured";
     /// FL1, FL3
     pub const FINISHED: &str = "in the end nothing is unfinished";
     /// FL2
@@ -115,6 +117,7 @@ pub fn all<E: Example>() -> Vec<Property<Flow<E>>> {
         Property::always(name::KEPT, kept),
         Property::always(name::UNDER_WAY, under_way),
         Property::always(name::NO_CIRCLE, no_circle),
+        found!(name::BACKOFF, Rule::Backoff),
         Property::eventually(name::DONE_WITH, BOUND, done_with).stays(),
         Property::eventually(name::FINISHED, BOUND, finished).stays(),
         Property::sometimes("a worker crashes again before it has done anything", |world, _| {
@@ -128,6 +131,28 @@ pub fn all<E: Example>() -> Vec<Property<Flow<E>>> {
     all
 }
 
+/// The situations that a campaign must reach if it varies every option.
+pub fn with_options<E: Example>() -> Vec<Property<Flow<E>>> {
+    macro_rules! seen {
+        ($name:literal, $field:ident) => {
+            Property::sometimes($name, |world: &World<'_, Flow<E>>, _| world.ghost().seen.$field)
+        };
+    }
+    let mut all = vec![
+        seen!("an input is rejected as busy", busy),
+        seen!("an input is rejected as stale", stale),
+        seen!("an input is refused since there is no room for its actions", no_room),
+    ];
+    if E::AWAITS_STORE {
+        all.push(seen!("another worker takes over a transition", takeover));
+    }
+    if E::IS_TRACKED {
+        all.push(seen!("the external system sends a late answer", late_answer));
+        all.push(seen!("the result of a finished action is consumed", late_result));
+    }
+    all
+}
+
 /// The worker, if it is up and the effects of its last step have happened.
 fn settled<'w, E: Example>(world: &'w World<'_, Flow<E>>) -> Option<&'w Worker<E>> {
     match world.is_held(WORKER) {
@@ -137,8 +162,8 @@ fn settled<'w, E: Example>(world: &'w World<'_, Flow<E>>) -> Option<&'w Worker<E
 }
 
 /// At most one attempt at a transition may commit (F15).
-fn alone<E: Example>(world: &World<'_, Flow<E>>, _: NodeId) -> Verdict {
-    let running = settled(world).map_or(0, Worker::running);
+fn alone<E: Example>(world: &World<'_, Flow<E>>, node: NodeId) -> Verdict {
+    let running = settled(world).filter(|_| node == WORKER).map_or(0, Worker::running);
     ensure(running <= 1, || {
         format!(
             "node 0 runs {running} transitions that may both commit: it began the second while \
@@ -148,10 +173,11 @@ fn alone<E: Example>(world: &World<'_, Flow<E>>, _: NodeId) -> Verdict {
 }
 
 /// The queues stay within their bounds; other actions wait in the state (F22).
-fn queues<E: Example>(world: &World<'_, Flow<E>>, _: NodeId) -> Verdict {
-    let Some(worker) = settled(world) else { return Ok(()) };
+fn queues<E: Example>(world: &World<'_, Flow<E>>, node: NodeId) -> Verdict {
+    world.ghost().findings.verdict(Rule::Queued)?;
+    let Some(worker) = settled(world).filter(|_| node == WORKER) else { return Ok(()) };
     let (inputs, completions) = worker.waiting();
-    let bound = world.knobs().get("queue") as usize;
+    let bound = world.ghost().config.queue;
     let most = bound + worker.outstanding().iter().len();
     ensure(inputs <= bound && completions <= most, || match inputs > bound {
         true => format!(
@@ -167,9 +193,13 @@ fn queues<E: Example>(world: &World<'_, Flow<E>>, _: NodeId) -> Verdict {
 
 /// An answered action is not sent again, so its answer must not be lost (F5).
 fn kept<E: Example>(world: &World<'_, Flow<E>>, node: NodeId) -> Verdict {
+    let ghost = world.ghost();
+    ghost.findings.verdict(Rule::Kept)?;
     let Some(worker) = settled(world).filter(|_| node == WORKER) else { return Ok(()) };
     let answered = worker.outstanding().iter().filter(|(.., phase)| *phase == Phase::Answered);
-    let Some(lost) = answered.map(|(id, ..)| id).find(|id| !worker.is_answered(id)) else {
+    let lost = answered.map(|(id, ..)| id).find(|id| !worker.is_answered(id));
+    let is_idle = worker.stage().is_none() && worker.waiting() == (0, 0);
+    let Some(lost) = lost.or_else(|| ghost.retries.uncommitted().filter(|_| is_idle)) else {
         return Ok(());
     };
     let last = match world.records(WORKER).last() {
@@ -179,7 +209,7 @@ fn kept<E: Example>(world: &World<'_, Flow<E>>, node: NodeId) -> Verdict {
         },
         _ => "nothing".to_owned(),
     };
-    let (before, after) = (queued(world.ghost().queued), queued(worker.waiting()));
+    let (before, after) = (queued(ghost.queued), queued(worker.waiting()));
     Err(format!(
         "node 0 dropped the completion of action {lost:?} without committing it. In this step its \
          queue went from {before} to {after}; its last commit consumed {last}"
@@ -221,7 +251,7 @@ fn no_circle<E: Example>(world: &World<'_, Flow<E>>, node: NodeId) -> Verdict {
     })
 }
 
-/// No input is queued or being consumed (FL5).
+/// No input is queued or being consumed, and each request has its response (FL5).
 fn done_with<E: Example>(world: &World<'_, Flow<E>>) -> Verdict {
     let Some(worker) = settled(world) else { return Err("node 0 is busy or down".into()) };
     ensure(worker.stage().is_none() && worker.waiting() == (0, 0), || match worker.stage() {
@@ -230,7 +260,11 @@ fn done_with<E: Example>(world: &World<'_, Flow<E>>) -> Verdict {
         Some(Stage::BackingOff) => "node 0 backs off before it retries an input".to_owned(),
         Some(Stage::Unsure(_)) => "node 0 waits for its store to confirm a commit".to_owned(),
         None => format!("node 0 does not take from its queue {}", queued(worker.waiting())),
-    })
+    })?;
+    match world.ghost().requests.waiting().next() {
+        Some(request) => Err(format!("node 0 is idle, and has not answered {request:?}").into()),
+        None => Ok(()),
+    }
 }
 
 /// Describes a worker that keeps retrying, with the result of the oldest unanswered input.
@@ -239,8 +273,8 @@ fn stuck<E: Example>(world: &World<'_, Flow<E>>, worker: &Worker<E>) -> String {
     let retries = format!("node 0 has resumed a transition {times} without a commit");
     let mut calls = world.history().calls().iter();
     let Some(call) = calls.find(|call| call.completion().is_none()) else { return retries };
-    let (input, [process, _]) = (Input::Normal(call.operation.input.clone()), processes());
-    let result = match Trial::<E>::run(worker.committed(), &input, &process, usize::MAX).result {
+    let input = Input::Normal(call.operation.input.clone());
+    let result = match Trial::<E>::run(worker.committed(), &input, &process(1), usize::MAX).result {
         Ok(()) => "accepts it".to_owned(),
         Err(error) => format!("refuses it ({error:?}), but the client is not told"),
     };
@@ -254,9 +288,10 @@ fn finished<E: Example>(world: &World<'_, Flow<E>>) -> Verdict {
     ensure(unfinished.is_empty(), || format!("node 0 has not finished the actions {unfinished:?}"))
 }
 
-/// The state and the ledger of the external system agree (F17 to F20).
+/// The state and the ledger of the external system agree, unless an answer was wrong (F17 to F20).
 fn agrees<E: Example>(world: &World<'_, Flow<E>>) -> Verdict {
-    let Some(model) = world.ghost().model() else { return Ok(()) };
+    let ghost = world.ghost();
+    let Some(model) = ghost.model().filter(|_| !ghost.is_misled) else { return Ok(()) };
     let Some(system) = world.get(SYSTEM).and_then(|node| node.as_system()) else { return Ok(()) };
     Ok(E::agrees(&model.tally, &model.history.state, system.ledger())?)
 }

@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use stormglass_machine::{Dice, NodeId};
 use stormglass_simulator::{
-    Asked, Attempt, Clients, Cluster, Event, Facts, Faults, Knob, Knobs, MachineInfo, Property,
-    Reply, Scenario, Settings, World,
+    Asked, Attempt, Clients, Cluster, Event, Facts, Fate, Faults, Knob, Knobs, MachineInfo,
+    Property, Reply, Scenario, Settings, World,
 };
 use stormglass_workflow::{Bug, Config, Node, Phase, Planted, Request, Response, Worker, site};
 
 use super::example::{Example, OwnBug};
-use super::ghost::{Ghost, WORKER, pair_name};
+use super::ghost::{Ghost, SYSTEM, WORKER, pair_name};
+use super::options;
 use super::print::queued;
 use super::properties;
 
@@ -18,6 +19,7 @@ use super::properties;
 pub struct Flow<E: Example> {
     /// The planted bug.
     pub planted: Option<Plant<E::Bug>>,
+    has_options: bool,
     example: PhantomData<fn() -> E>,
 }
 
@@ -54,7 +56,14 @@ const CLIENTS: u64 = 3;
 impl<E: Example> Flow<E> {
     /// Creates the scenario, with a bug if there is one.
     pub fn new(planted: Option<Plant<E::Bug>>) -> Self {
-        Flow { planted, example: PhantomData }
+        Flow { planted, has_options: false, example: PhantomData }
+    }
+
+    /// Creates the scenario in which knobs vary every option of the runtime. More clients send
+    /// bursts of requests, with and without sessions, and repeat them. Corrupted answers of the
+    /// external system arrive with other results.
+    pub fn with_options() -> Self {
+        Flow { has_options: true, ..Flow::new(None) }
     }
 
     fn own_bug(&self) -> Option<E::Bug> {
@@ -74,7 +83,7 @@ impl<E: Example> Flow<E> {
             window: knobs.get("window") as usize,
             answer_timeout: Duration::from_millis(knobs.get("answer timeout ms")),
             planted,
-            ..Config::default()
+            ..if self.has_options { options::config(knobs) } else { Config::default() }
         }
     }
 
@@ -91,7 +100,7 @@ impl<E: Example> Scenario for Flow<E> {
     type Ghost = Ghost<E>;
 
     fn name(&self) -> &str {
-        E::NAME
+        if self.has_options { E::WITH_OPTIONS } else { E::NAME }
     }
 
     fn nodes(&self) -> RangeInclusive<u32> {
@@ -107,11 +116,15 @@ impl<E: Example> Scenario for Flow<E> {
     }
 
     fn knobs(&self) -> Vec<Knob> {
-        vec![
+        let mut knobs = vec![
             Knob::one_of("queue", 16, [4, 1]),
             Knob::one_of("window", 8, [2, 1]),
             Knob::one_of("answer timeout ms", 30, [500, 100, 5]),
-        ]
+        ];
+        if self.has_options {
+            knobs.extend(options::knobs());
+        }
+        knobs
     }
 
     fn sites(&self) -> Vec<&'static str> {
@@ -124,7 +137,11 @@ impl<E: Example> Scenario for Flow<E> {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        properties::all()
+        let mut all = properties::all();
+        if self.has_options {
+            all.extend(properties::with_options());
+        }
+        all
     }
 
     fn settings(&self) -> Settings {
@@ -140,6 +157,9 @@ impl<E: Example> Scenario for Flow<E> {
     }
 
     fn requests(&self, _count: u32, rng: &mut Dice, asked: &mut Vec<Asked<Request<E::Input>>>) {
+        if self.has_options {
+            return options::requests::<E>(FAULT_PHASE, rng, asked);
+        }
         let most = 4 << rng.below(5);
         for _ in 0..rng.within(1..=most) {
             let client = rng.below(CLIENTS) as u32;
@@ -159,17 +179,34 @@ impl<E: Example> Scenario for Flow<E> {
         let stamp = |attempt: Attempt, request: &Request<E::Input>| {
             request.clone().in_session(attempt.client.into(), attempt.nth.into())
         };
-        Some(clients.repeat(|_| true).stamp(stamp).timeout(Duration::from_millis(300)))
+        let clients = clients.repeat(|_| true).timeout(Duration::from_millis(300));
+        Some(match self.has_options {
+            // Clients that are always rejected give up well within the recovery phase.
+            true => clients.stamp(options::stamp).pause(Duration::from_millis(20)).attempts(8),
+            false => clients.stamp(stamp),
+        })
     }
 
     fn machine_info(&self) -> MachineInfo<Self> {
         let simpler = |request: &Request<E::Input>| {
-            E::simpler(&request.input).into_iter().map(Request::new).collect()
+            let inputs = E::simpler(&request.input).into_iter();
+            inputs.map(|input| Request { session: request.session, input }).collect()
         };
-        MachineInfo { describe, simpler, ..MachineInfo::default() }
+        let info = MachineInfo { describe, simpler, ..MachineInfo::default() };
+        match self.has_options {
+            true => MachineInfo { corrupt: options::contradict::<E>, ..info },
+            false => info,
+        }
     }
 
     fn observe(&self, ghost: &mut Ghost<E>, cluster: &Cluster<Node<E>>, event: Event<'_, Node<E>>) {
+        match event {
+            Event::Started { node: WORKER } => ghost.config = self.config(cluster.knobs()),
+            Event::Fated { from: SYSTEM, fate: Fate::Corrupted { .. }, .. } => {
+                ghost.is_misled = self.has_options;
+            }
+            _ => {}
+        }
         ghost.observe(cluster, event);
     }
 
@@ -178,7 +215,8 @@ impl<E: Example> Scenario for Flow<E> {
     }
 
     fn expected_facts(&self) -> Vec<String> {
-        E::pairs().into_iter().map(pair_name).collect()
+        let pairs = if self.has_options { Vec::new() } else { E::pairs() };
+        pairs.into_iter().map(pair_name).collect()
     }
 
     fn planted(&self) -> Option<&str> {

@@ -62,7 +62,7 @@ impl<W: Workflow> Worker<W> {
     }
 
     /// Runs the transition again after a pause, which grows with each try.
-    #[flawed_by(DropsCompletionOnConflict)]
+    #[flawed_by(DropsCompletionOnConflict, RetriesAtOnce)]
     pub(super) fn back_off(&mut self, mut attempt: Attempt<W>, env: &mut EnvOf<'_, W>) {
         let after = self.config.backoff(self.config.store_latency, attempt.tries);
         attempt.tries += 1;

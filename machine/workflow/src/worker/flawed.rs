@@ -114,7 +114,11 @@ impl<W: Workflow> Worker<W> {
     }
 
     pub(super) fn flawed_back_off(&mut self, attempt: Attempt<W>, env: &mut EnvOf<'_, W>) {
-        if attempt.job.completed().is_none() {
+        if self.has(Bug::RetriesAtOnce) {
+            let latency = mem::take(&mut self.config.store_latency);
+            self.without_bugs(|worker| worker.back_off(attempt, env));
+            self.config.store_latency = latency;
+        } else if attempt.job.completed().is_none() {
             self.without_bugs(|worker| worker.back_off(attempt, env));
         }
     }

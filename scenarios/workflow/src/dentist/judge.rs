@@ -14,10 +14,15 @@ use crate::scenario::Plant;
 
 impl Example for Dentist {
     const NAME: &'static str = "workflow-dentist";
+    const WITH_OPTIONS: &'static str = "workflow-dentist-options";
     const ABOUT: &'static str = "Slots are booked once the money for them is held.";
     const SOUND: &'static str = "appointments do not overlap, and are those that were confirmed";
     const AGREES: &'static str = "every appointment has its hold, and every hold an appointment";
 
+    const RESULTS: &'static [Answer] =
+        &[Answer::Success(0), Answer::Failed, Answer::Released, Answer::Pending];
+
+    type Content = Request;
     type Bug = Bug;
     type Tally = ();
 
@@ -72,12 +77,12 @@ impl Example for Dentist {
         }
     }
 
-    fn items(state: &State) -> Vec<Item<u64>> {
+    fn items(state: &State) -> Vec<Item<u64, Request>> {
         let item = |(id, request): (&u64, &Request)| Item {
             id: *id,
             status: request.status.name(),
             is_final: request.status.is_final(),
-            content: format!("{request:?}"),
+            content: request.clone(),
         };
         state.requests.iter().map(item).collect()
     }

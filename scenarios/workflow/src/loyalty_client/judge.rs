@@ -3,7 +3,9 @@
 use stormglass_machine::Dice;
 use stormglass_workflow::{ActionOf, Cause, CommitOf, LedgerOf, ResultOf, SnapshotOf};
 
-use super::machine::{Answer, Ask, BALANCE, Bug, Command, LoyaltyClient, Show, State, Status};
+use super::machine::{
+    Answer, Ask, BALANCE, Bug, Command, LoyaltyClient, Redemption, Show, State, Status,
+};
 use super::server::{Redeemed, Server};
 use crate::example::{Example, Item, Judgement, Meets};
 use crate::properties::name;
@@ -11,11 +13,16 @@ use crate::scenario::Plant;
 
 impl Example for LoyaltyClient {
     const NAME: &'static str = "workflow-loyalty-client";
+    const WITH_OPTIONS: &'static str = "workflow-loyalty-client-options";
     const ABOUT: &'static str =
         "Points are redeemed one order at a time, and orders are cancelled.";
     const SOUND: &'static str = "the balance moves by what was confirmed for what is pending";
     const AGREES: &'static str = "the server has taken what the app has taken";
 
+    /// After a false success, the app would ask for ever for points that were never taken.
+    const RESULTS: &'static [Answer] = &[Answer::Failed, Answer::Refunded, Answer::Pending];
+
+    type Content = Redemption;
     type Bug = Bug;
     /// Sum of the points that the server has confirmed.
     type Tally = u32;
@@ -49,12 +56,12 @@ impl Example for LoyaltyClient {
         }
     }
 
-    fn items(state: &State) -> Vec<Item<u64>> {
-        let item = |redemption: &super::machine::Redemption| Item {
+    fn items(state: &State) -> Vec<Item<u64, Redemption>> {
+        let item = |redemption: &Redemption| Item {
             id: redemption.id,
             status: redemption.status.name(),
             is_final: false,
-            content: format!("{redemption:?}"),
+            content: redemption.clone(),
         };
         state.pending.iter().map(item).collect()
     }

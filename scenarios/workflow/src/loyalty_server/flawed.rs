@@ -13,20 +13,21 @@ pub(super) fn apply(
     input: Input<Tracked, Ask>,
     actions: &mut Queue,
 ) -> Result<(), Refused> {
-    let before = state.clone();
     match (bug, input) {
         (Bug::NotStored, input @ Input::Normal(Ask::RedeemPoints { .. }))
         | (
             Bug::IgnoresResult,
             input @ Input::TrackedActionCompleted { result: Answer::DiscountApplied, .. },
         ) => {
+            let pending = state.pending.clone();
             state.apply(input, actions)?;
-            state.pending = before.pending;
+            state.pending = pending;
             Ok(())
         }
         (Bug::IdStandsStill, input) => {
+            let next_id = state.next_id;
             let result = state.apply(input, actions);
-            state.next_id = before.next_id;
+            state.next_id = next_id;
             result
         }
         (Bug::SaturatingPoints, input @ Input::Normal(Ask::AddPoints { user, points })) => {

@@ -3,7 +3,9 @@
 use stormglass_machine::Dice;
 use stormglass_workflow::{ActionOf, Bug as Runtime, Cause, CommitOf, EntryOf, LedgerOf, ResultOf};
 
-use super::machine::{Answer, Ask, Bug, CENTS, Command, LoyaltyServer, Notice, POINTS, State};
+use super::machine::{
+    Answer, Ask, Bug, CENTS, Command, LoyaltyServer, Notice, POINTS, Reason, Redemption, State,
+};
 use super::till::Till;
 use crate::example::{Example, Item, Judgement, Meets};
 use crate::properties::name;
@@ -18,11 +20,16 @@ pub struct Points {
 
 impl Example for LoyaltyServer {
     const NAME: &'static str = "workflow-loyalty-server";
+    const WITH_OPTIONS: &'static str = "workflow-loyalty-server-options";
     const ABOUT: &'static str =
         "Points become discounts at a till that does twice what it is told twice.";
     const SOUND: &'static str = "points are granted, kept, on their way or redeemed";
     const AGREES: &'static str = "the till has given what was redeemed";
 
+    const RESULTS: &'static [Answer] =
+        &[Answer::DiscountApplied, Answer::Failed(Reason::Refused), Answer::Pending];
+
+    type Content = Redemption;
     type Bug = Bug;
     type Tally = Points;
 
@@ -86,12 +93,12 @@ impl Example for LoyaltyServer {
         }
     }
 
-    fn items(state: &State) -> Vec<Item<u64>> {
-        let item = |(id, redemption): (&u64, &_)| Item {
+    fn items(state: &State) -> Vec<Item<u64, Redemption>> {
+        let item = |(id, redemption): (&u64, &Redemption)| Item {
             id: *id,
             status: "Pending",
             is_final: false,
-            content: format!("{redemption:?}"),
+            content: redemption.clone(),
         };
         state.pending.iter().map(item).collect()
     }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use stormglass_workflow::{ActionOf, IdOf, SnapshotOf};
 
 use super::findings::{Findings, Rule};
-use super::trial::{Trial, processes, restored, tracked};
+use super::trial::{Trial, process, restored, tracked};
 use crate::example::Example;
 
 /// The actions that commits have asked for and that are not completed since.
@@ -13,7 +13,7 @@ pub struct Unfinished<E: Example> {
     /// The last description of each.
     pub all: BTreeMap<IdOf<E>, ActionOf<E>>,
     /// The ids of all actions so far.
-    begun: BTreeSet<IdOf<E>>,
+    begun: Vec<IdOf<E>>,
 }
 
 impl<E: Example> Clone for Unfinished<E> {
@@ -24,7 +24,7 @@ impl<E: Example> Clone for Unfinished<E> {
 
 impl<E: Example> Default for Unfinished<E> {
     fn default() -> Self {
-        Unfinished { all: BTreeMap::new(), begun: BTreeSet::new() }
+        Unfinished { all: BTreeMap::new(), begun: Vec::new() }
     }
 }
 
@@ -42,10 +42,10 @@ impl<E: Example> Unfinished<E> {
         for action in trial.tracked() {
             let (id, action) = (action.id(), action.action());
             if completed.is_none() && E::begins(action) {
-                let is_new = self.begun.insert(id.clone());
-                findings.expect(Rule::Unique, is_new, || {
+                findings.expect(Rule::Unique, !self.begun.contains(id), || {
                     format!("{action:?} begins under {id:?}, as another has before")
                 });
+                self.begun.push(id.clone());
             }
             self.all.insert(id.clone(), action.clone());
         }
@@ -54,14 +54,16 @@ impl<E: Example> Unfinished<E> {
     /// Checks `restore`: it returns each unfinished action once (F4, F5), does the same in every
     /// process, and does not change the state (F6).
     pub fn restored(&self, state: &SnapshotOf<E>, trial: &Trial<E>, findings: &mut Findings) {
-        let [one, other] = processes().map(|process| restored::<E>(state, &process));
-        let is_pure = one.0 == other.0 && one.1 == *state && other.1 == *state;
+        let mut copy = state.clone();
+        let [one, other] = [1, 2].map(|number| restored::<E>(&mut copy, &process(number)));
+        let is_pure = one == other && copy == *state;
         findings.expect(Rule::Pure, is_pure, || {
-            format!("a restart asks for {:?} in one process, for {:?} in another", one.0, other.0)
+            format!("a restart asks for {one:?} in one process, for {other:?} in another")
         });
-        let ids: BTreeSet<_> = tracked::<E>(&one.0).map(|action| action.id()).collect();
+        let ids = || tracked::<E>(&one).map(|action| action.id());
         for action in trial.tracked() {
-            findings.expect(Rule::Stored, ids.contains(action.id()), || {
+            findings.expect(Rule::Stored, ids().any(|id| id == action.id()), || {
+                let ids: BTreeSet<_> = ids().collect();
                 let record = match E::items(state).iter().find(|item| item.id == *action.id()) {
                     Some(item) => format!("records this id as {}", item.status),
                     None => "has no record of this id".to_owned(),
@@ -73,9 +75,10 @@ impl<E: Example> Unfinished<E> {
                 )
             });
         }
-        let is_exact = ids.iter().copied().eq(self.all.keys()) && ids.len() == one.0.len();
+        let is_exact =
+            self.all.len() == one.len() && self.all.keys().all(|id| ids().any(|other| other == id));
         findings.expect(Rule::Exact, is_exact, || {
-            format!("{:?} are unfinished, and a restart asks for {:?}", self.all, one.0)
+            format!("{:?} are unfinished, and a restart asks for {one:?}", self.all)
         });
     }
 }

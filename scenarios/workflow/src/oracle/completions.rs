@@ -6,8 +6,8 @@ use std::collections::VecDeque;
 use stormglass_workflow::{IdOf, Input, ResultOf, SnapshotOf};
 
 use super::findings::{Findings, Rule};
-use super::trial::{InputOf, Trial, processes};
-use crate::example::{Example, Item};
+use super::trial::{IdleTrials, InputOf, Trial};
+use crate::example::Example;
 use crate::print::changes;
 
 /// Number of recent completions that are repeated after each commit.
@@ -46,29 +46,38 @@ impl<E: Example> Completions<E> {
     /// Checks that repeated completions change nothing and ask for no actions (F8). The same holds
     /// for client inputs that the example calls repeatable.
     pub fn repeated(&self, last: &InputOf<E>, state: &SnapshotOf<E>, findings: &mut Findings) {
+        let mut trials = IdleTrials::new(state);
         if let Input::Normal(input) = last
             && E::is_repeatable(input)
+            && let Some(trial) = trials.run(last)
         {
-            changes_nothing::<E>(last, state, Rule::Idempotent, findings);
+            report::<E>(last, state, &trial, Rule::Idempotent, findings);
         }
         for (id, result) in &self.0 {
-            changes_no_other::<E>(state, (id, result), findings);
-            let again = Input::TrackedActionCompleted { id: id.clone(), result: result.clone() };
-            changes_nothing::<E>(&again, state, Rule::Idempotent, findings);
+            let again = completion::<E>(id, result);
+            if let Some(trial) = trials.run(&again) {
+                changes_no_other::<E>(state, (id, result), &trial, findings);
+                report::<E>(&again, state, &trial, Rule::Idempotent, findings);
+            }
         }
     }
 }
 
-fn changes_nothing<E: Example>(
+/// The input with the result of an action.
+pub fn completion<E: Example>(id: &IdOf<E>, result: &ResultOf<E>) -> InputOf<E> {
+    Input::TrackedActionCompleted { id: id.clone(), result: result.clone() }
+}
+
+/// Reports a trial that should have been idle.
+#[cold]
+fn report<E: Example>(
     input: &InputOf<E>,
     state: &SnapshotOf<E>,
+    trial: &Trial<E>,
     rule: Rule,
     findings: &mut Findings,
 ) {
-    let [process, _] = processes();
-    let trial = Trial::<E>::run(state, input, &process, usize::MAX);
-    let nothing = trial.state == *state && (trial.result.is_err() || trial.tracked().count() == 0);
-    findings.expect(rule, nothing, || {
+    findings.add(rule, "", || {
         let subject = match input {
             Input::TrackedActionCompleted { result, .. } if rule == Rule::Unknown => {
                 format!("the completion {result:?} for an id that no action has")
@@ -91,12 +100,13 @@ fn changes_nothing<E: Example>(
 }
 
 /// Checks that finished items do not change until they are forgotten (F9).
-pub fn terminal<N: Eq + std::fmt::Debug>(
-    before: &[Item<N>],
-    after: &[Item<N>],
+pub fn terminal<E: Example>(
+    before: &SnapshotOf<E>,
+    after: &SnapshotOf<E>,
     findings: &mut Findings,
 ) {
-    for item in before.iter().filter(|item| item.is_final) {
+    let after = E::items(after);
+    for item in E::items(before).iter().filter(|item| item.is_final) {
         let now = after.iter().find(|one| one.id == item.id);
         findings.expect(Rule::Terminal, now.is_none_or(|now| now == item), || {
             format!("{item:?} had come to its end and is {now:?} now")
@@ -108,15 +118,10 @@ pub fn terminal<N: Eq + std::fmt::Debug>(
 fn changes_no_other<E: Example>(
     before: &SnapshotOf<E>,
     (id, result): (&IdOf<E>, &ResultOf<E>),
+    trial: &Trial<E>,
     findings: &mut Findings,
 ) {
-    let [process, _] = processes();
-    let input = Input::TrackedActionCompleted { id: id.clone(), result: result.clone() };
-    let Trial { state, .. } = Trial::<E>::run(before, &input, &process, usize::MAX);
-    if state == *before {
-        return;
-    }
-    let after = E::items(&state);
+    let after = E::items(&trial.state);
     for item in E::items(before).iter().filter(|item| item.id != *id) {
         // Finished items may be forgotten at any time.
         let stays = after.iter().find(|one| one.id == item.id);
@@ -128,24 +133,35 @@ fn changes_no_other<E: Example>(
 }
 
 /// Checks that a completion changes only the item with its id, and only if that waits for such a
-/// result (F11). With an unknown id, it must change nothing (F10).
+/// result (F11). With an unknown id, it must change nothing (F10). Nor must the result of a
+/// finished action, even if it contradicts the first (F8).
 pub fn correlated<E: Example>(
     before: &SnapshotOf<E>,
     (id, result): (&IdOf<E>, &ResultOf<E>),
+    is_finished: bool,
     trial: &Trial<E>,
     findings: &mut Findings,
 ) {
     let items = E::items(before);
     let status = items.iter().find(|item| item.id == *id).map(|item| item.status);
     let is_awaited = status.is_some_and(|status| E::awaits(status, result));
-    let is_idle = trial.state == *before && (trial.result.is_err() || trial.tracked().count() == 0);
-    findings.expect(Rule::Correlated, is_awaited || is_idle || status.is_none(), || {
-        format!("{result:?} of {id:?}, which is {status:?}, does something")
-    });
-    changes_no_other::<E>(before, (id, result), findings);
-    for item in items.iter().filter(|item| item.id != *id && !item.is_final).take(OTHERS) {
-        changes_no_other::<E>(before, (&item.id, result), findings);
+    if !trial.is_idle(before) {
+        findings.expect(Rule::Correlated, is_awaited || status.is_none(), || {
+            format!("{result:?} of {id:?}, which is {status:?}, does something")
+        });
+        changes_no_other::<E>(before, (id, result), trial, findings);
+        if is_finished {
+            report::<E>(&completion::<E>(id, result), before, trial, Rule::Idempotent, findings);
+        }
     }
-    let unknown = Input::TrackedActionCompleted { id: E::unknown_id(), result: result.clone() };
-    changes_nothing::<E>(&unknown, before, Rule::Unknown, findings);
+    let mut trials = IdleTrials::new(before);
+    let unknown = completion::<E>(&E::unknown_id(), result);
+    if let Some(trial) = trials.run(&unknown) {
+        report::<E>(&unknown, before, &trial, Rule::Unknown, findings);
+    }
+    for item in items.iter().filter(|item| item.id != *id && !item.is_final).take(OTHERS) {
+        if let Some(trial) = trials.run(&completion::<E>(&item.id, result)) {
+            changes_no_other::<E>(before, (&item.id, result), &trial, findings);
+        }
+    }
 }

@@ -11,6 +11,8 @@ pub enum Rule {
     Stored,
     /// F5
     Exact,
+    /// F5, of the answers
+    Kept,
     /// F6
     Pure,
     /// F7
@@ -39,6 +41,10 @@ pub enum Rule {
     Untracked,
     /// F22
     Bounded,
+    /// F22, of the worker
+    Queued,
+    /// F23
+    Backoff,
     /// FL2
     AskedAgain,
 }

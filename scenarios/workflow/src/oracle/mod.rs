@@ -8,6 +8,8 @@ pub mod actions;
 pub mod completions;
 pub mod findings;
 pub mod history;
+pub mod requests;
+pub mod retries;
 pub mod sending;
 pub mod transition;
 pub mod trial;

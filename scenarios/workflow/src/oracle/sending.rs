@@ -3,12 +3,12 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use stormglass_workflow::{EntryOf, ExecuteOf, IdOf, StateMachine};
+use stormglass_workflow::{EntryOf, ExecuteOf, IdOf, StateMachine, Transmission};
 
 use super::actions::Unfinished;
 use super::findings::{Findings, Rule};
 use super::history::History;
-use super::trial::{processes, restored, tracked};
+use super::trial::{process, restored, tracked};
 use crate::example::Example;
 
 /// Number of executed untracked actions that are kept for the text of a violation.
@@ -18,6 +18,8 @@ const REMEMBERED: usize = 8;
 pub struct Sent<E: Example> {
     /// Number of transmissions of each action that must be sent at most once.
     single: BTreeMap<IdOf<E>, u32>,
+    /// The last transmission of a command.
+    last: Option<Transmission>,
     /// The untracked actions of the last commit that were not sent yet.
     untracked: VecDeque<<E as StateMachine>::UntrackedAction>,
     /// The last executed untracked actions, each with the number of its commit.
@@ -26,16 +28,28 @@ pub struct Sent<E: Example> {
 
 impl<E: Example> Default for Sent<E> {
     fn default() -> Self {
-        Sent { single: BTreeMap::new(), untracked: VecDeque::new(), executed: Default::default() }
+        Sent {
+            single: BTreeMap::new(),
+            last: None,
+            untracked: VecDeque::new(),
+            executed: Default::default(),
+        }
     }
 }
 
 impl<E: Example> Sent<E> {
-    /// Records the untracked actions of a commit. Those of earlier commits must not be sent any
-    /// more.
+    /// Records the untracked actions of a commit.
     pub fn committed(&mut self, untracked: impl Iterator<Item = E::UntrackedAction>) {
-        self.untracked.clear();
         self.untracked.extend(untracked);
+    }
+
+    /// Checks that the untracked actions of the last commit were executed (F21). They may be lost
+    /// if the worker has not learned of the commit, and must not be sent any more.
+    pub fn executed_all(&mut self, may_be_lost: bool, findings: &mut Findings) {
+        findings.expect(Rule::Untracked, may_be_lost || self.untracked.is_empty(), || {
+            format!("node 0 has not executed {:?}, although it has not crashed", self.untracked)
+        });
+        self.untracked.clear();
     }
 
     /// Records a crash: the untracked actions are lost.
@@ -55,8 +69,7 @@ impl<E: Example> Sent<E> {
         let (id, action) = (&command.id, &command.action);
         let is_wanted = unfinished.all.get(&command.id).is_some_and(|action| {
             *action == command.action || {
-                let [process, _] = processes();
-                let (actions, _) = restored::<E>(&durable.state, &process);
+                let actions = restored::<E>(&mut (*durable.state).clone(), &process(1));
                 tracked::<E>(&actions)
                     .any(|one| *one.id() == command.id && *one.action() == command.action)
             }
@@ -64,12 +77,23 @@ impl<E: Example> Sent<E> {
         findings.expect(Rule::Committed, is_wanted, || {
             format!("node 0 sends {action:?} as {id:?}, which no durable commit has asked for")
         });
+        let Transmission { start, nth } = command.transmission;
+        let last = self.last.replace(command.transmission);
+        findings.expect(
+            Rule::Once,
+            last.is_none_or(|last| last.start != start || last.nth < nth),
+            || {
+                format!(
+                    "node 0 uses {:?} twice, which looks like a duplicate",
+                    command.transmission
+                )
+            },
+        );
         if E::is_single(&command.action) {
             let times = self.single.entry(command.id.clone()).or_default();
             *times += 1;
             findings.expect(Rule::Once, *times == 1, || {
-                let [process, _] = processes();
-                let (restored, _) = restored::<E>(&durable.state, &process);
+                let restored = restored::<E>(&mut (*durable.state).clone(), &process(1));
                 format!(
                     "node 0 has sent {action:?} as {id:?} {times} times, but it is not \
                      idempotent. Timeouts and restarts send the actions that `restore` returns, \

@@ -3,7 +3,7 @@
 use stormglass_workflow::{Process, SnapshotOf};
 
 use super::findings::{Findings, Rule};
-use super::trial::{InputOf, Trial, processes};
+use super::trial::{InputOf, Trial, process};
 use crate::example::Example;
 use crate::print::changes;
 
@@ -13,13 +13,13 @@ pub fn deterministic<E: Example>(
     input: &InputOf<E>,
     findings: &mut Findings,
 ) -> Trial<E> {
-    let [one, other] =
-        processes().map(|process| Trial::<E>::run(before, input, &process, usize::MAX));
+    let one = Trial::<E>::run(before, input, &process(1), usize::MAX);
+    let other = one.again(before, input, &process(2), usize::MAX);
     let is_same = |other: &Trial<E>| {
-        one.result == other.result && one.state == other.state && one.actions == other.actions
+        one.result == other.result && one.state == other.state && one.actions() == other.actions()
     };
     findings.expect(Rule::Deterministic, is_same(&other), || {
-        let [first, second] = processes();
+        let [first, second] = [1, 2].map(process);
         let later =
             Trial::<E>::run(before, input, &Process { wall: second.wall, ..first }, usize::MAX);
         let source = if is_same(&later) { "randomness" } else { "wall clock" };
@@ -44,8 +44,8 @@ fn difference<E: Example>(one: &Trial<E>, other: &Trial<E>) -> String {
             one.id(),
             other.id()
         ),
-        _ if one.actions != other.actions => {
-            format!("it asks for {:?} in one and {:?} in the other", one.actions, other.actions)
+        _ if one.actions() != other.actions() => {
+            format!("it asks for {:?} in one and {:?} in the other", one.actions(), other.actions())
         }
         _ => format!("the new states differ in {}", changes::<E>(&one.state, &other.state)),
     }
@@ -64,9 +64,8 @@ pub fn atomic<E: Example>(
     findings.expect(Rule::Atomic, untouched(whole), || {
         format!("{input:?} was refused and has changed the state: {:?}", whole.state)
     });
-    let [process, _] = processes();
-    for room in 0..whole.actions.len() {
-        let trial = Trial::<E>::run(before, input, &process, room);
+    for room in 0..whole.actions().len() {
+        let trial = whole.again(before, input, &process(1), room);
         findings.expect(Rule::Atomic, untouched(&trial), || {
             format!("{input:?} with room for {room} actions fails and has changed the state")
         });

@@ -13,15 +13,15 @@ pub(super) fn apply(
     input: Input<Tracked, Ask>,
     actions: &mut Queue,
 ) -> Result<(), Refused> {
-    let before = state.clone();
-    let is_known = |id: u64| {
-        before.pending.contains_key(&id) || before.receipts.iter().any(|receipt| receipt.id == id)
+    let is_known = |state: &State, id: u64| {
+        state.pending.contains_key(&id) || state.receipts.iter().any(|receipt| receipt.id == id)
     };
     match (bug, input) {
         (
             Bug::RandomId | Bug::IdFromContent | Bug::GlobalCounter,
             input @ Input::Normal(Ask::Pay { user, cents, .. }),
         ) => {
+            let before = state.clone();
             let counter = &before.process.global;
             state.next_id = match bug {
                 Bug::RandomId => before.process.hash_seed.wrapping_mul(before.next_id),
@@ -36,7 +36,7 @@ pub(super) fn apply(
             result
         }
         (Bug::ReadsClock, Input::Normal(Ask::Pay { user, cents, .. })) => {
-            let at = before.process.wall.as_nanos();
+            let at = state.process.wall.as_nanos();
             state.apply(Input::Normal(Ask::Pay { user, cents, at }), actions)
         }
         (Bug::MutatesFirst, input @ Input::Normal(Ask::Pay { user, cents, .. })) => {
@@ -47,11 +47,13 @@ pub(super) fn apply(
             result
         }
         (Bug::NothingSetAside, input @ Input::Normal(Ask::Pay { .. })) => {
+            let accounts = state.accounts.clone();
             state.apply(input, actions)?;
-            state.accounts = before.accounts;
+            state.accounts = accounts;
             Ok(())
         }
         (Bug::NothingSetAside, input @ Input::TrackedActionCompleted { id, result }) => {
+            let before = state.clone();
             state.apply(input, actions)?;
             state.accounts = before.accounts;
             if result == Answer::Charged {
@@ -62,7 +64,7 @@ pub(super) fn apply(
             Ok(())
         }
         (Bug::ForgetsReceipts, Input::TrackedActionCompleted { id, result: Answer::Charged })
-            if id < before.next_id && !is_known(id) =>
+            if id < state.next_id && !is_known(state, id) =>
         {
             let mut balances = state.accounts.values_mut();
             let balance = balances.find(|balance| **balance > 0).ok_or(Refused::UnknownPayment)?;
@@ -70,7 +72,7 @@ pub(super) fn apply(
             Ok(())
         }
         (Bug::RefundsUnknown, Input::TrackedActionCompleted { id, result: Answer::Declined })
-            if !is_known(id) =>
+            if !is_known(state, id) =>
         {
             *state.accounts.entry(0).or_default() += 1;
             Ok(())
@@ -81,11 +83,12 @@ pub(super) fn apply(
             Ok(())
         }
         (Bug::KeepsReceipts, input) => {
+            let oldest = state.receipts.front().cloned();
             state.apply(input, actions)?;
-            if let Some(oldest) = before.receipts.front()
-                && state.receipts.front() != Some(oldest)
+            if let Some(oldest) = oldest
+                && state.receipts.front() != Some(&oldest)
             {
-                state.receipts.push_front(oldest.clone());
+                state.receipts.push_front(oldest);
             }
             Ok(())
         }

@@ -18,10 +18,14 @@ pub struct Money {
 
 impl Example for Payments {
     const NAME: &'static str = "workflow-payment";
+    const WITH_OPTIONS: &'static str = "workflow-payment-options";
     const ABOUT: &'static str = "Accounts pay by a processor that is asked until it answers.";
     const SOUND: &'static str = "money is in an account, set aside or charged";
     const AGREES: &'static str = "the processor has charged what the accounts have paid";
 
+    const RESULTS: &'static [Answer] = &[Answer::Charged, Answer::Declined, Answer::Pending];
+
+    type Content = Payment;
     type Bug = Bug;
     type Tally = Money;
 
@@ -79,10 +83,12 @@ impl Example for Payments {
         }
     }
 
-    fn items(state: &State) -> Vec<Item<u64>> {
-        let item = |id: u64, status, is_final, payment: &Payment| {
-            let content = format!("{payment:?}");
-            Item { id, status, is_final, content }
+    fn items(state: &State) -> Vec<Item<u64, Payment>> {
+        let item = |id: u64, status, is_final, payment: &Payment| Item {
+            id,
+            status,
+            is_final,
+            content: payment.clone(),
         };
         let pending = state.pending.iter();
         let pending = pending.map(|(id, payment)| item(*id, "Charging", false, payment));
