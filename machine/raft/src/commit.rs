@@ -10,7 +10,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
         if self.role != Role::Leader || self.commit_index == self.log.last_index() {
             return;
         }
-        let index = self.quorum_value(self.durable_index, |peer| peer.match_index).unwrap_or(0);
+        let index = self.quorum_index();
         if index > self.commit_index && self.commits_by_counting(index) {
             self.commit_to(index);
         }

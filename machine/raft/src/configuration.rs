@@ -28,11 +28,13 @@ impl Configuration {
     }
 
     /// The voters; in a joint configuration, the new ones.
+    #[inline]
     pub fn voters(&self) -> &[NodeId] {
         &self.voters
     }
 
     /// The old voters of a joint configuration, otherwise empty.
+    #[inline]
     pub fn outgoing(&self) -> &[NodeId] {
         &self.outgoing
     }
@@ -43,27 +45,32 @@ impl Configuration {
     }
 
     /// The learners that will become voters.
+    #[inline]
     pub fn joining(&self) -> &[NodeId] {
         &self.joining
     }
 
     /// True during a change by joint consensus, which needs majorities of the old and the new
     /// voters.
+    #[inline]
     pub fn is_joint(&self) -> bool {
         !self.outgoing.is_empty()
     }
 
     /// True if the node has a vote.
+    #[inline]
     pub fn is_voter(&self, node: NodeId) -> bool {
         self.voters.contains(&node) || self.outgoing.contains(&node)
     }
 
     /// True if the node is a voter or a learner.
+    #[inline]
     pub fn contains(&self, node: NodeId) -> bool {
         self.is_voter(node) || self.learners.contains(&node)
     }
 
     /// All members, without duplicates.
+    #[inline]
     pub fn members(&self) -> impl Iterator<Item = NodeId> {
         let leaving = self.outgoing.iter().filter(|node| !self.voters.contains(node));
         self.voters.iter().chain(leaving).chain(&self.learners).copied()

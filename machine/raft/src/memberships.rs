@@ -20,6 +20,7 @@ impl Memberships {
     }
 
     /// The newest configuration and its index.
+    #[inline]
     pub(crate) fn newest(&self) -> &(LogIndex, Arc<Configuration>) {
         self.known.last().expect("there is always a configuration")
     }

@@ -191,6 +191,7 @@ pub struct ReadIndexResponse {
 
 impl AppendOutcome {
     /// The match index of a success.
+    #[inline]
     pub fn match_index(&self) -> Option<LogIndex> {
         let AppendOutcome::Success { match_index } = self else { return None };
         Some(*match_index)

@@ -170,12 +170,14 @@ impl Options {
     }
 
     /// The shortest election timeout.
+    #[inline]
     pub fn election_timeout_min(&self) -> Duration {
         *self.election_timeout.start()
     }
 
     /// The longest election timeout. Also the time after which a leader without contact to a quorum
     /// steps down, and the time limit of leadership transfers and of reads that followers forward.
+    #[inline]
     pub fn election_timeout_max(&self) -> Duration {
         *self.election_timeout.end()
     }

@@ -2,7 +2,7 @@
 
 use stormglass_machine::{NodeId, flawed_by};
 
-use crate::{Peer, Raft, StateMachine};
+use crate::{LogIndex, Peer, Raft, StateMachine};
 
 impl<S: StateMachine> Raft<S> {
     /// True if a quorum of the current configuration satisfies `counts`.
@@ -11,20 +11,21 @@ impl<S: StateMachine> Raft<S> {
         self.configuration().has_quorum(counts)
     }
 
-    /// The highest value that a quorum of voters has reached. `own` is the value of this node, and
-    /// `of` returns those of the followers. `None` if too few voters have a value.
-    pub(crate) fn quorum_value<T: Ord + Copy>(
-        &self,
-        own: T,
-        of: impl Fn(&Peer<S::Response>) -> T,
-    ) -> Option<T> {
-        let value = |node| match self.leadership.peer(node) {
-            Some(peer) => Some(of(peer)),
-            None => (node == self.id()).then_some(own),
-        };
-        // Most values are equal, so the quorum is checked only for a few of them.
-        let agrees = |one, best| one > best && self.has_quorum(|node| value(node) >= one);
-        let higher = |best, one| if agrees(one, best) { one } else { best };
-        self.configuration().members().map(value).fold(None, higher)
+    /// True if a quorum consists of this node and of followers that satisfy `agrees`.
+    pub(crate) fn quorum_agrees(&self, agrees: impl Fn(&Peer<S::Response>) -> bool) -> bool {
+        self.has_quorum(|node| node == self.id() || self.leadership.peer(node).is_some_and(&agrees))
+    }
+
+    /// The highest index that a quorum has on disk, or the commit index if that is higher.
+    pub(crate) fn quorum_index(&self) -> LogIndex {
+        let own = |node| (node == self.id()).then_some(self.durable_index);
+        let durable = |node| self.leadership.match_index(node).or(own(node)).unwrap_or(0);
+        let mut highest = self.commit_index;
+        for index in self.configuration().members().map(durable) {
+            if index > highest && self.has_quorum(|node| durable(node) >= index) {
+                highest = index;
+            }
+        }
+        highest
     }
 }

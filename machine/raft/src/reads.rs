@@ -85,7 +85,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
 
     /// Answers the reads whose round is confirmed, and starts a round for the others.
     pub(crate) fn serve_confirmed_reads(&mut self) {
-        if self.role != Role::Leader || !self.knows_commit_index() {
+        if self.leadership.reads.is_empty() || !self.knows_commit_index() {
             return;
         }
         let confirmed = self.leadership.confirmed_round;

@@ -76,7 +76,11 @@ impl<S: StateMachine> Step<'_, '_, S> {
 
     /// Turns a joining learner into a voter once it has caught up.
     pub(crate) fn promote_caught_up(&mut self) {
-        if self.check_reconfiguration().is_err() || self.configuration().is_joint() {
+        let configuration = self.configuration();
+        if configuration.joining().is_empty()
+            || configuration.is_joint()
+            || self.check_reconfiguration().is_err()
+        {
             return;
         }
         let enough = Some(self.leadership.committed_at_heartbeat.max(self.configuration_index()));

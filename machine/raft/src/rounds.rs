@@ -41,8 +41,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
     #[flawed_by(NoCheckQuorum)]
     fn hears_quorum(&self) -> bool {
         let (now, patience) = (self.env.now(), self.options.election_timeout_max());
-        self.quorum_value(now, |peer| peer.heard_at)
-            .is_some_and(|heard_at| now < heard_at + patience)
+        self.quorum_agrees(|peer| now < peer.heard_at + patience)
     }
 
     /// Starts a round and sends its heartbeats.
@@ -90,11 +89,9 @@ impl<S: StateMachine> Step<'_, '_, S> {
         if self.leadership.rounds.is_empty() {
             return;
         }
-        let confirmed = self.quorum_round();
-        while let Some((round, began)) = self.leadership.rounds.front().copied() {
-            if round > confirmed {
-                break;
-            }
+        while let Some((round, began)) = self.leadership.rounds.front().copied()
+            && self.is_confirmed(round)
+        {
             self.renew_lease(began);
             self.leadership.confirmed_round = round;
             self.leadership.rounds.pop_front();
@@ -102,10 +99,10 @@ impl<S: StateMachine> Step<'_, '_, S> {
         self.serve_confirmed_reads();
     }
 
-    /// Last round that a quorum has answered.
+    /// True if a quorum has answered this round or a later one.
     #[flawed_by(LearnerConfirms)]
-    fn quorum_round(&self) -> u64 {
-        self.quorum_value(self.leadership.round, |peer| peer.acked_round).unwrap_or(0)
+    fn is_confirmed(&self, round: u64) -> bool {
+        self.quorum_agrees(|peer| peer.acked_round >= round)
     }
 
     #[flawed_by(LeaseFromReceipt)]

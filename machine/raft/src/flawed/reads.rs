@@ -4,7 +4,7 @@ use alloc::collections::VecDeque;
 
 use stormglass_machine::{RequestId, Time};
 
-use crate::{Bug, Reader, StateMachine, Step};
+use crate::{Bug, Peer, Reader, StateMachine, Step};
 
 impl<S: StateMachine> Step<'_, '_, S> {
     pub(crate) fn flawed_lease_clock(&self) -> Time {
@@ -48,13 +48,10 @@ impl<S: StateMachine> Step<'_, '_, S> {
     }
 
     /// Counts learners and removed nodes.
-    pub(crate) fn flawed_quorum_round(&self) -> u64 {
-        let peers = &self.leadership.peers;
+    pub(crate) fn flawed_is_confirmed(&self, round: u64) -> bool {
+        let has_answered = |peer: &Peer<_>| peer.acked_round >= round;
+        let others = self.leadership.peers.iter().filter(|peer| has_answered(peer)).count();
         let majority = self.configuration().voters().len() / 2;
-        let others = |round| peers.iter().filter(|peer| peer.acked_round >= round).count();
-        let rounds = peers.iter().map(|peer| peer.acked_round);
-        let by_anybody = rounds.filter(|round| others(*round) + 1 > majority).max();
-        let by_quorum = self.quorum_value(self.leadership.round, |peer| peer.acked_round);
-        by_quorum.max(by_anybody).unwrap_or(0)
+        others >= majority.max(1) || self.quorum_agrees(has_answered)
     }
 }
