@@ -25,9 +25,9 @@ pub(crate) struct Peer<R> {
     /// former membership, and describe the disk that the node had then.
     pub(crate) first_round: u64,
     pub(crate) heard_at: Time,
-    /// Index of the configuration that removed the node. Until it is committed, the node gets no
-    /// messages, since a leader without this entry may need its vote. Then it gets the entry, and
-    /// is dropped.
+    /// Index of the configuration that removed the node. Until it is committed, the node gets
+    /// entries only in response to a refusal, since a leader without this entry may need its vote.
+    /// Then it gets the entry, and is dropped.
     pub(crate) removed_at: Option<LogIndex>,
 }
 

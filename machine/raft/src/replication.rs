@@ -28,7 +28,8 @@ pub(crate) fn message_bytes<S: StateMachine>(message: &MessageOf<S>) -> usize {
 }
 
 impl<S: StateMachine> Step<'_, '_, S> {
-    /// True if the removal of the node is not committed yet. Until then it gets no messages.
+    /// True if the removal of the node is not committed yet. Until then it gets no heartbeats
+    /// and no new entries.
     fn is_being_removed(&self, position: usize) -> bool {
         let removed_at = self.leadership.peers[position].removed_at;
         removed_at.is_some_and(|index| index > self.commit_index)
@@ -54,11 +55,12 @@ impl<S: StateMachine> Step<'_, '_, S> {
     }
 
     fn replicate_to(&mut self, position: usize) {
-        while !self.is_being_removed(position) {
-            let peer = &self.leadership.peers[position];
+        while let peer = &self.leadership.peers[position]
+            && peer.next_index <= self.log.last_index()
+            && !self.is_being_removed(position)
+        {
             let next = self.log.entry(peer.next_index).map_or(0, entry_bytes::<S>);
-            let more = peer.next_index <= self.log.last_index();
-            if !more || !peer.accepts_entries(next, &self.options) {
+            if !peer.accepts_entries(next, &self.options) {
                 return;
             }
             self.send_entries(position);
@@ -81,9 +83,10 @@ impl<S: StateMachine> Step<'_, '_, S> {
         let first = peer.next_index.max(self.log.first_index());
         let room = self.options.in_flight_bytes.saturating_sub(peer.bytes_in_flight());
         let (most, mut bytes) = (self.options.bytes_per_message.min(room), 0);
+        let is_idle = peer.in_flight.is_empty();
         let entries = self.raft.log.share(first, limit, |entry| {
             let longer = bytes + entry_bytes::<S>(entry);
-            let fits = bytes == 0 || longer <= most;
+            let fits = longer <= most || bytes == 0 && (is_idle || longer <= room);
             bytes = if fits { longer } else { bytes };
             fits
         });

@@ -1,8 +1,11 @@
 //! Limits for unconfirmed messages to a follower, by number and by bytes.
 
+use std::time::Duration;
+
 use stormglass_machine::NodeId;
 use stormglass_raft::{
-    ClientError, CorruptSnapshot, Message, Options, Payload, Raft, Request, Response, StateMachine,
+    ClientError, ClientId, CorruptSnapshot, Message, Options, Payload, Raft, Request, Response,
+    StateMachine,
 };
 
 use super::cluster::{Cluster, MILLISECOND, Output};
@@ -47,7 +50,11 @@ const FOLLOWER: usize = 1;
 /// A leader and a follower without unconfirmed messages. A message can contain 25 bytes, and 40
 /// bytes can be unconfirmed, in any number of messages.
 fn pair() -> Cluster<Raft<Volume>> {
-    let build = |node| {
+    pair_with(|options| options)
+}
+
+fn pair_with(adjust: fn(Options) -> Options) -> Cluster<Raft<Volume>> {
+    let build = move |node| {
         let options = Options {
             bytes_per_message: 25,
             in_flight_bytes: 40,
@@ -56,7 +63,7 @@ fn pair() -> Cluster<Raft<Volume>> {
             snapshot_threshold: 1_000,
             ..options(node as u32, 2)
         };
-        Raft::new(options, Volume::default())
+        Raft::new(adjust(options), Volume::default())
     };
     let mut pair = Cluster::new(2, 1, build);
     // Messages stay in order.
@@ -117,6 +124,20 @@ fn a_command_above_all_limits_is_sent_alone() {
     let later = sent_until(&mut pair, 1_000);
     assert_eq!(later, [vec![100], vec![10, 10]]);
     assert_eq!(pair.node(FOLLOWER).state_machine().0, 130);
+}
+
+#[test]
+fn a_large_command_does_not_slip_through_behind_a_registration() {
+    let mut pair = pair_with(|options| Options {
+        batch_delay: Duration::from_secs(1),
+        batch_size: 2,
+        ..options
+    });
+    put(&mut pair, 10);
+    assert_eq!(put(&mut pair, 10), [[10, 10]]);
+    pair.ask(LEADER, Request::Register { client: ClientId(1) });
+    assert_eq!(put(&mut pair, 100), [[0]], "twenty bytes are unconfirmed");
+    assert_eq!(sent_until(&mut pair, 1_000), [[100]]);
 }
 
 #[test]
