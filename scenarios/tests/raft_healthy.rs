@@ -25,7 +25,7 @@ fn report(name: &str, seeds: u64) -> Report {
 
 #[test]
 fn one_group_satisfies_all_properties_and_reaches_all_states() {
-    for plan in raft::PLANS {
+    for plan in raft::PLANS.into_iter().chain([raft::Replicated::with_knobs().plan()]) {
         let report = report(plan.name, SEEDS);
         assert!(report.passed && report.known.is_empty(), "{report}");
         assert!(report.unreached.is_empty(), "{report}");

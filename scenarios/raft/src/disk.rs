@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use stormglass_machine::NodeId;
-use stormglass_raft::{Configuration, LogIndex, Payload, Record, Term};
+use stormglass_raft::{Chunk, Configuration, LogIndex, Payload, Record, Term};
 
 use super::store::{Answer, Command};
 
@@ -26,6 +26,7 @@ impl Terms {
     }
 
     /// Index of the last entry, or the base of an empty log.
+    #[inline]
     pub fn last(&self) -> LogIndex {
         self.base + self.terms.len() as u64
     }
@@ -39,6 +40,7 @@ impl Terms {
     }
 
     /// True if the log has this entry, or has compacted it.
+    #[inline]
     pub fn holds(&self, index: LogIndex, term: Term) -> bool {
         index < self.base || self.at(index) == Some(term)
     }
@@ -69,6 +71,20 @@ impl Terms {
     }
 }
 
+/// The received part of an incomplete snapshot.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Incoming {
+    /// The term of the sender, and the last index of the snapshot.
+    pub transfer: (Term, LogIndex),
+    pub bytes: u64,
+}
+
+impl Incoming {
+    fn up_to(chunk: &Chunk) -> Self {
+        Incoming { transfer: (chunk.leader_term, chunk.last_included_index), bytes: chunk.end() }
+    }
+}
+
 /// The content of a disk, and the unflushed records.
 #[derive(Clone, Debug, Default)]
 pub struct Disk {
@@ -77,6 +93,9 @@ pub struct Disk {
     pub log: Terms,
     /// Index of the latest snapshot.
     pub snapshot: LogIndex,
+    /// Last index that the records show to be committed.
+    pub committed: LogIndex,
+    pub incoming: Incoming,
     unflushed: Vec<Written>,
 }
 
@@ -119,8 +138,12 @@ impl Disk {
                 (self.term, self.vote) = (image.term, image.voted_for);
                 let metadata = image.snapshot.as_ref().map(|snapshot| &snapshot.metadata);
                 self.snapshot = metadata.map_or(0, |metadata| metadata.last_included_index);
+                self.committed = self.snapshot;
+                self.incoming = image.incoming.last().map(Incoming::up_to).unwrap_or_default();
             }
-            Record::Append { .. } | Record::Commit(_) | Record::Chunk(_) => {}
+            Record::Commit(index) => self.committed = self.committed.max(*index),
+            Record::Chunk(chunk) => self.incoming = Incoming::up_to(chunk),
+            Record::Append { .. } => {}
         }
     }
 }
@@ -137,6 +160,7 @@ impl Configurations {
     }
 
     /// The newest configuration, which is in force.
+    #[inline]
     pub fn newest(&self) -> &(LogIndex, Arc<Configuration>) {
         self.0.last().expect("there is always one")
     }

@@ -40,17 +40,17 @@ judges! {
     LeaderAppendOnly "leader-append-only"
     /// A request for a pre-vote changes no state.
     PreVotePure "pre-vote-pure"
-    /// A node that hears the leader does not support another candidate.
+    /// A node that hears the leader does not start an election, or support another candidate.
     StableLeader "stable-leader"
-    /// A node grants a pre-vote if there is no reason to refuse it.
+    /// A node grants a vote or pre-vote if there is no reason to refuse it.
     VoteGiven "vote-given"
     /// A node answers every append.
     AppendAnswered "append-answered"
-    /// Messages agree with the log of their sender.
+    /// Messages agree with the log and the options of their sender.
     MessageTruth "message-truth"
     /// Entries with the same index and term are equal, and so are all earlier entries.
     LogMatching "log-matching"
-    /// The newest configuration in the log is in force, and there is one change at a time.
+    /// The newest configuration in the log is in force, and there is one requested change at a time.
     ConfigurationChain "configuration-chain"
     /// The target of a leadership transfer is a voter with all entries, and no command is accepted
     /// meanwhile.
@@ -65,7 +65,8 @@ judges! {
     CommittedForEver "committed-for-ever"
     /// A follower has its leader's log up to the match index.
     MatchSound "match-sound"
-    /// The next index is above the match index, which never decreases.
+    /// The next index is above the match index, which never decreases, and a leader sends a follower
+    /// no more than it may.
     ProgressSane "progress-sane"
     /// A leader commits only entries of its own term that a quorum has on disk.
     CommitJustified "commit-justified"
@@ -87,11 +88,11 @@ judges! {
     LeaderStepsDown "leader-steps-down"
     /// The length of a log is bounded.
     LogBounded "log-bounded"
-    /// The heartbeat or election timer is always set.
+    /// The timers that a node needs are always set, with the durations of its options.
     TimersArmed "timers-armed"
     /// A leadership transfer succeeds or fails in time.
     TransferInTime "transfer-in-time"
-    /// Reads get a response in time.
+    /// Reads get a response in time, and no refusal without a reason.
     ReadAnswered "read-answered"
     /// Commands get a response in time.
     CommandAnswered "command-answered"

@@ -1,14 +1,13 @@
 //! The ghost state of a run: the knowledge about all groups and disks.
 
 use std::cell::Cell;
-use std::time::Duration;
 
 use stormglass_machine::{Effect, Input, NodeId};
 use stormglass_raft::{Role, Timer};
 use stormglass_simulator::{Cluster, Event, Verdict};
 
 use super::findings::{Findings, Judge};
-use super::group::{Group, Tally, quorum};
+use super::group::{Group, Tally};
 use super::host::{GroupEffect, GroupInput, Host};
 use super::witness::{Asked, MOST_NODES};
 
@@ -18,7 +17,7 @@ pub struct Ghost {
     pub(super) groups: Vec<Group>,
     /// The group that last violated a liveness property, which is checked first.
     pub(super) unfinished: Cell<usize>,
-    /// The groups of the current step.
+    /// The groups of the current step, if there are many.
     touched: Vec<usize>,
     /// The nodes that wait for a flush.
     flushing: [bool; MOST_NODES],
@@ -33,6 +32,7 @@ impl Ghost {
     }
 
     /// The counters of the first group.
+    #[inline]
     pub fn tally(&self) -> Tally {
         self.groups.first().map_or_else(Tally::default, |group| group.tally)
     }
@@ -41,7 +41,7 @@ impl Ghost {
     pub fn owes_answers(&self) -> bool {
         let witnesses = self.groups.iter().flat_map(|group| &group.witnesses);
         let mut pending = witnesses.flat_map(|witness| &witness.pending);
-        pending.any(|pending| !matches!(pending.asked, Asked::Other))
+        pending.any(|pending| !matches!(pending.asked, Asked::Change(_) | Asked::Transfer(_)))
     }
 
     /// All violations.
@@ -49,36 +49,44 @@ impl Ghost {
         &self.findings
     }
 
-    /// Processes an event of the simulation.
-    #[inline]
+    /// Processes an event of the simulation. Each caller has one kind of event, so that inlining
+    /// removes the match.
+    #[inline(always)]
     pub fn observe<M: Host>(&mut self, cluster: &Cluster<M>, event: Event<'_, M>) {
         match event {
             Event::Started { node } => self.started(cluster, node),
             Event::Input { node, input } => self.input(cluster, node, input),
             Event::Stepped { node, effects } => self.stepped(cluster, node, effects),
             Event::Effect { node, effect } => self.effect(node, effect),
-            Event::Crashed { node, .. } | Event::Replaced { node, .. } => {
-                self.flushing[node.index()] = false;
-                self.read_disk(cluster, node);
-                let replaced = matches!(event, Event::Replaced { .. });
-                for group in 0..self.groups.len() {
-                    self.in_group(group, |group| group.crashed(node));
-                    // If more disks are lost than the scenario tolerates, the node still counts as
-                    // the same server.
-                    if replaced && !cluster.is_beyond_tolerance() {
-                        self.in_group(group, |group| group.replaced(node));
-                    }
-                }
-            }
-            Event::Healed => {
-                for group in &mut self.groups {
-                    let terms = group.witnesses.iter().map(|witness| witness.seen.term);
-                    group.term_at_heal = terms.max().unwrap_or(0);
-                    group.asked_at_heal = group.asked_to_stand;
-                    group.committed_at_heal = group.history.last();
-                }
-            }
+            Event::Crashed { node, .. } => self.crashed(cluster, node, false),
+            Event::Replaced { node, .. } => self.crashed(cluster, node, true),
+            Event::Healed => self.healed(),
             _ => {}
+        }
+    }
+
+    #[cold]
+    fn crashed<M: Host>(&mut self, cluster: &Cluster<M>, node: NodeId, replaced: bool) {
+        self.flushing[node.index()] = false;
+        self.read_disk(cluster, node);
+        for group in 0..self.groups.len() {
+            self.in_group(group, |group| group.crashed(node));
+            // If more disks are lost than the scenario tolerates, the node still counts as the same
+            // server.
+            if replaced && !cluster.is_beyond_tolerance() {
+                self.in_group(group, |group| group.replaced(node));
+            }
+        }
+    }
+
+    #[cold]
+    fn healed(&mut self) {
+        for group in &mut self.groups {
+            let terms = group.witnesses.iter().map(|witness| witness.seen.term);
+            group.term_at_heal = terms.max().unwrap_or(0);
+            group.asked_at_heal = group.asked_to_stand;
+            group.elections_at_heal = group.tally.elections;
+            group.committed_at_heal = group.history.last();
         }
     }
 
@@ -126,14 +134,20 @@ impl Ghost {
     /// The records are on disk as soon as the node continues after its flush.
     #[inline(always)]
     fn settle(&mut self, node: NodeId) {
-        if std::mem::take(&mut self.flushing[node.index()]) {
-            for group in 0..self.groups.len() {
-                self.in_group(group, |group| group.flushed(node));
-            }
+        if self.flushing[node.index()] {
+            self.flushed(node);
         }
     }
 
-    #[inline]
+    #[inline(never)]
+    fn flushed(&mut self, node: NodeId) {
+        self.flushing[node.index()] = false;
+        for group in 0..self.groups.len() {
+            self.in_group(group, |group| group.flushed(node));
+        }
+    }
+
+    #[inline(never)]
     fn input<M: Host>(&mut self, cluster: &Cluster<M>, node: NodeId, input: &Input<M>) {
         self.settle(node);
         self.touched.clear();
@@ -144,25 +158,25 @@ impl Ghost {
             // All groups share one heartbeat timer, which has no effect on those that the node does
             // not lead.
             let beats = matches!(given, GroupInput::Timer(Timer::Heartbeat));
-            if beats && count > 1 && raft.role() != Role::Leader {
-                return self.groups[group].of_mut(node).heartbeat_armed = false;
+            if M::HAS_MANY && beats && raft.role() != Role::Leader {
+                return self.groups[group].of_mut(node).arm(Timer::Heartbeat, false);
             }
             self.in_group(group, |state| state.given(node, raft, &given, now, clock));
-            if self.touched.last() != Some(&group) && !self.touched.contains(&group) {
+            if M::HAS_MANY && self.touched.last() != Some(&group) && !self.touched.contains(&group)
+            {
                 self.touched.push(group);
             }
         });
     }
 
-    #[inline]
+    #[inline(never)]
     fn stepped<M: Host>(&mut self, cluster: &Cluster<M>, node: NodeId, effects: &[Effect<M>]) {
         let (machine, count) = (cluster.machine(node), self.groups.len());
         let (now, clock) = (cluster.now(), cluster.clock(node));
-        let heals = |node| cluster.core().any(|core| core == node);
         let mut senders = None;
         for effect in effects {
             M::acts(effect, count, |group, act| {
-                if let GroupEffect::Send { .. } = act {
+                if M::HAS_MANY && matches!(act, GroupEffect::Send { .. }) {
                     let (lowest, highest) = senders.unwrap_or((group, group));
                     senders = Some((lowest.min(group), highest.max(group)));
                 }
@@ -170,22 +184,20 @@ impl Ghost {
                 self.in_group(group, |state| state.planned(node, raft, act, clock));
             });
         }
+        if !M::HAS_MANY {
+            return self
+                .in_group(0, |state| state.stepped(node, machine.raft(0), now, clock, cluster));
+        }
         for position in 0..self.touched.len() {
-            let group = self.touched[position];
-            let raft = machine.raft(group);
-            // The time limits do not apply to a node outside the core, or to a leader that needs
-            // its vote: it may be slow for ever.
-            let in_time = |_: &Duration| heals(node) && quorum(raft.configuration(), heals);
-            let since_faults = cluster.calm().filter(in_time);
-            let addressed = self.touched.len();
+            let (group, addressed) = (self.touched[position], self.touched.len());
             self.in_group(group, |state| {
                 (state.addressed, state.senders) = (addressed, senders);
-                state.stepped(node, raft, now, since_faults, cluster);
+                state.stepped(node, machine.raft(group), now, clock, cluster);
             });
         }
     }
 
-    #[inline]
+    #[inline(always)]
     fn effect<M: Host>(&mut self, node: NodeId, effect: &Effect<M>) {
         self.settle(node);
         if matches!(effect, Effect::Flush) {

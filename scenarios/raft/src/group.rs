@@ -12,10 +12,10 @@ use super::disk::Written;
 use super::entries::Entries;
 use super::findings::{Findings, Judge};
 use super::history::History;
-use super::host::{GroupEffect, GroupInput, Node};
+use super::host::{GroupEffect, GroupInput, Node, RaftMessage};
 use super::judge;
 use super::store::Answer;
-use super::witness::{Heard, Seen, Vote, Witness};
+use super::witness::{Heard, Seen, Witness};
 
 /// The global knowledge about one group.
 #[derive(Clone, Debug)]
@@ -42,6 +42,8 @@ pub struct Group {
     /// time.
     pub term_at_heal: Term,
     pub asked_at_heal: u64,
+    /// Number of elected leaders at the end of the fault phase.
+    pub elections_at_heal: u64,
     /// The last committed index at the end of the fault phase.
     pub committed_at_heal: u64,
     /// Number of requests to start an election.
@@ -66,6 +68,17 @@ pub struct Tally {
     pub joint: u64,
     pub transfers: u64,
     pub stale_reads: u64,
+    /// Reads that a leader has answered at once, although it needs a follower for a quorum.
+    pub lease_reads: u64,
+    pub follower_reads: u64,
+    /// Appends of a leader with more than one entry.
+    pub batches: u64,
+    /// Messages with several commands that were sent before the previous one was confirmed.
+    pub pipelined: u64,
+    /// Messages with entries to a removed node.
+    pub removals_sent: u64,
+    /// Appends that have arrived in one message with those of other groups.
+    pub shared_appends: u64,
     pub truncations: u64,
     /// Replaced disks.
     pub disks: u64,
@@ -79,8 +92,8 @@ pub struct Step<'a> {
     pub before: Seen,
     pub heard: Heard,
     pub now: Time,
-    /// Time since the end of the fault phase.
-    pub since_faults: Option<Duration>,
+    /// The node's own clock.
+    pub clock: Time,
     pub around: &'a dyn Surroundings,
 }
 
@@ -88,6 +101,10 @@ pub struct Step<'a> {
 pub trait Surroundings {
     /// The clock of a node.
     fn clock(&self, node: NodeId) -> Time;
+
+    /// Time since the end of the fault phase, if time limits apply to this node. They do not apply
+    /// outside the core, or if a quorum needs a vote from there: such a node may be slow for ever.
+    fn since_faults(&self, raft: &Node) -> Option<Duration>;
 
     /// True if a node outside the core is up and linked with one of the core. Its messages may be
     /// seconds old, and their terms can depose leaders.
@@ -99,6 +116,13 @@ impl<M: Machine> Surroundings for Cluster<M> {
         Cluster::clock(self, node)
     }
 
+    fn since_faults(&self, raft: &Node) -> Option<Duration> {
+        let since_faults = self.calm()?;
+        let core = self.core().fold(0_u32, |core, node| core | 1 << node.0);
+        let heals = |node: NodeId| core & 1 << node.0 != 0;
+        (heals(raft.id()) && quorum(raft.configuration(), heals)).then_some(since_faults)
+    }
+
     fn is_disturbed(&self) -> bool {
         let core: Vec<_> = self.core().collect();
         let mut others = self.ids().filter(|node| self.is_up(*node) && !core.contains(node));
@@ -107,12 +131,13 @@ impl<M: Machine> Surroundings for Cluster<M> {
 }
 
 impl Step<'_> {
-    /// The node's own clock.
-    pub fn clock(&self) -> Time {
-        self.around.clock(self.node)
+    /// Time since the end of the fault phase, if time limits apply to the node.
+    pub fn since_faults(&self) -> Option<Duration> {
+        self.around.since_faults(self.raft)
     }
 
     /// True if the node has become the leader of a new term in this step.
+    #[inline]
     pub fn was_elected(&self) -> bool {
         let leads = self.raft.role() == Role::Leader;
         let term = self.raft.current_term();
@@ -138,6 +163,7 @@ impl Group {
             committed_in: None,
             term_at_heal: 0,
             asked_at_heal: 0,
+            elections_at_heal: 0,
             committed_at_heal: 0,
             asked_to_stand: 0,
             findings: Findings::default(),
@@ -146,10 +172,12 @@ impl Group {
     }
 
     /// The knowledge about a node.
+    #[inline]
     pub fn of(&self, node: NodeId) -> &Witness {
         &self.witnesses[node.index()]
     }
 
+    #[inline]
     pub fn of_mut(&mut self, node: NodeId) -> &mut Witness {
         &mut self.witnesses[node.index()]
     }
@@ -175,12 +203,15 @@ impl Group {
         let witness = self.of_mut(node);
         let disk = std::mem::take(&mut witness.disk);
         let votes = std::mem::take(&mut witness.votes);
-        *witness = Witness { disk, votes, ..Witness::new(raft) };
+        let used_tickets = std::mem::take(&mut witness.used_tickets);
+        *witness = Witness { disk, votes, used_tickets, ..Witness::new(raft) };
         witness.configurations.replace(0, first);
         witness.memory = witness.disk.log.clone();
+        witness.incoming = witness.disk.incoming;
         // Compacted entries are not checked again, except for the last one.
         witness.compared = witness.memory.base().saturating_sub(1);
         judge::terms::restarted(self, node, raft);
+        judge::promises::restarted(self, node, raft);
     }
 
     /// Called for each restored record, after `started`.
@@ -189,6 +220,7 @@ impl Group {
     }
 
     /// Called before a step with its input.
+    #[inline(always)]
     pub fn given(
         &mut self,
         node: NodeId,
@@ -208,77 +240,115 @@ impl Group {
     }
 
     /// Called after a step, for each of its effects, before any of them is performed.
-    #[inline]
+    #[inline(always)]
     pub fn planned(&mut self, node: NodeId, raft: &Node, act: GroupEffect<'_>, clock: Time) {
         match act {
-            GroupEffect::Send { to, message } => {
-                judge::messages::truth(self, node, raft, to, message);
-                judge::elections::would_depose(self, node, raft, to, message, clock);
-                judge::elections::would_vote(self, node, raft, to, message, clock);
-                judge::transfers::hands_over(self, node, to, message);
-                judge::reads::allowed(self, node, raft, to, message, clock);
-                let witness = self.of_mut(node);
-                match message {
-                    Message::AppendEntriesResponse(_) => witness.heard.append_answered = true,
-                    Message::RequestVoteResponse(response) if response.vote_granted => {
-                        let (term, led_by) = (response.term, witness.led_by);
-                        witness.last_vote = Some(Vote { term, candidate: to, clock, led_by });
-                    }
-                    _ => {}
-                }
-            }
+            GroupEffect::Send { to, message } => self.will_send(node, raft, to, message, clock),
             GroupEffect::Write(record) => {
                 if let Record::Ballot { .. } = record {
                     judge::elections::ballot(self, node, raft);
+                    self.of_mut(node).forget_in_flight();
                 }
                 judge::log::written(self, node, raft, record);
             }
-            GroupEffect::SetTimer(timer) => {
-                judge::time::set(self, node, timer);
+            GroupEffect::SetTimer(timer, after) => {
+                judge::time::set(self, node, raft, timer, after, clock);
                 self.of_mut(node).arm(timer, true);
             }
             GroupEffect::CancelTimer(timer) => self.of_mut(node).arm(timer, false),
             GroupEffect::Respond { id, response } => {
-                judge::replies::planned(self, node, id, response);
-                judge::reads::served(self, node, raft, id, response, clock);
+                judge::replies::planned(self, node, raft, id, response, clock);
+            }
+        }
+    }
+
+    fn will_send(
+        &mut self,
+        node: NodeId,
+        raft: &Node,
+        to: NodeId,
+        message: &RaftMessage,
+        clock: Time,
+    ) {
+        self.ensure(to != node, Judge::MessageTruth, "to itself", |_| {
+            format!("node {node} sends itself {message:?}")
+        });
+        match message {
+            Message::AppendEntries(request) => {
+                judge::messages::append(self, node, raft, to, request)
+            }
+            Message::AppendEntriesResponse(response) => {
+                self.of_mut(node).heard.answered = true;
+                judge::messages::outcome(self, node, &response.outcome);
+            }
+            Message::InstallSnapshot(request) => {
+                judge::messages::chunk(self, node, raft, to, request)
+            }
+            Message::InstallSnapshotResponse(response) => {
+                self.of_mut(node).heard.answered = true;
+                judge::messages::received(self, node, response);
+            }
+            Message::PreVoteRequest(_) => judge::candidates::asks(self, node, raft, None, clock),
+            Message::RequestVote(request) => {
+                judge::candidates::asks(self, node, raft, Some(request), clock);
+            }
+            Message::PreVoteResponse(response) => {
+                judge::votes::pre_vote(self, node, raft, to, response.vote_granted, clock);
+            }
+            Message::RequestVoteResponse(response) => {
+                judge::votes::vote(self, node, raft, to, response, clock);
+            }
+            Message::TimeoutNow { term } => judge::transfers::hands_over(self, node, to, *term),
+            Message::ReadIndexRequest(request) => {
+                judge::waiting_reads::forwards(self, node, raft, request.ticket, clock);
+            }
+            Message::ReadIndexResponse(response) => {
+                judge::reads::allowed(self, node, raft, to, response, clock);
+                judge::waiting_reads::answers_follower(self, node, raft, to, response);
             }
         }
     }
 
     /// Called after a step and the calls of `planned`.
+    #[inline]
     pub fn stepped(
         &mut self,
         node: NodeId,
         raft: &Node,
         now: Time,
-        since_faults: Option<Duration>,
+        clock: Time,
         around: &dyn Surroundings,
     ) {
         let Witness { seen: before, heard, .. } = *self.of(node);
-        let silent = heard.append.is_some() && !heard.append_answered;
-        self.ensure(!silent, Judge::AppendAnswered, "", |_| {
-            let (leader, term) = heard.append.expect("there is one");
-            format!("node {node} does not answer an append of node {leader} in term {term}")
-        });
-        let step = Step { node, raft, before, heard, now, since_faults, around };
-        judge::terms::stepped(self, &step);
-        judge::elections::stepped(self, &step);
-        judge::configurations::stepped(self, &step);
-        judge::commits::stepped(self, &step);
-        judge::state::stepped(self, &step);
-        judge::progress::stepped(self, &step);
-        judge::reads::stepped(self, &step);
-        judge::transfers::stepped(self, &step);
-        judge::time::stepped(self, &step);
-        if self.has_neighbours {
-            judge::isolation::stepped(self, &step);
-        }
+        let step = Step { node, raft, before, heard, now, clock, around };
+        self.check(&step);
         let witness = self.of_mut(node);
         (witness.seen, witness.heard) = (Seen::of(raft), Heard::default());
     }
 
+    /// Not inlined, so that the judges read only the parts of the step that they need.
+    #[inline(never)]
+    fn check(&mut self, step: &Step<'_>) {
+        judge::messages::stepped(self, step);
+        judge::terms::stepped(self, step);
+        judge::elections::stepped(self, step);
+        judge::candidates::stepped(self, step);
+        judge::configurations::stepped(self, step);
+        judge::commits::stepped(self, step);
+        judge::state::stepped(self, step);
+        judge::progress::stepped(self, step);
+        judge::reads::stepped(self, step);
+        judge::waiting_reads::stepped(self, step);
+        judge::proposals::stepped(self, step);
+        judge::transfers::stepped(self, step);
+        judge::time::stepped(self, step);
+        if self.has_neighbours {
+            judge::isolation::stepped(self, step);
+        }
+    }
+
     /// Called when an effect is performed.
-    #[inline]
+    #[inline(always)]
     pub fn done(&mut self, node: NodeId, act: GroupEffect<'_>) {
         match act {
             GroupEffect::Send { to, message } => judge::promises::sent(self, node, to, message),
@@ -286,7 +356,7 @@ impl Group {
             GroupEffect::Respond { id, response } => {
                 judge::replies::answered(self, node, id, response)
             }
-            GroupEffect::SetTimer(_) | GroupEffect::CancelTimer(_) => {}
+            GroupEffect::SetTimer(..) | GroupEffect::CancelTimer(_) => {}
         }
     }
 
@@ -341,12 +411,14 @@ impl Group {
 }
 
 /// True if a majority of the voters satisfies `counts`.
+#[inline]
 pub fn majority(voters: &[NodeId], counts: impl Fn(NodeId) -> bool) -> bool {
     let counted = voters.iter().filter(|voter| counts(**voter)).count();
     counted * 2 > voters.len()
 }
 
 /// True if the voters, and the old voters of a joint configuration, each have such a majority.
+#[inline]
 pub fn quorum(configuration: &Configuration, counts: impl Fn(NodeId) -> bool) -> bool {
     majority(configuration.voters(), &counts)
         && (!configuration.is_joint() || majority(configuration.outgoing(), &counts))

@@ -1,6 +1,8 @@
 //! Translates the inputs and effects of a machine into those of single groups, so that the same
 //! judges work for one group and for many.
 
+use std::time::Duration;
+
 use stormglass_machine::{Effect, Input, Machine, NodeId, RequestId};
 use stormglass_raft::{
     GroupId, Message, MultiRaft, MultiRecord, MultiTimer, Raft, Request, Response, Timer,
@@ -38,7 +40,7 @@ pub enum GroupEffect<'a> {
     /// Writes a record.
     Write(&'a Written),
     /// Sets a timer.
-    SetTimer(Timer),
+    SetTimer(Timer, Duration),
     /// Cancels a timer.
     CancelTimer(Timer),
     /// Sends a response.
@@ -47,6 +49,9 @@ pub enum GroupEffect<'a> {
 
 /// A machine that contains members of one or more groups.
 pub trait Host: Machine {
+    /// True if there may be more than one group.
+    const HAS_MANY: bool = false;
+
     /// Number of nodes with such members, which are the first of the cluster.
     fn hosts(count: u32) -> u32 {
         count
@@ -97,7 +102,7 @@ impl Host for Node {
             match effect {
                 Effect::Send { to, message } => GroupEffect::Send { to: *to, message },
                 Effect::Write(record) | Effect::Checkpoint(record) => GroupEffect::Write(record),
-                Effect::SetTimer { timer, .. } => GroupEffect::SetTimer(*timer),
+                Effect::SetTimer { timer, after } => GroupEffect::SetTimer(*timer, *after),
                 Effect::CancelTimer { timer } => GroupEffect::CancelTimer(*timer),
                 Effect::Respond { id, response } => GroupEffect::Respond { id: *id, response },
                 Effect::Flush => return,
@@ -116,6 +121,8 @@ fn place(group: GroupId) -> usize {
 }
 
 impl Host for MultiRaft<Store> {
+    const HAS_MANY: bool = true;
+
     fn groups(&self) -> usize {
         self.groups().count()
     }
@@ -166,11 +173,12 @@ impl Host for MultiRaft<Store> {
             }
             // The images contain only state that is already on disk.
             Effect::Write(MultiRecord::Images(_)) | Effect::Checkpoint(_) | Effect::Flush => {}
-            Effect::SetTimer { timer: MultiTimer::Heartbeat, .. } => {
-                (0..groups).for_each(|group| each(group, GroupEffect::SetTimer(Timer::Heartbeat)));
+            Effect::SetTimer { timer: MultiTimer::Heartbeat, after } => {
+                (0..groups)
+                    .for_each(|group| each(group, GroupEffect::SetTimer(Timer::Heartbeat, *after)));
             }
-            Effect::SetTimer { timer: MultiTimer::Group(group, timer), .. } => {
-                each(place(*group), GroupEffect::SetTimer(*timer));
+            Effect::SetTimer { timer: MultiTimer::Group(group, timer), after } => {
+                each(place(*group), GroupEffect::SetTimer(*timer, *after));
             }
             Effect::CancelTimer { timer: MultiTimer::Heartbeat } => {
                 (0..groups)

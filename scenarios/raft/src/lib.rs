@@ -33,6 +33,7 @@ pub mod load;
 mod many;
 mod membership;
 mod model;
+mod options;
 mod partitions;
 mod plan;
 mod properties;
@@ -59,7 +60,7 @@ pub use store::{Answer, Command, Query, Store};
 
 use stormglass_replay::bug_called;
 
-/// All scenarios with a single group.
+/// The scenarios with a single group and fixed options.
 pub static PLANS: [&Plan; 12] = [
     &steady::PLAN,
     &partitions::PLAN,
@@ -88,6 +89,8 @@ pub fn register<C: Catalogue>(catalogue: C) -> C {
             Replicated::new(plan).with_bug(bug_called(name, Bug::ALL, Bug::name))
         })
     });
+    let (name, about) = (options::PLAN.name, options::PLAN.about);
+    let catalogue = catalogue.with_planted(name, about, Vec::new(), |_| Replicated::with_knobs());
     catalogue.with_planted(Many::NAME, Many::ABOUT, planted(Many::BUGS), |name| {
         Many::default().with_bug(bug_called(name, Bug::ALL, Bug::name))
     })

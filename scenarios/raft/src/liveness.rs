@@ -143,7 +143,13 @@ pub fn change_finishes<S: Judged>(world: &World<'_, S>) -> Verdict {
 /// Maximum number of terms after the faults.
 const MOST_TERMS: u64 = 12;
 
-/// The number of terms after the faults is bounded.
+/// True if all nodes that are up ask for pre-votes. Otherwise a node without a chance to win raises
+/// its term for ever.
+pub fn has_pre_votes<S: Judged>(world: &World<'_, S>, group: usize) -> bool {
+    world.live().all(|(_, machine)| machine.raft(group).options().pre_vote)
+}
+
+/// The number of terms after the faults is bounded. Without pre-votes, only terms with a leader count.
 pub fn few_terms<S: Judged>(world: &World<'_, S>) -> Verdict {
     everywhere(world, |group| {
         let parts = world.core().filter_map(|node| part(world, node, group));
@@ -151,6 +157,12 @@ pub fn few_terms<S: Judged>(world: &World<'_, S>) -> Verdict {
         let ghost = &world.ghost().groups[group];
         let first = ghost.term_at_heal;
         let asked = ghost.asked_to_stand - ghost.asked_at_heal;
+        if !has_pre_votes(world, group) {
+            let elected = ghost.tally.elections - ghost.elections_at_heal;
+            return ensure(elected <= asked + MOST_TERMS, || {
+                format!("group {group} has elected {elected} leaders since term {first}")
+            });
+        }
         ensure(last <= first + asked + MOST_TERMS, || {
             format!("group {group} has gone from term {first} to term {last}")
         })

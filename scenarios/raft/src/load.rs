@@ -72,6 +72,7 @@ impl Scenario for Load {
         }
     }
 
+    #[inline(always)]
     fn observe(&self, ghost: &mut Ghost, cluster: &Cluster<Party>, event: Event<'_, Party>) {
         let of_a_node = match event {
             Event::Started { node }

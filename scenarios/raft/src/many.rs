@@ -88,7 +88,9 @@ impl Scenario for Many {
             Some(bug) => options.with_bug(bug),
             None => options,
         };
-        let groups = (0..GROUPS).map(|group| (GroupId(group), options.clone(), Store::default()));
+        // The order of the groups must not matter.
+        let groups =
+            (0..GROUPS).rev().map(|group| (GroupId(group), options.clone(), Store::default()));
         MultiRaft::new(groups)
     }
 
@@ -106,6 +108,9 @@ impl Scenario for Many {
                 (1..GROUPS as usize).contains(&leads.count())
             },
         ));
+        all.push(Property::sometimes("groups share a message", |world, _| {
+            world.ghost().tally().shared_appends > 0
+        }));
         all
     }
 
@@ -141,6 +146,7 @@ impl Scenario for Many {
         MachineInfo { describe, simpler, ..MachineInfo::cloned() }
     }
 
+    #[inline(always)]
     fn observe(&self, ghost: &mut Ghost, cluster: &Cluster<Machine>, event: Event<'_, Machine>) {
         ghost.observe(cluster, event);
     }

@@ -76,7 +76,8 @@ fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
 fn sometimes() -> Vec<Property<Replicated>> {
     vec![
         Property::sometimes("two nodes lead at once", |world, _| {
-            world.live().filter(|(_, raft)| raft.role() == Role::Leader).count() > 1
+            world.ghost().tally().elections > 1
+                && world.live().filter(|(_, raft)| raft.role() == Role::Leader).count() > 1
         }),
         Property::sometimes("a log is cut", |world, _| world.ghost().tally().truncations > 0),
     ]

@@ -7,8 +7,8 @@ use stormglass_history::Bounds;
 use stormglass_machine::{Dice, NodeId};
 use stormglass_raft::{Bug, Options, Planted};
 use stormglass_simulator::{
-    Asked, Clients, Cluster, Crash, Event, Facts, MachineInfo, Property, Redundancy, Scenario,
-    Settings, Verdict, World,
+    Asked, Clients, Cluster, Crash, Event, Facts, Knob, Knobs, MachineInfo, Property, Redundancy,
+    Scenario, Settings, Verdict, World,
 };
 
 use super::findings::Judge;
@@ -16,7 +16,7 @@ use super::ghost::Ghost;
 use super::host::{Node, RaftRequest, RaftResponse};
 use super::properties::{self, RECOVERY_PHASE};
 use super::store::Store;
-use super::{counters, description, model, recovery, workload};
+use super::{counters, description, model, options, recovery, workload};
 
 /// Duration of the fault phase.
 pub const FAULT_PHASE: Duration = Duration::from_secs(4);
@@ -60,12 +60,19 @@ pub struct Replicated {
     bug: Option<Bug>,
     /// All planted bugs.
     bugs: Planted,
+    /// True if knobs vary the options.
+    has_knobs: bool,
 }
 
 impl Replicated {
     /// Creates the scenario of a plan.
     pub fn new(plan: &'static Plan) -> Self {
-        Replicated { plan, bug: None, bugs: Planted::default() }
+        Replicated { plan, bug: None, bugs: Planted::default(), has_knobs: false }
+    }
+
+    /// Creates the scenario `raft-options`, in which knobs vary all options.
+    pub fn with_knobs() -> Self {
+        Replicated { has_knobs: true, ..Replicated::new(&options::PLAN) }
     }
 
     /// Plants a bug, or none.
@@ -142,6 +149,19 @@ impl Scenario for Replicated {
         Node::new(options, Store::default())
     }
 
+    fn knobs(&self) -> Vec<Knob> {
+        if self.has_knobs { options::knobs() } else { Vec::new() }
+    }
+
+    fn tuned_machine(&self, node: NodeId, count: u32, knobs: &Knobs) -> Node {
+        match self.has_knobs {
+            true => {
+                Node::new(options::tuned(node, count, knobs).with_bugs(self.bugs), Store::default())
+            }
+            false => self.machine(node, count),
+        }
+    }
+
     fn properties(&self) -> Vec<Property<Self>> {
         let mut all = properties::all();
         if self.plan.clocks_are_sound {
@@ -187,6 +207,7 @@ impl Scenario for Replicated {
         MachineInfo { describe, simpler, ..MachineInfo::cloned() }
     }
 
+    #[inline(always)]
     fn observe(&self, ghost: &mut Ghost, cluster: &Cluster<Node>, event: Event<'_, Node>) {
         ghost.observe(cluster, event);
     }

@@ -4,19 +4,23 @@ use stormglass_machine::NodeId;
 use stormglass_raft::Role;
 use stormglass_simulator::World;
 
-use super::group::quorum;
+use super::group::{Surroundings as _, quorum};
 use super::host::Host as _;
-use super::liveness::Judged;
+use super::liveness::{Judged, has_pre_votes};
 
 /// True if the nodes that heal, and have not refused their disks, are a quorum of all
-/// configurations that may come into force.
+/// configurations that may come into force. Without pre-votes, a partly broken node can depose every leader.
 pub fn is_possible<S: Judged>(world: &World<'_, S>) -> bool {
     let heals = |node: NodeId| world.core().any(|core| core == node) && !world.refused(node);
-    world.ghost().groups.iter().all(|group| {
-        let committed = group.history.configurations().newest();
-        let open = world.core().flat_map(|node| group.of(node).configurations.after(committed.0));
-        quorum(&committed.1, heals) && { open }.all(|configuration| quorum(configuration, heals))
-    })
+    let is_quiet = has_pre_votes(world, 0) || !world.is_disturbed();
+    is_quiet
+        && world.ghost().groups.iter().all(|group| {
+            let committed = group.history.configurations().newest();
+            let open =
+                world.core().flat_map(|node| group.of(node).configurations.after(committed.0));
+            quorum(&committed.1, heals) && { open }
+                .all(|configuration| quorum(configuration, heals))
+        })
 }
 
 /// True if an operator may replace the disk of a node. The node must not be in the committed

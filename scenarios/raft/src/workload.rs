@@ -5,7 +5,7 @@ use std::time::Duration;
 use stormglass_machine::{Dice, Machine, NodeId};
 use stormglass_raft::{
     ClientError, ClientId, ConfigError, ConfigurationChange, ReadError, Request, Response, Stamp,
-    TransferError,
+    TransferError, UNACKNOWLEDGED_MAX,
 };
 use stormglass_simulator::{Asked, Attempt, Clients, Reply};
 
@@ -28,6 +28,11 @@ pub struct Workload<'a> {
 
 /// A placeholder. The client inserts its id and the number of the operation.
 const TO_BE_STAMPED: Stamp = Stamp { client: ClientId(0), sequence: 0, acknowledged: 0 };
+
+/// A placeholder for a command that acknowledges only the oldest responses.
+const UNACKNOWLEDGING: Stamp = Stamp { acknowledged: 1, ..TO_BE_STAMPED };
+/// A placeholder for a command that acknowledges its own response.
+const STALE: Stamp = Stamp { acknowledged: 2, ..TO_BE_STAMPED };
 
 impl<'a> Workload<'a> {
     /// A workload for `count` nodes, which ends at `to`.
@@ -73,6 +78,36 @@ impl<'a> Workload<'a> {
             };
             self.operation(at);
         }
+    }
+
+    /// Lets one client send more commands than its session remembers, and acknowledge only few.
+    pub fn unacknowledged(&mut self) {
+        let at = self.at();
+        for _ in 0..UNACKNOWLEDGED_MAX + 8 {
+            let (command, session) = (self.command(), Some(UNACKNOWLEDGING));
+            self.push(0, at, Request::ClientCommand { command, session });
+        }
+    }
+
+    /// Lets one client send a command whose response it has already acknowledged.
+    pub fn stale_command(&mut self) {
+        let (at, command) = (self.at(), self.command());
+        self.push(0, at, Request::ClientCommand { command, session: Some(STALE) });
+    }
+
+    /// Opens up to `most` sessions that no client uses, some of them twice.
+    pub fn registrations(&mut self, most: u64) {
+        for _ in 0..self.dice.below(most + 1) {
+            let (at, client) = (self.at(), ClientId(u64::from(CLIENTS) + self.dice.below(3)));
+            self.push(OPERATOR, at, Request::Register { client });
+        }
+    }
+
+    /// Replaces the voters by a list that may be empty, unsorted and have duplicates.
+    pub fn untidy_voters(&mut self) {
+        let (at, length) = (self.at(), self.dice.below(6));
+        let voters = (0..length).map(|_| self.node()).collect();
+        self.push(OPERATOR, at, Request::ConfigChange(ConfigurationChange::ReplaceVoters(voters)));
     }
 
     fn operation(&mut self, at: Duration) {
@@ -218,10 +253,14 @@ pub fn repeat(request: &RaftRequest) -> bool {
 /// or abandoned all earlier ones.
 pub fn stamp(attempt: Attempt, request: &RaftRequest) -> RaftRequest {
     match request {
-        Request::ClientCommand { command, session: Some(_) } => {
-            let client = ClientId(attempt.client.into());
-            let acknowledged = u64::from(attempt.nth);
-            let stamp = Stamp { client, sequence: acknowledged + 1, acknowledged };
+        Request::ClientCommand { command, session: Some(placeholder) } => {
+            let (client, finished) = (ClientId(attempt.client.into()), u64::from(attempt.nth));
+            let acknowledged = match *placeholder {
+                UNACKNOWLEDGING => finished / 32,
+                STALE => finished + 1,
+                _ => finished,
+            };
+            let stamp = Stamp { client, sequence: finished + 1, acknowledged };
             Request::ClientCommand { command: command.clone(), session: Some(stamp) }
         }
         _ => request.clone(),

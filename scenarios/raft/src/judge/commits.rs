@@ -110,11 +110,11 @@ fn justify(group: &mut Group, node: NodeId, leader: Term, upto: LogIndex) {
     group.ensure(term == Some(leader), Judge::CommitJustified, "of an earlier term", |_| {
         format!("node {node} leads term {leader} and commits {upto} of term {term:?} by counting")
     });
-    let configuration = group.of(node).configuration().clone();
-    if has_quorum(group, node, &configuration, upto, false) {
-        register(group, node, leader);
-    } else if !has_quorum(group, node, &configuration, upto, true) {
-        unjustified(group, node, &configuration, upto);
+    let configuration = group.of(node).configuration();
+    if has_quorum(group, node, configuration, upto, false) {
+        register(group, node, leader, upto);
+    } else if !has_quorum(group, node, configuration, upto, true) {
+        unjustified(group, node, &configuration.clone(), upto);
     }
 }
 
@@ -151,20 +151,23 @@ pub fn crashed(group: &mut Group, node: NodeId) {
     }
 }
 
+/// A step with several flushes makes its commits durable one after the other.
 fn register_durable(group: &mut Group, node: NodeId) {
     let witness = group.of(node);
     let (first, terms) = &witness.claim;
     let Some(last_term) = terms.last() else { return };
-    if witness.disk.log.holds(first + terms.len() as u64 - 1, *last_term) {
+    let upto = witness.disk.log.last().min(first + terms.len() as u64 - 1);
+    if upto >= *first && witness.disk.log.holds(upto, *last_term) {
         let term = witness.seen.term;
-        register(group, node, term);
+        register(group, node, term, upto);
     }
 }
 
-/// Adds the claims of a leader to the history. They are committed for ever.
-fn register(group: &mut Group, node: NodeId, leader: Term) {
+/// Adds the claims of a leader up to an index to the history. They are committed for ever.
+fn register(group: &mut Group, node: NodeId, leader: Term, upto: LogIndex) {
     let (first, mut terms) = std::mem::take(&mut group.of_mut(node).claim);
-    for (index, term) in (first..).zip(terms.drain(..)) {
+    let count = terms.len().min((upto + 1).saturating_sub(first) as usize);
+    for (index, term) in (first..).zip(terms.drain(..count)) {
         if let Some(known) = group.history.term(index) {
             group.ensure(known == term, Judge::StateMachineSafety, "another entry", |_| {
                 format!("node {node} commits term {term} at {index}, others term {known}")
@@ -176,7 +179,7 @@ fn register(group: &mut Group, node: NodeId, leader: Term) {
         let payload = known.map_or(Payload::Noop, |known| known.payload.clone());
         group.history.commit(leader, term, payload);
     }
-    group.of_mut(node).claim = (0, terms);
+    group.of_mut(node).claim = (first + count as u64, terms);
     group.committed_in = group.committed_in.max(Some(leader));
     for other in 0..group.witnesses.len() {
         let seen = group.witnesses[other].seen;

@@ -3,7 +3,7 @@
 use stormglass_machine::NodeId;
 use stormglass_raft::{Configuration, Entry, LogIndex, Payload, Role};
 
-use super::commits;
+use super::{changes, commits};
 use crate::description::members;
 use crate::findings::Judge;
 use crate::group::{Group, Step};
@@ -52,6 +52,8 @@ fn proposed(group: &mut Group, node: NodeId, raft: &Node, index: LogIndex, next:
     group.ensure(follows(&configuration, next), Judge::ConfigurationChain, "too far", |_| {
         format!("at {index} {next:?} follows {configuration:?}")
     });
+    changes::proposed(group, node, raft, next);
+    group.of_mut(node).forget_in_flight();
 }
 
 /// True if at most one voter is added or removed, or if a joint configuration starts or ends.

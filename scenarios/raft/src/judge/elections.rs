@@ -1,12 +1,12 @@
-//! Checks votes, elections and pre-votes.
+//! Checks the results of elections and pre-votes.
 
-use stormglass_machine::{NodeId, Time};
-use stormglass_raft::{LogIndex, Message, Role};
+use stormglass_machine::NodeId;
+use stormglass_raft::{LogIndex, Role};
 
-use crate::description::{contact, listed, members, span};
+use crate::description::{listed, members};
 use crate::findings::Judge;
 use crate::group::{Group, Step, quorum};
-use crate::host::{Node, RaftMessage};
+use crate::host::Node;
 use crate::properties::LAST_ELECTION;
 
 /// Called after a step.
@@ -31,7 +31,7 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
         one_leader(group, step);
         long_after_the_faults(group, step);
         has_everything(group, step.node, step.raft.current_term());
-        let clock = step.clock();
+        let clock = step.clock;
         let witness = group.of_mut(step.node);
         witness.answered.fill(0);
         witness.matched.fill(0);
@@ -59,7 +59,7 @@ fn pre_vote_is_pure(group: &mut Group, step: &Step<'_>) {
 
 /// Called before a term and vote are written.
 pub fn ballot(group: &mut Group, node: NodeId, raft: &Node) {
-    let heard = group.of(node).heard;
+    let heard = &group.of(node).heard;
     let asked = heard.pre_vote && !heard.pre_vote_response && !heard.other;
     group.ensure(!asked, Judge::PreVotePure, "on disk", |_| {
         format!("node {node} writes its vote in term {}, only being asked", raft.current_term())
@@ -121,7 +121,7 @@ fn elected_by_a_quorum(group: &mut Group, step: &Step<'_>) {
 /// No leader is elected long after the end of the faults.
 fn long_after_the_faults(group: &mut Group, step: &Step<'_>) {
     let asked = group.of(step.node).asked_to_stand == step.raft.current_term();
-    let late = step.since_faults.is_some_and(|since_faults| since_faults > LAST_ELECTION);
+    let late = step.since_faults().is_some_and(|since_faults| since_faults > LAST_ELECTION);
     let late = late && !asked && !step.around.is_disturbed();
     group.ensure(!late, Judge::StableLeader, "an election long after the faults", |_| {
         format!("node {} is elected at {}, long after the faults", step.node, step.now)
@@ -153,68 +153,5 @@ pub fn has_everything(group: &mut Group, node: NodeId, term: u64) {
     };
     group.ensure(missing.is_none(), Judge::LeaderCompleteness, "", |_| {
         format!("node {node} leads term {term} without what is committed at {missing:?}")
-    });
-}
-
-/// A node that has recently heard a leader must not grant a pre-vote to another candidate.
-pub fn would_depose(
-    group: &mut Group,
-    node: NodeId,
-    raft: &Node,
-    to: NodeId,
-    message: &RaftMessage,
-    clock: Time,
-) {
-    let Message::PreVoteResponse(response) = message else { return };
-    if !response.vote_granted {
-        return;
-    }
-    let shortest = raft.options().election_timeout_min();
-    let hears = match group.of(node).led_by {
-        Some((at, leader)) => leader != to && clock < at + shortest,
-        None => false,
-    };
-    group.ensure(!hears, Judge::StableLeader, "", |group| {
-        format!(
-            "node {node} grants node {to} a pre-vote, although it {}; the shortest election \
-             timeout is {}",
-            contact(node, group.of(node).led_by, clock),
-            span(shortest)
-        )
-    });
-}
-
-/// A node without a reason to refuse a pre-vote must grant it.
-pub fn would_vote(
-    group: &mut Group,
-    node: NodeId,
-    raft: &Node,
-    to: NodeId,
-    message: &RaftMessage,
-    clock: Time,
-) {
-    let Message::PreVoteResponse(response) = message else { return };
-    let witness = group.of(node);
-    let Some((term, last)) = witness.heard.pre_vote_request.filter(|_| !response.vote_granted)
-    else {
-        return;
-    };
-    let shortest = raft.options().election_timeout_min();
-    let silent = witness.led_by.is_none_or(|(at, _)| clock >= at + shortest);
-    let free = raft.role() != Role::Leader && (silent || raft.current_leader() == Some(to));
-    let own = (witness.memory.at(witness.memory.last()).unwrap_or(0), witness.memory.last());
-    let refuses = free && term > raft.current_term() && last >= own;
-    group.ensure(!refuses, Judge::VoteGiven, "", |group| {
-        let who = match raft.current_leader() == Some(to) {
-            true => ", its own leader,",
-            false => "",
-        };
-        format!(
-            "node {node} refuses node {to}{who} a pre-vote, although term {term} is above its term \
-             {} and the candidate's log is up to date. It {}; the shortest election timeout is {}",
-            raft.current_term(),
-            contact(node, group.of(node).led_by, clock),
-            span(shortest)
-        )
     });
 }

@@ -39,6 +39,7 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
     let (raft, heard) = (step.raft, &step.heard);
     let term = raft.current_term();
     if let Some((leader, of)) = heard.append {
+        group.tally.shared_appends += u64::from(group.addressed > 1);
         let follows =
             term > of || raft.current_leader() == Some(leader) || raft.role() == Role::Leader;
         group.ensure(term >= of && follows, Judge::GroupIsolation, "not reached", |group| {

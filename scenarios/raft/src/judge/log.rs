@@ -8,7 +8,7 @@ use stormglass_raft::{
     Entry, Image, LogIndex, Payload, Record, Role, Snapshot, StateMachine as _, Term,
 };
 
-use super::{commits, configurations, terms};
+use super::{commits, configurations, proposals, terms};
 use crate::description::entry_term;
 use crate::disk::Written;
 use crate::findings::Judge;
@@ -24,6 +24,9 @@ pub fn written(group: &mut Group, node: NodeId, raft: &Node, record: &Written) {
             let before = group.of(node).memory.at(first - 1);
             matches(group, node, *first, entries, before);
             configurations::appended(group, node, raft, *first, entries);
+            if group.of(node).batched > 0 {
+                proposals::appended(group, node, entries);
+            }
         }
         Record::Image(image) => imaged(group, node, raft, image),
         Record::Ballot { .. } | Record::Commit(_) | Record::Chunk(_) => {}
@@ -79,6 +82,13 @@ fn imaged(group: &mut Group, node: NodeId, raft: &Node, image: &Image<Command, A
     if witness.heard.install.is_some_and(|(installed, _)| installed == index) && !meets {
         return installed(group, node, image, snapshot);
     }
+    let (before, after) = (witness.memory.last(), image.base + image.entries.len() as u64);
+    group.ensure(!meets || after >= before, Judge::CommittedForEver, "after a snapshot", |_| {
+        format!(
+            "node {node} drops its entries up to {before}, which follow the snapshot at {index}"
+        )
+    });
+    let witness = group.of(node);
     if index <= witness.disk.snapshot || index > witness.memory.last() {
         return;
     }
@@ -95,11 +105,30 @@ fn imaged(group: &mut Group, node: NodeId, raft: &Node, image: &Image<Command, A
         )
     });
     exact(group, node, snapshot);
+    if group.of(node).heard.install.is_none() {
+        is_due(group, node, raft, index, image.base);
+    }
     group.tally.snapshots_taken += 1;
     // A single voter may lose unflushed entries together with its snapshot.
     if index <= group.history.last() {
         group.snapshots.entry(index).or_insert_with(|| snapshot.data.clone());
     }
+}
+
+/// A node waits for enough entries before its next snapshot, and keeps the trailing entries.
+fn is_due(group: &mut Group, node: NodeId, raft: &Node, index: LogIndex, base: LogIndex) {
+    let (options, witness) = (raft.options(), group.of(node));
+    let (previous, before) = (witness.disk.snapshot, witness.memory.base());
+    group.ensure(
+        index - previous >= options.snapshot_threshold,
+        Judge::Bounds,
+        "too early",
+        |_| format!("node {node} takes a snapshot at {index} after one at {previous}"),
+    );
+    let most = before.max(index.saturating_sub(options.trailing_entries));
+    group.ensure(base <= most, Judge::Bounds, "no trailing entries", |_| {
+        format!("node {node} takes a snapshot at {index}, and compacts its log up to {base}")
+    });
 }
 
 /// Checks the installation of a leader's snapshot, which replaces the whole state.

@@ -6,6 +6,8 @@
 //! when two states differ, and shrunk logs are short. Linearizability and liveness are checked as
 //! well, for mistakes that no judge knows.
 
+pub mod candidates;
+pub mod changes;
 pub mod commits;
 pub mod configurations;
 pub mod elections;
@@ -14,9 +16,12 @@ pub mod log;
 pub mod messages;
 pub mod progress;
 pub mod promises;
+pub mod proposals;
 pub mod reads;
 pub mod replies;
 pub mod state;
 pub mod terms;
 pub mod time;
 pub mod transfers;
+pub mod votes;
+pub mod waiting_reads;

@@ -1,7 +1,7 @@
 //! Checks the match index and next index of followers.
 
 use stormglass_machine::NodeId;
-use stormglass_raft::Role;
+use stormglass_raft::{Role, Timer};
 
 use crate::findings::Judge;
 use crate::group::{Group, Step};
@@ -17,11 +17,28 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
     if let Some(follower) = step.heard.answer {
         follower_is_as_thought(group, step, follower);
     }
+    if step.heard.timer == Some(Timer::Heartbeat) && step.before.configuration > 0 {
+        silent_outsiders_are_dropped(group, step);
+    }
+}
+
+/// A leader drops a removed node that has not answered for an election timeout.
+fn silent_outsiders_are_dropped(group: &mut Group, step: &Step<'_>) {
+    let (witness, patience) = (group.of(step.node), step.raft.options().election_timeout_max());
+    let (_, configuration) = witness.configurations.at(step.before.configuration);
+    let is_silent = |node: &NodeId| step.clock > witness.heard_at[node.index()] + patience;
+    let mut followers = step.raft.leadership().followers();
+    let kept = followers.find(|node| !configuration.contains(*node) && is_silent(node));
+    if let Some(node) = kept {
+        let detail =
+            || format!("leader {} keeps node {node}, which is removed and silent", step.node);
+        group.findings.add(Judge::ProgressSane, "not dropped", detail);
+    }
 }
 
 /// A node that joins in this step, perhaps again, has an empty log and counts as heard.
 fn newcomers_begin_anew(group: &mut Group, step: &Step<'_>) {
-    let clock = step.clock();
+    let clock = step.clock;
     let witness = group.of_mut(step.node);
     let before = witness.configurations.at(step.before.configuration).1.clone();
     for node in step.raft.configuration().members().filter(|node| !before.contains(*node)) {
@@ -54,6 +71,12 @@ fn follower_is_as_thought(group: &mut Group, step: &Step<'_>, follower: NodeId) 
     });
     if matched > before {
         match_is_sound(group, step, follower, matched);
+        let (index, configuration) = group.of(step.node).configurations.newest();
+        let has_left =
+            *index <= matched.min(step.before.commit) && !configuration.contains(follower);
+        group.ensure(!has_left, Judge::ProgressSane, "not dropped", |_| {
+            format!("leader {} keeps node {follower}, which has its committed removal", step.node)
+        });
     }
 }
 

@@ -6,7 +6,7 @@ use stormglass_raft::{AppendOutcome, LogIndex, Message, Term};
 
 use crate::findings::Judge;
 use crate::group::Group;
-use crate::host::RaftMessage;
+use crate::host::{Node, RaftMessage};
 use crate::witness::Append;
 
 /// Called when a message is sent.
@@ -26,11 +26,32 @@ pub fn sent(group: &mut Group, node: NodeId, to: NodeId, message: &RaftMessage) 
         Message::InstallSnapshotResponse(response) if response.done => {
             has(group, node, to, response.last_included_index, "a snapshot");
         }
+        Message::InstallSnapshotResponse(response) => {
+            let (bytes, durable) = (response.next_offset, group.of(node).disk.incoming.bytes);
+            group.ensure(bytes <= durable, Judge::PromiseOnDisk, "a chunk", |_| {
+                format!(
+                    "node {node} acknowledges {bytes} bytes of a snapshot; its disk has {durable}"
+                )
+            });
+        }
         _ => {}
     }
     let durable = group.of(node).disk.term;
     group.ensure(term <= durable, Judge::PromiseOnDisk, "a term", |_| {
         format!("node {node} speaks of term {term}, and its disk is in term {durable}")
+    });
+}
+
+/// Called after a restart. The node must know the commits and the chunks that its disk has.
+pub fn restarted(group: &mut Group, node: NodeId, raft: &Node) {
+    let disk = &group.of(node).disk;
+    let durable = (disk.committed, disk.incoming.bytes);
+    let restored = (raft.commit_index(), raft.incoming_snapshot().map_or(0, |(_, bytes)| bytes));
+    group.ensure(restored == durable, Judge::PromiseOnDisk, "not restored", |_| {
+        format!(
+            "node {node} restores {restored:?} as its commit index and its bytes of an incomplete \
+             snapshot, but its disk has {durable:?}"
+        )
     });
 }
 
@@ -55,12 +76,13 @@ fn vote(group: &mut Group, node: NodeId, term: Term, candidate: NodeId) {
     });
 }
 
+#[inline]
 fn has(group: &mut Group, node: NodeId, to: NodeId, index: LogIndex, what: &'static str) {
     let last = group.of(node).disk.log.last();
     group.ensure(last >= index, Judge::PromiseOnDisk, what, |group| {
         let witness = group.of(node);
         let append = match witness.last_append {
-            Some(Append { prev_log_index, entries, log_end }) if what == "entries" => format!(
+            Some(Append { prev_log_index, entries, log_end, .. }) if what == "entries" => format!(
                 ". The last append had prev_log_index {prev_log_index} and {entries} entries, and \
                  arrived when its log ended at {log_end}"
             ),

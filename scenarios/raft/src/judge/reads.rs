@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use stormglass_machine::{NodeId, RequestId, Time};
-use stormglass_raft::{Message, Response, Role, Term};
+use stormglass_raft::{ReadIndexResponse, Role, Term};
 
 use crate::description::{contact, members, span};
 use crate::findings::Judge;
 use crate::group::{Group, Step, quorum};
-use crate::host::{Node, RaftMessage, RaftResponse};
+use crate::host::Node;
 use crate::witness::Ticket;
 
 /// Called after a step.
@@ -19,8 +19,9 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
     }
     let term = step.raft.current_term();
     let lease = step.raft.lease_expires_at().map(|end| (term, end));
-    group.of_mut(step.node).lease = lease;
-    if lease.is_some_and(|(_, end)| step.clock() < end) {
+    // Two leases that overlap do so when the later one begins.
+    let is_new = std::mem::replace(&mut group.of_mut(step.node).lease, lease) != lease;
+    if is_new && lease.is_some_and(|(_, end)| step.clock < end) {
         nobody_else_has_one(group, step);
     }
     if let Some(term) = group.committed_in.take() {
@@ -31,23 +32,29 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
 /// True if the leader can answer a read: it has a lease, or a quorum has confirmed a round that
 /// started after the request.
 fn may_answer(raft: &Node, round: u64, clock: Time) -> bool {
-    raft.leadership().confirmed_round() > round || raft.lease_is_valid(clock)
+    raft.leadership().confirmed_round() > round
+        || raft.lease_expires_at().is_some_and(|end| clock < end)
 }
 
-/// Called before a client gets a response.
-pub fn served(
-    group: &mut Group,
-    node: NodeId,
-    raft: &Node,
-    id: RequestId,
-    response: &RaftResponse,
-    clock: Time,
-) {
-    if !matches!(response, Response::Read { .. }) || raft.role() != Role::Leader {
+/// After a request to take over, another node may be elected at any time, so no lease holds.
+fn needs_no_forfeited_lease(group: &mut Group, node: NodeId, raft: &Node, round: u64) {
+    let by_lease = raft.leadership().confirmed_round() <= round;
+    let has_forfeited = group.of(node).handed_over == raft.current_term();
+    group.ensure(!(by_lease && has_forfeited), Judge::LeaseExclusive, "after a transfer", |_| {
+        format!(
+            "node {node} answers a read by its lease, although it has asked another to take over"
+        )
+    });
+}
+
+/// Called before a client gets the result of a read.
+pub fn served(group: &mut Group, node: NodeId, raft: &Node, id: RequestId, clock: Time) {
+    if raft.role() != Role::Leader {
         return;
     }
     let pending = group.of(node).pending.iter().find(|pending| pending.id == id);
     let Some((at, round)) = pending.and_then(|one| Some((one.at, one.round?))) else { return };
+    needs_no_forfeited_lease(group, node, raft, round);
     group.ensure(may_answer(raft, round, clock), Judge::FreshRead, "unconfirmed", |_| {
         format!("node {node} answers a read {}", unconfirmed(raft, at, round))
     });
@@ -59,16 +66,16 @@ pub fn allowed(
     node: NodeId,
     raft: &Node,
     to: NodeId,
-    message: &RaftMessage,
+    response: &ReadIndexResponse,
     clock: Time,
 ) {
-    let Message::ReadIndexResponse(response) = message else { return };
     if response.read_index.is_none() || raft.role() != Role::Leader {
         return;
     }
     let tickets = &group.of(node).tickets;
     let asked = tickets.iter().find(|one| (one.from, one.number) == (to, response.ticket));
     let Some(Ticket { at, round, again, .. }) = asked.copied() else { return };
+    needs_no_forfeited_lease(group, node, raft, round);
     group.ensure(may_answer(raft, round, clock), Judge::FreshRead, "unconfirmed", |group| {
         let mut tickets = group.of(node).tickets.iter();
         let repeated = match (again, tickets.rfind(|one| one.again >= Some(round))) {

@@ -1,13 +1,16 @@
 //! Checks the responses to clients.
 
-use stormglass_machine::{NodeId, RequestId};
-use stormglass_raft::{ClientError, LogIndex, Payload, Response};
+use stormglass_machine::{NodeId, RequestId, Time};
+use stormglass_raft::{
+    ClientError, ConfigError, LogIndex, Payload, ReadError, Response, Role, TransferError,
+};
 
-use crate::description::payload;
+use super::{changes, proposals, reads, transfers, waiting_reads};
+use crate::description::{named, payload};
 use crate::findings::Judge;
 use crate::group::{Group, quorum};
 use crate::history::Reply;
-use crate::host::RaftResponse;
+use crate::host::{Node, RaftResponse};
 use crate::store::Answer;
 use crate::witness::{Asked, Pending};
 
@@ -21,6 +24,11 @@ pub fn answered(group: &mut Group, node: NodeId, id: RequestId, response: &RaftR
             applied(group, node, &pending, *index, response);
         }
         Response::Registered { index } => registered(group, node, &pending, *index),
+        Response::CommandRefused(
+            error @ (ClientError::SessionExpired
+            | ClientError::SequenceStale
+            | ClientError::SequenceTooFarAhead),
+        ) => refused_by_session(group, node, &pending, *error),
         Response::Read { index, .. } => {
             group.tally.reads += 1;
             let stale = *index < pending.committed;
@@ -47,9 +55,10 @@ fn applied(group: &mut Group, node: NodeId, pending: &Pending, index: LogIndex, 
     };
     if let Some(stamp) = session {
         let key = (stamp.client, stamp.sequence);
-        let now = (index, answer.clone());
-        let first = group.answers.entry(key).or_insert_with(|| now.clone()).clone();
-        group.ensure(first == now, Judge::ExactlyOnce, "two answers", |_| {
+        let first = group.answers.entry(key).or_insert_with(|| (index, answer.clone()));
+        let same = (first.0, &first.1) == (index, answer);
+        group.ensure(same, Judge::ExactlyOnce, "two answers", |group| {
+            let (first, now) = (&group.answers[&key], (index, answer));
             format!("{key:?} was told {first:?}, and now {now:?}")
         });
     }
@@ -75,10 +84,26 @@ fn applied(group: &mut Group, node: NodeId, pending: &Pending, index: LogIndex, 
         mismatch(group, node, &pending.asked, index)
     });
     let fact = group.history.entry(index).map(|fact| &fact.reply);
-    let right = fact == Some(&Reply::Applied(index, answer.clone()));
+    let right = matches!(fact, Some(Reply::Applied(at, known)) if (*at, known) == (index, answer));
     group.ensure(right, Judge::ReplyTruth, "another answer", |group| {
         let reply = group.history.entry(index).map(|fact| &fact.reply);
         format!("node {node} answers {answer:?} for {index}, and it is {reply:?}")
+    });
+}
+
+/// An entry that was committed after the request must have the command, with this refusal.
+fn refused_by_session(group: &mut Group, node: NodeId, pending: &Pending, error: ClientError) {
+    let Asked::Command(_, stamp) = &pending.asked else { return };
+    let mut since = (pending.committed + 1..=group.history.last())
+        .filter_map(|index| group.history.entry(index));
+    let is_true = since.any(|entry| {
+        entry.reply == Reply::Refused(error)
+            && matches!(&entry.payload, Payload::Command { session, .. } if session == stamp)
+    });
+    group.ensure(is_true, Judge::ReplyTruth, "a session", |_| {
+        format!(
+            "node {node} refuses {stamp:?} as {error:?}, but no committed entry has that result"
+        )
     });
 }
 
@@ -104,7 +129,7 @@ fn mismatch(group: &Group, node: NodeId, asked: &Asked, index: LogIndex) -> Stri
             Payload::Command { command: command.clone().into(), session: *session }
         }
         Asked::Register(client) => Payload::Register(*client),
-        Asked::Read | Asked::Other => {
+        Asked::Read | Asked::Change(_) | Asked::Transfer(_) => {
             return format!("node {node} answers with entry {index}, but the request has no entry");
         }
     };
@@ -135,18 +160,77 @@ fn is_durable(group: &mut Group, node: NodeId, index: LogIndex) {
     });
 }
 
-/// Called before a client gets a response. If the response says that nothing was appended, the log
-/// must not have grown.
-pub fn planned(group: &mut Group, node: NodeId, id: RequestId, response: &RaftResponse) {
-    let Response::CommandRefused(error) = response else { return };
-    let untouched = matches!(
-        error,
-        ClientError::NotLeader { .. } | ClientError::Overloaded | ClientError::TransferInProgress
-    );
-    let witness = group.of(node);
-    let (before, last) = (witness.seen.last, witness.memory.last());
-    let grown = untouched && witness.heard.command == Some(id) && last > before;
-    group.ensure(!grown, Judge::ReplyTruth, "refused and appended", |_| {
-        format!("node {node} refuses a command ({error:?}), and its log grows to {last}")
+/// Called before a client gets a response, while the node is still in the state that has caused it.
+pub fn planned(
+    group: &mut Group,
+    node: NodeId,
+    raft: &Node,
+    id: RequestId,
+    response: &RaftResponse,
+    clock: Time,
+) {
+    let witness = group.of_mut(node);
+    let Some(pending) = witness.pending.iter_mut().find(|one| one.id == id && !one.answered) else {
+        return;
+    };
+    pending.answered = true;
+    let at_once = witness.heard.request == Some(id);
+    match (response, &pending.asked) {
+        (Response::Applied { .. } | Response::Registered { .. }, _) => return,
+        (Response::Read { index, .. }, _) => {
+            reads::served(group, node, raft, id, clock);
+            waiting_reads::answers_client(group, node, raft, id, Some(*index), clock);
+        }
+        (Response::ReadRefused(_), _) => {
+            waiting_reads::answers_client(group, node, raft, id, None, clock)
+        }
+        (Response::CommandRefused(error), _) if at_once => {
+            proposals::refused(group, node, raft, *error)
+        }
+        (Response::ConfigChanged { index }, Asked::Change(change)) => {
+            let change = change.clone();
+            changes::answered(group, node, raft, &change, Ok(*index));
+        }
+        (Response::ConfigRefused(error), Asked::Change(change)) => {
+            let change = change.clone();
+            changes::answered(group, node, raft, &change, Err(*error));
+        }
+        (Response::LeadershipTransferred, &Asked::Transfer(to)) => {
+            transfers::answered(group, node, raft, to, Ok(()))
+        }
+        (Response::TransferRefused(error), &Asked::Transfer(to)) => {
+            transfers::answered(group, node, raft, to, Err(*error))
+        }
+        _ => {}
+    }
+    if at_once && let Some(hint) = redirect(response) {
+        redirected(group, node, raft, hint, clock);
+    }
+}
+
+/// The leader hint of a response that says that the node does not lead.
+fn redirect(response: &RaftResponse) -> Option<Option<NodeId>> {
+    match *response {
+        Response::CommandRefused(ClientError::NotLeader { leader_hint })
+        | Response::ReadRefused(ReadError::NotLeader { leader_hint })
+        | Response::ConfigRefused(ConfigError::NotLeader { leader_hint })
+        | Response::TransferRefused(TransferError::NotLeader { leader_hint }) => Some(leader_hint),
+        _ => None,
+    }
+}
+
+/// The node must not lead. It names the leader of its term if it has heard it recently, and no other.
+fn redirected(group: &mut Group, node: NodeId, raft: &Node, hint: Option<NodeId>, clock: Time) {
+    let (term, witness) = (raft.current_term(), group.of(node));
+    let is_right = match hint {
+        Some(_) => witness.led_in == term && witness.led_by.map(|(_, leader)| leader) == hint,
+        None => witness.known_leader(raft, clock).is_none(),
+    };
+    group.ensure(is_right && raft.role() != Role::Leader, Judge::ReplyTruth, "a redirect", |_| {
+        format!(
+            "node {node} is {} in term {term}, and names {} as leader",
+            raft.role().name(),
+            named(hint)
+        )
     });
 }

@@ -10,6 +10,10 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
     group.ensure(applied >= step.before.applied || step.heard.start, Judge::ApplyOrder, "", |_| {
         format!("node {} went from {} back to {applied}", step.node, step.before.applied)
     });
+    let commit = step.raft.commit_index();
+    group.ensure(applied >= commit, Judge::ApplyOrder, "not applied", |_| {
+        format!("node {} has committed {commit}, but applied only {applied}", step.node)
+    });
     if group.of(step.node).verified != Some(applied) {
         same_state(group, step);
     }

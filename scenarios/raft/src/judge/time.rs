@@ -3,22 +3,28 @@
 
 use std::time::Duration;
 
-use stormglass_machine::NodeId;
+use stormglass_machine::{NodeId, Time};
 use stormglass_raft::{Role, Timer};
 
+use super::{changes, transfers};
 use crate::findings::Judge;
 use crate::group::{Group, Step, quorum};
+use crate::host::Node;
 use crate::properties::LAST_RECOVERY;
 use crate::witness::Asked;
 
 /// Called after a step.
 pub fn stepped(group: &mut Group, step: &Step<'_>) {
-    if step.heard.heartbeat {
+    if step.heard.timer == Some(Timer::Heartbeat) {
         leader_hears_a_quorum(group, step);
     }
     log_is_short(group, step);
     timers_are_set(group, step);
-    if let Some(since_faults) = step.since_faults {
+    if group.of(step.node).pending.is_empty() {
+        return;
+    }
+    operators_wait_for_a_reason(group, step);
+    if let Some(since_faults) = step.since_faults() {
         clients_are_answered(group, step, since_faults);
         proposals_are_committed(group, step, since_faults);
     }
@@ -33,7 +39,7 @@ fn leader_hears_a_quorum(group: &mut Group, step: &Step<'_>) {
     if step.before.configuration != raft.configuration_index() {
         return;
     }
-    let (clock, patience) = (step.clock(), raft.options().election_timeout_max() * 2);
+    let (clock, patience) = (step.clock, raft.options().election_timeout_max() * 2);
     let witness = group.of(step.node);
     let heard =
         |node: NodeId| node == step.node || clock < witness.heard_at[node.index()] + patience;
@@ -52,6 +58,15 @@ fn log_is_short(group: &mut Group, step: &Step<'_>) {
     group.ensure(applied <= kept, Judge::LogBounded, "applied", |_| {
         format!("node {} keeps {applied} entries that it has applied", step.node)
     });
+    let snapshot = raft.snapshot().map_or(0, |snapshot| snapshot.metadata.last_included_index);
+    let is_due = raft.last_applied() >= snapshot + options.snapshot_threshold;
+    group.ensure(!is_due, Judge::LogBounded, "no snapshot", |_| {
+        format!(
+            "node {} has applied {}, and its snapshot is at {snapshot}",
+            step.node,
+            raft.last_applied()
+        )
+    });
     let open = raft.log().last_index().saturating_sub(raft.last_applied());
     let most = options.uncommitted_limit as u64 + options.entries_per_message as u64 + kept;
     group.ensure(open <= most, Judge::LogBounded, "not applied", |_| {
@@ -63,12 +78,27 @@ fn log_is_short(group: &mut Group, step: &Step<'_>) {
 fn timers_are_set(group: &mut Group, step: &Step<'_>) {
     let witness = group.of(step.node);
     let (armed, timer) = match step.raft.role() {
-        Role::Leader => (witness.heartbeat_armed, "Heartbeat"),
-        _ => (witness.election_armed, "Election"),
+        Role::Leader => (witness.is_armed(Timer::Heartbeat), "Heartbeat"),
+        _ => (witness.is_armed(Timer::Election), "Election"),
     };
     group.ensure(armed, Judge::TimersArmed, timer, |_| {
         format!("node {} is {:?}, and {timer} is not set", step.node, step.raft.role())
     });
+}
+
+/// Membership changes and transfers get a response in the step that ends them.
+fn operators_wait_for_a_reason(group: &mut Group, step: &Step<'_>) {
+    for position in 0..group.of(step.node).pending.len() {
+        let pending = &group.of(step.node).pending[position];
+        let is_new = step.heard.request == Some(pending.id);
+        match &pending.asked {
+            Asked::Change(change) if !pending.answered => {
+                changes::waits(group, step, &change.clone())
+            }
+            &Asked::Transfer(to) if !pending.answered => transfers::waits(group, step, to, is_new),
+            _ => {}
+        }
+    }
 }
 
 /// After the faults end, requests get a response in time.
@@ -83,7 +113,7 @@ fn clients_are_answered(group: &mut Group, step: &Step<'_>, since_faults: Durati
         Asked::Read => Judge::ReadAnswered,
         Asked::Command(..) | Asked::Register(_) => Judge::CommandAnswered,
         // A new member may have to wait for a disk, and transfers have a time limit of their own.
-        Asked::Other => return,
+        Asked::Change(_) | Asked::Transfer(_) => return,
     };
     let detail = format!("node {} has not answered {late:?} at {}", step.node, step.now);
     group.findings.add(judge, "", || detail);
@@ -108,10 +138,29 @@ fn proposals_are_committed(group: &mut Group, step: &Step<'_>, since_faults: Dur
     group.findings.add(Judge::CommandAnswered, "by a leader", || detail);
 }
 
-/// Called before a timer is set.
-pub fn set(group: &mut Group, node: NodeId, timer: Timer) {
-    let misled = timer == Timer::Election && group.of(node).heard.stale && !group.has_neighbours;
+/// Called before a timer is set. Its duration must follow from the options.
+pub fn set(
+    group: &mut Group,
+    node: NodeId,
+    raft: &Node,
+    timer: Timer,
+    after: Duration,
+    clock: Time,
+) {
+    let (witness, options) = (group.of(node), raft.options());
+    let misled = timer == Timer::Election && witness.heard.stale && !group.has_neighbours;
+    let fits = match timer {
+        Timer::Election => options.election_timeout.contains(&after),
+        Timer::Heartbeat => after == options.heartbeat_interval,
+        // Later proposals must not postpone the first.
+        Timer::Batch => after == options.batch_delay && witness.batched <= 1,
+        Timer::Transfer => after == options.election_timeout_max(),
+        Timer::Read => witness.forwarded.iter().all(|read| clock + after <= read.deadline),
+    };
     group.ensure(!misled, Judge::TimersArmed, "by an earlier term", |_| {
         format!("node {node} waits for the leader of an earlier term")
+    });
+    group.ensure(fits, Judge::TimersArmed, "a wrong duration", |_| {
+        format!("node {node} sets {timer:?} to {after:?}, which does not fit its options")
     });
 }

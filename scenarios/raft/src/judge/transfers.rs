@@ -4,20 +4,20 @@
 use std::time::Duration;
 
 use stormglass_machine::NodeId;
-use stormglass_raft::{Message, Role};
+use stormglass_raft::{Role, Term, Timer, TransferError};
 
 use crate::findings::Judge;
 use crate::group::{Group, Step};
-use crate::host::RaftMessage;
+use crate::host::Node;
 
 /// Called before a leader asks another node to start an election.
-pub fn hands_over(group: &mut Group, node: NodeId, to: NodeId, message: &RaftMessage) {
-    let Message::TimeoutNow { term } = message else { return };
+pub fn hands_over(group: &mut Group, node: NodeId, to: NodeId, term: Term) {
     group.tally.transfers += 1;
+    group.of_mut(node).handed_over = term;
     let log = &group.of(node).memory;
     let (last, last_term) = (log.last(), log.at(log.last()).unwrap_or(0));
     let target = &group.of(to).disk;
-    let has_all = target.log.holds(last, last_term) || target.term > *term;
+    let has_all = target.log.holds(last, last_term) || target.term > term;
     group.ensure(has_all, Judge::Transfer, "to one that lacks entries", |group| {
         let has = group.of(to).disk.log.last();
         format!("node {node} hands its log of {last} entries over to {to}, which has {has}")
@@ -28,12 +28,55 @@ pub fn hands_over(group: &mut Group, node: NodeId, to: NodeId, message: &RaftMes
     });
 }
 
+/// Called before an operator gets the outcome of a transfer to `to`.
+pub fn answered(
+    group: &mut Group,
+    node: NodeId,
+    raft: &Node,
+    to: Option<NodeId>,
+    outcome: Result<(), TransferError>,
+) {
+    let witness = group.of(node);
+    let (seen, configuration) = (witness.seen, witness.configuration());
+    let is_target = |other: NodeId| {
+        other != node && configuration.is_voter(other) && to.is_none_or(|to| to == other)
+    };
+    let is_true = match outcome {
+        Ok(()) => raft.current_term() > seen.term,
+        Err(TransferError::NotLeader { .. }) => {
+            raft.role() != Role::Leader && raft.current_term() == seen.term
+        }
+        Err(TransferError::TransferInProgress) => seen.in_transfer,
+        Err(TransferError::NoSuchVoter) => {
+            seen.role == Role::Leader && !configuration.members().any(is_target)
+        }
+        Err(TransferError::TimedOut) => witness.heard.timer == Some(Timer::Transfer),
+    };
+    group.ensure(is_true, Judge::ReplyTruth, "a transfer", |_| {
+        format!("node {node} answers a transfer to {to:?} with {outcome:?} without a reason")
+    });
+}
+
+/// Called after a step. A request waits only while its transfer to another voter is under way.
+pub fn waits(group: &mut Group, step: &Step<'_>, to: Option<NodeId>, is_new: bool) {
+    let (node, target) = (step.node, step.raft.leadership().transfer_target());
+    let is_requested = |target| target != node && to.is_none_or(|to| to == target);
+    let is_voter =
+        |target| group.of(node).configurations.at(step.before.configuration).1.is_voter(target);
+    let may_wait = step.raft.role() == Role::Leader
+        && target.is_some_and(is_requested)
+        && (!is_new || !step.before.in_transfer && target.is_some_and(is_voter));
+    group.ensure(may_wait, Judge::Transfer, "a request without a transfer", |_| {
+        format!("node {node} neither answers nor carries out a transfer to {to:?}")
+    });
+}
+
 /// Called after a step.
 pub fn stepped(group: &mut Group, step: &Step<'_>) {
     let raft = step.raft;
     let under_way = raft.role() == Role::Leader && raft.leadership().transfer_target().is_some();
     let goes_on = under_way && step.before.in_transfer && step.before.term == raft.current_term();
-    if goes_on && step.heard.command.is_some() {
+    if goes_on && step.heard.proposal {
         let (before, after) = (step.before.last, raft.log().last_index());
         group.ensure(before == after, Judge::Transfer, "proposals go on", |_| {
             format!("node {} takes a command while it hands over its leadership", step.node)
@@ -50,7 +93,7 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
     let since = since.unwrap_or(step.now);
     let bound = raft.options().election_timeout_max() * 3 / 2;
     let late = |since_faults: Duration| since_faults > bound && step.now > since + bound;
-    group.ensure(!step.since_faults.is_some_and(late), Judge::TransferInTime, "", |_| {
+    group.ensure(!step.since_faults().is_some_and(late), Judge::TransferInTime, "", |_| {
         format!("node {} has been handing over its leadership since {since}", step.node)
     });
 }

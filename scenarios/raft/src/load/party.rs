@@ -260,7 +260,9 @@ impl Host for Party {
                     GroupEffect::Respond { id: *id, response }
                 }
                 Effect::Write(record) | Effect::Checkpoint(record) => GroupEffect::Write(record),
-                Effect::SetTimer { timer: Wait::Raft(timer), .. } => GroupEffect::SetTimer(*timer),
+                Effect::SetTimer { timer: Wait::Raft(timer), after } => {
+                    GroupEffect::SetTimer(*timer, *after)
+                }
                 Effect::CancelTimer { timer: Wait::Raft(timer) } => {
                     GroupEffect::CancelTimer(*timer)
                 }

@@ -1,0 +1,73 @@
+//! Checks that a node starts an election if and only if it has a reason.
+
+use stormglass_machine::{NodeId, Time};
+use stormglass_raft::{LogIndex, RequestVote, Role, Timer};
+
+use crate::findings::Judge;
+use crate::group::{Group, Step};
+use crate::host::Node;
+use crate::witness::Witness;
+
+/// True if the node is a voter, or if the entry that takes its vote may still be overwritten.
+fn is_eligible(witness: &Witness, node: NodeId, commit: LogIndex) -> bool {
+    let (index, newest) = witness.configurations.newest();
+    newest.is_voter(node)
+        || *index > commit && witness.configurations.at(index - 1).1.is_voter(node)
+}
+
+/// Called before a node asks for a vote, or for a pre-vote if there is no such request.
+pub fn asks(
+    group: &mut Group,
+    node: NodeId,
+    raft: &Node,
+    request: Option<&RequestVote>,
+    clock: Time,
+) {
+    let witness = group.of(node);
+    let is_late = witness.recent_leader(raft, clock).is_none();
+    let has_pre_votes = witness.heard.pre_vote_response
+        || witness.configuration().has_quorum(|voter| voter == node);
+    let has_reason = match request {
+        Some(request) if request.transfer => witness.asked_to_stand == request.term,
+        Some(_) => is_late && (has_pre_votes || !raft.options().pre_vote),
+        None => is_late && raft.options().pre_vote,
+    };
+    let is_eligible = is_eligible(witness, node, witness.seen.commit);
+    group.ensure(has_reason, Judge::StableLeader, "an election without a reason", |_| {
+        let what = if request.is_some() { "votes" } else { "pre-votes" };
+        format!("node {node} asks for {what} in term {} without a reason", raft.current_term())
+    });
+    group.ensure(is_eligible, Judge::StableLeader, "a candidate without a vote", |_| {
+        format!("node {node} starts an election, although it knows that it is no voter")
+    });
+}
+
+/// Called after a step.
+#[inline]
+pub fn stepped(group: &mut Group, step: &Step<'_>) {
+    if step.heard.timer == Some(Timer::Election) || step.heard.timeout_now {
+        stands_when_due(group, step);
+    }
+}
+
+/// A voter starts an election after its timeout, and on request of its leader.
+fn stands_when_due(group: &mut Group, step: &Step<'_>) {
+    let (node, witness) = (step.node, group.of(step.node));
+    let stays = step.raft.role() == Role::Follower && step.raft.voted_for() != Some(node);
+    if step.heard.timeout_now {
+        let is_due = step.before.role == Role::Follower && witness.configuration().is_voter(node);
+        return group.ensure(!(is_due && stays), Judge::Transfer, "ignored", |_| {
+            format!("node {node} ignores the request of its leader to start an election")
+        });
+    }
+    let (is_due, index) =
+        (is_eligible(witness, node, step.before.commit), witness.configurations.newest().0);
+    let is_removed = !witness.configuration().contains(node) && index <= step.before.commit;
+    let may_forget = is_removed && witness.disk.committed < index;
+    group.ensure(!(is_due && stays), Judge::TimersArmed, "a timeout without effect", |_| {
+        format!("node {node} starts no election after its timeout")
+    });
+    group.ensure(!may_forget, Judge::PromiseOnDisk, "a removal", |_| {
+        format!("node {node} knows that its removal at {index} is committed, but its disk does not")
+    });
+}

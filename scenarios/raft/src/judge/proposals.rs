@@ -1,0 +1,68 @@
+//! Checks the limits of proposals: a leader refuses those beyond its limits, and appends the others
+//! in time.
+
+use stormglass_machine::NodeId;
+use stormglass_raft::{ClientError, Entry, Payload, Role, Timer};
+
+use crate::findings::Judge;
+use crate::group::{Group, Step};
+use crate::host::Node;
+use crate::store::Command;
+
+/// Called before a leader appends entries.
+pub fn appended(group: &mut Group, node: NodeId, entries: &[Entry<Command>]) {
+    let is_proposal =
+        |entry: &&Entry<_>| matches!(entry.payload, Payload::Command { .. } | Payload::Register(_));
+    let batched = &mut group.of_mut(node).batched;
+    *batched = batched.saturating_sub(entries.iter().filter(is_proposal).count());
+    group.tally.batches += u64::from(entries.len() > 1);
+}
+
+/// Called before the proposal of this step is refused. The refusal must have the reason that it
+/// names, and the log must not have grown.
+pub fn refused(group: &mut Group, node: NodeId, raft: &Node, error: ClientError) {
+    let witness = group.of_mut(node);
+    let is_true = match error {
+        ClientError::NotLeader { .. } => true,
+        ClientError::Overloaded => witness.heard.overload,
+        // A removed leader hands over its leadership, too.
+        ClientError::TransferInProgress => {
+            witness.seen.in_transfer || !raft.configuration().is_voter(node)
+        }
+        _ => return,
+    };
+    witness.heard.proposal = false;
+    witness.batched = witness.batched.saturating_sub(1);
+    let (before, last) = (witness.seen.last, witness.memory.last());
+    group.ensure(last <= before, Judge::ReplyTruth, "refused and appended", |_| {
+        format!("node {node} refuses a command ({error:?}), and its log grows to {last}")
+    });
+    group.ensure(is_true, Judge::ReplyTruth, "refused without a reason", |_| {
+        format!("node {node} refuses a command ({error:?}) without a reason")
+    });
+}
+
+/// Called after a step.
+#[inline]
+pub fn stepped(group: &mut Group, step: &Step<'_>) {
+    let (node, witness) = (step.node, group.of_mut(step.node));
+    if step.raft.role() != Role::Leader {
+        return witness.batched = 0;
+    }
+    let (batched, options) = (witness.batched, step.raft.options());
+    let may_wait = || {
+        batched < options.batch_size
+            && !options.batch_delay.is_zero()
+            && witness.is_armed(Timer::Batch)
+    };
+    let is_in_time = batched == 0 || may_wait();
+    group.ensure(is_in_time, Judge::CommandAnswered, "a batch", |_| {
+        format!("node {node} has {batched} waiting proposals, which are due or have no timer")
+    });
+    group.ensure(
+        !(step.heard.proposal && step.heard.overload),
+        Judge::LogBounded,
+        "accepted",
+        |_| format!("node {node} accepts a proposal beyond its limits"),
+    );
+}
