@@ -5,7 +5,8 @@ use stormglass_machine::NodeId;
 use stormglass_simulator::{Verdict, World, ensure};
 
 use super::super::members::{member, signer};
-use super::Fabric;
+use super::setup::STRANGER;
+use super::{Fabric, forgeries};
 
 /// The verifier accepts a whole chain, and rejects one with a changed block.
 pub const WHOLE: &str = "A-S1: a whole chain is believed, and none that was changed";
@@ -14,8 +15,6 @@ pub const OWN_KEY: &str = "A-S5: nobody signs for somebody else";
 /// The verifier rejects a chain that is shorter than before.
 pub const HEAD: &str = "A-S9: a chain that has lost its end is not believed";
 
-/// A key that belongs to no member.
-const STRANGER: NodeId = NodeId(7);
 /// Number of blocks in manipulated chains.
 const FEW: usize = 2;
 
@@ -47,7 +46,12 @@ pub fn whole(world: &Worlds<'_>) -> Verdict {
     fresh.seen = Default::default();
     let changed = with_last(chain, |block| block.committed_at_ms += 1);
     let is_noticed = changed.is_none_or(|chain| fresh.verify(&chain).is_err());
-    ensure(is_noticed, || "a changed last block goes unnoticed")
+    ensure(is_noticed, || "a changed last block goes unnoticed")?;
+    if world.scenario().is_strict {
+        forgeries::blocks(world, auditor, owner)?;
+        forgeries::seals(world, owner)?;
+    }
+    Ok(())
 }
 
 pub fn own_key(world: &Worlds<'_>) -> Verdict {
@@ -60,7 +64,11 @@ pub fn own_key(world: &Worlds<'_>) -> Verdict {
         forged.append(block.assignment.clone(), block.committed_at_ms, place, &signer(STRANGER));
     }
     let is_noticed = forged.blocks().is_empty() || verifier.verify(&forged).is_err();
-    ensure(is_noticed, || "a chain that a stranger has signed is believed")
+    ensure(is_noticed, || "a chain that a stranger has signed is believed")?;
+    if world.scenario().is_strict {
+        forgeries::countersignatures(world, owner)?;
+    }
+    Ok(())
 }
 
 pub fn head(world: &Worlds<'_>) -> Verdict {

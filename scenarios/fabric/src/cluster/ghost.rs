@@ -19,6 +19,7 @@ use super::judge::{Findings, Judge};
 use super::model::Model;
 use super::result_cache::{Fingerprint, ResultCache, Subject};
 use super::sink::Sink;
+use super::strict;
 use super::times::Times;
 
 /// The state of the checkers.
@@ -42,6 +43,8 @@ pub struct Ghost {
     pub(super) tally: Tally,
     pub(super) times: Times,
     pub(super) result_cache: ResultCache,
+    /// Empty unless the strict rules apply.
+    pub(super) strict: Vec<strict::Memory>,
 }
 
 /// Counters for the report.
@@ -69,6 +72,8 @@ pub struct NodeState {
     pub announced: u64,
     /// True if its disk has lost or changed durable data.
     pub is_spoiled: bool,
+    /// True if readable records have followed unreadable ones on its disk.
+    pub has_inner_gap: bool,
     /// The blobs that clients have stored on it.
     pub put: BTreeSet<ContentHash>,
     pub process: ProcessState,
@@ -214,6 +219,7 @@ impl Ghost {
             Event::Started { node } => self.started(cluster, node),
             Event::Crashed { node, .. } => self.crashed(cluster, node),
             Event::Replaced { node, .. } => self.nodes[node.index()] = NodeState::default(),
+            Event::Gap { node, gap, .. } => self.nodes[node.index()].has_inner_gap |= !gap.at_end,
             // Unflushed and torn records were never promised.
             Event::Disk {
                 fault: DiskFault::FlushFailed { .. } | DiskFault::Torn { .. }, ..
@@ -265,6 +271,10 @@ impl Ghost {
             {
                 let newest = self.newest().last.index;
                 self.process(node).looked.get_or_insert(newest);
+                // A single voter acts before the step, whose grants are not durable at its end.
+                if votes_alone(cluster.machine(node), node) {
+                    self.act_on_sink(cluster.machine(node), node);
+                }
             }
             Input::Request { id, request } => {
                 self.process(node).asked.insert(*id, cluster.clock(node));
@@ -296,7 +306,7 @@ impl Ghost {
         if input.is_seal {
             self.check_seal(machine, node);
         }
-        if input.is_tick {
+        if input.is_tick && !votes_alone(machine, node) {
             self.act_on_sink(machine, node);
         }
     }

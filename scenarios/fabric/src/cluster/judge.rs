@@ -37,6 +37,7 @@ judges! {
     ActsInTime "X-1" "whoever leads acts on everything that was committed before it looked"
     TokensGrow "X-2" "what was done under a later token is not undone under an earlier one"
     ViewOnce "M-S1" "a view has each member once, in order"
+    LivesGrow "M-S3" "versions and signs of life only grow"
     AppendedAtOnce "A-S7" "what is applied is in the chain in the same step"
     ChainGrows "A-S2" "a chain only grows"
     ChainExact "A-S3" "a chain has each command that was applied once, in order"

@@ -14,6 +14,7 @@ use stormglass_simulator::{Property, Verdict, Violation, World, ensure};
 
 use super::super::members::{member, node_of, numbers};
 use super::bounds::Bounds;
+use super::ghost::NodeState;
 use super::result_cache::Subject;
 use super::{Fabric, content, setup, sink};
 
@@ -129,6 +130,11 @@ pub fn led(world: &Worlds<'_>) -> Verdict {
 
 /// Each view has exactly the available members.
 pub fn seen(world: &Worlds<'_>) -> Verdict {
+    let may_refuse = |node: &NodeState| node.is_spoiled || node.has_inner_gap;
+    let mut refusing = world.core().filter(|node| world.refused(*node));
+    if let Some(node) = refusing.find(|node| !may_refuse(world.ghost().node(*node))) {
+        return Err(Violation::new(format!("node {node} refuses a disk with all durable records")));
+    }
     let there: BTreeSet<_> = healed(world).collect();
     for (node, machine) in machines(world) {
         let view = machine.membership().view();
@@ -161,7 +167,7 @@ pub fn formed(world: &Worlds<'_>) -> Verdict {
         return Ok(());
     }
     let masters = shape.holders(NodeRole::Etcd);
-    let ideal = topology.ideal_masters(eligible.len());
+    let ideal = setup::masters(topology, eligible.len());
     ensure(masters.len() == ideal && masters.is_subset(&eligible), || {
         let state = format!(
             "{ideal} masters wanted of the eligible {:?}, present {:?}, lost {:?}, \
@@ -197,7 +203,7 @@ pub fn replaced(world: &Worlds<'_>) -> Verdict {
         if eligible.len() < topology.min_nodes() {
             return Ok(());
         }
-        target = Target::uniform(topology.ideal_masters(eligible.len()));
+        target = Target::uniform(setup::masters(topology, eligible.len()));
     }
     for role in NodeRole::CONTROL_PLANE {
         let holders = shape.holders(role);
@@ -236,6 +242,9 @@ pub fn quiet(world: &Worlds<'_>) -> Verdict {
 /// Every workload that can be placed is placed.
 pub fn placed(world: &Worlds<'_>) -> Verdict {
     let Some((_, machine)) = leader(world) else { return Err(Violation::new("nobody leads")) };
+    if setup::is_scarce(machine) {
+        return Ok(());
+    }
     let policy = &machine.options().strategy.placement;
     let shape = world.ghost().newest();
     let eligible = eligible(world);

@@ -11,10 +11,12 @@ mod chain;
 mod compatible;
 mod consensus;
 mod content;
+mod forgeries;
 mod ghost;
 mod judge;
 mod liveness;
 mod model;
+mod operators;
 mod options;
 mod planned;
 mod plans;
@@ -23,6 +25,7 @@ pub mod prove;
 mod result_cache;
 mod setup;
 mod sink;
+mod strict;
 mod times;
 
 use std::ops::RangeInclusive;
@@ -81,6 +84,10 @@ pub struct Plan {
 }
 
 impl Plan {
+    fn is(&self, other: &Plan) -> bool {
+        std::ptr::eq(self, other)
+    }
+
     /// True if nodes have the defects of the original.
     fn is_compatible(&self) -> bool {
         !self.defects.is_empty()
@@ -95,6 +102,8 @@ pub struct Fabric {
     bug: Option<Bug>,
     /// The number of the only checked property, unless all are checked.
     only: Option<&'static str>,
+    /// True if the costly rules apply as well.
+    is_strict: bool,
 }
 
 impl Fabric {
@@ -102,7 +111,7 @@ impl Fabric {
     pub fn new(plan: &'static Plan, bug: Option<Bug>) -> Fabric {
         let strategy = (plan.strategy)();
         let bounds = Bounds::of(&(plan.slowest)(strategy.clone()));
-        Fabric { plan, strategy, bounds, bug, only: None }
+        Fabric { plan, strategy, bounds, bug, only: None, is_strict: plan.varies_options() }
     }
 
     /// Replaces the strategy.
@@ -139,7 +148,7 @@ impl Fabric {
 
 /// Adds the scenarios of the composed node.
 pub fn register<C: Catalogue>(catalogue: C) -> C {
-    plans::ALL.into_iter().chain([&options::OPTIONS]).fold(catalogue, |catalogue, plan| {
+    plans::ALL.into_iter().chain(options::ALL).fold(catalogue, |catalogue, plan| {
         let properties = Fabric::new(plan, None).properties();
         let planted = plan.bugs.iter().map(|bug| listed(*bug, &properties)).collect();
         catalogue.with_planted(plan.name, plan.about, planted, move |name| {
@@ -201,6 +210,9 @@ impl Scenario for Fabric {
 
     fn requests(&self, count: u32, dice: &mut Dice, asked: &mut Vec<Asked<FabricRequest>>) {
         setup::requests(count, self.plan.asked.clone(), dice, asked);
+        if self.plan.is(&operators::OPERATORS) {
+            operators::requests(count, dice, asked);
+        }
     }
 
     fn clients(&self) -> Option<Clients<FabricNode>> {
@@ -215,7 +227,7 @@ impl Scenario for Fabric {
         MachineInfo {
             describe: setup::describe,
             simpler: setup::simpler,
-            corrupt: setup::corrupt,
+            corrupt: if self.is_strict { operators::corrupt } else { setup::corrupt },
             planes: &["gossip", "consensus"],
             ..MachineInfo::cloned()
         }
@@ -237,6 +249,9 @@ impl Scenario for Fabric {
         event: Event<'_, FabricNode>,
     ) {
         ghost.observe(cluster, event);
+        if self.is_strict {
+            strict::observe(ghost, cluster, event);
+        }
     }
 
     fn has_findings(&self, ghost: &Ghost) -> bool {

@@ -4,8 +4,10 @@ use std::time::Duration;
 
 use stormglass_fabric::node::FabricOptions;
 use stormglass_fabric::reconciliation::{Target, Topology};
+use stormglass_fabric::strategy::FabricStrategy;
 use stormglass_simulator::{Faults, Knob, Knobs, Settings};
 
+use super::operators::{OPERATORS, SCARCITY, SINGLE_VOTER, SLOTS};
 use super::plans::{ALL_FAULTS, PLAN};
 use super::{Plan, setup};
 
@@ -19,31 +21,38 @@ const TOPOLOGY: &str = "topology";
 /// Zero if failed holders are not replaced.
 const HOLDERS: &str = "holders of each role";
 
-pub static OPTIONS: Plan = Plan {
+/// The scenarios that vary these options.
+pub static ALL: [&Plan; 4] = [&OPTIONS, &OPERATORS, &SCARCITY, &SINGLE_VOTER];
+
+static OPTIONS: Plan = Plan {
     name: "fabric-options",
     about: "Every topology and number of holders, with short memories and small messages.",
     settings: || Settings { faults: Faults { knobs: true, ..ALL_FAULTS }, ..setup::settings() },
-    knobs: || {
-        vec![
-            Knob::one_of(ENTRIES, 64, [1, 2]),
-            Knob::one_of(BLOB_BYTES, 64, [4, 5]),
-            Knob::within(GRACE, 60_000, 500..=2_000),
-            Knob::one_of(RETENTION, 60_000, [0, 1, 300]),
-            Knob::one_of(SEEDS, 2, [3, 4]),
-            Knob::within(TOPOLOGY, 0, 0..=Topology::ALL.len() as u64),
-            Knob::within(HOLDERS, 1, 0..=4),
-        ]
-    },
-    tune: |mut strategy, knobs| {
-        strategy.content.gc_retention_ms = knobs.get(RETENTION) as u32;
-        strategy
-    },
+    knobs,
+    tune,
     ..PLAN
 };
 
+pub fn knobs() -> Vec<Knob> {
+    vec![
+        Knob::one_of(ENTRIES, 64, [1, 2]),
+        Knob::one_of(BLOB_BYTES, 64, [4, 5]),
+        Knob::within(GRACE, 60_000, 500..=2_000),
+        Knob::one_of(RETENTION, 60_000, [0, 1, 300]),
+        Knob::one_of(SEEDS, 2, [3, 4]),
+        Knob::within(TOPOLOGY, 0, 0..=Topology::ALL.len() as u64),
+        Knob::within(HOLDERS, 1, 0..=4),
+    ]
+}
+
+pub fn tune(mut strategy: FabricStrategy, knobs: &Knobs) -> FabricStrategy {
+    strategy.content.gc_retention_ms = knobs.get(RETENTION) as u32;
+    strategy
+}
+
 impl Plan {
-    fn varies_options(&self) -> bool {
-        std::ptr::eq(self, &OPTIONS)
+    pub(super) fn varies_options(&self) -> bool {
+        ALL.iter().any(|plan| self.is(plan))
     }
 
     /// The topology and the target of a run.
@@ -66,5 +75,8 @@ impl Plan {
         options.blob_bytes_max = knobs.get(BLOB_BYTES) as usize;
         options.grace = Duration::from_millis(knobs.get(GRACE));
         options.seeds = options.directory.keys().copied().take(knobs.get(SEEDS) as usize).collect();
+        if self.is(&SCARCITY) {
+            options.record.capacity.pods = knobs.get(SLOTS) as u32;
+        }
     }
 }

@@ -54,7 +54,6 @@ impl Ghost {
             return;
         }
         let Some(before) = self.model(plan.after).cloned() else { return };
-        let policy = &machine.options().strategy.placement;
         let mut shape = before.clone();
         for command in &plan.commands {
             let mut after = shape.clone();
@@ -63,7 +62,7 @@ impl Ghost {
             self.judge_effect(node, plan, command, &before, &shape);
             self.judge_holders(plan, &shape, &after);
             if let Command::Place { workload, nodes } = command {
-                self.judge_placement(policy, plan, *workload, nodes, &shape);
+                self.judge_placement(machine, plan, *workload, nodes, &shape);
             }
             shape = after;
         }
@@ -106,6 +105,9 @@ impl Ghost {
         };
         let mut more = concluded(&plan.view, &after, &machine.facts(&after));
         more.retain(changes);
+        // A workload gets the slots that a later one frees only in the next plan.
+        let is_scarce = setup::is_scarce(machine);
+        more.retain(|command| !is_scarce || !matches!(command, Command::Place { .. }));
         let is_last = more.is_empty() || first.len() >= options.commands_per_tick;
         self.ensure(is_last, Judge::OneLook, || {
             format!("node {node} wants {first:?}, and would then want {more:?}")
@@ -197,19 +199,20 @@ impl Ghost {
 
     fn judge_placement(
         &mut self,
-        policy: &PlacementPolicy,
+        machine: &FabricNode,
         plan: &Plan,
         workload: WorkloadId,
         nodes: &[MemberId],
         shape: &Model,
     ) {
+        let policy = &machine.options().strategy.placement;
         let may_run = |member: &MemberId| {
             plan.view.contains(member) && !shape.has(*member, NodeRole::Quarantined)
         };
-        // Every eligible member has room for all replicas.
         let count = |member: &MemberId| nodes.iter().filter(|node| *node == member).count();
         let counts = || plan.view.iter().filter(|member| may_run(member)).map(count);
         let is_level = *policy != PlacementPolicy::Spread
+            || setup::is_scarce(machine)
             || counts().max().unwrap_or(0) <= counts().min().unwrap_or(0) + 1;
         let keeps = nodes.iter().all(may_run) && setup::is_kept(policy, nodes) && is_level;
         self.ensure(keeps, Judge::PolicyKept, || {

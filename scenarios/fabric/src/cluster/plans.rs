@@ -352,7 +352,7 @@ fn drawn(knob: impl Fn(&str) -> u64) -> FabricStrategy {
     strategy
 }
 
-fn with_consensus(
+pub(super) fn with_consensus(
     quorum_size: u32,
     election_timeout_ms: u32,
     snapshot_interval_entries: u32,

@@ -10,6 +10,7 @@ use stormglass_fabric::membership::{Capacity, NodeRecord};
 use stormglass_fabric::node::{
     FabricMessage, FabricNode, FabricOptions, FabricRequest, FabricResponse,
 };
+use stormglass_fabric::reconciliation::Topology;
 use stormglass_fabric::roles::{Command, NodeRole, Reason, Workload, WorkloadId};
 use stormglass_fabric::strategy::{FabricStrategy, PlacementPolicy};
 use stormglass_fabric::{MemberId, Planted};
@@ -25,6 +26,12 @@ pub const STORM: Duration = Duration::from_secs(3);
 
 /// Time of the last request: after the end of the faults, but before the first time limit.
 const ASKED: Duration = Duration::from_millis(3_500);
+
+/// A key that belongs to no member.
+pub const STRANGER: NodeId = NodeId(7);
+
+/// The usual number of slots of a member, enough for all replicas.
+const SLOTS: u32 = 16;
 
 /// Common settings: messages take 5 ms, and flushes 2 ms.
 pub fn settings() -> Settings {
@@ -57,7 +64,7 @@ pub const LATENCY_MS: u32 = 5;
 
 /// Number of zones or racks that the policy requires, and number of those that these members cover.
 /// A requirement of one is always met.
-fn domains<'m>(
+pub fn domains<'m>(
     policy: &PlacementPolicy,
     members: impl IntoIterator<Item = &'m MemberId>,
 ) -> (usize, usize) {
@@ -95,13 +102,29 @@ pub fn is_kept(policy: &PlacementPolicy, nodes: &[MemberId]) -> bool {
     covered >= needed && nodes.iter().all(|member| is_fast(policy, *member))
 }
 
+/// True if workloads compete for slots. Only the strict rules account for that.
+pub fn is_scarce(machine: &FabricNode) -> bool {
+    machine.options().record.capacity.pods < SLOTS
+}
+
+/// The right number of masters among enough members, without the code of the machine.
+pub fn masters(topology: Topology, members: usize) -> usize {
+    match topology {
+        Topology::Solo => 1,
+        Topology::Pair => 2,
+        Topology::Quorum3m | Topology::Cluster3mNw => 3,
+        Topology::MeshAllPeers => members,
+        Topology::Phalanx => (members * 2).div_ceil(5),
+    }
+}
+
 fn record(node: NodeId) -> NodeRecord {
     NodeRecord {
         node_id: member(node),
         gossip_addr: node,
         raft_addr: Some(node),
         roles: BTreeSet::new(),
-        capacity: Capacity { pods: 16, ..Capacity::default() },
+        capacity: Capacity { pods: SLOTS, ..Capacity::default() },
         k8s_version: "1.34".to_owned(),
         zone: zone(node).map(str::to_owned),
         rack: rack(node).map(str::to_owned),
@@ -137,12 +160,12 @@ pub fn options(
     }
 }
 
-fn blob(number: u64) -> Arc<[u8]> {
+pub fn blob(number: u64) -> Arc<[u8]> {
     Arc::from(&[b'b', b'l', b'o', b'b', number as u8][..])
 }
 
-const BLOBS: u64 = 3;
-const WORKLOADS: u64 = 3;
+pub const BLOBS: u64 = 3;
+pub const WORKLOADS: u64 = 3;
 
 /// Draws requests: workloads are submitted and withdrawn, their blobs are stored, and members enter
 /// and leave quarantine. Each client sends one request after the other.

@@ -49,6 +49,9 @@ impl Ghost {
             let fence = self.sink.fence.get_or_insert_with(|| Fence::new(options.planted));
             if fence.admit(role, token).is_err() {
                 self.sink.refused += 1;
+                self.ensure(!self.sink.admits(role, token), Judge::TokensGrow, || {
+                    format!("node {node} may not act as {role:?} under the latest {token:?}")
+                });
                 continue;
             }
             let last = self.sink.last.insert(role, token).unwrap_or_default();

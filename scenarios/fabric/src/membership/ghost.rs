@@ -11,6 +11,7 @@ use stormglass_simulator::{Cluster, Event};
 
 use super::super::members::name;
 use super::arrivals::{Arrivals, Rule};
+use super::strict;
 
 /// Records by the member's life and their version. After the loss of its disk, a node may publish another record
 /// for the same life.
@@ -35,6 +36,8 @@ pub struct Ghost {
     forgotten: u64,
     lives_of_one_number: u64,
     unjustified: u64,
+    /// Empty unless the strict rules apply.
+    pub(super) strict: Vec<strict::Memory>,
 }
 
 /// The knowledge of one process.
@@ -111,6 +114,12 @@ impl Ghost {
     pub fn against(&self, node: NodeId, judge: &'static str) -> Option<&str> {
         let wrong = &self.nodes.get(node.index())?.wrong;
         wrong.iter().find(|(name, _)| *name == judge).map(|(_, detail)| detail.as_str())
+    }
+
+    /// Records a violation in the last step of a node.
+    pub fn report(&mut self, node: NodeId, judge: &'static str, detail: String) {
+        self.nodes[node.index()].wrong.push((judge, detail));
+        self.needs_check = true;
     }
 
     /// True if the last step may have violated a property.

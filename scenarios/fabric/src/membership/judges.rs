@@ -73,6 +73,7 @@ fn unobjectionable(world: &Worlds<'_>, node: NodeId, judge: &'static str) -> Ver
 }
 
 fn each_once(world: &Worlds<'_>, node: NodeId) -> Verdict {
+    unobjectionable(world, node, EACH_ONCE)?;
     let Some(machine) = world.get(node) else { return Ok(()) };
     let view = machine.view();
     let in_order = view.windows(2).all(|two| two[0].record.node_id < two[1].record.node_id);
@@ -101,6 +102,7 @@ fn lack(node: NodeId, machine: &Membership, latest: &[&Arc<SignedRecord>]) -> St
 }
 
 fn no_strangers(world: &Worlds<'_>, node: NodeId) -> Verdict {
+    unobjectionable(world, node, NO_STRANGERS)?;
     let Some(machine) = world.get(node) else { return Ok(()) };
     let count = world.count();
     let side = |node| setup::is_stranger(node, count);

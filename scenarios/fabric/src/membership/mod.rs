@@ -5,6 +5,7 @@ mod ghost;
 mod judges;
 mod options;
 mod setup;
+mod strict;
 
 use std::ops::RangeInclusive;
 
@@ -34,7 +35,7 @@ pub struct Gossip {
     defects: &'static [Bug],
     /// The number of the only checked property, unless all are checked.
     only: Option<&'static str>,
-    /// True if seeds vary the options of the nodes.
+    /// True if seeds vary the options of the nodes, and the costly rules apply as well.
     varies_options: bool,
 }
 
@@ -165,6 +166,9 @@ impl Scenario for Gossip {
         event: Event<'_, Membership>,
     ) {
         ghost.observe(cluster, event);
+        if self.varies_options {
+            strict::observe(ghost, cluster, event);
+        }
     }
 
     fn has_findings(&self, ghost: &Ghost) -> bool {

@@ -8,6 +8,7 @@ use stormglass_machine::NodeId;
 use stormglass_simulator::{Knob, Knobs};
 
 use super::super::members::member;
+use super::setup::is_stranger;
 
 const RECORDS: &str = "records per message";
 const GRACE: &str = "grace ms";
@@ -33,8 +34,13 @@ pub fn tune(options: &mut MembershipOptions, count: u32, knobs: &Knobs) {
     options.records_per_message = knobs.get(RECORDS) as usize;
     options.grace = Duration::from_millis(knobs.get(GRACE));
     options.seeds = nodes().take(knobs.get(SEEDS) as usize).collect();
-    let directory = || nodes().map(|node| (node, member(node))).collect();
-    options.directory = (knobs.get(DIRECTORY) == 1).then(directory);
+    if knobs.get(DIRECTORY) == 1 {
+        // Both clusters have the same name, so only their directories keep them apart.
+        let side = |node| is_stranger(node, count);
+        let members = nodes().filter(|node| side(*node) == side(options.record.gossip_addr));
+        options.directory = Some(members.map(|node| (node, member(node))).collect());
+        options.cluster = "this".into();
+    }
     options.detector.phi_threshold =
         PhiThreshold::try_from(knobs.get(THRESHOLD) as f64).expect("it is a finite number");
     options.detector.failsafe = Duration::from_millis(knobs.get(FAILSAFE));

@@ -1,0 +1,110 @@
+//! Blocks and seals: they are durable before others hear of them, and seals reach all peers.
+
+use stormglass_fabric::attestation::{Attested, LedgerRecord, Seal};
+use stormglass_fabric::node::{
+    FabricMessage, FabricNode, FabricRecord, FabricResponse, FabricTimer,
+};
+use stormglass_machine::{Effect, Input};
+use stormglass_raft::{Record, Response};
+
+use super::super::super::members::{name, node_of};
+use super::super::consensus::votes_alone;
+use super::{Checker, Judge};
+
+impl Checker<'_> {
+    fn is_durable(&self, is_it: impl Fn(&LedgerRecord) -> bool) -> bool {
+        self.cluster.records(self.node).any(|record| match record {
+            FabricRecord::Ledger(record) => is_it(record),
+            FabricRecord::Image(image) => image.ledger.iter().any(&is_it),
+            _ => false,
+        })
+    }
+
+    pub(super) fn check_chain_is_durable(&mut self, effect: &Effect<FabricNode>) {
+        match effect {
+            Effect::Send { message: FabricMessage::Sealed(seal), .. } => {
+                let is_it = |one: &_| matches!(one, LedgerRecord::Seal(one) if one == &**seal);
+                self.ensure(self.is_durable(is_it), Judge::SealedInTime, || {
+                    format!("sends its seal of {} blocks, which is not on its disk", seal.count)
+                });
+            }
+            Effect::Respond {
+                response: FabricResponse::Consensus(Response::Applied { index, .. }),
+                ..
+            } => {
+                let is_it = |one: &_| matches!(one, LedgerRecord::Block(one) if one.raft_log_index >= *index);
+                self.ensure(self.is_durable(is_it), Judge::AppendedAtOnce, || {
+                    format!("acknowledges entry {index}, whose block is not on its disk")
+                });
+            }
+            _ => {}
+        }
+    }
+
+    /// Checks that only a snapshot replaces commands in a chain, and that a single voter writes an
+    /// entry before its block.
+    pub(super) fn check_blocks(&mut self, effects: &[Effect<FabricNode>]) {
+        for (at, effect) in effects.iter().enumerate() {
+            let Effect::Write(FabricRecord::Ledger(LedgerRecord::Block(block))) = effect else {
+                continue;
+            };
+            let index = block.raft_log_index;
+            let is_install = self.ghost.node(self.node).process.input.is_install;
+            let is_base = matches!(block.assignment, Attested::Base { .. });
+            self.ensure(!is_base || is_install, Judge::ChainExact, || {
+                format!("attests a shape at {index} in place of commands that it has applied")
+            });
+            let is_early = effects[at..].iter().any(|later| {
+                matches!(
+                    later,
+                    Effect::Write(FabricRecord::Consensus(Record::Append { first, .. }))
+                        if *first <= index
+                )
+            });
+            let is_alone = votes_alone(self.machine, self.node);
+            self.ensure(!is_early || !is_alone, Judge::ChainExact, || {
+                format!("attests entry {index} before any log has it")
+            });
+        }
+    }
+
+    pub(super) fn check_seals(
+        &mut self,
+        input: &Input<FabricNode>,
+        effects: &[Effect<FabricNode>],
+    ) {
+        match input {
+            Input::Message { message: FabricMessage::Sealed(seal), .. } => self.check_head(seal),
+            Input::Timer(FabricTimer::Seal) if self.machine.ledger().last_index() > 0 => {
+                for peer in self.machine.membership().view() {
+                    let peer = peer.record.gossip_addr;
+                    let is_seal = |effect: &_| {
+                        matches!(
+                            effect,
+                            Effect::Send { to, message: FabricMessage::Sealed(_) } if *to == peer
+                        )
+                    };
+                    let is_sent = peer == self.node || effects.iter().any(is_seal);
+                    self.ensure(is_sent, Judge::SealedInTime, || {
+                        format!("does not send its seal to node {peer}")
+                    });
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Checks that the node verifies chains by the longest genuine head that it has received.
+    fn check_head(&mut self, seal: &Seal) {
+        let owner = node_of(seal.node).and_then(|node| self.ghost.nodes.get(node.index()));
+        let last = owner.and_then(|owner| owner.chain.get(seal.count as usize - 1));
+        let longest = self.memory.process.heads.entry(seal.node).or_default();
+        if last.is_some_and(|link| link.hash == seal.head_hash) && seal.count > longest.length {
+            *longest = seal.head();
+        }
+        let (longest, seen) = (*longest, self.machine.verifier(seal.node).seen);
+        self.ensure(seen == longest, Judge::ChainGrows, || {
+            format!("knows {seen:?} of {}, but has received {longest:?}", name(seal.node))
+        });
+    }
+}
