@@ -19,6 +19,8 @@ pub struct Proposals {
     plans: u64,
     /// The commands of that plan.
     planned: Vec<Command>,
+    /// Index of the last proposal of that plan.
+    previous: Option<u64>,
     /// Index and time of the last proposal, until it is applied or the node steps down.
     pending: Option<(u64, Time)>,
     /// Time of the last proposal about each member.
@@ -41,6 +43,7 @@ impl Checker<'_> {
             && plan.number != proposals.plans
         {
             (proposals.plans, proposals.planned) = (plan.number, plan.commands.clone());
+            proposals.previous = None;
             self.check_pace(plan);
             self.check_beginning(plan);
             self.check_placements(plan);
@@ -69,9 +72,14 @@ impl Checker<'_> {
         let (now, proposals) = (self.cluster.clock(self.node), &mut self.memory.process.proposals);
         proposals.pending = Some((index, now));
         proposals.moved.extend(subject(&proposal.command).map(|member| (member, now)));
+        let previous = proposals.previous.replace(index);
         let is_planned = proposals.planned.contains(&proposal.command);
         self.ensure(is_planned, Judge::ActsInTime, || {
             format!("proposes {}, which is not in its plan", describe_command(&proposal.command))
+        });
+        let has_effect = |index| self.ghost.models.get(index as usize).is_some_and(|one| one.1);
+        self.ensure(previous.is_none_or(has_effect), Judge::ActsInTime, || {
+            format!("goes on with a plan whose entry {previous:?} has not taken effect")
         });
     }
 
