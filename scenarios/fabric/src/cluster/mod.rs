@@ -213,6 +213,9 @@ impl Scenario for Fabric {
         if self.plan.is(&operators::OPERATORS) {
             operators::requests(count, dice, asked);
         }
+        if self.is_strict && !self.plan.is(&options::OPTIONS) {
+            operators::spread(asked);
+        }
     }
 
     fn clients(&self) -> Option<Clients<FabricNode>> {

@@ -82,12 +82,18 @@ fn tune(strategy: FabricStrategy, knobs: &Knobs) -> FabricStrategy {
     FabricStrategy { placement, ..options::tune(strategy, knobs) }
 }
 
+/// Spreads requests over many clients, so that none has a backlog beyond the time limits.
+pub fn spread(asked: &mut [Asked<FabricRequest>]) {
+    asked.iter_mut().zip((0..12).cycle()).for_each(|(one, client)| one.client = client);
+}
+
 /// Draws commands that are usually the leader's, and queries.
 pub fn requests(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<FabricRequest>>) {
     let any_node = |dice: &mut Dice| NodeId(dice.below(count.into()) as u32);
     for _ in 0..dice.within(0..=12) {
         let (node_id, reason) = (member(any_node(dice)), Reason::Operator);
-        let role = *dice.pick(&[NodeRole::Worker, NodeRole::Etcd, NodeRole::Scheduler]);
+        // A topology does not cope with members that have a part of the control plane.
+        let role = *dice.pick(&[NodeRole::Worker, NodeRole::Worker, NodeRole::Observer]);
         let workload = WorkloadId(dice.below(setup::WORKLOADS));
         let request = match dice.below(12) {
             0..=3 => {

@@ -24,7 +24,7 @@ const HOLDERS: &str = "holders of each role";
 /// The scenarios that vary these options.
 pub static ALL: [&Plan; 4] = [&OPTIONS, &OPERATORS, &SCARCITY, &SINGLE_VOTER];
 
-static OPTIONS: Plan = Plan {
+pub static OPTIONS: Plan = Plan {
     name: "fabric-options",
     about: "Every topology and number of holders, with short memories and small messages.",
     settings: || Settings { faults: Faults { knobs: true, ..ALL_FAULTS }, ..setup::settings() },
