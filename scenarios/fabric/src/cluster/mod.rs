@@ -295,9 +295,9 @@ impl Scenario for Fabric {
         able > voters as usize / 2
     }
 
-    /// The properties wait for all that takes longer than a few heartbeats.
+    /// Together, the properties wait for all that takes longer than a few heartbeats.
     fn settled(&self, _world: &World<'_, Self>) -> bool {
-        true
+        self.only.is_none()
     }
 
     fn planted(&self) -> Option<&str> {
