@@ -46,8 +46,8 @@ impl Goal {
 /// All goals with their figures.
 pub fn judge(report: &Report) -> Vec<Goal> {
     let mut goals = vec![
-        times_the_floor(report, "ping-pong", 2.0),
-        times_the_floor(report, "ping-pong, faults", 3.0),
+        times_the_floor(report, "ping-pong", 1.5),
+        times_the_floor(report, "ping-pong, faults", 2.0),
         large_and_small(report, "gossip"),
         large_and_small(report, "gossip, faults"),
     ];
