@@ -10,6 +10,7 @@ use stormglass_simulator::{Asked, Faults, Property, Settings};
 
 use super::asks::Asker;
 use super::plan::{LATENCY, LATEST, Plan, Replication, SETTLED, Tuning};
+use super::properties;
 use super::properties::name;
 
 const STORM: Duration = Duration::from_secs(5);
@@ -91,18 +92,14 @@ fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<Request>>) {
 
 fn sometimes() -> Vec<Property<Replication>> {
     vec![
-        Property::sometimes("a node restarts from a checkpoint", |world, node| {
-            world.ghost().of(node).shadow.met_checkpoint
-        }),
+        properties::restart_from_checkpoint(),
         Property::sometimes("a replica skips a gap", |world, node| {
             world.ghost().of(node).gates.gaps > 0
         }),
         Property::sometimes("a replica is refused a range", |world, node| {
             world.ghost().of(node).gates.bad_ranges > 0
         }),
-        Property::sometimes("a request is refused for lack of budget", |world, node| {
-            world.ghost().of(node).answers.refused_for_budget > 0
-        }),
+        properties::refusal_for_budget(),
         Property::sometimes("a log is swept empty", |world, node| {
             let log = world.machine(node).log();
             log.is_empty() && log.next_seq() > 0

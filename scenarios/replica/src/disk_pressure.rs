@@ -10,6 +10,7 @@ use stormglass_simulator::{Asked, Faults, Property, Settings};
 
 use super::asks::Asker;
 use super::plan::{LATENCY, Plan, Replication, Tuning};
+use super::properties;
 use super::properties::name;
 
 const STORM: Duration = Duration::from_secs(5);
@@ -82,9 +83,7 @@ fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<Request>>) {
 
 fn sometimes() -> Vec<Property<Replication>> {
     vec![
-        Property::sometimes("a node restarts from a checkpoint", |world, node| {
-            world.ghost().of(node).shadow.met_checkpoint
-        }),
+        properties::restart_from_checkpoint(),
         Property::sometimes("a replica withdraws for lack of room", |world, node| {
             let machine = world.machine(node);
             machine.metrics().under_capacity > 0 && machine.role() == Role::Idle

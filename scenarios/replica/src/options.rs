@@ -15,6 +15,7 @@ use stormglass_simulator::{Asked, Knob, Knobs, Property, Settings};
 
 use super::asks::Asker;
 use super::plan::{INTERVAL, LATENCY, Plan, Replication};
+use super::properties;
 
 const STORM: Duration = Duration::from_secs(5);
 const SLOWDOWN: u32 = 40;
@@ -195,12 +196,8 @@ fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<Request>>, storm: Dura
 
 fn sometimes() -> Vec<Property<Replication>> {
     vec![
-        Property::sometimes("a node restarts from a checkpoint", |world, node| {
-            world.ghost().of(node).shadow.met_checkpoint
-        }),
-        Property::sometimes("a request is refused for lack of budget", |world, node| {
-            world.ghost().of(node).answers.refused_for_budget > 0
-        }),
+        properties::restart_from_checkpoint(),
+        properties::refusal_for_budget(),
         Property::sometimes("a leader advertises entries and sends none", |world, node| {
             world.ghost().of(node).pulls.useless > 0
         }),

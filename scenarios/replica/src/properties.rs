@@ -188,3 +188,17 @@ fn tags_at_last(world: &World<'_, Replication>) -> Verdict {
         None => Ok(()),
     }
 }
+
+/// A state that several plans must reach.
+pub fn restart_from_checkpoint() -> Property<Replication> {
+    Property::sometimes("a node restarts from a checkpoint", |world, node| {
+        world.ghost().of(node).shadow.met_checkpoint
+    })
+}
+
+/// A state that the plans with a small budget must reach.
+pub fn refusal_for_budget() -> Property<Replication> {
+    Property::sometimes("a request is refused for lack of budget", |world, node| {
+        world.ghost().of(node).answers.refused_for_budget > 0
+    })
+}
