@@ -11,10 +11,11 @@ use crate::workloads::Game;
 
 type PingPong = <Game as Scenario>::Machine;
 
-/// Node 0 sends a message of ping-pong every millisecond.
-struct Sender;
+/// Node 0 sets a distant timer every millisecond. Each stays in the radix heap, in a slot that is as large as that of
+/// a message.
+struct Sleeper;
 
-impl Machine for Sender {
+impl Machine for Sleeper {
     type Message = <PingPong as Machine>::Message;
     type Request = <PingPong as Machine>::Request;
     type Response = <PingPong as Machine>::Response;
@@ -25,36 +26,35 @@ impl Machine for Sender {
 
     fn step(&mut self, input: Input<Self>, env: &mut Env<Self>) {
         if env.node() == NodeId(0) && matches!(input, Input::Start | Input::Timer(())) {
-            env.send(NodeId(1), 0);
+            env.set_timer((), Duration::from_secs(1_000));
             env.set_timer((), Duration::from_millis(1));
         }
     }
 
     fn state(&self) -> &'static str {
-        "Sending"
+        "Sleeping"
     }
 }
 
-/// Memory of a world that has had so many messages in flight at once.
-fn bytes_of_a_world(messages: u32) -> i64 {
+/// Memory of a world that has had so many events in its queue at once.
+fn bytes_of_a_world(events: u32) -> i64 {
     let settings = Settings {
-        latency: Duration::from_secs(1_000),
         storm: Duration::ZERO,
-        calm: Duration::from_millis(messages.into()),
+        calm: Duration::from_millis(events.into()),
         faults: Faults::NONE,
         ..Settings::default()
     };
-    let sender = Plain::new("sender", 2, |_| Sender).settings(settings);
+    let sleeper = Plain::new("sleeper", 2, |_| Sleeper).settings(settings);
     let mut world = None;
     let info = measure(|| {
-        let outcome = world.insert(World::new(&sender)).search(0);
+        let outcome = world.insert(World::new(&sleeper)).search(0);
         assert_eq!(outcome.failure, None);
-        assert!(outcome.events >= messages.into());
+        assert!(outcome.events >= events.into());
     });
     info.bytes_current
 }
 
-/// Memory of the simulator's event queue with so many events of the floor.
+/// Memory of the radix heap with so many events of the floor.
 fn bytes_of_a_queue(events: usize) -> i64 {
     let mut hold = None;
     let info = measure(|| hold = Some((STRUCTURES[0].hold)(Delays::Constant, events)));

@@ -4,20 +4,19 @@ use std::time::Duration;
 
 use stormglass_machine::{Dice, NodeId, Time};
 
-use crate::event_queues::Ball;
-use crate::event_queues::radix_heap::EventQueue as Agenda;
+use crate::event_queues::{Ball, Queue, RadixHeap};
 
 const NODES: u32 = 5;
 
 /// Five balls between five nodes, each thrown back with a random delay from ChaCha8. It has the
-/// event queue of the simulator, but no machines, state, properties, hashes or faults.
+/// radix heap of the simulator, but no machines, state, properties, hashes or faults.
 pub struct Floor {
-    queue: Agenda<Ball>,
+    queue: RadixHeap<Ball>,
 }
 
 impl Default for Floor {
     fn default() -> Self {
-        Floor { queue: Agenda::new() }
+        Floor { queue: RadixHeap::new() }
     }
 }
 
@@ -28,14 +27,14 @@ impl Floor {
         self.queue.clear();
         for from in 0..NODES {
             let ball = Ball { from: NodeId(from), to: NodeId((from + 1) % NODES), number: 0 };
-            self.queue.push(Time::ZERO, ball);
+            Queue::push(&mut self.queue, Time::ZERO, ball);
         }
         let mut end = Time::ZERO;
         for _ in 0..balls {
             let (now, ball) = self.queue.pop().expect("all balls are in flight");
             let delay = Duration::from_nanos(5_000_000 + dice.below(10_000_000));
             let ball = Ball { from: ball.to, to: ball.from, number: ball.number + 1 };
-            self.queue.push(now + delay, ball);
+            Queue::push(&mut self.queue, now + delay, ball);
             end = now;
         }
         end

@@ -16,8 +16,9 @@ use crate::decisions::{Decider, Replay};
 use crate::deviation::Deviation;
 use crate::faults::{Change, Onset, RequestOf};
 use crate::knob::Knobs;
-use crate::modes::{MaybeWatch, Outcome};
+use crate::modes::Outcome;
 use crate::network::Network;
+use crate::run::Run;
 use crate::{Scenario, World};
 
 /// Copies machines and ghost states, and with them whole worlds.
@@ -162,16 +163,14 @@ impl<S: Scenario<Machine: Clone, Ghost: Clone>> World<'_, S> {
         let most_events = most_events.min(self.settings.max_events);
         let mut decisions = Replay::new(&plan);
         self.guard(|world| {
-            let (driver, watch) = (&mut Decider::Replay(&mut decisions), &mut MaybeWatch(None));
-            world.dynamic_run(driver, watch).begin(seed, most_events);
+            Run::new(world, Decider::Replay(&mut decisions), None).begin(seed, most_events);
             let mut due = 0;
             while world.failure.is_none() && world.cluster.in_fault_phase() {
                 if world.events >= due && world.is_between_moments() {
                     due = world.events + most_events.div_ceil(COPIES);
                     saved.push(world.save(&decisions));
                 }
-                let driver = &mut Decider::Replay(&mut decisions);
-                if !world.dynamic_run(driver, &mut MaybeWatch(None)).next_event() {
+                if !Run::new(world, Decider::Replay(&mut decisions), None).next_event() {
                     break;
                 }
             }
@@ -195,8 +194,7 @@ impl<S: Scenario<Machine: Clone, Ghost: Clone>> World<'_, S> {
         decisions.add(deviation);
         self.guard(|world| {
             world.restore(saved, checkpoints.seed, bound);
-            let driver = &mut Decider::Replay(&mut decisions);
-            world.dynamic_run(driver, &mut MaybeWatch(None)).finish();
+            Run::new(world, Decider::Replay(&mut decisions), None).finish();
         });
         Some(self.outcome_within(bound))
     }

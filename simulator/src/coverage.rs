@@ -83,7 +83,9 @@ impl Default for Coverage {
     }
 }
 
-const EMPTY: Cell = Cell { state: "", kind: "", before: 0, id: 0, count: 0, counted: 0, order: 0 };
+/// It matches no input, since no kind has its `before`.
+const EMPTY: Cell =
+    Cell { state: "", kind: "", before: KindId::MAX, id: 0, count: 0, counted: 0, order: 0 };
 
 impl Coverage {
     /// Counts an input. `latest` is the kind of the node's latest input.
@@ -97,9 +99,8 @@ impl Coverage {
             if std::ptr::eq(cell.state, state)
                 && std::ptr::eq(cell.kind, kind)
                 && cell.before == before
-                && cell.count > 0
             {
-                cell.count += 1;
+                cell.count = cell.count.wrapping_add(1);
                 *latest = cell.id;
                 return;
             }

@@ -42,76 +42,72 @@ pub(crate) trait Decisions {
     fn fired(&mut self, node: NodeId, firing: Firing);
 }
 
-/// Decides in every run but searches: cold code, except for the replays of the shrinker.
+/// The decisions of a run. Those of searches and replays are called without dynamic dispatch.
 pub(crate) enum Decider<'d> {
-    /// Called without dynamic dispatch.
+    Search(&'d mut Search),
     Replay(&'d mut Replay),
     Other(&'d mut dyn Decisions),
 }
 
-impl Decisions for Decider<'_> {
-    #[inline]
-    fn message(&mut self, from: NodeId, to: NodeId, kind: &'static str) -> Fate {
+impl<'d> Decider<'d> {
+    /// The same with a shorter lifetime. The compiler does not shorten that of a trait object in an enum.
+    pub(crate) fn shortened<'r>(self) -> Decider<'r>
+    where
+        'd: 'r,
+    {
         match self {
-            Decider::Replay(replay) => replay.message(from, to, kind),
-            Decider::Other(other) => other.message(from, to, kind),
+            Decider::Search(search) => Decider::Search(search),
+            Decider::Replay(replay) => Decider::Replay(replay),
+            Decider::Other(other) => Decider::Other(other),
         }
+    }
+}
+
+/// Calls a method of each variant.
+macro_rules! forward {
+    ($decider:ident.$($call:tt)*) => {
+        match $decider {
+            Decider::Search(search) => search.$($call)*,
+            Decider::Replay(replay) => replay.$($call)*,
+            Decider::Other(other) => other.$($call)*,
+        }
+    };
+}
+
+impl Decisions for Decider<'_> {
+    #[inline(always)]
+    fn message(&mut self, from: NodeId, to: NodeId, kind: &'static str) -> Fate {
+        forward!(self.message(from, to, kind))
     }
 
     #[inline]
     fn timer(&mut self, node: NodeId, kind: &'static str) -> Duration {
-        match self {
-            Decider::Replay(replay) => replay.timer(node, kind),
-            Decider::Other(other) => other.timer(node, kind),
-        }
+        forward!(self.timer(node, kind))
     }
 
-    #[inline]
     fn flush(&mut self, node: NodeId, losable: bool) -> FlushOutcome {
-        match self {
-            Decider::Replay(replay) => replay.flush(node, losable),
-            Decider::Other(other) => other.flush(node, losable),
-        }
+        forward!(self.flush(node, losable))
     }
 
-    #[inline]
     fn record(&mut self, node: NodeId, nth: u32) -> RecordOutcome {
-        match self {
-            Decider::Replay(replay) => replay.record(node, nth),
-            Decider::Other(other) => other.record(node, nth),
-        }
+        forward!(self.record(node, nth))
     }
 
-    #[inline]
     fn torn(&mut self, node: NodeId, first: u32, last: u32) -> Option<u32> {
-        match self {
-            Decider::Replay(replay) => replay.torn(node, first, last),
-            Decider::Other(other) => other.torn(node, first, last),
-        }
+        forward!(self.torn(node, first, last))
     }
 
-    #[inline]
     fn client_link(&mut self, passage: Passage) -> Fate {
-        match self {
-            Decider::Replay(replay) => replay.client_link(passage),
-            Decider::Other(other) => other.client_link(passage),
-        }
+        forward!(self.client_link(passage))
     }
 
-    #[inline]
+    #[inline(always)]
     fn sites(&mut self) -> Option<&mut Sites> {
-        match self {
-            Decider::Replay(replay) => replay.sites(),
-            Decider::Other(other) => other.sites(),
-        }
+        forward!(self.sites())
     }
 
-    #[inline]
     fn fired(&mut self, node: NodeId, firing: Firing) {
-        match self {
-            Decider::Replay(replay) => replay.fired(node, firing),
-            Decider::Other(other) => other.fired(node, firing),
-        }
+        forward!(self.fired(node, firing));
     }
 }
 

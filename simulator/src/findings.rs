@@ -37,10 +37,21 @@ impl<J: Copy + PartialEq> Findings<J> {
     /// first finding of a judge.
     #[cold]
     pub fn add(&mut self, judge: J, cause: &'static str, detail: impl FnOnce() -> String) {
-        match self.0.iter_mut().find(|finding| finding.judge == judge) {
-            Some(finding) => finding.times += 1,
-            None => self.0.push(Finding { judge, cause, detail: detail(), times: 1 }),
+        if !self.count_again(judge) {
+            self.add_first(judge, cause, detail());
         }
+    }
+
+    /// Counts a finding if it is not the judge's first. Like `add_first`, it is not compiled for each closure.
+    #[inline(never)]
+    fn count_again(&mut self, judge: J) -> bool {
+        let earlier = self.0.iter_mut().find(|finding| finding.judge == judge);
+        earlier.map(|finding| finding.times += 1).is_some()
+    }
+
+    #[inline(never)]
+    fn add_first(&mut self, judge: J, cause: &'static str, detail: String) {
+        self.0.push(Finding { judge, cause, detail, times: 1 });
     }
 
     /// Takes over what others have found.

@@ -11,7 +11,8 @@ use stormglass_machine::{NodeId, Time};
 use crate::cluster::{QueuedEvent, node_rng};
 use crate::decisions::{Decider, Replay};
 use crate::deviation::Deviation;
-use crate::modes::{MaybeWatch, Outcome, Replayed};
+use crate::modes::{Outcome, Replayed};
+use crate::run::Run;
 use crate::{Scenario, Watch, World};
 
 /// The plan of a seed for a run that has begun already.
@@ -34,7 +35,7 @@ impl<S: Scenario> World<'_, S> {
         after: u64,
         other: u64,
         most_events: u64,
-        watch: Option<&mut dyn Watch<S::Machine>>,
+        mut watch: Option<&mut dyn Watch<S::Machine>>,
     ) -> Outcome {
         let mut search = self.draw(other);
         let drawn = Drawn {
@@ -46,10 +47,9 @@ impl<S: Scenario> World<'_, S> {
         let bound = most_events.min(self.settings.max_events);
         let mut replay = Replay::new(plan);
         self.guard(|world| {
-            let watch = &mut MaybeWatch(watch);
-            if world.begins_with((seed, &mut replay), after, bound, watch) {
+            if world.begins_with((seed, &mut replay), after, bound, watch.as_deref_mut()) {
                 world.continue_with(drawn);
-                world.dynamic_run(&mut Decider::Other(&mut search), watch).finish();
+                Run::new(world, Decider::Search(&mut search), watch).finish();
             }
         });
         self.sites = search.sites;
@@ -67,7 +67,7 @@ impl<S: Scenario> World<'_, S> {
         self.take_plan(plan.iter());
         let (bound, mut replay) = (self.settings.max_events, Replay::new(plan));
         self.guard(|world| {
-            world.begins_with((seed, &mut replay), events, bound, &mut MaybeWatch(Some(watch)));
+            world.begins_with((seed, &mut replay), events, bound, Some(watch));
         });
         self.replayed(bound, &replay)
     }
@@ -78,10 +78,9 @@ impl<S: Scenario> World<'_, S> {
         (seed, replay): (u64, &mut Replay),
         events: u64,
         bound: u64,
-        watch: &mut MaybeWatch<'_, S::Machine>,
+        watch: Option<&mut (dyn Watch<S::Machine> + '_)>,
     ) -> bool {
-        let decisions = &mut Decider::Replay(replay);
-        let mut run = self.dynamic_run(decisions, watch);
+        let mut run = Run::new(self, Decider::Replay(replay), watch);
         run.begin(seed, bound);
         while run.events < events {
             if run.failure.is_some() || !run.next_event() {

@@ -12,10 +12,9 @@ use stormglass_machine::{Kind as _, Machine, NodeId, Time};
 
 use crate::chain::Chain;
 use crate::cluster::{Cluster, QueuedEvent, request_id};
-use crate::decisions::Decisions;
 use crate::deviation::Deviation;
 use crate::run::Run;
-use crate::{Scenario, Watch, World};
+use crate::{Scenario, World};
 
 /// Finds a loop in a sequence of states, and stores only one of them (Brent 1980). It compares each
 /// state with the stored one, and replaces that after 1, 2, 4, 8 … comparisons.
@@ -106,12 +105,7 @@ impl<S: Scenario> World<'_, S> {
     }
 }
 
-impl<S, D, W> Run<'_, '_, S, D, W>
-where
-    S: Scenario,
-    D: Decisions + ?Sized,
-    W: Watch<S::Machine> + ?Sized,
-{
+impl<S: Scenario> Run<'_, '_, S> {
     /// Runs the loop once more and describes the events in it.
     pub(crate) fn repeat_cycle(
         &mut self,

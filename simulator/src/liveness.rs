@@ -10,12 +10,11 @@ use std::time::Duration;
 use stormglass_machine::Time;
 
 use crate::cluster::QueuedEvent;
-use crate::decisions::Decisions;
 use crate::distribution::Distribution;
 use crate::lasso::Lasso;
 use crate::property::{Eventually, Violation};
 use crate::run::Run;
-use crate::{Scenario, Watch, World};
+use crate::{Scenario, World};
 
 /// All must hold for this part of the recovery phase before a run ends early.
 const SETTLING: u32 = 32;
@@ -232,12 +231,7 @@ impl<S: Scenario> World<'_, S> {
     }
 }
 
-impl<S, D, W> Run<'_, '_, S, D, W>
-where
-    S: Scenario,
-    D: Decisions + ?Sized,
-    W: Watch<S::Machine> + ?Sized,
-{
+impl<S: Scenario> Run<'_, '_, S> {
     /// Checks the liveness properties at the end of a moment of the recovery phase. `next` is the
     /// event that follows at `time`. False if the run is over.
     #[cold]

@@ -38,18 +38,6 @@ impl<M: Machine, V: Watch<M>, W: Watch<M>> Watch<M> for (V, W) {
     }
 }
 
-/// A watch, if there is one. Without one, an event costs a branch and no call.
-pub(crate) struct MaybeWatch<'w, M: Machine>(pub(crate) Option<&'w mut dyn Watch<M>>);
-
-impl<M: Machine> Watch<M> for MaybeWatch<'_, M> {
-    #[inline(always)]
-    fn event(&mut self, cluster: &Cluster<M>, event: Event<'_, M>) {
-        if let Some(watch) = &mut self.0 {
-            watch.event(cluster, event);
-        }
-    }
-}
-
 /// The end of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
@@ -103,25 +91,12 @@ fn assert_clients(plan: &[Deviation]) {
     }
 }
 
-/// See [`World::dynamic_run`].
-pub(crate) type DynamicRun<'r, 'd, 'w, 's, S> =
-    Run<'r, 's, S, Decider<'d>, MaybeWatch<'w, <S as Scenario>::Machine>>;
-
 impl<'s, S: Scenario> World<'s, S> {
     /// Runs one seed. The fast path: records nothing.
     pub fn search(&mut self, seed: u64) -> Outcome {
         let mut decisions = self.draw(seed);
         let most_events = self.settings.max_events;
-        if cfg!(debug_assertions) {
-            self.run_dynamically(seed, most_events, Decider::Other(&mut decisions), None);
-        } else {
-            // The only event loop without dynamic dispatch, since searches run millions of times. Tests
-            // compile faster without it.
-            self.guard(|world| {
-                Run { world, decisions: &mut decisions, watch: &mut () }.run(seed, most_events);
-            });
-        }
-        let outcome = self.outcome();
+        let outcome = self.run_plan(seed, most_events, Decider::Search(&mut decisions), None);
         self.sites = decisions.sites;
         self.count_run();
         outcome
@@ -132,8 +107,8 @@ impl<'s, S: Scenario> World<'s, S> {
     pub fn watch(&mut self, seed: u64, watch: &mut dyn Watch<S::Machine>) -> Outcome {
         let mut decisions = self.draw(seed);
         let most_events = self.settings.max_events;
-        let driver = Decider::Other(&mut decisions);
-        let outcome = self.run_dynamically(seed, most_events, driver, Some(watch));
+        let outcome =
+            self.run_plan(seed, most_events, Decider::Search(&mut decisions), Some(watch));
         self.sites = decisions.sites;
         outcome
     }
@@ -154,7 +129,7 @@ impl<'s, S: Scenario> World<'s, S> {
         self.cluster.requests.keep_all(&mut self.cluster.plan);
         let mut decisions = Recorder::new(drawn);
         let driver = Decider::Other(&mut decisions);
-        self.run_dynamically(seed, self.settings.max_events, driver, watch);
+        self.run_plan(seed, self.settings.max_events, driver, watch);
         self.sites = decisions.inner.sites;
         let mut deviations = self.cluster.plan.clone();
         deviations.append(&mut decisions.recorded);
@@ -165,7 +140,7 @@ impl<'s, S: Scenario> World<'s, S> {
     /// numbers and the first readings of their monotonic clocks. The run ends without a violation
     /// after `most_events`, if the scenario allows as many.
     pub fn replay_plan(&mut self, seed: u64, plan: &[Deviation], most_events: u64) -> Replayed {
-        self.replay_dynamically(seed, plan, most_events, None)
+        self.replay_list(seed, plan, most_events, None)
     }
 
     /// The same run as that of [`replay_plan`](World::replay_plan), with a watch.
@@ -176,10 +151,10 @@ impl<'s, S: Scenario> World<'s, S> {
         most_events: u64,
         watch: &mut dyn Watch<S::Machine>,
     ) -> Replayed {
-        self.replay_dynamically(seed, plan, most_events, Some(watch))
+        self.replay_list(seed, plan, most_events, Some(watch))
     }
 
-    fn replay_dynamically(
+    fn replay_list(
         &mut self,
         seed: u64,
         plan: &[Deviation],
@@ -189,7 +164,7 @@ impl<'s, S: Scenario> World<'s, S> {
         let mut decisions = Replay::new(plan);
         self.take_plan(plan.iter());
         let bound = most_events.min(self.settings.max_events);
-        self.run_dynamically(seed, bound, Decider::Replay(&mut decisions), watch);
+        self.run_plan(seed, bound, Decider::Replay(&mut decisions), watch);
         self.replayed(bound, &decisions)
     }
 
@@ -245,6 +220,7 @@ impl<'s, S: Scenario> World<'s, S> {
     }
 
     /// Draws the plan of a seed, and returns what decides the rest.
+    #[inline(never)]
     pub(crate) fn draw(&mut self, seed: u64) -> Search {
         let scenario = self.scenario();
         let Cluster { plan, knobs, requests, clients, .. } = &mut self.cluster;
@@ -269,26 +245,21 @@ impl<'s, S: Scenario> World<'s, S> {
         Search::new(seed, odds, DiskChances::new(seed, faults), links, self.sites.take())
     }
 
-    /// Runs the plan with dynamic dispatch.
-    pub(crate) fn run_dynamically(
+    /// Runs the plan from start to end, or to the first violation.
+    #[inline(never)]
+    pub(crate) fn run_plan(
         &mut self,
         seed: u64,
         most_events: u64,
-        mut decisions: Decider<'_>,
+        decisions: Decider<'_>,
         watch: Option<&mut dyn Watch<S::Machine>>,
     ) -> Outcome {
-        let mut watch = MaybeWatch(watch);
-        self.guard(|world| world.dynamic_run(&mut decisions, &mut watch).run(seed, most_events));
+        self.guard(|world| {
+            let mut run = Run::new(world, decisions, watch);
+            run.begin(seed, most_events);
+            run.finish();
+        });
         self.outcome()
-    }
-
-    /// A run with dynamic dispatch: its event loop is compiled once for everything but searches.
-    pub(crate) fn dynamic_run<'r, 'd, 'w>(
-        &'r mut self,
-        decisions: &'r mut Decider<'d>,
-        watch: &'r mut MaybeWatch<'w, S::Machine>,
-    ) -> DynamicRun<'r, 'd, 'w, 's, S> {
-        Run { world: self, decisions, watch }
     }
 
     /// Executes a part of a run. A panic in it is a failure of the run.
@@ -303,6 +274,7 @@ impl<'s, S: Scenario> World<'s, S> {
     }
 
     /// The end of the run, or its current state.
+    #[inline(never)]
     pub(crate) fn outcome(&self) -> Outcome {
         let mut failure = self.failure.clone();
         if let Some(Failure { violation, .. }) = &mut failure {

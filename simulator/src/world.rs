@@ -40,8 +40,9 @@ pub struct World<'s, S: Scenario> {
     most_events: u64,
     /// With more events than this at one moment, a machine is taken to loop.
     most_at_once: u64,
-    /// Number of events at which the nearer of the two bounds is reached: of the run, or of this
-    /// moment.
+    /// Number of events before this moment.
+    pub(crate) moment_began: u64,
+    /// With fewer events than this, neither the bound of the run nor that of a moment is reached.
     bound: u64,
     pub(crate) failure: Option<Failure>,
     pub(crate) seed: u64,
@@ -112,6 +113,7 @@ impl<'s, S: Scenario> World<'s, S> {
             events: 0,
             most_events: 0,
             most_at_once: 0,
+            moment_began: 0,
             bound: 0,
             failure: None,
             seed: 0,
@@ -205,10 +207,9 @@ impl<'s, S: Scenario> World<'s, S> {
     }
 
     /// Advances the clock.
-    #[inline(always)]
     pub(crate) fn advance_to(&mut self, time: Time) {
         self.cluster.now = time;
-        self.bound = self.most_events.min(self.events + self.most_at_once);
+        self.moment_began = self.events;
     }
 
     /// Updates the counters after a search.
@@ -306,7 +307,7 @@ impl<'s, S: Scenario> World<'s, S> {
     pub(crate) fn set_bounds(&mut self, most_events: u64) {
         self.most_events = most_events;
         self.most_at_once = 100_000 + 16 * u64::from(self.cluster.count()).pow(2);
-        self.bound = most_events.min(self.events + self.most_at_once);
+        (self.moment_began, self.bound) = (self.events, 0);
     }
 
     /// True if enough nodes heal without these. Otherwise the deviation has no effect: the shrinker
@@ -333,7 +334,7 @@ impl<'s, S: Scenario> World<'s, S> {
             }
         }
         if self.events >= self.bound {
-            self.too_many_events();
+            self.check_bounds();
         }
     }
 
@@ -350,8 +351,8 @@ impl<'s, S: Scenario> World<'s, S> {
         });
         match other {
             Some((name, violation)) => self.violated(node, name, violation),
-            None if self.events >= self.bound => self.too_many_events(),
-            None => self.check_sometimes(node),
+            None if self.check_bounds() => self.check_sometimes(node),
+            None => {}
         }
     }
 
@@ -378,16 +379,19 @@ impl<'s, S: Scenario> World<'s, S> {
                 .any(|known| known.property == property)
     }
 
+    /// True if the events are within their bounds. Otherwise ends the run.
     #[cold]
-    fn too_many_events(&mut self) {
+    fn check_bounds(&mut self) -> bool {
         let (events, now) = (self.events, self.cluster.now);
+        self.bound = self.most_events.min(self.moment_began + self.most_at_once);
         if events >= self.most_events {
             self.fail(BOUNDED_EVENTS, format!("there were {events} events by {now}").into());
-        } else {
+        } else if events >= self.bound {
             let most = self.most_at_once;
             let detail = format!("there were {most} events at {now}, and there is no end to them");
             self.fail(TIME_GOES_ON, detail.into());
         }
+        events < self.bound
     }
 
     fn check_sometimes(&mut self, node: NodeId) {

@@ -7,9 +7,9 @@ mod calendar_queue;
 mod four_ary_heap;
 mod hold;
 mod key;
-#[path = "../../../simulator/src/queue.rs"]
-#[expect(dead_code, reason = "the simulator also searches its queue and goes back in time")]
-pub(crate) mod radix_heap;
+#[path = "../../../simulator/src/queue/radix_heap.rs"]
+#[expect(dead_code, reason = "the simulator also searches its queue")]
+mod radix_heap;
 mod slab;
 
 use stormglass_machine::Time;
@@ -17,14 +17,14 @@ use stormglass_machine::Time;
 use self::binary_heap::BinaryHeap;
 use self::calendar_queue::CalendarQueue;
 use self::four_ary_heap::FourAryHeap;
-use self::radix_heap::EventQueue as Agenda;
 
 pub(crate) use self::ball::Ball;
 use self::hold::hold;
 pub use self::hold::{Delays, Hold};
+pub(crate) use self::radix_heap::RadixHeap;
 
 /// A queue of items, ordered by time.
-trait Queue<T> {
+pub(crate) trait Queue<T> {
     /// An empty queue.
     fn new() -> Self;
 
@@ -38,24 +38,25 @@ trait Queue<T> {
     fn pop(&mut self) -> Option<(Time, T)>;
 }
 
-impl<T> Queue<T> for Agenda<T> {
+impl<T> Queue<T> for RadixHeap<T> {
     fn new() -> Self {
-        Agenda::new()
+        RadixHeap::new()
     }
 
     #[inline]
     fn clear(&mut self) {
-        self.clear();
+        self.clear_at(Time::ZERO);
     }
 
-    #[inline]
+    #[inline(always)]
     fn push(&mut self, time: Time, item: T) {
-        self.push(time, item);
+        self.push(time, (), item);
     }
 
-    #[inline]
+    #[inline(always)]
     fn pop(&mut self) -> Option<(Time, T)> {
-        self.pop()
+        let (time, slot) = self.unlink_before(Time::MAX, |()| false).ok()?;
+        Some((time, slot.take().expect("a slot in a list is full")))
     }
 }
 
@@ -69,7 +70,7 @@ pub struct Structure {
 
 /// All event queues. The simulator uses the first.
 pub const STRUCTURES: [Structure; 4] = [
-    Structure { name: "radix heap", hold: hold::<Agenda<Ball>> },
+    Structure { name: "radix heap", hold: hold::<RadixHeap<Ball>> },
     Structure { name: "binary heap", hold: hold::<BinaryHeap<Ball>> },
     Structure { name: "4-ary heap", hold: hold::<FourAryHeap<Ball>> },
     Structure { name: "calendar queue", hold: hold::<CalendarQueue<Ball>> },
@@ -111,7 +112,7 @@ mod tests {
     #[test]
     fn all_queues_have_the_same_order() {
         for seed in 0..50 {
-            let expected = order::<Agenda<u32>>(seed);
+            let expected = order::<RadixHeap<u32>>(seed);
             assert!(expected.len() > 1_500);
             assert!(expected.is_sorted_by_key(|(time, _)| *time));
             assert_eq!(order::<BinaryHeap<u32>>(seed), expected, "binary heap, seed {seed}");

@@ -72,7 +72,7 @@ impl<S: Scenario> World<'_, S> {
         let mut decisions = RecordingDecisions::new(Replay::new(plan), &current);
         self.take_plan(plan.iter());
         let bound = most_events.min(self.settings.max_events);
-        self.run_dynamically(seed, bound, Decider::Other(&mut decisions), Some(&mut watch));
+        self.run_plan(seed, bound, Decider::Other(&mut decisions), Some(&mut watch));
         decisions.finish(self.cluster.count(), watch)
     }
 }

@@ -11,14 +11,9 @@ use crate::cluster::QueuedEvent;
 use crate::decisions::{Decisions, Passage};
 use crate::deviation::Deviation;
 use crate::faults::{Fate, Way};
-use crate::{Event, Scenario, Watch};
+use crate::{Event, Scenario};
 
-impl<S, D, W> Run<'_, '_, S, D, W>
-where
-    S: Scenario,
-    D: Decisions + ?Sized,
-    W: Watch<S::Machine> + ?Sized,
-{
+impl<S: Scenario> Run<'_, '_, S> {
     /// Begins an operation now, or once the client has completed the one before.
     #[cold]
     #[inline(never)]

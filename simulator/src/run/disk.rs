@@ -10,19 +10,14 @@ use super::{FLUSH_FAILED, FLUSHED, GAP, REPLACED, Run};
 use crate::cluster::{Cluster, QueuedEvent};
 use crate::decisions::{Decisions, FlushOutcome};
 use crate::disk::{Found, Kind, RecordOutcome};
-use crate::{DiskFault, Event, Scenario, Watch, World};
+use crate::{DiskFault, Event, Scenario, World};
 
 /// Shortest wait before a failed flush is tried again.
 const SHORTEST_WAIT: Duration = Duration::from_millis(10);
 /// After this many failures of a flush its process stops, whatever the machine says.
 const MOST_FAILURES: u32 = 1_000;
 
-impl<S, D, W> Run<'_, '_, S, D, W>
-where
-    S: Scenario,
-    D: Decisions + ?Sized,
-    W: Watch<S::Machine> + ?Sized,
-{
+impl<S: Scenario> Run<'_, '_, S> {
     #[inline]
     pub(super) fn write(
         &mut self,

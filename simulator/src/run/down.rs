@@ -7,10 +7,9 @@ use stormglass_machine::{Effect, Env, Machine, NodeId};
 
 use super::{Run, SYSTEM_SENDS};
 use crate::cluster::{QueuedEvent, Unheard};
-use crate::decisions::Decisions;
 use crate::disk::{Kind, RecordOutcome};
 use crate::network::retransmission;
-use crate::{Event, Scenario, Watch, World};
+use crate::{Event, Scenario, World};
 
 /// A process that has ended.
 pub(super) struct Ended<M: Machine> {
@@ -20,12 +19,7 @@ pub(super) struct Ended<M: Machine> {
     pub(super) messages: Vec<Effect<M>>,
 }
 
-impl<S, D, W> Run<'_, '_, S, D, W>
-where
-    S: Scenario,
-    D: Decisions + ?Sized,
-    W: Watch<S::Machine> + ?Sized,
-{
+impl<S: Scenario> Run<'_, '_, S> {
     /// Ends the connections of a process that is about to end. Returns the messages with which its
     /// operating system closes them, and refuses what the process has not read. The operating system
     /// also writes the records that it has cached.

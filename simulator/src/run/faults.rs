@@ -11,14 +11,9 @@ use crate::cluster::{Armed, QueuedEvent, request_id};
 use crate::decisions::Decisions;
 use crate::deviation::Deviation;
 use crate::faults::{Crash, Episode, Onset};
-use crate::{Event, Scenario, Watch, World};
+use crate::{Event, Scenario, World};
 
-impl<S, D, W> Run<'_, '_, S, D, W>
-where
-    S: Scenario,
-    D: Decisions + ?Sized,
-    W: Watch<S::Machine> + ?Sized,
-{
+impl<S: Scenario> Run<'_, '_, S> {
     /// Begins an episode, or makes a request. Returns the request if the node takes it now.
     pub(super) fn planned(&mut self, position: usize) -> Option<(NodeId, Input<S::Machine>)> {
         let cluster = &mut self.world.cluster;

@@ -10,14 +10,9 @@ use crate::decisions::Decisions;
 use crate::faults::Fate;
 use crate::network::Sent;
 use crate::property::{KNOWN_RECEIVER, Violation};
-use crate::{Event, Scenario, Watch};
+use crate::{Event, Scenario};
 
-impl<S, D, W> Run<'_, '_, S, D, W>
-where
-    S: Scenario,
-    D: Decisions + ?Sized,
-    W: Watch<S::Machine> + ?Sized,
-{
+impl<S: Scenario> Run<'_, '_, S> {
     #[inline(always)]
     pub(super) fn send(
         &mut self,
@@ -34,7 +29,7 @@ where
             let slot = &mut cluster.nodes[from.index()];
             slot.to_itself.push_back(message);
             let arrival = QueuedEvent::ToItself { node: from, boot: slot.boot };
-            return cluster.queue.push(arrives, arrival);
+            return cluster.queue.append(arrives, arrival);
         }
         let fate = match self.cluster.in_fault_phase() {
             // Even on a cut link: otherwise a cut would change the numbers of later messages.
@@ -43,7 +38,7 @@ where
         };
         match matches!(fate, Fate::Dull) && !self.cluster.network.may_impair(from, to) {
             true => {
-                self.world.cluster.queue.push(arrives, QueuedEvent::Message { from, to, message })
+                self.world.cluster.queue.append(arrives, QueuedEvent::Message { from, to, message })
             }
             false => self.send_with_faults((from, to), message, arrives, fate),
         }

@@ -1,13 +1,14 @@
 //! A run under way: the event loop, and what each event does.
 
 use std::hash::{Hash, Hasher};
+use std::hint::select_unpredictable;
 use std::ops::Deref;
 
-use stormglass_machine::{Effect, Env, Input, Kind as _, Machine as _, NodeId};
+use stormglass_machine::{Effect, Env, Input, Kind as _, Machine as _, NodeId, Time};
 
 use crate::clock::first_reading;
 use crate::cluster::{Armed, QueuedEvent, node_rng};
-use crate::decisions::Decisions;
+use crate::decisions::{Decider, Decisions};
 use crate::disk::Kind;
 use crate::faults::Onset;
 use crate::scenario::Scenario;
@@ -30,17 +31,28 @@ const GAP: u8 = 7;
 const REPLACED: u8 = 8;
 const SYSTEM_SENDS: u8 = 9;
 
+/// Number of events that the event loop handles before it returns.
+#[derive(Clone, Copy)]
+enum Extent {
+    One,
+    /// Up to a violation, or to the next check of liveness.
+    Many,
+}
+
 /// A run under way. The plan says which episodes and requests there are; `decisions` says what
 /// becomes of each message, timer and flush.
 ///
+/// One event loop serves searches, replays and scripts, since it is compiled again for each scenario.
+///
 /// Dereferences to its world for reading.
-pub(crate) struct Run<'r, 's, S: Scenario, D: ?Sized, W: ?Sized> {
+pub(crate) struct Run<'r, 's, S: Scenario> {
     pub(crate) world: &'r mut World<'s, S>,
-    pub(crate) decisions: &'r mut D,
-    pub(crate) watch: &'r mut W,
+    pub(crate) decisions: Decider<'r>,
+    /// Without a watch, an event costs a branch and no call.
+    watch: Option<&'r mut dyn Watch<S::Machine>>,
 }
 
-impl<'s, S: Scenario, D: ?Sized, W: ?Sized> Deref for Run<'_, 's, S, D, W> {
+impl<'s, S: Scenario> Deref for Run<'_, 's, S> {
     type Target = World<'s, S>;
 
     #[inline(always)]
@@ -49,24 +61,22 @@ impl<'s, S: Scenario, D: ?Sized, W: ?Sized> Deref for Run<'_, 's, S, D, W> {
     }
 }
 
-impl<S, D, W> Run<'_, '_, S, D, W>
-where
-    S: Scenario,
-    D: Decisions + ?Sized,
-    W: Watch<S::Machine> + ?Sized,
-{
-    /// Runs the plan from start to end, or to the first violation.
-    pub(crate) fn run(&mut self, seed: u64, most_events: u64) {
-        self.begin(seed, most_events);
-        self.finish();
+impl<'r, 's, S: Scenario> Run<'r, 's, S> {
+    pub(crate) fn new<'d: 'r>(
+        world: &'r mut World<'s, S>,
+        decisions: Decider<'d>,
+        watch: Option<&'r mut (dyn Watch<S::Machine> + '_)>,
+    ) -> Self {
+        Run { world, decisions: decisions.shortened(), watch: watch.map(|watch| watch as _) }
     }
 
     /// Runs on to the end, or to the first violation.
     pub(crate) fn finish(&mut self) {
-        while self.failure.is_none() && self.next_event() {}
+        while self.failure.is_none() && self.next_events(Extent::Many) {}
     }
 
     /// Fills the event queue of a new run.
+    #[inline(never)]
     pub(crate) fn begin(&mut self, seed: u64, most_events: u64) {
         self.world.begin(seed, most_events);
         for position in 0..self.cluster.plan.len() {
@@ -78,11 +88,15 @@ where
     }
 
     /// Handles the next event of the queue. False if the run is over.
-    #[inline(always)]
     pub(crate) fn next_event(&mut self) -> bool {
+        self.next_events(Extent::One)
+    }
+
+    #[inline(never)]
+    fn next_events(&mut self, extent: Extent) -> bool {
         match self.cluster.now >= self.liveness.check_from {
             true => self.next_event_with_liveness(),
-            false => self.handle_or_next(&mut None),
+            false => self.event_loop(None, extent),
         }
     }
 
@@ -95,39 +109,51 @@ where
             }
             self.world.advance_to(time);
         }
-        self.handle_or_next(&mut Some(event))
+        self.event_loop(Some(&mut Some(event)), Extent::One)
     }
 
     /// Handles an event that is not in the queue.
     pub(crate) fn handle(&mut self, event: QueuedEvent<S::Machine>) {
-        self.handle_or_next(&mut Some(event));
+        self.event_loop(Some(&mut Some(event)), Extent::One);
     }
 
-    /// Handles the given event, or else the next of the queue. False if the run is over.
+    /// Handles the given event, or else events of the queue. False if the run is over.
     ///
-    /// It takes the event from its slot itself: each copy on the way would stall the processor.
+    /// It takes each event from its slot itself: each copy on the way would stall the processor.
     #[inline(never)]
-    fn handle_or_next(&mut self, given: &mut Option<QueuedEvent<S::Machine>>) -> bool {
-        let slot = if given.is_some() {
-            given
-        } else {
-            let Some((time, slot)) = self.world.cluster.queue.unlink() else { return false };
-            if time > self.cluster.now {
-                self.world.advance_to(time);
-            }
-            self.world.cluster.queue.unlinked(slot)
+    fn event_loop(
+        &mut self,
+        mut given: Option<&mut Option<QueuedEvent<S::Machine>>>,
+        extent: Extent,
+    ) -> bool {
+        let until = match extent {
+            Extent::One => Time::ZERO,
+            Extent::Many => self.liveness.check_from,
         };
-        match slot.take() {
-            None => unreachable!("a slot in a list is full"),
-            Some(QueuedEvent::End) => {
-                if !self.cluster.beyond {
-                    self.world.check_at_end();
+        loop {
+            let World { cluster, events, moment_began, .. } = &mut *self.world;
+            let slot = match given.take() {
+                Some(slot) => slot,
+                None => {
+                    let Some((time, slot)) = cluster.queue.unlink() else { return false };
+                    *moment_began =
+                        select_unpredictable(time > cluster.now, *events, *moment_began);
+                    cluster.now = cluster.now.max(time);
+                    slot
                 }
-                false
+            };
+            match slot.take() {
+                None => unreachable!("a slot in the queue is full"),
+                Some(QueuedEvent::End) => {
+                    if !self.cluster.beyond {
+                        self.world.check_at_end();
+                    }
+                    return false;
+                }
+                Some(event) => self.dispatch(event),
             }
-            Some(event) => {
-                self.dispatch(event);
-                true
+            if self.cluster.now >= until || self.failure.is_some() {
+                return true;
             }
         }
     }
@@ -200,7 +226,9 @@ where
     pub(crate) fn emit(&mut self, event: Event<'_, S::Machine>) {
         let World { scenario, ghost, cluster, .. } = &mut *self.world;
         scenario.observe(ghost, cluster, event);
-        self.watch.event(cluster, event);
+        if let Some(watch) = &mut self.watch {
+            watch.event(cluster, event);
+        }
     }
 
     /// Starts a process; its first step follows. False if the node has crashed again, if its
@@ -262,7 +290,9 @@ where
         *chain = hash;
         let event = Event::Stepped { node, effects };
         scenario.observe(ghost, cluster, event);
-        self.watch.event(cluster, event);
+        if let Some(watch) = &mut self.watch {
+            watch.event(cluster, event);
+        }
         // The next effect is the last of the list.
         effects.reverse();
         if fired {
@@ -285,7 +315,7 @@ where
     #[inline]
     fn count_event(&mut self, node: NodeId) {
         let world = &mut *self.world;
-        world.events += 1;
+        world.events = world.events.wrapping_add(1);
         world.chain.write_u64(world.cluster.now.as_nanos());
         world.chain.write_u32(node.0);
     }

@@ -11,11 +11,10 @@ use stormglass_machine::{AfterFlush, Dice, FlushError, Input, Machine, NodeId, T
 use super::Run;
 use crate::clock::Clock;
 use crate::cluster::{Cluster, QueuedEvent};
-use crate::decisions::{Decider, Decisions, Replay};
+use crate::decisions::{Decider, Replay};
 use crate::deviation::Deviation;
 use crate::disk::{Kind, RecordOutcome};
 use crate::faults::Onset;
-use crate::modes::MaybeWatch;
 use crate::{Event, Outcome, Scenario, Watch, World};
 
 /// An event of a node outside of the simulator.
@@ -64,9 +63,7 @@ impl<S: Scenario> World<'_, S> {
         let flush = std::mem::replace(&mut self.settings.flush, Duration::MAX);
         let mut replay = Replay::new(&plan);
         self.guard(|world| {
-            let decisions = &mut Decider::Replay(&mut replay);
-            let watch = &mut MaybeWatch(Some(watch));
-            let mut run = world.dynamic_run(decisions, watch);
+            let mut run = Run::new(world, Decider::Replay(&mut replay), Some(watch));
             run.begin(0, u64::MAX);
             run.world.cluster.heal = Time::MAX;
             run.world.cluster.queue.clear();
@@ -114,11 +111,11 @@ impl<S: Scenario> World<'_, S> {
         let mut calm = Replay::new(&[]);
         self.guard(|world| {
             world.schedule_rest(seed);
-            let decisions = &mut match seed {
-                Some(_) => Decider::Other(&mut search),
+            let decisions = match seed {
+                Some(_) => Decider::Search(&mut search),
                 None => Decider::Replay(&mut calm),
             };
-            world.dynamic_run(decisions, &mut MaybeWatch(Some(watch))).finish();
+            Run::new(world, decisions, Some(watch)).finish();
         });
         self.sites = search.sites;
         self.outcome()
@@ -161,12 +158,7 @@ impl<S: Scenario> World<'_, S> {
     }
 }
 
-impl<S, D, W> Run<'_, '_, S, D, W>
-where
-    S: Scenario,
-    D: Decisions + ?Sized,
-    W: Watch<S::Machine> + ?Sized,
-{
+impl<S: Scenario> Run<'_, '_, S> {
     fn happened(&mut self, node: NodeId, event: Happened<S::Machine>) {
         let is_up = self.cluster.is_up(node);
         match event {

@@ -27,8 +27,8 @@ use self::notes::Notes;
 use crate::decisions::Decider;
 use crate::deviation::Deviation;
 use crate::faults::{Breakage, Broken, Degraded, GrayFailure, RequestOf, Tuned, WrongClock};
-use crate::modes::MaybeWatch;
 use crate::property::Failure;
+use crate::run::Run;
 use crate::{Outcome, Scenario, Watch, World};
 
 /// Describes the events of a script so far, one in each line.
@@ -411,11 +411,8 @@ impl<'s, S: Scenario> Script<'s, S> {
         self.driver.follow(&plan);
         world.take_plan(plan.iter());
         let most_events = world.settings.max_events;
-        let mut driver = Decider::Other(&mut self.driver);
-        let mut watch = MaybeWatch(Some(watch));
-        world.guard(|world| {
-            world.dynamic_run(&mut driver, &mut watch).begin(Self::SEED, most_events)
-        });
+        let decisions = Decider::Other(&mut self.driver);
+        world.guard(|world| Run::new(world, decisions, Some(watch)).begin(Self::SEED, most_events));
         if !self.complete {
             self.world.liveness.check_from = Time::MAX;
         }
@@ -471,9 +468,9 @@ impl<'s, S: Scenario> Script<'s, S> {
     fn handle_with(&mut self, watch: &mut dyn Watch<S::Machine>) -> bool {
         self.driver.now = self.next_time();
         self.handled += 1;
-        let (mut driver, mut watch) = (Decider::Other(&mut self.driver), MaybeWatch(Some(watch)));
+        let decisions = Decider::Other(&mut self.driver);
         let mut goes_on = false;
-        self.world.guard(|world| goes_on = world.dynamic_run(&mut driver, &mut watch).next_event());
+        self.world.guard(|world| goes_on = Run::new(world, decisions, Some(watch)).next_event());
         goes_on
     }
 

@@ -1,6 +1,7 @@
 use stormglass_machine::Time;
 
-/// Queue of future events, ordered by time, and at one time by insertion.
+/// Items ordered by time, and at one time by insertion. Each has a small tag, which can be read without
+/// taking it out.
 ///
 /// A radix heap (Ahuja, Mehlhorn, Orlin and Tarjan 1990) in base 64. It has the shape of a
 /// hierarchical timing wheel (Varghese and Lauck 1987) without ticks. The place of an item depends
@@ -12,7 +13,7 @@ use stormglass_machine::Time;
 /// `last` alone, so items of one time always share a list. They stay in their order, because lists
 /// are appended to and read from the front. Lists are linked through the slots, so the queue
 /// allocates nothing once it has been as long as it gets.
-pub(crate) struct EventQueue<T> {
+pub(crate) struct RadixHeap<T, Tag = ()> {
     /// Not later than any item.
     last: u64,
     /// A bit for each level that is not empty.
@@ -20,7 +21,7 @@ pub(crate) struct EventQueue<T> {
     /// For each level, a bit for each list that is not empty.
     occupied: [u64; LEVELS],
     lists: Box<[List; LEVELS * DIGITS]>,
-    slots: Vec<Slot<T>>,
+    slots: Vec<Slot<T, Tag>>,
     /// The first of the empty slots, which are linked.
     free: u32,
 }
@@ -40,16 +41,17 @@ struct List {
     last: u32,
 }
 
-struct Slot<T> {
+struct Slot<T, Tag> {
     time: u64,
     next: u32,
+    tag: Tag,
     item: Option<T>,
 }
 
-impl<T> EventQueue<T> {
+impl<T, Tag: Copy> RadixHeap<T, Tag> {
     pub(crate) fn new() -> Self {
         let empty = List { first: NONE, last: NONE };
-        EventQueue {
+        RadixHeap {
             last: 0,
             levels: 0,
             occupied: [0; LEVELS],
@@ -59,26 +61,21 @@ impl<T> EventQueue<T> {
         }
     }
 
-    pub(crate) fn clear(&mut self) {
-        self.last = 0;
+    /// Removes all items, and continues at this time.
+    pub(crate) fn clear_at(&mut self, now: Time) {
+        self.last = now.as_nanos();
         self.levels = 0;
         self.occupied = [0; LEVELS];
         self.slots.clear();
         self.free = NONE;
     }
 
-    /// Removes all items, and continues at this time.
-    pub(crate) fn clear_at(&mut self, now: Time) {
-        self.clear();
-        self.last = now.as_nanos();
-    }
-
     /// Adds an item. Its time must not be before that of the last item taken out.
     #[inline(always)]
-    pub(crate) fn push(&mut self, time: Time, item: T) {
+    pub(crate) fn push(&mut self, time: Time, tag: Tag, item: T) {
         let time = time.as_nanos();
         assert!(time >= self.last, "an event is queued for a time that is over");
-        let full = Slot { time, next: NONE, item: Some(item) };
+        let full = Slot { time, next: NONE, tag, item: Some(item) };
         let slot = match self.slots.get_mut(self.free as usize) {
             Some(empty) => {
                 let slot = self.free;
@@ -94,41 +91,50 @@ impl<T> EventQueue<T> {
         self.place(slot, time);
     }
 
-    /// Removes the earliest item.
+    /// Frees the slot of the earliest item, and returns its content, which the caller must take.
+    ///
+    /// The caller has another item at `rival`, which comes first if it is earlier. At the same time, `yields`
+    /// decides by the tag.
+    ///
+    /// # Errors
+    ///
+    /// If the rival comes first, or the heap is empty: a time that is not after any item. From then on, no item
+    /// may be added before `rival`.
     #[inline(always)]
-    pub(crate) fn pop(&mut self) -> Option<(Time, T)> {
-        let (time, slot) = self.unlink()?;
-        Some((time, self.unlinked(slot).take().expect("a slot in a list is full")))
-    }
-
-    /// The content of a slot that was just [unlinked](Self::unlink).
-    #[inline(always)]
-    pub(crate) fn unlinked(&mut self, slot: u32) -> &mut Option<T> {
-        &mut self.slots[slot as usize].item
-    }
-
-    /// Frees the slot of the earliest item, and returns it. The item must be taken before any other use of the queue.
-    #[inline(always)]
-    pub(crate) fn unlink(&mut self) -> Option<(Time, u32)> {
+    pub(crate) fn unlink_before(
+        &mut self,
+        rival: Time,
+        yields: impl Fn(Tag) -> bool,
+    ) -> Result<(Time, &mut Option<T>), Time> {
+        let rival = rival.as_nanos();
         loop {
             let level = self.levels.trailing_zeros() as usize;
-            let digit = self.occupied.get(level)?.trailing_zeros() as usize;
+            let digit = self.occupied.get(level).ok_or(Time::MAX)?.trailing_zeros() as usize;
             let list = &mut self.lists[level * DIGITS + digit];
             let List { first, last } = *list;
             // A list of the lowest level holds one time only.
             if level == 0 || first == last {
                 let slot = &mut self.slots[first as usize];
+                let time = slot.time;
+                if time > rival || time == rival && yields(slot.tag) {
+                    return Err(Time::from_nanos(time));
+                }
                 list.first = slot.next;
                 slot.next = self.free;
                 self.free = first;
-                self.last = slot.time;
+                self.last = time;
                 if first == last {
                     self.vacate(level, digit);
                 }
-                return Some((Time::from_nanos(self.last), first));
+                return Ok((Time::from_nanos(time), &mut self.slots[first as usize].item));
+            }
+            let shift = level as u32 * BITS;
+            let begins = (self.last >> shift & !(DIGITS as u64 - 1) | digit as u64) << shift;
+            if begins > rival {
+                return Err(Time::from_nanos(begins));
             }
             self.vacate(level, digit);
-            self.split(List { first, last });
+            self.split(List { first, last }, rival);
         }
     }
 
@@ -150,7 +156,7 @@ impl<T> EventQueue<T> {
     }
 
     /// All items, in order.
-    pub(crate) fn in_order(&self) -> impl Iterator<Item = (Time, &T)> {
+    pub(crate) fn in_order(&self) -> impl Iterator<Item = (Time, Tag, &T)> {
         let mut all = Vec::new();
         for (position, List { first, last }) in self.lists.iter().enumerate() {
             if self.occupied[position / DIGITS] >> (position % DIGITS) & 1 == 0 {
@@ -164,7 +170,8 @@ impl<T> EventQueue<T> {
         }
         sort(&mut all);
         all.into_iter().map(|(time, slot)| {
-            (time, self.slots[slot as usize].item.as_ref().expect("a slot in a list is full"))
+            let Slot { tag, item, .. } = &self.slots[slot as usize];
+            (time, *tag, item.as_ref().expect("a slot in a list is full"))
         })
     }
 
@@ -193,10 +200,11 @@ impl<T> EventQueue<T> {
         }
     }
 
-    /// Moves the items of the first list to lower levels.
+    /// Moves the items of the first list to lower levels. Items can still be added at `rival`, which is not
+    /// before the beginning of that list.
     #[inline(never)]
-    fn split(&mut self, List { first, last }: List) {
-        let (mut earliest, mut latest) = (u64::MAX, 0);
+    fn split(&mut self, List { first, last }: List, rival: u64) {
+        let (mut earliest, mut latest) = (rival, 0);
         let mut next = first;
         while let Some(slot) = self.slots.get(next as usize) {
             earliest = earliest.min(slot.time);
@@ -224,70 +232,4 @@ impl<T> EventQueue<T> {
 /// that sorting is not compiled again for each scenario.
 fn sort(slots: &mut [(Time, u32)]) {
     slots.sort_by_key(|(time, _)| *time);
-}
-
-#[cfg(test)]
-mod tests {
-    use std::collections::BTreeMap;
-
-    use stormglass_machine::Dice;
-
-    use super::*;
-
-    #[test]
-    fn events_are_ordered_by_time_and_then_by_insertion() {
-        let mut queue = EventQueue::new();
-        for (time, name) in [(5, "c"), (1, "a"), (5, "d"), (1, "b")] {
-            queue.push(Time::from_nanos(time), name);
-        }
-        queue.pop();
-        queue.push(Time::from_nanos(5), "e");
-        let rest: Vec<_> = std::iter::from_fn(|| queue.pop()).map(|(_, name)| name).collect();
-        assert_eq!(rest, ["b", "c", "d", "e"]);
-    }
-
-    /// Compares with a map ordered by time and number, for delays of every size, many of them
-    /// equal.
-    #[test]
-    fn agrees_with_an_ordered_map() {
-        let mut rng = Dice::new(0, "events", 0);
-        let mut queue = EventQueue::new();
-        for round in 0..200 {
-            let mut twin = BTreeMap::new();
-            let (mut now, mut number) = (0_u64, 0_u32);
-            queue.clear();
-            for _ in 0..500 {
-                if rng.below(100) < 55 {
-                    let span = rng.next_u64() >> rng.within(1..=63) & !(rng.next_u64() % 16);
-                    let time = now.saturating_add(span);
-                    queue.push(Time::from_nanos(time), number);
-                    twin.insert((time, number), ());
-                    number += 1;
-                } else {
-                    let next = queue.next_time().map(Time::as_nanos);
-                    assert_eq!(next, twin.keys().next().map(|(time, _)| *time));
-                    let expected = twin.pop_first().map(|((time, number), ())| (time, number));
-                    let popped = queue.pop().map(|(time, number)| (time.as_nanos(), number));
-                    assert_eq!(popped, expected, "round {round}");
-                    now = popped.map_or(now, |(time, _)| time);
-                }
-            }
-            let listed = queue.in_order();
-            let listed: Vec<_> = listed.map(|(time, item)| (time.as_nanos(), *item)).collect();
-            let rest: Vec<_> = std::iter::from_fn(|| queue.pop())
-                .map(|(time, item)| (time.as_nanos(), item))
-                .collect();
-            assert_eq!(listed, rest);
-            assert_eq!(rest, twin.into_keys().collect::<Vec<_>>());
-        }
-    }
-
-    #[test]
-    #[should_panic(expected = "a time that is over")]
-    fn an_event_in_the_past_is_refused() {
-        let mut queue = EventQueue::new();
-        queue.push(Time::from_nanos(7), ());
-        queue.pop();
-        queue.push(Time::from_nanos(6), ());
-    }
 }
