@@ -95,6 +95,7 @@ mod history;
 mod model;
 pub mod models;
 mod object;
+mod sort;
 
 pub use call::{Call, CallId, ClientId, Moment, Outcome};
 pub use checker::{

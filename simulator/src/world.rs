@@ -84,6 +84,7 @@ impl<'s, S: Scenario> World<'s, S> {
     ///
     /// If the scenario has no nodes, two properties or versions with the same name, or settings out
     /// of bounds.
+    #[inline(never)]
     pub fn new(scenario: &'s S) -> Self {
         let nodes = scenario.nodes();
         assert!(*nodes.start() > 0 && !nodes.is_empty(), "a cluster has at least one node");
@@ -238,6 +239,7 @@ impl<'s, S: Scenario> World<'s, S> {
     }
 
     /// Fills the event queue of a new run from `self.cluster.plan`.
+    #[inline(never)]
     pub(crate) fn begin(&mut self, seed: u64, most_events: u64) {
         let fewest = *self.scenario.nodes().start();
         let count = Deviation::cluster_size(&self.cluster.plan).unwrap_or(fewest);

@@ -17,6 +17,7 @@ mod witness;
 
 use crate::call::CallId;
 use crate::model::{HistoryOf, Model};
+use crate::sort::order_by;
 
 pub use bounds::{Bound, Bounds, Effort};
 pub use dead_end::{Candidate, DeadEnd, Fate, MAX_DEAD_ENDS};
@@ -89,25 +90,26 @@ fn decide_all<M: Model>(
     history: &HistoryOf<M>,
     bounds: Bounds,
 ) -> (Decision<M::Key>, Effort) {
-    let mut keys: Vec<_> = partition::by_key(model, history).into_iter().collect();
-    keys.sort_by_key(|(_, calls)| calls.len());
+    let keys: Vec<_> = partition::by_key(model, history).into_iter().collect();
+    let order = order_by(keys.iter().map(|(_, calls)| calls.len() as u64));
     let mut effort = Effort::default();
     let mut orders = Vec::new();
     let mut gave_up = None;
-    for (key, calls) in keys {
-        let partition = Partition::new(model, history, &calls, u32::MAX, None);
+    for (key, calls) in order.into_iter().map(|position| &keys[position]) {
+        let partition = Partition::new(model, history, calls, u32::MAX, None);
         let left = Bounds { steps: bounds.steps - effort.steps, ..bounds };
-        let (decided, cost) = decide_key(model, history, &key, &partition, left);
+        let (decided, cost) = decide_key(model, history, key, &partition, left);
         effort.add(cost);
         match decided {
             KeyDecision::Linearizable(order) => orders.push(order),
             KeyDecision::NotLinearizable { frontier } => {
+                let (key, calls) = (key.clone(), calls.clone());
                 return (Decision::NotLinearizable { key, calls, frontier }, effort);
             }
             // Another key may still have a violation.
             KeyDecision::GaveUp { bound, placed } => {
                 let completed = partition.completed.len();
-                gave_up.get_or_insert(GaveUp { key, bound, placed, completed });
+                gave_up.get_or_insert(GaveUp { key: key.clone(), bound, placed, completed });
             }
         }
     }

@@ -42,6 +42,21 @@ enum Move {
     Branch { choice: Choice, state: u32 },
 }
 
+/// Appends the moves of a configuration. The last one is made first.
+fn collect_moves(current: &Configuration<'_>, partition: &Partition, moves: &mut Vec<Move>) {
+    let from = moves.len();
+    // Reads that fit were placed already.
+    let changes = |choice: &Choice| match choice {
+        Choice::Completed(index) => !partition.completed[*index as usize].reads_only,
+        Choice::Unknown(_) => current.guess(*choice).is_some(),
+    };
+    moves.extend(current.candidates().filter(changes).map(Move::Try));
+    moves[from..].sort_by_key(|next| {
+        let (Move::Try(choice) | Move::Branch { choice, .. }) = next;
+        std::cmp::Reverse(current.guess(*choice))
+    });
+}
+
 /// A configuration to which the search can backtrack.
 #[derive(Clone, Copy)]
 struct Position {
@@ -322,7 +337,7 @@ impl<'a, M: Model> Search<'a, M> {
         let (base, current, variant) = (position, position, variants);
         self.frames.push(Frame { base, variants, variant, current, moves });
         self.queue(position)?;
-        self.collect_moves();
+        collect_moves(&self.current, self.partition, &mut self.moves);
         Ok(())
     }
 
@@ -389,24 +404,7 @@ impl<'a, M: Model> Search<'a, M> {
         let (used, _) = self.counts.intern_slice(&self.current.used);
         let current = self.position(ahead, used);
         self.frames.last_mut().expect("a frame is open").current = current;
-        self.collect_moves();
-    }
-
-    /// Collects the moves of the current configuration. The last one is made first.
-    fn collect_moves(&mut self) {
-        let from = self.moves.len();
-        let mut moves = std::mem::take(&mut self.moves);
-        // Reads that fit were placed already.
-        let changes = |choice: &Choice| match choice {
-            Choice::Completed(index) => !self.partition.completed[*index as usize].reads_only,
-            Choice::Unknown(_) => self.current.guess(*choice).is_some(),
-        };
-        moves.extend(self.current.candidates().filter(changes).map(Move::Try));
-        moves[from..].sort_by_key(|next| {
-            let (Move::Try(choice) | Move::Branch { choice, .. }) = next;
-            std::cmp::Reverse(self.current.guess(*choice))
-        });
-        self.moves = moves;
+        collect_moves(&self.current, self.partition, &mut self.moves);
     }
 
     /// Returns to the current variant of the last frame, if any.

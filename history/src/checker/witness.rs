@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::call::CallId;
 use crate::history::History;
 use crate::model::{HistoryOf, Model};
+use crate::sort::order_by;
 
 use super::picture;
 
@@ -63,8 +64,8 @@ pub(crate) fn merge<O, R>(history: &History<O, R>, orders: &[Vec<CallId>]) -> Wi
             instants.push((instant, call));
         }
     }
-    instants.sort_by_key(|(instant, _)| *instant);
-    Witness { order: instants.into_iter().map(|(_, call)| call).collect() }
+    let order = order_by(instants.iter().map(|(instant, _)| u64::from(*instant)));
+    Witness { order: order.into_iter().map(|position| instants[position].1).collect() }
 }
 
 /// A defect of a [`Witness`].

@@ -12,6 +12,7 @@ use crate::call::Call;
 use crate::form::edn::Edn;
 use crate::form::jepsen::{Misread, Notation, Reply};
 use crate::object::Object;
+use crate::sort::order_by;
 
 /// An unbounded queue, initially empty.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -92,7 +93,7 @@ impl<V: Clone + Ord + Hash + Debug> Object for Queue<V> {
         calls: &[&Call<Self::Operation, Self::Result>],
         guesses: &mut [Option<u64>],
     ) {
-        let mut dequeued: Vec<_> = calls
+        let dequeued: Vec<_> = calls
             .iter()
             .zip(guesses.iter())
             .filter_map(|(call, guess)| match call.result() {
@@ -100,8 +101,9 @@ impl<V: Clone + Ord + Hash + Debug> Object for Queue<V> {
                 _ => None,
             })
             .collect();
-        dequeued.sort_by_key(|(guess, _)| *guess);
-        let observed = Observed::new(dequeued.into_iter().map(|(_, value)| value));
+        // Calls with a result have a guess.
+        let order = order_by(dequeued.iter().map(|(guess, _)| guess.unwrap_or(0)));
+        let observed = Observed::new(order.into_iter().map(|position| dequeued[position].1));
         observed.guess(calls, guesses, |operation| match operation {
             Enqueue(value) => Some(value),
             Dequeue => None,

@@ -43,6 +43,12 @@ pub fn config(knobs: &Knobs) -> Config {
     }
 }
 
+/// Draws a request. Not inlined, since it is large and has several callers.
+#[inline(never)]
+pub fn request<E: Example>(rng: &mut Dice) -> Request<E::Input> {
+    Request::new(E::input(rng))
+}
+
 /// Draws bursts of requests before the time `end`. Some repeat an earlier one: at once, after its
 /// response, or after later inputs of its session.
 pub fn requests<E: Example>(
@@ -54,13 +60,13 @@ pub fn requests<E: Example>(
     for sequence in 0..rng.within(1..=most) {
         let client = rng.below(CLIENTS) as u32;
         let at = Duration::from_millis(rng.below(latest));
-        let request = match rng.below(3) {
-            _ if client < WITH_SESSION => Request::new(E::input(rng)),
-            0 => Request::new(E::input(rng)),
+        let drawn = match rng.below(3) {
+            _ if client < WITH_SESSION => request::<E>(rng),
+            0 => request::<E>(rng),
             1 if !asked.is_empty() => rng.pick(asked).request.clone(),
-            _ => Request::new(E::input(rng)).in_session(CLIENTS + rng.below(SHARED), sequence),
+            _ => request::<E>(rng).in_session(CLIENTS + rng.below(SHARED), sequence),
         };
-        asked.push(Asked { client, at, node: WORKER, request });
+        asked.push(Asked { client, at, node: WORKER, request: drawn });
     }
 }
 

@@ -165,7 +165,7 @@ impl<E: Example> Scenario for Flow<E> {
             let client = rng.below(CLIENTS) as u32;
             let latest = FAULT_PHASE.as_millis() as u64 >> rng.below(3);
             let at = Duration::from_millis(rng.below(latest));
-            asked.push(Asked { client, at, node: WORKER, request: Request::new(E::input(rng)) });
+            asked.push(Asked { client, at, node: WORKER, request: options::request::<E>(rng) });
         }
     }
 

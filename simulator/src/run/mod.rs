@@ -76,7 +76,6 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
     }
 
     /// Fills the event queue of a new run.
-    #[inline(never)]
     pub(crate) fn begin(&mut self, seed: u64, most_events: u64) {
         self.world.begin(seed, most_events);
         for position in 0..self.cluster.plan.len() {
