@@ -61,7 +61,17 @@ impl Clock {
     /// Reading of the monotonic clock at a true time.
     #[inline]
     pub(crate) fn monotonic(self, now: Time) -> Time {
-        Time::from_nanos(self.elapsed(now).as_nanos().wrapping_add(self.origin_ns))
+        self.readings(now).0
+    }
+
+    /// Readings of the monotonic clock and of the wall clock at a true time.
+    #[inline(always)]
+    pub(crate) fn readings(self, now: Time) -> (Time, Time) {
+        let elapsed = self.elapsed(now).as_nanos();
+        let at_start = WALL_AT_START.saturating_add_signed(self.ahead_ns);
+        let (monotonic, wall) =
+            (elapsed.wrapping_add(self.origin_ns), at_start.saturating_add(elapsed));
+        (Time::from_nanos(monotonic), Time::from_nanos(wall))
     }
 
     /// Time since the run began, as this clock measures it.
@@ -80,8 +90,7 @@ impl Clock {
     /// Reading of the wall clock at a true time.
     #[inline]
     pub(crate) fn wall(self, now: Time) -> Time {
-        let at_start = WALL_AT_START.saturating_add_signed(self.ahead_ns);
-        Time::from_nanos(at_start.saturating_add(self.elapsed(now).as_nanos()))
+        self.readings(now).1
     }
 
     /// Sets the wall clock to an offset from a clock that was never set.

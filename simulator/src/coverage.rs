@@ -39,6 +39,20 @@ struct Cell {
     order: usize,
 }
 
+impl Cell {
+    #[inline(always)]
+    fn is(&self, state: &str, before: KindId, kind: &str) -> bool {
+        std::ptr::eq(self.state, state) && std::ptr::eq(self.kind, kind) && self.before == before
+    }
+
+    /// Counts an input, and returns its kind.
+    #[inline(always)]
+    fn count(&mut self) -> KindId {
+        self.count = self.count.wrapping_add(1);
+        self.id
+    }
+}
+
 /// An order of inputs.
 #[derive(Clone, Copy, Debug)]
 struct Order {
@@ -89,24 +103,31 @@ const EMPTY: Cell =
 
 impl Coverage {
     /// Counts an input. `latest` is the kind of the node's latest input.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn count(&mut self, latest: &mut KindId, state: &'static str, kind: &'static str) {
-        let before = *latest;
-        let mut place = place(state, before, kind);
-        let mask = self.cells.len() - 1;
+        let place = place(state, *latest, kind) & self.cells.len().wrapping_sub(1);
+        *latest = match self.cells.get_mut(place) {
+            Some(cell) if cell.is(state, *latest, kind) => cell.count(),
+            _ => self.count_elsewhere(state, *latest, kind),
+        };
+    }
+
+    /// Counts an input whose cell is not in its first place, and returns its kind.
+    #[inline(never)]
+    fn count_elsewhere(
+        &mut self,
+        state: &'static str,
+        before: KindId,
+        kind: &'static str,
+    ) -> KindId {
+        let (mut place, mask) = (place(state, before, kind), self.cells.len() - 1);
         loop {
             let cell = &mut self.cells[place & mask];
-            if std::ptr::eq(cell.state, state)
-                && std::ptr::eq(cell.kind, kind)
-                && cell.before == before
-            {
-                cell.count = cell.count.wrapping_add(1);
-                *latest = cell.id;
-                return;
+            if cell.is(state, before, kind) {
+                return cell.count();
             }
             if cell.count == 0 {
-                *latest = self.insert(state, before, kind);
-                return;
+                return self.insert(state, before, kind);
             }
             place = place.wrapping_add(1);
         }

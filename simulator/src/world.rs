@@ -26,6 +26,8 @@ use crate::{KnownFailure, Signature};
 pub struct World<'s, S: Scenario> {
     pub(crate) scenario: &'s S,
     pub(crate) settings: Settings,
+    /// The base latency of the settings, converted once.
+    pub(crate) latency_ns: u64,
     pub(crate) always: Vec<(&'static str, NodeCheck<S>)>,
     pub(crate) finally: Vec<(&'static str, WorldCheck<S>)>,
     sometimes: Vec<NodeCondition<S>>,
@@ -102,6 +104,7 @@ impl<'s, S: Scenario> World<'s, S> {
         panic::install();
         let mut world = World {
             scenario,
+            latency_ns: (Time::ZERO + settings.latency).as_nanos(),
             settings,
             always: Vec::new(),
             finally: Vec::new(),

@@ -45,10 +45,9 @@ impl<T> Ring<T> {
     /// Frees the slot of the first item, and returns its content, which the caller must take.
     #[inline(always)]
     pub(super) fn unlink(&mut self) -> &mut Option<T> {
-        let first = self.head;
-        self.head = self.after(first);
+        let (first, next) = (self.head, self.after(self.head));
         let (time, item) = &mut self.slots[first];
-        *time = Time::MAX;
+        (*time, self.head) = (Time::MAX, next);
         item
     }
 

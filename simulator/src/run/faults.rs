@@ -3,7 +3,7 @@
 use std::hash::Hasher;
 use std::time::Duration;
 
-use stormglass_machine::{Effect, Input, NodeId, Sites};
+use stormglass_machine::{Input, NodeId, Sites};
 
 use super::down::Ended;
 use super::{CRASHED, Run};
@@ -139,18 +139,12 @@ impl<S: Scenario> Run<'_, '_, S> {
         self.crashed(node, ended);
     }
 
-    /// Crashes a node before this effect of its step.
+    /// Crashes a node before the next effect of its step.
     #[cold]
-    pub(super) fn crash_before(
-        &mut self,
-        effect: Effect<S::Machine>,
-        node: NodeId,
-        position: usize,
-    ) {
+    pub(super) fn crash_before_effect(&mut self, node: NodeId, position: usize) {
         let World { chain, effects, .. } = &mut *self.world;
         // The place of the cut is part of the run, even if the machine never notices.
-        chain.write_usize(effects.len());
-        effects.push(effect);
+        chain.write_usize(effects.len() - 1);
         self.crash(node, position);
         self.world.effects.clear();
     }

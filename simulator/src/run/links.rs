@@ -23,7 +23,7 @@ impl<S: Scenario> Run<'_, '_, S> {
         if to.index() >= self.cluster.nodes.len() {
             return self.unknown_receiver(from, to, &message);
         }
-        let arrives = self.cluster.now + self.settings.latency;
+        let arrives = Time::from_nanos(self.cluster.now.as_nanos().saturating_add(self.latency_ns));
         if from == to {
             let cluster = &mut self.world.cluster;
             let slot = &mut cluster.nodes[from.index()];

@@ -230,6 +230,16 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         }
     }
 
+    /// Reports an event that refers to the effects of the step, without a copy of them.
+    #[inline(always)]
+    fn emit_effects(&mut self, event: impl Fn(&[Effect<S::Machine>]) -> Event<'_, S::Machine>) {
+        let World { scenario, ghost, cluster, effects, .. } = &mut *self.world;
+        scenario.observe(ghost, cluster, event(effects));
+        if let Some(watch) = &mut self.watch {
+            watch.event(cluster, event(effects));
+        }
+    }
+
     /// Starts a process; its first step follows. False if the node has crashed again, if its
     /// machine refuses the disk, or if it stops because the disk fails.
     fn start(&mut self, node: NodeId, boot: u32) -> bool {
@@ -269,12 +279,12 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         self.emit(Event::Input { node, input: &input });
         input.hash(&mut self.world.chain);
 
-        let World { scenario, ghost, cluster, chain, coverage, effects, .. } = &mut *self.world;
+        let World { cluster, chain, coverage, effects, .. } = &mut *self.world;
         let now = cluster.now;
         let slot = &mut cluster.nodes[node.index()];
         let machine = slot.machine.as_mut().expect("only a running machine gets inputs");
         coverage.count(&mut slot.latest_kind, machine.state(), input.kind());
-        let (local, wall) = (slot.clock.monotonic(now), slot.clock.wall(now));
+        let (local, wall) = slot.clock.readings(now);
         let mut points = self.decisions.sites();
         let env = Env::new(node, local, wall, &mut slot.rng, effects);
         machine.step(input, &mut env.with_sites(points.as_deref_mut()));
@@ -287,13 +297,9 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
             effect.hash(&mut hash);
         }
         *chain = hash;
-        let event = Event::Stepped { node, effects };
-        scenario.observe(ghost, cluster, event);
-        if let Some(watch) = &mut self.watch {
-            watch.event(cluster, event);
-        }
+        self.emit_effects(|effects| Event::Stepped { node, effects });
         // The next effect is the last of the list.
-        effects.reverse();
+        self.world.effects.reverse();
         if fired {
             self.points_fired(node);
         }
@@ -323,15 +329,16 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
     /// crash that cuts them off.
     #[inline(always)]
     fn carry_out(&mut self, node: NodeId, mut crash: Option<Armed>) {
-        while let Some(effect) = self.world.effects.pop() {
+        while let Some(last) = self.world.effects.len().checked_sub(1) {
             match &mut crash {
                 Some(Armed { after_effects: 0, plan }) => {
-                    return self.crash_before(effect, node, *plan);
+                    return self.crash_before_effect(node, *plan);
                 }
                 Some(Armed { after_effects, .. }) => *after_effects -= 1,
                 None => {}
             }
-            self.emit(Event::Effect { node, effect: &effect });
+            self.emit_effects(|effects| Event::Effect { node, effect: &effects[last] });
+            let Some(effect) = self.world.effects.pop() else { return };
             match effect {
                 Effect::Send { to, message } => self.send(node, to, message),
                 Effect::SetTimer { timer, after } => self.set_timer(node, timer, after),
