@@ -46,7 +46,7 @@ fn a_new_project_compiles_with_its_tests_and_examples() {
     let output = Command::new(env!("CARGO"))
         .args(["check", "--offline", "--quiet", "--all-targets", "--target-dir"])
         .arg(Path::new(env!("CARGO_TARGET_TMPDIR")).parent().expect("target/tmp"))
-        .envs([("CARGO_PROFILE_DEV_DEBUG", "line-tables-only"), ("CARGO_PROFILE_DEV_LTO", "off")])
+        .envs([("CARGO_PROFILE_DEV_DEBUG", "false"), ("CARGO_PROFILE_DEV_LTO", "off")])
         .current_dir(&project)
         .output()
         .expect("cargo runs");

@@ -93,8 +93,8 @@ impl<T, Tag: Copy> RadixHeap<T, Tag> {
 
     /// Frees the slot of the earliest item, and returns its content, which the caller must take.
     ///
-    /// The caller has another item at `rival`, which comes first if it is earlier. At the same time, `yields`
-    /// decides by the tag.
+    /// The caller has another item at the time `rival`. If both have the same time, `yields` gets the tag, and
+    /// returns true if the rival comes first.
     ///
     /// # Errors
     ///

@@ -42,7 +42,7 @@ enum Extent {
 /// A run under way. The plan says which episodes and requests there are; `decisions` says what
 /// becomes of each message, timer and flush.
 ///
-/// One event loop serves searches, replays and scripts, since it is compiled again for each scenario.
+/// Searches, replays and scripts share one event loop: each further one would be compiled for each scenario.
 ///
 /// Dereferences to its world for reading.
 pub(crate) struct Run<'r, 's, S: Scenario> {
