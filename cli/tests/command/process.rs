@@ -83,6 +83,16 @@ fn a_run_is_walked_back_and_forth() {
     assert!(out.contains("node 0  ") && out.contains("  → "), "{out}");
 }
 
+#[test]
+fn each_of_several_campaigns_reports_when_it_has_passed() {
+    let folder = tempdir().expect("a folder");
+    let arguments = ["campaign", "all", "--seeds", "0..100", "--out", text(folder.path())];
+    let output = counter().args(arguments).output().expect("the example runs");
+    let errors = String::from_utf8(output.stderr).expect("the command writes text");
+    let last = errors.lines().last().unwrap_or_default();
+    assert!(last.starts_with("counter: passed, 100 seeds, 41414 events in "), "{errors}");
+}
+
 /// Starts a campaign that ignores no signals, even if the tests were started with ignored signals.
 fn start_campaign(before: &[&str], arguments: &[&str]) -> (Child, BufReader<ChildStderr>) {
     let program = counter().get_program().to_owned();

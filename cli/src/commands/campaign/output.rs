@@ -1,9 +1,9 @@
 //! The output of `campaign` and `merge`.
 
 use serde::Serialize;
-use stormglass_campaign::{Changes, EarlierReports, Job, Options, Report, Trend};
+use stormglass_campaign::{Changes, EarlierReports, Job, Options, Report, Trend, say};
 use stormglass_nightly::{Ledger, Night};
-use stormglass_replay::write_whole;
+use stormglass_replay::{shown, write_whole};
 
 use super::search::Results;
 use super::{compare, junit, morning, text};
@@ -81,11 +81,16 @@ impl<'o> Output<'o> {
         Ok(Output { arguments, single, fail_fast: options.fail_fast, earlier, night })
     }
 
-    /// Prints the figures of a campaign. One that has passed among others only gets its line in the summary.
+    /// Prints the figures of a campaign. One that has passed among others only gets a line of progress.
     pub(super) fn show_figures(&self, session: &mut Session, report: &Report) {
-        if !session.json && self.night.is_none() && (self.single || !report.passed) {
+        if session.json || self.night.is_some() {
+            return;
+        }
+        if self.single || !report.passed {
             session.screen.text(text::figures(report));
             session.screen.flush();
+        } else if session.progress {
+            say(&shown(&text::passed(report)));
         }
     }
 

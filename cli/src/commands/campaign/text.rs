@@ -15,6 +15,12 @@ pub(super) fn figures(report: &Report) -> String {
     format!("{}\n{}", title_of(report), report.figures())
 }
 
+/// One line on a campaign that has passed.
+pub(super) fn passed(report: &Report) -> String {
+    let (seeds, events) = (counted(report.seeds_run, "seed"), counted(report.events, "event"));
+    format!("{}: passed, {seeds}, {events} in {:.1} s", title_of(report), report.elapsed_s)
+}
+
 /// A line for each of several campaigns, and their totals.
 pub(super) fn summary(reports: &[Report], unbegun: usize, fail_fast: bool) -> String {
     let widest = reports.iter().map(|report| title_of(report).len()).max().unwrap_or_default();
