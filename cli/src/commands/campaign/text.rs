@@ -18,7 +18,7 @@ pub(super) fn figures(report: &Report) -> String {
 /// One line on a campaign that has passed.
 pub(super) fn passed(report: &Report) -> String {
     let (seeds, events) = (counted(report.seeds_run, "seed"), counted(report.events, "event"));
-    format!("{}: passed, {seeds}, {events} in {:.1} s", title_of(report), report.elapsed_s)
+    format!("{}: passed, {seeds}, {events} in {:.2} s", title_of(report), report.elapsed_s)
 }
 
 /// A line for each of several campaigns, and their totals.
