@@ -200,7 +200,7 @@ fn run_node(node: &str, data: &str) -> Result<()> {
     let mut lines = io::stdin().lines();
     let peers = lines.next().ok_or("the parent has ended")??;
     let config = NodeConfig::of_cluster(id.into(), NODES, NODES as usize);
-    let running = driver.peers(parse_peers(&peers)?).start(FactionNode::new(config))?;
+    let running = driver.peers(parse_peers(&peers)?).start(FactionNode::try_new(config)?)?;
 
     let bootstrapped = |node: &FactionNode| node.view().peer_state() == PeerState::Bootstrapped;
     if !running.handle().wait_until(TIME_LIMIT, bootstrapped)? {

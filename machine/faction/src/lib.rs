@@ -9,6 +9,8 @@
 //!   exactly as the machine of the crate `faction` 0.3.3; the tests run the two side by side.
 //! * [`FactionNode`] runs it on a network: it sends announcements, retries and answers, sets
 //!   timers, and persists its state before it announces it.
+//! * [`FactionNode::try_new`] and [`Config::validate`] refuse configurations that cannot work. The
+//!   other constructors accept them, as the original does.
 //! * [`Bug`] lists known bugs that the feature `planted-bugs` can plant, to test the properties of
 //!   a simulation.
 //!
@@ -43,7 +45,7 @@ mod node;
 
 pub use bug::{Bug, Planted};
 pub use machine::{
-    ClusterView, Command, Conclusion, Config, Faction, NoOpObserver, Observer, Outcome, PeerId,
-    PeerState, ProcessResult, QuorumPolicy, Transition,
+    ClusterView, Command, Conclusion, Config, ConfigError, Faction, NoOpObserver, Observer,
+    Outcome, PeerId, PeerState, ProcessResult, QuorumPolicy, Transition,
 };
 pub use node::{FactionNode, Message, NodeConfig, Record, Request, Timer, Visited};

@@ -1,11 +1,12 @@
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
-use super::{PeerId, QuorumPolicy};
+use super::{ConfigError, PeerId, QuorumPolicy};
 
 /// The id of this node, the members, and the quorum.
 ///
-/// Nothing is checked: the list may have duplicates, the node itself need not be in it, and the
-/// threshold may be out of reach.
+/// As in the original, the list may have duplicates, the node itself need not be in it, and the
+/// threshold may be out of reach. [`validate`](Config::validate) finds these mistakes.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Config {
     peer_id: PeerId,
@@ -17,6 +18,28 @@ impl Config {
     /// The configuration of node `peer_id` in a cluster with the members `peers`.
     pub fn new(peer_id: PeerId, peers: Vec<PeerId>, quorum_policy: QuorumPolicy) -> Config {
         Config { peer_id, peers, quorum_policy }
+    }
+
+    /// Checks that the members differ and include this node, and that they can reach the quorum.
+    ///
+    /// # Errors
+    ///
+    /// The first mistake.
+    pub fn validate(&self) -> Result<(), ConfigError> {
+        let mut seen = BTreeSet::new();
+        if let Some(twice) = self.peers.iter().find(|peer| !seen.insert(**peer)) {
+            return Err(ConfigError::DuplicateMember(*twice));
+        }
+        if !self.is_member(self.peer_id) {
+            return Err(ConfigError::NotAMember(self.peer_id));
+        }
+        match (self.required_count(), self.peer_count()) {
+            (0, _) => Err(ConfigError::ZeroQuorum),
+            (quorum, members) if quorum > members => {
+                Err(ConfigError::UnreachableQuorum { quorum, members })
+            }
+            _ => Ok(()),
+        }
     }
 
     /// The id of this node.

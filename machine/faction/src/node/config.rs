@@ -1,6 +1,6 @@
 use core::time::Duration;
 
-use crate::{Config, PeerId, QuorumPolicy};
+use crate::{Config, ConfigError, PeerId, QuorumPolicy};
 
 /// The configuration of a [`FactionNode`](crate::FactionNode). Nodes of a cluster should agree on
 /// the members and on the quorum; the durations may differ.
@@ -44,9 +44,29 @@ impl NodeConfig {
         self.retry_interval_limit.max(self.retry_interval)
     }
 
-    /// True if no timer that is set again when it fires has a duration of zero.
-    pub(super) fn has_positive_durations(&self) -> bool {
-        let optional = [self.collection_window, self.deadline].into_iter().flatten();
-        optional.chain([self.retry_interval]).all(|duration| !duration.is_zero())
+    /// Checks the [cluster](Config::validate), that each member names a node, and that no duration
+    /// is zero.
+    ///
+    /// # Errors
+    ///
+    /// The first mistake.
+    pub fn validate(&self) -> Result<(), ConfigError> {
+        self.cluster.validate()?;
+        if let Some(large) = self.cluster.peers().iter().find(|peer| u32::try_from(**peer).is_err())
+        {
+            return Err(ConfigError::IdTooLarge(*large));
+        }
+        self.zero_duration().map_or(Ok(()), |field| Err(ConfigError::ZeroDuration(field)))
+    }
+
+    /// The field with a duration of zero, among those of timers that are set again when they fire.
+    pub(super) fn zero_duration(&self) -> Option<&'static str> {
+        let durations = [
+            ("retry_interval", Some(self.retry_interval)),
+            ("collection_window", self.collection_window),
+            ("deadline", self.deadline),
+        ];
+        let zero = durations.into_iter().find(|(_, duration)| *duration == Some(Duration::ZERO));
+        zero.map(|(field, _)| field)
     }
 }

@@ -5,8 +5,8 @@ use stormglass_machine::{Env, Input, Machine, NodeId, RequestId, flawed_by};
 
 use super::{Message, NodeConfig, Record, Request, Timer, Visited};
 use crate::{
-    ClusterView, Command, Conclusion, Faction, NoOpObserver, Outcome, PeerId, PeerState, Planted,
-    ProcessResult,
+    ClusterView, Command, Conclusion, ConfigError, Faction, NoOpObserver, Outcome, PeerId,
+    PeerState, Planted, ProcessResult,
 };
 
 /// A member of a cluster that bootstraps: a [`Faction`] on a network.
@@ -52,7 +52,17 @@ pub struct FactionNode {
 }
 
 impl FactionNode {
-    /// A node without records.
+    /// A node without records, if its configuration is [valid](NodeConfig::validate).
+    ///
+    /// # Errors
+    ///
+    /// The first mistake in the configuration.
+    pub fn try_new(config: NodeConfig) -> Result<FactionNode, ConfigError> {
+        config.validate()?;
+        Ok(FactionNode::new(config))
+    }
+
+    /// A node without records, with any members and any quorum.
     ///
     /// # Panics
     ///
@@ -68,7 +78,7 @@ impl FactionNode {
     /// If the id of a member exceeds 32 bits and so names no node, or if a duration is zero.
     pub fn with_planted(config: NodeConfig, planted: Planted) -> FactionNode {
         assert!(
-            config.has_positive_durations(),
+            config.zero_duration().is_none(),
             "a timer that fires at once and is set again never ends"
         );
         let mut others = Vec::with_capacity(config.cluster.peer_count());

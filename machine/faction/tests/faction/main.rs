@@ -1,6 +1,7 @@
 //! The tests of the crate, as one program.
 
 mod checked;
+mod config;
 mod edge_cases;
 mod exhaustive;
 mod invariants;
