@@ -52,10 +52,14 @@
 //!
 //! Each refused connection is logged as a warning, with the reason, through the crate `log`.
 //!
+//! # Security
+//!
+//! With the feature `tls`, `Driver::tls` encrypts the connections, and each node proves its
+//! identity by a certificate. Without it, any client that reaches the port can pose as any peer,
+//! and a node that listens beyond the loopback interface prints a warning.
+//!
 //! # Limitations
 //!
-//! * There is no encryption and no authentication: any client that reaches the port can pose as any
-//!   peer. Use a trusted network or a tunnel.
 //! * Messages and records can be nested at most 128 deep.
 //! * Except on Linux, only the operating system detects dead connections. So a link may stay down
 //!   for minutes after the network has recovered.
@@ -85,13 +89,18 @@ mod outgoing;
 pub mod ring;
 mod store;
 mod timers;
+#[cfg(feature = "tls")]
+mod tls;
 mod traffic;
+mod transport;
 mod wire;
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
+use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
+use core::panic::AssertUnwindSafe;
 use std::net::{SocketAddr, TcpListener};
 use std::path::PathBuf;
 use std::sync::mpsc;
@@ -107,6 +116,7 @@ use self::incoming::Incoming;
 use self::outgoing::Outgoing;
 use self::ring::Recorder;
 use self::store::Store;
+use self::transport::{Tcp, Transport};
 use crate::{Dice, Machine, NodeId};
 
 pub use self::codec::MAX_ENCODED_BYTES;
@@ -130,6 +140,8 @@ pub struct Driver {
     listener: TcpListener,
     peers: BTreeMap<NodeId, SocketAddr>,
     data: PathBuf,
+    /// Does not change, so no panic leaves it in an inconsistent state.
+    transport: AssertUnwindSafe<Arc<dyn Transport>>,
 }
 
 impl Driver {
@@ -152,7 +164,8 @@ impl Driver {
     /// Like [`bind`](Driver::bind), with an existing listener: for example one from a supervisor,
     /// or one that outlives the node.
     pub fn new(node: NodeId, listener: TcpListener, data: impl Into<PathBuf>) -> Driver {
-        Driver { node, listener, peers: BTreeMap::new(), data: data.into() }
+        let transport = AssertUnwindSafe(Arc::new(Tcp) as _);
+        Driver { node, listener, peers: BTreeMap::new(), data: data.into(), transport }
     }
 
     /// Adds peers. Connections from other nodes are refused, and messages to other nodes are lost.
@@ -161,6 +174,46 @@ impl Driver {
         self.peers.extend(peers);
         self.peers.remove(&self.node);
         self
+    }
+
+    /// Turns on mutual TLS 1.3: the node talks only to peers with a certificate of `authority` for
+    /// their own number. Needs the feature `tls`.
+    ///
+    /// All three files are in PEM. `authority` has one or more trusted certificates. `certificate`
+    /// is that of this node, followed by any intermediate ones. It has the DNS name `node-N`, and
+    /// is valid for servers and clients. These commands create the files of node 1:
+    ///
+    /// ```sh
+    /// new='openssl req -x509 -newkey ed25519 -noenc -days 3650'
+    /// $new -subj /CN=cluster -keyout ca.key -out ca.pem
+    /// $new -subj /CN=node-1 -keyout node-1.key -out node-1.pem -CA ca.pem -CAkey ca.key \
+    ///     -addext subjectAltName=DNS:node-1 -addext basicConstraints=CA:FALSE
+    /// ```
+    ///
+    /// Give each cluster an authority of its own, and keep `ca.key` away from the nodes. A node
+    /// with TLS does not talk to one without it, so turn it on for all nodes together.
+    ///
+    /// The cryptography is that of *ring*, which has no post-quantum key exchange. For another one,
+    /// call rustls' `CryptoProvider::install_default` first.
+    ///
+    /// The files are read once, and there are no revocation lists. To replace an authority, restart
+    /// the nodes one by one, three times: with both authorities, with new certificates, and with
+    /// the new authority alone.
+    ///
+    /// # Errors
+    ///
+    /// [`DriverError::File`] if a file cannot be read, and [`DriverError::Tls`] if peers would refuse
+    /// this node: for example if its certificate has expired or is that of another node.
+    #[cfg(feature = "tls")]
+    pub fn tls(
+        self,
+        authority: impl AsRef<std::path::Path>,
+        certificate: impl AsRef<std::path::Path>,
+        key: impl AsRef<std::path::Path>,
+    ) -> Result<Driver, DriverError> {
+        let tls =
+            tls::Tls::open(self.node, authority.as_ref(), certificate.as_ref(), key.as_ref())?;
+        Ok(Driver { transport: AssertUnwindSafe(Arc::new(tls)), ..self })
     }
 
     /// The address at which the node listens.
@@ -226,6 +279,14 @@ impl Driver {
         M::Response: Send,
         M::Record: Serialize + DeserializeOwned,
     {
+        let transport = self.transport.0.clone();
+        if let Some(warning) = exposure(self.node, self.address()?, transport.authenticates()) {
+            match log::log_enabled!(log::Level::Warn) {
+                true => log::warn!("{warning}"),
+                // A program without a logger must show it, too.
+                false => std::eprintln!("warning: {warning}"),
+            }
+        }
         let store = Store::open(&self.data, self.node, &mut machine)?;
         let recorder = recorder.map(|create| create(self.node)).transpose()?;
         let recovery = store.recovery();
@@ -235,9 +296,9 @@ impl Driver {
         let handle = Handle::new(to_messages, to_events, entropy()? >> 1, traffic.clone());
 
         // If a later line fails, `Drop` stops the threads that are already running.
-        let outgoing = Outgoing::start(self.node, &self.peers, &traffic)?;
+        let outgoing = Outgoing::start(self.node, &self.peers, &transport, &traffic)?;
         let known = self.peers.keys().copied().collect();
-        let incoming = Incoming::start(self.node, known, self.listener, &handle)?;
+        let incoming = Incoming::start(self.node, known, self.listener, transport, &handle)?;
         let rng = Dice::new(entropy()?, "driver", self.node.0.into());
         let (node, to_self) = (self.node, handle.clone());
         let thread = spawn("machine", move || {
@@ -302,6 +363,16 @@ impl<M: Machine> Drop for Running<M> {
     }
 }
 
+/// The warning for a node that other computers can reach without proving their identity.
+fn exposure(node: NodeId, address: SocketAddr, authenticates: bool) -> Option<String> {
+    (!authenticates && !address.ip().to_canonical().is_loopback()).then(|| {
+        format!(
+            "node {node} listens at {address} without TLS, so any client that reaches this port \
+             can pose as a peer; use `Driver::tls`, or listen at a loopback address"
+        )
+    })
+}
+
 /// Draws 64 random bits from the operating system.
 fn entropy() -> Result<u64, DriverError> {
     SysRng.try_next_u64().map_err(DriverError::Entropy)
@@ -318,4 +389,22 @@ fn spawn<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<JoinHandle<T>, DriverError> {
     std::thread::Builder::new().name(String::from(name)).spawn(work).map_err(DriverError::Thread)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_node_without_tls_beyond_loopback_gets_a_warning() {
+        let warns = |address: &str, authenticates| {
+            exposure(NodeId(0), address.parse().expect("it is an address"), authenticates).is_some()
+        };
+        for local in ["127.0.0.1:1", "127.8.9.1:1", "[::1]:1", "[::ffff:127.0.0.1]:1"] {
+            assert!(!warns(local, false), "{local}");
+        }
+        for exposed in ["0.0.0.0:1", "[::]:1", "192.0.2.1:1", "[2001:db8::1]:1"] {
+            assert!(warns(exposed, false) && !warns(exposed, true), "{exposed}");
+        }
+    }
 }

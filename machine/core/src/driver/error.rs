@@ -51,7 +51,7 @@ pub enum DriverError {
     File {
         /// The attempted operation.
         action: &'static str,
-        /// The data file, or one next to it.
+        /// The data file, one next to it, or a file for TLS.
         path: PathBuf,
         /// The error of the operating system.
         source: io::Error,
@@ -150,6 +150,18 @@ pub enum DriverError {
     RecordTooLong {
         /// Length of the record in bytes.
         length: usize,
+    },
+    /// A certificate or a key cannot be used.
+    #[error(
+        "cannot use {} for TLS: {reason}; create it as the documentation of `Driver::tls` shows",
+        path.display()
+    )]
+    #[non_exhaustive]
+    Tls {
+        /// The PEM file.
+        path: PathBuf,
+        /// The reason.
+        reason: String,
     },
 }
 

@@ -3,6 +3,7 @@
 //! The number of connections is bounded: one for each known peer, and for a few seconds some that
 //! have not identified themselves yet.
 
+use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::{String, ToString};
@@ -21,6 +22,7 @@ use serde::de::DeserializeOwned;
 
 use super::clock::Clock;
 use super::traffic::Counters;
+use super::transport::{Connection, Socket, Transport};
 use super::wire::{self, Hello};
 use super::{DriverError, Handle, codec, spawn};
 use crate::{Machine, NodeId};
@@ -58,6 +60,7 @@ impl Incoming {
         node: NodeId,
         known: BTreeSet<NodeId>,
         listener: TcpListener,
+        transport: Arc<dyn Transport>,
         handle: &Handle<M>,
     ) -> Result<Incoming, DriverError>
     where
@@ -71,6 +74,7 @@ impl Incoming {
         let reader = Reader {
             node,
             known: Arc::new(known),
+            transport,
             clock: Clock::start(),
             open: open.clone(),
             handle: handle.clone(),
@@ -108,6 +112,7 @@ impl Drop for Incoming {
 struct Reader<M: Machine> {
     node: NodeId,
     known: Arc<BTreeSet<NodeId>>,
+    transport: Arc<dyn Transport>,
     clock: Clock,
     open: Arc<Mutex<Connections>>,
     handle: Handle<M>,
@@ -118,6 +123,7 @@ impl<M: Machine> Clone for Reader<M> {
         Reader {
             node: self.node,
             known: self.known.clone(),
+            transport: self.transport.clone(),
             clock: self.clock,
             open: self.open.clone(),
             handle: self.handle.clone(),
@@ -161,13 +167,14 @@ where
         };
         let reader = self.clone();
         let thread = spawn("incoming", move || {
-            let hello = reader.greet(&stream, serial);
-            lock(&reader.open).unidentified.remove(&serial);
-            if let Some(hello) = hello {
-                reader.read(hello, &stream);
-                lock(&reader.open).remove_peer(hello.from, serial);
+            let address = describe(&stream);
+            match reader.greet(stream) {
+                Ok((hello, connection)) => reader.serve(hello, connection, serial),
+                Err(_) if lock(&reader.open).stopping => {}
+                Err(reason) => reader.refuse(&address, &reason),
             }
-            close(&stream);
+            // The connection closes with its last socket.
+            lock(&reader.open).unidentified.remove(&serial);
         });
         if thread.is_err() {
             lock(&self.open).unidentified.remove(&serial);
@@ -175,39 +182,37 @@ where
         thread.ok()
     }
 
-    /// Exchanges hellos with a peer. Its new connection replaces the old one, which may be left
-    /// over from a dead process.
-    fn greet(&self, stream: &TcpStream, serial: u64) -> Option<Hello> {
-        let deadline = self.clock.now() + HELLO_TIMEOUT;
-        let hello = Hello::read(stream, &self.clock, deadline);
+    /// Exchanges hellos with a peer. The error is the reason why the connection is refused.
+    fn greet(&self, stream: TcpStream) -> Result<(Hello, Box<dyn Connection>), String> {
+        let socket = Socket::new(stream, self.clock, self.clock.now() + HELLO_TIMEOUT);
+        let mut connection = self.transport.accept(socket).map_err(|error| error.to_string())?;
+        let hello = Hello::read(&mut *connection);
         let is_plain = hello.as_ref().is_ok_and(|hello| hello.version == wire::PLAIN);
-        let accepted = self.check(hello);
+        let accepted = self.check(hello, &*connection);
         if !is_plain {
-            let answer = Hello::answer(self.node, accepted.as_ref().ok());
-            // If the peer is gone, reading its messages fails below.
-            let _ = answer.write(stream, &self.clock, deadline);
+            // If the peer is gone, reading its messages fails later.
+            let _ = Hello::answer(self.node, accepted.as_ref().ok()).write(&mut *connection);
         }
-        let hello = match accepted {
-            Ok(hello) => hello,
-            Err(reason) => {
-                if !lock(&self.open).stopping {
-                    self.refuse(&describe(stream), &reason);
-                }
-                return None;
-            }
-        };
-        let mut open = lock(&self.open);
-        // If the entry is missing, `stop` has closed the connection.
-        let stream = open.unidentified.remove(&serial)?;
-        if let Some((_, old)) = open.peers.insert(hello.from, (serial, stream)) {
-            close(&old);
-        }
-        Some(hello)
+        let hello = accepted?;
+        connection.socket().clear_deadline().map_err(|error| error.to_string())?;
+        Ok((hello, connection))
+    }
+
+    /// Reads the connection of a peer, while it is that peer's only one.
+    fn serve(&self, hello: Hello, connection: Box<dyn Connection>, serial: u64) {
+        lock(&self.open).add_peer(hello.from, serial);
+        self.read(hello, connection);
+        lock(&self.open).remove_peer(hello.from, serial);
     }
 
     /// Returns the hello, or the reason why the connection is refused.
-    fn check(&self, hello: io::Result<Hello>) -> Result<Hello, String> {
+    fn check(
+        &self,
+        hello: io::Result<Hello>,
+        connection: &dyn Connection,
+    ) -> Result<Hello, String> {
         let hello = hello.map_err(|error| error.to_string())?;
+        self.transport.verify(connection, hello.from)?;
         if hello.to != self.node {
             return Err(format!("it looks for node {}; correct the address there", hello.to));
         }
@@ -218,9 +223,9 @@ where
     }
 
     /// Delivers messages until the connection ends, a message is corrupted, or the machine stops.
-    fn read(&self, hello: Hello, stream: &TcpStream) {
+    fn read(&self, hello: Hello, connection: Box<dyn Connection>) {
         let peer = format_args!("node {}", hello.from);
-        let mut reader = BufReader::new(stream);
+        let mut reader = BufReader::new(connection);
         let mut bytes = Vec::new();
         loop {
             if let Err(error) = wire::read_frame(hello.version, &mut reader, &mut bytes) {
@@ -253,6 +258,17 @@ where
 }
 
 impl Connections {
+    /// Keeps a connection as that of a peer. It replaces the old one, which may be left over from a
+    /// dead process.
+    fn add_peer(&mut self, from: NodeId, serial: u64) {
+        // If the entry is missing, `stop` has closed the connection.
+        if let Some(stream) = self.unidentified.remove(&serial)
+            && let Some((_, old)) = self.peers.insert(from, (serial, stream))
+        {
+            close(&old);
+        }
+    }
+
     /// Removes a peer's connection, unless a newer one has replaced it.
     fn remove_peer(&mut self, from: NodeId, serial: u64) {
         if self.peers.get(&from).is_some_and(|(current, _)| *current == serial) {

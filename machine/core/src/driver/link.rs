@@ -1,5 +1,6 @@
 //! The connection to one peer, with reconnects and protocol versions.
 
+use alloc::boxed::Box;
 use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -15,6 +16,7 @@ use rustix::net::sockopt::set_tcp_user_timeout;
 
 use super::clock::Clock;
 use super::traffic::Counters;
+use super::transport::{Connection, Socket, Transport};
 use super::wire::{self, Hello, PLAIN, VERSION};
 use crate::{NodeId, Time};
 
@@ -34,7 +36,8 @@ pub struct Link {
     node: NodeId,
     peer: NodeId,
     address: SocketAddr,
-    stream: Option<TcpStream>,
+    transport: Arc<dyn Transport>,
+    connection: Option<Box<dyn Connection>>,
     /// Protocol version of the last connection.
     version: u32,
     /// Earliest time of the next attempt to use the latest version.
@@ -58,6 +61,7 @@ impl Link {
     pub fn new(
         node: NodeId,
         (peer, address): (NodeId, SocketAddr),
+        transport: Arc<dyn Transport>,
         clock: Clock,
         end: Arc<OnceLock<Time>>,
         counters: Arc<Counters>,
@@ -67,7 +71,8 @@ impl Link {
             node,
             peer,
             address,
-            stream: None,
+            transport,
+            connection: None,
             version: VERSION,
             upgrade: Time::ZERO,
             warning: None,
@@ -93,29 +98,34 @@ impl Link {
     }
 
     fn transmit(&mut self, frame: &[u8]) -> io::Result<()> {
-        let stream = match self.stream.take().filter(is_open) {
-            Some(stream) if self.version == PLAIN && self.upgrade <= self.clock.now() => {
+        let mut connection = match self.connection.take_if(|open| is_open(&mut **open)) {
+            Some(open) if self.version == PLAIN && self.upgrade <= self.clock.now() => {
                 self.upgrade = self.clock.now() + UPGRADE_PAUSE;
-                self.greet(VERSION).unwrap_or(stream)
+                self.greet(VERSION).unwrap_or(open)
             }
-            Some(stream) => stream,
-            None => self.connect()?,
+            Some(open) => open,
+            None => {
+                self.connection = None;
+                self.connect()?
+            }
         };
         // After an error the connection is dropped, since nothing may follow half a frame.
-        let frame = wire::in_version(self.version, frame);
-        wire::write_within(&stream, frame, &self.clock, self.deadline())?;
-        self.stream = Some(stream);
+        connection.socket().set_deadline(self.deadline());
+        wire::send(&mut *connection, wire::in_version(self.version, frame))?;
+        self.connection = Some(connection);
         Ok(())
     }
 
     /// Connects, unless the last failure is too recent.
-    fn connect(&mut self) -> io::Result<TcpStream> {
+    fn connect(&mut self) -> io::Result<Box<dyn Connection>> {
         if self.clock.now() < self.retry {
             return Err(ErrorKind::NotConnected.into());
         }
         let attempt = self.greet(VERSION).or_else(|error| match error.kind() {
             // A node with version 1 closes the connection if the hello has another version.
-            ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset => {
+            ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset
+                if !self.transport.authenticates() =>
+            {
                 self.upgrade = self.clock.now() + UPGRADE_PAUSE;
                 self.greet(PLAIN)
             }
@@ -140,16 +150,18 @@ impl Link {
 
     /// Opens a connection with this protocol version, or an earlier one if the peer answers with
     /// it.
-    fn greet(&mut self, version: u32) -> io::Result<TcpStream> {
+    fn greet(&mut self, version: u32) -> io::Result<Box<dyn Connection>> {
         let stream = self.dial()?;
-        let hello = Hello { version, from: self.node, to: self.peer };
         let deadline = self.deadline().min(self.clock.now() + CONNECT_TIMEOUT);
-        hello.write(&stream, &self.clock, deadline)?;
+        let socket = Socket::new(stream, self.clock, deadline);
+        let mut connection = self.transport.connect(socket, self.peer)?;
+        let hello = Hello { version, from: self.node, to: self.peer };
+        hello.write(&mut *connection)?;
         self.version = match version {
             PLAIN => PLAIN,
-            _ => hello.read_answer(&stream, &self.clock, deadline)?,
+            _ => hello.read_answer(&mut *connection)?,
         };
-        Ok(stream)
+        Ok(connection)
     }
 
     fn dial(&self) -> io::Result<TcpStream> {
@@ -179,7 +191,8 @@ impl Link {
 /// Returns false if the peer has closed the connection. The first write to a closed connection
 /// would succeed, and the message would be lost. The peer never writes, so any readable data is the
 /// end of the stream.
-fn is_open(stream: &TcpStream) -> bool {
+fn is_open(connection: &mut dyn Connection) -> bool {
+    let stream = &connection.socket().stream;
     let peek = stream.set_nonblocking(true).and_then(|()| stream.peek(&mut [0]));
     let quiet = peek.is_err_and(|error| error.kind() == ErrorKind::WouldBlock);
     quiet && stream.set_nonblocking(false).is_ok()
@@ -191,11 +204,13 @@ mod tests {
 
     use super::*;
     use crate::driver::codec;
+    use crate::driver::transport::Tcp;
 
     fn link(listener: &TcpListener) -> Link {
         let address = listener.local_addr().expect("a listener has an address");
         let (end, counters, queued_bytes) = (Arc::default(), Arc::default(), Arc::default());
-        Link::new(NodeId(0), (NodeId(1), address), Clock::start(), end, counters, queued_bytes)
+        let peer = (NodeId(1), address);
+        Link::new(NodeId(0), peer, Arc::new(Tcp), Clock::start(), end, counters, queued_bytes)
     }
 
     /// Checks the socket option, since only a failing network would show its effect.
@@ -217,21 +232,22 @@ mod tests {
             let clock = Clock::start();
             let accept = || {
                 let (stream, _) = listener.accept().expect("the link connects");
-                let hello = Hello::read(&stream, &clock, clock.now() + WRITE_TIMEOUT);
-                (stream, hello.expect("the link sends a hello"))
+                let mut socket = Socket::new(stream, clock, clock.now() + WRITE_TIMEOUT);
+                let hello = Hello::read(&mut socket).expect("the link sends a hello");
+                (socket, hello)
             };
-            let receive = |stream: &TcpStream, version| {
+            let receive = |socket: &mut Socket, version| {
                 let mut bytes = Vec::new();
-                wire::read_frame(version, &mut &*stream, &mut bytes).expect("a message arrives");
+                wire::read_frame(version, socket, &mut bytes).expect("a message arrives");
                 codec::decode::<u64>(&bytes).expect("it is intact")
             };
             drop(accept());
-            let (plain, hello) = accept();
-            assert_eq!((hello.version, receive(&plain, PLAIN)), (PLAIN, 1));
-            let (stream, hello) = accept();
+            let (mut plain, hello) = accept();
+            assert_eq!((hello.version, receive(&mut plain, PLAIN)), (PLAIN, 1));
+            let (mut socket, hello) = accept();
             let answer = Hello::answer(NodeId(1), Some(&hello));
-            answer.write(&stream, &clock, clock.now() + WRITE_TIMEOUT).expect("the link reads");
-            assert_eq!((hello.version, receive(&stream, VERSION)), (VERSION, 2));
+            answer.write(&mut socket).expect("the link reads");
+            assert_eq!((hello.version, receive(&mut socket, VERSION)), (VERSION, 2));
         });
         for message in [1_u64, 2] {
             let frame = wire::frame(&message).expect("it has an encoding");

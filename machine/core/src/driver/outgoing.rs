@@ -17,6 +17,7 @@ use super::clock::Clock;
 use super::codec::MAX_ENCODED_BYTES;
 use super::link::Link;
 use super::traffic::Counters;
+use super::transport::Transport;
 use super::{DriverError, spawn};
 use crate::{NodeId, Time};
 
@@ -43,6 +44,7 @@ impl Outgoing {
     pub fn start(
         node: NodeId,
         peers: &BTreeMap<NodeId, SocketAddr>,
+        transport: &Arc<dyn Transport>,
         counters: &Arc<Counters>,
     ) -> Result<Outgoing, DriverError> {
         let mut outgoing = Outgoing {
@@ -58,6 +60,7 @@ impl Outgoing {
             let link = Link::new(
                 node,
                 (*peer, *address),
+                transport.clone(),
                 outgoing.clock,
                 outgoing.end.clone(),
                 counters.clone(),

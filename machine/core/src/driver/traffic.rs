@@ -14,8 +14,8 @@ pub struct Traffic {
     pub too_long: u64,
     /// Messages received.
     pub received: u64,
-    /// Connections closed because of invalid data: another protocol, an unknown node, or a
-    /// corrupted or too long message.
+    /// Connections closed because of invalid data: another protocol, an unknown node, a wrong
+    /// certificate, or a corrupted or too long message.
     pub refused: u64,
 }
 

@@ -15,20 +15,20 @@
 //!
 //! Version 1 has no checksums. Its listeners never answer, and close a connection of any other
 //! version. So a node that gets no answer reconnects with version 1, and a cluster can be upgraded
-//! node by node. Until both ends have version 2, only TCP protects their messages.
+//! node by node. Until both ends have version 2, only TCP protects their messages. A node with
+//! TLS never falls back to version 1.
 
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
-use std::io::{self, ErrorKind, Read, Write};
-use std::net::TcpStream;
+use std::io::{self, ErrorKind, Read};
 
 use serde::Serialize;
 
-use super::clock::Clock;
 use super::codec::{self, MAX_ENCODED_BYTES};
 use super::read_u32;
-use crate::{NodeId, Time};
+use super::transport::{Connection, TLS_HANDSHAKE};
+use crate::NodeId;
 
 const MAGIC: [u8; 8] = *b"STORMNET";
 /// The version without checksums.
@@ -51,16 +51,16 @@ pub struct Hello {
 }
 
 impl Hello {
-    pub fn write(self, stream: &TcpStream, clock: &Clock, deadline: Time) -> io::Result<()> {
+    pub fn write(self, connection: &mut dyn Connection) -> io::Result<()> {
         let length = if self.version == PLAIN { PLAIN_HELLO_BYTES } else { HELLO_BYTES };
-        write_within(stream, &self.encode()[..length], clock, deadline)
+        send(connection, &self.encode()[..length])
     }
 
     /// Reads a hello. The error for any other data is [`ErrorKind::InvalidData`].
-    pub fn read(stream: &TcpStream, clock: &Clock, deadline: Time) -> io::Result<Hello> {
+    pub fn read(connection: &mut dyn Connection) -> io::Result<Hello> {
         let mut bytes = [0; HELLO_BYTES];
         let (plain, checksum) = bytes.split_at_mut(PLAIN_HELLO_BYTES);
-        read_within(stream, plain, clock, deadline)?;
+        connection.read_exact(plain)?;
         let hello = Hello {
             version: read_u32(&plain[8..]),
             from: NodeId(read_u32(&plain[12..])),
@@ -70,7 +70,10 @@ impl Hello {
         if is_ours && hello.version == PLAIN {
             return Ok(hello);
         }
-        read_within(stream, checksum, clock, deadline)?;
+        connection.read_exact(checksum)?;
+        if plain[0] == TLS_HANDSHAKE {
+            return Err(invalid("it uses TLS, and this node does not; turn it on here"));
+        }
         if !is_ours {
             return Err(invalid("it speaks another protocol"));
         }
@@ -86,8 +89,8 @@ impl Hello {
     }
 
     /// Reads the listener's answer to this hello, and returns the version for the messages.
-    pub fn read_answer(self, stream: &TcpStream, clock: &Clock, deadline: Time) -> io::Result<u32> {
-        let answer = Hello::read(stream, clock, deadline)?;
+    pub fn read_answer(self, connection: &mut dyn Connection) -> io::Result<u32> {
+        let answer = Hello::read(connection)?;
         if answer.from != self.to {
             let reason = format!("it is node {}; correct its address here", answer.from);
             return Err(invalid(reason));
@@ -165,48 +168,10 @@ fn invalid(reason: impl Into<String>) -> io::Error {
     io::Error::new(ErrorKind::InvalidData, reason.into())
 }
 
-/// Writes all bytes before `deadline`, however slowly the peer reads them.
-pub fn write_within(
-    mut stream: &TcpStream,
-    mut bytes: &[u8],
-    clock: &Clock,
-    deadline: Time,
-) -> io::Result<()> {
-    while !bytes.is_empty() {
-        stream.set_write_timeout(Some(remaining(clock, deadline)?))?;
-        match stream.write(bytes) {
-            Ok(0) => return Err(ErrorKind::WriteZero.into()),
-            Ok(count) => bytes = &bytes[count..],
-            Err(error) if error.kind() == ErrorKind::Interrupted => {}
-            Err(error) => return Err(error),
-        }
-    }
-    Ok(())
-}
-
-/// Fills `bytes` before `deadline`, however slowly the data arrives.
-fn read_within(
-    mut stream: &TcpStream,
-    mut bytes: &mut [u8],
-    clock: &Clock,
-    deadline: Time,
-) -> io::Result<()> {
-    while !bytes.is_empty() {
-        stream.set_read_timeout(Some(remaining(clock, deadline)?))?;
-        match stream.read(bytes) {
-            Ok(0) => return Err(ErrorKind::UnexpectedEof.into()),
-            Ok(count) => bytes = &mut bytes[count..],
-            Err(error) if error.kind() == ErrorKind::Interrupted => {}
-            Err(error) => return Err(error),
-        }
-    }
-    stream.set_read_timeout(None)
-}
-
-/// Time until the deadline. Never zero, which a socket would interpret as *no* timeout.
-fn remaining(clock: &Clock, deadline: Time) -> io::Result<core::time::Duration> {
-    let remaining = deadline.since(clock.now());
-    if remaining.is_zero() { Err(ErrorKind::TimedOut.into()) } else { Ok(remaining) }
+/// Writes all bytes, and sends them at once.
+pub fn send(connection: &mut dyn Connection, bytes: &[u8]) -> io::Result<()> {
+    connection.write_all(bytes)?;
+    connection.flush()
 }
 
 #[cfg(test)]

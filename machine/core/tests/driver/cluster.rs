@@ -38,12 +38,15 @@ impl Cluster {
         self.folder.path().join(format!("node-{node}.data"))
     }
 
-    pub fn try_start(&self, node: u32) -> Result<Running<Echo>, DriverError> {
+    pub fn driver(&self, node: u32) -> Driver {
         let listener = self.listeners[node as usize].try_clone().expect("a socket can be shared");
         let nodes = 0..self.listeners.len() as u32;
         Driver::new(NodeId(node), listener, self.data(node))
             .peers(nodes.map(|peer| (NodeId(peer), self.address(peer))))
-            .start(Echo::default())
+    }
+
+    pub fn try_start(&self, node: u32) -> Result<Running<Echo>, DriverError> {
+        self.driver(node).start(Echo::default())
     }
 
     pub fn start(&self, node: u32) -> Running<Echo> {

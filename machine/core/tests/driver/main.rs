@@ -7,4 +7,5 @@ mod echo;
 mod engine;
 mod network;
 mod recording;
+mod tls;
 mod types;

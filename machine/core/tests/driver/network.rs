@@ -53,7 +53,7 @@ fn a_message_to_the_node_itself_arrives_and_one_to_an_unknown_node_is_lost() {
 }
 
 /// Connects as a node with version 1 of the protocol.
-fn connect_as(from: u32, to: u32, address: SocketAddr) -> TcpStream {
+pub fn connect_as(from: u32, to: u32, address: SocketAddr) -> TcpStream {
     let mut stream = TcpStream::connect(address).expect("the node listens");
     stream.set_read_timeout(Some(DEADLINE)).expect("a timeout can be set");
     let numbers = [1, from, to].map(u32::to_le_bytes).concat();
@@ -62,12 +62,12 @@ fn connect_as(from: u32, to: u32, address: SocketAddr) -> TcpStream {
     stream
 }
 
-fn framed(encoding: &[u8]) -> Vec<u8> {
+pub fn framed(encoding: &[u8]) -> Vec<u8> {
     [&(encoding.len() as u32).to_le_bytes(), encoding].concat()
 }
 
 /// Waits until the peer closes the connection, possibly after an answer.
-fn is_closed(mut stream: &TcpStream) -> bool {
+pub fn is_closed(mut stream: &TcpStream) -> bool {
     match stream.read_to_end(&mut Vec::new()) {
         Ok(_) => true,
         Err(error) => error.kind() == std::io::ErrorKind::ConnectionReset,
@@ -75,7 +75,7 @@ fn is_closed(mut stream: &TcpStream) -> bool {
 }
 
 /// The encoding of an enum variant with a value below 128.
-fn encoded(variant: &str, value: u8) -> Vec<u8> {
+pub fn encoded(variant: &str, value: u8) -> Vec<u8> {
     // The tags of a map with one field, and of a text with this length.
     [&[0x81, 0xa0 + variant.len() as u8], variant.as_bytes(), &[value]].concat()
 }

@@ -73,6 +73,9 @@ pub struct Serve {
     /// Record the life of the node in this directory, for `stormglass incident`
     #[arg(long, value_name = "DIR")]
     pub record: Option<PathBuf>,
+    /// Use mutual TLS between the nodes, with ca.pem, node-ID.pem and node-ID.key in this directory
+    #[arg(long, value_name = "DIR")]
+    pub tls: Option<PathBuf>,
     /// End when the standard input ends, for use by other programs
     #[arg(long)]
     pub stop_with_input: bool,

@@ -43,8 +43,12 @@ pub fn serve(arguments: Serve, planted: Planted) -> Result<ExitCode> {
         format!("cannot create the data directory {path}: {error}; choose one that can be written")
     })?;
     let clients = listen_to_clients(member.clients)?;
-    let driver = Driver::bind(id, member.peers, arguments.data.join(FILE))?
+    let mut driver = Driver::bind(id, member.peers, arguments.data.join(FILE))?
         .peers(cluster.members().map(|(node, member)| (node, member.peers)));
+    if let Some(folder) = &arguments.tls {
+        let own = |extension| folder.join(format!("node-{id}.{extension}"));
+        driver = driver.tls(folder.join("ca.pem"), own("pem"), own("key"))?;
+    }
     let voters = cluster.members().map(|(node, _)| node).collect();
     let options = options(id, voters, arguments.snapshot_every);
     let machine = Raft::new(Options { planted, ..options }, Store::default());
