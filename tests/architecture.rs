@@ -123,6 +123,15 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-scenarios",
         ],
     ),
+    (
+        "stormglass-tour",
+        &[
+            "stormglass-replay",
+            "stormglass-campaign",
+            "stormglass-faction-scenarios",
+            "stormglass-replica-scenarios",
+        ],
+    ),
     ("stormglass-kernel", &["stormglass-machine"]),
     ("stormglass-symbols", &["stormglass-machine", "stormglass-kernel"]),
     (
