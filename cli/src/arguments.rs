@@ -82,9 +82,12 @@ run --example simulate`, which has the subcommands of this one.")]
 pub(crate) struct New {
     /// Name of the package and of its folder, which must not exist yet.
     pub(crate) name: String,
-    /// Depend on the checkout of stormglass in this folder [default: version 0.1 of the registry].
+    /// Depend on the checkout of stormglass in this folder [default: the source of this command].
     #[arg(long, value_name = "DIR")]
     pub(crate) path: Option<PathBuf>,
+    /// Depend on the git repository of stormglass at this URL.
+    #[arg(long, value_name = "URL", conflicts_with = "path")]
+    pub(crate) git: Option<String>,
 }
 
 /// List scenarios, or the bugs that can be planted in the named ones.

@@ -23,12 +23,16 @@ fn project() -> TempDir {
     let template = |file| {
         fs::read_to_string(workspace.join("cli/src/commands/new/template").join(file)).unwrap()
     };
-    let path = |folder| format!("{{ path = {:?} }}", workspace.join(folder));
+    let path = |folder| format!("path = {:?}", workspace.join(folder));
     let manifest = template("manifest.toml")
-        .replacen("\"0.1\"", &path("machine/core"), 1)
-        .replacen("\"0.1\"", &path(""), 1)
+        .replacen("version = \"0.1\"", &path("machine/core"), 1)
+        .replacen("version = \"0.1\"", &path(""), 1)
         .replace("opt-level = 1", "debug = false");
-    let library = template("src/lib.rs").replace("env.respond", "more::spin(1); env.respond");
+    // Two statements that no property needs. Only the second has an effect.
+    let library = template("src/lib.rs")
+        .replace("env.respond", "more::spin(1); env.cancel_timer(Timer::Spare); env.respond")
+        .replace("    Spread,", "    Spread, Spare,")
+        .replace("Input::Timer(Timer::Spread)", "Input::Timer(_)");
     let folder = tempfile::tempdir().unwrap();
     let own = [
         ("Cargo.toml", manifest),
@@ -49,7 +53,7 @@ fn project() -> TempDir {
 fn mutants(project: &TempDir, target: &Path, arguments: &str) -> (Option<i32>, String, String) {
     let output = Command::new(env!("CARGO_BIN_EXE_stormglass-mutants"))
         .args(arguments.split(' '))
-        .args(["--profile=dev", "--seeds=0..20"])
+        .arg("--profile=dev")
         .envs([("CARGO_NET_OFFLINE", "true"), ("STORMGLASS_STEP_LIMIT", "2s")])
         .env("CARGO_TARGET_DIR", target)
         .current_dir(project)
@@ -88,12 +92,18 @@ fn mutants_die_or_survive_for_the_right_reason() {
         let mut all = report["mutants"].as_array().unwrap().iter();
         all.find(|mutant| mutant["code"] == code).unwrap()
     };
-    let silent = mutant("env.send(next, self.largest);");
+    let silent = mutant("env.send(next, Message::Rumour(self.largest));");
     assert_eq!(silent["property"], "all nodes know the same number");
     assert_eq!(silent["families"], Value::Array(Vec::new()));
     assert_eq!(mutant("left -= 1;")["outcome"], "violated");
-    assert_eq!(mutant("env.respond(id, ());")["outcome"], "unnoticed");
+    assert_eq!(mutant("env.cancel_timer(Timer::Spare);")["outcome"], "unnoticed");
     assert_eq!(mutant("more::spin(1);")["outcome"], "same-runs");
+    let mut survivors = report["mutants"].as_array().unwrap().clone();
+    survivors.retain(|mutant| {
+        let outcome = mutant["outcome"].as_str().unwrap();
+        mutant["file"] == "src/lib.rs" && !["violated", "never-seen"].contains(&outcome)
+    });
+    assert_eq!(survivors.len(), 2, "the template kills all of its own: {survivors:#?}");
     assert_eq!(fs::read_to_string(project.path().join("src/more.rs")).unwrap(), MODULE);
 
     let (code, text, errors) = mutants(&project, target, "new-project --only env.send");

@@ -1,8 +1,11 @@
+mod origin;
+
 use std::fs;
 use std::path::Path;
 
 use serde::Serialize;
 
+use self::origin::{DEPENDENCIES, Origin};
 use crate::arguments::New;
 use crate::exit::Exit;
 use crate::problem::Problem;
@@ -21,10 +24,6 @@ const FILES: [(&str, &str); 7] = [
     ("tests/simulation.rs", include_str!("new/template/tests/simulation.rs")),
 ];
 
-/// The dependencies in the manifest, each with its folder in a checkout of stormglass.
-const DEPENDENCIES: [(&str, &str); 2] =
-    [("stormglass-machine", "machine/core"), ("stormglass", "")];
-
 #[derive(Serialize)]
 struct Created<'n> {
     folder: &'n str,
@@ -32,24 +31,23 @@ struct Created<'n> {
 }
 
 pub(crate) fn new(session: &mut Session, arguments: &New) -> Result<Exit, Problem> {
-    let New { name, path } = arguments;
+    let New { name, path, git } = arguments;
     check_name(name)?;
     if fs::symlink_metadata(name).is_ok() {
         return Err(Problem::new(format!("{name}: exists already; choose another name")));
     }
-    let checkout = path.as_deref().map(checkout).transpose()?;
+    let origin = match (path, git) {
+        (Some(path), _) => Origin::checkout(path),
+        (_, Some(url)) => Origin::git(url),
+        _ => Origin::of_command(),
+    }?;
     let files = FILES.map(|(file, template)| {
         let text = template.replace("new-project", name);
         let mut text = text.replace("new_project", &name.replace('-', "_"));
-        if let (MANIFEST, Some(checkout)) = (file, &checkout) {
+        if file == MANIFEST {
             for (dependency, folder) in DEPENDENCIES {
-                let path = checkout.join(folder);
-                // A JSON string is also a TOML string.
-                let path = serde_json::Value::from(path.to_string_lossy().trim_end_matches('/'));
-                text = text.replace(
-                    &format!("\n{dependency} = \"0.1\"\n"),
-                    &format!("\n{dependency} = {{ path = {path} }}\n"),
-                );
+                let line = |keys: &str| format!("\n{dependency} = {{ {keys}");
+                text = text.replace(&line("version = \"0.1\""), &line(&origin.keys(folder)));
             }
         }
         (file, text)
@@ -63,6 +61,12 @@ pub(crate) fn new(session: &mut Session, arguments: &New) -> Result<Exit, Proble
             "{name}: created; next:\n  cd {name}\n  cargo test\n  \
              cargo run --example simulate -- campaign all\n"
         );
+        if let Origin::Checkout(_) = origin {
+            text.push_str(
+                "the project depends on a checkout of stormglass: for CI, make that a submodule, or \
+                 name a git URL in Cargo.toml\n",
+            );
+        }
         if is_in_workspace() {
             text.push_str(
                 "this folder belongs to a Cargo workspace: add the project to its `members` or \
@@ -82,7 +86,7 @@ const LONGEST_NAME: usize = 64;
 const RESERVED: &str = "\
     Self abstract alloc as async await become box break const continue core crate do dyn else enum \
     extern false final fn for gen if impl in let loop macro match mod move mut override priv \
-    proc_macro pub ref return self static std stormglass stormglass_machine struct super test \
+    proc_macro pub ref return self serde static std stormglass stormglass_machine struct super test \
     trait true try type typeof unsafe unsized use virtual where while yield";
 
 /// Checks that this can be the name of a package, which is also the name of its folder.
@@ -100,22 +104,6 @@ fn check_name(name: &str) -> Result<(), Problem> {
         return Ok(());
     };
     Err(Problem::new(format!("{name:?}: {problem}")))
-}
-
-/// The path from the new project to a checkout of stormglass.
-fn checkout(path: &Path) -> Result<std::path::PathBuf, Problem> {
-    let shown = path.display();
-    if DEPENDENCIES.iter().any(|(_, folder)| !path.join(folder).join(MANIFEST).is_file()) {
-        return Err(Problem::new(format!(
-            "--path {shown}: not a checkout of stormglass; name the folder with its Cargo.toml"
-        )));
-    }
-    if path.to_str().is_none() {
-        return Err(Problem::new(format!(
-            "--path {shown}: a manifest cannot name a path that is not UTF-8; rename the folder"
-        )));
-    }
-    Ok(if path.is_absolute() { path.to_owned() } else { Path::new("..").join(path) })
 }
 
 /// Writes all files into a temporary folder, which is renamed when it is complete.

@@ -35,8 +35,7 @@ fn files(folder: &Path) -> Vec<String> {
 fn a_new_project_compiles_with_its_tests_and_examples() {
     let folder = tempdir().expect("a folder");
     let workspace = workspace();
-    let path = workspace.to_str().expect("paths of tests are UTF-8");
-    let (code, text) = new(folder.path(), &["my-store", "--path", path]);
+    let (code, text) = new(folder.path(), &["my-store"]);
     assert_eq!(code, Some(0), "{text}");
     assert_eq!(files(folder.path()), ["my-store"]);
     let project = folder.path().join("my-store");
@@ -55,6 +54,20 @@ fn a_new_project_compiles_with_its_tests_and_examples() {
 }
 
 #[test]
+fn a_project_depends_on_the_source_that_is_named() {
+    let folder = tempdir().expect("a folder");
+    std::os::unix::fs::symlink(workspace(), folder.path().join("checkout")).expect("a link");
+    for (name, flag, value, keys) in [
+        ("near", "--path", "checkout", "path = \"../checkout"),
+        ("far", "--git", "https://example.com/s", "git = \"https://example.com/s\""),
+    ] {
+        assert_eq!(new(folder.path(), &[name, flag, value]).0, Some(0));
+        let manifest = std::fs::read_to_string(folder.path().join(name).join("Cargo.toml"));
+        assert_eq!(manifest.expect("it is text").matches(keys).count(), 2);
+    }
+}
+
+#[test]
 fn a_project_that_cannot_be_created_leaves_nothing_behind() {
     let folder = tempdir().expect("a folder");
     std::fs::create_dir(folder.path().join("taken")).expect("the folder is writable");
@@ -64,6 +77,7 @@ fn a_project_that_cannot_be_created_leaves_nothing_behind() {
         (&["../other"], "only letters, digits, - and _"),
         (&["match"], "is reserved"),
         (&["store", "--path", "taken"], "not a checkout of stormglass"),
+        (&["store", "--git", "git@example.com:s"], "needs a URL"),
     ] {
         let (code, text) = new(folder.path(), arguments);
         assert_eq!((code, text.lines().count()), (Some(2), 1), "{text}");
