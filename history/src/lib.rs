@@ -68,7 +68,8 @@
 //!
 //! # Files
 //!
-//! [`form::jepsen`] reads and writes the EDN of Jepsen, [`form::json`] JSON.
+//! [`form::jepsen`] reads Jepsen's events in EDN or JSON, and writes EDN. [`form::json`] reads and
+//! writes histories of any types that implement the traits of serde.
 //!
 //! # Sources
 //!

@@ -3,6 +3,7 @@
 use proptest::prelude::*;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde_json::Value as Json;
 use stormglass_history::form::jepsen::{self, Notation};
 use stormglass_history::form::{edn::Edn, json};
 use stormglass_history::models::counter::Counter;
@@ -26,6 +27,23 @@ fn random<T: Draw>(object: &T, seed: u64) -> HistoryOf<T> {
     script.history().expect("the clients produce a well-formed history")
 }
 
+/// Converts lines of EDN to JSON as Clojure's libraries do: keywords become strings.
+fn json_events(edn: &str) -> Vec<Json> {
+    fn convert(value: &Edn) -> Json {
+        match value {
+            Edn::Keyword(word) => word.as_str().into(),
+            Edn::Vector(items) | Edn::Set(items) => items.iter().map(convert).collect(),
+            Edn::Map(entries) => {
+                let name = |key: &Edn| key.to_string().split_off(1);
+                entries.iter().map(|(key, value)| (name(key), convert(value))).collect()
+            }
+            Edn::Nil => Json::Null,
+            other => other.to_string().parse().expect("both formats write it alike"),
+        }
+    }
+    edn.lines().map(|line| convert(&Edn::read(line).expect("it is EDN"))).collect()
+}
+
 fn check_round_trips<M: Notation>(model: &M, random: impl Fn(&M, u64) -> HistoryOf<M>)
 where
     M::Operation: Serialize + DeserializeOwned,
@@ -36,7 +54,16 @@ where
         let text = jepsen::write(model, &history);
         let read = jepsen::read(model, &text, Limits::default());
         assert_eq!(read.as_ref(), Ok(&history), "{text}");
+        let events = json_events(&text);
+        let lines: Vec<_> = events.iter().map(Json::to_string).collect();
+        let array = Json::Array(events);
+        for text in [lines.join("\r\n"), array.to_string(), format!("\u{feff} {array:#}\n")] {
+            assert!(!json::is_document(&text), "{text}");
+            let read = jepsen::read(model, &text, Limits::default());
+            assert_eq!(read.as_ref(), Ok(&history), "{text}");
+        }
         let text = json::write(&history).expect("it can be written");
+        assert!(json::is_document(&text), "{text}");
         let read = json::read(&text, Limits::default());
         assert_eq!(read.as_ref(), Ok(&history), "{text}");
     }
@@ -107,8 +134,8 @@ fn histories_of_jepsen_are_read_with_nemesis_tags_and_missing_times() {
     assert!(matches!(change.outcome, Outcome::Failed { at } if at.nanoseconds == 17));
 }
 
-/// The error for an EDN text that is not the history of a register.
-fn edn_error(text: &str) -> String {
+/// The error for Jepsen's events that are not the history of a register.
+fn jepsen_error(text: &str) -> String {
     let read = jepsen::read(&Register::<i64>::default(), text, Limits::default());
     read.expect_err("it is wrong").to_string()
 }
@@ -127,7 +154,16 @@ fn errors_in_edn_name_line_and_field() {
         ("{:process 1 :type ok}", "line 1: :type: ok is not :invoke, :ok, :fail or :info"),
         ("{:process 1 :type :invoke}", "line 1: :f: it is missing"),
         ("{:process 1 :type :invoke :f 7}", "line 1: :f: a keyword is needed"),
-        ("{:process 1 :type :invoke :f :pop}", "line 1: :f: the model has no such operation"),
+        (
+            "{:process 1 :type :invoke :f :pop}",
+            "line 1: :f: the model register has no operation :pop, only :read, :write and :cas",
+        ),
+        ("[{:process :nemesis}", "line 1: what begins in line 1 needs a ]"),
+        ("{:process \"1\" :type :ok}", "line 1: :process: \"1\" is not an integer"),
+        (
+            "{:process 1 :type :invoke :f :read :value [7 nil]}",
+            "line 1: the value begins with a key, but the model has no keys",
+        ),
         ("{:process 1 :type :invoke :f :write}", "line 1: :value: nil is not a value"),
         ("{:process 1 :type :invoke :f :cas :value [1]}", "line 1: :value: [1] is not two values"),
         ("{:process 1 :time -5 :type :info}", "line 1: :time: -5 is not a number"),
@@ -151,11 +187,40 @@ fn errors_in_edn_name_line_and_field() {
         } else {
             text.to_owned()
         };
-        assert_eq!(edn_error(&text), expected, "{text}");
+        assert_eq!(jepsen_error(&text), expected, "{text}");
     }
     let long = format!("{{:process 1 :type {}}}", "y".repeat(1_000));
-    assert!(edn_error(&long).len() < 200, "{}", edn_error(&long));
-    assert_eq!(edn_error("[] 7"), "line 1: the history is followed by another value");
+    assert!(jepsen_error(&long).len() < 200, "{}", jepsen_error(&long));
+    assert_eq!(jepsen_error("[] 7"), "line 1: the history is followed by another value");
+}
+
+#[test]
+fn errors_in_the_json_of_jepsen_name_line_and_field() {
+    let invoke = r#"{"process": 0, "type": "invoke", "f": "read"}"#;
+    for (rest, expected) in [
+        (r#",{"type": "ok"}]"#, r#"line 3: "process": it is missing"#),
+        (r#",{"process": 1.0}]"#, r#"line 3: "process": 1.0 is not an integer"#),
+        (
+            r#",{"process": 0, "type": "done"}]"#,
+            r#"line 3: "type": "done" is not "invoke", "ok", "fail" or "info""#,
+        ),
+        (
+            r#",{"process": 1, "type": "invoke", "f": "pop"}]"#,
+            r#"line 3: "f": the model register has no operation "pop", only "read", "write" and "cas""#,
+        ),
+        (
+            r#",{"process": 1, "type": "invoke", "f": "write"}]"#,
+            r#"line 3: "value": null is not a value"#,
+        ),
+        (",{\n\"process\" 1}]", "line 4: expected `:`"),
+        (", 7]", "line 3: an event is a map, not 7"),
+        (",]", "line 3: expected value"),
+        ("{}]", "line 3: an event is followed by neither , nor ]"),
+        ("] []", "line 3: the history is followed by another value"),
+        ("", "line 3: what begins in line 1 needs a ]"),
+    ] {
+        assert_eq!(jepsen_error(&format!("[\n{invoke}\n{rest}")), expected, "{rest}");
+    }
 }
 
 type RegisterHistory = HistoryOf<Register>;
@@ -306,6 +371,9 @@ proptest! {
             let again = jepsen::write(&Register::default(), &read);
             prop_assert_eq!(jepsen::read(&Register::default(), &again, Limits::default()), Ok(read));
         }
+        let events = Json::Array(json_events(&jepsen::write(&Register::default(), &history)));
+        let events = damaged(&events.to_string(), &places);
+        let _ = jepsen::read(&Register::<i64>::default(), &events, Limits::default());
         let json = damaged(&json::write(&history).expect("numbers"), &places);
         let read: Result<RegisterHistory, _> = json::read(&json, Limits::default());
         if let Ok(read) = read {

@@ -5,6 +5,7 @@ use stormglass_history::form::json;
 use stormglass_history::models::counter::Counter;
 use stormglass_history::models::keyed::Keyed;
 use stormglass_history::models::lock::{Lock, LockOperation};
+use stormglass_history::models::queue::Queue;
 use stormglass_history::models::register::{Register, RegisterOperation, RegisterResult};
 use stormglass_history::models::value::AnyValue;
 use stormglass_history::{
@@ -95,6 +96,21 @@ fn nil_means_empty_or_unknown_as_chosen() {
     let text = "{:process 1, :type :invoke, :f :add, :value 1} {:process 1, :type :ok, :f :add}";
     let history = read(&Counter, text, NilRead::Unknown);
     assert!(matches!(history.calls()[0].outcome, Outcome::Completed { .. }));
+}
+
+#[test]
+fn a_dequeue_of_nil_has_found_the_queue_empty_or_is_unknown() {
+    let queue = Queue::<i64>::new();
+    let dequeue = "{:process 1, :type :invoke, :f :dequeue} {:process 1, :type :ok, :f :dequeue}";
+    assert_eq!(answer(&queue, dequeue, NilRead::Empty), Answer::Linearizable);
+    let text = format!(
+        "{{:process 0, :type :invoke, :f :enqueue, :value 1}}
+         {{:process 0, :type :ok, :f :enqueue}} {dequeue}"
+    );
+    assert_eq!(answer(&queue, &text, NilRead::Empty), Answer::NotLinearizable);
+    let history = read(&queue, &text, NilRead::Unknown);
+    let completed: Vec<_> = history.calls().iter().map(|call| call.result().is_some()).collect();
+    assert_eq!(completed, [true, false]);
 }
 
 #[test]

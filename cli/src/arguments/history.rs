@@ -15,7 +15,8 @@ Examples:
   stormglass history history.edn --model register --keyed
   stormglass history history.json --model queue --json
 
-The file is the EDN that Jepsen writes, or the JSON of stormglass_history::form::json. A history \
+The file has the events of Jepsen in EDN or JSON (an array, or one to a line), or is the JSON of \
+stormglass_history::form::json. A history \
 is linearizable if one sequential order of its calls explains all responses and keeps the order of \
 calls that do not overlap. The command draws such an order; if there is none, it names the first \
 response that does not fit.
@@ -34,7 +35,7 @@ pub(crate) struct History {
     /// One object per key: each value is a pair of key and value, as in jepsen.independent.
     #[arg(long)]
     pub(crate) keyed: bool,
-    /// Meaning of a read that returns nil.
+    /// Meaning of a read or dequeue that returns nil.
     #[arg(long, value_enum, default_value_t = Nil::Empty)]
     pub(crate) nil: Nil,
     /// Number of steps that the search may take; its memory limit grows in proportion.

@@ -1,5 +1,7 @@
 //! Checks a history from a file for linearizability.
 
+use std::fmt::Display;
+
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stormglass_history::form::jepsen::{self, NilRead, Notation};
@@ -88,43 +90,69 @@ impl Judge<'_> {
         M::Operation: DeserializeOwned,
         M::Result: DeserializeOwned,
     {
-        match self.arguments.keyed {
-            true => self.judge(session, &Keyed::<_, AnyValue>::new(model)),
-            false => self.judge(session, &model),
+        let keyed = Keyed::<_, AnyValue>::new(model);
+        let nil = self.arguments.nil.into();
+        match (self.arguments.keyed, self.read(&keyed, nil)) {
+            (true, Ok(history)) => self.judge(session, &keyed, &history),
+            (true, Err(error)) if self.read(&keyed.model, nil).is_ok() => {
+                Err(self.refused(format!("{error}; this history has no keys: leave out --keyed")))
+            }
+            (true, Err(error)) => Err(self.unreadable(&error)),
+            // The pairs could be read as the values of one object, with a wrong verdict.
+            (false, Ok(history)) if !history.calls().is_empty() => {
+                Err(self.refused("each operation of this history has a key; add --keyed"))
+            }
+            (false, _) => match self.read(&keyed.model, nil) {
+                Ok(history) => self.judge(session, &keyed.model, &history),
+                Err(error) => Err(self.unreadable(&error)),
+            },
         }
     }
 
-    fn judge<M: Notation>(&self, session: &mut Session, model: &M) -> Result<Exit, Problem>
+    fn refused(&self, why: impl Display) -> Problem {
+        Problem::new(format!("{}: {why}", self.arguments.file.display()))
+    }
+
+    fn unreadable(&self, error: &ImportError) -> Problem {
+        let advice = match error {
+            ImportError::UnexpectedKey { .. } => "add --keyed",
+            _ => "correct it there, or try another --model",
+        };
+        match check_kind(&self.arguments.file, self.text, HISTORY) {
+            Ok(()) => self.refused(format!("{error}; {advice}")),
+            Err(foreign) => foreign.into(),
+        }
+    }
+
+    fn judge<M: Notation>(
+        &self,
+        session: &mut Session,
+        model: &M,
+        history: &HistoryOf<M>,
+    ) -> Result<Exit, Problem>
     where
         M::Operation: DeserializeOwned,
         M::Result: DeserializeOwned,
     {
-        let History { file, nil, steps, .. } = self.arguments;
-        let refused = |why: String| Problem::new(format!("{}: {why}", file.display()));
-        let history = self.read(model, (*nil).into()).map_err(|error| {
-            match check_kind(file, self.text, HISTORY) {
-                Ok(()) => refused(format!("{error}; correct it there, or try another --model")),
-                Err(foreign) => foreign.into(),
-            }
-        })?;
         if history.calls().is_empty() {
-            return Err(refused("this history has no calls".to_owned()));
+            return Err(self.refused("this history has no calls"));
         }
+        let steps = self.arguments.steps;
         let usual = Bounds::default();
         let times = steps.div_ceil(usual.steps);
-        let bounds = Bounds { steps: *steps, bytes: usual.bytes.saturating_mul(times) };
-        let call = |id: &CallId| Call::new(model, &history, *id);
-        let (order, misfit, mut text) = match check(model, &history, bounds).verdict {
+        let bounds = Bounds { steps, bytes: usual.bytes.saturating_mul(times) };
+        let call = |id: &CallId| Call::new(model, history, *id);
+        let (order, misfit, mut text) = match check(model, history, bounds).verdict {
             Verdict::Linearizable(witness) => {
                 let order = witness.order.iter().map(call).collect();
-                (Some(order), None, witness.describe(model, &history))
+                (Some(order), None, witness.describe(model, history))
             }
             Verdict::NotLinearizable(violation) => {
-                (None, Some(call(&violation.call)), violation.describe(model, &history))
+                (None, Some(call(&violation.call)), violation.describe(model, history))
             }
             Verdict::GaveUp(gave_up) => {
                 let more = steps.saturating_mul(10);
-                return Err(refused(format!("{gave_up}; allow more by --steps {more}")));
+                return Err(self.refused(format!("{gave_up}; allow more by --steps {more}")));
             }
         };
         let linearizable = misfit.is_none();
@@ -154,14 +182,13 @@ impl Judge<'_> {
         M::Result: DeserializeOwned,
     {
         let limits = Limits::default();
-        let inner = self.text.trim_start().trim_start_matches(['{', '[']).trim_start();
-        if !inner.starts_with('"') {
+        if !json::is_document(self.text) {
             return jepsen::read_with(model, self.text, limits, nil);
         }
         let history = json::read(self.text, limits)?;
         match nil {
             NilRead::Empty => Ok(history),
-            // Only the reader of EDN has this option.
+            // Only the reader of Jepsen's events has this option.
             NilRead::Unknown => {
                 jepsen::read_with(model, &jepsen::write(model, &history), limits, nil)
             }

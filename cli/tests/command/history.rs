@@ -134,14 +134,67 @@ fn a_history_may_be_json_or_edn_in_utf_8_or_utf_16() {
 }
 
 #[test]
+fn the_events_of_jepsen_may_be_a_json_array_or_json_lines() {
+    let events = [
+        r#"{"type": "invoke", "process": 0, "f": "enqueue", "value": "a"}"#,
+        r#"{"type": "info", "process": "nemesis", "f": "kill"}"#,
+        r#"{"type": "ok", "process": 0, "f": "enqueue", "value": "a"}"#,
+        r#"{"type": "invoke", "process": 1, "f": "dequeue", "value": null}"#,
+        r#"{"type": "ok", "process": 1, "f": "dequeue", "value": ITEM}"#,
+    ];
+    for history in [events.join("\n"), format!("[{}]", events.join(",\n"))] {
+        for (item, code) in [("\"a\"", 0), ("null", 1)] {
+            let ran = judged(history.replace("ITEM", item), &["--model", "queue"]);
+            assert_eq!((ran.code, &*ran.errors), (code, ""), "{history}");
+        }
+    }
+}
+
+#[test]
+fn a_history_with_keys_gets_no_verdict_without_keyed() {
+    for (model, calls) in [
+        ("register", &[("write", "1", "1"), ("read", "nil", "1")][..]),
+        ("map", &[("put", "[:k 1]", "[:k 1]"), ("get", ":k", "1")]),
+        ("list", &[("append", "1", "1"), ("read", "nil", "[1]")]),
+        ("counter", &[("add", "1", "1"), ("read", "nil", "1")]),
+        ("queue", &[("enqueue", "1", "1"), ("dequeue", "nil", "1")]),
+        ("lock", &[("acquire", "nil", "nil")]),
+    ] {
+        let events = calls.iter().flat_map(|(name, argument, result)| {
+            [0, 1].map(|key| {
+                format!(
+                    "{{:process 0, :type :invoke, :f :{name}, :value [{key} {argument}]}}
+                     {{:process 0, :type :ok, :f :{name}, :value [{key} {result}]}}\n"
+                )
+            })
+        });
+        let history: String = events.collect();
+        assert_eq!(judged(&history, &["--model", model, "--keyed"]).code, 0, "{history}");
+        let ran = judged(&history, &["--model", model]);
+        assert!(ran.code == 2 && ran.errors.contains("add --keyed"), "{model}: {ran:?}");
+    }
+    // Pairs that are plain values: the read has no key.
+    let pairs = STALE.replace(":value 6", ":value [0 6]").replace("nil, :time 9", "[0 6]");
+    assert_eq!(judged(&pairs, &["--model", "register"]).code, 0);
+    // A history that cannot be read with keys either.
+    let ran = judged(STALE.replace("nil, :time 8", "[0 nil]"), &["--model", "register"]);
+    assert!(ran.code == 2 && ran.errors.contains("add --keyed"), "{ran:?}");
+}
+
+#[test]
 fn without_a_verdict_one_line_says_what_to_do() {
     let register = ["--model", "register"];
     for (content, arguments, words) in [
         ("", &register[..], "this is an empty file, not a history of clients"),
         ("# Results\n\nAll is well.", &register, "this is a Markdown file, not a history"),
         ("; nothing happened", &register, "this history has no calls"),
-        ("{:process 0, :type :invoke, :f :pop}", &register, "line 1: :f: the model has no such"),
+        (
+            "{:process 0, :type :invoke, :f :pop}",
+            &register,
+            "no operation :pop, only :read, :write and :cas",
+        ),
         (STALE, &[], "--model"),
+        (STALE, &["--model", "register", "--keyed"], "leave out --keyed"),
         (STALE, &["--model", "lock", "--initial", "3"], "--initial is for --model register"),
         (STALE, &["--model", "register", "--initial", "nil"], "leave the option out"),
         (STALE, &["--model", "register", "--steps", "1"], "allow more by --steps 10"),

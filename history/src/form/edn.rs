@@ -61,6 +61,25 @@ impl Edn {
         }
     }
 
+    /// Converts from JSON. Objects become maps with text keys.
+    pub(crate) fn from_json(value: serde_json::Value) -> Edn {
+        use serde_json::Value as Json;
+        match value {
+            Json::Null => Edn::Nil,
+            Json::Bool(value) => Edn::Bool(value),
+            Json::Number(number) => match number.as_i128() {
+                Some(integer) => Edn::Integer(integer),
+                None => Edn::Decimal(number.to_string()),
+            },
+            Json::String(text) => Edn::Text(text),
+            Json::Array(items) => Edn::Vector(items.into_iter().map(Edn::from_json).collect()),
+            Json::Object(entries) => {
+                let convert = |(key, value)| (Edn::Text(key), Edn::from_json(value));
+                Edn::Map(entries.into_iter().map(convert).collect())
+            }
+        }
+    }
+
     /// Parses a text that consists of one value.
     ///
     /// # Errors

@@ -1,4 +1,4 @@
-//! The history format of Jepsen: one EDN map for each event.
+//! The history format of Jepsen: one map for each event, in EDN or JSON.
 //!
 //! ```text
 //! {:index 0, :type :invoke, :process 0, :f :write, :value 3, :time 10}
@@ -10,11 +10,19 @@
 //! `:process`, `:f`, `:value` and the optional `:time` in nanoseconds. It skips events whose
 //! process is not a number: these belong to the nemesis.
 //!
+//! In JSON, an event is an object with the same fields, and keywords are strings. Events are in an
+//! array, or follow each other, usually one to a line. The reader recognises the syntax.
+//!
+//! ```text
+//! {"index": 0, "type": "invoke", "process": 0, "f": "write", "value": 3, "time": 10}
+//! ```
+//!
 //! Only the order of events counts. Threads of Jepsen read the clock before they write an event, so
 //! time can go back from one event to the next. Such an event gets the time of the one before it.
 //!
 //! `:type :ok, :f :read, :value nil` is ambiguous. To [`read`] it means that the object was empty,
 //! as in Porcupine. In Knossos it means that the client does not know the value, see [`read_with`].
+//! The same holds for a dequeue.
 //!
 //! The writer extends the format in two ways, which Jepsen's own tools ignore:
 //!
@@ -27,6 +35,8 @@
 //!
 //! [Further answers](History::answer) to a call are not written.
 
+pub(crate) mod events;
+mod json_events;
 mod reader;
 
 use std::collections::BTreeMap;
@@ -43,6 +53,11 @@ pub use reader::{NilRead, read, read_with};
 pub trait Notation: Model {
     /// The name of the operation (`:f`, without the colon), and its argument (`:value`).
     fn write_operation(&self, operation: &Self::Operation) -> (&'static str, Edn);
+
+    /// The names of all operations, for the error about an unknown one. Empty by default.
+    fn operation_names(&self) -> &[&'static str] {
+        &[]
+    }
 
     /// The operation with this name and argument.
     ///
@@ -105,7 +120,7 @@ pub enum Misread {
     Value(&'static str),
 }
 
-/// Writes the history, one event to a line.
+/// Writes the history in EDN, one event to a line.
 pub fn write<M: Notation>(model: &M, history: &HistoryOf<M>) -> String {
     let processes = processes(history);
     let mut text = String::new();

@@ -14,11 +14,14 @@
 //! A [further answer](History::answer) has the type `answer`, a `result`, and the number of its
 //! call in `call`. Calls are counted from zero in the order of invocations.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::marker::PhantomData;
 
 use serde::de::value::MapAccessDeserializer;
-use serde::de::{DeserializeOwned, DeserializeSeed, Error, MapAccess, SeqAccess, Visitor};
+use serde::de::{
+    DeserializeOwned, DeserializeSeed, Error, IgnoredAny, MapAccess, SeqAccess, Visitor,
+};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::call::{CallId, ClientId};
@@ -121,6 +124,17 @@ fn write_answer<O, R: Serialize>(
     })
 }
 
+/// Returns true if the text is meant for [`read`], and is not a list of [Jepsen's](super::jepsen)
+/// events: it is an object with `events` or `version`, and without `process`.
+pub fn is_document(text: &str) -> bool {
+    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let mut values = serde_json::Deserializer::from_str(text).into_iter();
+    values.next().and_then(Result::ok).is_some_and(|fields: BTreeMap<String, IgnoredAny>| {
+        let has = |name| fields.contains_key(name);
+        (has("events") || has("version")) && !has("process")
+    })
+}
+
 /// Reads a history.
 ///
 /// # Errors
@@ -161,14 +175,17 @@ fn unknown_version(version: u32) -> String {
 }
 
 fn import_error(error: &serde_json::Error, path: &str) -> ImportError {
-    let line = error.line();
-    // The line has its own field.
-    let problem = error.to_string();
-    let problem = problem.split(" at line ").next().unwrap_or(&problem).to_owned();
+    let (line, problem) = (error.line(), without_position(error));
     match path {
         "." | "?" => ImportError::Syntax { line, problem },
         path => ImportError::Field { line, field: path.to_owned(), problem },
     }
+}
+
+/// The message of an error without line and column. An [`ImportError`] has a field for the line.
+pub(super) fn without_position(error: &serde_json::Error) -> String {
+    let message = error.to_string();
+    message.split(" at line ").next().unwrap_or(&message).to_owned()
 }
 
 /// Reads the outer map.

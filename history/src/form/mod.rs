@@ -1,4 +1,4 @@
-//! Text formats of histories: the EDN of Jepsen, and JSON.
+//! Text formats of histories: Jepsen's events in EDN or JSON, and a JSON format for serde types.
 
 pub mod edn;
 pub mod jepsen;
@@ -78,5 +78,13 @@ pub enum ImportError {
         /// The reason.
         #[source]
         problem: HistoryError,
+    },
+    /// An operation has a key, as in `jepsen.independent`, but the model is not
+    /// [`Keyed`](crate::models::keyed::Keyed).
+    #[error("line {line}: the value begins with a key, but the model has no keys")]
+    #[non_exhaustive]
+    UnexpectedKey {
+        /// Line of the event.
+        line: usize,
     },
 }

@@ -83,6 +83,10 @@ impl Notation for Counter {
         }
     }
 
+    fn operation_names(&self) -> &[&'static str] {
+        &["add", "read"]
+    }
+
     fn read_operation(&self, name: &str, value: &Edn) -> Result<CounterOperation, Misread> {
         match name {
             "add" => integer(value).map(Add),

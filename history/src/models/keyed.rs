@@ -126,6 +126,10 @@ impl<M: Notation, K: Value> Notation for Keyed<M, K> {
         (name, Edn::Vector(vec![key.to_edn(), value]))
     }
 
+    fn operation_names(&self) -> &[&'static str] {
+        self.model.operation_names()
+    }
+
     fn read_operation(&self, name: &str, value: &Edn) -> Result<Self::Operation, Misread> {
         let (key, value) = key_and_value(value)?;
         Ok((key, self.model.read_operation(name, value)?))

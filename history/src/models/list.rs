@@ -124,6 +124,10 @@ impl<V: Value> Notation for List<V> {
         }
     }
 
+    fn operation_names(&self) -> &[&'static str] {
+        &["append", "read"]
+    }
+
     fn read_operation(&self, name: &str, value: &Edn) -> Result<Self::Operation, Misread> {
         match name {
             "append" => V::from_edn(value).map(Append).ok_or(Misread::Value("a value")),

@@ -102,6 +102,10 @@ impl Notation for Lock {
         }
     }
 
+    fn operation_names(&self) -> &[&'static str] {
+        &["acquire", "release"]
+    }
+
     fn read_operation(&self, name: &str, value: &Edn) -> Result<LockOperation, Misread> {
         let owner = || super::value::Value::from_edn(value).ok_or(Misread::Value("an owner"));
         match name {

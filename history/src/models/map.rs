@@ -131,6 +131,10 @@ impl<K: Value, V: Value> Notation for Map<K, V> {
         }
     }
 
+    fn operation_names(&self) -> &[&'static str] {
+        &["get", "put", "delete", "cas"]
+    }
+
     fn read_operation(&self, name: &str, value: &Edn) -> Result<Self::Operation, Misread> {
         let key = || K::from_edn(value).ok_or(Misread::Value("a key"));
         match name {

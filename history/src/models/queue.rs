@@ -7,7 +7,7 @@ use std::hash::Hash;
 use serde::{Deserialize, Serialize};
 
 use super::observed::Observed;
-use super::value::Value;
+use super::value::{self, Value};
 use crate::call::Call;
 use crate::form::edn::Edn;
 use crate::form::jepsen::{Misread, Notation, Reply};
@@ -138,6 +138,10 @@ impl<V: Value> Notation for Queue<V> {
         }
     }
 
+    fn operation_names(&self) -> &[&'static str] {
+        &["enqueue", "dequeue"]
+    }
+
     fn read_operation(&self, name: &str, value: &Edn) -> Result<Self::Operation, Misread> {
         match name {
             "enqueue" => V::from_edn(value).map(Enqueue).ok_or(Misread::Value("a value")),
@@ -165,8 +169,7 @@ impl<V: Value> Notation for Queue<V> {
                 Err(Misread::Value("a result: an enqueue is never refused"))
             }
             (Dequeue, Reply::Ok(value)) => {
-                let item = V::from_edn(value).ok_or(Misread::Value("a value"))?;
-                Ok(Item(Some(item)))
+                value::optional_from_edn(value).map(Item).ok_or(Misread::Value("a value or nil"))
             }
             (Dequeue, Reply::Refused(Edn::Keyword(word))) if word == "empty" => Ok(Item(None)),
             (Dequeue, Reply::Refused(_)) => Err(Misread::Value(":empty")),

@@ -115,6 +115,10 @@ impl<V: Value> Notation for Register<V> {
         }
     }
 
+    fn operation_names(&self) -> &[&'static str] {
+        &["read", "write", "cas"]
+    }
+
     fn read_operation(&self, name: &str, value: &Edn) -> Result<Self::Operation, Misread> {
         match name {
             "read" => Ok(Read),

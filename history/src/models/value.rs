@@ -74,26 +74,8 @@ impl Value for AnyValue {
 /// Converts from JSON. Objects become maps with text keys.
 impl<'de> Deserialize<'de> for AnyValue {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        let value = edn(serde_json::Value::deserialize(from)?);
+        let value = Edn::from_json(serde_json::Value::deserialize(from)?);
         AnyValue::from_edn(&value).ok_or_else(|| D::Error::custom("null is not a value"))
-    }
-}
-
-fn edn(value: serde_json::Value) -> Edn {
-    use serde_json::Value as Json;
-    match value {
-        Json::Null => Edn::Nil,
-        Json::Bool(value) => Edn::Bool(value),
-        Json::Number(number) => match number.as_i128() {
-            Some(integer) => Edn::Integer(integer),
-            None => Edn::Decimal(number.to_string()),
-        },
-        Json::String(text) => Edn::Text(text),
-        Json::Array(items) => Edn::Vector(items.into_iter().map(edn).collect()),
-        Json::Object(entries) => {
-            let entries = entries.into_iter().map(|(key, value)| (Edn::Text(key), edn(value)));
-            Edn::Map(entries.collect())
-        }
     }
 }
 
