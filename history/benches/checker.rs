@@ -1,13 +1,18 @@
 //! Checks of a large history: 10,000 calls of 10 clients on 10 keys, one in a hundred of unknown
-//! outcome. The reported items are calls.
+//! outcome; and of 100,000 calls with unique values on one key. The reported items are calls.
 
 #[path = "../tests/support/mod.rs"]
 mod support;
 
 use divan::counter::ItemsCount;
 use divan::{AllocProfiler, Bencher};
+use stormglass_history::models::list::List;
+use stormglass_history::models::queue::Queue;
+use stormglass_history::models::register::Register;
+use stormglass_history::models::set::Set;
 use stormglass_history::{Answer, Bounds, HistoryOf, check, decide};
 use support::large::{self, Planted, Registers};
+use support::unique::{self, Unique};
 
 #[global_allocator]
 static ALLOCATIONS: AllocProfiler = AllocProfiler::system();
@@ -54,5 +59,16 @@ fn answer_on_one_key(bencher: Bencher) {
         let (answer, effort) = decide(&model, &history, Bounds::default());
         assert_eq!(answer, Answer::Linearizable);
         effort
+    });
+}
+
+/// The answer of a monitor, with the witness or the explanation.
+#[divan::bench(types = [Register, Queue, Set, List], args = PLANTED, sample_count = 5)]
+fn unique_values<T: Unique>(bencher: Bencher, planted: Planted) {
+    let (model, (history, wrong)) = (T::default(), unique::long_history::<T>(planted));
+    bencher.counter(ItemsCount::new(history.calls().len())).bench_local(|| {
+        let verdict = check(&model, &history, Bounds::default()).verdict;
+        assert_eq!(verdict.witness().is_some(), wrong.is_none());
+        assert_eq!(verdict.violation().map(|violation| violation.call), wrong);
     });
 }

@@ -58,8 +58,13 @@
 //!
 //! # Feasible histories
 //!
-//! The problem is NP-complete. The cost depends on the number of calls of one key that are open at
-//! the same time, and on those of unknown outcome; the length matters little. A linearizable
+//! Registers, maps, queues and lists in which no value is written twice to one key, and all sets,
+//! have [monitors](Model::monitor). These take O(n log n) time for n calls, with any number of
+//! concurrent calls and unknown outcomes. A key that is deleted needs the search. So does one with a
+//! compare-and-set that returned false, unless its other calls are a violation already.
+//!
+//! In general the problem is NP-complete. The cost of the search depends on the number of calls of
+//! one key that are open at the same time, and on those of unknown outcome. A linearizable
 //! history is mostly fast: tens of thousands of calls take milliseconds. Refuting one takes longer,
 //! since all orders have to be tried: with ten concurrent calls on one register, some hundred
 //! configurations for each ten calls, and several times that for each call of unknown outcome that
@@ -78,7 +83,9 @@
 //! - J. Wing and C. Gong, "Testing and verifying concurrent objects", Journal of Parallel and
 //!   Distributed Computing 17, 1993: the search.
 //! - P. Gibbons and E. Korach, "Testing shared memories", SIAM Journal on Computing 26(4), 1997:
-//!   the proof that it is NP-complete.
+//!   the proof that it is NP-complete, and the zones of registers with unique values.
+//! - T. Henzinger, A. Sezgin and V. Vafeiadis, "Aspect-oriented linearizability proofs", CONCUR
+//!   2013: the violations of a queue.
 //! - A. Horn and D. Kroening, "Faster linearizability checking via P-compositionality", FORTE
 //!   2015: partitioning by key.
 //! - G. Lowe, "Testing for linearizability", Concurrency and Computation 29(4), 2017: the cache of
@@ -95,6 +102,7 @@ pub mod form;
 mod history;
 mod model;
 pub mod models;
+mod monitor;
 mod object;
 mod sort;
 
@@ -107,6 +115,7 @@ pub use checker::{
 pub use form::{ImportError, Limits};
 pub use history::{Event, History, HistoryError, MAX_EVENTS};
 pub use model::{CallOf, HistoryOf, Model};
+pub use monitor::{Monitored, Span};
 pub use object::Object;
 
 // Former names.

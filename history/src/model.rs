@@ -5,6 +5,7 @@ use std::hash::Hash;
 
 use crate::call::Call;
 use crate::history::History;
+use crate::monitor::{Monitored, Span};
 
 /// A history of the operations and results of a model.
 pub type HistoryOf<M> = History<<M as Model>::Operation, <M as Model>::Result>;
@@ -57,6 +58,38 @@ pub trait Model {
         operation: &Self::Operation,
         after: &mut Vec<Self::State>,
     );
+
+    /// Replaces `states` by all possible states after the operation, with its result if that is
+    /// known.
+    ///
+    /// The checker replays orders with it. A model with large states can override it to change them
+    /// without a copy.
+    fn advance_states(
+        &self,
+        states: &mut Vec<Self::State>,
+        operation: &Self::Operation,
+        result: Option<&Self::Result>,
+    ) {
+        for state in std::mem::take(states) {
+            match result {
+                Some(result) => states.extend(self.step(&state, operation, result)),
+                None => self.step_unknown(&state, operation, states),
+            }
+        }
+    }
+
+    /// Decides the calls of a key without a search, if the model has an algorithm for them.
+    ///
+    /// The calls are in the order of their invocations; those that failed are left out. An answer
+    /// other than [`Undecided`](Monitored::Undecided) becomes the verdict, so it must be exact. To
+    /// explain a violation, the checker also asks about a logarithmic number of prefixes.
+    fn monitor(
+        &self,
+        _key: &Self::Key,
+        _calls: &[Span<'_, Self::Operation, Self::Result>],
+    ) -> Monitored {
+        Monitored::Undecided
+    }
 
     /// Returns true if the operation changes no state in which it can return this result. Without a
     /// result: if it never changes any state.
@@ -112,7 +145,8 @@ pub trait Model {
         "cannot return that".to_owned()
     }
 
-    /// Number of heap bytes that the state owns, for the memory bound.
+    /// Number of heap bytes that the state owns, for the bounds. The checker assumes at least as
+    /// many as the `Hash` of the state reads.
     fn heap_bytes(&self, _state: &Self::State) -> usize {
         0
     }

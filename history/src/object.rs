@@ -5,6 +5,7 @@ use std::hash::Hash;
 
 use crate::call::Call;
 use crate::model::Model;
+use crate::monitor::{Monitored, Span};
 
 /// A deterministic object: the state determines the result of an operation and the next state.
 ///
@@ -63,6 +64,23 @@ pub trait Object {
         operation: &Self::Operation,
     ) -> (Self::State, Self::Result);
 
+    /// Like [`apply`](Object::apply), but changes the state. Override it if states are large, see
+    /// [`Model::advance_states`].
+    fn apply_in_place(&self, state: &mut Self::State, operation: &Self::Operation) -> Self::Result {
+        let (after, result) = self.apply(state, operation);
+        *state = after;
+        result
+    }
+
+    /// Decides the calls of a key without a search, see [`Model::monitor`].
+    fn monitor(
+        &self,
+        _key: &Self::Key,
+        _calls: &[Span<'_, Self::Operation, Self::Result>],
+    ) -> Monitored {
+        Monitored::Undecided
+    }
+
     /// Returns true if the operation changes no state, see [`Model::reads_only`].
     fn reads_only(&self, _operation: &Self::Operation, _result: Option<&Self::Result>) -> bool {
         false
@@ -84,6 +102,16 @@ pub trait Object {
     /// Describes the result. `None` if it only confirms that the operation is done.
     fn describe_result(&self, result: &Self::Result) -> Option<String> {
         Some(format!("{result:?}"))
+    }
+
+    /// Describes how a wrong result differs from the expected one: "lacks 3". With `None`, a
+    /// violation shows the whole expected result.
+    fn describe_difference(
+        &self,
+        _found: &Self::Result,
+        _expected: &Self::Result,
+    ) -> Option<String> {
+        None
     }
 
     /// Describes the state.
@@ -129,6 +157,22 @@ impl<T: Object> Model for T {
         after.push(self.apply(state, operation).0);
     }
 
+    fn advance_states(
+        &self,
+        states: &mut Vec<T::State>,
+        operation: &T::Operation,
+        result: Option<&T::Result>,
+    ) {
+        states.retain_mut(|state| {
+            let returned = self.apply_in_place(state, operation);
+            result.is_none_or(|result| *result == returned)
+        });
+    }
+
+    fn monitor(&self, key: &T::Key, calls: &[Span<'_, T::Operation, T::Result>]) -> Monitored {
+        Object::monitor(self, key, calls)
+    }
+
     fn reads_only(&self, operation: &T::Operation, result: Option<&T::Result>) -> bool {
         Object::reads_only(self, operation, result)
     }
@@ -157,9 +201,12 @@ impl<T: Object> Model for T {
         &self,
         state: &T::State,
         operation: &T::Operation,
-        _: &T::Result,
+        result: &T::Result,
     ) -> String {
         let returned = self.apply(state, operation).1;
+        if let Some(difference) = self.describe_difference(result, &returned) {
+            return difference;
+        }
         match self.describe_result(&returned) {
             Some(returned) => format!("would return {returned}"),
             None => "would return no value".to_owned(),

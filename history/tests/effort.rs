@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 
 use stormglass_history::models::counter::{Counter, CounterOperation, CounterResult};
-use stormglass_history::models::list::List;
+use stormglass_history::models::list::{List, ListOperation, ListResult};
 use stormglass_history::models::queue::Queue;
 use stormglass_history::models::register::{Register, RegisterOperation, RegisterResult};
 use stormglass_history::{
     Answer, Bound, Bounds, ClientId, Effort, History, HistoryOf, Verdict, check, decide, verify,
 };
 
+use crate::reference::NoHints;
 use crate::support::clients::Clients;
 use crate::support::draw::Draw;
 use crate::support::large::{self, Planted};
@@ -128,14 +129,15 @@ fn writes(clients: u32, reads: u32, last: i64) -> HistoryOf<Register> {
 
 #[test]
 fn different_calls_of_unknown_outcome_do_not_multiply_the_configurations() {
-    let register = Register::default();
+    let register = Register { initial: Some(0) };
+    // The initial value is written again, so the monitor leaves these histories to the search.
     let (answer, effort) = decide(&register, &writes(20, 20, 19), Bounds::default());
     assert_eq!(answer, Answer::Linearizable);
-    assert!(effort.configurations < 300, "{effort:?}");
+    assert!((1..300).contains(&effort.configurations), "{effort:?}");
     // The last read would need one of the twenty writes a second time.
-    let (answer, effort) = decide(&register, &writes(20, 21, 0), Bounds::default());
+    let (answer, effort) = decide(&register, &writes(20, 21, 1), Bounds::default());
     assert_eq!(answer, Answer::NotLinearizable);
-    assert!(effort.configurations < 300, "{effort:?}");
+    assert!((1..300).contains(&effort.configurations), "{effort:?}");
 }
 
 #[test]
@@ -156,6 +158,30 @@ fn a_check_always_gives_up_at_the_same_place() {
         assert!(first.effort.steps <= bounds.steps);
         // The allocation that exceeds the bound is counted as well.
         assert!(first.effort.bytes < bounds.bytes + 10_000, "{:?}", first.effort);
+    }
+}
+
+#[test]
+fn large_states_count_against_both_bounds_without_a_hint_of_the_model() {
+    // Twelve appends of unknown outcome give millions of different lists of 8 kB.
+    let mut history = History::new();
+    for value in 0..1_012 {
+        let client = ClientId(value);
+        history.invoke(client, 0, ListOperation::Append(i64::from(value))).expect("it is free");
+        if value < 1_000 {
+            history.complete(client, 0, ListResult::Appended).expect("it is open");
+        }
+    }
+    history.invoke(ClientId(0), 0, ListOperation::Read).expect("it is free");
+    history.complete(ClientId(0), 0, ListResult::Items(Vec::new())).expect("it is open");
+    let bytes = Bounds { steps: 1_000_000, bytes: 8 << 20 };
+    let steps = Bounds { steps: 100_000, bytes: 100 << 20 };
+    for (bounds, bound) in [(bytes, "memory"), (steps, "steps")] {
+        let checked = check(&NoHints(List::new()), &history, bounds);
+        let Verdict::GaveUp(gave_up) = checked.verdict else { panic!("{:?}", checked.effort) };
+        let text = format!("gave up at the bound on {bound}, 1000 of 1001 completions in order");
+        assert_eq!(gave_up.to_string(), text);
+        assert!(checked.effort.configurations < 2_000, "{:?}", checked.effort);
     }
 }
 

@@ -5,6 +5,7 @@ use stormglass_history::models::keyed::Keyed;
 use stormglass_history::models::lock::Lock;
 use stormglass_history::models::queue::Queue;
 use stormglass_history::models::register::Register;
+use stormglass_history::models::set::Set;
 use stormglass_history::{Bounds, CallId, Fate, HistoryOf, Limits, ViolationOf, check};
 
 fn violation<M: Notation>(model: &M, text: &str) -> (HistoryOf<M>, ViolationOf<M>) {
@@ -116,6 +117,29 @@ in state [1], after client 0: enqueue 1:
 
 client 0  |-- enqueue 1 --| |-- dequeue -> empty --|
                             ^^^^^^^^^^^^^^^^^^^^^^^^
+",
+    );
+}
+
+#[test]
+fn the_description_of_a_set_names_missing_and_extra_values() {
+    check_description(
+        &Set::<i64>::new(),
+        "{:process 0, :type :invoke, :f :add, :value 1}
+         {:process 0, :type :ok, :f :add, :value 1}
+         {:process 1, :type :invoke, :f :read}
+         {:process 1, :type :ok, :f :read, :value #{2}}",
+        "
+set: not linearizable
+client 1: read -> {2} fits nowhere
+  invoked at 0 ns (event 2), completed at 0 ns (event 3)
+before its completion one call can be placed: client 0: add 1
+in state {1}, after client 0: add 1:
+  client 1: read -> {2} lacks 1, and would not have 2
+
+client 0  |-- add 1 --|
+client 1                |-- read -> {2} --|
+                        ^^^^^^^^^^^^^^^^^^^
 ",
     );
 }

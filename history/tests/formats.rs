@@ -13,6 +13,7 @@ use stormglass_history::models::lock::Lock;
 use stormglass_history::models::map::Map;
 use stormglass_history::models::queue::Queue;
 use stormglass_history::models::register::{Register, RegisterOperation, RegisterResult};
+use stormglass_history::models::set::Set;
 use stormglass_history::{
     ClientId, History, HistoryError, HistoryOf, ImportError, Limits, Outcome,
 };
@@ -77,6 +78,7 @@ fn written_histories_are_read_back_unchanged() {
     check_round_trips(&Counter, random);
     check_round_trips(&Queue::<i64>::new(), random);
     check_round_trips(&Lock, random);
+    check_round_trips(&Set::<i64>::new(), random);
 }
 
 #[test]

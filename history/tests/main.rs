@@ -5,6 +5,7 @@ mod explain;
 mod formats;
 mod jepsen;
 mod models;
+mod monitors;
 mod published;
 mod reference;
 mod support;

@@ -6,6 +6,7 @@ use stormglass_history::models::lock::Lock;
 use stormglass_history::models::map::Map;
 use stormglass_history::models::queue::Queue;
 use stormglass_history::models::register::Register;
+use stormglass_history::models::set::Set;
 use stormglass_history::{Bounds, ClientId, History, Object, check};
 
 use crate::support::draw::Draw;
@@ -45,6 +46,7 @@ fn read_only_operations_change_no_state() {
     check_hints(&Counter);
     check_hints(&Queue::<i64>::new());
     check_hints(&Lock);
+    check_hints(&Set::<i64>::new());
 }
 
 /// Issues numbered tickets, and wrongly declares this read-only.

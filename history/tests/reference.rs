@@ -8,6 +8,7 @@ use stormglass_history::models::lock::Lock;
 use stormglass_history::models::map::Map;
 use stormglass_history::models::queue::Queue;
 use stormglass_history::models::register::Register;
+use stormglass_history::models::set::Set;
 use stormglass_history::{Bounds, HistoryOf, MAX_DEAD_ENDS, Model, Object, Verdict, check, verify};
 
 use crate::support::clients::Clients;
@@ -17,7 +18,7 @@ use crate::support::reference::{Rules, is_linearizable};
 use crate::support::rng::TestRng;
 use crate::support::script::{Script, Step};
 
-/// Histories for each of nine models, more than a hundred thousand in total.
+/// Histories for each of ten models, more than a hundred thousand in total.
 const HISTORIES: u64 = 11_500;
 
 /// A random history of up to eight calls. At least one in three is linearizable by construction,
@@ -58,7 +59,7 @@ fn agree<T: Draw>(object: &T) {
     assert!(violations > HISTORIES / 12, "only {violations} violations");
 }
 
-fn agree_on<M: Model>(model: &M, history: &HistoryOf<M>, expected: bool, seed: u64) {
+pub fn agree_on<M: Model>(model: &M, history: &HistoryOf<M>, expected: bool, seed: u64) {
     let checked = check(model, history, Bounds::default());
     match &checked.verdict {
         Verdict::Linearizable(witness) => {
@@ -123,6 +124,11 @@ fn checker_and_reference_agree_on_counters() {
 #[test]
 fn checker_and_reference_agree_on_queues() {
     agree(&Queue::<i64>::new());
+}
+
+#[test]
+fn checker_and_reference_agree_on_sets() {
+    agree(&Set::<i64>::new());
 }
 
 #[test]
@@ -192,23 +198,25 @@ fn the_histories_reveal_typical_mistakes() {
     }
 }
 
-/// Hides the hints of an object about read-only operations.
-struct NoHints<T>(T);
+/// Hides the hints and the monitor of an object.
+pub struct NoHints<T>(pub T);
 
-impl<T: Object<Key = ()>> Object for NoHints<T> {
+impl<T: Object> Object for NoHints<T> {
     type Operation = T::Operation;
     type Result = T::Result;
     type State = T::State;
-    type Key = ();
+    type Key = T::Key;
 
     fn name(&self) -> &str {
         Object::name(&self.0)
     }
 
-    fn key(&self, _: &T::Operation) {}
+    fn key(&self, operation: &T::Operation) -> T::Key {
+        Object::key(&self.0, operation)
+    }
 
-    fn initial(&self, _: &()) -> T::State {
-        Object::initial(&self.0, &())
+    fn initial(&self, key: &T::Key) -> T::State {
+        Object::initial(&self.0, key)
     }
 
     fn apply(&self, state: &T::State, operation: &T::Operation) -> (T::State, T::Result) {
@@ -216,7 +224,7 @@ impl<T: Object<Key = ()>> Object for NoHints<T> {
     }
 }
 
-impl<T: Draw<Key = ()>> Draw for NoHints<T> {
+impl<T: Draw> Draw for NoHints<T> {
     fn draw(&self, rng: &mut TestRng) -> T::Operation {
         self.0.draw(rng)
     }

@@ -6,6 +6,9 @@ use stormglass_history::form::edn::Edn;
 use stormglass_history::form::jepsen::NilRead;
 use stormglass_history::models::value::{AnyValue, Value};
 
+/// The largest `--memory`, 64 GiB. The search numbers its configurations with 32 bits.
+const MAX_MEMORY: u64 = 64 << 10;
+
 /// Check whether a recorded history of concurrent clients is linearizable.
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -22,7 +25,7 @@ calls that do not overlap. The command draws such an order; if there is none, it
 response that does not fit.
 
 Exit codes: 0 linearizable; 1 not linearizable; 2 no verdict, because of bad usage, an unreadable \
-file, or a search that needs more than --steps.")]
+file, or a search that needs more than --steps or --memory.")]
 pub(crate) struct History {
     /// File with the history.
     pub(crate) file: PathBuf,
@@ -38,7 +41,7 @@ pub(crate) struct History {
     /// Meaning of a read or dequeue that returns nil.
     #[arg(long, value_enum, default_value_t = Nil::Empty)]
     pub(crate) nil: Nil,
-    /// Number of steps that the search may take; its memory limit grows in proportion.
+    /// Number of steps that the search may take.
     #[arg(
         long,
         value_name = "N",
@@ -47,6 +50,15 @@ pub(crate) struct History {
         allow_hyphen_values = true
     )]
     pub(crate) steps: u64,
+    /// Memory for the tables of the search, in MiB; the process may need twice as much.
+    #[arg(
+        long,
+        value_name = "MIB",
+        default_value_t = Bounds::default().bytes >> 20,
+        value_parser = clap::value_parser!(u64).range(1..=MAX_MEMORY),
+        allow_hyphen_values = true
+    )]
+    pub(crate) memory: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -63,6 +75,8 @@ pub(crate) enum Model {
     /// enqueue, dequeue; first in, first out
     #[value(alias = "fifo-queue")]
     Queue,
+    /// add, read; a read returns all values
+    Set,
     /// acquire, release; by the named owner, or else by the process
     #[value(alias = "mutex")]
     Lock,

@@ -13,8 +13,11 @@ use stormglass_history::models::lock::Lock;
 use stormglass_history::models::map::Map;
 use stormglass_history::models::queue::Queue;
 use stormglass_history::models::register::Register;
+use stormglass_history::models::set::Set;
 use stormglass_history::models::value::AnyValue;
-use stormglass_history::{Answer, Bounds, CallId, HistoryOf, Limits, Verdict, check, decide};
+use stormglass_history::{
+    Answer, Bound, Bounds, CallId, HistoryOf, Limits, Verdict, check, decide,
+};
 use stormglass_replay::{HISTORY, check_kind, read_text};
 
 use crate::arguments::{History, Model};
@@ -74,6 +77,7 @@ pub(crate) fn history(session: &mut Session, arguments: &History) -> Result<Exit
         Model::List => judge.objects(session, List::<AnyValue>::new()),
         Model::Counter => judge.objects(session, Counter),
         Model::Queue => judge.objects(session, Queue::<AnyValue>::new()),
+        Model::Set => judge.objects(session, Set::<AnyValue>::new()),
         Model::Lock => judge.objects(session, Lock),
     }
 }
@@ -137,10 +141,8 @@ impl Judge<'_> {
         if history.calls().is_empty() {
             return Err(self.refused("this history has no calls"));
         }
-        let steps = self.arguments.steps;
-        let usual = Bounds::default();
-        let times = steps.div_ceil(usual.steps);
-        let bounds = Bounds { steps, bytes: usual.bytes.saturating_mul(times) };
+        let History { steps, memory, .. } = *self.arguments;
+        let bounds = Bounds { steps, bytes: memory << 20 };
         let call = |id: &CallId| Call::new(model, history, *id);
         let (order, misfit, mut text) = match check(model, history, bounds).verdict {
             Verdict::Linearizable(witness) => {
@@ -151,12 +153,16 @@ impl Judge<'_> {
                 (None, Some(call(&violation.call)), violation.describe(model, history))
             }
             Verdict::GaveUp(gave_up) => {
-                let more = steps.saturating_mul(10);
-                return Err(self.refused(format!("{gave_up}; allow more by --steps {more}")));
+                let more = match gave_up.bound {
+                    Bound::Steps => format!("--steps {}", steps.saturating_mul(10)),
+                    Bound::Bytes => format!("--memory {}", memory * 2),
+                };
+                let gave_up = gave_up.describe(model);
+                return Err(self.refused(format!("{gave_up}; allow more by {more}")));
             }
         };
         let linearizable = misfit.is_none();
-        if !linearizable && self.is_linearizable_without_nil(model, bounds) {
+        if !linearizable && self.is_linearizable_without_nil(model, history, bounds) {
             text.push_str(NIL_MATTERS);
         }
         let calls = history.calls().len();
@@ -167,13 +173,21 @@ impl Judge<'_> {
     }
 
     /// True if the history is linearizable when reads of `nil` have an unknown result.
-    fn is_linearizable_without_nil<M: Notation>(&self, model: &M, bounds: Bounds) -> bool
+    fn is_linearizable_without_nil<M: Notation>(
+        &self,
+        model: &M,
+        history: &HistoryOf<M>,
+        bounds: Bounds,
+    ) -> bool
     where
         M::Operation: DeserializeOwned,
         M::Result: DeserializeOwned,
     {
-        let history = self.read(model, NilRead::Unknown);
-        history.is_ok_and(|history| decide(model, &history, bounds).0 == Answer::Linearizable)
+        let results = |it: &HistoryOf<M>| it.calls().iter().filter_map(|it| it.result()).count();
+        self.read(model, NilRead::Unknown).is_ok_and(|without| {
+            results(&without) < results(history)
+                && decide(model, &without, bounds).0 == Answer::Linearizable
+        })
     }
 
     fn read<M: Notation>(&self, model: &M, nil: NilRead) -> Result<HistoryOf<M>, ImportError>

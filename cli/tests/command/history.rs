@@ -71,7 +71,7 @@ fn each_model_accepts_a_correct_history_and_refuses_a_wrong_one() {
         });
         events.collect::<String>()
     };
-    let cases: [(&str, &str, String, String); 6] = [
+    let cases: [(&str, &str, String, String); 7] = [
         (
             "register",
             "--initial=:a",
@@ -101,6 +101,12 @@ fn each_model_accepts_a_correct_history_and_refuses_a_wrong_one() {
             "--json",
             calls(&[("enqueue", "x", "x"), ("dequeue", "nil", "x")]),
             calls(&[("enqueue", "x", "x"), ("dequeue", "nil", "y")]),
+        ),
+        (
+            "set",
+            "--json",
+            calls(&[("add", "2", "2"), ("add", "1", "1"), ("read", "nil", "#{2 1}")]),
+            calls(&[("add", "2", "2"), ("add", "1", "1"), ("read", "nil", "[2]")]),
         ),
         (
             "lock",
@@ -156,6 +162,7 @@ fn a_history_with_keys_gets_no_verdict_without_keyed() {
         ("register", &[("write", "1", "1"), ("read", "nil", "1")][..]),
         ("map", &[("put", "[:k 1]", "[:k 1]"), ("get", ":k", "1")]),
         ("list", &[("append", "1", "1"), ("read", "nil", "[1]")]),
+        ("set", &[("add", "1", "1"), ("read", "nil", "#{1}")]),
         ("counter", &[("add", "1", "1"), ("read", "nil", "1")]),
         ("queue", &[("enqueue", "1", "1"), ("dequeue", "nil", "1")]),
         ("lock", &[("acquire", "nil", "nil")]),
@@ -182,6 +189,18 @@ fn a_history_with_keys_gets_no_verdict_without_keyed() {
 }
 
 #[test]
+fn more_steps_do_not_raise_the_limit_on_memory() {
+    // Repeated values need the search, and appends of unknown outcome can be in any order.
+    let append = |it| format!("{{:process {it}, :type :invoke, :f :append, :value {}}}", it / 2);
+    let mut history: String = (1..40).map(append).collect();
+    history.push_str("{:process 0, :type :invoke, :f :read}");
+    history.push_str("{:process 0, :type :ok, :f :read, :value [99]}");
+    let ran = judged(&history, &["--model", "list", "--steps", "1000000000000", "--memory", "1"]);
+    let advice = "the bound on memory, 0 of 1 completions in order; allow more by --memory 2";
+    assert!(ran.code == 2 && ran.errors.contains(advice), "{ran:?}");
+}
+
+#[test]
 fn without_a_verdict_one_line_says_what_to_do() {
     let register = ["--model", "register"];
     for (content, arguments, words) in [
@@ -192,6 +211,11 @@ fn without_a_verdict_one_line_says_what_to_do() {
             "{:process 0, :type :invoke, :f :pop}",
             &register,
             "no operation :pop, only :read, :write and :cas",
+        ),
+        (
+            "{:process 0, :type :invoke, :f :read} {:process 0, :type :ok, :f :read, :value [1 1]}",
+            &["--model", "set"],
+            "[1 1] is not a set: it has a value twice",
         ),
         (STALE, &[], "--model"),
         (STALE, &["--model", "register", "--keyed"], "leave out --keyed"),

@@ -9,6 +9,9 @@ use std::fmt;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Bounds {
     /// Maximum number of model steps and comparisons of configurations, for all keys together.
+    ///
+    /// A step counts once more for each 128 bytes of its state, so that the bound limits the time
+    /// for large states as well. A [monitor](crate::Model::monitor) takes one step for each call.
     pub steps: u64,
     /// Maximum memory for the search of one key. It is freed before the next key.
     ///
@@ -20,6 +23,10 @@ pub struct Bounds {
 impl Bounds {
     /// No limits except those of the machine. For histories that are known to be easy.
     pub const NONE: Bounds = Bounds { steps: u64::MAX, bytes: u64::MAX };
+
+    /// A million steps and 32 MiB, for the history of one simulated run among thousands. A check
+    /// reaches them in a fraction of a second.
+    pub const PER_RUN: Bounds = Bounds { steps: 1_000_000, bytes: 32 << 20 };
 }
 
 impl Default for Bounds {
@@ -51,7 +58,7 @@ impl fmt::Display for Bound {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Effort {
     /// Number of model steps, and of comparisons between configurations that differ only in their
-    /// calls of unknown outcome.
+    /// calls of unknown outcome, weighted as in [`Bounds::steps`].
     pub steps: u64,
     /// Number of distinct configurations (placed calls and state) that were visited.
     pub configurations: u64,
@@ -60,6 +67,16 @@ pub struct Effort {
 }
 
 impl Effort {
+    /// Counts the steps, unless they would exceed the bound.
+    #[inline]
+    pub(crate) fn spend(&mut self, steps: u64, bounds: Bounds) -> Result<(), Bound> {
+        if steps > bounds.steps - self.steps {
+            return Err(Bound::Steps);
+        }
+        self.steps += steps;
+        Ok(())
+    }
+
     pub(crate) fn add(&mut self, other: Effort) {
         self.steps += other.steps;
         self.configurations += other.configurations;

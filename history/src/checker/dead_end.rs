@@ -1,9 +1,12 @@
 //! A state in which a call cannot return its result, and the alternatives at that point.
 
+use std::collections::BTreeSet;
+
 use crate::call::CallId;
 use crate::model::{HistoryOf, Model};
 
 use super::configuration::Choice;
+use super::key::KeyCalls;
 use super::search::Search;
 
 /// Maximum number of dead ends that a violation lists.
@@ -11,6 +14,9 @@ pub const MAX_DEAD_ENDS: usize = 32;
 
 /// Maximum number of earlier calls that are listed with a dead end.
 const MAX_BEFORE: usize = 6;
+
+/// Maximum number of other calls that the dead end of an order lists. Each comes with a state.
+const MAX_OPEN: usize = 7;
 
 /// A reachable state in which the model refuses the violating call.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -91,9 +97,10 @@ pub(crate) fn dead_end<M: Model>(
     if place.before == current.placed.len() {
         let others = current.candidates().map(|choice| (choice, current.call_of(choice)));
         let others = others.filter(|(_, call)| *call != refused);
-        candidates.extend(others.map(|(choice, call)| Candidate {
-            call,
-            fate: outcome(model, history, state, call, choice),
+        candidates.extend(others.map(|(choice, id)| {
+            let call = history.call(id);
+            let result = call.result().filter(|_| matches!(choice, Choice::Completed(_)));
+            Candidate { call: id, fate: outcome(model, state, &call.operation, result) }
         }));
     }
     DeadEnd {
@@ -104,20 +111,53 @@ pub(crate) fn dead_end<M: Model>(
     }
 }
 
+/// The dead end of an order of the calls before `event`, at which the refused call completes.
+///
+/// # Panics
+///
+/// If the model does not accept the order of its own monitor.
+pub(crate) fn of_order<M: Model>(
+    calls: &KeyCalls<'_, M>,
+    order: &[CallId],
+    refused: CallId,
+    event: u32,
+) -> DeadEnd<M::State> {
+    let model = calls.model;
+    let place = order.iter().position(|&call| call == refused).unwrap_or(order.len());
+    let mut states = vec![model.initial(calls.key)];
+    for span in order[..place].iter().map(|&call| calls.span(call, event)) {
+        model.advance_states(&mut states, span.operation, span.result);
+    }
+    let Some(state) = states.pop() else {
+        panic!("the model {} refuses the order that its monitor has found", model.name())
+    };
+    let mut candidates = vec![Candidate { call: refused, fate: Fate::Refused }];
+    if place == order.len() {
+        let placed: BTreeSet<_> = order.iter().copied().chain([refused]).collect();
+        let open = calls.spans(event).filter(|(call, _)| !placed.contains(call));
+        let open: Vec<_> = open.filter(|(_, it)| !model.reads_only(it.operation, None)).collect();
+        candidates.extend(open[open.len().saturating_sub(MAX_OPEN)..].iter().map(
+            |(call, span)| Candidate {
+                call: *call,
+                fate: outcome(model, &state, span.operation, None),
+            },
+        ));
+    }
+    DeadEnd {
+        before: order[place.saturating_sub(MAX_BEFORE)..place].to_vec(),
+        state,
+        after: order.get(place + 1..).unwrap_or_default().to_vec(),
+        candidates,
+    }
+}
+
 fn outcome<M: Model>(
     model: &M,
-    history: &HistoryOf<M>,
     state: &M::State,
-    call: CallId,
-    choice: Choice,
+    operation: &M::Operation,
+    result: Option<&M::Result>,
 ) -> Fate<M::State> {
-    let call = history.call(call);
-    let mut states = Vec::new();
-    match (choice, call.result()) {
-        (Choice::Completed(_), Some(result)) => {
-            states.extend(model.step(state, &call.operation, result));
-        }
-        _ => model.step_unknown(state, &call.operation, &mut states),
-    }
+    let mut states = vec![state.clone()];
+    model.advance_states(&mut states, operation, result);
     if states.is_empty() { Fate::Refused } else { Fate::LeadsTo(states) }
 }

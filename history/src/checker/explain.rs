@@ -5,54 +5,100 @@
 //! reports a failure, then the read was fine when it completed, and the report is wrong. So
 //! prefixes of the history are checked, in which calls that have not completed yet are of unknown
 //! outcome. If a prefix is not linearizable, neither is any longer prefix. So bisection finds the
-//! shortest one, nearly always at the first attempt.
+//! shortest one, after a search nearly always at the first attempt.
+//!
+//! A monitor refutes histories whose dead ends no search can list. Such a violation gets one dead
+//! end: that of the order which the monitor finds for the prefix before it.
 
 use std::collections::BTreeSet;
 
 use crate::call::CallId;
-use crate::model::{HistoryOf, Model};
+use crate::model::Model;
 
 use super::bounds::{Bounds, Effort};
 use super::dead_end::{self, MAX_DEAD_ENDS};
+use super::key::{KeyCalls, KeyDecision};
 use super::partition::Partition;
 use super::search::{Ended, Next, Search};
 use super::violation::{Violation, ViolationOf};
-use super::{KeyDecision, decide_key};
 
-/// A key whose history is not linearizable.
-pub(crate) struct Failure<'a, K> {
-    pub(crate) key: K,
-    pub(crate) calls: &'a [CallId],
-    /// No order includes the calls of more completions than this.
-    pub(crate) frontier: usize,
-}
+/// Limits the search that only lists the dead ends of a violation which a monitor has found.
+const LISTING: Bounds = Bounds { steps: 200_000, bytes: 16 << 20 };
 
 struct Explainer<'a, M: Model> {
-    model: &'a M,
-    history: &'a HistoryOf<M>,
-    failure: Failure<'a, M::Key>,
-    /// The calls of the key in the complete history.
+    calls: KeyCalls<'a, M>,
+    /// The calls of the key in a history that is not linearizable.
     whole: Partition,
     bounds: Bounds,
     effort: Effort,
 }
 
+/// Explains why the calls are not linearizable. `frontier` is that of their [`KeyDecision`].
 pub(crate) fn explain<M: Model>(
-    model: &M,
-    history: &HistoryOf<M>,
-    failure: Failure<'_, M::Key>,
+    calls: KeyCalls<'_, M>,
+    frontier: Option<usize>,
     bounds: Bounds,
 ) -> ViolationOf<M> {
-    let whole = Partition::new(model, history, failure.calls, u32::MAX, None);
-    let effort = Effort::default();
-    let mut explainer = Explainer { model, history, failure, whole, bounds, effort };
-    let shortest = explainer.shortest().map(|rank| explainer.violation_of_prefix(rank));
-    // No dead ends: the search reached a bound before the first one.
-    let shortest = shortest.filter(|violation| !violation.dead_ends.is_empty());
-    shortest.unwrap_or_else(|| explainer.violation_of_whole())
+    let whole = calls.partition(u32::MAX, None);
+    let explainer = Explainer { calls, whole, bounds, effort: Effort::default() };
+    match frontier {
+        Some(frontier) => explainer.after_search(frontier),
+        None => explainer.after_monitor(),
+    }
 }
 
 impl<M: Model> Explainer<'_, M> {
+    fn after_search(mut self, frontier: usize) -> ViolationOf<M> {
+        let shortest = self.shortest(frontier);
+        let shortest = shortest.map(|rank| self.violation_of_prefix(rank, self.bounds));
+        // No dead ends: the search reached a bound before the first one.
+        let shortest = shortest.filter(|violation| !violation.dead_ends.is_empty());
+        // This costs as much as the original search did, so it stays within the bounds.
+        shortest.unwrap_or_else(|| self.violation(&self.whole, frontier, false, self.bounds))
+    }
+
+    fn after_monitor(mut self) -> ViolationOf<M> {
+        let rank = self.first_refuted();
+        let end = rank.checked_sub(1).map_or(0, |before| self.completion(before).1 + 1);
+        let (before, cost) = self.calls.decide(end, self.bounds);
+        self.effort.add(cost);
+        if let KeyDecision::NotLinearizable { frontier: Some(frontier) } = before {
+            // The search has found an earlier violation, of a kind that the monitor does not decide.
+            self.whole = self.calls.partition(end, None);
+            return self.after_search(frontier);
+        }
+        let Bounds { steps, bytes } = self.bounds;
+        let listing = Bounds { steps: steps.min(LISTING.steps), bytes: bytes.min(LISTING.bytes) };
+        let mut violation = self.violation_of_prefix(rank, listing);
+        if violation.dead_ends.is_empty() {
+            violation.all_dead_ends = false;
+            if let KeyDecision::Linearizable(order) = before {
+                let (refused, event) = self.completion(rank);
+                violation.dead_ends.push(dead_end::of_order(&self.calls, &order, refused, event));
+                violation.prefix = order;
+            } else {
+                violation.shortest = false;
+            }
+        }
+        violation
+    }
+
+    /// Finds a completion with which the monitor refutes the prefix, and before which it does not.
+    /// Returns its place in the order of completions.
+    fn first_refuted(&mut self) -> usize {
+        let (mut low, mut high) = (0, self.whole.completions.len() - 1);
+        while low < high {
+            let probe = (low + high) / 2;
+            let answer = self.calls.monitor(self.completion(probe).1 + 1, self.bounds);
+            answer.iter().for_each(|(_, cost)| self.effort.add(*cost));
+            match answer {
+                Some((KeyDecision::NotLinearizable { .. }, _)) => high = probe,
+                _ => low = probe + 1,
+            }
+        }
+        high
+    }
+
     /// The call that completes at this place in the order of completions, and its event.
     fn completion(&self, rank: usize) -> (CallId, u32) {
         let completion = &self.whole.completions[rank];
@@ -61,9 +107,9 @@ impl<M: Model> Explainer<'_, M> {
 
     /// Finds the shortest prefix that is not linearizable, and returns the place of its last
     /// completion in the order of completions. `None` if a bound is reached.
-    fn shortest(&mut self) -> Option<usize> {
+    fn shortest(&mut self, frontier: usize) -> Option<usize> {
         // Prefixes that end before `low` are linearizable, those that include `high` are not.
-        let mut low = self.failure.frontier;
+        let mut low = frontier;
         let mut high = self.whole.completions.len() - 1;
         let mut stride = 1;
         let mut probe = low;
@@ -83,10 +129,7 @@ impl<M: Model> Explainer<'_, M> {
     /// Checks the prefix up to and including this completion. `None` if a bound is reached.
     fn is_linearizable(&mut self, rank: usize) -> Option<bool> {
         let end = self.completion(rank).1 + 1;
-        let (model, history) = (self.model, self.history);
-        let partition = Partition::new(model, history, self.failure.calls, end, None);
-        let (decided, cost) =
-            decide_key(model, history, &self.failure.key, &partition, self.bounds);
+        let (decided, cost) = self.calls.decide(end, self.bounds);
         self.effort.add(cost);
         match decided {
             KeyDecision::Linearizable(_) => Some(true),
@@ -96,34 +139,26 @@ impl<M: Model> Explainer<'_, M> {
     }
 
     /// The violation at this completion, with the dead ends of the prefix before it.
-    fn violation_of_prefix(&self, rank: usize) -> ViolationOf<M> {
+    fn violation_of_prefix(&self, rank: usize, bounds: Bounds) -> ViolationOf<M> {
         let (refused, event) = self.completion(rank);
-        let calls = self.failure.calls;
-        let before = Partition::new(self.model, self.history, calls, event, Some(refused));
-        self.violation(&before, rank, refused, true)
+        self.violation(&self.calls.partition(event, Some(refused)), rank, true, bounds)
     }
 
-    /// The violation with the dead ends of the original search. It costs as much as that search
-    /// did, so it stays within the bounds.
-    fn violation_of_whole(&self) -> ViolationOf<M> {
-        let rank = self.failure.frontier;
-        let refused = self.completion(rank).0;
-        self.violation(&self.whole, rank, refused, false)
-    }
-
+    /// The violation at the completion `frontier`, with the dead ends of a search of the partition.
     fn violation(
         &self,
         partition: &Partition,
         frontier: usize,
-        refused: CallId,
         shortest: bool,
+        bounds: Bounds,
     ) -> ViolationOf<M> {
-        let (model, history) = (self.model, self.history);
-        let mut search = Search::new(model, history, partition, self.bounds);
+        let KeyCalls { model, history, key, .. } = self.calls;
+        let (refused, _) = self.completion(frontier);
+        let mut search = Search::new(model, history, partition, bounds);
         let mut known = BTreeSet::new();
         let mut dead_ends = Vec::new();
         let mut prefix = Vec::new();
-        let ended = search.run(model.initial(&self.failure.key), &mut |search| {
+        let ended = search.run(model.initial(key), &mut |search| {
             if search.current.frontier == frontier {
                 let place = dead_end::place(search, refused);
                 if known.is_empty() {
@@ -133,16 +168,16 @@ impl<M: Model> Explainer<'_, M> {
                     dead_ends.push(dead_end::dead_end(model, history, search, refused, &place));
                 }
             }
-            Next::Continue
+            if known.len() > MAX_DEAD_ENDS { Next::Stop } else { Next::Continue }
         });
         let mut effort = self.effort;
         effort.add(search.effort);
         Violation {
-            key: self.failure.key.clone(),
+            key: key.clone(),
             call: refused,
             shortest,
             prefix,
-            all_dead_ends: known.len() == dead_ends.len() && ended == Ended::Exhausted,
+            all_dead_ends: ended == Ended::Exhausted,
             dead_ends,
             effort,
         }

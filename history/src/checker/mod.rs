@@ -2,9 +2,11 @@
 
 mod bounds;
 mod configuration;
+mod cost;
 mod dead_end;
 mod explain;
 mod interner;
+mod key;
 mod partition;
 mod picture;
 mod report;
@@ -25,8 +27,7 @@ pub use verdict::{Checked, CheckedOf, GaveUp, Verdict, VerdictOf};
 pub use violation::{Violation, ViolationOf};
 pub use witness::{Witness, WitnessError, verify};
 
-use partition::Partition;
-use search::{Ended, Next, Search};
+use key::{KeyCalls, KeyDecision};
 
 /// Decides whether the history is linearizable, and explains the verdict.
 ///
@@ -35,15 +36,16 @@ use search::{Ended, Next, Search};
 /// accepts all results. The order contains all completed calls, no failed ones, and any subset of
 /// those of unknown outcome.
 ///
-/// The keys of the model are checked one by one, those with fewer calls first.
+/// The keys of the model are checked one by one, those with fewer calls first: by its
+/// [monitor](Model::monitor) if that can decide them, or else by a search.
 pub fn check<M: Model>(model: &M, history: &HistoryOf<M>, bounds: Bounds) -> CheckedOf<M> {
     let (decision, effort) = decide_all(model, history, bounds);
     let verdict = match decision {
         Decision::Linearizable(orders) => Verdict::Linearizable(witness::merge(history, &orders)),
         Decision::GaveUp(gave_up) => Verdict::GaveUp(gave_up),
         Decision::NotLinearizable { key, calls, frontier } => {
-            let failure = explain::Failure { key, calls: &calls, frontier };
-            Verdict::NotLinearizable(Box::new(explain::explain(model, history, failure, bounds)))
+            let calls = KeyCalls { model, history, key: &key, calls: &calls };
+            Verdict::NotLinearizable(Box::new(explain::explain(calls, frontier, bounds)))
         }
     };
     Checked { verdict, effort }
@@ -63,7 +65,7 @@ pub enum Answer {
 /// Decides whether the history is linearizable, without an explanation.
 ///
 /// The answer is the same as that of [`check`]. For a history that is not linearizable it takes
-/// about a third of the steps.
+/// a third of the steps or less.
 pub fn decide<M: Model>(model: &M, history: &HistoryOf<M>, bounds: Bounds) -> (Answer, Effort) {
     let (decision, effort) = decide_all(model, history, bounds);
     let answer = match decision {
@@ -80,7 +82,7 @@ enum Decision<K> {
     NotLinearizable {
         key: K,
         calls: Vec<CallId>,
-        frontier: usize,
+        frontier: Option<usize>,
     },
     GaveUp(GaveUp<K>),
 }
@@ -96,9 +98,8 @@ fn decide_all<M: Model>(
     let mut orders = Vec::new();
     let mut gave_up = None;
     for (key, calls) in order.into_iter().map(|position| &keys[position]) {
-        let partition = Partition::new(model, history, calls, u32::MAX, None);
         let left = Bounds { steps: bounds.steps - effort.steps, ..bounds };
-        let (decided, cost) = decide_key(model, history, key, &partition, left);
+        let (decided, cost) = KeyCalls { model, history, key, calls }.decide(u32::MAX, left);
         effort.add(cost);
         match decided {
             KeyDecision::Linearizable(order) => orders.push(order),
@@ -107,8 +108,7 @@ fn decide_all<M: Model>(
                 return (Decision::NotLinearizable { key, calls, frontier }, effort);
             }
             // Another key may still have a violation.
-            KeyDecision::GaveUp { bound, placed } => {
-                let completed = partition.completed.len();
+            KeyDecision::GaveUp { bound, placed, completed } => {
                 gave_up.get_or_insert(GaveUp { key: key.clone(), bound, placed, completed });
             }
         }
@@ -117,39 +117,4 @@ fn decide_all<M: Model>(
         Some(gave_up) => (Decision::GaveUp(gave_up), effort),
         None => (Decision::Linearizable(orders), effort),
     }
-}
-
-/// The result of [`decide_key`].
-enum KeyDecision {
-    Linearizable(Vec<CallId>),
-    /// No order includes the calls of more completions than this.
-    NotLinearizable {
-        frontier: usize,
-    },
-    GaveUp {
-        bound: Bound,
-        placed: usize,
-    },
-}
-
-fn decide_key<M: Model>(
-    model: &M,
-    history: &HistoryOf<M>,
-    key: &M::Key,
-    partition: &Partition,
-    bounds: Bounds,
-) -> (KeyDecision, Effort) {
-    let mut search = Search::new(model, history, partition, bounds);
-    let all = partition.completions.len();
-    let mut farthest = 0;
-    let ended = search.run(model.initial(key), &mut |search| {
-        farthest = farthest.max(search.current.frontier);
-        if search.current.frontier == all { Next::Stop } else { Next::Continue }
-    });
-    let decided = match ended {
-        Ended::Stopped => KeyDecision::Linearizable(search.current.order().collect()),
-        Ended::Exhausted => KeyDecision::NotLinearizable { frontier: farthest },
-        Ended::OutOf(bound) => KeyDecision::GaveUp { bound, placed: farthest },
-    };
-    (decided, search.effort)
 }

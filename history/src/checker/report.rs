@@ -29,6 +29,9 @@ impl<M: Model> Report<'_, M> {
         }
         writeln!(text, "{} fits nowhere", self.name(*call))?;
         self.write_times(text, self.history.call(*call))?;
+        if dead_ends.is_empty() {
+            return writeln!(text, "the search reached its bounds before it could list the states");
+        }
         let order = self.names(prefix, MAX_LISTED);
         match prefix.len() {
             0 => writeln!(text, "before its completion no other call has to take effect")?,

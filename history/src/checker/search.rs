@@ -31,9 +31,13 @@ use crate::model::{HistoryOf, Model};
 
 use super::bounds::{Bound, Bounds, Effort};
 use super::configuration::{Choice, Configuration, Placed};
+use super::cost::{state_bytes, steps_for};
 use super::interner::Interner;
 use super::partition::Partition;
 use super::visited::{CONFIGURATION_BYTES, Dominance, Group, Visited};
+
+/// Approximate bytes of the table entry and the cost of a state.
+const STATE_OVERHEAD: usize = 16;
 
 enum Move {
     /// Places the call if the model accepts it.
@@ -115,6 +119,8 @@ pub(crate) struct Search<'a, M: Model> {
     pub(crate) effort: Effort,
 
     states: Interner<M::State>,
+    /// The steps that a call costs in each state.
+    step_costs: Vec<u64>,
     /// The sets of [`Configuration::ahead`].
     sets: Interner<Box<[u64]>>,
     /// The counts of [`Configuration::used`].
@@ -145,6 +151,7 @@ impl<'a, M: Model> Search<'a, M> {
             bounds,
             effort: Effort::default(),
             states: Interner::new(),
+            step_costs: Vec::new(),
             sets: Interner::new(),
             counts: Interner::new(),
             visited: Visited::new(),
@@ -204,9 +211,12 @@ impl<'a, M: Model> Search<'a, M> {
     }
 
     fn intern_state(&mut self, state: M::State) -> Result<u32, Bound> {
-        let bytes = size_of::<M::State>() + self.model.heap_bytes(&state);
         let (number, new) = self.states.intern(state);
-        self.add_permanent_bytes(if new { bytes } else { 0 })?;
+        if new {
+            let bytes = state_bytes(self.model, self.states.get(number));
+            self.step_costs.push(1 + steps_for(bytes));
+            self.add_permanent_bytes(STATE_OVERHEAD + bytes)?;
+        }
         Ok(number)
     }
 
@@ -216,14 +226,15 @@ impl<'a, M: Model> Search<'a, M> {
     }
 
     fn check_bytes(&mut self) -> Result<(), Bound> {
-        let bytes = self.permanent_bytes + self.queued_bytes;
+        let stacks = size_of_val(self.frames.as_slice()) + size_of_val(self.moves.as_slice());
+        let bytes = self.permanent_bytes + self.queued_bytes + stacks as u64;
         self.effort.bytes = self.effort.bytes.max(bytes);
         if bytes > self.bounds.bytes { Err(Bound::Bytes) } else { Ok(()) }
     }
 
     /// Returns the number of the state after a completed call, or `None` if the model refuses it.
     fn step(&mut self, index: u32) -> Result<Option<u32>, Bound> {
-        count_step(&mut self.effort, self.bounds)?;
+        self.effort.spend(self.step_costs[self.current.state as usize], self.bounds)?;
         let completed = &self.partition.completed[index as usize];
         let call = self.history.call(completed.call);
         let result = call.result().expect("it completed");
@@ -271,7 +282,7 @@ impl<'a, M: Model> Search<'a, M> {
     /// last. Omits the current state, since a call of unknown outcome without an effect need not be
     /// placed.
     fn step_unknown(&mut self, class: u32) -> Result<Vec<u32>, Bound> {
-        count_step(&mut self.effort, self.bounds)?;
+        self.effort.spend(self.step_costs[self.current.state as usize], self.bounds)?;
         let call = self.history.call(self.current.call_of(Choice::Unknown(class)));
         let mut after = Vec::new();
         let state = self.states.get(self.current.state);
@@ -303,6 +314,9 @@ impl<'a, M: Model> Search<'a, M> {
     /// Marks the current configuration as visited. Returns `None` if a visited one dominates it.
     fn enter(&mut self) -> Result<Option<Position>, Bound> {
         let current = &self.current;
+        // Each configuration costs a pass over the classes and over the open calls.
+        let width = current.used.len() + self.partition.slots;
+        self.effort.spend(steps_for(width * size_of::<u32>()), self.bounds)?;
         let (ahead, new_set) = self.sets.intern_slice(&current.ahead);
         let (used, new_counts) = self.counts.intern_slice(&current.used);
         let group = Group { frontier: current.frontier as u32, ahead, state: current.state };
@@ -311,7 +325,7 @@ impl<'a, M: Model> Search<'a, M> {
             if other == used {
                 return Ok(Dominance::Dominates);
             }
-            count_step(effort, bounds)?;
+            effort.spend(1 + steps_for(current.used.len()), bounds)?;
             Ok(dominance(counts.get(other), counts.get(used)))
         })?;
         if !added {
@@ -428,14 +442,6 @@ impl Variant {
     fn bytes(&self) -> u64 {
         (size_of::<Variant>() + size_of_val(&*self.placed)) as u64
     }
-}
-
-fn count_step(effort: &mut Effort, bounds: Bounds) -> Result<(), Bound> {
-    if effort.steps == bounds.steps {
-        return Err(Bound::Steps);
-    }
-    effort.steps += 1;
-    Ok(())
 }
 
 /// Compares the used calls of another configuration with those of this one.

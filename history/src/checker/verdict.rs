@@ -56,10 +56,22 @@ pub struct GaveUp<K> {
     pub completed: usize,
 }
 
+impl<K> GaveUp<K> {
+    /// Like the text of `Display`, with the key as the model describes it.
+    pub fn describe<M: Model<Key = K>>(&self, model: &M) -> String {
+        self.with_key(model.describe_key(&self.key))
+    }
+
+    fn with_key(&self, key: Option<String>) -> String {
+        let GaveUp { bound, placed, completed, .. } = self;
+        let key = key.map(|key| format!(" key {key},")).unwrap_or_default();
+        format!("gave up at {bound},{key} {placed} of {completed} completions in order")
+    }
+}
+
 impl<K: fmt::Debug> fmt::Display for GaveUp<K> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let GaveUp { key, bound, placed, completed } = self;
-        write!(f, "gave up at {bound}, key {key:?}, {placed} of {completed} completions in order")
+        f.write_str(&self.with_key(Some(format!("{:?}", self.key)).filter(|key| key != "()")))
     }
 }
 

@@ -25,12 +25,13 @@ pub struct Violation<K, S> {
     pub call: CallId,
     /// The violation is proven to be the earliest: the history before the completion of the call is
     /// linearizable if the calls that are open then are of unknown outcome. False only if a bound
-    /// was reached during that proof; then `call` is the one at which the search ended.
+    /// was reached during that proof; then `call` is the one at which the check ended.
     pub shortest: bool,
     /// An order of the calls of this key before the violation: the longest linearizable prefix.
     pub prefix: Vec<CallId>,
     /// The possible states before the call, and why no call fits there. At most
-    /// [`MAX_DEAD_ENDS`](super::MAX_DEAD_ENDS).
+    /// [`MAX_DEAD_ENDS`](super::MAX_DEAD_ENDS). Empty, like `prefix`, only if a
+    /// [monitor](Model::monitor) has found the violation and `shortest` is false.
     pub dead_ends: Vec<DeadEnd<S>>,
     /// All dead ends are listed. If several orders lead to the same state, only one is.
     pub all_dead_ends: bool,

@@ -155,17 +155,10 @@ fn verify_results<M: Model>(
         let call = history.call(id);
         let key = model.key(&call.operation);
         let states = parts.entry(key.clone()).or_insert_with(|| vec![model.initial(&key)]);
-        let mut after = Vec::new();
-        for state in states.iter() {
-            match call.result() {
-                Some(result) => after.extend(model.step(state, &call.operation, result)),
-                None => model.step_unknown(state, &call.operation, &mut after),
-            }
-        }
-        if after.is_empty() {
+        model.advance_states(states, &call.operation, call.result());
+        if states.is_empty() {
             return Err(WitnessError::Refused(id));
         }
-        *states = after;
     }
     Ok(())
 }

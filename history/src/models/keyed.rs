@@ -9,6 +9,7 @@ use crate::call::{Call, ClientId};
 use crate::form::edn::Edn;
 use crate::form::jepsen::{Misread, Notation, Reply};
 use crate::model::Model;
+use crate::monitor::{Monitored, Span};
 
 /// One object of the model `M` for each key. An operation is a key and an operation of `M`.
 ///
@@ -61,6 +62,25 @@ impl<M: Model, K: Clone + Ord + Hash + Debug> Model for Keyed<M, K> {
         after: &mut Vec<M::State>,
     ) {
         self.model.step_unknown(state, operation, after);
+    }
+
+    fn advance_states(
+        &self,
+        states: &mut Vec<M::State>,
+        (_, operation): &Self::Operation,
+        result: Option<&M::Result>,
+    ) {
+        self.model.advance_states(states, operation, result);
+    }
+
+    fn monitor(
+        &self,
+        (_, key): &Self::Key,
+        calls: &[Span<'_, Self::Operation, M::Result>],
+    ) -> Monitored {
+        let calls: Vec<_> =
+            calls.iter().map(|call| call.with_operation(&call.operation.1)).collect();
+        self.model.monitor(key, &calls)
     }
 
     fn reads_only(&self, (_, operation): &Self::Operation, result: Option<&M::Result>) -> bool {

@@ -6,10 +6,11 @@ use std::hash::Hash;
 use serde::{Deserialize, Serialize};
 
 use super::observed::Observed;
-use super::value::Value;
+use super::value::{self, Value};
 use crate::call::Call;
 use crate::form::edn::Edn;
 use crate::form::jepsen::{Misread, Notation, Reply};
+use crate::monitor::{self, Monitored, Span};
 use crate::object::Object;
 
 /// A list, initially empty.
@@ -65,14 +66,19 @@ impl<V: Clone + Ord + Hash + Debug> Object for List<V> {
     }
 
     fn apply(&self, state: &Vec<V>, operation: &Self::Operation) -> (Vec<V>, Self::Result) {
+        let mut after = Vec::with_capacity(state.len() + 1);
+        after.extend_from_slice(state);
+        let result = self.apply_in_place(&mut after, operation);
+        (after, result)
+    }
+
+    fn apply_in_place(&self, state: &mut Vec<V>, operation: &Self::Operation) -> Self::Result {
         match operation {
             Append(value) => {
-                let mut longer = Vec::with_capacity(state.len() + 1);
-                longer.extend_from_slice(state);
-                longer.push(value.clone());
-                (longer, Appended)
+                state.push(value.clone());
+                Appended
             }
-            Read => (state.clone(), Items(state.clone())),
+            Read => Items(state.clone()),
         }
     }
 
@@ -97,6 +103,10 @@ impl<V: Clone + Ord + Hash + Debug> Object for List<V> {
         });
     }
 
+    fn monitor(&self, _: &(), calls: &[Span<'_, Self::Operation, Self::Result>]) -> Monitored {
+        monitor::list::monitor(calls)
+    }
+
     fn describe_operation(&self, operation: &Self::Operation) -> String {
         match operation {
             Append(value) => format!("append {value:?}"),
@@ -107,8 +117,24 @@ impl<V: Clone + Ord + Hash + Debug> Object for List<V> {
     fn describe_result(&self, result: &Self::Result) -> Option<String> {
         match result {
             Appended => None,
-            Items(items) => Some(format!("{items:?}")),
+            Items(items) => Some(self.describe_state(items)),
         }
+    }
+
+    fn describe_difference(&self, found: &Self::Result, expected: &Self::Result) -> Option<String> {
+        let (Items(found), Items(expected)) = (found, expected) else { return None };
+        // Short lists are shown whole.
+        if expected.len() <= value::MAX_DESCRIBED {
+            return None;
+        }
+        let equal = found.iter().zip(expected).take_while(|(one, other)| one == other).count();
+        let at =
+            |items: &[V]| items.get(equal).map_or("no value".to_owned(), |it| format!("{it:?}"));
+        Some(format!("has {} at index {equal}, and would have {}", at(found), at(expected)))
+    }
+
+    fn describe_state(&self, state: &Vec<V>) -> String {
+        format!("[{}]", value::describe_many(state.iter()))
     }
 
     fn heap_bytes(&self, state: &Vec<V>) -> usize {

@@ -8,6 +8,8 @@ use serde::{Deserialize, Serialize};
 use super::value::{self, Value};
 use crate::form::edn::Edn;
 use crate::form::jepsen::{Misread, Notation, Reply};
+use crate::monitor::register::Access;
+use crate::monitor::{self, Monitored, Span};
 use crate::object::Object;
 
 /// A map, initially empty.
@@ -92,6 +94,18 @@ where
             Put(..) | Delete(_) => false,
             CompareAndSet(_, from, to) => from.as_ref() == Some(to) || result == Some(&Set(false)),
         }
+    }
+
+    fn monitor(&self, _: &K, calls: &[Span<'_, Self::Operation, Self::Result>]) -> Monitored {
+        monitor::register::monitor(None, calls, |operation, result| match (operation, result) {
+            (Get(_), Some(MapResult::Value(value))) => Access::Read(value.as_ref()),
+            (Put(_, value), None | Some(Done)) => Access::Write(Some(value)),
+            (Delete(_), None | Some(Done)) => Access::Write(None),
+            (CompareAndSet(_, from, to), None | Some(Set(true))) => {
+                Access::swap(from.as_ref(), Some(to))
+            }
+            _ => Access::Other,
+        })
     }
 
     fn describe_operation(&self, operation: &Self::Operation) -> String {

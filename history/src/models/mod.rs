@@ -23,7 +23,7 @@
 //! # Ok::<(), stormglass_history::HistoryError>(())
 //! ```
 //!
-//! Lists, queues and keys also require `Ord`. The EDN format requires [`Value`](value::Value).
+//! Lists, queues, sets and keys also require `Ord`. The EDN format requires [`Value`](value::Value).
 
 pub mod counter;
 pub mod keyed;
@@ -33,4 +33,5 @@ pub mod map;
 mod observed;
 pub mod queue;
 pub mod register;
+pub mod set;
 pub mod value;

@@ -11,6 +11,7 @@ use super::value::{self, Value};
 use crate::call::Call;
 use crate::form::edn::Edn;
 use crate::form::jepsen::{Misread, Notation, Reply};
+use crate::monitor::{self, Monitored, Span};
 use crate::object::Object;
 use crate::sort::order_by;
 
@@ -71,16 +72,20 @@ impl<V: Clone + Ord + Hash + Debug> Object for Queue<V> {
         state: &VecDeque<V>,
         operation: &Self::Operation,
     ) -> (VecDeque<V>, Self::Result) {
-        let mut state = state.clone();
+        // A push onto a clone would double its capacity.
+        let mut after = VecDeque::with_capacity(state.len() + 1);
+        after.extend(state.iter().cloned());
+        let result = self.apply_in_place(&mut after, operation);
+        (after, result)
+    }
+
+    fn apply_in_place(&self, state: &mut VecDeque<V>, operation: &Self::Operation) -> Self::Result {
         match operation {
             Enqueue(value) => {
                 state.push_back(value.clone());
-                (state, Enqueued)
+                Enqueued
             }
-            Dequeue => {
-                let first = state.pop_front();
-                (state, Item(first))
-            }
+            Dequeue => Item(state.pop_front()),
         }
     }
 
@@ -110,6 +115,10 @@ impl<V: Clone + Ord + Hash + Debug> Object for Queue<V> {
         });
     }
 
+    fn monitor(&self, _: &(), calls: &[Span<'_, Self::Operation, Self::Result>]) -> Monitored {
+        monitor::queue::monitor(calls)
+    }
+
     fn describe_operation(&self, operation: &Self::Operation) -> String {
         match operation {
             Enqueue(value) => format!("enqueue {value:?}"),
@@ -123,6 +132,10 @@ impl<V: Clone + Ord + Hash + Debug> Object for Queue<V> {
             Item(None) => Some("empty".to_owned()),
             Item(Some(item)) => Some(format!("{item:?}")),
         }
+    }
+
+    fn describe_state(&self, state: &VecDeque<V>) -> String {
+        format!("[{}]", value::describe_many(state.iter()))
     }
 
     fn heap_bytes(&self, state: &VecDeque<V>) -> usize {

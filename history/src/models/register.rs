@@ -8,6 +8,8 @@ use serde::{Deserialize, Serialize};
 use super::value::{self, Value};
 use crate::form::edn::Edn;
 use crate::form::jepsen::{Misread, Notation, Reply};
+use crate::monitor::register::Access;
+use crate::monitor::{self, Monitored, Span};
 use crate::object::Object;
 
 /// A register that holds one value.
@@ -83,6 +85,19 @@ impl<V: Clone + Eq + Hash + Debug> Object for Register<V> {
             Write(_) => false,
             CompareAndSet(from, to) => from == to || result == Some(&Set(false)),
         }
+    }
+
+    fn monitor(&self, _: &(), calls: &[Span<'_, Self::Operation, Self::Result>]) -> Monitored {
+        monitor::register::monitor(self.initial.as_ref(), calls, |operation, result| {
+            match (operation, result) {
+                (Read, Some(RegisterResult::Value(value))) => Access::Read(value.as_ref()),
+                (Write(value), None | Some(Written)) => Access::Write(Some(value)),
+                (CompareAndSet(from, to), None | Some(Set(true))) => {
+                    Access::swap(Some(from), Some(to))
+                }
+                _ => Access::Other,
+            }
+        })
     }
 
     fn describe_operation(&self, operation: &Self::Operation) -> String {

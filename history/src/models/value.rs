@@ -102,3 +102,21 @@ pub(super) fn pair_from_edn<A: Value, B: Value>(edn: &Edn) -> Option<(A, B)> {
 pub(super) fn describe<V: Debug>(value: &Option<V>) -> String {
     value.as_ref().map_or_else(|| "nil".to_owned(), |value| format!("{value:?}"))
 }
+
+/// Maximum number of values in the description of a collection.
+pub(super) const MAX_DESCRIBED: usize = 32;
+
+/// Describes values, separated by commas. Of a long sequence it shows both ends.
+pub(super) fn describe_many<V: Debug>(values: impl Iterator<Item = V>) -> String {
+    const AT_EACH_END: usize = 5;
+    let join = |values: &[V]| {
+        let texts: Vec<_> = values.iter().map(|value| format!("{value:?}")).collect();
+        texts.join(", ")
+    };
+    let values: Vec<V> = values.collect();
+    if values.len() <= MAX_DESCRIBED {
+        return join(&values);
+    }
+    let (first, last) = (&values[..AT_EACH_END], &values[values.len() - AT_EACH_END..]);
+    format!("{}, ... {} more ..., {}", join(first), values.len() - 2 * AT_EACH_END, join(last))
+}

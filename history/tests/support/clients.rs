@@ -108,8 +108,6 @@ impl<T: Object> Server<'_, T> {
     fn apply(&mut self, operation: &T::Operation) -> T::Result {
         let key = self.object.key(operation);
         let state = self.states.entry(key.clone()).or_insert_with(|| self.object.initial(&key));
-        let (after, result) = self.object.apply(state, operation);
-        *state = after;
-        result
+        self.object.apply_in_place(state, operation)
     }
 }

@@ -7,6 +7,7 @@ use stormglass_history::models::lock::{Lock, LockOperation};
 use stormglass_history::models::map::{Map, MapOperation};
 use stormglass_history::models::queue::{Queue, QueueOperation};
 use stormglass_history::models::register::{Register, RegisterOperation};
+use stormglass_history::models::set::{Set, SetOperation};
 
 use super::rng::TestRng;
 
@@ -75,6 +76,15 @@ impl Draw for Lock {
         match rng.below(2) {
             0 => LockOperation::Acquire(owner),
             _ => LockOperation::Release(owner),
+        }
+    }
+}
+
+impl Draw for Set {
+    fn draw(&self, rng: &mut TestRng) -> SetOperation {
+        match rng.below(2) {
+            0 => SetOperation::Add(rng.below(3) as i64),
+            _ => SetOperation::Read,
         }
     }
 }

@@ -9,3 +9,4 @@ pub mod mutate;
 pub mod reference;
 pub mod rng;
 pub mod script;
+pub mod unique;
