@@ -1,5 +1,6 @@
 //! Peculiarities of histories from real tests: times that go back, unusual values, missing fields.
 
+use stormglass_history::form::edn::Edn;
 use stormglass_history::form::jepsen::{self, NilRead, Notation};
 use stormglass_history::form::json;
 use stormglass_history::models::counter::Counter;
@@ -7,7 +8,7 @@ use stormglass_history::models::keyed::Keyed;
 use stormglass_history::models::lock::{Lock, LockOperation};
 use stormglass_history::models::queue::Queue;
 use stormglass_history::models::register::{Register, RegisterOperation, RegisterResult};
-use stormglass_history::models::value::AnyValue;
+use stormglass_history::models::value::{AnyValue, Value};
 use stormglass_history::{
     Answer, Bounds, ClientId, History, HistoryError, HistoryOf, Limits, Outcome, decide,
 };
@@ -126,6 +127,9 @@ fn any_value_compares_values_of_all_types() {
     let register = Register::<AnyValue>::default();
     assert_eq!(answer(&register, &text("{:a [1 \"b\"]}"), NilRead::Empty), Answer::Linearizable);
     assert_eq!(answer(&register, &text("{:a [1 :b]}"), NilRead::Empty), Answer::NotLinearizable);
+    let value = |text| AnyValue::from_edn(&Edn::read(text).expect("it is EDN"));
+    assert_eq!(value("{:a #{1 2}, :b (3 4)}"), value("{:b [3 4], :a #{2 1}}"));
+    assert_ne!(value("[3 4]"), value("[4 3]"));
     let json = r#"{"events":[{"type":"invoke","client":0,"time":0,
         "operation":{"write":{"a":[1,"b",2.5,null]}}}],"version":1}"#;
     let history: HistoryOf<Register<AnyValue>> =

@@ -52,6 +52,8 @@ impl Value for String {
 }
 
 /// A value of any type, for histories whose types are unknown.
+///
+/// As in Clojure, the order in a set or map does not matter, and a list equals a vector.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct AnyValue(Edn);
 
@@ -67,7 +69,24 @@ impl Value for AnyValue {
     }
 
     fn from_edn(edn: &Edn) -> Option<Self> {
-        (*edn != Edn::Nil).then(|| AnyValue(edn.clone()))
+        (*edn != Edn::Nil).then(|| AnyValue(canonical(edn)))
+    }
+}
+
+/// The one form of all equal values: sorted sets and maps, and vectors in place of lists.
+fn canonical(edn: &Edn) -> Edn {
+    fn sorted<T: Ord>(items: impl Iterator<Item = T>) -> Vec<T> {
+        let mut items: Vec<T> = items.collect();
+        items.sort_unstable();
+        items
+    }
+    match edn {
+        Edn::Vector(items) | Edn::List(items) => Edn::Vector(items.iter().map(canonical).collect()),
+        Edn::Set(items) => Edn::Set(sorted(items.iter().map(canonical))),
+        Edn::Map(entries) => {
+            Edn::Map(sorted(entries.iter().map(|(key, value)| (canonical(key), canonical(value)))))
+        }
+        atom => atom.clone(),
     }
 }
 
