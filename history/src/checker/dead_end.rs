@@ -15,8 +15,9 @@ pub const MAX_DEAD_ENDS: usize = 32;
 /// Maximum number of earlier calls that are listed with a dead end.
 const MAX_BEFORE: usize = 6;
 
-/// Maximum number of other calls that the dead end of an order lists. Each comes with a state.
-const MAX_OPEN: usize = 7;
+/// Maximum number of other calls that the dead end of an order lists: those invoked last. More
+/// would leave no room in the picture for the calls before it.
+const MAX_OPEN: usize = 4;
 
 /// A reachable state in which the model refuses the violating call.
 #[derive(Clone, Debug, PartialEq, Eq)]
