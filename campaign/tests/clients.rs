@@ -2,11 +2,12 @@
 //! shrunk and printed.
 
 use std::num::NonZeroUsize;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use serde::{Deserialize, Serialize};
 use stormglass_campaign::{Options, Report, campaign};
-use stormglass_history::Bounds;
 use stormglass_history::models::register::{Register, RegisterOperation, RegisterResult};
+use stormglass_history::{Bounds, Object};
 use stormglass_machine::{Env, Input, Kind, Machine};
 use stormglass_replay::{RawLog, Verdict, replay};
 use stormglass_simulator::{
@@ -170,6 +171,55 @@ fn histories_that_are_too_hard_are_reported_and_do_not_pass() {
     assert!(report.to_string().contains("in 300 seeds the history of the clients"), "{report}");
     let line = "counted: histories too hard to judge within the bounds: 300 in 300 seeds";
     assert!(report.to_string().contains(line), "{report}");
+}
+
+/// A log of all writes, as a user writes a model: with large states, and without hints.
+struct Journal;
+
+impl Object for Journal {
+    type Operation = i64;
+    type Result = ();
+    type State = Vec<i64>;
+    type Key = ();
+
+    fn name(&self) -> &str {
+        "journal"
+    }
+
+    fn key(&self, _: &i64) {}
+
+    fn initial(&self, (): &()) -> Vec<i64> {
+        vec![0; 1_000]
+    }
+
+    fn apply(&self, before: &Vec<i64>, value: &i64) -> (Vec<i64>, ()) {
+        STEPS.fetch_add(1, Ordering::Relaxed);
+        ([before.as_slice(), &[*value]].concat(), ())
+    }
+}
+
+/// Number of steps of all [`Journal`]s.
+static STEPS: AtomicU64 = AtomicU64::new(0);
+
+#[test]
+fn a_seed_whose_check_reaches_the_default_bounds_is_cheap_counted_and_passes() {
+    // The journal has 40 kB at the end, and the search keeps each of its states.
+    let scenario = Plain::new("journal", 1, |_| Forgetful::default())
+        .settings(Settings { faults: Faults::NONE, ..Settings::default() })
+        .ask_numbered(4_000, |value, _| Request::Write(value as i64))
+        .clients(4, Clients::<Forgetful>::new(|_, _| Reply::Done))
+        .finally("clients see one journal", |world| {
+            let operation = |request: &_| match *request {
+                Request::Write(value) => Some(value),
+                Request::Read => None,
+            };
+            world.linearizable(&Journal, Bounds::default(), operation, |_, _| ())
+        });
+    let out = tempfile::tempdir().expect("there is room for a folder");
+    let report = campaign(&scenario, &Options { out: out.path().to_owned(), ..Options::new(7..8) });
+    let line = "counted: histories too hard to judge within the bounds: 1 in 1 seed";
+    assert!(report.passed && report.to_string().contains(line), "{report}");
+    assert!(STEPS.load(Ordering::Relaxed) < 10_000, "{STEPS:?}");
 }
 
 /// A counter that is off by one if an answer is lost: the client asks again for what has happened.

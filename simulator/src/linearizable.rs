@@ -26,6 +26,10 @@ impl<S: Scenario> World<'_, S> {
     /// A history that cannot be checked within the bounds passes. The counter [`UNDECIDED`] appears
     /// in the reports of campaigns.
     ///
+    /// `Bounds::default()` stands for [`Bounds::PER_RUN`] here: its own values are meant for a single
+    /// long history, and would hold up a seed for many seconds. Other bounds apply as they are. A
+    /// check counts as one step of the run, so much larger ones need a larger `STORMGLASS_STEP_LIMIT`.
+    ///
     /// # Errors
     ///
     /// If it is not linearizable. The violation shows the longest linearizable beginning, and the
@@ -46,6 +50,7 @@ impl<S: Scenario> World<'_, S> {
             Some(operation)
         };
         let history = self.history().map(judge, result);
+        let bounds = if bounds == Bounds::default() { Bounds::PER_RUN } else { bounds };
         match check(model, &history, bounds).verdict {
             Answer::Linearizable(_) => Ok(()),
             Answer::NotLinearizable(violation) => {

@@ -215,7 +215,12 @@ impl<S: Scenario> World<'_, S> {
         }
         // Some `finally` properties are expensive.
         self.liveness.settled_from = now + settling.max(now.since(heal));
-        self.liveness.stuck || self.finally.iter().all(|(_, check)| check.verdict(self).is_ok())
+        // The check at the end of the run counts undecided histories.
+        let undecided = self.undecided.get();
+        let settled = self.liveness.stuck
+            || self.finally.iter().all(|(_, check)| check.verdict(self).is_ok());
+        self.undecided.set(undecided);
+        settled
     }
 
     /// Ends the run with a violation, unless the cluster is unrecoverable by design.

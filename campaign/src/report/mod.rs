@@ -262,10 +262,12 @@ impl Report {
         self.seeds_run >= CONCLUSIVE_SEEDS && self.reached.iter().all(|name| runs(name) >= RARELY)
     }
 
-    /// Number of seeds whose client history could not be judged, if these are more than half. Then a
-    /// search without a violation says little, and does not pass.
+    /// Number of seeds whose client history could not be judged, if these are more than half and at
+    /// least ten. Then a search without a violation says little, and does not pass.
     pub fn mostly_undecided(&self) -> Option<u64> {
+        // Fewer can be the rare hard seeds of a scenario, for example one that is run alone.
+        const BEYOND_CHANCE: u64 = 10;
         let undecided = self.facts.get(UNDECIDED).map_or(0, |tally| tally.runs);
-        (undecided > self.seeds_run / 2).then_some(undecided)
+        (undecided > self.seeds_run / 2 && undecided >= BEYOND_CHANCE).then_some(undecided)
     }
 }

@@ -24,9 +24,9 @@ impl Bounds {
     /// No limits except those of the machine. For histories that are known to be easy.
     pub const NONE: Bounds = Bounds { steps: u64::MAX, bytes: u64::MAX };
 
-    /// A million steps and 32 MiB, for the history of one simulated run among thousands. A check
-    /// reaches them in a fraction of a second.
-    pub const PER_RUN: Bounds = Bounds { steps: 1_000_000, bytes: 32 << 20 };
+    /// Half a million steps and 16 MiB, for the history of one simulated run among thousands. A check
+    /// reaches them in about a second even without optimisation.
+    pub const PER_RUN: Bounds = Bounds { steps: 500_000, bytes: 16 << 20 };
 }
 
 impl Default for Bounds {
