@@ -19,10 +19,9 @@ Examples:
   stormglass history history.json --model queue --json
 
 The file has the events of Jepsen in EDN or JSON (an array, or one to a line), or is the JSON of \
-stormglass_history::form::json. A history \
-is linearizable if one sequential order of its calls explains all responses and keeps the order of \
-calls that do not overlap. The command draws such an order; if there is none, it names the first \
-response that does not fit.
+stormglass_history::form::json. A history is linearizable if one sequential order of its calls \
+explains all responses and keeps the order of calls that do not overlap. The command draws such an \
+order; if there is none, it names the first response that does not fit.
 
 Exit codes: 0 linearizable; 1 not linearizable; 2 no verdict, because of bad usage, an unreadable \
 file, or a search that needs more than --steps or --memory.")]
