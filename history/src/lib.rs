@@ -71,6 +71,10 @@
 //! can still matter. Queues are the hardest, because a wrong choice shows only when the value is
 //! dequeued. Many keys, and values that are written only once, help most.
 //!
+//! # Transactions
+//!
+//! [`isolation`] judges histories of transactions, from read uncommitted to strict serializable.
+//!
 //! # Files
 //!
 //! [`form::jepsen`] reads Jepsen's events in EDN or JSON, and writes EDN. [`form::json`] reads and
@@ -100,6 +104,7 @@ mod call;
 mod checker;
 pub mod form;
 mod history;
+pub mod isolation;
 mod model;
 pub mod models;
 mod monitor;

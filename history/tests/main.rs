@@ -3,6 +3,7 @@
 mod effort;
 mod explain;
 mod formats;
+mod isolation;
 mod jepsen;
 mod models;
 mod monitors;

@@ -3,6 +3,7 @@
 #![allow(dead_code, missing_docs)]
 
 pub mod clients;
+pub mod database;
 pub mod draw;
 pub mod large;
 pub mod mutate;

@@ -1,0 +1,4 @@
+//! Tests of the checker of isolation.
+
+mod anomalies;
+mod reference;
