@@ -51,6 +51,8 @@ struct Workload<Q, A> {
     times: u32,
     /// Number of requests after it.
     later: u32,
+    /// Number of requests in a burst.
+    burst: u32,
     draw: Option<Draw<Q>>,
     reply: fn(&Q, &A) -> Reply,
     patience: Duration,
@@ -63,6 +65,7 @@ impl<Q, A> Workload<Q, A> {
             client,
             times: 0,
             later: 0,
+            burst: 1,
             draw: None,
             reply: |_, _| Reply::Done,
             patience: PATIENCE,
@@ -196,6 +199,19 @@ where
     #[must_use]
     pub fn ask_later(mut self, times: u32) -> Self {
         self.workload.later = times;
+        self
+    }
+
+    /// Sends the requests of the fault phase in bursts of this size, so that they overlap. A burst
+    /// lasts for at most four latencies.
+    ///
+    /// # Panics
+    ///
+    /// If the size is 0.
+    #[must_use]
+    pub fn bursts(mut self, size: u32) -> Self {
+        assert!(size > 0, "a burst has at least one request");
+        self.workload.burst = size;
         self
     }
 
@@ -386,14 +402,23 @@ where
     }
 
     fn requests(&self, _: u32, rng: &mut Dice, asked: &mut Vec<Asked<Q>>) {
-        let Workload { clients, times, later, draw: Some(ref draw), .. } = self.workload else {
+        let Workload { clients, times, later, burst, draw: Some(ref draw), .. } = self.workload
+        else {
             return;
         };
-        let faults = self.servers.settings.storm;
+        let Settings { storm, latency, .. } = self.servers.settings;
+        let mut begun = Duration::ZERO;
         for number in 1..=times + later {
-            let (start, span) =
-                if number <= times { (Duration::ZERO, faults) } else { (faults, SOON) };
+            let begins_burst = (number - 1) % burst == 0;
+            let (start, span) = match number <= times {
+                true if begins_burst => (Duration::ZERO, storm),
+                true => (begun, (latency * 4).min(storm - begun)),
+                false => (storm, SOON),
+            };
             let at = start + Duration::from_millis(rng.below(span.as_millis() as u64 + 1));
+            if begins_burst {
+                begun = at;
+            }
             let client = rng.below(u64::from(clients)) as u32;
             let node = NodeId(self.servers.count + client);
             asked.push(Asked { client, at, node, request: draw(number.into(), rng) });

@@ -53,6 +53,8 @@ struct Questions<M: Machine> {
     times: u32,
     /// Number of requests after it.
     later: u32,
+    /// Number of requests in a burst.
+    burst: u32,
     draw: Draw<M>,
 }
 
@@ -101,7 +103,7 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Plain<M, C> {
             tuned: None,
             versions: &[],
             versioned: Vec::new(),
-            ask: Questions { times: 0, later: 0, draw: Draw::Nothing },
+            ask: Questions { times: 0, later: 0, burst: 1, draw: Draw::Nothing },
             clients: None,
             sticky: false,
             properties: C::properties(),
@@ -166,6 +168,24 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Plain<M, C> {
     #[must_use]
     pub fn ask_later(self, times: u32) -> Self {
         Plain { ask: Questions { later: times, ..self.ask }, ..self }
+    }
+
+    /// Sends the requests of the fault phase in bursts of this size, so that they overlap. A burst
+    /// lasts for at most four latencies.
+    ///
+    /// # Panics
+    ///
+    /// If the size is 0.
+    #[must_use]
+    pub fn bursts(self, size: u32) -> Self {
+        assert!(size > 0, "a burst has at least one request");
+        Plain { ask: Questions { burst: size, ..self.ask }, ..self }
+    }
+
+    /// Sets the requests that the shrinker tries in place of one; see [`MachineInfo::simpler`].
+    #[must_use]
+    pub fn simpler(self, simpler: fn(&M::Request) -> Vec<M::Request>) -> Self {
+        Plain { info: MachineInfo { simpler, ..self.info }, ..self }
     }
 
     /// Distributes the requests to `count` clients that wait for answers; see
@@ -436,13 +456,19 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Scenario for Plain<M, C>
     }
 
     fn requests(&self, count: u32, rng: &mut Dice, asked: &mut Vec<Asked<M::Request>>) {
-        let Questions { times, later, draw } = &self.ask;
+        let Questions { times, later, burst, draw } = &self.ask;
+        let Settings { storm, latency, .. } = self.settings;
+        let mut begun = Duration::ZERO;
         for number in 0..times + later {
             let (start, span) = match number < *times {
-                true => (Duration::ZERO, self.settings.storm),
-                false => (self.settings.storm, SOON),
+                true if number % burst == 0 => (Duration::ZERO, storm),
+                true => (begun, (latency * 4).min(storm - begun)),
+                false => (storm, SOON),
             };
             let at = start + Duration::from_millis(rng.below(span.as_millis() as u64 + 1));
+            if number % burst == 0 {
+                begun = at;
+            }
             let node = NodeId(rng.below(u64::from(count)) as u32);
             let request = match draw {
                 Draw::Nothing => return,
