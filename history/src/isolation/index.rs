@@ -7,7 +7,7 @@ use std::ops::Range;
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
 
-use super::{Step, TransactionError, TransactionHistory};
+use super::{Data, Step, TransactionError, TransactionHistory};
 use crate::CallId;
 
 /// Stands for no write, read, transaction or event. It is larger than all their numbers.
@@ -21,18 +21,12 @@ const MAX_STEPS: usize = 1 << 28;
 pub(super) struct Index {
     pub(super) transactions: Vec<Transaction>,
     /// The type of each key. `None` if no step writes it.
-    pub(super) keys: Vec<Option<Type>>,
+    pub(super) keys: Vec<Option<Data>>,
     pub(super) writes: Vec<Write>,
     /// The reads of completed transactions.
     pub(super) reads: Vec<Read>,
     /// The results of reads, as writes. `NONE` stands for a value that has no write.
     results: Vec<u32>,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Type {
-    List,
-    Register,
 }
 
 pub(super) struct Transaction {
@@ -93,7 +87,7 @@ impl Index {
     }
 
     pub(super) fn is_register(&self, key: u32) -> bool {
-        self.keys[key as usize] == Some(Type::Register)
+        self.keys[key as usize] == Some(Data::Registers)
     }
 }
 
@@ -165,8 +159,8 @@ impl<'h, K: Eq + Hash + Debug, V: Eq + Hash + Debug> Numbering<'h, K, V> {
         for step in steps {
             let key = self.key(step.key());
             match step {
-                Step::Append(_, value) => self.add_write(call, key, value, Type::List)?,
-                Step::Write(_, value) => self.add_write(call, key, value, Type::Register)?,
+                Step::Append(_, value) => self.add_write(call, key, value, Data::Lists)?,
+                Step::Write(_, value) => self.add_write(call, key, value, Data::Registers)?,
                 Step::Read(_) if result.is_some() => {
                     let own = self.own_write(transaction, key);
                     let read = Read { transaction, key, own, updates: false, result: 0..0 };
@@ -191,7 +185,7 @@ impl<'h, K: Eq + Hash + Debug, V: Eq + Hash + Debug> Numbering<'h, K, V> {
         call: CallId,
         key: u32,
         value: &'h V,
-        used_as: Type,
+        used_as: Data,
     ) -> Result<(), TransactionError> {
         if *self.index.keys[key as usize].get_or_insert(used_as) != used_as {
             return Err(self.mixed(call, key, used_as));
@@ -218,7 +212,7 @@ impl<'h, K: Eq + Hash + Debug, V: Eq + Hash + Debug> Numbering<'h, K, V> {
         let Read { transaction, key, .. } = self.index.reads[read];
         let values = self.names.reads[read];
         if values.len() > 1 && self.index.is_register(key) {
-            return Err(self.mixed(CallId(transaction), key, Type::List));
+            return Err(self.mixed(CallId(transaction), key, Data::Lists));
         }
         let (key, index) = (&mut self.keys[key as usize], &mut self.index);
         let (mut start, mut common) = (0, 0);
@@ -239,8 +233,8 @@ impl<'h, K: Eq + Hash + Debug, V: Eq + Hash + Debug> Numbering<'h, K, V> {
         Ok(())
     }
 
-    fn mixed(&self, call: CallId, key: u32, used_as: Type) -> TransactionError {
-        let used_as = if used_as == Type::List { "list" } else { "register" };
+    fn mixed(&self, call: CallId, key: u32, used_as: Data) -> TransactionError {
+        let used_as = if used_as == Data::Lists { "list" } else { "register" };
         TransactionError::MixedKey { call, key: brief(self.names.keys[key as usize]), used_as }
     }
 }

@@ -36,6 +36,18 @@ impl Level {
         Level::StrictSerializable,
     ];
 
+    /// The name in flags and JSON: `read-committed`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Level::ReadUncommitted => "read-uncommitted",
+            Level::ReadCommitted => "read-committed",
+            Level::RepeatableRead => "repeatable-read",
+            Level::SnapshotIsolation => "snapshot-isolation",
+            Level::Serializable => "serializable",
+            Level::StrictSerializable => "strict-serializable",
+        }
+    }
+
     /// True if the level forbids the phenomenon. Only
     /// [`StrictSerializable`](Level::StrictSerializable) forbids the real-time forms of cycles.
     pub fn forbids(self, phenomenon: Phenomenon) -> bool {
@@ -54,13 +66,6 @@ impl Level {
 
 impl fmt::Display for Level {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Level::ReadUncommitted => "read uncommitted",
-            Level::ReadCommitted => "read committed",
-            Level::RepeatableRead => "repeatable read",
-            Level::SnapshotIsolation => "snapshot isolation",
-            Level::Serializable => "serializable",
-            Level::StrictSerializable => "strict serializable",
-        })
+        f.write_str(&self.name().replace('-', " "))
     }
 }

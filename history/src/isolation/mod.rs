@@ -44,6 +44,7 @@
 mod anomaly;
 mod cycle;
 mod dependencies;
+mod elle;
 mod graph;
 mod index;
 mod level;
@@ -55,8 +56,9 @@ use std::fmt::Debug;
 use std::hash::Hash;
 
 pub use anomaly::{Anomaly, Phenomenon};
+pub use elle::read;
 pub use level::Level;
-pub use transaction::{Step, TransactionError, TransactionHistory};
+pub use transaction::{Data, Step, TransactionError, TransactionHistory};
 
 use anomaly::{Evidence, Findings};
 use index::Index;

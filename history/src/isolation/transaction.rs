@@ -31,6 +31,16 @@ impl<K, V> Step<K, V> {
     }
 }
 
+/// The type of the values of keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Data {
+    /// Transactions read and append. A list shows the order of its writes, so more anomalies show.
+    Lists,
+    /// Transactions read and overwrite.
+    Registers,
+}
+
 /// A history whose calls are transactions.
 ///
 /// A call completes if its transaction commits, and fails if it aborts. Its result has an entry for

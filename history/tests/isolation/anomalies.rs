@@ -103,15 +103,17 @@ fn each_real_time_form_has_histories_that_only_it_matches() {
 
 #[test]
 fn cycles_of_overlapping_transactions_have_real_time_forms() {
-    // Each of these transactions overlaps some of the others.
+    // The first event of a transaction invokes it, and the second one completes it.
     let names = |steps: &[Vec<Step>], events: &[usize]| {
         let mut history = TransactionHistory::new();
         for &number in events {
             let client = ClientId(number as u32);
-            let reads = steps[number].iter().filter(|step| step.value().is_none()).count();
+            // Reads miss all appends, except those to key 9.
+            let reads = steps[number].iter().filter(|step| step.value().is_none());
+            let results = reads.map(|read| Vec::from_iter((*read.key() == 9).then_some(1)));
             let added = match history.open_call(client) {
                 None => history.invoke(client, 0, steps[number].clone()),
-                Some(_) => history.complete(client, 0, vec![vec![]; reads]),
+                Some(_) => history.complete(client, 0, results.collect()),
             };
             added.expect("the event fits");
         }
@@ -122,6 +124,8 @@ fn cycles_of_overlapping_transactions_have_real_time_forms() {
     let (read, append) = (Step::Read, |key| Step::Append(key, 1));
     let chain = [vec![append(0)], vec![read(0), append(1)], vec![read(1)]];
     assert_eq!(names(&chain, &[1, 0, 0, 2, 2, 1]), ["G2-item-realtime"]);
+    let fork = [vec![append(0)], vec![read(9), read(0)], vec![append(9), append(1)], vec![read(1)]];
+    assert_eq!(names(&fork, &[1, 2, 0, 0, 3, 3, 2, 1]), ["G-nonadjacent-realtime"]);
 }
 
 #[test]

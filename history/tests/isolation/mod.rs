@@ -1,4 +1,5 @@
 //! Tests of the checker of isolation.
 
 mod anomalies;
+mod elle;
 mod reference;
