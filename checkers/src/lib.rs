@@ -12,6 +12,11 @@
 //! | group membership | [`Member`] | [`Membership::scenario`] |
 //! | CRDT | [`Replica`] | [`Crdt::scenario`] |
 //! | replicated store | [`ReplicatedStore`] | [`Store::scenario`] |
+//! | transactions | [`TransactionalStore`] | [`Transactions::scenario`] |
+//! | accounts and transfers | [`AccountStore`] | [`Bank::scenario`] |
+//! | set | [`SetStore`] | [`Set::scenario`] |
+//! | unique identifiers | [`IdentifierSource`] | [`Identifiers::scenario`] |
+//! | watches and streams | [`EventStream`] | [`Stream::scenario`] |
 //!
 //! The scenario is a [`Plain`](stormglass_simulator::Plain) one, to which you can add faults,
 //! settings and properties of your own. A scenario with a ghost state of its own uses a checker
@@ -34,19 +39,41 @@ macro_rules! always {
     };
 }
 
+/// The property that the operations of a checker's clients complete after the faults.
+macro_rules! progress {
+    ($checker:ident) => {
+        Property::<S>::eventually($checker::PROGRESS, M::RECOVERY, |world| {
+            let checker: &$checker = world.ghost().checker();
+            checker.operations.verdict(world, M::RECOVERY)
+        })
+        .stays()
+    };
+}
+
+mod bank;
 mod crdt;
+mod identifiers;
 mod lock;
 mod log;
 mod membership;
 mod numbers;
 mod operations;
 mod queue;
+mod set;
 mod settled;
 mod store;
+mod stream;
+mod transactions;
 
+pub use bank::{AccountStore, Bank};
 pub use crdt::{Crdt, Replica, digest};
+pub use identifiers::{IdentifierSource, Identifiers};
 pub use lock::{Lock, LockHolder};
 pub use log::{Entry, Log, ReplicatedLog};
 pub use membership::{Member, Membership};
 pub use queue::{Delivery, MessageQueue, Queue};
+pub use set::{Set, SetStore};
 pub use store::{Consistency, Operation, ReplicatedStore, Store};
+pub use stormglass_history::isolation::{Data, Level, Step};
+pub use stream::{EventStream, Stream};
+pub use transactions::{TransactionalStore, Transactions, isolated};

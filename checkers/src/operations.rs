@@ -22,6 +22,21 @@ impl Operations {
         }
     }
 
+    /// Like [`observe`](Operations::observe), for a workload in which only reads are repeated. Other
+    /// operations may fail.
+    #[inline]
+    pub fn observe_reads<M: Machine>(
+        &mut self,
+        cluster: &Cluster<M>,
+        event: &Event<'_, M>,
+        is_read: fn(&M::Request) -> bool,
+    ) {
+        let Event::Client { what, .. } = event else { return };
+        if !matches!(what, ClientEvent::Invoked { request } if !is_read(request)) {
+            self.observe(cluster, event);
+        }
+    }
+
     fn client<M: Machine>(
         &mut self,
         client: u32,

@@ -3,14 +3,28 @@
 use std::fmt::Write;
 use std::path::Path;
 
-use stormglass_checkers::{Crdt, Lock, Log, Membership, Queue, Store};
+use stormglass_checkers::{
+    Bank, Crdt, Identifiers, Lock, Log, Membership, Queue, Set, Store, Stream, Transactions,
+};
 use stormglass_generated::check_section;
 
 #[test]
 fn the_page_shows_all_properties_and_an_example_of_each_checker() {
     show_properties();
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    for name in ["log", "lock", "queue", "membership", "crdt", "store"] {
+    for name in [
+        "log",
+        "lock",
+        "queue",
+        "membership",
+        "crdt",
+        "store",
+        "transactions",
+        "bank",
+        "set",
+        "identifiers",
+        "stream",
+    ] {
         let path = root.join("tests").join(name).with_extension("rs");
         let test = std::fs::read_to_string(path).expect("each checker has a test");
         // The first implementation after that of the machine.
@@ -41,6 +55,14 @@ fn show_properties() {
         ("Membership", &[Membership::AGREED, Membership::INCLUDED, Membership::REMOVED]),
         ("Crdt", &[Crdt::EQUAL, Crdt::CONVERGED, Crdt::COMPLETE]),
         ("Store", &[Store::CONSISTENT, Store::PROGRESS]),
+        ("Transactions", &[Transactions::ISOLATED, Transactions::PROGRESS]),
+        ("Bank", &[Bank::TOTAL, Bank::COVERED, Bank::PROGRESS]),
+        ("Set", &[Set::KEPT, Set::ADDED, Set::PROGRESS]),
+        ("Identifiers", &[Identifiers::UNIQUE, Identifiers::PROGRESS]),
+        (
+            "Stream",
+            &[Stream::RESUMED, Stream::ORDERED, Stream::COMPLETE, Stream::AGREED, Stream::PROGRESS],
+        ),
     ];
     let mut table = "| checker | properties |\n|---|---|\n".to_owned();
     for (checker, properties) in rows {

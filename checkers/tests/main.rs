@@ -2,14 +2,19 @@
 
 use stormglass_simulator::{Scenario, World};
 
+mod bank;
 mod crdt;
 mod documented;
+mod identifiers;
 mod lock;
 mod log;
 mod membership;
 mod queue;
 mod raft;
+mod set;
 mod store;
+mod stream;
+mod transactions;
 
 /// A healthy machine passes all seeds.
 #[track_caller]

@@ -3,7 +3,10 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_checkers::{Member, Membership, Operation, ReplicatedStore, Store};
+use stormglass_checkers::{
+    Data, Level, Member, Membership, Operation, ReplicatedStore, Step, Store, TransactionalStore,
+    Transactions,
+};
 use stormglass_machine::{Kind, NodeId};
 use stormglass_simulator::{Reply, Scenario};
 
@@ -42,6 +45,26 @@ pub enum StoreAnswer {
     Unknown,
 }
 
+/// An operation of a client of [`Programs::transactions`]: the steps of one transaction.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Transaction {
+    /// The steps, in their order.
+    pub steps: Vec<Step>,
+}
+
+/// The result of a [`Transaction`].
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum TransactionAnswer {
+    /// It has committed. Each read has an entry: the elements of a list, or the value of a register.
+    Committed(Vec<Vec<u64>>),
+    /// It has not taken effect, and never will.
+    Aborted,
+    /// The client has given up. The transaction may still commit.
+    Unknown,
+}
+
 impl Programs {
     /// Adds the properties of [`Membership`]: the published [`Members`] are right within 30 s after the
     /// faults. Extends the recovery phase to this time, so it comes after [`settings`](Programs::settings).
@@ -63,13 +86,37 @@ impl Programs {
     ) -> Programs<StoreRequest, StoreAnswer, Store> {
         self.clients(2, client)
             .checked()
-            .reply(|_, answer| Program::reply(answer))
+            .reply(|_, answer| <Program<StoreRequest, _> as ReplicatedStore>::reply(answer))
             .ask_numbered(times, |value, rng| match (rng.below(2), rng.below(2)) {
                 (key, 0) => StoreRequest::Read { key },
                 (key, _) => StoreRequest::Write { key, value },
             })
             .ask_later(3)
             .patience(Duration::from_millis(3_500))
+    }
+
+    /// Adds the properties of [`Transactions`] at this level, and four clients. They run `times`
+    /// transactions during the faults, and read all keys three times after them. `client` must retry a
+    /// transaction without writes until it commits: after the faults, each has 3.5 s. It must not retry
+    /// one that may have written.
+    #[must_use]
+    pub fn transactions<F: Future<Output = TransactionAnswer> + 'static>(
+        self,
+        level: Level,
+        data: Data,
+        times: u32,
+        client: impl Fn(Transaction) -> F + Clone + Send + Sync + 'static,
+    ) -> Programs<Transaction, TransactionAnswer, Transactions> {
+        self.clients(4, client)
+            .checked()
+            .reply(|_, answer| <Program<Transaction, _> as TransactionalStore>::reply(answer))
+            .ask_numbered(times, move |number, rng| Transaction {
+                steps: Transactions::draw(data, number, times, rng),
+            })
+            .bursts(4)
+            .ask_later(3)
+            .patience(Duration::from_millis(3_500))
+            .finally(Transactions::ISOLATED, move |world| Transactions::verdict(world, level))
     }
 }
 
@@ -102,5 +149,27 @@ impl ReplicatedStore for Program<StoreRequest, StoreAnswer> {
 
     fn value(answer: &StoreAnswer) -> Option<u64> {
         if let StoreAnswer::Value(value) = answer { *value } else { None }
+    }
+}
+
+impl TransactionalStore for Program<Transaction, TransactionAnswer> {
+    fn request(steps: Vec<Step>) -> Transaction {
+        Transaction { steps }
+    }
+
+    fn steps(request: &Transaction) -> Option<Vec<Step>> {
+        Some(request.steps.clone())
+    }
+
+    fn reply(answer: &TransactionAnswer) -> Reply {
+        match answer {
+            TransactionAnswer::Committed(_) => Reply::Done,
+            TransactionAnswer::Aborted => Reply::Failed,
+            TransactionAnswer::Unknown => Reply::Unclear(None),
+        }
+    }
+
+    fn reads(answer: &TransactionAnswer) -> Vec<Vec<u64>> {
+        if let TransactionAnswer::Committed(reads) = answer { reads.clone() } else { Vec::new() }
     }
 }

@@ -24,7 +24,7 @@ mod output;
 mod program;
 mod programs;
 
-pub use checkers::{Members, StoreAnswer, StoreRequest};
+pub use checkers::{Members, StoreAnswer, StoreRequest, Transaction, TransactionAnswer};
 pub use node::Node;
 pub use program::{NoRequest, Program, Wake};
 pub use programs::Programs;

@@ -4,8 +4,8 @@ use stormglass_history::models::map::{Map, MapOperation, MapResult};
 use stormglass_history::{Bounds, Outcome};
 use stormglass_machine::{Machine, NodeId};
 use stormglass_simulator::{
-    Checker, ClientEvent, Clients, Cluster, Event, Holds, LoggedRequest, Plain, Property, Reply,
-    Scenario, Verdict, World,
+    Checker, Clients, Cluster, Event, Holds, LoggedRequest, Plain, Property, Reply, Scenario,
+    Verdict, World,
 };
 
 use crate::operations::{CLIENTS, Operations, patient};
@@ -157,11 +157,7 @@ fn calls<M: ReplicatedStore, S: Scenario<Machine = M>>(world: &World<'_, S>) -> 
 impl<M: ReplicatedStore> Checker<M> for Store {
     #[inline]
     fn observe(&mut self, cluster: &Cluster<M>, event: Event<'_, M>) {
-        let Event::Client { what, .. } = &event else { return };
-        // A write is never repeated, so it may fail.
-        if !matches!(what, ClientEvent::Invoked { request } if !is_read::<M>(request)) {
-            self.operations.observe(cluster, &event);
-        }
+        self.operations.observe_reads(cluster, &event, is_read::<M>);
     }
 
     fn has_findings(&self) -> bool {

@@ -1,0 +1,124 @@
+use std::time::Duration;
+
+use stormglass_machine::{Machine, NodeId};
+use stormglass_simulator::{
+    Checker, Cluster, Event, Holds, LoggedRequest, Plain, Property, Reply, Scenario, Verdict,
+    Violation,
+};
+
+use crate::operations::{CLIENTS, Operations, patient};
+
+/// A node of a store that transfers money between accounts.
+///
+/// There are [`Bank::ACCOUNTS`] accounts, numbered from 0. Each begins with [`Bank::BALANCE`]. Clients
+/// repeat only reads.
+pub trait AccountStore: Machine<Request: LoggedRequest> {
+    /// True if a transfer may leave a negative balance.
+    const OVERDRAFTS: bool = false;
+    /// Time after the faults within which all reads complete.
+    const RECOVERY: Duration = Duration::from_secs(8);
+
+    /// The request to move an amount between two different accounts.
+    fn transfer(from: usize, to: usize, amount: i64) -> Self::Request;
+
+    /// The request to read all accounts at once.
+    fn read() -> Self::Request;
+
+    /// The meaning of a response.
+    fn reply(response: &Self::Response) -> Reply;
+
+    /// The balances in the response to a read.
+    fn balances(response: &Self::Response) -> Vec<i64>;
+}
+
+/// The checker of an [`AccountStore`].
+#[derive(Clone, Debug, Default)]
+pub struct Bank {
+    operations: Operations,
+}
+
+impl Bank {
+    /// Number of accounts.
+    pub const ACCOUNTS: usize = 4;
+    /// The first balance of each account.
+    pub const BALANCE: i64 = 100;
+
+    /// Each read returns all accounts, and their sum is the initial one.
+    pub const TOTAL: &'static str = "the total is constant";
+    /// No read returns a negative balance, unless the store allows overdrafts.
+    pub const COVERED: &'static str = "no balance is negative";
+    /// After the faults, all reads complete in time.
+    pub const PROGRESS: &'static str = "reads complete after the faults";
+
+    /// Creates a scenario: clients transfer or read 30 times in bursts during the faults, and read
+    /// three times after them.
+    pub fn scenario<M: AccountStore>(
+        name: &'static str,
+        nodes: u32,
+        machine: fn(NodeId) -> M,
+    ) -> Plain<M, Bank> {
+        const TIMES: u32 = 30;
+        Plain::checked(name, nodes, machine)
+            .ask_numbered(TIMES, |number, rng| {
+                if number > u64::from(TIMES) || rng.below(3) == 0 {
+                    return M::read();
+                }
+                let accounts = Bank::ACCOUNTS as u64;
+                let from = rng.below(accounts);
+                let to = (from + 1 + rng.below(accounts - 1)) % accounts;
+                M::transfer(from as usize, to as usize, 1 + rng.below(Bank::BALANCE as u64) as i64)
+            })
+            .bursts(CLIENTS)
+            .ask_later(3)
+            .clients(CLIENTS, patient(|_, response| M::reply(response)).repeat(is_read::<M>))
+    }
+}
+
+fn is_read<M: AccountStore>(request: &M::Request) -> bool {
+    *request == M::read()
+}
+
+/// Holds if all reads are right. `flaw` describes a wrong one.
+fn each_read<M: AccountStore>(cluster: &Cluster<M>, flaw: fn(&[i64]) -> Option<String>) -> Verdict {
+    for (id, call) in cluster.history().numbered().filter(|(_, it)| is_read::<M>(&it.operation)) {
+        let Some(balances) = call.result().map(M::balances) else { continue };
+        if let Some(flaw) = flaw(&balances) {
+            let detail = format!("{} has read {balances:?}: {flaw}", call.client);
+            return Err(Violation::new(detail).shown_by([id]));
+        }
+    }
+    Ok(())
+}
+
+impl<M: AccountStore> Checker<M> for Bank {
+    #[inline]
+    fn observe(&mut self, cluster: &Cluster<M>, event: Event<'_, M>) {
+        self.operations.observe_reads(cluster, &event, is_read::<M>);
+    }
+
+    fn has_findings(&self) -> bool {
+        false
+    }
+
+    fn properties<S: Scenario<Machine = M, Ghost: Holds<Self>>>() -> Vec<Property<S>> {
+        vec![
+            Property::<S>::finally(Bank::TOTAL, |world| {
+                each_read::<M>(world, |balances| {
+                    let total: i128 = balances.iter().copied().map(i128::from).sum();
+                    let (accounts, expected) =
+                        (Bank::ACCOUNTS, Bank::ACCOUNTS as i64 * Bank::BALANCE);
+                    (balances.len() != accounts || total != expected.into()).then(|| {
+                        format!("a total of {total}, but {accounts} accounts have {expected}")
+                    })
+                })
+            }),
+            Property::<S>::finally(Bank::COVERED, |world| {
+                each_read::<M>(world, |balances| {
+                    let account = balances.iter().position(|&it| it < 0 && !M::OVERDRAFTS)?;
+                    Some(format!("account {account} is overdrawn"))
+                })
+            }),
+            progress!(Bank),
+        ]
+    }
+}

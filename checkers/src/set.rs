@@ -1,0 +1,115 @@
+use std::time::Duration;
+
+use stormglass_machine::{Machine, NodeId};
+use stormglass_simulator::{
+    Checker, Cluster, Event, Holds, LoggedRequest, Plain, Property, Reply, Scenario, Verdict,
+    Violation,
+};
+
+use crate::operations::{CLIENTS, Operations, patient};
+
+/// A node of a store with a set that only grows.
+///
+/// Clients add the numbers from 1 on, and retry with the same number. For a store whose reads may be
+/// stale, see [`Replica`](crate::Replica).
+pub trait SetStore: Machine<Request: LoggedRequest> {
+    /// Time after the faults within which all operations complete.
+    const RECOVERY: Duration = Duration::from_secs(8);
+
+    /// The request to add a number.
+    fn add(number: u64) -> Self::Request;
+
+    /// The number in such a request. `None` for other requests.
+    fn added(request: &Self::Request) -> Option<u64>;
+
+    /// The request to read the set.
+    fn read() -> Self::Request;
+
+    /// The meaning of a response.
+    fn reply(response: &Self::Response) -> Reply;
+
+    /// The numbers in the response to a read, in any order.
+    fn numbers(response: &Self::Response) -> Vec<u64>;
+}
+
+/// The checker of a [`SetStore`].
+#[derive(Clone, Debug, Default)]
+pub struct Set {
+    operations: Operations,
+}
+
+impl Set {
+    /// A read returns each number that was acknowledged before the read began.
+    pub const KEPT: &'static str = "acknowledged numbers are kept";
+    /// A read returns no number that was refused, or not yet added.
+    pub const ADDED: &'static str = "only added numbers are read";
+    /// After the faults, all operations complete in time.
+    pub const PROGRESS: &'static str = "operations complete after the faults";
+
+    /// Creates a scenario: clients add or read 30 times in bursts during the faults, and read three
+    /// times after them.
+    pub fn scenario<M: SetStore>(
+        name: &'static str,
+        nodes: u32,
+        machine: fn(NodeId) -> M,
+    ) -> Plain<M, Set> {
+        const TIMES: u32 = 30;
+        Plain::checked(name, nodes, machine)
+            .ask_numbered(TIMES, |number, rng| match number > TIMES.into() || rng.below(4) == 0 {
+                true => M::read(),
+                false => M::add(number),
+            })
+            .bursts(CLIENTS)
+            .ask_later(3)
+            .clients(CLIENTS, patient(|_, response| M::reply(response)))
+    }
+}
+
+fn kept<M: SetStore>(cluster: &Cluster<M>) -> Verdict {
+    let history = cluster.history();
+    for (id, read) in history.numbered().filter(|(_, call)| call.operation == M::read()) {
+        let Some(numbers) = read.result().map(M::numbers) else { continue };
+        for (earlier, add) in history.numbered().filter(|(_, call)| call.precedes(read)) {
+            if let Some(lost) = M::added(&add.operation).filter(|it| !numbers.contains(it)) {
+                let detail = format!("{} has not read {lost}, which was acknowledged", read.client);
+                return Err(Violation::new(detail).shown_by([id, earlier]));
+            }
+        }
+    }
+    Ok(())
+}
+
+fn added<M: SetStore>(cluster: &Cluster<M>) -> Verdict {
+    let history = cluster.history();
+    for (id, read) in history.numbered().filter(|(_, call)| call.operation == M::read()) {
+        let adds = history.calls().iter().filter(|it| it.may_have_happened() && !read.precedes(it));
+        let added: Vec<u64> = adds.filter_map(|call| M::added(&call.operation)).collect();
+        if let Some(number) =
+            read.result().into_iter().flat_map(M::numbers).find(|it| !added.contains(it))
+        {
+            let detail =
+                format!("{} has read {number}, which was refused or not added", read.client);
+            return Err(Violation::new(detail).shown_by([id]));
+        }
+    }
+    Ok(())
+}
+
+impl<M: SetStore> Checker<M> for Set {
+    #[inline]
+    fn observe(&mut self, cluster: &Cluster<M>, event: Event<'_, M>) {
+        self.operations.observe(cluster, &event);
+    }
+
+    fn has_findings(&self) -> bool {
+        false
+    }
+
+    fn properties<S: Scenario<Machine = M, Ghost: Holds<Self>>>() -> Vec<Property<S>> {
+        vec![
+            Property::<S>::finally(Set::KEPT, |world| kept::<M>(world)),
+            Property::<S>::finally(Set::ADDED, |world| added::<M>(world)),
+            progress!(Set),
+        ]
+    }
+}
