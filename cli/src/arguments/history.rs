@@ -1,15 +1,17 @@
 use std::path::PathBuf;
 
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
 use stormglass_history::Bounds;
 use stormglass_history::form::edn::Edn;
 use stormglass_history::form::jepsen::NilRead;
+use stormglass_history::isolation::Level;
 use stormglass_history::models::value::{AnyValue, Value};
 
 /// The largest `--memory`, 64 GiB. The search numbers its configurations with 32 bits.
 const MAX_MEMORY: u64 = 64 << 10;
 
-/// Check whether a recorded history of concurrent clients is linearizable.
+/// Check whether a recorded history of concurrent clients is linearizable, or has an isolation level.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -17,13 +19,17 @@ Examples:
   stormglass history history.edn --model register --initial 0 --nil unknown
   stormglass history history.edn --model register --keyed
   stormglass history history.json --model queue --json
+  stormglass history history.edn --model list-append --level snapshot-isolation
 
 The file has the events of Jepsen in EDN or JSON (an array, or one to a line), or is the JSON of \
 stormglass_history::form::json. A history is linearizable if one sequential order of its calls \
 explains all responses and keeps the order of calls that do not overlap. The command draws such an \
 order; if there is none, it names the first response that does not fit.
 
-Exit codes: 0 linearizable; 1 not linearizable; 2 no verdict, because of bad usage, an unreadable \
+The models list-append and rw-register are for transactions, as Elle records them. The command names \
+the anomalies that --level forbids, each with the transactions that show it.
+
+Exit codes: 0 linearizable, or no anomaly; 1 not linearizable, or an anomaly; 2 no verdict, because of bad usage, an unreadable \
 file, or a search that needs more than --steps or --memory.")]
 pub(crate) struct History {
     /// File with the history.
@@ -31,6 +37,9 @@ pub(crate) struct History {
     /// Type of the object that the clients used.
     #[arg(long)]
     pub(crate) model: Model,
+    /// Isolation level of transactions [default: strict-serializable].
+    #[arg(long, value_parser = level_parser())]
+    pub(crate) level: Option<Level>,
     /// Value of a register before the first write, in EDN [default: none].
     #[arg(long, value_name = "VALUE", value_parser = parse_value, allow_hyphen_values = true)]
     pub(crate) initial: Option<AnyValue>,
@@ -79,6 +88,10 @@ pub(crate) enum Model {
     /// acquire, release; by the named owner, or else by the process
     #[value(alias = "mutex")]
     Lock,
+    /// transactions of append and r
+    ListAppend,
+    /// transactions of w and r
+    RwRegister,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -96,6 +109,12 @@ impl From<Nil> for NilRead {
             Nil::Unknown => NilRead::Unknown,
         }
     }
+}
+
+fn level_parser() -> impl TypedValueParser<Value = Level> {
+    PossibleValuesParser::new(Level::ALL.iter().map(|level| level.name())).map(|name| {
+        *Level::ALL.iter().find(|level| level.name() == name).expect("it is one of the names")
+    })
 }
 
 fn parse_value(text: &str) -> Result<AnyValue, String> {

@@ -1,11 +1,14 @@
 //! Checks a history from a file for linearizability.
 
+mod transactions;
+
 use std::fmt::Display;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stormglass_history::form::jepsen::{self, NilRead, Notation};
 use stormglass_history::form::{ImportError, json};
+use stormglass_history::isolation::Data;
 use stormglass_history::models::counter::Counter;
 use stormglass_history::models::keyed::Keyed;
 use stormglass_history::models::list::List;
@@ -69,6 +72,7 @@ pub(crate) fn history(session: &mut Session, arguments: &History) -> Result<Exit
             "--initial is for --model register; objects of other models begin empty",
         ));
     }
+    transactions::check_flags(arguments)?;
     let text = read_text(&arguments.file, HISTORY, Limits::default().bytes as u64)?;
     let judge = Judge { arguments, text: &text };
     match arguments.model {
@@ -79,6 +83,8 @@ pub(crate) fn history(session: &mut Session, arguments: &History) -> Result<Exit
         Model::Queue => judge.objects(session, Queue::<AnyValue>::new()),
         Model::Set => judge.objects(session, Set::<AnyValue>::new()),
         Model::Lock => judge.objects(session, Lock),
+        Model::ListAppend => judge.transactions(session, Data::Lists),
+        Model::RwRegister => judge.transactions(session, Data::Registers),
     }
 }
 
@@ -120,7 +126,9 @@ impl Judge<'_> {
     fn unreadable(&self, error: &ImportError) -> Problem {
         let advice = match error {
             ImportError::UnexpectedKey { .. } => "add --keyed",
-            _ => "correct it there, or try another --model",
+            _ => {
+                self.advice_for_transactions().unwrap_or("correct it there, or try another --model")
+            }
         };
         match check_kind(&self.arguments.file, self.text, HISTORY) {
             Ok(()) => self.refused(format!("{error}; {advice}")),

@@ -21,6 +21,7 @@ mod repair;
 mod shapes;
 mod story;
 mod terminal;
+mod transactions;
 
 use std::ffi::OsString;
 use std::path::Path;
