@@ -1,4 +1,4 @@
-//! Histories of concurrent clients, and a linearizability checker.
+//! Histories of concurrent clients, and checkers of linearizability and [`isolation`].
 //!
 //! A [`History`] records the operations that clients invoked on an object (a register, a queue, a
 //! whole database) and the results, in the order of the events. A [`Model`] is the sequential

@@ -26,12 +26,12 @@ pub enum Level {
 }
 
 impl Level {
-    /// All levels.
+    /// All levels. Each forbids at least the anomalies of those before it.
     pub const ALL: &'static [Level] = &[
         Level::ReadUncommitted,
         Level::ReadCommitted,
-        Level::RepeatableRead,
         Level::SnapshotIsolation,
+        Level::RepeatableRead,
         Level::Serializable,
         Level::StrictSerializable,
     ];

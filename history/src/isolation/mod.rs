@@ -29,8 +29,8 @@
 //!   if a committed one has read its writes, and never at read uncommitted.
 //! - It is deterministic, and takes time and memory about in proportion to the size of the history.
 //! - From read committed on, it finds each violation if the reads show the order of the writes: a
-//!   list is read after its last append, and a transaction reads a register before it writes it.
-//!   Otherwise it can miss one. With blind writes of registers the problem is NP-complete.
+//!   list is read after its last append, and each write of a register follows a known result of a
+//!   read of it. Otherwise it can miss one. With blind writes of registers the problem is NP-complete.
 //!
 //! # Sources
 //!

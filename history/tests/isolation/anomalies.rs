@@ -46,17 +46,9 @@ fn anomalies(script: &str, level: Level) -> Vec<Anomaly> {
 /// The history shows only this anomaly, at `weakest` and all stronger levels, and none at the others.
 #[track_caller]
 fn assert_only(name: &str, weakest: Level, scripts: &[&str]) {
-    const BY_STRENGTH: [Level; 6] = [
-        ReadUncommitted,
-        ReadCommitted,
-        SnapshotIsolation,
-        RepeatableRead,
-        Serializable,
-        StrictSerializable,
-    ];
     for script in scripts {
         let mut is_forbidden = false;
-        for level in BY_STRENGTH {
+        for &level in Level::ALL {
             is_forbidden |= level == weakest;
             let names: Vec<_> = anomalies(script, level).iter().map(Anomaly::name).collect();
             assert_eq!(names, Vec::from_iter(is_forbidden.then_some(name)), "{script} at {level}");
