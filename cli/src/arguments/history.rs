@@ -27,9 +27,9 @@ explains all responses and keeps the order of calls that do not overlap. The com
 order; if there is none, it names the first response that does not fit.
 
 The models list-append and rw-register are for transactions, as Elle records them. The command names \
-the anomalies that --level forbids, each with the transactions that show it.
+the anomalies that --level forbids, each with the transactions that show it, and then exits with 1.
 
-Exit codes: 0 linearizable, or no anomaly; 1 not linearizable, or an anomaly; 2 no verdict, because of bad usage, an unreadable \
+Exit codes: 0 linearizable; 1 not linearizable; 2 no verdict, because of bad usage, an unreadable \
 file, or a search that needs more than --steps or --memory.")]
 pub(crate) struct History {
     /// File with the history.

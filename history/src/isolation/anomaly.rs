@@ -156,7 +156,8 @@ impl Findings {
     }
 
     pub(super) fn sorted(mut self) -> Vec<Evidence> {
-        self.found.sort_by_key(Evidence::phenomenon);
+        let real_time = |it: &Evidence| matches!(it, Evidence::Cycle(it) if it.needs_real_time());
+        self.found.sort_by_key(|evidence| (real_time(evidence), evidence.phenomenon()));
         self.found
     }
 }

@@ -66,7 +66,7 @@ use index::Index;
 /// Finds the anomalies that the level forbids. The history is valid if there are none.
 ///
 /// The result has one witness of each [`Phenomenon`] that needs no cycle, and a shortest cycle of
-/// the most severe kind. It is sorted by phenomenon.
+/// the most severe kind. It is sorted by phenomenon, but a real-time form comes last.
 ///
 /// # Errors
 ///

@@ -132,6 +132,13 @@ fn an_unknown_outcome_counts_once_its_writes_are_read() {
 }
 
 #[test]
+fn the_most_severe_anomaly_comes_first() {
+    let found = anomalies("ax1; ax2; rx21; ry ay1 | ry ay2; az1 !; rz1", StrictSerializable);
+    let names: Vec<_> = found.iter().map(Anomaly::name).collect();
+    assert_eq!(names, ["G1a", "lost-update", "G0-realtime"]);
+}
+
+#[test]
 fn anomalies_are_explained() {
     for (script, text) in [
         (
