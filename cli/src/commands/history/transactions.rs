@@ -51,7 +51,7 @@ pub(super) fn check_flags(arguments: &History) -> Result<(), Problem> {
         ("--keyed", keyed),
         ("--nil", NilRead::from(nil) != NilRead::Empty),
         ("--steps", steps != Bounds::default().steps),
-        ("--memory", memory << 20 != Bounds::default().memory as u64),
+        ("--memory", memory << 20 != Bounds::default().bytes),
     ];
     match flags.into_iter().find(|(_, is_set)| *is_set && has_transactions) {
         Some((flag, _)) => {
