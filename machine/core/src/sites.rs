@@ -24,6 +24,10 @@ pub struct Sites {
     names: Vec<(&'static str, usize)>,
     /// Firings that [`next_fired`](Sites::next_fired) has not returned yet.
     fired: Vec<Firing>,
+    /// The node of these firings.
+    fired_on: Option<NodeId>,
+    /// Called at each firing, in the middle of the step.
+    on_firing: Option<fn()>,
     is_closed: bool,
 }
 
@@ -80,6 +84,11 @@ struct Site {
 }
 
 impl Sites {
+    /// Creates points that call a function at each firing, before the machine learns of it.
+    pub fn reporting_to(on_firing: fn()) -> Sites {
+        Sites { on_firing: Some(on_firing), ..Sites::default() }
+    }
+
     /// Starts a run in which random calls fire.
     pub fn draw(&mut self, seed: u64) {
         self.begin(Rule::Drawn(seed));
@@ -111,6 +120,11 @@ impl Sites {
     #[inline]
     pub fn has_fired(&self) -> bool {
         !self.fired.is_empty()
+    }
+
+    /// The node of the firings that [`next_fired`](Sites::next_fired) has not returned yet.
+    pub fn fired_on(&self) -> Option<NodeId> {
+        self.fired_on.filter(|_| self.has_fired())
     }
 
     /// Removes and returns the first recorded firing.
@@ -156,6 +170,10 @@ impl Sites {
             site.runs.fired += u64::from(site.fired_in != self.run);
             site.fired_in = self.run;
             self.fired.push(Firing { site: name, nth });
+            self.fired_on = Some(node);
+            if let Some(on_firing) = self.on_firing {
+                on_firing();
+            }
         }
         fires
     }
