@@ -10,6 +10,7 @@ mod explain;
 mod findings;
 mod isolation;
 mod processes;
+mod reactions;
 mod scripted;
 mod shrinking;
 mod tuned;

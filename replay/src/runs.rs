@@ -1,11 +1,12 @@
 //! Runs whose events are observed: as steps, as a trace, or one by one.
 
+use std::cell::RefCell;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{Kind as _, NodeId};
 use stormglass_simulator::any::AnyScenario;
-use stormglass_simulator::{Deviation, Event, FatalStep, Outcome, Replayed};
+use stormglass_simulator::{Deviation, Event, FatalStep, Outcome, Replayed, with_announcements};
 
 use crate::log::Log;
 use crate::reader::fitting;
@@ -121,23 +122,26 @@ pub(crate) fn report(
     run: RunOf<'_>,
     each: &mut dyn FnMut(Reported<'_>),
 ) -> Outcome {
-    let (reporter, until) = (&mut Reporter(each), Until::Events(u64::MAX));
-    match run {
+    let each = RefCell::new(each);
+    let report = |event: Reported<'_>| each.borrow_mut()(event);
+    let (reporter, until) = (&mut Reporter(&report), Until::END);
+    with_announcements(&|| report(Reported::Other), || match run {
         RunOf::Seed(seed) => world.observe_seed(seed, reporter),
         RunOf::Plan(seed, plan) => world.observe_plan(seed, plan, until, reporter).outcome,
         RunOf::Log(log) => {
             let plan = fitting(world.scenario(), &log.deviations);
             world.observe_plan(log.seed, &plan, until, reporter).outcome
         }
-    }
+    })
 }
 
-/// Reports each event to a function.
-struct Reporter<'f>(&'f mut dyn FnMut(Reported<'_>));
+/// Reports each event to a function, unless it was announced.
+struct Reporter<'f>(&'f dyn Fn(Reported<'_>));
 
 impl Observer for Reporter<'_> {
     fn event(&mut self, _: &Moment<'_>, event: Event<'_, Untyped<'_>>) {
         (self.0)(match event {
+            _ if event.is_announced() => return,
             Event::Input { node, input } => Reported::Input { node, kind: input.kind(), input },
             Event::Stepped { .. } => Reported::Stepped,
             _ => Reported::Other,

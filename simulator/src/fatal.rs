@@ -1,13 +1,47 @@
 //! Steps that never return: endless loops, stack overflows, aborts, exhausted memory.
 
+use std::cell::Cell;
 use std::panic::resume_unwind;
 
+use scoped_tls_hkt::scoped_thread_local;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{Machine, Time};
 
 use crate::deviation::Deviation;
 use crate::property::{Failure, STEP_RETURNS, Violation};
-use crate::{Cluster, Event, Outcome, Recorded, Replayed, Scenario, Watch, World};
+use crate::{Cluster, DiskFault, Event, Outcome, Recorded, Replayed, Scenario, Watch, World};
+
+scoped_thread_local!(static ANNOUNCED: for<'a> &'a dyn Fn());
+
+/// Makes a run, and calls `announced` ahead of each event that [is announced](Event::is_announced).
+#[doc(hidden)]
+pub fn with_announcements<T>(announced: &dyn Fn(), run: impl FnOnce() -> T) -> T {
+    ANNOUNCED.set(announced, run)
+}
+
+/// Announces the event of a fault to which a machine is about to react.
+#[cold]
+pub(crate) fn announce() {
+    if ANNOUNCED.is_set() {
+        ANNOUNCED.with(|announced| announced());
+    }
+}
+
+impl<M: Machine> Event<'_, M> {
+    /// True if the event reports a fault only after the machine has reacted to it.
+    ///
+    /// The reaction may never return. So an observer counts the [announcement](with_announcements) in place of
+    /// the event, and a run that is repeated up to its count contains the fault.
+    #[doc(hidden)]
+    pub fn is_announced(&self) -> bool {
+        matches!(
+            self,
+            Event::Misbehaved { .. }
+                | Event::Crashed { .. }
+                | Event::Disk { fault: DiskFault::FlushFailed { .. }, .. }
+        )
+    }
+}
 
 /// A step that never returns.
 ///
@@ -15,7 +49,7 @@ use crate::{Cluster, Event, Outcome, Recorded, Replayed, Scenario, Watch, World}
 /// are no more. With that number the run can be repeated up to the step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FatalStep {
-    /// Number of events that a [`Watch`] receives before the step.
+    /// Number of events that a [`Watch`] receives before the step, plus the buggify points that fire in it.
     pub events: u64,
     /// Kind of the input.
     pub cause: String,
@@ -38,18 +72,25 @@ impl FatalStep {
 
 /// Ends a run at its last event before a fatal step.
 struct UpTo<'w, M: Machine> {
-    left: u64,
+    left: &'w Cell<u64>,
     watch: &'w mut dyn Watch<M>,
 }
 
 impl<M: Machine> Watch<M> for UpTo<'_, M> {
     fn event(&mut self, cluster: &Cluster<M>, event: Event<'_, M>) {
         self.watch.event(cluster, event);
-        self.left = self.left.saturating_sub(1);
-        if self.left == 0 {
-            // The world treats it like a panic of the machine: it ends the run and prints nothing.
-            resume_unwind(Box::new(()));
+        if !event.is_announced() {
+            count_down(self.left);
         }
+    }
+}
+
+/// Counts an event, and ends the run after the last one.
+fn count_down(left: &Cell<u64>) {
+    left.set(left.get().saturating_sub(1));
+    if left.get() == 0 {
+        // The world treats it like a panic of the machine: it ends the run and prints nothing.
+        resume_unwind(Box::new(()));
     }
 }
 
@@ -69,9 +110,7 @@ impl<S: Scenario> World<'_, S> {
         if fatal.events == 0 {
             return Recorded { outcome: fatal.at_once(), deviations: Vec::new() };
         }
-        let mut watch = UpTo { left: fatal.events, watch };
-        let deviations = self.recorded(seed, Some(&mut watch));
-        self.ends_with(fatal, watch.left);
+        let deviations = self.up_to(fatal, watch, |world, watch| world.recorded(seed, Some(watch)));
         Recorded { outcome: self.outcome(), deviations }
     }
 
@@ -86,17 +125,25 @@ impl<S: Scenario> World<'_, S> {
         if fatal.events == 0 {
             return Replayed { outcome: fatal.at_once(), matched: vec![false; plan.len()] };
         }
-        let mut watch = UpTo { left: fatal.events, watch };
-        let mut replayed = self.replay_plan_watched(seed, plan, u64::MAX, &mut watch);
-        self.ends_with(fatal, watch.left);
-        replayed.outcome = self.outcome();
-        replayed
+        let replayed = self.up_to(fatal, watch, |world, watch| {
+            world.replay_plan_watched(seed, plan, u64::MAX, watch)
+        });
+        Replayed { outcome: self.outcome(), ..replayed }
     }
 
-    /// Reports the fatal step, unless the run has ended before it.
-    fn ends_with(&mut self, fatal: &FatalStep, left: u64) {
-        if left == 0 {
+    /// Makes a run up to the fatal step. That is its failure, unless it has ended before.
+    fn up_to<T>(
+        &mut self,
+        fatal: &FatalStep,
+        watch: &mut dyn Watch<S::Machine>,
+        run: impl FnOnce(&mut Self, &mut dyn Watch<S::Machine>) -> T,
+    ) -> T {
+        let left = &Cell::new(fatal.events);
+        let made =
+            with_announcements(&|| count_down(left), || run(self, &mut UpTo { left, watch }));
+        if left.get() == 0 {
             self.failure = Some(fatal.failure(self.events()));
         }
+        made
     }
 }

@@ -140,6 +140,8 @@ pub use deviation::{Deviation, Nonsense};
 pub use distribution::Distribution;
 pub use event::{DiskFault, Event};
 pub use fatal::FatalStep;
+#[doc(hidden)]
+pub use fatal::with_announcements;
 pub use faults::*;
 pub use findings::Findings;
 pub use isolation::Isolation;

@@ -12,6 +12,7 @@ use crate::cluster::{Cluster, QueuedEvent};
 use crate::counters::Counters;
 use crate::coverage::Coverage;
 use crate::deviation::Deviation;
+use crate::fatal::announce;
 use crate::faults::{Onset, Planner, RequestOf, Setting, WrongClock};
 use crate::knob::Knobs;
 use crate::liveness::Liveness;
@@ -100,7 +101,7 @@ impl<'s, S: Scenario> World<'s, S> {
             let others = &scenario.versions()[..position];
             assert!(!others.contains(version), "two versions are called {version:?}");
         }
-        let sites = settings.faults.sites.then(Box::default);
+        let sites = settings.faults.sites.then(|| Box::new(Sites::reporting_to(announce)));
         panic::install();
         let mut world = World {
             scenario,

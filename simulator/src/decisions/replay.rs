@@ -9,6 +9,7 @@ use super::disk::DiskOutcomes;
 use super::{About, Decisions, FlushOutcome, Names, Passage, Table};
 use crate::deviation::Deviation;
 use crate::disk::RecordOutcome;
+use crate::fatal::announce;
 use crate::faults::{Change, Fate, Onset, SiteFires};
 
 /// Decides as a list of deviations says. Events that it does not name are those of the fault-free
@@ -34,7 +35,7 @@ impl Replay {
             late: Table::default(),
             disks: DiskOutcomes::default(),
             clients: ClientOutcomes::default(),
-            sites: Sites::default(),
+            sites: Sites::reporting_to(announce),
             firings: Table::default(),
             matched: Vec::with_capacity(deviations.len()),
         };

@@ -10,6 +10,7 @@ use super::{FLUSH_FAILED, FLUSHED, GAP, REPLACED, Run};
 use crate::cluster::{Cluster, QueuedEvent};
 use crate::decisions::{Decisions, FlushOutcome};
 use crate::disk::{Found, Kind, RecordOutcome};
+use crate::fatal::announce;
 use crate::{DiskFault, Event, Scenario, World};
 
 /// Shortest wait before a failed flush is tried again.
@@ -136,6 +137,7 @@ impl<S: Scenario> Run<'_, '_, S> {
 
     /// Asks the machine what to do about a failed flush.
     pub(super) fn after_failed_flush(&mut self, node: NodeId, error: FlushError) -> AfterFlush {
+        announce();
         let slot = &mut self.world.cluster.nodes[node.index()];
         let machine = slot.machine.as_mut().expect("only a running machine flushes");
         let mut after = machine.flush_failed(error);

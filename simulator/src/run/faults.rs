@@ -10,6 +10,7 @@ use super::{CRASHED, Run};
 use crate::cluster::{Armed, QueuedEvent, request_id};
 use crate::decisions::Decisions;
 use crate::deviation::Deviation;
+use crate::fatal::announce;
 use crate::faults::{Crash, Episode, Onset};
 use crate::{Event, Scenario, World};
 
@@ -132,9 +133,11 @@ impl<S: Scenario> Run<'_, '_, S> {
         if !self.cluster.is_up(node) {
             return;
         }
+        // It has taken effect even if the machine panics at its end.
+        let is_first = !std::mem::replace(&mut self.world.applied[position], true);
         let ended = self.go_down(node, down, lose);
-        if !self.applied[position] {
-            self.apply(position);
+        if is_first {
+            self.emit(Event::Struck(position));
         }
         self.crashed(node, ended);
     }
@@ -156,6 +159,7 @@ impl<S: Scenario> Run<'_, '_, S> {
         down: Duration,
         mut lose: u32,
     ) -> Ended<S::Machine> {
+        announce();
         let (now, heal) = (self.cluster.now, self.cluster.heal);
         // If only the process dies, the page cache survives.
         let loses_power = lose > 0;

@@ -19,6 +19,7 @@ mod disk;
 mod down;
 mod faults;
 mod links;
+mod panics;
 mod recorded;
 
 pub use recorded::{Happened, Process};
@@ -72,7 +73,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
 
     /// Runs on to the end, or to the first violation.
     pub(crate) fn finish(&mut self) {
-        while self.failure.is_none() && self.next_events(Extent::Many) {}
+        self.keeping_points(|run| while run.failure.is_none() && run.next_events(Extent::Many) {});
     }
 
     /// Fills the event queue of a new run.
@@ -88,7 +89,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
 
     /// Handles the next event of the queue. False if the run is over.
     pub(crate) fn next_event(&mut self) -> bool {
-        self.next_events(Extent::One)
+        self.keeping_points(|run| run.next_events(Extent::One))
     }
 
     #[inline(never)]

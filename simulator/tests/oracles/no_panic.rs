@@ -1,7 +1,7 @@
 //! An assertion of the machine's own.
 
 use stormglass_machine::{Env, Input};
-use stormglass_simulator::{NO_PANIC, World};
+use stormglass_simulator::{Deviation, Faults, NO_PANIC, World};
 
 use crate::case::{Case, Tiny};
 
@@ -48,4 +48,30 @@ fn what_a_panic_leaves_behind_is_not_in_the_next_run() {
         outcome.failure.is_some()
     });
     assert!(failures.count() > 2);
+}
+
+/// Panics in the step in which the second of its buggify points fires.
+fn rare_path(_: &mut Tiny, _: Input<Tiny>, env: &mut Env<'_, Tiny>) {
+    env.sometimes_here("a harmless path");
+    assert!(!env.sometimes_here("a rare path"), "the rare path has a bug");
+}
+
+#[test]
+fn the_buggify_points_of_a_step_that_panics_are_recorded() {
+    let faults = Faults { sites: true, ..Faults::NONE };
+    let case = Case { asked: 9, ..Case::of(rare_path, true) }.under(faults);
+    let mut world = World::new(&case);
+    let mut failures = 0;
+    for seed in 0..100 {
+        let recorded = world.record_plan(seed);
+        let replayed = world.replay_plan(seed, &recorded.deviations, u64::MAX);
+        assert_eq!(replayed.outcome, recorded.outcome, "seed {seed}");
+        if recorded.outcome.failure.is_some() {
+            failures += 1;
+            let last = recorded.deviations.last();
+            assert!(matches!(last, Some(Deviation::Site(fires)) if fires.site == "a rare path"));
+            assert_eq!(replayed.matched.last(), Some(&true), "seed {seed}");
+        }
+    }
+    assert!(failures > 5, "{failures}");
 }

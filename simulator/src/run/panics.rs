@@ -1,0 +1,32 @@
+//! Steps that a panic cuts short.
+
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+
+use super::Run;
+use crate::decisions::Decisions;
+use crate::{Event, Scenario};
+
+impl<S: Scenario> Run<'_, '_, S> {
+    /// Handles events. If a step panics, first records the buggify points that have fired in it: a replay
+    /// needs them to come to the same panic.
+    #[inline(always)]
+    pub(super) fn keeping_points<T>(&mut self, handle: impl FnOnce(&mut Self) -> T) -> T {
+        catch_unwind(AssertUnwindSafe(|| handle(self))).unwrap_or_else(|panic| {
+            self.record_points_of_unfinished_step();
+            resume_unwind(panic)
+        })
+    }
+
+    /// Records the points, and reports them to the watch. The ghost state learns of whole steps only.
+    #[cold]
+    fn record_points_of_unfinished_step(&mut self) {
+        while let Some(sites) = self.decisions.sites()
+            && let Some((node, firing)) = sites.fired_on().zip(sites.next_fired())
+        {
+            self.decisions.fired(node, firing);
+            if let Some(watch) = &mut self.watch {
+                watch.event(&self.world.cluster, Event::Misbehaved { node, site: firing.site });
+            }
+        }
+    }
+}
