@@ -71,6 +71,7 @@ mod id;
 mod input;
 mod kind;
 mod machine;
+mod panic;
 mod planted;
 mod sites;
 mod time;
@@ -86,6 +87,7 @@ pub use id::{NodeId, RequestId};
 pub use input::Input;
 pub use kind::Kind;
 pub use machine::Machine;
+pub use panic::CaughtPanic;
 pub use sites::{Firing, SiteTally, Sites};
 #[cfg(feature = "derive")]
 pub use stormglass_derive::{Kind, flawed_by};

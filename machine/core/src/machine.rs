@@ -1,7 +1,7 @@
 use core::fmt::Debug;
 use core::hash::Hash;
 
-use crate::{AfterFlush, AfterGap, Effect, Env, FlushError, Gap, Input, Kind};
+use crate::{AfterFlush, AfterGap, CaughtPanic, Effect, Env, FlushError, Gap, Input, Kind};
 
 /// A deterministic state machine that lives on one node of a cluster.
 ///
@@ -66,6 +66,14 @@ pub trait Machine: Sized {
     /// Simulators call it, since in production the operating system does this.
     #[inline]
     fn refusal(_message: &Self::Message) -> Option<Self::Message> {
+        None
+    }
+
+    /// Removes and returns the first panic that the last step has caught in other code.
+    ///
+    /// Simulators call it after each step. It needs no unwinding, so it also works with `panic = "abort"`.
+    #[inline]
+    fn take_panic(&mut self) -> Option<CaughtPanic> {
         None
     }
 

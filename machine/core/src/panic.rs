@@ -1,0 +1,22 @@
+use alloc::string::String;
+
+/// A panic or an exit that a machine has [caught](crate::Machine::take_panic) in code that it runs, such as a
+/// thread of a program.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum CaughtPanic {
+    /// Fails the run, like a panic of the step itself.
+    Fatal {
+        /// File and line.
+        place: String,
+        /// The message.
+        message: String,
+    },
+    /// Is counted in the report.
+    Tolerated {
+        /// File and line.
+        place: String,
+        /// The reason for which it is no failure.
+        reason: &'static str,
+    },
+}
