@@ -5,6 +5,9 @@ use stormglass_machine::NodeId;
 /// The address of node 0.
 const FIRST: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
 
+/// Number of nodes that have an address in its network.
+const NODES: u32 = (1 << 24) - 1;
+
 /// The address of a node.
 pub fn address_of(node: NodeId) -> Ipv4Addr {
     Ipv4Addr::from_bits(FIRST.to_bits() + node.0)
@@ -22,6 +25,7 @@ pub fn resolve(name: &str) -> Option<Ipv4Addr> {
         return Some(Ipv4Addr::LOCALHOST);
     }
     let node = name.strip_prefix("node-").and_then(|number| number.parse().ok());
+    let node = node.filter(|number| *number < NODES);
     node.map(|number| address_of(NodeId(number))).or_else(|| name.parse().ok())
 }
 
@@ -39,6 +43,7 @@ mod tests {
         assert_eq!(address_of(NodeId(0)).to_string(), "10.0.0.1");
         assert_eq!(resolve("10.0.0.3"), Some(address_of(NodeId(2))));
         assert_eq!(resolve("example.org"), None);
+        assert_eq!(resolve("node-4294967295"), None);
         assert_eq!(node_at(Ipv4Addr::LOCALHOST), None);
     }
 }

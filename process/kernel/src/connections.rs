@@ -304,17 +304,15 @@ impl Kernel {
             return self.changed(id);
         }
         // A later segment may overtake the one that opens the connection.
-        match self.stream(id).phase {
+        let phase = self.stream(id).phase;
+        match phase {
             Phase::Connecting => {
                 let stream = self.stream(id);
                 stream.phase = Phase::Open;
                 let confirm = stream.names.confirm;
                 self.transmit(id, Segment::Confirm(connection), confirm);
             }
-            Phase::Accepting => {
-                self.stream(id).phase = Phase::Open;
-                self.is_accepted(id, destination.port());
-            }
+            Phase::Accepting if !self.hand_to_listener(id) => return,
             _ => {}
         }
         let stream = self.stream(id);
@@ -353,23 +351,22 @@ impl Kernel {
         self.transmit(id, Segment::Accept(connection), names.accept);
     }
 
-    /// Hands an open connection to the program that listens.
-    fn is_accepted(&mut self, id: ObjectId, port: u16) {
-        let local = SocketAddrV4::new(*self.stream(id).local.expect("it has accepted").ip(), port);
-        match self.listener_at(local) {
-            Some(listening) => {
-                let Object::Listener(listener) = &mut self.descriptors.get_mut(listening).object
-                else {
-                    unreachable!("it listens");
-                };
-                listener.waiting.push_back(id);
-                self.changed(listening);
-            }
-            None => {
-                self.close_stream(id);
-                self.descriptors.remove(id);
-            }
-        }
+    /// Opens a confirmed connection for the program that listens. If the listener has closed during the
+    /// handshake, resets the connection, removes it and returns false.
+    fn hand_to_listener(&mut self, id: ObjectId) -> bool {
+        let local = self.stream(id).local.expect("it has accepted");
+        let Some(listening) = self.listener_at(local) else {
+            self.close_stream(id);
+            self.descriptors.remove(id);
+            return false;
+        };
+        self.stream(id).phase = Phase::Open;
+        let Object::Listener(listener) = &mut self.descriptors.get_mut(listening).object else {
+            unreachable!("it listens");
+        };
+        listener.waiting.push_back(id);
+        self.changed(listening);
+        true
     }
 
     fn listener_at(&self, local: SocketAddrV4) -> Option<ObjectId> {

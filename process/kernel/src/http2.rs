@@ -89,6 +89,8 @@ impl Http2 {
     /// Decodes the headers of a request. Nothing for those that follow a body.
     fn request(&mut self) -> Option<Request> {
         let (mut block, mut headers) = (std::mem::take(&mut self.block), Vec::new());
+        // The decoder panics at a field that is cut off.
+        skip_fields(&block)?;
         self.decoder.decode(&mut block, &mut headers).ok()?;
         let mut request = Request::default();
         for (name, value, _) in headers {
@@ -100,6 +102,42 @@ impl Http2 {
         }
         (!request.path.is_empty()).then_some(request)
     }
+}
+
+/// Reads past all fields of a block of headers (RFC 7541, section 6). Nothing if one is incomplete.
+fn skip_fields(mut block: &[u8]) -> Option<()> {
+    while let Some(first) = block.first() {
+        let (bits, is_literal) = match first {
+            0x80.. => (7, false),
+            0x40.. => (6, true),
+            0x20.. => (5, false),
+            _ => (4, true),
+        };
+        let has_name = take_integer(&mut block, bits)? == 0;
+        let strings = if is_literal { 1 + usize::from(has_name) } else { 0 };
+        for _ in 0..strings {
+            let length = take_integer(&mut block, 7)?;
+            block = block.get(length..)?;
+        }
+    }
+    Some(())
+}
+
+/// Takes an integer that begins in the lowest bits of a byte, and has at most four further bytes.
+fn take_integer(bytes: &mut &[u8], bits: u32) -> Option<usize> {
+    let most = (1 << bits) - 1;
+    let mut value = usize::from(*bytes.split_off_first()?) & most;
+    if value < most {
+        return Some(value);
+    }
+    for shift in [0, 7, 14, 21] {
+        let byte = *bytes.split_off_first()?;
+        value += usize::from(byte & 0x7f) << shift;
+        if byte < 0x80 {
+            return Some(value);
+        }
+    }
+    None
 }
 
 /// The part of a frame's contents that consists of headers.

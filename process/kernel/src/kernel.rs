@@ -8,7 +8,7 @@ use crate::address::{address_of, node_at};
 use crate::buffer::{Buffer, Pipe};
 use crate::connections::{Connection, FIRST_FREE, Key};
 use crate::datagrams::Datagrams;
-use crate::descriptors::{Descriptors, Object, ObjectId};
+use crate::descriptors::{Descriptors, Object, ObjectId, is_simulated};
 use crate::disk_errors::DiskErrors;
 use crate::epoll::Epoll;
 use crate::files::{Change, Files};
@@ -463,6 +463,13 @@ impl Kernel {
         })
     }
 
+    /// True if a number is one of this process, and no open descriptor has it.
+    pub fn is_closed(&self, descriptor: i32) -> bool {
+        is_simulated(descriptor)
+            && !self.descriptors.is_foreign(descriptor)
+            && self.descriptors.find(descriptor).is_err()
+    }
+
     /// The operations of a descriptor that would not wait.
     pub fn readiness(&self, descriptor: i32) -> Readiness {
         self.descriptors.find(descriptor).map_or(Readiness::default(), |id| self.ready(id))
@@ -490,6 +497,12 @@ impl Kernel {
     pub fn watch(&mut self, epoll: i32, descriptor: i32, interest: Interest) -> Result<()> {
         let id = self.descriptors.find(epoll)?;
         let object = self.descriptors.find(descriptor);
+        if self.is_closed(descriptor) {
+            return Err(Errno::EBADF);
+        }
+        if object == Ok(id) {
+            return Err(Errno::EINVAL);
+        }
         self.epoll_of(id)?.add(descriptor, interest)?;
         if let Ok(object) = object {
             self.descriptors.get_mut(object).watchers.push((id, descriptor));

@@ -192,7 +192,7 @@ impl Stream {
     }
 
     fn room(&self) -> u64 {
-        WINDOW.saturating_sub(self.output.written - self.output.read)
+        WINDOW.saturating_sub(self.output.written.saturating_sub(self.output.read))
     }
 
     pub(crate) fn readiness(&self) -> Readiness {

@@ -294,3 +294,19 @@ fn data_can_arrive_in_two_parts() {
     assert!(node.deliver_rest() && !node.deliver_rest());
     assert_eq!((node.read(server, &mut buffer, false), &buffer[..4]), (Ok(4), &b"uest"[..]));
 }
+
+#[test]
+fn a_listener_that_closes_during_the_handshake_resets_the_connection() {
+    let mut network = Network::new();
+    let [client, server] = &mut network.0;
+    let listener = server.stream_socket().unwrap();
+    server.bind(listener, service(80)).unwrap();
+    server.listen(listener).unwrap();
+    let socket = client.stream_socket().unwrap();
+    assert_eq!(client.connect(socket, service(80)), Err(Errno::EINPROGRESS));
+    let connect = network.sent(0).remove(0);
+    network.0[1].deliver(NodeId(0), connect);
+    network.0[1].close(listener).unwrap();
+    assert_eq!(network.deliver(), ["accept from 80", "confirm to 80", "reset of 80"]);
+    assert_eq!(read(&mut network.0[0], socket), Err(Errno::ECONNRESET));
+}

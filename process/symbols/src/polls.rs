@@ -4,12 +4,11 @@ use std::slice::from_raw_parts_mut;
 use std::time::Duration;
 
 use libc::{c_int, c_uint, epoll_event, nfds_t, pollfd, sigset_t};
-use stormglass_kernel::{Errno, Interest, Reported, Result, Woken};
+use stormglass_kernel::{Errno, Interest, Readiness, Reported, Result, Woken};
 use stormglass_machine::Time;
 
 use crate::calls::{ask, owns, returned_int, symbols};
 use crate::process::{is_simulated, pause, with};
-use crate::sockets::poll_one;
 
 /// The end of a timeout in milliseconds; nothing if there is none.
 fn until(timeout: c_int) -> Option<Time> {
@@ -51,27 +50,35 @@ unsafe fn wait_for(
     }
 }
 
+/// Sets the events of each entry. Returns the number of those that have any.
+fn poll_all(entries: &mut [pollfd]) -> usize {
+    ask(|kernel| {
+        for entry in &mut *entries {
+            let wanted = Readiness(entry.events as u32) | Readiness::ERR | Readiness::HUP;
+            entry.revents = match kernel.is_closed(entry.fd) {
+                true => libc::POLLNVAL,
+                false => (kernel.readiness(entry.fd) & wanted).0 as libc::c_short,
+            };
+        }
+    });
+    entries.iter().filter(|entry| entry.revents != 0).count()
+}
+
 /// Waits for any of several descriptors.
 fn wait_for_any(entries: &mut [pollfd], timeout: c_int) -> Result<usize> {
     let until = (timeout != 0).then(|| until(timeout));
+    // Before the set is created, which might get the number of a closed descriptor.
+    let mut count = poll_all(entries);
+    let Some(until) = until.filter(|_| count == 0) else { return Ok(count) };
     let epoll = ask(|kernel| kernel.epoll())?;
     for entry in &*entries {
         // A descriptor that is named twice is watched once.
         let interest = Interest { events: entry.events as u32, data: 0 };
         let _ = ask(|kernel| kernel.watch(epoll, entry.fd, interest));
     }
-    let count = loop {
-        let mut count = 0;
-        for entry in &mut *entries {
-            entry.revents = poll_one(entry);
-            count += usize::from(entry.revents != 0);
-        }
-        let Some(until) = until.filter(|_| count == 0) else { break count };
-        let change = ask(|kernel| kernel.change_of(epoll))?;
-        if pause(change, until) == Woken::TimedOut {
-            break 0;
-        }
-    };
+    while count == 0 && pause(ask(|kernel| kernel.change_of(epoll))?, until) == Woken::Ready {
+        count = poll_all(entries);
+    }
     ask(|kernel| kernel.close(epoll))?;
     Ok(count)
 }

@@ -5,7 +5,7 @@ use std::slice::{from_raw_parts, from_raw_parts_mut};
 use std::time::Duration;
 
 use libc::{c_int, c_ulong, c_void, iovec, sockaddr, sockaddr_in, socklen_t};
-use stormglass_kernel::{DiskCall, Errno, Kernel, Readiness, Result};
+use stormglass_kernel::{DiskCall, Errno, Kernel, Result};
 use stormglass_machine::Time;
 
 use crate::calls::{ask, blocking, owns, returned, returned_int, symbols, wait_for_disk};
@@ -77,6 +77,16 @@ pub(crate) unsafe fn bytes<'a>(at: *const c_void, length: usize) -> &'a [u8] {
     if length == 0 { &[] } else { unsafe { from_raw_parts(at.cast(), length) } }
 }
 
+/// The buffers of a call that takes several.
+///
+/// # Safety
+///
+/// There are `count` of them, or that is 0.
+unsafe fn parts<'a>(buffers: *const iovec, count: usize) -> &'a [iovec] {
+    // SAFETY: the caller's. An empty list may be null.
+    if count == 0 { &[] } else { unsafe { from_raw_parts(buffers, count) } }
+}
+
 /// Calls a function for each of several buffers, until one is not done completely.
 ///
 /// # Safety
@@ -87,9 +97,10 @@ unsafe fn for_each(
     count: c_int,
     mut work: impl FnMut(*mut c_void, usize) -> Result<usize>,
 ) -> Result<usize> {
+    let count = usize::try_from(count).map_err(|_| Errno::EINVAL)?;
     let mut done = 0;
     // SAFETY: the caller's.
-    for &iovec { iov_base, iov_len } in unsafe { from_raw_parts(buffers, count as usize) } {
+    for &iovec { iov_base, iov_len } in unsafe { parts(buffers, count) } {
         if iov_len == 0 {
             continue;
         }
@@ -399,7 +410,7 @@ symbols! {
         unsafe {
             let message = &*message;
             let mut whole = Vec::new();
-            for part in from_raw_parts(message.msg_iov, message.msg_iovlen) {
+            for part in parts(message.msg_iov, message.msg_iovlen) {
                 whole.extend_from_slice(bytes(part.iov_base, part.iov_len));
             }
             let (to, length) = (message.msg_name.cast(), message.msg_namelen);
@@ -505,16 +516,7 @@ fn set_option(descriptor: c_int, level: c_int, name: c_int, value: &[u8]) -> Res
         let bytes = value.get(at..).and_then(|rest| rest.first_chunk()).ok_or(Errno::EINVAL)?;
         Ok(u64::from_ne_bytes(*bytes))
     };
-    let timeout = Duration::from_secs(number(0)?) + Duration::from_micros(number(8)?);
+    let timeout = Duration::from_secs(number(0)?).saturating_add(Duration::from_micros(number(8)?));
     let timeout = Some(timeout).filter(|timeout| !timeout.is_zero());
     ask(|kernel| kernel.set_timeout(descriptor, is_reading, timeout))
-}
-
-/// True if one of these operations would not wait, or if the descriptor has an error.
-pub(crate) fn poll_one(entry: &libc::pollfd) -> libc::c_short {
-    let wanted = Readiness(entry.events as u32) | Readiness::ERR | Readiness::HUP;
-    match with(|state| state.kernel.readiness(entry.fd) & wanted) {
-        Some(Readiness(ready)) => ready as libc::c_short,
-        None => 0,
-    }
 }

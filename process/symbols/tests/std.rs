@@ -176,3 +176,26 @@ fn a_program_that_ends_by_itself_says_how_and_what_it_has_printed() {
     assert!(panicked.contains(r#"std.rs:"#), "{panicked}");
     assert!(panicked.contains(r#"message: "out of cheese""#), "{panicked}");
 }
+
+#[test]
+#[allow(unsafe_code, reason = "calls C functions")]
+fn calls_with_closed_descriptors_and_empty_lists_return() {
+    use std::os::fd::AsRawFd as _;
+    let program = || {
+        let open = UdpSocket::bind("0.0.0.0:7000").unwrap();
+        let closed = UdpSocket::bind("0.0.0.0:0").unwrap().as_raw_fd();
+        let mut entries = [open.as_raw_fd(), closed, -1].map(|fd| libc::pollfd {
+            fd,
+            events: libc::POLLIN,
+            revents: 0,
+        });
+        // SAFETY: there are three entries, and no buffers.
+        unsafe {
+            assert_eq!(libc::poll(entries.as_mut_ptr(), 3, -1), 1);
+            assert_eq!(libc::writev(open.as_raw_fd(), std::ptr::null(), 0), 0);
+            assert_eq!(libc::readv(open.as_raw_fd(), std::ptr::null(), -1), -1);
+        }
+        assert_eq!(entries.map(|entry| entry.revents), [0, libc::POLLNVAL, 0]);
+    };
+    assert_eq!(ended(program), r#"Ok(()), """#);
+}

@@ -1,4 +1,4 @@
-//! The file system: its rules one by one, and compared with the real one.
+//! The file system: its rules one by one, and compared with the real one. Also the whole kernel under random calls.
 
 mod content;
 mod dump;
@@ -8,6 +8,7 @@ mod names;
 mod open;
 mod operations;
 mod outside;
+mod random;
 mod real;
 mod reordering;
 
