@@ -40,6 +40,15 @@ impl<'l> SecondRun<'l> {
         scenario: Tested<'_>,
         options: &Options,
     ) -> BTreeMap<u64, Outcome> {
+        if scenario.isolation().and_then(|isolation| isolation.why_processes_differ()).is_some() {
+            // A worker has made the first run, so only two further ones can be compared.
+            let world = options.world(scenario);
+            let differing = |seed| {
+                let (once, again) = (world.search(seed), world.search(seed));
+                (!once.is_same_run(&again)).then_some((seed, again))
+            };
+            return self.seeds.filter_map(differing).collect();
+        }
         let task = Task { again: true, ..Task::of(scenario, false) };
         let start = |launch| Worker::start(launch, &task, self.limit, Shown::Nothing);
         match self.launch.and_then(start) {

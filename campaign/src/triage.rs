@@ -216,12 +216,17 @@ fn not_deterministic(scenario: Tested<'_>, options: &Options, found: &mut Found)
     NOT_DETERMINISTIC.clone_into(&mut found.signature);
     found.difference = options.world(scenario).first_difference(options.beyond, found.seed, TRIES);
     let advice = "look for hash maps, clocks, threads and shared state";
-    found.trouble = Some(match &found.difference {
-        Some(difference) => {
+    let reason = scenario.isolation().and_then(|isolation| isolation.why_processes_differ());
+    found.trouble = Some(match (&found.difference, reason) {
+        (Some(difference), _) => {
             found.story = difference.in_words();
             format!("seed {} is not the same run each time; {advice} there", found.seed)
         }
-        None => format!(
+        (None, Some(reason)) => format!(
+            "{}; seed {} differs only from process to process, probably since {reason}",
+            found.detail, found.seed
+        ),
+        (None, None) => format!(
             "then run {TRIES} times in one process, seed {} was the same run; look for what differs \
              from process to process, such as a static hash map, an address or a process id",
             found.seed

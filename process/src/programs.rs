@@ -13,7 +13,7 @@ use stormglass_simulator::{
     Asked, Checker, Clients, Closures, Cluster, Event, Isolation, LoggedRequest, MachineInfo,
     Property, Reply, Scenario, Settings, Verdict, World,
 };
-use stormglass_symbols::{fix_addresses, fork};
+use stormglass_symbols::{fix_addresses, fork, try_to_fix_addresses};
 
 use crate::program::{Desk, Main, NoRequest, Start};
 use crate::{Node, Program, output};
@@ -95,6 +95,15 @@ impl Isolation for Forked {
         parent: &mut dyn FnMut(&mut dyn Read),
     ) -> io::Result<ExitStatus> {
         fork(child, parent)
+    }
+
+    fn why_processes_differ(&self) -> Option<String> {
+        let error = try_to_fix_addresses().err()?;
+        Some(format!(
+            "this computer refuses personality(ADDR_NO_RANDOMIZE): {error}. So each process has other \
+             addresses, from which some hash maps take their order. Docker and Podman allow the call with \
+             --security-opt seccomp=unconfined"
+        ))
     }
 }
 

@@ -78,3 +78,50 @@ fn a_program_that_loops_for_ever_fails_with_its_node() {
         assert!(errors.contains(part), "{part} is not in:\n{errors}");
     }
 }
+
+/// Lets this thread and its children fail to turn off random addresses, as Docker's default profile does.
+fn refuse_personality() {
+    use seccompiler::{
+        BpfProgram, SeccompAction, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompFilter,
+        SeccompRule, TargetArch,
+    };
+    const PERSONALITY: i64 = 135;
+    const EPERM: u32 = 1;
+    let flag =
+        SeccompCondition::new(0, SeccompCmpArgLen::Dword, SeccompCmpOp::Eq, 0x40000).unwrap();
+    let rules = [(PERSONALITY, vec![SeccompRule::new(vec![flag]).unwrap()])].into();
+    let (others, refused) = (SeccompAction::Allow, SeccompAction::Errno(EPERM));
+    let filter = SeccompFilter::new(rules, others, refused, TargetArch::x86_64).unwrap();
+    seccompiler::apply_filter(&BpfProgram::try_from(filter).unwrap()).unwrap();
+}
+
+#[test]
+fn random_addresses_fail_no_correct_program_and_are_named_otherwise() {
+    let test = "random_addresses_fail_no_correct_program_and_are_named_otherwise";
+    if let Ok(kind) = std::env::var("CONTAINED") {
+        static ANYWHERE: u8 = 0;
+        refuse_personality();
+        let is_correct = kind == "correct";
+        let program = Programs::new("addresses", 1, move |_| async move {
+            let page = (&raw const ANYWHERE).addr() as u64 / 4096;
+            sleep(Duration::from_millis(page % 997)).await;
+            sleep(Duration::from_millis(page % 991)).await;
+            assert!(is_correct, "a bug");
+        });
+        return check(&program, 0..4);
+    }
+    let run = |kind| {
+        let mut command = Command::new(std::env::current_exe().expect("tests are a file"));
+        command.args([test, "--exact", "--nocapture"]).env("CONTAINED", kind);
+        let output = command.output().expect("it can be started");
+        (output.status.success(), String::from_utf8_lossy(&output.stderr).into_owned())
+    };
+    let (passes, errors) = run("correct");
+    assert!(passes, "{errors}");
+    let (passes, errors) = run("wrong");
+    assert!(!passes && errors.contains("nothing panics"), "{errors}");
+    // Unless this computer has no random addresses.
+    if errors.contains("the same seed is the same run") {
+        assert!(errors.contains("refuses personality(ADDR_NO_RANDOMIZE)"), "{errors}");
+    }
+}

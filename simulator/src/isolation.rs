@@ -19,4 +19,11 @@ pub trait Isolation: Sync + RefUnwindSafe {
         child: &mut (dyn FnMut(&mut dyn Write) + Send),
         parent: &mut dyn FnMut(&mut dyn Read),
     ) -> io::Result<ExitStatus>;
+
+    /// The reason for which a correct system may make other runs in a newly started process than in the copies
+    /// of this one, if this computer has such a reason. A test then compares runs of copies only, and reports
+    /// of nondeterminism name the reason.
+    fn why_processes_differ(&self) -> Option<String> {
+        None
+    }
 }

@@ -69,12 +69,24 @@ pub fn fork(
 /// Lets the programs that this thread starts have the same addresses in each run, if the system allows
 /// it. Some hash maps take their order from them.
 pub fn fix_addresses() {
+    let _ = try_to_fix_addresses();
+}
+
+/// Like [`fix_addresses`].
+///
+/// # Errors
+///
+/// If the system refuses it, as the default seccomp profiles of Docker and Podman do.
+pub fn try_to_fix_addresses() -> io::Result<()> {
     const READ: libc::c_ulong = 0xffff_ffff;
     // SAFETY: the call changes only how later programs of this thread are started.
-    unsafe {
-        let current = libc::personality(READ);
-        if current >= 0 {
-            libc::personality((current | libc::ADDR_NO_RANDOMIZE) as libc::c_ulong);
-        }
+    let personality = |flags| match unsafe { libc::personality(flags) } {
+        -1 => Err(io::Error::last_os_error()),
+        before => Ok(before),
+    };
+    let current = personality(READ)?;
+    if current & libc::ADDR_NO_RANDOMIZE == 0 {
+        personality((current | libc::ADDR_NO_RANDOMIZE) as libc::c_ulong)?;
     }
+    Ok(())
 }

@@ -33,5 +33,5 @@ mod threads;
 
 pub use direct::{portable_path, simulates_direct_calls};
 pub use files::new_files;
-pub use fork::{fix_addresses, fork};
+pub use fork::{fix_addresses, fork, try_to_fix_addresses};
 pub use process::{Ended, Panic, Process, publish};
