@@ -21,6 +21,7 @@
 mod checkers;
 mod node;
 mod output;
+mod panics;
 mod program;
 mod programs;
 

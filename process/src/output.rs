@@ -15,7 +15,7 @@ pub(crate) fn describe(printed: &str) -> String {
 /// Number of lines that a failure shows of the output in its last step.
 const LAST_LINES: usize = 3;
 
-/// Adds the last output to the message with which a program ends. It may name the cause, such as a panic in a task.
+/// Adds the last output to the message with which a program ends. It may name the cause.
 pub(crate) fn with_output(message: &str, printed: &str) -> String {
     let lines: Vec<_> = printed.lines().collect();
     let last = lines[lines.len().saturating_sub(LAST_LINES)..].join("\n");

@@ -12,16 +12,18 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_kernel::files::{Change, Files};
 use stormglass_kernel::{Action, Classifier, DiskCall, Kernel, Packet};
-use stormglass_machine::{Dice, Effect, Env, Input, Kind, Machine, NodeId, RequestId, Time};
-use stormglass_simulator::{LoggedRequest, panic_at};
-use stormglass_symbols::{Ended, Panic, Process, new_files};
+use stormglass_machine::{
+    CaughtPanic, Dice, Effect, Env, Input, Kind, Machine, NodeId, RequestId, Time,
+};
+use stormglass_simulator::LoggedRequest;
+use stormglass_symbols::{Process, new_files};
 
-use crate::output::with_output;
+use crate::panics::{Panics, Rules};
 
 /// Buggify point of each step: of two threads that can run, the second one runs first.
 const THREADS: &str = "threads run in another order";
 
-/// Time until a program starts again that has ended after an error of its disk.
+/// Time until a program starts again whose end was tolerated.
 const RESTART: Duration = Duration::from_millis(500);
 
 /// The main function of a node.
@@ -42,6 +44,7 @@ pub struct Program<Q, A> {
     nodes: u32,
     classifiers: Vec<(u16, Classifier)>,
     disk_errors: Vec<DiskCall>,
+    panics: Rc<RefCell<Panics>>,
     main: Start<Q, A>,
     process: Option<Process>,
     /// The files that its disk has kept.
@@ -104,6 +107,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         nodes: u32,
         classifiers: Vec<(u16, Classifier)>,
         disk_errors: Vec<DiskCall>,
+        rules: Rules,
         main: Start<Q, A>,
     ) -> Self {
         let desk = Desk {
@@ -116,6 +120,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             nodes,
             classifiers,
             disk_errors,
+            panics: Rc::new(Panics::new(rules).into()),
             main,
             process: None,
             files: None,
@@ -144,17 +149,20 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
 
     fn spawn(&self, kernel: Kernel, delay: Duration) -> Process {
         let (main, desk) = (self.main.clone(), self.desk.clone());
-        Process::new(kernel, move || {
+        let mut process = Process::new(kernel, move || {
             #[expect(clippy::disallowed_methods, reason = "this thread has the virtual clock")]
             std::thread::sleep(delay);
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             let runtime = runtime.expect("the simulated system has all that a runtime needs");
             tokio::task::LocalSet::new().block_on(&runtime, main(desk));
-        })
+        });
+        let panics = self.panics.clone();
+        process.tolerate_panics(move |panic, kernel| panics.borrow_mut().tolerate(panic, kernel));
+        process
     }
 
-    /// Runs the program until all its threads wait. `fires` decides each buggify point.
-    fn run(&mut self, fires: &mut dyn FnMut(&'static str) -> bool) {
+    /// Runs the program until all its threads wait. `fires` decides each buggify point. False if the run fails.
+    fn run(&mut self, fires: &mut dyn FnMut(&'static str) -> bool) -> bool {
         let process = self.process.as_mut().expect("it has been started");
         let mut running = process.run();
         while running.is_ok()
@@ -166,29 +174,16 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         if !printed.is_empty() {
             self.printed.clone_from(&printed);
         }
-        match running {
-            Ok(()) => {}
-            Err(Ended::Escaped { call, caller }) => {
-                panic_at(&caller, &format!("the system call {call} is not simulated"))
-            }
-            // To stop is a correct reaction to an error of the disk.
-            Err(_) if process.kernel().has_disk_failed() => {
-                process.kernel().kill();
-                let kernel = process.kernel().restarted();
-                // No destructor of the old process may run.
-                std::mem::forget(self.desk.waiting.take());
-                self.process = Some(self.spawn(kernel, RESTART));
-                self.run(fires);
-            }
-            Err(Ended::Panicked(Panic { place, message })) => {
-                let own = format!("panicked at {place}: {message}\n");
-                panic_at(&place, &with_output(&message, &printed.replace(&own, "")))
-            }
-            Err(Ended::Exited(status)) => {
-                let message = format!("the program has exited with status {status}");
-                panic_at("exit", &with_output(&message, &printed))
-            }
+        let Err(ended) = running else { return true };
+        if !self.panics.borrow_mut().tolerate_end(ended, &printed, process.kernel()) {
+            return false;
         }
+        process.kernel().kill();
+        let kernel = process.kernel().restarted();
+        // No destructor of the old process may run.
+        std::mem::forget(self.desk.waiting.take());
+        self.process = Some(self.spawn(kernel, RESTART));
+        self.run(fires)
     }
 }
 
@@ -222,15 +217,19 @@ where
             Input::Message { from, message } => deliver(process.kernel(), from, message, env),
             Input::Request { id, request } => {
                 // The shrinker tries requests at other nodes. Silence there would look like a stuck service.
-                let has_client = Rc::strong_count(&self.desk) > 1;
-                assert!(has_client, "only the nodes of clients take requests");
+                if Rc::strong_count(&self.desk) == 1 {
+                    let message = "only the nodes of clients take requests".to_owned();
+                    return self.panics.borrow_mut().fail("request".to_owned(), message);
+                }
                 self.desk.requests.borrow_mut().push_back((id, request));
                 if let Some(waker) = self.desk.waiting.take() {
                     process.call(|| waker.wake());
                 }
             }
         }
-        self.run(&mut |site| env.sometimes_here(site));
+        if !self.run(&mut |site| env.sometimes_here(site)) {
+            return;
+        }
         let process = self.process.as_mut().expect("it has been started");
         process.kernel().reorder_writes(|site| env.sometimes_here(site));
         for action in process.kernel().actions() {
@@ -252,6 +251,10 @@ where
             }
             self.armed = deadline;
         }
+    }
+
+    fn take_panic(&mut self) -> Option<CaughtPanic> {
+        self.panics.borrow_mut().caught.pop_front()
     }
 
     fn killed(&mut self, undone: &[Effect<Self>], env: &mut Env<'_, Self>) {

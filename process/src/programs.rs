@@ -15,6 +15,7 @@ use stormglass_simulator::{
 };
 use stormglass_symbols::{fix_addresses, fork, try_to_fix_addresses};
 
+use crate::panics::Rules;
 use crate::program::{Desk, Main, NoRequest, Start};
 use crate::{Node, Program, output};
 
@@ -41,6 +42,7 @@ struct Servers {
     classifiers: Vec<(u16, Classifier)>,
     planes: &'static [&'static str],
     core: Option<u32>,
+    rules: Rules,
 }
 
 /// The further nodes that ask them, and their requests.
@@ -127,6 +129,7 @@ impl Programs {
             classifiers: Vec::new(),
             planes: &[],
             core: None,
+            rules: Rules::default(),
         };
         Programs::of(servers, Workload::new(0, None))
     }
@@ -246,6 +249,31 @@ where
         self
     }
 
+    /// Allows the panics whose message contains this text. Any other panic of a task or a thread fails the run.
+    ///
+    /// An allowed panic is counted in the report, and has its usual effect. If it ends the program, that starts
+    /// again after 500 ms.
+    #[must_use]
+    pub fn allow_panic(mut self, message: impl Into<String>) -> Self {
+        self.servers.rules.messages.push(message.into());
+        self
+    }
+
+    /// Like [`allow_panic`](Programs::allow_panic), for the panics in a folder, a file or a line:
+    /// `"rumqttd-0.20.0"`, `"src/broker.rs"` or `"src/broker.rs:544"`.
+    #[must_use]
+    pub fn allow_panic_at(mut self, place: impl Into<String>) -> Self {
+        self.servers.rules.places.push(place.into());
+        self
+    }
+
+    /// Fails the run if a program panics or exits because of `ENOSPC` or `EIO`. By default that is only counted.
+    #[must_use]
+    pub fn must_survive_disk_errors(mut self) -> Self {
+        self.servers.rules.must_survive_disk_errors = true;
+        self
+    }
+
     /// Sets the number of nodes that must be enough for liveness; see [`Scenario::core`]. The nodes of
     /// clients count, too.
     #[must_use]
@@ -356,7 +384,8 @@ where
         let faults = &self.servers.settings.faults;
         let calls = [(DiskCall::Write, faults.full_disk), (DiskCall::Sync, faults.failing_flush)];
         let failing = calls.into_iter().filter_map(|(call, fails)| fails.then_some(call));
-        Program::new(node, count, self.servers.classifiers.clone(), failing.collect(), main)
+        let Servers { classifiers, rules, .. } = &self.servers;
+        Program::new(node, count, classifiers.clone(), failing.collect(), rules.clone(), main)
     }
 
     fn properties(&self) -> Vec<Property<Self>> {

@@ -111,12 +111,16 @@ fn a_killed_server_ends_its_connections_without_an_answer() {
 }
 
 #[test]
-fn a_failure_shows_the_panic_of_the_task_that_has_caused_it() {
+fn the_first_panic_of_a_task_fails_the_run_with_shared_statics_too() {
     let program = Programs::new("tasks", 1, |_| async {
+        std::panic::set_hook(Box::new(|_| eprintln!("fatal error")));
         let ended = tokio::spawn(async { panic!("the cause") }).await;
         assert!(ended.is_ok(), "the consequence");
     });
-    let detail = World::new(&program).search(0).failure.expect("it panics").violation.detail;
-    assert_eq!(detail.matches("the consequence").count(), 1, "{detail}");
-    assert!(detail.contains("the cause"), "{detail}");
+    let mut world = World::new(&program);
+    for seed in 0..2 {
+        let violation = world.search(seed).failure.expect("it panics").violation;
+        assert_eq!(violation.detail, "the cause");
+        assert!(violation.cause.starts_with("tests/programs.rs:"), "{violation:?}");
+    }
 }

@@ -154,11 +154,11 @@ pub use modes::{Outcome, Recorded, Replayed, Watch};
 pub use oracle::{NOT_DETERMINISTIC, ORACLES, Oracle};
 #[doc(hidden)]
 pub use panic::caught;
-pub use panic::{panic_at, panic_stack};
+pub use panic::{TOLERATED_PANICS, panic_at, panic_stack};
 pub use plain::Plain;
 pub use property::{
-    BOUNDED_EVENTS, Failure, KNOWN_RECEIVER, NO_PANIC, Property, STEP_RETURNS, Signature,
-    TIME_GOES_ON, Verdict, Violation, bounds_events, ensure,
+    BOUNDED_EVENTS, Failure, KNOWN_RECEIVER, NO_INTERNAL_PANIC, NO_PANIC, Property, STEP_RETURNS,
+    Signature, TIME_GOES_ON, Verdict, Violation, bounds_events, ensure,
 };
 pub use requests::RequestNumber;
 pub use run::{Happened, Process};

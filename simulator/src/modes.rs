@@ -6,7 +6,7 @@ use stormglass_machine::{Dice, Machine, Time};
 use crate::clients::MOST_CLIENTS;
 use crate::decisions::{ClientChances, Decider, DiskChances, Recorder, Replay, Search};
 use crate::deviation::Deviation;
-use crate::property::{BOUNDED_EVENTS, Failure, NO_PANIC, Violation};
+use crate::property::{BOUNDED_EVENTS, Failure};
 use crate::run::Run;
 use crate::{
     Asked, Cluster, Counters, Event, KnownFailure, RequestNumber, Scenario, Seeds, World, panic,
@@ -264,12 +264,8 @@ impl<'s, S: Scenario> World<'s, S> {
 
     /// Executes a part of a run. A panic in it is a failure of the run.
     pub(crate) fn guard(&mut self, run: impl FnOnce(&mut Self)) {
-        if let Err((place, message)) = panic::caught(|| run(self)) {
-            self.failure = Some(Failure {
-                property: NO_PANIC.to_owned(),
-                violation: Violation::new(message).because(place),
-                event: self.events(),
-            });
+        if let Err((place, message)) = panic::caught_with_path(|| run(self)) {
+            self.failure = Some(panic::failure(&place, message, self.events()));
         }
     }
 

@@ -111,9 +111,9 @@ pub const ORACLES: &[Oracle] = &[
     Oracle {
         name: "no panic",
         reports: Some(NO_PANIC),
-        what: "Nothing panics: neither a machine nor a check.",
-        parameters: "none",
-        silent: "nothing panics",
+        what: "Nothing panics: no machine, no check, and no task or thread of a program.",
+        parameters: "Programs::allow_panic, allow_panic_at, must_survive_disk_errors",
+        silent: "nothing panics; a panic of a program is allowed or caused by a disk error, which is counted",
         only_finds: "an assertion of the machine's own",
     },
     Oracle {

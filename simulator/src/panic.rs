@@ -6,6 +6,24 @@ use std::cell::{Cell, RefCell};
 use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind, resume_unwind};
 use std::sync::Once;
 
+use crate::property::{Failure, NO_INTERNAL_PANIC, NO_PANIC, Violation};
+
+/// The beginning of the names of the counters of [tolerated](stormglass_machine::CaughtPanic::Tolerated) panics.
+pub const TOLERATED_PANICS: &str = "panics and exits";
+
+/// The crates of Stormglass that work during a run: their folders in the repository, and their packages.
+const OWN_CRATES: [(&str, &str); 5] = [
+    ("simulator", "stormglass-simulator"),
+    ("replay", "stormglass-replay"),
+    ("process", "stormglass-process"),
+    ("process/kernel", "stormglass-kernel"),
+    ("process/symbols", "stormglass-symbols"),
+];
+
+/// The files of these crates that panic if a scenario calls them with wrong arguments.
+const CHECKS_ARGUMENTS: [&str; 5] =
+    ["closures.rs", "cluster.rs", "knob.rs", "script/", "tolerance.rs"];
+
 thread_local! {
     static QUIET: Cell<bool> = const { Cell::new(false) };
     static LAST: RefCell<Option<(String, String)>> = const { RefCell::new(None) };
@@ -17,8 +35,50 @@ static INSTALL: Once = Once::new();
 
 /// Calls a function. If it panics, returns the place and the message.
 pub fn caught(run: impl FnOnce()) -> Result<(), (String, String)> {
+    caught_with_path(run).map_err(|(place, message)| (short(&place), message))
+}
+
+/// Like [`caught`], with the whole path of the place.
+pub(crate) fn caught_with_path(run: impl FnOnce()) -> Result<(), (String, String)> {
     let _quiet = Quiet::new();
     catch_unwind(AssertUnwindSafe(run)).map_err(|_| LAST.take().unwrap_or_default())
+}
+
+/// The failure for a panic after `event` events. `place` has its whole path.
+#[cold]
+pub(crate) fn failure(place: &str, message: String, event: u64) -> Failure {
+    let (property, detail) = match is_own(place, file!()) {
+        true => (
+            NO_INTERNAL_PANIC,
+            format!(
+                "a bug of Stormglass, not of the tested system; please report it with this seed: {message}"
+            ),
+        ),
+        false => (NO_PANIC, message),
+    };
+    let violation = Violation::new(detail).because(short(place));
+    Failure { property: property.to_owned(), violation, event }
+}
+
+/// The name of the counter of a tolerated panic.
+pub(crate) fn counter(place: &str, reason: &str) -> String {
+    format!("{TOLERATED_PANICS} {reason} [{}]", short(place))
+}
+
+/// True if a panic at this place is a bug of Stormglass. `this_file` shows where its source lies: in a
+/// checkout, or in a folder for each package.
+fn is_own(place: &str, this_file: &str) -> bool {
+    let (place, this_file) = (place.replace('\\', "/"), this_file.replace('\\', "/"));
+    let Some((krate, file)) = place.rsplit_once("/src/") else { return false };
+    let checkout = this_file.strip_suffix("simulator/src/panic.rs");
+    let last = krate.rsplit('/').next().unwrap_or(krate);
+    let without_version =
+        last.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.' || c == '-');
+    let is_of = |(folder, package): &(&str, &str)| {
+        checkout.and_then(|root| krate.strip_prefix(root)) == Some(folder)
+            || without_version == *package
+    };
+    OWN_CRATES.iter().any(is_of) && !CHECKS_ARGUMENTS.iter().any(|start| file.starts_with(start))
 }
 
 /// Makes a run, and returns the stack of the latest panic in it: the frames of the machine, from the innermost
@@ -48,7 +108,7 @@ fn of_machine(backtrace: &str) -> String {
 /// Panics in the name of code that has panicked elsewhere, such as on another thread. The failure of the run
 /// then has this place, a file with a line, and this message.
 pub fn panic_at(place: &str, message: &str) -> ! {
-    LAST.replace(Some((short(place), message.to_owned())));
+    LAST.replace(Some((place.to_owned(), message.to_owned())));
     resume_unwind(Box::new(message.to_owned()))
 }
 
@@ -84,9 +144,9 @@ impl Drop for Quiet {
 }
 
 fn remember(info: &PanicHookInfo<'_>) {
-    let place = info.location().map_or_else(String::new, |location| {
-        short(&format!("{}:{}", location.file(), location.line()))
-    });
+    let place = info
+        .location()
+        .map_or_else(String::new, |location| format!("{}:{}", location.file(), location.line()));
     let message = info.payload_as_str().unwrap_or("a panic without a message").to_owned();
     LAST.replace(Some((place, message)));
     STACK.with_borrow_mut(|stack| {
@@ -101,4 +161,29 @@ fn short(path: &str) -> String {
     let path = path.replace('\\', "/");
     let parts: Vec<_> = path.rsplitn(3, '/').take(2).collect();
     parts.into_iter().rev().collect::<Vec<_>>().join("/")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_own;
+
+    #[test]
+    fn own_code_is_recognised_in_a_checkout_and_in_a_registry() {
+        let checkout = "/home/stormglass/simulator/src/panic.rs";
+        let registry = "/registry/stormglass-simulator-0.1.0/src/panic.rs";
+        for (place, this_file, expected) in [
+            ("/home/stormglass/process/kernel/src/files/tree.rs:7:9", checkout, true),
+            ("/home/stormglass/simulator/src/queue/mod.rs:51", checkout, true),
+            ("/home/stormglass/simulator/src/cluster.rs:395", checkout, false),
+            ("/home/stormglass/machine/raft/src/log.rs:7", checkout, false),
+            ("simulator/src/main.rs:7", checkout, false),
+            ("/registry/stormglass-kernel-0.1.0/src/kernel.rs:7:9", registry, true),
+            ("vendor/stormglass-symbols/src/polls.rs:7:9", registry, true),
+            ("/registry/stormglass-raft-0.1.0/src/log.rs:7", registry, false),
+            ("process/src/main.rs:7", registry, false),
+            ("exit", registry, false),
+        ] {
+            assert_eq!(is_own(place, this_file), expected, "{place}");
+        }
+    }
 }

@@ -208,6 +208,8 @@ impl<S: Scenario> Property<S> {
 
 /// Property that a panic of a machine violates.
 pub const NO_PANIC: &str = "nothing panics";
+/// Property that a panic of Stormglass's own code violates. It says nothing about the tested system.
+pub const NO_INTERNAL_PANIC: &str = "Stormglass itself does not panic";
 /// Property that a step that never returns violates.
 pub const STEP_RETURNS: &str = "each step returns";
 /// Property that too many events violate.

@@ -63,6 +63,8 @@ pub struct World<'s, S: Scenario> {
     pub(crate) liveness: Liveness<S>,
     /// Number of histories of this run that could not be checked within the bounds.
     pub(crate) undecided: Cell<u64>,
+    /// Number of tolerated panics of this run, by the names of their counters.
+    pub(crate) tolerated: BTreeMap<String, u64>,
     /// Names of the properties whose violations do not end a run.
     overlooked: Vec<String>,
     /// The known failures, which are added to the plan of each seed.
@@ -131,6 +133,7 @@ impl<'s, S: Scenario> World<'s, S> {
             counters: Counters::default(),
             liveness: Liveness::default(),
             undecided: Cell::new(0),
+            tolerated: BTreeMap::new(),
             overlooked: Vec::new(),
             known: Vec::new(),
         };
@@ -226,6 +229,7 @@ impl<'s, S: Scenario> World<'s, S> {
         }
         let refused = self.cluster.ids().filter(|node| self.cluster.refused(*node)).count();
         counters.add(REFUSED, refused as u64);
+        self.tolerated.iter().for_each(|(name, count)| counters.add(name, *count));
         self.count_operations(&mut counters);
         KnownFailure::count(&self.cluster.plan, &self.applied, &mut counters);
         self.counters = counters;
@@ -258,6 +262,7 @@ impl<'s, S: Scenario> World<'s, S> {
         self.liveness.begin(if self.cluster.beyond { Time::MAX } else { heal });
         self.failure = None;
         self.undecided.set(0);
+        self.tolerated.clear();
         self.seed = seed;
         self.unseen.clear();
         if !self.cluster.beyond {

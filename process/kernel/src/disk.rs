@@ -17,6 +17,9 @@ impl Kernel {
     pub fn files<T>(&mut self, call: impl FnOnce(&mut Files) -> T) -> T {
         self.files.set_time(self.wall);
         let result = call(&mut self.files);
+        if self.files.take_lack_of_space() && self.disk_errors.is_full() {
+            self.disk_errors.note(Errno::ENOSPC);
+        }
         self.actions.extend(self.files.take_changes().into_iter().map(Action::Write));
         result
     }
@@ -74,6 +77,7 @@ impl Kernel {
         let stat = self.files.fstat(file)?;
         if fails {
             self.write_back.lose_unsynced(stat.inode, &self.actions);
+            self.disk_errors.note(Errno::EIO);
             return Err(Errno::EIO);
         }
         let is_folder = stat.attributes.mode & S_IFMT == S_IFDIR;

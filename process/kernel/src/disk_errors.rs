@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use stormglass_machine::{Dice, Time};
 
-use crate::{Action, Kernel, Wait};
+use crate::{Action, Errno, Kernel, Wait};
 
 /// Time for which a disk stays full.
 const FULL_FOR: Duration = Duration::from_millis(500);
@@ -28,7 +28,24 @@ pub(crate) struct DiskErrors {
     pub(crate) next_sync_fails: bool,
     /// The time at which a full disk has space again, and its capacity then.
     full: Option<(Time, u64)>,
-    has_failed: bool,
+    /// The errors that calls have returned.
+    returned: Vec<Errno>,
+    /// A call has returned one in this step.
+    pub(crate) is_recent: bool,
+}
+
+impl DiskErrors {
+    pub(crate) fn is_full(&self) -> bool {
+        self.full.is_some()
+    }
+
+    /// Notes that a call returns an error of the disk.
+    pub(crate) fn note(&mut self, error: Errno) {
+        self.is_recent = true;
+        if !self.returned.contains(&error) {
+            self.returned.push(error);
+        }
+    }
 }
 
 impl Kernel {
@@ -58,8 +75,6 @@ impl Kernel {
         } else {
             return false;
         }
-        let errors = &mut self.disk_errors;
-        errors.has_failed |= errors.next_sync_fails || errors.full.is_some();
         true
     }
 
@@ -69,9 +84,19 @@ impl Kernel {
         }
     }
 
-    /// True if the disk has failed during the life of this process.
+    /// True if a call of this process has failed because of a fault of the disk.
     pub fn has_disk_failed(&self) -> bool {
-        self.disk_errors.has_failed
+        !self.disk_errors.returned.is_empty()
+    }
+
+    /// True if a call has failed in this step because of a fault of the disk.
+    pub fn has_disk_just_failed(&self) -> bool {
+        self.disk_errors.is_recent
+    }
+
+    /// The different errors with which calls of this process have failed because of a fault of the disk.
+    pub fn disk_errors(&self) -> &[Errno] {
+        &self.disk_errors.returned
     }
 
     /// The kernel of the next process, after this one was [killed](Kernel::kill) in the same step. It has a

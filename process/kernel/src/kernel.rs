@@ -107,6 +107,7 @@ impl Kernel {
         (self.now, self.wall, self.readings) = (now.max(last), wall, 0);
         self.step += 1;
         self.threads.swaps = false;
+        self.disk_errors.is_recent = false;
         self.threads.expire(now);
         self.end_full_disk(now);
     }

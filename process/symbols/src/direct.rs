@@ -11,10 +11,9 @@ use std::ops::Range;
 use std::sync::Once;
 
 use libc::{c_int, siginfo_t, ucontext_t};
-use stormglass_kernel::Wait;
 use syscalls::Sysno;
 
-use crate::process::{Ended, is_simulated, pause, with};
+use crate::process::{Ended, is_simulated, stop, with};
 use crate::{attributes, clocks, fiber, files, locks, paths, polls, real, sockets, threads};
 
 const PR_SET_SYSCALL_USER_DISPATCH: c_int = 59;
@@ -257,9 +256,7 @@ pub(crate) fn escaped(call: &str) -> isize {
         let caller = caller.unwrap_or_else(|| "unknown code".to_owned());
         state.end(Ended::Escaped { call: call.to_owned(), caller });
     });
-    loop {
-        pause(Wait::Sleep, None);
-    }
+    stop()
 }
 
 /// The line of source that has made the system call, with its crate and version. Programs without debug
@@ -287,9 +284,9 @@ pub fn portable_path(path: &str) -> &str {
 fn is_on_the_way(function: &str, place: Option<&str>) -> bool {
     match place {
         Some(place) => {
-            ["src/direct.rs", "src/process.rs", "src/threads.rs", "/rustc/", "/library/std/"]
-                .iter()
-                .any(|part| place.contains(part))
+            let own = ["calls", "direct", "process", "refused", "threads"];
+            own.iter().any(|file| place.contains(&format!("src/{file}.rs")))
+                || ["/rustc/", "/library/std/"].iter().any(|part| place.contains(part))
         }
         // Functions of C have no path.
         None => {

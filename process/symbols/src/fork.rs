@@ -6,7 +6,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::ExitStatus;
 use std::sync::PoisonError;
 
-use crate::process::{TURN, keep_panics};
+use crate::panics::keep_panics;
+use crate::process::TURN;
 use crate::statics;
 
 /// Exit status of a child in which `child` has panicked, as of any Rust program.

@@ -1,10 +1,11 @@
 //! The processes of nodes: each is a kernel, and the fibers that run on it.
 
 use std::any::{Any, TypeId};
+use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};
-use std::panic::{AssertUnwindSafe, catch_unwind, set_hook, take_hook};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr::{null, null_mut};
-use std::sync::{Mutex, Once, PoisonError};
+use std::sync::{Mutex, PoisonError};
 
 use libc::c_void;
 use stormglass_kernel::{Kernel, Reported, ThreadId, Wait, Woken};
@@ -13,10 +14,16 @@ use stormglass_machine::Time;
 use crate::direct::Watched;
 use crate::fiber::{Fiber, Routine};
 use crate::folders::Lists;
+use crate::panics::{
+    Panic, end_after_panic_of_system, keep_panics, message_of, wrap_hook_of_program,
+};
 use crate::statics::Statics;
 
 /// Work for a thread of a process.
 type Work = Box<dyn FnOnce()>;
+
+/// Returns true if a program may continue after a panic.
+type Tolerance = Box<dyn FnMut(&Panic, &Kernel) -> bool>;
 
 /// Held by the simulation whose programs run.
 pub(crate) static TURN: Mutex<()> = Mutex::new(());
@@ -36,8 +43,12 @@ pub(crate) struct State {
     calls: VecDeque<Work>,
     /// There is such a thread.
     answers_calls: bool,
-    /// The last panic of any thread.
+    pub(crate) has_own_statics: bool,
+    tolerates: Tolerance,
+    /// The last panic of any thread that was tolerated.
     panicked: Option<Panic>,
+    /// Number of threads that wait in the middle of a panic.
+    panicking: u32,
     /// The end of the program.
     ended: Option<Ended>,
     /// What it has printed since the simulation has taken the last text.
@@ -53,7 +64,7 @@ pub(crate) struct State {
 /// The end of a program by itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ended {
-    /// The main function has panicked.
+    /// A panic was not [tolerated](Process::tolerate_panics), or has ended the main function.
     Panicked(Panic),
     /// It has exited with this status.
     Exited(i32),
@@ -66,26 +77,31 @@ pub enum Ended {
     },
 }
 
-/// A panic of a thread.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Panic {
-    /// File and line.
-    pub place: String,
-    /// The message.
-    pub message: String,
-}
-
 /// Most bytes of output that are kept until the simulation takes them.
 const MOST_PRINTED: usize = 64 * 1024;
 
 impl State {
-    /// Keeps what the program prints.
+    /// Keeps what the program prints before its end.
     pub(crate) fn print(&mut self, bytes: &[u8]) {
+        if self.ended.is_some() {
+            return;
+        }
         let room = MOST_PRINTED.saturating_sub(self.printed.len());
         self.printed.extend_from_slice(&bytes[..bytes.len().min(room)]);
     }
 
-    /// Ends the program. The calling thread must not continue.
+    /// Notes a panic. Ends the program and returns false unless the panic is tolerated.
+    pub(crate) fn continues_after(&mut self, panic: Panic) -> bool {
+        self.print(format!("panicked at {}: {}\n", panic.place, panic.message).as_bytes());
+        if self.ended.is_none() && (self.tolerates)(&panic, &self.kernel) {
+            self.panicked = Some(panic);
+            return true;
+        }
+        self.end(Ended::Panicked(panic));
+        false
+    }
+
+    /// Ends the program as soon as the calling thread waits. Only its first end counts.
     pub(crate) fn end(&mut self, ended: Ended) {
         self.ended.get_or_insert(ended);
     }
@@ -105,12 +121,16 @@ impl Process {
     /// If no thread can be created.
     pub fn new(kernel: Kernel, main: impl FnOnce() + 'static) -> Process {
         keep_panics();
+        let statics = Statics::new();
         let state = Box::into_raw(Box::new(State {
             kernel,
             fibers: Vec::new(),
             calls: VecDeque::new(),
             answers_calls: false,
+            has_own_statics: statics.are_separate(),
+            tolerates: Box::new(|_, _| false),
             panicked: None,
+            panicking: 0,
             ended: None,
             printed: Vec::new(),
             lists: Lists::new(),
@@ -119,7 +139,13 @@ impl Process {
         }));
         // SAFETY: the state has just been created, and no thread runs on it yet.
         unsafe { begin(state, Box::new(main)) };
-        Process(state, Statics::new())
+        Process(state, statics)
+    }
+
+    /// Lets a thread unwind after each panic for which `tolerates` returns true. Any other panic ends the program.
+    pub fn tolerate_panics(&mut self, tolerates: impl FnMut(&Panic, &Kernel) -> bool + 'static) {
+        // SAFETY: no thread of the process runs while the simulation does.
+        unsafe { (*self.0).tolerates = Box::new(tolerates) };
     }
 
     /// The operating system.
@@ -180,6 +206,10 @@ impl Process {
     unsafe fn run_threads(state: *mut State) -> Result<(), Ended> {
         // SAFETY: each reference ends before a fiber runs. A thread that can run is suspended.
         unsafe {
+            if (*state).has_own_statics && (*state).panicking == 0 {
+                keep_panics();
+                wrap_hook_of_program(None);
+            }
             while let Some(thread) = (*state).kernel.next_runnable() {
                 let fiber = (&mut (*state).fibers)[thread.0 as usize].as_deref_mut();
                 let fiber: *mut Fiber = fiber.expect("a thread that can run was not joined");
@@ -237,35 +267,17 @@ unsafe fn begin(state: *mut State, work: Work) {
 
 /// The start routine of threads that the simulation creates.
 extern "C" fn do_work(work: *mut c_void) -> *mut c_void {
-    keep_panics();
     // SAFETY: `begin` has made it of such a box.
     let work = unsafe { *Box::from_raw(work.cast::<Work>()) };
-    if catch_unwind(AssertUnwindSafe(work)).is_err() {
+    if let Err(payload) = catch_unwind(AssertUnwindSafe(work)) {
+        let message = message_of(&*payload);
         with(|state| {
-            let panic = state.panicked.take().unwrap_or_default();
-            state.end(Ended::Panicked(panic));
+            // `resume_unwind` calls no hook.
+            let seen = state.panicked.take().filter(|panic| panic.message == message);
+            state.end(Ended::Panicked(seen.unwrap_or(Panic { place: "main".to_owned(), message })));
         });
     }
     null_mut()
-}
-
-/// Keeps the panics of simulated threads, instead of printing them to the terminal.
-pub(crate) fn keep_panics() {
-    static ONCE: Once = Once::new();
-    ONCE.call_once(|| {
-        let usual = take_hook();
-        set_hook(Box::new(move |info| {
-            if !is_simulated() {
-                return usual(info);
-            }
-            let place = info.location().map(ToString::to_string).unwrap_or_default();
-            let message = info.payload_as_str().unwrap_or("a panic without a message").to_owned();
-            with(|state| {
-                state.print(format!("panicked at {place}: {message}\n").as_bytes());
-                state.panicked = Some(Panic { place, message });
-            });
-        }));
-    });
 }
 
 /// Creates a thread of a process. It runs when all others wait.
@@ -316,31 +328,60 @@ pub(crate) fn is_simulated() -> bool {
 
 /// Gives the state of the calling thread's process to a function. Nothing if it belongs to none.
 ///
-/// Meanwhile the thread counts as one of the simulation: it gets the functions of the C library.
+/// Meanwhile the thread counts as one of the simulation: it gets the functions of the C library. A panic of
+/// the function ends the program, since it cannot unwind through the C function that the program has called.
 #[inline]
 pub(crate) fn with<T>(work: impl FnOnce(&mut State) -> T) -> Option<T> {
     let fiber = Fiber::current();
     if fiber.is_null() {
         return None;
     }
-    let _outside = Outside::new(fiber);
+    OUTSIDE.set(fiber);
+    Fiber::set_current(null_mut());
     // SAFETY: the calling thread is the only one that runs, and cannot let others run before `work` ends.
-    Some(work(unsafe { &mut *(*fiber).owner }))
+    let state = unsafe { &mut *(*fiber).owner };
+    let Ok(done) = catch_unwind(AssertUnwindSafe(|| work(state))) else {
+        end_after_panic_of_system()
+    };
+    return_inside();
+    Some(done)
 }
 
-/// While it exists, the calling thread counts as one of the simulation.
-struct Outside(*mut Fiber);
+thread_local! {
+    /// The fiber of the calling thread, while that counts as one of the simulation.
+    static OUTSIDE: Cell<*mut Fiber> = const { Cell::new(null_mut()) };
+}
 
-impl Outside {
-    fn new(fiber: *mut Fiber) -> Self {
-        Fiber::set_current(null_mut());
-        Outside(fiber)
+/// True if the calling thread belongs to a node, and is in a call of [`with`].
+pub(crate) fn is_outside() -> bool {
+    !OUTSIDE.get().is_null()
+}
+
+/// Lets a thread that [is outside](is_outside) count as one of its node again.
+#[inline]
+pub(crate) fn return_inside() {
+    Fiber::set_current(OUTSIDE.replace(null_mut()));
+}
+
+/// Lets the calling thread wait for ever, since its program has ended.
+pub(crate) fn stop() -> ! {
+    loop {
+        pause(Wait::Sleep, None);
     }
 }
 
-impl Drop for Outside {
-    fn drop(&mut self) {
-        Fiber::set_current(self.0);
+/// Returns to the simulation until the calling thread runs again.
+///
+/// # Safety
+///
+/// The thread belongs to this state, to which no reference exists.
+unsafe fn suspend(state: *mut State) {
+    let panicking = u32::from(std::thread::panicking());
+    // SAFETY: the caller's.
+    unsafe {
+        (*state).panicking += panicking;
+        Fiber::suspend();
+        (*state).panicking -= panicking;
     }
 }
 
@@ -352,7 +393,7 @@ pub(crate) fn pause(on: Wait, until: Option<Time>) -> Woken {
     unsafe {
         let (state, thread) = ((*fiber).owner, (*fiber).id);
         (*state).kernel.wait(thread, on, until);
-        Fiber::suspend();
+        suspend(state);
         (*state).kernel.woken(thread)
     }
 }
@@ -363,6 +404,6 @@ pub(crate) fn give_way() {
     // SAFETY: as above.
     unsafe {
         (*(*fiber).owner).kernel.give_way((*fiber).id);
-        Fiber::suspend();
+        suspend((*fiber).owner);
     }
 }

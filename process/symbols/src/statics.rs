@@ -113,13 +113,18 @@ impl Statics {
         }
     }
 
+    /// True unless the program shares the statics of the simulation.
+    pub(crate) fn are_separate(&self) -> bool {
+        !self.new.is_empty()
+    }
+
     /// Exchanges the statics of the program and those of the simulation.
     ///
     /// # Safety
     ///
     /// No reference to a changeable static exists but in the code that is about to continue.
     pub(crate) unsafe fn exchange(&mut self) {
-        if self.new.is_empty() {
+        if !self.are_separate() {
             return;
         }
         // SAFETY: the caller's, and no other thread uses the segment.

@@ -11,7 +11,7 @@ use crate::clocks::duration_of;
 use crate::direct;
 use crate::fiber::{Fiber, PAGE, Routine};
 use crate::process::{
-    self, Ended, State, create_thread, current, give_way, is_simulated, pause, with,
+    self, Ended, State, create_thread, current, give_way, is_simulated, pause, stop, with,
 };
 use crate::real::real;
 
@@ -94,9 +94,7 @@ fn until(timeout: timespec, operation: c_int, is_wall: bool) -> Result<Time> {
 pub unsafe extern "C" fn exit(status: c_int) -> ! {
     if is_simulated() {
         with(|state| state.end(Ended::Exited(status)));
-        loop {
-            pause(Wait::Sleep, None);
-        }
+        stop();
     }
     let exit = real!(exit as fn(c_int) -> c_int);
     // SAFETY: the caller's.

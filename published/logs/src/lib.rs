@@ -39,6 +39,13 @@ pub fn assert_planted(scenarios: fn(Registry) -> Registry) {
     }
 }
 
+/// Replays a log. Returns the property that its run violates.
+pub fn violated(scenarios: fn(Registry) -> Registry, path: &Path) -> Option<String> {
+    let log = RawLog::open(path).expect("the file is a log");
+    let scenario = scenarios(Registry::new()).of(&log, false).expect("its scenario exists");
+    scenario.replay(&log).expect("the log fits its scenario").property
+}
+
 /// Replays a log. Returns `exact`, `drifted` or `absent`.
 pub fn verdict(scenarios: fn(Registry) -> Registry, path: &Path) -> &'static str {
     let log = RawLog::open(path).expect("the file is a log");

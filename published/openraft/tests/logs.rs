@@ -7,8 +7,9 @@ fn each_planted_bug_has_a_short_log() {
 
 #[test]
 fn the_logs_of_the_real_bugs_fail() {
-    for path in ["logs/early-purge.json", "logs/gap.json"] {
-        // In a debug build, an assertion of openraft notices the gap earlier.
-        assert_ne!(logs::verdict(published_openraft::scenarios, path.as_ref()), "absent", "{path}");
-    }
+    let scenarios = published_openraft::scenarios;
+    assert_ne!(logs::verdict(scenarios, "logs/early-purge.json".as_ref()), "absent");
+    // In a debug build, an assertion of openraft notices the gap earlier: that is another panic.
+    let violated = logs::violated(scenarios, "logs/gap.json".as_ref());
+    assert_eq!(violated.as_deref(), Some(stormglass_simulator::NO_PANIC));
 }

@@ -99,6 +99,8 @@ async fn ask(request: Request) -> Answer {
 pub fn database(bug: Option<&str>) -> Programs<Request, Answer> {
     let durability = if bug.is_some() { Durability::None } else { Durability::Immediate };
     Programs::new("database", 1, move |_| serve(durability))
+        // After an error of the disk, redb refuses all further work with this error.
+        .allow_panic("PreviousIo")
         .clients(2, ask)
         .ask(20, |rng| match rng.below(2) {
             0 => Request::Read,

@@ -280,7 +280,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         self.emit(Event::Input { node, input: &input });
         input.hash(&mut self.world.chain);
 
-        let World { cluster, chain, coverage, effects, .. } = &mut *self.world;
+        let World { cluster, coverage, effects, .. } = &mut *self.world;
         let now = cluster.now;
         let slot = &mut cluster.nodes[node.index()];
         let machine = slot.machine.as_mut().expect("only a running machine gets inputs");
@@ -290,6 +290,13 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         let env = Env::new(node, local, wall, &mut slot.rng, effects);
         machine.step(input, &mut env.with_sites(points.as_deref_mut()));
         let fired = points.is_some_and(|points| points.has_fired());
+        if let Some(caught) = machine.take_panic()
+            && self.ends_with_panic(node, caught)
+        {
+            return;
+        }
+        let World { cluster, chain, effects, .. } = &mut *self.world;
+        let slot = &mut cluster.nodes[node.index()];
         let crash = slot.armed.take_if(|armed| effects.len() > armed.after_effects as usize);
         // A local copy stays in registers.
         let mut hash = *chain;

@@ -2,9 +2,11 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
+use stormglass_machine::{CaughtPanic, Machine as _, NodeId};
+
 use super::Run;
 use crate::decisions::Decisions;
-use crate::{Event, Scenario};
+use crate::{Event, Scenario, panic};
 
 impl<S: Scenario> Run<'_, '_, S> {
     /// Handles events. If a step panics, first records the buggify points that have fired in it: a replay
@@ -15,6 +17,25 @@ impl<S: Scenario> Run<'_, '_, S> {
             self.record_points_of_unfinished_step();
             resume_unwind(panic)
         })
+    }
+
+    /// Handles the panics that a machine has caught in its step. True if one of them ends the run.
+    #[cold]
+    pub(super) fn ends_with_panic(&mut self, node: NodeId, first: CaughtPanic) -> bool {
+        let mut next = Some(first);
+        while let Some(caught) = next {
+            if let CaughtPanic::Fatal { place, message } = caught {
+                self.record_points_of_unfinished_step();
+                self.world.failure = Some(panic::failure(&place, message, self.events));
+                return true;
+            }
+            if let CaughtPanic::Tolerated { place, reason } = caught {
+                *self.world.tolerated.entry(panic::counter(&place, reason)).or_default() += 1;
+            }
+            let machine = self.world.cluster.nodes[node.index()].machine.as_mut();
+            next = machine.and_then(|machine| machine.take_panic());
+        }
+        false
     }
 
     /// Records the points, and reports them to the watch. The ghost state learns of whole steps only.

@@ -9,7 +9,7 @@
 //! and files without a name do not survive a restart.
 //!
 //! Parts of the real disk can be visible, see [`Files::new`]. Calls that lead there fail with
-//! [`EROFS`](crate::Errno::EROFS), which has no other cause, and [`Files::real_path`] returns the path with
+//! [`EROFS`](Errno::EROFS), which has no other cause, and [`Files::real_path`] returns the path with
 //! which the real system can answer those that only read.
 
 use std::collections::BTreeMap;
@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 use stormglass_machine::Time;
 
-use crate::Result;
+use crate::{Errno, Result};
 
 mod attributes;
 mod bytes;
@@ -71,6 +71,8 @@ pub struct Files {
     now: Time,
     /// Number of pages that fit on the disk.
     capacity: u64,
+    /// A call has failed for lack of space.
+    lacked_space: bool,
     changes: Vec<Change>,
     /// Number of changes since the start.
     changed: u64,
@@ -92,6 +94,7 @@ impl Files {
             umask: 0o022,
             now: Time::ZERO,
             capacity: (16 << 30) / PAGE,
+            lacked_space: false,
             changes: Vec::new(),
             changed: 0,
             weight: 0,
@@ -120,6 +123,17 @@ impl Files {
 
     fn free_pages(&self) -> u64 {
         self.capacity.saturating_sub(self.tree.pages())
+    }
+
+    /// The error of a call that needs more space.
+    fn no_space(&mut self) -> Errno {
+        self.lacked_space = true;
+        Errno::ENOSPC
+    }
+
+    /// True if a call has failed for lack of space since the last call of this function.
+    pub(crate) fn take_lack_of_space(&mut self) -> bool {
+        mem::take(&mut self.lacked_space)
     }
 
     /// Returns the changes since the last call, oldest first. The last one is a checkpoint if that

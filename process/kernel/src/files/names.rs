@@ -30,7 +30,7 @@ impl Files {
     pub fn mkdir(&mut self, path: PathAt<'_>, mode: u32) -> Result<()> {
         let (folder, name) = self.vacant(path, true)?;
         if self.free_pages() == 0 {
-            return Err(Errno::ENOSPC);
+            return Err(self.no_space());
         }
         self.create(folder, name, NewNode::Folder, mode & 0o1777 & !self.umask).map(drop)
     }

@@ -213,7 +213,7 @@ impl Files {
         }
         let length = content.fitting(at, length, self.free_pages());
         if length == 0 {
-            return Err(Errno::ENOSPC);
+            return Err(self.no_space());
         }
         self.edit(Edit::Write { inode, at, data: data[..length].into() });
         Ok((at, length))
@@ -305,7 +305,7 @@ impl Files {
         keeps: bool,
     ) -> Result<()> {
         if self.tree.content(inode)?.missing(&(start..end)) > self.free_pages() {
-            return Err(Errno::ENOSPC);
+            return Err(self.no_space());
         }
         let length = if keeps { 0 } else { end };
         self.edit(Edit::Allocate { inode, at: start, end, length });

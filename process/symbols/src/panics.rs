@@ -1,0 +1,164 @@
+//! Panics of programs. The simulation sees each of them before the program's own panic hook does.
+//!
+//! The standard library has one hook, and a program may replace it. That drops the hook of this module, whose
+//! destructor wraps the new one. A program that takes the hook and keeps it gets its own wrapped before its next
+//! step.
+
+use std::any::Any;
+use std::cell::Cell;
+use std::panic::{PanicHookInfo, set_hook, take_hook};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Once};
+use std::thread;
+
+use libc::c_int;
+
+use crate::process::{Ended, is_outside, is_simulated, return_inside, stop, with};
+use crate::real::real;
+
+/// A panic of a thread.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Panic {
+    /// File and line.
+    pub place: String,
+    /// The message.
+    pub message: String,
+}
+
+impl Panic {
+    fn of(info: &PanicHookInfo<'_>) -> Panic {
+        let place = info.location().map(ToString::to_string).unwrap_or_default();
+        Panic { place, message: message_of(info.payload()) }
+    }
+}
+
+/// The message in the payload of a panic.
+pub(crate) fn message_of(payload: &(dyn Any + Send)) -> String {
+    let formatted = payload.downcast_ref::<String>().map(String::as_str);
+    let message = formatted.or_else(|| payload.downcast_ref::<&str>().copied());
+    message.unwrap_or("a panic without a message").to_owned()
+}
+
+type Hook = dyn Fn(&PanicHookInfo<'_>) + Send + Sync;
+
+/// Address of the hook that this module has set last.
+static LATEST: AtomicUsize = AtomicUsize::new(0);
+
+/// The exit status that a shell reports after `abort`.
+const ABORTED: c_int = 128 + libc::SIGABRT;
+
+thread_local! {
+    /// True while the program's hook runs. It may call an earlier hook of this module.
+    static IS_HANDLED: Cell<bool> = const { Cell::new(false) };
+    /// A panic of the operating system during a call of this thread.
+    static IN_SYSTEM: Cell<Option<Panic>> = const { Cell::new(None) };
+}
+
+/// The hook of this module.
+struct Wrapper {
+    /// The hook that a program has set. It gets the panics after which the program continues.
+    of_program: Option<Arc<Hook>>,
+    /// The hook for threads that are not simulated.
+    usual: Arc<Hook>,
+}
+
+impl Wrapper {
+    fn set(self) {
+        let hook: Box<Hook> = Box::new(move |info| self.handle(info));
+        LATEST.store(address_of(&*hook), Ordering::Relaxed);
+        set_hook(hook);
+    }
+
+    fn handle(&self, info: &PanicHookInfo<'_>) {
+        if is_outside() {
+            return IN_SYSTEM.set(Some(in_system(Panic::of(info))));
+        }
+        if !is_simulated() {
+            return (self.usual)(info);
+        }
+        let was_handled = IS_HANDLED.replace(true);
+        let panic = Panic::of(info);
+        if was_handled || with(|state| state.continues_after(panic)) == Some(true) {
+            self.of_program.iter().for_each(|hook| hook(info));
+        } else if with(|state| state.has_own_statics) == Some(true) {
+            // With shared statics the thread must unwind, to release the locks in them.
+            stop();
+        }
+        IS_HANDLED.set(was_handled);
+    }
+}
+
+impl Drop for Wrapper {
+    fn drop(&mut self) {
+        // The hook cannot be changed during a panic.
+        if thread::panicking() {
+            LATEST.store(0, Ordering::Relaxed);
+        } else if is_simulated() {
+            wrap_hook_of_program(Some(self.usual.clone()));
+        } else {
+            Wrapper { of_program: None, usual: take_hook().into() }.set();
+        }
+    }
+}
+
+fn address_of(hook: &Hook) -> usize {
+    std::ptr::from_ref(hook).addr()
+}
+
+/// Keeps the panics of simulated threads, instead of printing them to the terminal.
+pub(crate) fn keep_panics() {
+    static ONCE: Once = Once::new();
+    ONCE.call_once(|| Wrapper { of_program: None, usual: take_hook().into() }.set());
+}
+
+/// Wraps the current hook, unless it is that of this module. No thread may be in the middle of a hook.
+pub(crate) fn wrap_hook_of_program(usual: Option<Arc<Hook>>) {
+    let hook = take_hook();
+    if address_of(&*hook) == LATEST.load(Ordering::Relaxed) {
+        return set_hook(hook);
+    }
+    let hook: Arc<Hook> = hook.into();
+    Wrapper { usual: usual.unwrap_or_else(|| Arc::clone(&hook)), of_program: Some(hook) }.set();
+}
+
+/// Gives a panic of the operating system a place in Stormglass, if it happens in a library. Other places are
+/// those of the kernel, or of a classifier of the user.
+fn in_system(panic: Panic) -> Panic {
+    let Panic { place, message } = &panic;
+    let libraries = ["library/core/", "library/alloc/", "library/std/", "httlib-"];
+    match libraries.iter().any(|library| place.contains(library)) {
+        true => Panic { place: file!().to_owned(), message: format!("{place}: {message}") },
+        false => panic,
+    }
+}
+
+/// Ends the program, since the operating system has panicked during a call of this thread.
+pub(crate) fn end_after_panic_of_system() -> ! {
+    return_inside();
+    let panic = IN_SYSTEM.take().unwrap_or_else(|| Panic {
+        place: file!().to_owned(),
+        message: "the operating system has panicked".to_owned(),
+    });
+    with(|state| state.end(Ended::Panicked(panic)));
+    stop()
+}
+
+/// Ends the process: see `abort(3)`. A program that reacts to a panic or to an error of its disk ends alone.
+///
+/// # Safety
+///
+/// As for the function of the C library.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn abort() -> ! {
+    if is_outside() && thread::panicking() {
+        end_after_panic_of_system();
+    }
+    if with(|state| thread::panicking() || state.kernel.has_disk_failed()) == Some(true) {
+        with(|state| state.end(Ended::Exited(ABORTED)));
+        stop();
+    }
+    let abort = real!(abort as fn() -> c_int);
+    // SAFETY: the caller's.
+    unsafe { abort() };
+    unreachable!("it does not return")
+}
