@@ -67,6 +67,11 @@ impl Report {
             self.write_sometimes(out)?;
             writeln!(out, "  {}", self.reached_states())?;
             self.write_unrecoverable(out)?;
+            for (name, counter) in &self.facts {
+                if name.starts_with(stormglass_simulator::TOLERATED_PANICS) {
+                    write_counter(out, name, *counter)?;
+                }
+            }
             match self.facts.get(UNDECIDED) {
                 Some(counter) => write_counter(out, UNDECIDED, *counter),
                 None => Ok(()),
