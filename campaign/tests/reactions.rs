@@ -3,18 +3,17 @@
 use std::process::Command;
 
 use stormglass_campaign::check;
-use stormglass_machine::{AfterFlush, Effect, Env, FlushError, Input, Machine};
+use stormglass_machine::{AfterFlush, Effect, Env, FlushError, Input, Machine, NodeId};
 use stormglass_simulator::{Faults, Plain, Settings};
 
-/// Writes its requests to the disk, and fails at one kind of fault.
+/// Writes its requests to the disk, and fails at the kind of fault that a variable names.
 struct Fragile {
-    fault: &'static str,
     aborts: bool,
 }
 
 impl Fragile {
     fn react(&self, fault: &str) {
-        if fault == self.fault {
+        if std::env::var("FAULT").is_ok_and(|chosen| chosen == fault) {
             assert!(self.aborts, "the reaction has a bug");
             std::process::abort();
         }
@@ -54,13 +53,17 @@ impl Machine for Fragile {
     }
 }
 
-fn check_fragile(fault: &'static str, aborts: bool) {
+fn check_fragile(fault: &str, aborts: bool) {
     let faults = match fault {
         "point" => Faults { sites: true, ..Faults::NONE },
         "flush" => Faults { failing_flush: true, ..Faults::NONE },
         _ => Faults { crash: true, ..Faults::NONE },
     };
-    let fragile = Plain::new("fragile", 1, move |_| Fragile { fault, aborts })
+    let machine: fn(NodeId) -> Fragile = match aborts {
+        true => |_| Fragile { aborts: true },
+        false => |_| Fragile { aborts: false },
+    };
+    let fragile = Plain::new("fragile", 1, machine)
         .ask(5, |rng| rng.below(10))
         .settings(Settings { faults, ..Settings::default() });
     check(&fragile, 0..100);
@@ -69,7 +72,7 @@ fn check_fragile(fault: &'static str, aborts: bool) {
 /// Runs the test for each fault in another process, and replays the log that it writes.
 fn assert_logs_fail(test: &str, aborts: bool, violated: &str) {
     if let Ok(fault) = std::env::var("FAULT") {
-        return check_fragile(fault.leak(), aborts);
+        return check_fragile(&fault, aborts);
     }
     for (fault, deviation) in [("point", "a rare path"), ("flush", "flush"), ("crash", "crash")] {
         let out = tempfile::tempdir().expect("there is room for a folder");

@@ -196,6 +196,7 @@ fn calls_with_closed_descriptors_and_empty_lists_return() {
             assert_eq!(libc::readv(open.as_raw_fd(), std::ptr::null(), -1), -1);
         }
         assert_eq!(entries.map(|entry| entry.revents), [0, libc::POLLNVAL, 0]);
+        println!("done");
     };
-    assert_eq!(ended(program), r#"Ok(()), """#);
+    assert_eq!(ended(program), r#"Ok(()), "done\n""#);
 }
