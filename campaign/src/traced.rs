@@ -37,7 +37,13 @@ pub(crate) fn replay_log(
             let is_as_written =
                 (comparison.seed, &comparison.deviations) == (log.seed, &log.deviations);
             let is_same = ended.outcome.is_same_run(&comparison.outcome);
-            return Ok(Replayed { comparison, not_deterministic: is_as_written && !is_same });
+            let not_deterministic = is_as_written && !is_same;
+            if let Some(isolation) = scenario.isolation().filter(|_| not_deterministic)
+                && let Some(reason) = isolation.why_processes_differ()
+            {
+                crate::say(&format!("{}: runs may differ since {reason}", scenario.name()));
+            }
+            return Ok(Replayed { comparison, not_deterministic });
         }
         Examined::Unknown if log.expected.property == STEP_RETURNS => {
             return Err(LogError::NeverReturns { path: path.to_owned() });

@@ -188,7 +188,8 @@ impl Threads<'_> {
         self.append(task, &encode(&Record::Differs { worker: self.name.clone() })?)?;
         Err(ExchangeError::Permanent(format!(
             "{}: the seeds {:?} are other runs here than on the coordinator; look for variables and \
-             files that the scenario reads, or for faulty hardware",
+             files that the scenario reads, for a container that refuses programs the call `personality`, \
+             or for faulty hardware",
             task.job.title(),
             batch.seeds()
         )))
