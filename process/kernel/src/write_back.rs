@@ -199,7 +199,11 @@ fn waits_for(change: &Change, earlier: &[Cached]) -> bool {
 fn depends_on(edit: &Edit, earlier: &Edit) -> bool {
     match (edit, earlier) {
         (Edit::Write { inode, at, data }, Edit::Write { inode: other, at: from, data: old }) => {
-            inode == other && *at < from + old.len() as u64 && *from < at + data.len() as u64
+            // The page cache has one version of a sector, which contains the earlier write.
+            let sectors =
+                |at: u64, length: usize| at / SECTOR..(at + length as u64).div_ceil(SECTOR);
+            let (new, old) = (sectors(*at, data.len()), sectors(*from, old.len()));
+            inode == other && new.start < old.end && old.start < new.end
         }
         (_, Edit::Create { inode, .. }) if edit.inode() == Some(*inode) => true,
         // Changes of names have no inode, and so they stay in order.

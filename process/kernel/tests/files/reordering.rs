@@ -72,6 +72,19 @@ fn a_write_is_torn_between_sectors_only() {
 }
 
 #[test]
+fn a_write_overtakes_one_to_another_sector_only() {
+    for (second, length) in [(1, 0), (511, 0), (512, 513)] {
+        let (mut kernel, mut disk) = (kernel(), empty());
+        let file = write(&mut kernel, "log", "A");
+        kernel.file(file, |files, file| files.pwrite(file, b"B", second)).unwrap();
+        let mut is_first = true;
+        kernel.reorder_writes(|name| name.starts_with("a write") && std::mem::take(&mut is_first));
+        kernel.actions().filter_map(change).for_each(|change| disk.restore(&change));
+        assert_eq!(load(&mut disk, "log").map(|text| text.len()), Ok(length), "{second}");
+    }
+}
+
+#[test]
 fn a_process_that_is_killed_in_a_step_leaves_what_it_has_written_so_far() {
     let mut kernel = kernel();
     let file = write(&mut kernel, "first", "text");
