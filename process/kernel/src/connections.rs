@@ -55,6 +55,10 @@ impl Kernel {
             Object::Stream(stream) => {
                 match stream.phase {
                     Phase::New => {}
+                    Phase::Broken if stream.is_refused => {
+                        stream.error.take().map_or(Ok(()), Err)?;
+                        *stream = Stream::new(stream.names);
+                    }
                     Phase::Connecting | Phase::Accepting => return Err(Errno::EALREADY),
                     Phase::Open | Phase::Broken => return Err(Errno::EISCONN),
                 }
@@ -99,6 +103,7 @@ impl Kernel {
             unreachable!("it listens");
         };
         listener.waiting.pop_front();
+        self.descriptors.get_mut(new).options = self.descriptors.get(id).options.clone();
         let remote = self.stream(new).remote.expect("an accepted connection has two sides");
         Ok((descriptor, remote))
     }
@@ -295,12 +300,7 @@ impl Kernel {
         }
         if let Segment::Reset(_) = segment {
             self.connections.remove(&key);
-            let stream = self.stream(id);
-            stream.error = Some(match stream.phase {
-                Phase::Connecting => Errno::ECONNREFUSED,
-                _ => Errno::ECONNRESET,
-            });
-            stream.phase = Phase::Broken;
+            self.stream(id).reset();
             return self.changed(id);
         }
         // A later segment may overtake the one that opens the connection.

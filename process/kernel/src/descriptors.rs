@@ -1,5 +1,6 @@
 //! Descriptors, and the objects to which they refer.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::Duration;
 
@@ -17,6 +18,8 @@ pub(crate) struct Open {
     pub(crate) is_nonblocking: bool,
     /// Longest time that reading and writing may wait.
     pub(crate) timeouts: [Option<Duration>; 2],
+    /// The options of a socket that have no effect here, by level and name.
+    pub(crate) options: BTreeMap<(i32, i32), i32>,
     /// Number of descriptors that refer to it.
     references: u32,
     /// The epoll objects that watch it, each with the descriptor by which they know it.
@@ -77,6 +80,7 @@ impl Descriptors {
             object,
             is_nonblocking: false,
             timeouts: [None; 2],
+            options: BTreeMap::new(),
             references: 0,
             watchers: Vec::new(),
         };

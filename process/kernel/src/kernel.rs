@@ -8,16 +8,16 @@ use crate::address::{address_of, node_at};
 use crate::buffer::{Buffer, Pipe};
 use crate::connections::{Connection, FIRST_FREE, Key};
 use crate::datagrams::Datagrams;
-use crate::descriptors::{Descriptors, Object, ObjectId, is_simulated};
+use crate::descriptors::{Descriptors, Object, ObjectId};
 use crate::disk_errors::DiskErrors;
 use crate::epoll::Epoll;
 use crate::files::{Change, Files};
 use crate::kinds::{Classifier, names_of};
 use crate::packet::Segment;
-use crate::streams::Stream;
+use crate::streams::{Phase, Stream};
 use crate::threads::Threads;
 use crate::write_back::WriteBack;
-use crate::{Errno, Interest, Packet, Readiness, Reported, Result, ThreadId, Wait, Woken};
+use crate::{Errno, Packet, Result, ThreadId, Wait, Woken};
 
 /// The operating system of a node, for the life of one process.
 pub struct Kernel {
@@ -318,6 +318,19 @@ impl Kernel {
         Ok(())
     }
 
+    /// The value that the program has given to an option of a socket, by its level and name.
+    pub fn option(&self, descriptor: i32, option: (i32, i32)) -> Result<Option<i32>> {
+        let id = self.descriptors.find(descriptor)?;
+        Ok(self.descriptors.get(id).options.get(&option).copied())
+    }
+
+    /// Keeps the value of an option that has no effect here. Accepted sockets have those of their listener.
+    pub fn set_option(&mut self, descriptor: i32, option: (i32, i32), value: i32) -> Result<()> {
+        let id = self.descriptors.find(descriptor)?;
+        self.descriptors.get_mut(id).options.insert(option, value);
+        Ok(())
+    }
+
     /// True for a UDP socket.
     pub fn is_datagrams(&self, descriptor: i32) -> Result<bool> {
         let id = self.descriptors.find(descriptor)?;
@@ -433,6 +446,15 @@ impl Kernel {
                 self.changed(other);
                 Ok(())
             }
+            Object::Listener(listener) if reading => {
+                let (local, waiting) =
+                    (Some(listener.local), std::mem::take(&mut listener.waiting));
+                let idle = Stream { local, ..Stream::new(names_of(0)) };
+                self.descriptors.get_mut(id).object = Object::Stream(idle);
+                waiting.into_iter().for_each(|waiting| self.close_object(waiting));
+                self.changed(id);
+                Ok(())
+            }
             Object::Pipe(_) | Object::Listener(_) => Ok(()),
             _ => Err(Errno::ENOTCONN),
         }
@@ -448,7 +470,7 @@ impl Kernel {
     pub fn remote_address(&self, descriptor: i32) -> Result<SocketAddrV4> {
         let id = self.descriptors.find(descriptor)?;
         let remote = match &self.descriptors.get(id).object {
-            Object::Stream(stream) => stream.remote,
+            Object::Stream(stream) if stream.phase == Phase::Open => stream.remote,
             Object::Datagrams(socket) => socket.remote,
             _ => None,
         };
@@ -462,118 +484,5 @@ impl Kernel {
             Object::Stream(stream) => stream.error.take(),
             _ => None,
         })
-    }
-
-    /// True if a number is one of this process, and no open descriptor has it.
-    pub fn is_closed(&self, descriptor: i32) -> bool {
-        is_simulated(descriptor)
-            && !self.descriptors.is_foreign(descriptor)
-            && self.descriptors.find(descriptor).is_err()
-    }
-
-    /// The operations of a descriptor that would not wait.
-    pub fn readiness(&self, descriptor: i32) -> Readiness {
-        self.descriptors.find(descriptor).map_or(Readiness::default(), |id| self.ready(id))
-    }
-
-    fn ready(&self, id: ObjectId) -> Readiness {
-        match &self.descriptors.get(id).object {
-            Object::Stream(stream) => stream.readiness(),
-            Object::Listener(listener) => Readiness::IN.when(!listener.waiting.is_empty()),
-            Object::Datagrams(socket) => socket.readiness(),
-            Object::Counter(value) => Readiness::OUT | Readiness::IN.when(*value > 0),
-            Object::File(_) | Object::Random => Readiness::IN | Readiness::OUT,
-            Object::Pipe(pipe) => {
-                Readiness::IN.when(!pipe.buffer.is_empty() || pipe.has_ended())
-                    | Readiness::OUT
-                    | Readiness::RDHUP.when(pipe.has_ended())
-                    | Readiness::HUP.when(pipe.other.is_none())
-            }
-            Object::Epoll(epoll) => Readiness::IN.when(epoll.may_be_ready()),
-            Object::Foreign => Readiness::default(),
-        }
-    }
-
-    /// Adds a descriptor to a set of watched ones. Descriptors of other nodes are never ready.
-    pub fn watch(&mut self, epoll: i32, descriptor: i32, interest: Interest) -> Result<()> {
-        let id = self.descriptors.find(epoll)?;
-        let object = self.descriptors.find(descriptor);
-        if self.is_closed(descriptor) {
-            return Err(Errno::EBADF);
-        }
-        if object == Ok(id) {
-            return Err(Errno::EINVAL);
-        }
-        self.epoll_of(id)?.add(descriptor, interest)?;
-        if let Ok(object) = object {
-            self.descriptors.get_mut(object).watchers.push((id, descriptor));
-            self.tell(id, descriptor, self.ready(object));
-        }
-        Ok(())
-    }
-
-    /// Changes the interest in a watched descriptor.
-    pub fn change_watch(&mut self, epoll: i32, descriptor: i32, interest: Interest) -> Result<()> {
-        let id = self.descriptors.find(epoll)?;
-        self.epoll_of(id)?.change(descriptor, interest)?;
-        if let Ok(object) = self.descriptors.find(descriptor) {
-            self.tell(id, descriptor, self.ready(object));
-        }
-        Ok(())
-    }
-
-    /// Removes a descriptor from a set of watched ones.
-    pub fn unwatch(&mut self, epoll: i32, descriptor: i32) -> Result<()> {
-        let id = self.descriptors.find(epoll)?;
-        self.epoll_of(id)?.remove(descriptor)?;
-        if let Ok(object) = self.descriptors.find(descriptor) {
-            let watchers = &mut self.descriptors.get_mut(object).watchers;
-            watchers.retain(|watcher| *watcher != (id, descriptor));
-        }
-        Ok(())
-    }
-
-    /// Adds the watched descriptors that are ready to `reported`, at most so many.
-    pub fn ready_of(
-        &mut self,
-        epoll: i32,
-        most: usize,
-        reported: &mut Vec<Reported>,
-    ) -> Result<()> {
-        let id = self.descriptors.find(epoll)?;
-        let mut set = std::mem::take(self.epoll_of(id)?);
-        set.report(most, |descriptor| self.readiness(descriptor), reported);
-        *self.epoll_of(id)? = set;
-        Ok(())
-    }
-
-    fn epoll_of(&mut self, id: ObjectId) -> Result<&mut Epoll> {
-        match &mut self.descriptors.get_mut(id).object {
-            Object::Epoll(epoll) => Ok(epoll),
-            _ => Err(Errno::EINVAL),
-        }
-    }
-
-    /// Notes that the readiness of an object has changed, and wakes those who wait for it.
-    pub(crate) fn changed(&mut self, id: ObjectId) {
-        let readiness = self.ready(id);
-        for nth in 0..self.descriptors.get(id).watchers.len() {
-            let (epoll, descriptor) = self.descriptors.get(id).watchers[nth];
-            self.tell(epoll, descriptor, readiness);
-        }
-        self.threads.wake(Wait::Object(id), usize::MAX);
-    }
-
-    fn tell(&mut self, epoll: ObjectId, descriptor: i32, readiness: Readiness) {
-        if let Object::Epoll(set) = &mut self.descriptors.get_mut(epoll).object
-            && set.changed(descriptor, readiness)
-        {
-            self.threads.wake(Wait::Object(epoll), usize::MAX);
-        }
-    }
-
-    /// The reason of a thread that waits until something changes at a descriptor.
-    pub fn change_of(&self, descriptor: i32) -> Result<Wait> {
-        self.descriptors.find(descriptor).map(Wait::Object)
     }
 }

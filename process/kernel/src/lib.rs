@@ -32,6 +32,7 @@ mod kinds;
 mod packet;
 mod streams;
 mod threads;
+mod watches;
 mod write_back;
 
 pub use address::{address_of, node_at, resolve};

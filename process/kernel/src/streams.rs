@@ -23,6 +23,8 @@ pub(crate) struct Stream {
     /// The socket accepted the connection; the other side asked for it.
     pub(crate) is_service: bool,
     pub(crate) error: Option<Errno>,
+    /// The other side has refused the connection, so the socket may connect again.
+    pub(crate) is_refused: bool,
     /// The network has forgotten the connection: no packet reaches the other side.
     pub(crate) is_forgotten: bool,
     /// The requests that this side writes, if it speaks HTTP/2.
@@ -85,6 +87,7 @@ impl Stream {
             names,
             is_service: false,
             error: None,
+            is_refused: false,
             is_forgotten: false,
             http2: None,
             request: None,
@@ -141,6 +144,17 @@ impl Stream {
         }
     }
 
+    /// Breaks the connection, since the other side has reset it.
+    pub(crate) fn reset(&mut self) {
+        self.is_refused = self.phase == Phase::Connecting;
+        self.error = Some(match self.phase {
+            Phase::Connecting => Errno::ECONNREFUSED,
+            _ if self.input.is_ended && !self.output.is_ended => Errno::EPIPE,
+            _ => Errno::ECONNRESET,
+        });
+        self.phase = Phase::Broken;
+    }
+
     pub(crate) fn has_unread(&self) -> bool {
         !self.input.buffer.is_empty()
     }
@@ -156,7 +170,8 @@ impl Stream {
             *read += count as u64;
             return Ok(count);
         }
-        if let Some(error) = self.error.take() {
+        // The end of the data has come before any reset.
+        if let Some(error) = self.error.take_if(|_| !*is_ended) {
             return Err(error);
         }
         match self.phase {

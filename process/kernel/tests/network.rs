@@ -105,7 +105,7 @@ fn a_closed_connection_ends_and_then_breaks() {
     // The first write succeeds: the answer to it says that the connection is gone.
     assert_eq!(network.0[1].write(server, b"more"), Ok(4));
     network.deliver();
-    assert_eq!(network.0[1].write(server, b"more"), Err(Errno::ECONNRESET));
+    assert_eq!(read(&mut network.0[1], server), Ok(Vec::new()));
     assert_eq!(network.0[1].write(server, b"more"), Err(Errno::EPIPE));
 }
 
@@ -138,7 +138,7 @@ fn a_killed_process_closes_its_connections_and_a_new_one_does_not_know_them() {
     network.0[1] = Kernel::new(NodeId(1), 2, Dice::new(8, "node", 1));
     network.0[0].write(client, b"hello?").unwrap();
     network.deliver();
-    assert_eq!(network.0[0].take_error(client), Ok(Some(Errno::ECONNRESET)));
+    assert_eq!(network.0[0].take_error(client), Ok(Some(Errno::EPIPE)));
 }
 
 #[test]

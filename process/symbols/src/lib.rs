@@ -22,6 +22,7 @@ mod folders;
 mod fork;
 mod locks;
 mod names;
+mod options;
 mod panics;
 mod paths;
 mod polls;

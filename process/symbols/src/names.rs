@@ -30,14 +30,15 @@ unsafe fn look_up(
     let text = |text: *const c_char| unsafe {
         (!text.is_null()).then(|| CStr::from_ptr(text).to_str()).transpose()
     };
-    let name = text(name).map_err(|_| libc::EAI_NONAME)?.unwrap_or("localhost");
+    let name = text(name).map_err(|_| libc::EAI_NONAME)?;
     let service = text(service).map_err(|_| libc::EAI_SERVICE)?.unwrap_or("0");
     let port: u16 = service.parse().map_err(|_| libc::EAI_SERVICE)?;
     // SAFETY: the caller's.
-    let (family, kind) = match unsafe { hints.as_ref() } {
-        Some(hints) => (hints.ai_family, hints.ai_socktype),
-        None => (libc::AF_UNSPEC, 0),
+    let (family, kind, flags) = match unsafe { hints.as_ref() } {
+        Some(hints) => (hints.ai_family, hints.ai_socktype, hints.ai_flags),
+        None => (libc::AF_UNSPEC, 0, 0),
     };
+    let name = name.unwrap_or(if flags & libc::AI_PASSIVE != 0 { "0.0.0.0" } else { "localhost" });
     if !matches!(family, libc::AF_UNSPEC | libc::AF_INET) {
         return Err(libc::EAI_FAMILY);
     }

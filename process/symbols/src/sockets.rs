@@ -2,14 +2,14 @@
 
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::slice::{from_raw_parts, from_raw_parts_mut};
-use std::time::Duration;
 
 use libc::{c_int, c_ulong, c_void, iovec, sockaddr, sockaddr_in, socklen_t};
-use stormglass_kernel::{DiskCall, Errno, Kernel, Result};
+use stormglass_kernel::{DiskCall, Errno, Kernel, Readiness, Result};
 use stormglass_machine::Time;
 
 use crate::calls::{ask, blocking, owns, returned, returned_int, symbols, wait_for_disk};
 use crate::locks::control;
+use crate::options::{get_option, set_option};
 use crate::process::{is_simulated, with};
 
 /// Reads an address.
@@ -134,7 +134,26 @@ fn read_into(descriptor: c_int, into: &mut [u8], flags: c_int) -> Result<usize> 
         return ask(|kernel| kernel.read(descriptor, into, peek));
     }
     let until = gives_up(descriptor, true);
-    blocking(descriptor, until, |kernel| kernel.read(descriptor, into, peek))
+    let mut read = blocking(descriptor, until, |kernel| kernel.read(descriptor, into, peek))?;
+    while waits_for_all(descriptor, flags) && (1..into.len()).contains(&read) {
+        // An error is left for the next call.
+        let rest = blocking(descriptor, until, |kernel| {
+            let readiness = kernel.readiness(descriptor);
+            match (readiness & Readiness::ERR).is_none() {
+                true => kernel.read(descriptor, &mut into[read..], false),
+                false => Ok(0),
+            }
+        });
+        let Ok(more @ 1..) = rest else { break };
+        read += more;
+    }
+    Ok(read)
+}
+
+/// True if a read with these flags continues until its buffer is full.
+fn waits_for_all(descriptor: c_int, flags: c_int) -> bool {
+    flags & (libc::MSG_WAITALL | libc::MSG_PEEK) == libc::MSG_WAITALL
+        && ask(|kernel| kernel.is_datagrams(descriptor)) == Ok(false)
 }
 
 /// True if a program prints to this descriptor.
@@ -192,15 +211,6 @@ fn created(descriptor: Result<c_int>, is_nonblocking: bool) -> Result<c_int> {
     Ok(descriptor)
 }
 
-/// Options that hold a duration.
-fn timeout_of(level: c_int, name: c_int) -> Option<bool> {
-    match (level, name) {
-        (libc::SOL_SOCKET, libc::SO_RCVTIMEO) => Some(true),
-        (libc::SOL_SOCKET, libc::SO_SNDTIMEO) => Some(false),
-        _ => None,
-    }
-}
-
 symbols! {
     fn socket(domain: c_int, kind: c_int, protocol: c_int) -> c_int, if is_simulated() => {
         let is_nonblocking = kind & libc::SOCK_NONBLOCK != 0;
@@ -248,7 +258,7 @@ symbols! {
 
     fn accept4(descriptor: c_int, from: *mut sockaddr, length: *mut socklen_t, flags: c_int) -> c_int,
     if owns(descriptor) => {
-        let accepted = blocking(descriptor, None, |kernel| kernel.accept(descriptor));
+        let accepted = blocking(descriptor, gives_up(descriptor, true), |kernel| kernel.accept(descriptor));
         returned_int(accepted.and_then(|(accepted, remote)| {
             // SAFETY: the program passes a buffer and its size.
             unsafe { put_address(remote, from, length) };
@@ -320,6 +330,10 @@ symbols! {
     }
 
     fn read(descriptor: c_int, into: *mut c_void, length: usize) -> isize, if reads(descriptor) => {
+        if length == 0 && ask(|kernel| kernel.local_address(descriptor).is_ok()) {
+            // Unlike `recv`, it does not wait for the data of a socket then.
+            return 0;
+        }
         // SAFETY: the program passes a valid buffer.
         returned(read_into(descriptor, unsafe { buffer(into, length) }, 0))
     }
@@ -358,6 +372,9 @@ symbols! {
     ) -> isize, if owns(descriptor) => {
         // SAFETY: the program passes a valid buffer.
         let into = unsafe { buffer(into, length) };
+        if waits_for_all(descriptor, flags) {
+            return returned(read_into(descriptor, into, flags));
+        }
         let mut read =
             |kernel: &mut Kernel| kernel.read_from(descriptor, into, flags & libc::MSG_PEEK != 0);
         let read = match flags & libc::MSG_DONTWAIT {
@@ -479,44 +496,4 @@ unsafe fn put_pair(to: *mut c_int, is_nonblocking: bool) -> Result<()> {
     // SAFETY: the caller's.
     unsafe { (to.write(first), to.add(1).write(second)) };
     Ok(())
-}
-
-/// Reads an option, and returns its size. Those that change nothing here are 0.
-fn get_option(descriptor: c_int, level: c_int, name: c_int, value: &mut [u8]) -> Result<usize> {
-    if let Some(is_reading) = timeout_of(level, name) {
-        let timeout = ask(|kernel| kernel.timeout(descriptor, is_reading)).unwrap_or_default();
-        let (seconds, micros) = (timeout.as_secs(), u64::from(timeout.subsec_micros()));
-        let value = value.get_mut(..16).ok_or(Errno::EINVAL)?;
-        value[..8].copy_from_slice(&seconds.to_ne_bytes());
-        value[8..].copy_from_slice(&micros.to_ne_bytes());
-        return Ok(16);
-    }
-    let number = match (level, name) {
-        (libc::SOL_SOCKET, libc::SO_ERROR) => {
-            ask(|kernel| kernel.take_error(descriptor))?.map_or(0, |error| error.0)
-        }
-        (libc::SOL_SOCKET, libc::SO_TYPE) => {
-            ask(|kernel| match kernel.is_datagrams(descriptor)? {
-                true => Ok(libc::SOCK_DGRAM),
-                false => Ok(libc::SOCK_STREAM),
-            })?
-        }
-        (libc::SOL_SOCKET, libc::SO_SNDBUF | libc::SO_RCVBUF) => 212_992,
-        _ => 0,
-    };
-    let value = value.get_mut(..4).ok_or(Errno::EINVAL)?;
-    value.copy_from_slice(&number.to_ne_bytes());
-    Ok(4)
-}
-
-/// Sets an option. Most change nothing here.
-fn set_option(descriptor: c_int, level: c_int, name: c_int, value: &[u8]) -> Result<()> {
-    let Some(is_reading) = timeout_of(level, name) else { return Ok(()) };
-    let number = |at: usize| {
-        let bytes = value.get(at..).and_then(|rest| rest.first_chunk()).ok_or(Errno::EINVAL)?;
-        Ok(u64::from_ne_bytes(*bytes))
-    };
-    let timeout = Duration::from_secs(number(0)?).saturating_add(Duration::from_micros(number(8)?));
-    let timeout = Some(timeout).filter(|timeout| !timeout.is_zero());
-    ask(|kernel| kernel.set_timeout(descriptor, is_reading, timeout))
 }
