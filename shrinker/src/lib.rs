@@ -79,6 +79,9 @@
 //! attempts. Rejected lists are remembered, so a pass without progress costs no attempts when it
 //! runs again on the same list.
 //!
+//! Most attempts are rejected, so the next ones can be predicted. [`shrink_with_lookahead`] gives
+//! them to a test that uses several cores.
+//!
 //! # The optimum
 //!
 //! [`exhaust`] works in the opposite direction: it starts from the empty list and enumerates all
@@ -104,6 +107,7 @@ mod fingerprint;
 mod item;
 mod list;
 mod minimal;
+mod next;
 mod passes;
 mod search;
 mod shrink;
@@ -114,6 +118,6 @@ pub use budget::Budget;
 pub use exhaust::{Bound, Exhausted, Run, Space, exhaust};
 pub use item::Item;
 pub use minimal::is_one_minimal;
-pub use shrink::{NotFailing, Shrunk, shrink};
+pub use shrink::{NotFailing, Shrunk, shrink, shrink_with_lookahead};
 pub use smaller::smaller;
 pub use verdict::Verdict;

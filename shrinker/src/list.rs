@@ -31,6 +31,45 @@ impl<T: Item> List<T> {
         self.places.binary_search(&place).ok()
     }
 
+    /// Removes the items from these ascending places. `None` if all were removed before.
+    pub(crate) fn without(&self, places: &[usize]) -> Option<Edit<T>> {
+        let kept: Vec<usize> = (0..self.places.len())
+            .filter(|&index| places.binary_search(&self.places[index]).is_err())
+            .collect();
+        (kept.len() < self.places.len()).then_some(Edit::Keep(kept))
+    }
+
+    /// Replaces the item from this place by a simpler one. `None` if it was removed before.
+    pub(crate) fn with_simpler(&self, place: usize, item: T) -> Option<Edit<T>> {
+        self.with_each_simpler(vec![(place, item)])
+    }
+
+    /// Replaces the items from these places by simpler ones. `None` if one of them was removed
+    /// before.
+    pub(crate) fn with_each_simpler(&self, items: Vec<(usize, T)>) -> Option<Edit<T>> {
+        let at_index = |(place, item)| Some((self.index_of(place)?, item));
+        let replaced = items.into_iter().map(at_index).collect::<Option<Vec<_>>>()?;
+        assert!(
+            replaced.iter().all(|(at, item)| Fingerprint::new(item) != self.fingerprints[*at]),
+            "the simpler versions of an item must not lead back to it: shrinking would never end"
+        );
+        Some(Edit::Replace(replaced))
+    }
+
+    /// Moves the item from this place to the earlier time of its simpler version, and all items
+    /// that do not happen before it by the same amount. `None` if no other item would move, or if
+    /// the item was removed before.
+    pub(crate) fn with_all_that_follows(&self, place: usize, simpler: T) -> Option<Edit<T>> {
+        let at = self.items[self.index_of(place)?].at()?;
+        let by = at.checked_sub(simpler.at()?).filter(|by| *by > 0)?;
+        let follows = |item: &T| item.at().filter(|other| *other >= at);
+        let moved: Vec<_> = (0..)
+            .zip(&self.items)
+            .filter_map(|(index, item)| Some((index, item.moved_to(follows(item)? - by))))
+            .collect();
+        (moved.len() > 1).then_some(Edit::Replace(moved))
+    }
+
     /// Fingerprint of the edited list. Clones no items, since most edits of the last round were
     /// tried before.
     pub(crate) fn fingerprint_after(&self, edit: &Edit<T>) -> Fingerprint {

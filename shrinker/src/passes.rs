@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 
 use crate::Item;
 use crate::adaptive::find_integer;
+use crate::list::List;
+use crate::next::{Apply, Next};
 use crate::search::{Ended, Search};
 
 /// Maximum number of pairs to remove in one pass: all pairs of 23 items, or the nearest neighbours
@@ -15,10 +17,6 @@ const MAX_PAIRS: usize = 256;
 /// Maximum number of simplification steps in one stride. A step costs time even though it costs no
 /// attempt, and an item may have an endless sequence of simpler versions.
 const MAX_STRIDE: usize = 65_536;
-
-/// Tries the best list with a simpler version of the item from a place: replacing this item alone,
-/// or moving everything that follows it as well.
-type Apply<'a, T> = fn(&mut Search<'a, T>, usize, T) -> Result<bool, Ended>;
 
 /// Repeated simplification of one item.
 struct Steps {
@@ -69,7 +67,7 @@ impl<'a, T: Item> Passes<'a, T> {
 
     fn remove_everything(&mut self) -> Result<(), Ended> {
         let everything = self.search.best().places.clone();
-        self.search.without(&everything).map(drop)
+        self.search.without(&everything, Next::NOTHING).map(drop)
     }
 
     /// Removes items that share a label. Groups of one are left to [`Passes::remove_singles`].
@@ -117,7 +115,7 @@ impl<'a, T: Item> Passes<'a, T> {
             let removed = find_integer(sets.len() - start, |count| {
                 let mut places = sets[start..start + count].concat();
                 places.sort_unstable();
-                self.search.without(&places)
+                self.search.without(&places, Next::Removals(&sets[start + count..]))
             })?;
             // The set after the last removed one was tried as well and must stay.
             start += removed + 1;
@@ -132,32 +130,35 @@ impl<'a, T: Item> Passes<'a, T> {
         let mut moments: Vec<_> = times.filter_map(|(at, place)| Some((at?, place))).collect();
         moments.sort_unstable();
         moments.dedup_by_key(|(at, _)| *at);
-        for (_, place) in moments {
-            while self.simplify(place, Search::with_all_that_follows)?.is_some() {}
+        let places: Vec<usize> = moments.into_iter().map(|(_, place)| place).collect();
+        for first in 0..places.len() {
+            while self.simplify(&places[first..], List::with_all_that_follows)?.is_some() {}
         }
         Ok(())
     }
 
     fn simplify_each(&mut self) -> Result<(), Ended> {
         let mut taken = Vec::new();
-        for place in self.search.best().places.clone() {
-            while let Some(steps) = self.simplify(place, Search::with_simpler)? {
+        let places = self.search.best().places.clone();
+        for first in 0..places.len() {
+            while let Some(steps) = self.simplify(&places[first..], List::with_simpler)? {
                 taken.push(steps);
             }
         }
         self.repeat_all(&taken)
     }
 
-    /// Takes the first simplification that works for the item from this place, and repeats it as
-    /// often as it works. `None` if none works.
-    fn simplify(&mut self, place: usize, apply: Apply<'a, T>) -> Result<Option<Steps>, Ended> {
-        let list = self.search.best();
+    /// Takes the first simplification that works for the item from the first of these places, and
+    /// repeats it as often as it works. `None` if none works.
+    fn simplify(&mut self, places: &[usize], apply: Apply<T>) -> Result<Option<Steps>, Ended> {
+        let (list, place) = (self.search.best(), places[0]);
         let Some(index) = list.index_of(place) else {
             return Ok(None);
         };
         for (choice, simpler) in list.items[index].simpler().into_iter().enumerate() {
-            if apply(&mut self.search, place, simpler)? {
-                let count = 1 + self.repeat_step(place, choice, apply)?;
+            let edit = apply(self.search.best(), place, simpler);
+            if self.search.with(edit, Next::Simplifications { apply, places, tried: choice + 1 })? {
+                let count = 1 + self.repeat_step(places, choice, apply)?;
                 return Ok(Some(Steps { place, choice, count }));
             }
         }
@@ -168,11 +169,11 @@ impl<'a, T: Item> Passes<'a, T> {
     /// steps.
     fn repeat_step(
         &mut self,
-        place: usize,
+        places: &[usize],
         choice: usize,
-        apply: Apply<'a, T>,
+        apply: Apply<T>,
     ) -> Result<usize, Ended> {
-        let mut taken = 0;
+        let (place, mut taken) = (places[0], 0);
         find_integer(MAX_STRIDE, |count| {
             let list = self.search.best();
             let Some(index) = list.index_of(place) else {
@@ -182,7 +183,9 @@ impl<'a, T: Item> Passes<'a, T> {
             let Some(simpler) = walk(list.items[index].clone(), &steps) else {
                 return Ok(false);
             };
-            let works = apply(&mut self.search, place, simpler)?;
+            let edit = apply(list, place, simpler);
+            let works =
+                self.search.with(edit, Next::Simplifications { apply, places, tried: 0 })?;
             if works {
                 taken = count;
             }
@@ -211,7 +214,7 @@ impl<'a, T: Item> Passes<'a, T> {
             let Some(simpler) = walked.collect::<Option<Vec<_>>>() else {
                 return Ok(false);
             };
-            let works = self.search.with_each_simpler(simpler)?;
+            let works = self.search.with(list.with_each_simpler(simpler), Next::NOTHING)?;
             if works {
                 taken = times;
             }
@@ -223,11 +226,13 @@ impl<'a, T: Item> Passes<'a, T> {
     /// Removes two items at once, the nearest pairs first.
     fn remove_pairs(&mut self) -> Result<(), Ended> {
         let places = self.search.best().places.clone();
-        let pairs = (1..places.len())
+        let pairs: Vec<Vec<usize>> = (1..places.len())
             .flat_map(|distance| places.iter().zip(&places[distance..]).rev())
-            .take(MAX_PAIRS);
-        for (&one, &other) in pairs {
-            self.search.without(&[one, other])?;
+            .map(|(&one, &other)| vec![one, other])
+            .take(MAX_PAIRS)
+            .collect();
+        for (nth, pair) in pairs.iter().enumerate() {
+            self.search.without(pair, Next::Removals(&pairs[nth + 1..]))?;
         }
         Ok(())
     }

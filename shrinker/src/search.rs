@@ -4,7 +4,14 @@ use std::collections::BTreeSet;
 
 use crate::fingerprint::Fingerprint;
 use crate::list::{Edit, List};
+use crate::next::Next;
 use crate::{Budget, Item, Verdict};
+
+/// Maximum number of edits that one attempt looks ahead. Late in a search most were rejected before.
+const MOST_AHEAD: usize = 256;
+
+/// The test of a list. Also gets the lists that are tried next if this one is rejected.
+pub(crate) type Test<'t, T> = dyn FnMut(&[T], &mut dyn Iterator<Item = Vec<T>>) -> Verdict + 't;
 
 /// The budget is used up.
 #[derive(Debug)]
@@ -15,7 +22,7 @@ pub(crate) struct Ended;
 /// The test is a trait object, so that this code is compiled once for each type of item and not
 /// once for each test. The dynamic call costs nothing compared with a run of the test.
 pub(crate) struct Search<'a, T> {
-    test: &'a mut dyn FnMut(&[T]) -> Verdict,
+    test: &'a mut Test<'a, T>,
     budget: Budget<'a>,
     attempts: u64,
     best: List<T>,
@@ -32,7 +39,7 @@ impl<'a, T: Item> Search<'a, T> {
     pub(crate) fn new(
         items: Vec<T>,
         budget: Budget<'a>,
-        test: &'a mut dyn FnMut(&[T]) -> Verdict,
+        test: &'a mut Test<'a, T>,
     ) -> Search<'a, T> {
         Search {
             test,
@@ -67,73 +74,37 @@ impl<'a, T: Item> Search<'a, T> {
     ///
     /// If the budget ended, as for all attempts.
     pub(crate) fn unchanged(&mut self) -> Result<bool, Ended> {
-        self.consider(Edit::Keep((0..self.best.items.len()).collect()))
+        self.consider(Edit::Keep((0..self.best.items.len()).collect()), Next::NOTHING)
     }
 
     /// Tries the best list without the items from these ascending places. True if they are gone
     /// now, or were removed before.
-    pub(crate) fn without(&mut self, places: &[usize]) -> Result<bool, Ended> {
-        let kept: Vec<usize> = (0..self.best.places.len())
-            .filter(|&index| places.binary_search(&self.best.places[index]).is_err())
-            .collect();
-        if kept.len() == self.best.places.len() {
-            return Ok(true);
-        }
-        self.consider(Edit::Keep(kept))
+    pub(crate) fn without(&mut self, places: &[usize], next: Next<'_, T>) -> Result<bool, Ended> {
+        self.best.without(places).map_or(Ok(true), |edit| self.consider(edit, next))
     }
 
-    /// Tries the best list with the item from this place replaced by a simpler one. False if it
-    /// was removed before.
-    pub(crate) fn with_simpler(&mut self, place: usize, item: T) -> Result<bool, Ended> {
-        self.with_each_simpler(vec![(place, item)])
+    /// Tries an edit of the best list. False if there is none.
+    pub(crate) fn with(&mut self, edit: Option<Edit<T>>, next: Next<'_, T>) -> Result<bool, Ended> {
+        edit.map_or(Ok(false), |edit| self.consider(edit, next))
     }
 
-    /// Tries the best list with the items from these places replaced by simpler ones. False if one
-    /// of them was removed before.
-    pub(crate) fn with_each_simpler(&mut self, items: Vec<(usize, T)>) -> Result<bool, Ended> {
-        let at_index = |(place, item)| Some((self.best.index_of(place)?, item));
-        let Some(replaced) = items.into_iter().map(at_index).collect::<Option<Vec<_>>>() else {
-            return Ok(false);
+    /// Calls the test with a candidate, and with the new lists among the next edits.
+    fn test(&mut self, candidate: &[T], fingerprint: Fingerprint, next: Next<'_, T>) -> Verdict {
+        let Search { test, best, rejected, .. } = self;
+        let mut listed = BTreeSet::new();
+        let is_new = |edit: &Edit<T>| {
+            let other = best.fingerprint_after(edit);
+            other != fingerprint && !rejected.contains(&other) && listed.insert(other)
         };
-        assert!(
-            replaced.iter().all(|(at, item)| Fingerprint::new(item) != self.best.fingerprints[*at]),
-            "the simpler versions of an item must not lead back to it: shrinking would never end"
-        );
-        self.consider(Edit::Replace(replaced))
-    }
-
-    /// Moves the item from this place to the earlier time of its simpler version, and all items
-    /// that do not happen before it by the same amount. False if no other item would move, or if
-    /// the item was removed before.
-    pub(crate) fn with_all_that_follows(
-        &mut self,
-        place: usize,
-        simpler: T,
-    ) -> Result<bool, Ended> {
-        let items = &self.best.items;
-        let at = self.best.index_of(place).and_then(|index| items[index].at());
-        let (Some(at), Some(earlier)) = (at, simpler.at()) else {
-            return Ok(false);
-        };
-        let Some(by) = at.checked_sub(earlier).filter(|by| *by > 0) else {
-            return Ok(false);
-        };
-        let follows = |item: &T| item.at().filter(|other| *other >= at);
-        let moved: Vec<_> = (0..)
-            .zip(items)
-            .filter_map(|(index, item)| Some((index, item.moved_to(follows(item)? - by))))
-            .collect();
-        match moved.len() > 1 {
-            true => self.consider(Edit::Replace(moved)),
-            false => Ok(false),
-        }
+        let edits = next.edits(best).take(MOST_AHEAD).filter(is_new);
+        test(candidate, &mut edits.map(|edit| best.after(edit).items))
     }
 
     /// Tries an edit of the best list. The edited list becomes the best one if it fails and is
     /// shorter or costs no more. Then tries to keep only the items that the test reports as used.
     ///
-    /// The test is called nowhere else.
-    fn consider(&mut self, mut edit: Edit<T>) -> Result<bool, Ended> {
+    /// No attempt is made anywhere else.
+    fn consider(&mut self, mut edit: Edit<T>, mut next: Next<'_, T>) -> Result<bool, Ended> {
         let mut improved = false;
         loop {
             let fingerprint = self.best.fingerprint_after(&edit);
@@ -146,7 +117,7 @@ impl<'a, T: Item> Search<'a, T> {
             self.attempts += 1;
             let candidate = self.best.after(edit);
             let is_shorter = candidate.items.len() < self.best.items.len();
-            let failure = (self.test)(&candidate.items).into_failure();
+            let failure = self.test(&candidate.items, fingerprint, next).into_failure();
             let Some((cost, used)) = failure.filter(|(cost, _)| is_shorter || *cost <= self.cost)
             else {
                 self.rejected.insert(fingerprint);
@@ -166,7 +137,7 @@ impl<'a, T: Item> Search<'a, T> {
             if used.len() == self.best.items.len() {
                 return Ok(true);
             }
-            edit = Edit::Keep(used);
+            (edit, next) = (Edit::Keep(used), Next::NOTHING);
         }
     }
 }

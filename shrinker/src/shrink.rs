@@ -50,7 +50,28 @@ pub fn shrink<T: Item, V: Into<Verdict>>(
     budget: Budget<'_>,
     mut test: impl FnMut(&[T]) -> V,
 ) -> Result<Shrunk<T>, NotFailing> {
-    let mut test = |items: &[T]| test(items).into();
+    shrink_with_lookahead(items, budget, |items, _| test(items))
+}
+
+/// [`shrink`] for a test that can try several lists at once.
+///
+/// With each list, the test gets the lists that are probably tried next if this one is rejected, in
+/// their order. It may try some of them on other cores, and remember their verdicts for the next
+/// calls. The calls of the test and the result are those of [`shrink`], however far it looks ahead.
+///
+/// # Errors
+///
+/// If the initial list does not fail.
+///
+/// # Panics
+///
+/// As [`shrink`].
+pub fn shrink_with_lookahead<T: Item, V: Into<Verdict>>(
+    items: Vec<T>,
+    budget: Budget<'_>,
+    mut test: impl FnMut(&[T], &mut dyn Iterator<Item = Vec<T>>) -> V,
+) -> Result<Shrunk<T>, NotFailing> {
+    let mut test = |items: &[T], next: &mut dyn Iterator<Item = Vec<T>>| test(items, next).into();
     shrink_within(Search::new(items, budget, &mut test))
 }
 

@@ -6,6 +6,7 @@ mod budget;
 mod cheaper;
 mod entry;
 mod exhaustion;
+mod lookahead;
 mod minimality;
 mod results;
 mod verdict;
