@@ -107,4 +107,15 @@ pub enum LogError {
         /// Its path.
         path: PathBuf,
     },
+    /// With today's code, the log's run comes to a step that never returns.
+    #[error(
+        "{path}: its replay did not finish, so its violation may still be there; mend this first: {detail}",
+        path = path.display(), detail = crate::shown(detail)
+    )]
+    Unfinished {
+        /// Its path.
+        path: PathBuf,
+        /// The node, its input and the symptom.
+        detail: String,
+    },
 }

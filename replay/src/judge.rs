@@ -21,18 +21,21 @@ pub(crate) struct Judge<'w> {
     most: u64,
     /// The events that all runs may still have.
     left: u64,
+    /// Called before each run. There are no more once it returns false.
+    keep_going: &'w dyn Fn() -> bool,
 }
 
 impl<'w> Judge<'w> {
     /// A judge for a log whose run has this outcome. `None` if the run passes.
     pub(crate) fn new(world: &'w dyn AnyWorld, log: &'w Log, outcome: &Outcome) -> Option<Self> {
         let signature = outcome.failure.as_ref()?.signature();
-        Some(Judge { world, log, signature, most: most_events(outcome.events), left: MOST_EVENTS })
+        let most = most_events(outcome.events);
+        Some(Judge { world, log, signature, most, left: MOST_EVENTS, keep_going: &|| true })
     }
 
-    /// The same judge, which makes no runs and so has no verdicts.
-    pub(crate) fn without_runs(self) -> Self {
-        Judge { left: 0, ..self }
+    /// The same judge, which makes runs only while `keep_going` returns true. Without runs it has no verdicts.
+    pub(crate) fn keep_going(self, keep_going: &'w dyn Fn() -> bool) -> Self {
+        Judge { keep_going, ..self }
     }
 
     /// Describes the outcome without the deviation at this position. `None` if no more runs are allowed.
@@ -71,7 +74,7 @@ impl<'w> Judge<'w> {
 
     /// The outcome of a plan; `None` if the limit of all events cuts it off.
     fn run(&mut self, plan: &[Deviation], most: u64) -> Option<Outcome> {
-        if self.left == 0 {
+        if self.left == 0 || !(self.keep_going)() {
             return None;
         }
         let outcome = self.world.replay(self.log.seed, plan, most.min(self.left)).outcome;

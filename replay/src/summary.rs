@@ -164,20 +164,20 @@ fn part(head: &str, text: &str, room: usize, most: usize) -> Vec<String> {
 impl dyn AnyWorld + '_ {
     /// The summary of a log that fails. `None` if it does not fail any more.
     pub fn summary_of(&self, log: &Log) -> Option<Summary> {
-        self.summarise(log, true)
+        self.summary_while(log, &|| true)
     }
 
     /// The summary of a log from its own run alone, for machines that loop or abort in similar runs.
     pub fn unproven_summary_of(&self, log: &Log) -> Option<Summary> {
-        self.summarise(log, false)
+        self.summary_while(log, &|| false)
     }
 
-    fn summarise(&self, log: &Log, with_runs: bool) -> Option<Summary> {
+    /// The summary of a log, with similar runs only while `keep_going` returns true. It is called before each.
+    pub fn summary_while(&self, log: &Log, keep_going: &dyn Fn() -> bool) -> Option<Summary> {
         let plan = &log.deviations;
         let traced = self.trace(log.seed, plan, Until::END, None);
         let failure = traced.replayed.outcome.failure.as_ref()?;
-        let judge = Judge::new(self, log, &traced.replayed.outcome)?;
-        let mut judge = if with_runs { judge } else { judge.without_runs() };
+        let mut judge = Judge::new(self, log, &traced.replayed.outcome)?.keep_going(keep_going);
         let violated = match failure.violation.detail.lines().next() {
             Some(detail) => format!("{}: {detail}", failure.signature()),
             None => failure.signature().to_string(),
