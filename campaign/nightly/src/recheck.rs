@@ -49,6 +49,9 @@ fn replay(
     if let Some(signature) = today.clone().filter(|_| replayed.verdict != Verdict::Absent.name()) {
         return Ok(Recheck::Fails { log: path.to_owned(), signature });
     }
+    if replayed.not_deterministic {
+        return Ok(Recheck::Undecided("its log is another run in another process".to_owned()));
+    }
     let name = Path::new(path.file_name().unwrap_or_default()).with_extension("repaired.json");
     let repaired = free_name(&options.out.join(name));
     let keep_going = |tried| tried < SIMILAR && !options.stop.load(Ordering::Relaxed);
