@@ -11,6 +11,7 @@ use stormglass_simulator::{Deviation, Failure, Menu, Replayed, RequestNumber, Si
 
 use crate::item::{DeviationItem, simpler};
 use crate::progress::Counting;
+use crate::runs::{Ahead, Runs};
 use crate::shrink::Observer;
 
 /// Most versions of one deviation of the log that are candidates. Those closest to it come first.
@@ -26,14 +27,24 @@ pub(crate) struct Failing<'w> {
     pub(crate) signature: &'w Signature,
     pub(crate) deviations: &'w [Deviation],
     pub(crate) observer: &'w dyn Observer,
+    pub(crate) runs: &'w Runs<'w>,
 }
 
-impl Failing<'_> {
+impl<'w> Failing<'w> {
+    pub(crate) fn new(
+        runs: &'w Runs<'w>,
+        (seed, deviations): (u64, &'w [Deviation]),
+        signature: &'w Signature,
+        observer: &'w dyn Observer,
+    ) -> Self {
+        Failing { world: runs.world(), seed, signature, deviations, observer, runs }
+    }
+
     /// Runs a list. If it fails in the same way, returns the number of its events, and the deviations
     /// that took effect.
-    pub(crate) fn verdict(&self, list: &[Deviation], most_events: u64) -> Verdict {
+    pub(crate) fn verdict(&self, list: &[Deviation], most_events: u64, ahead: Ahead) -> Verdict {
         self.observer.attempt(self.seed, list);
-        let Replayed { outcome, matched } = self.world.replay(self.seed, list, most_events);
+        let Replayed { outcome, matched } = self.runs.replay(self.seed, list, most_events, ahead);
         match outcome.failure {
             Some(failure) if self.is_same(&failure, list) => {
                 let used = matched.iter().enumerate().filter(|(_, matched)| **matched);
@@ -42,6 +53,15 @@ impl Failing<'_> {
             }
             _ => Verdict::Passes,
         }
+    }
+
+    /// Runs a list that adds one of the latest [offers](Space::offers) to their base. Returns true if it fails in
+    /// the same way before this number of events.
+    pub(crate) fn fails_before(&self, list: &[Deviation], events: u64, ahead: Ahead) -> bool {
+        self.observer.attempt(self.seed, list);
+        let outcome = self.runs.extend(self.seed, list, events, ahead);
+        outcome.events < events
+            && outcome.failure.is_some_and(|failure| self.is_same(&failure, list))
     }
 
     /// Returns true if a list fails in the same way. One without [`Deviation::Beyond`] must not have clocks

@@ -16,7 +16,7 @@ use stormglass_replay::{AnyWorld, Log, LogError, Summary, without_copy, write_ne
 use stormglass_simulator::{Deviation, FatalStep, NOT_DETERMINISTIC, Signature};
 
 use crate::checkpoint::{Identity, Place, ResumeError};
-use crate::progress::say;
+use crate::progress::note;
 use crate::report::ShrunkSize;
 use crate::search::End;
 use crate::share::{Hit, Share, entries};
@@ -87,6 +87,8 @@ struct Shrunk {
     next: Vec<String>,
     #[serde(default)]
     symptoms: Symptoms,
+    #[serde(default)]
+    trouble: Option<String>,
 }
 
 /// The longest name of a log before its seed, in bytes; file systems take 255.
@@ -167,7 +169,7 @@ impl<'o> Journal<'o> {
             && self.options.progress
         {
             let (kept, path) = (kept.display(), place.path().display());
-            say(&format!(
+            note(&format!(
                 "{kept}: is the checkpoint of an earlier campaign; to resume that, rename it to {path}"
             ));
         }
@@ -204,7 +206,7 @@ impl<'o> Journal<'o> {
         if let Err(error) = place.write(&self.identity, state)
             && self.options.progress
         {
-            say(&format!("no checkpoint: {error}"));
+            note(&format!("no checkpoint: {error}"));
         }
     }
 
@@ -294,7 +296,36 @@ impl<'o> Journal<'o> {
         Some(without_copy(&self.path(scenario, &log.signature(), seed), written))
     }
 
-    /// Replaces the first log of a failure by a shrunk one, which is named after the lowest seed.
+    /// Takes over the log of a failure from an earlier process, to replace it by a smaller one.
+    pub(crate) fn adopt(&self, signature: &Signature, seed: u64, path: PathBuf) {
+        self.state().logs.insert(signature.clone(), Written { seed, path });
+    }
+
+    /// Replaces the log of a failure by a smaller one, which is named after the lowest seed.
+    pub(crate) fn improve(
+        &self,
+        (scenario, world): (Tested<'_>, &dyn AnyWorld),
+        (signature, seed): (&Signature, u64),
+        log: &Log,
+    ) -> Result<PathBuf, LogError> {
+        let first = self.state().logs.get(signature).cloned();
+        if let Some(Written { path, .. }) = first.as_ref().filter(|first| first.seed == seed) {
+            write_whole(path, &world.encode(path, log)?)?;
+            return Ok(path.clone());
+        }
+        let wanted = self.path(scenario, signature, seed);
+        let path = write_new(&wanted, &world.encode(&wanted, log)?)?;
+        if let Some(first) = first.filter(|first| first.path != path) {
+            // The user may have moved it.
+            let _ = std::fs::remove_file(first.path);
+        }
+        let mut state = self.state();
+        state.logs.insert(signature.clone(), Written { seed, path: path.clone() });
+        self.save(&state);
+        Ok(path)
+    }
+
+    /// Replaces the log of a failure by the result of shrinking.
     pub(crate) fn replace(
         &self,
         scenario: Tested<'_>,
@@ -304,21 +335,9 @@ impl<'o> Journal<'o> {
         found: &Found,
     ) -> Result<PathBuf, LogError> {
         let seed = found.seed;
-        let first = self.state().logs.get(signature).cloned();
-        let wanted = self.path(scenario, signature, seed);
-        let written = match &first {
-            Some(first) if first.seed == seed => {
-                write_whole(&first.path, &world.encode(&first.path, log)?)?;
-                first.path.clone()
-            }
-            _ => write_new(&wanted, &world.encode(&wanted, log)?)?,
-        };
-        if let Some(first) = first.filter(|first| first.path != written) {
-            // The user may have moved it.
-            let _ = std::fs::remove_file(first.path);
-        }
+        let written = self.improve((scenario, world), (signature, seed), log)?;
         // An earlier run of the same campaign may have written the same log.
-        let path = without_copy(&wanted, written.clone());
+        let path = without_copy(&self.path(scenario, signature, seed), written.clone());
         let mut state = self.state();
         match path == written {
             true => state.logs.insert(signature.clone(), Written { seed, path: written }),
@@ -328,8 +347,8 @@ impl<'o> Journal<'o> {
         if !self.options.stopped() {
             let (path, story, size) = (path.clone(), log.story.clone(), *size);
             let (summary, next) = (found.summary.clone(), found.next.clone());
-            let symptoms = found.symptoms.clone();
-            let shrunk = Shrunk { path, size, story, summary, next, symptoms };
+            let (symptoms, trouble) = (found.symptoms.clone(), found.trouble.clone());
+            let shrunk = Shrunk { path, size, story, summary, next, symptoms, trouble };
             state.shrunk.insert(signature.clone(), shrunk);
         }
         self.save(&state);
@@ -350,7 +369,8 @@ impl<'o> Journal<'o> {
     pub(crate) fn restore(&self, signature: &Signature, found: &mut Found) -> bool {
         let state = self.state();
         let Some(shrunk) = state.shrunk.get(signature) else { return false };
-        let Shrunk { path, size, story, summary, next, symptoms } = shrunk;
+        let Shrunk { path, size, story, summary, next, symptoms, trouble } = shrunk;
+        found.trouble.clone_from(trouble);
         found.symptoms.clone_from(symptoms);
         found.next.clone_from(next);
         found.set_shrunk(*size, story.clone(), summary.clone());

@@ -49,6 +49,8 @@
 //! * A step that never returns ends a worker process, not the campaign of a command.
 //! * A distinct failure has a log on disk as soon as it is found, before anything is shrunk. A campaign
 //!   replaces only files that it has written itself.
+//! * A shrunk log does not depend on the number of threads or on the speed of the computer, unless the report
+//!   says that a time limit has ended shrinking.
 //! * A failure is recorded, and its recording replayed, before it is reported. If they differ, that is a
 //!   failure of its own: the machine is not deterministic.
 
@@ -63,10 +65,13 @@ mod check;
 mod checkpoint;
 mod clock;
 mod compare;
+mod deadline;
+mod debugger;
 mod exhaustive;
 mod explain;
 mod folder;
 mod incident;
+mod interim;
 mod item;
 mod journal;
 mod measure;
@@ -79,10 +84,12 @@ mod prove;
 mod rank;
 mod reasons;
 mod recovery;
+mod reducer;
 mod registry;
 mod report;
 mod runnable;
 mod running;
+mod runs;
 mod search;
 mod second;
 mod share;
@@ -124,7 +131,7 @@ pub use runnable::Runnable;
 pub use search::campaign;
 pub use shrink::{Shrunk, shrink};
 pub use stormglass_replay::{Catalogue, Planted};
-pub use stormglass_simulator::{NOT_DETERMINISTIC, Signature};
+pub use stormglass_simulator::{NOT_DETERMINISTIC, STEP_RETURNS, Signature};
 pub use symptoms::Symptoms;
 #[doc(hidden)]
 pub use tested::Tested;

@@ -9,6 +9,7 @@ use crate::candidates::Failing;
 use crate::item::DeviationItem;
 use crate::prove::{Proof, Proving, prove_plan};
 use crate::report::{ShrunkSize, Size};
+use crate::runs::Runs;
 use crate::shrink::{ShrunkLog, shrink_plan};
 use crate::tested::Tested;
 
@@ -56,7 +57,8 @@ pub(crate) fn measure(
     let recorded = world.record(seed, None);
     recorded.outcome.failure.filter(|failure| failure.property == property)?;
     let begun = ThreadTime::now();
-    let shrunk = shrink_plan(scenario, world, seed, recorded.deviations, budget, &())?;
+    let shrunk =
+        shrink_plan(scenario, &Runs::unlimited(world), seed, recorded.deviations, budget, &())?;
     let processor_s = begun.elapsed().as_secs_f64();
     let one_minimal = is_minimal(world, &shrunk);
     let (proof, smaller) = prove_plan(scenario, world, &shrunk, budget, proving);
@@ -66,12 +68,12 @@ pub(crate) fn measure(
 
 fn is_minimal(world: &dyn AnyWorld, ShrunkLog { log, size }: &ShrunkLog) -> bool {
     let (seed, signature) = (log.seed, log.signature());
-    let failing =
-        Failing { world, seed, signature: &signature, deviations: &log.deviations, observer: &() };
+    let runs = Runs::unlimited(world);
+    let failing = Failing::new(&runs, (seed, &log.deviations), &signature, &());
     let items = log.deviations.iter().cloned().map(|deviation| DeviationItem { deviation, world });
     let most_events = most_events(size.before.events);
     is_one_minimal(&Vec::from_iter(items), |items: &[DeviationItem<'_>]| {
         let list: Vec<_> = items.iter().map(|item| item.deviation.clone()).collect();
-        failing.verdict(&list, most_events)
+        failing.verdict(&list, most_events, &mut std::iter::empty())
     })
 }

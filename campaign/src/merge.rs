@@ -4,6 +4,7 @@
 //! the same as a cut of their nodes just before.
 
 use std::collections::BTreeSet;
+use std::iter::empty;
 use std::mem::discriminant;
 use std::time::Duration;
 
@@ -17,10 +18,15 @@ const BEGINNINGS: usize = 8;
 /// A cut ends so long after a moment.
 const PAST: Duration = Duration::from_micros(1);
 
-/// The merged lists for a run of so many events. Pairs with fewer events between them come first.
-pub(crate) fn merged(failing: &Failing<'_>, events: u64) -> impl Iterator<Item = Vec<Deviation>> {
+/// The merged lists for a run of so many events. Pairs with fewer events between them come first. There are none if
+/// `keep_going` returns false while the faults are ordered.
+pub(crate) fn merged<'f>(
+    failing: &'f Failing<'f>,
+    events: u64,
+    keep_going: &dyn Fn() -> bool,
+) -> impl Iterator<Item = Vec<Deviation>> + use<'f> {
     let Failing { world, seed, deviations, observer, .. } = *failing;
-    successive(failing, events).into_iter().flat_map(move |(event, pair)| {
+    successive(failing, events, keep_going).into_iter().flatten().flat_map(move |(event, pair)| {
         let is_named = |node: &NodeId| pair.iter().any(|place| deviations[*place].names(*node));
         let nodes = all_nodes(failing).filter(is_named).collect();
         observer.attempt(seed, deviations);
@@ -39,8 +45,12 @@ fn all_nodes(failing: &Failing<'_>) -> impl Iterator<Item = NodeId> + use<> {
 }
 
 /// The positions of each two successive faults that name nodes, with the event of the first.
-fn successive(failing: &Failing<'_>, events: u64) -> Vec<(u64, [usize; 2])> {
-    let Failing { world, seed, deviations, observer, .. } = *failing;
+fn successive(
+    failing: &Failing<'_>,
+    events: u64,
+    keep_going: &dyn Fn() -> bool,
+) -> Option<Vec<(u64, [usize; 2])>> {
+    let Failing { runs, seed, deviations, observer, .. } = *failing;
     observer.attempt(seed, deviations);
     let is_fault = |place: &usize| {
         let one = &deviations[*place];
@@ -49,14 +59,18 @@ fn successive(failing: &Failing<'_>, events: u64) -> Vec<(u64, [usize; 2])> {
     // Many faults have a number instead of a time, so only runs show their order.
     let lengths = Vec::from_iter(1..=events);
     let with_event = |place: usize| {
-        let is_before = |most: &u64| !world.replay(seed, deviations, *most).matched[place];
-        (lengths.partition_point(is_before) as u64 + 1, place)
+        let is_before = |most: &u64| {
+            keep_going() && !runs.replay(seed, deviations, *most, &mut empty()).matched[place]
+        };
+        let event = lengths.partition_point(is_before) as u64 + 1;
+        keep_going().then_some((event, place))
     };
-    let mut faults = Vec::from_iter((0..deviations.len()).filter(is_fault).map(with_event));
+    let faults = (0..deviations.len()).filter(is_fault).map(with_event);
+    let mut faults = faults.collect::<Option<Vec<_>>>()?;
     faults.sort_unstable();
     let mut pairs = Vec::from_iter(faults.windows(2));
     pairs.sort_by_key(|pair| pair[1].0 - pair[0].0);
-    pairs.into_iter().map(|pair| (pair[0].0, [pair[0].1, pair[1].1])).collect()
+    Some(pairs.into_iter().map(|pair| (pair[0].0, [pair[0].1, pair[1].1])).collect())
 }
 
 /// Cuts of these nodes at one of the latest moments, and from there to the last. The latest come first.

@@ -21,7 +21,7 @@ pub struct Options {
     pub seeds: Range<u64>,
     /// Ends after this much real time even if there are seeds left.
     pub time_limit: Option<Duration>,
-    /// Number of threads.
+    /// Number of threads, for seeds and for shrinking.
     pub jobs: NonZeroUsize,
     /// Known defects are failures, too.
     pub strict: bool,
@@ -35,7 +35,7 @@ pub struct Options {
     /// Limit of the runs that shrink one failure.
     pub shrink_attempts: u64,
     /// Limit of the real time that shrinks one failure. If it is reached, the log depends on the speed of the
-    /// computer.
+    /// computer, and [`Found::trouble`](crate::Found::trouble) says so.
     pub shrink_time: Option<Duration>,
     /// Show progress on standard error: with the feature `progress`, as a bar if that is a terminal.
     pub progress: bool,

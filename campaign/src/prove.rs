@@ -12,6 +12,7 @@ use crate::candidates::{Candidates, Failing};
 use crate::clock::Stopwatch;
 use crate::progress::Counting;
 use crate::report::ShrunkSize;
+use crate::runs::Runs;
 use crate::shrink::{Shrunk, ShrunkLog, shrink_plan, within_events};
 use crate::tested::Tested;
 
@@ -88,7 +89,8 @@ pub(crate) fn prove_plan(
         }
     }
     let smaller = found.and_then(|deviations| {
-        let smaller = shrink_plan(scenario, world, log.seed, deviations, budget, &())?;
+        let smaller =
+            shrink_plan(scenario, &Runs::unlimited(world), log.seed, deviations, budget, &())?;
         let attempts = size.attempts + smaller.size.attempts;
         let elapsed_s = size.elapsed_s + smaller.size.elapsed_s;
         let size = ShrunkSize { before: size.before, attempts, elapsed_s, ..smaller.size };
@@ -124,8 +126,8 @@ fn exhausted(
 ) -> (Proof, Option<Vec<Deviation>>) {
     let log = &shrunk.log;
     let (signature, deviations) = (log.signature(), &*log.deviations);
-    let failing =
-        Failing { world, seed: log.seed, signature: &signature, deviations, observer: &() };
+    let runs = Runs::unlimited(world);
+    let failing = Failing::new(&runs, (log.seed, deviations), &signature, &());
     let mut candidates = Candidates::new(&failing, &[], within_events);
     candidates.show(Counting::new(proving.progress));
     let (items, to_the_end) = (deviations.len(), proving.to_the_end);

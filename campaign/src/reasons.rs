@@ -21,6 +21,9 @@ pub(crate) struct Reasons {
 impl Reasons {
     pub(crate) fn find(explainer: &mut Explainer<'_>, failing: &Failing<'_>) -> Reasons {
         let mut reasons = Reasons { summary: explainer.summary(failing), ..Reasons::default() };
+        if !(failing.keep_going)() {
+            return reasons;
+        }
         if let Some(Content::Next(next)) = explainer.find(Part::Next, failing) {
             reasons.next = next;
         }

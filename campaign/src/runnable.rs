@@ -1,4 +1,5 @@
 use std::path::Path;
+use std::thread::available_parallelism;
 
 use stormglass_replay::{
     AnyWorld, Comparison, Form, Log, LogError, Picture, RawLog, RepairedLog, Summary, Timeline,
@@ -9,13 +10,15 @@ use stormglass_simulator::{Deviation, STEP_RETURNS, Scenario, Signature};
 
 use crate::answers::{Repair, Replay, Run, Shrink};
 use crate::explain::{Explainer, Explanation, Failing, explain};
+use crate::interim::Interim;
 use crate::journal::Journal;
 use crate::measure::{Measured, measure};
 use crate::prove::{Proving, prove_plan};
+use crate::runs::{Effort, Runs};
 use crate::search::search_all;
 use crate::shrink::{ShrunkLog, shrink_plan};
 use crate::tested::Tested;
-use crate::traced::{Replayed, read_repeatable, replay_log, stack_of, trace};
+use crate::traced::{Replayed, read_finishing, read_repeatable, replay_log, stack_of, trace};
 use crate::worker::{self, Examined, Launch, Subject, task};
 use crate::{Options, Report, ResumeError};
 
@@ -152,12 +155,13 @@ pub trait Runnable {
         })
     }
 
-    /// Shrinks a log and writes the result. With `prove`, tries all smaller logs as well, and writes one that
-    /// fails. Returns nothing, and writes nothing, if the log no longer fails as it says.
+    /// Shrinks a log on all cores and writes the result, meanwhile the best log so far. With `prove`, tries all
+    /// smaller logs as well, and writes one that fails. Returns nothing, and writes nothing, if the log no longer
+    /// fails as it says.
     ///
     /// # Errors
     ///
-    /// If the log makes no sense, or the new one cannot be written.
+    /// If the log makes no sense, its replay does not finish, or the new one cannot be written.
     fn shrink(
         &self,
         log: &RawLog,
@@ -165,17 +169,38 @@ pub trait Runnable {
         prove: Option<Proving<'_>>,
         out: &Path,
     ) -> Result<Option<Shrink>, LogError> {
+        self.shrink_with_progress(log, budget, prove, out, false)
+    }
+
+    /// [`shrink`](Runnable::shrink), with lines of progress on standard error if they are wanted.
+    ///
+    /// # Errors
+    ///
+    /// The same.
+    fn shrink_with_progress(
+        &self,
+        log: &RawLog,
+        budget: Budget<'_>,
+        prove: Option<Proving<'_>>,
+        out: &Path,
+        progress: bool,
+    ) -> Result<Option<Shrink>, LogError> {
         let tested = self.tested();
         let world = &*tested.scenario().world(false);
         // The deviations that make the run of the log with the code of today.
         let Comparison { verdict, seed, deviations, .. } =
-            world.replay_log(&read_repeatable(tested, world, log, Launch::of_command())?);
+            world.replay_log(&read_finishing(tested, world, log, Launch::of_command())?);
         if verdict == Verdict::Absent {
             return Ok(None);
         }
-        let Some(mut shrunk) = shrink_plan(tested, world, seed, deviations, budget, &()) else {
-            return Ok(None);
-        };
+        let save = |log: &Log| write(world, out, log).ok().map(|()| out.to_owned());
+        let interim = Interim::new((tested, world), deviations.len(), progress, &save);
+        let effort =
+            Effort { cost: u64::MAX, threads: available_parallelism().map_or(1, usize::from) };
+        let shrunk = Runs::with((tested, world), effort, |runs| {
+            shrink_plan(tested, runs, seed, deviations, budget, &interim)
+        });
+        let Some(mut shrunk) = shrunk else { return Ok(None) };
         // First, since a proof may take hours.
         write(world, out, &shrunk.log)?;
         let mut proof = None;
@@ -199,7 +224,8 @@ pub trait Runnable {
     fn summary(&self, log: &RawLog) -> Result<Option<Summary>, LogError> {
         let tested = self.tested();
         let world = &*tested.scenario().world(false);
-        let log = match failing(tested, world, log) {
+        let read = read_repeatable(tested, world, log, Launch::of_command());
+        let log = match read.map(|log| failing(world, &log)) {
             Ok(Some(log)) => log,
             Ok(None) | Err(LogError::NeverReturns { .. }) => return Ok(None),
             Err(error) => return Err(error),
@@ -220,7 +246,7 @@ pub trait Runnable {
     ) -> Result<Option<Explanation>, LogError> {
         let tested = self.tested();
         let world = &*tested.scenario().world(false);
-        let log = failing(tested, world, log)?;
+        let log = failing(world, &read_finishing(tested, world, log, Launch::of_command())?);
         Ok(log.and_then(|log| explain(&Failing::new(tested, world, &log, keep_going))))
     }
 
@@ -241,7 +267,7 @@ pub trait Runnable {
     ///
     /// # Errors
     ///
-    /// If the log makes no sense, or the new one cannot be written.
+    /// If the log makes no sense, its replay does not finish, or the new one cannot be written.
     fn repair(
         &self,
         log: &RawLog,
@@ -250,7 +276,7 @@ pub trait Runnable {
     ) -> Result<Repair, LogError> {
         let tested = self.tested();
         let world = &*tested.scenario().world(false);
-        let log = read_repeatable(tested, world, log, Launch::of_command())?;
+        let log = read_finishing(tested, world, log, Launch::of_command())?;
         let RepairedLog { verdict, tried, exhausted, log: mut found } =
             world.repair(&log, keep_going);
         if let Some(found) = &mut found {
@@ -319,13 +345,12 @@ pub trait Runnable {
     ///
     /// # Errors
     ///
-    /// If the log makes no sense.
+    /// If the log makes no sense, or its replay does not finish.
     fn picture(&self, log: &RawLog) -> Result<Picture, LogError> {
         let tested = self.tested();
         let world = &*tested.scenario().world(false);
-        let summary = self.summary(log)?;
-        let log = read_repeatable(tested, world, log, Launch::of_command())?;
-        Ok(Picture::of_log(world, &log).with_summary(summary))
+        let read = read_finishing(tested, world, log, Launch::of_command())?;
+        Ok(Picture::of_log(world, &read).with_summary(self.summary(log)?))
     }
 }
 
@@ -336,14 +361,9 @@ impl<S: Scenario> Runnable for S {
 }
 
 /// The log of today's run of a log; nothing if it no longer fails as it says.
-fn failing(
-    tested: Tested<'_>,
-    world: &dyn AnyWorld,
-    log: &RawLog,
-) -> Result<Option<Log>, LogError> {
-    let log = read_repeatable(tested, world, log, Launch::of_command())?;
-    let Comparison { verdict, seed, deviations, .. } = world.replay_log(&log);
-    Ok((verdict != Verdict::Absent).then(|| world.log_of(seed, deviations, None)).flatten())
+fn failing(world: &dyn AnyWorld, log: &Log) -> Option<Log> {
+    let Comparison { verdict, seed, deviations, .. } = world.replay_log(log);
+    (verdict != Verdict::Absent).then(|| world.log_of(seed, deviations, None)).flatten()
 }
 
 /// The story of a run in the form of the stories in logs.

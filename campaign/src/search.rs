@@ -5,13 +5,15 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use stormglass_replay::shown;
 use stormglass_simulator::{
     NOT_DETERMINISTIC, Outcome, Scenario, Signature, Violation, bounds_events,
 };
 
 use crate::clock::Stopwatch;
+use crate::deadline::Deadline;
 use crate::journal::{Journal, Searched};
-use crate::progress::{Done, Progress, say};
+use crate::progress::{Done, Progress, note, say};
 use crate::second::SecondRun;
 use crate::share::{Hit, Share};
 use crate::stalls::{NONE, Stalls};
@@ -25,7 +27,7 @@ use crate::{Options, Report};
 const BLOCK: u64 = 16;
 
 /// Time between two checks of the time limit, of stalled seeds and of progress.
-const POLL_EVERY: Duration = Duration::from_millis(100);
+pub(crate) const POLL_EVERY: Duration = Duration::from_millis(100);
 
 /// A search that took less than this is not worth a checkpoint when it ends.
 const SHORT: Duration = Duration::from_secs(1);
@@ -66,7 +68,7 @@ pub(crate) fn with_processes<T>(
 ) -> T {
     let stuck = |seed, _: &Journal| {
         let name = scenario.name();
-        say(&format!("{name}: seed {seed} takes very long; a step may never return"));
+        note(&format!("{name}: seed {seed} takes very long; a step may never return"));
     };
     let limit = step_limit().unwrap_or_else(|error| panic!("{error}"));
     let processes = Processes {
@@ -74,6 +76,7 @@ pub(crate) fn with_processes<T>(
         workers: Launch::of_command(),
         shrinker: Launch::of_command(),
         to_first_fatal: false,
+        deadline: None,
         limit,
         seed_limit: &SeedLimit::new(limit),
         stuck: &stuck,
@@ -90,12 +93,21 @@ pub(crate) struct Processes<'p> {
     pub(crate) shrinker: Option<&'p Launch>,
     /// The search ends at the first step that never returns: each may take twice the limit.
     pub(crate) to_first_fatal: bool,
+    /// Limits a test after its first failure. From there on, a test shows its progress.
+    pub(crate) deadline: Option<&'p Deadline>,
     /// Limit of the real time of a step.
     pub(crate) limit: Duration,
     /// Limit of the real time that a worker takes for a seed.
     pub(crate) seed_limit: &'p SeedLimit,
     /// Called with a seed that has been running in this process for longer than that.
     pub(crate) stuck: &'p (dyn Fn(u64, &Journal) + Sync),
+}
+
+impl Processes<'_> {
+    /// True if the time for seeds is over, since one has failed.
+    fn ends_search(&self) -> bool {
+        self.deadline.is_some_and(Deadline::ends_search)
+    }
 }
 
 /// Runs a campaign in these processes, and compares its first seeds with a second run of them.
@@ -116,7 +128,8 @@ pub(crate) fn campaign_in(
         let fatal = searched.share.hits.values().filter(|hit| hit.fatal.is_some());
         let end = fatal.map(|hit| hit.seed).min().unwrap_or(second.seeds.end);
         second.seeds.end = second.seeds.end.min(end);
-        compare_runs(&mut searched.share, second.outcomes(scenario, options));
+        let outcomes = second.outcomes(scenario, options, &|| !processes.ends_search());
+        compare_runs(&mut searched.share, outcomes);
     }
     let hits = std::mem::take(&mut searched.share.hits);
     let (failures, known) = triage_all(scenario, options, &journal, processes, hits);
@@ -168,7 +181,7 @@ pub(crate) fn search(
         let late = |limit| earlier + watch.elapsed() >= limit;
         let fatal = processes.to_first_fatal && done.fatal.load(Ordering::Relaxed);
         let ends_early = options.stopped() || done.runs_away() || done.fails_fast();
-        if fatal || ends_early || options.time_limit.is_some_and(late) {
+        if fatal || ends_early || processes.ends_search() || options.time_limit.is_some_and(late) {
             ended.store(true, Ordering::Relaxed);
         }
         ended.load(Ordering::Relaxed)
@@ -301,7 +314,7 @@ impl Stage<'_> {
         ended: Ended,
         again: Option<Outcome>,
     ) -> bool {
-        let Stage { options, journal, done, .. } = *self;
+        let Stage { options, done, .. } = *self;
         let (seed, outcome) = (ended.seed, &ended.outcome);
         share.count(seed, outcome);
         if self.compared.contains(&seed) {
@@ -317,15 +330,24 @@ impl Stage<'_> {
             done.runaway(seed, &format!("does not end, {events} events so far"));
         }
         let counts = !options.tolerates(&signature, &hit);
-        if counts
-            && !share.hits.contains_key(&signature)
-            && done.distinct(&signature)
-            && let Some(line) = journal.found(scenario, &signature, &hit)
-        {
-            done.say(&line);
+        if counts && !share.hits.contains_key(&signature) && done.distinct(&signature) {
+            self.announce(scenario, &signature, &hit);
         }
         share.hit(signature, hit);
         counts
+    }
+
+    /// Writes the log of a new failure, and prints it.
+    fn announce(&self, scenario: Tested<'_>, signature: &Signature, hit: &Hit) {
+        let deadline = self.processes.deadline.inspect(|deadline| deadline.start());
+        let Some(line) = self.journal.found(scenario, signature, hit) else { return };
+        match deadline {
+            None => self.done.say(&line),
+            Some(_) => {
+                let detail = hit.detail.lines().next().unwrap_or_default();
+                say(format!("{}\n  {}", shown(&line), shown(detail)).trim_end());
+            }
+        }
     }
 }
 

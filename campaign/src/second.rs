@@ -34,11 +34,12 @@ impl<'l> SecondRun<'l> {
     }
 
     /// Runs the seeds and returns their outcomes. The first run must have ended: a test may set up files
-    /// that both would use.
+    /// that both would use. Leaves out the rest once `keep_going` returns false.
     pub(crate) fn outcomes(
         self,
         scenario: Tested<'_>,
         options: &Options,
+        keep_going: &dyn Fn() -> bool,
     ) -> BTreeMap<u64, Outcome> {
         if scenario.isolation().and_then(|isolation| isolation.why_processes_differ()).is_some() {
             // A worker has made the first run, so only two further ones can be compared.
@@ -51,27 +52,34 @@ impl<'l> SecondRun<'l> {
         }
         let task = Task { again: true, ..Task::of(scenario, false) };
         let start = |launch| Worker::start(launch, &task, self.limit, Shown::Nothing);
-        match self.launch.and_then(start) {
-            Some(worker) => run(worker, self.seeds, self.limit),
+        match self.launch.filter(|_| keep_going()).and_then(start) {
+            Some(worker) => run(worker, self.seeds, self.limit, keep_going),
             None => {
                 let world = options.world(scenario);
-                self.seeds.map(|seed| (seed, world.search(seed))).collect()
+                let seeds = self.seeds.take_while(|_| keep_going());
+                seeds.map(|seed| (seed, world.search(seed))).collect()
             }
         }
     }
 }
 
 /// Runs seeds in a worker. If it is lost, some are missing: a step may never return.
-fn run(mut worker: Worker, seeds: Range<u64>, limit: Duration) -> BTreeMap<u64, Outcome> {
+fn run(
+    mut worker: Worker,
+    seeds: Range<u64>,
+    limit: Duration,
+    keep_going: &dyn Fn() -> bool,
+) -> BTreeMap<u64, Outcome> {
     worker.order(&Order::Run(seeds));
     let mut outcomes = BTreeMap::new();
-    loop {
+    while keep_going() {
         match worker.poll() {
             Polled::Answer(Answer::Ended(ended)) => {
                 outcomes.extend(ended.into_iter().map(|ended| (ended.seed, ended.outcome)));
             }
             Polled::Nothing if !worker.is_silent(limit) => {}
-            Polled::Answer(_) | Polled::Nothing | Polled::End => return outcomes,
+            Polled::Answer(_) | Polled::Nothing | Polled::End => break,
         }
     }
+    outcomes
 }

@@ -5,12 +5,12 @@
 //! So single [candidates](Candidates) are tried in their place, as far as that is quick, and a list that
 //! fails is shrunk in turn.
 
+use std::iter::{empty, once};
 use std::rc::Rc;
-use std::slice;
 
-use stormglass_replay::{AnyWorld, Log, LogOf, TypedWorld, most_events};
-use stormglass_shrinker::{Budget, Space, Verdict};
-use stormglass_simulator::{Deviation, RequestOf, Scenario, Signature};
+use stormglass_replay::{Log, LogOf, TypedWorld, most_events};
+use stormglass_shrinker::{Budget, Space, Verdict, shrink_with_lookahead};
+use stormglass_simulator::{Deviation, RequestNumber, RequestOf, Scenario, Signature};
 
 use crate::candidates::{Candidates, Failing, without};
 use crate::clock::Stopwatch;
@@ -18,6 +18,7 @@ use crate::item::DeviationItem;
 use crate::merge::merged;
 use crate::rank::rank_plan;
 use crate::report::{ShrunkSize, Size};
+use crate::runs::{Runs, cost};
 use crate::tested::Tested;
 
 /// A shrunk run that fails.
@@ -37,6 +38,8 @@ pub(crate) struct ShrunkLog {
 /// Limit of the events of all runs that look for one kind of replacement: some thousand runs of some
 /// hundred events each.
 const REPLACEMENT_EVENTS: u64 = 1_000_000;
+/// The same limit for their [`cost`], which ends the search sooner if each run takes a process.
+const REPLACEMENT_COST: u64 = 10_000_000;
 
 /// No replacement is looked for if the run of a list has more events: its candidates would fill the memory,
 /// and hardly any of them could be tried.
@@ -61,7 +64,9 @@ pub fn shrink<S: Scenario>(
 ) -> Option<Shrunk<S>> {
     let world = Rc::new(TypedWorld::new(scenario));
     let plan = world.plan(&deviations);
-    let shrunk = shrink_plan(Tested::new(scenario), &*world.any(), seed, plan, budget, &())?;
+    let any = world.any();
+    let shrunk =
+        shrink_plan(Tested::new(scenario), &Runs::unlimited(&*any), seed, plan, budget, &())?;
     Some(Shrunk { log: world.typed(shrunk.log), size: shrunk.size })
 }
 
@@ -79,19 +84,19 @@ impl Observer for () {}
 /// [`shrink`] without types, and with an observer.
 pub(crate) fn shrink_plan(
     scenario: Tested<'_>,
-    world: &dyn AnyWorld,
+    runs: &Runs<'_>,
     seed: u64,
     deviations: Vec<Deviation>,
     budget: Budget<'_>,
     observer: &dyn Observer,
 ) -> Option<ShrunkLog> {
-    let watch = Stopwatch::start();
+    let (watch, world) = (Stopwatch::start(), runs.world());
     let original = world.replay(seed, &deviations, u64::MAX).outcome;
     let signature = original.failure.as_ref()?.signature();
     let before = Size { deviations: deviations.len(), events: original.events };
     let most_events = most_events(original.events);
     let mut shrinking =
-        Shrinking { seed, signature, world, most_events, budget, attempts: 0, observer };
+        Shrinking { seed, signature, runs, most_events, budget, attempts: 0, observer };
     let (mut best, mut minimal) = shrinking.passes(deviations)?;
     while minimal && let Some(other) = shrinking.replacement(&best) {
         let (smaller, is_minimal) = shrinking.passes(other)?;
@@ -116,7 +121,7 @@ struct Shrinking<'b> {
     observer: &'b dyn Observer,
     seed: u64,
     signature: Signature,
-    world: &'b (dyn AnyWorld + 'b),
+    runs: &'b Runs<'b>,
     most_events: u64,
     budget: Budget<'b>,
     attempts: u64,
@@ -126,32 +131,33 @@ impl Shrinking<'_> {
     /// Runs the passes of the shrinker. Returns the shrunk list, and true if it is minimal; nothing if the
     /// list does not fail.
     fn passes(&mut self, deviations: Vec<Deviation>) -> Option<(Best, bool)> {
-        let Shrinking { seed, observer, ref signature, world, most_events, .. } = *self;
-        let failing = Failing { world, seed, signature, deviations: &deviations, observer };
+        let Shrinking { seed, observer, ref signature, runs, most_events, budget, .. } = *self;
+        let world = runs.world();
+        let failing = Failing::new(runs, (seed, &deviations), signature, observer);
         let items = deviations.iter().cloned().map(|deviation| DeviationItem { deviation, world });
-        let mut candidate = Vec::new();
-        let (mut fewest, mut events) = (usize::MAX, 0);
-        let budget = self.budget.less(self.attempts);
-        let shrunk = stormglass_shrinker::shrink(
-            items.collect(),
-            budget,
-            |items: &[DeviationItem<'_>]| {
-                candidate.clear();
-                candidate.extend(items.iter().map(|item| item.deviation.clone()));
-                // A list of as many deviations is no better unless it fails as soon as the best.
-                let within = if items.len() < fewest { most_events } else { events + 1 };
-                let verdict = failing.verdict(&candidate, within);
-                if let Verdict::FailsAt { cost, .. } = verdict {
-                    (fewest, events) = (items.len(), cost);
-                    observer.better(seed, &candidate);
-                }
-                verdict
-            },
-        );
+        let plan_of = |items: &[DeviationItem<'_>]| -> Vec<_> {
+            items.iter().map(|item| item.deviation.clone()).collect()
+        };
+        let (mut fewest, mut events, mut tried) = (usize::MAX, 0, TriedRequests::default());
+        let keep_going = || runs.is_below(100) && budget.allows(0);
+        let budget = budget.less(self.attempts).keep_going(&keep_going);
+        let shrunk = shrink_with_lookahead(items.collect(), budget, |items, next| {
+            // A list of as many deviations is no better unless it fails as soon as the best.
+            let within = |length| if length < fewest { most_events } else { events + 1 };
+            let ahead = &mut next.map(|items| (plan_of(&items), within(items.len())));
+            let candidate = plan_of(items);
+            tried.keep(&candidate);
+            let verdict = failing.verdict(&candidate, within(items.len()), ahead);
+            if let Verdict::FailsAt { cost, .. } = verdict {
+                (fewest, events) = (items.len(), cost);
+                observer.better(seed, &candidate);
+            }
+            verdict
+        });
         let shrunk = shrunk.ok()?;
         self.attempts += shrunk.attempts;
-        let deviations: Vec<_> = shrunk.items.into_iter().map(|item| item.deviation).collect();
-        let events = self.world.replay(seed, &deviations, most_events).outcome.events;
+        let deviations = plan_of(&shrunk.items);
+        let events = world.replay(seed, &deviations, most_events).outcome.events;
         Some((Best { deviations, events }, shrunk.minimal))
     }
 
@@ -160,72 +166,103 @@ impl Shrinking<'_> {
     fn replacement(&mut self, best: &Best) -> Option<Vec<Deviation>> {
         let list = &best.deviations;
         let size = list.len();
-        let without_all = Vec::from_iter((size > 2).then(Vec::new));
+        let mut without_all = once(Vec::new());
         let pairs = (0..size).flat_map(|place| (0..place).map(move |other| [other, place]));
-        let without_two = pairs.map(|pair| without(list, &pair)).collect();
-        let without_one = (0..size).map(|place| without(list, &[place])).collect();
+        let mut without_two = pairs.map(|pair| without(list, &pair));
+        let mut without_one = (0..size).map(|place| without(list, &[place]));
+        let pairs = size * size.saturating_sub(1) / 2;
         // The passes would not accept a longer run as a failure.
         let within = within_events(best.events).min(self.most_events);
         self.merge(best, within)
-            .or_else(|| self.one_more(best, without_all, within))
-            .or_else(|| self.one_more(best, without_two, within))
-            .or_else(|| self.one_more(best, without_one, best.events))
+            .or_else(|| self.one_more(best, (&mut without_all, usize::from(size > 2)), within))
+            .or_else(|| self.one_more(best, (&mut without_two, pairs), within))
+            .or_else(|| self.one_more(best, (&mut without_one, size), best.events))
+    }
+
+    /// True if a replacement may be looked for. The other half of the budget is for the passes, so that what is
+    /// found becomes minimal, too.
+    fn may_replace(&self) -> bool {
+        self.runs.is_below(50) && self.budget.half().allows(self.attempts)
+    }
+
+    /// The number of runs of so many events that look for one kind of replacement.
+    fn replacement_runs(&self, events: u64) -> usize {
+        let affordable = REPLACEMENT_COST / cost(self.runs.world(), events);
+        affordable.min(REPLACEMENT_EVENTS / events.max(1)) as usize
     }
 
     /// A list in which a cut replaces two successive faults, if it fails within this number of events.
     fn merge(&mut self, best: &Best, within: u64) -> Option<Vec<Deviation>> {
-        let Shrinking { seed, observer, ref signature, world, .. } = *self;
-        let budget = self.budget.half();
+        let Shrinking { seed, observer, ref signature, runs, .. } = *self;
         let is_long = best.deviations.len() > SHORT_LIST && within <= LONGEST_RUN;
-        if !is_long || !world.scenario().settings().faults.cut || !budget.allows(self.attempts) {
+        if !is_long || !runs.world().scenario().settings().faults.cut || !self.may_replace() {
             return None;
         }
-        let failing = Failing { world, seed, signature, deviations: &best.deviations, observer };
-        for list in merged(&failing, best.events).take((REPLACEMENT_EVENTS / within) as usize) {
-            if !budget.allows(self.attempts) {
+        let failing = Failing::new(runs, (seed, &best.deviations), signature, observer);
+        let lists = merged(&failing, best.events, &|| self.may_replace());
+        for list in lists.take(self.replacement_runs(within)) {
+            if !self.may_replace() {
                 break;
             }
             self.attempts += 1;
-            if matches!(failing.verdict(&list, within), Verdict::FailsAt { .. }) {
+            if matches!(failing.verdict(&list, within, &mut empty()), Verdict::FailsAt { .. }) {
                 return Some(list);
             }
         }
         None
     }
 
-    /// One of these lists with one more deviation, if it fails before this number of events.
+    /// One of so many lists with one more deviation, if it fails before this number of events.
     ///
     /// There are more candidates than can be tried: the crash of a node is one at each moment, for each
     /// span. They are tried in a scattered order, since those that fail are often neighbours.
     fn one_more(
         &mut self,
         best: &Best,
-        bases: Vec<Vec<Deviation>>,
+        (bases, count): (&mut dyn Iterator<Item = Vec<Deviation>>, usize),
         before: u64,
     ) -> Option<Vec<Deviation>> {
-        if before > LONGEST_RUN {
+        let each = self.replacement_runs(before).checked_div(count)?;
+        if before > LONGEST_RUN || each == 0 {
             return None;
         }
-        let Shrinking { seed, observer, ref signature, world, .. } = *self;
-        let failing = Failing { world, seed, signature, deviations: &best.deviations, observer };
-        let runs = REPLACEMENT_EVENTS / before.max(1) / bases.len().max(1) as u64;
-        for mut list in bases {
-            let mut candidates = Candidates::new(&failing, &list, before);
-            let offers = candidates.offers(&[], before);
-            for place in scattered(offers.len()).take(runs as usize) {
-                // The other half is for the passes, so that what is found becomes minimal, too.
-                if !self.budget.half().allows(self.attempts) {
+        let Shrinking { seed, observer, ref signature, runs, .. } = *self;
+        let failing = Failing::new(runs, (seed, &best.deviations), signature, observer);
+        for base in bases {
+            let offers = Candidates::new(&failing, &base, before).offers(&[], before);
+            // One run has listed the offers, and another one has kept checkpoints.
+            (0..2).for_each(|_| runs.count(before));
+            let with = |place: &usize| [&base[..], &[offers[*place].deviation.clone()]].concat();
+            let places = Vec::from_iter(scattered(offers.len()).take(each));
+            for (nth, place) in places.iter().enumerate() {
+                if !self.may_replace() {
                     return None;
                 }
                 self.attempts += 1;
-                let offer = slice::from_ref(&offers[place]);
-                if candidates.run(offer, before).cost.is_some_and(|cost| cost < before) {
-                    list.push(offers[place].deviation.clone());
+                let ahead = &mut places[nth + 1..].iter().map(|place| (with(place), before));
+                let list = with(place);
+                if failing.fails_before(&list, before, ahead) {
                     return Some(list);
                 }
             }
         }
         None
+    }
+}
+
+/// Keeps the requests of all lists that were tried. The shrinker recognises these lists by the numbers of their
+/// requests, and a world gives the number of a request that is not kept to another one.
+#[derive(Default)]
+#[expect(clippy::disallowed_types, reason = "its order is never used")]
+struct TriedRequests(std::collections::HashSet<RequestNumber>);
+
+impl TriedRequests {
+    fn keep(&mut self, list: &[Deviation]) {
+        for deviation in list {
+            if let Deviation::Request { request, .. } = deviation {
+                self.0.insert(request.clone());
+            }
+        }
     }
 }
 

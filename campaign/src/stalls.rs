@@ -1,6 +1,8 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use crate::debugger;
+
 /// No seed: the last one is smaller.
 pub(crate) const NONE: u64 = u64::MAX;
 
@@ -20,13 +22,17 @@ impl<'s> Stalls<'s> {
         Stalls { threads: under_way.iter().map(|seed| (seed, NONE, 0)).collect(), patience: 1 }
     }
 
-    /// Returns a seed that takes longer than the limit. `since` is the time since the last poll.
+    /// Returns a seed that takes longer than the limit, unless a debugger is attached. `since` is the time since the last poll.
     pub(crate) fn poll(&mut self, since: Duration, limit: Duration) -> Option<u64> {
         for (under_way, last, polls) in &mut self.threads {
             let seed = under_way.load(Ordering::Relaxed);
             *polls = if seed == *last { *polls + 1 } else { 0 };
             *last = seed;
             if seed != NONE && since * *polls >= limit * self.patience {
+                if debugger::is_attached_here_or_below() {
+                    *polls = 0;
+                    continue;
+                }
                 self.patience *= 2;
                 return Some(seed);
             }

@@ -2,9 +2,10 @@
 
 use std::path::Path;
 
-use stormglass_replay::{AnyWorld, Comparison, Log, LogError, RawLog};
+use stormglass_replay::{AnyWorld, Comparison, Log, LogError, RawLog, RunOf};
 use stormglass_simulator::{Deviation, Failure, NO_PANIC, STEP_RETURNS, panic_stack};
 
+use crate::debugger;
 use crate::tested::Tested;
 use crate::worker::{Examined, Launch, Subject, Task, examine, step_limit};
 
@@ -15,7 +16,8 @@ pub(crate) struct Replayed {
     pub(crate) not_deterministic: bool,
 }
 
-/// Replays a log after it has been traced in another process, if one can be started.
+/// Replays a log after it has been traced in another process, if one can be started. Under a debugger, only this
+/// process replays it, without a limit.
 ///
 /// # Errors
 ///
@@ -27,6 +29,9 @@ pub(crate) fn replay_log(
     log: &Log,
     launch: Option<&Launch>,
 ) -> Result<Replayed, LogError> {
+    if debugger::is_attached() {
+        return Ok(Replayed { comparison: world.replay_log(log), not_deterministic: false });
+    }
     // By its content: there may be another log at the path by now.
     let subject = Subject::Log(world.log_to_json(log).unwrap_or_default());
     let comparison = match trace(scenario, subject, launch) {
@@ -73,6 +78,39 @@ pub(crate) fn read_repeatable(
     match log.expected.property != STEP_RETURNS || is_survived() {
         true => Ok(log),
         false => Err(LogError::NeverReturns { path: raw.path().to_owned() }),
+    }
+}
+
+/// [`read_repeatable`] for a log whose run is not known to finish with today's code.
+///
+/// # Errors
+///
+/// Also if the run now comes to a step that never returns. Then it does not show if the violation is gone.
+pub(crate) fn read_finishing(
+    scenario: Tested<'_>,
+    world: &dyn AnyWorld,
+    raw: &RawLog,
+    launch: Option<&Launch>,
+) -> Result<Log, LogError> {
+    let log = read_repeatable(scenario, world, raw, launch)?;
+    if log.expected.property == STEP_RETURNS {
+        return Ok(log);
+    }
+    let subject = Subject::Log(world.log_to_json(&log).unwrap_or_default());
+    let failure = match trace(scenario, subject, launch) {
+        Examined::Fatal(fatal) => Some(fatal.failure(0)),
+        Examined::Ended(ended) => ended.outcome.failure,
+        // The run has a process of its own.
+        Examined::Unknown if scenario.isolation().is_some() => {
+            world.report(RunOf::Log(&log), &mut |_| {}).failure
+        }
+        Examined::Unknown => None,
+    };
+    match failure.filter(|failure| failure.property == STEP_RETURNS) {
+        None => Ok(log),
+        Some(Failure { violation, .. }) => {
+            Err(LogError::Unfinished { path: raw.path().to_owned(), detail: violation.detail })
+        }
     }
 }
 

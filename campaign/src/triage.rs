@@ -1,29 +1,23 @@
 use std::collections::BTreeMap;
 
 use stormglass_replay::AnyWorld;
-use stormglass_shrinker::Budget;
 use stormglass_simulator::{NOT_DETERMINISTIC, Outcome, Signature};
 
-use crate::clock::Stopwatch;
+use crate::deadline::Deadline;
 use crate::journal::Journal;
-use crate::progress::say;
 use crate::reasons::Reasons;
+use crate::reducer::Reducer;
 use crate::report::{ShrunkSize, Size};
 use crate::search::Processes;
 use crate::share::Hit;
 use crate::shrink::ShrunkLog;
 use crate::tested::Tested;
-use crate::witness::{Witness, smallest_witness};
-use crate::worker::{Reduced, ShrinkEnd, Shrinker};
+use crate::witness::Witness;
 use crate::{Found, Options};
 
 /// Only so many distinct failures are shrunk, those of the lowest seeds; the others are only listed.
 /// Causes that contain times or numbers make a new failure of every seed.
 pub(crate) const MOST_SHRUNK: usize = 50;
-
-/// Limit of the events of all attempts to shrink one failure, some minutes: where machines flood each
-/// other, a run may have a million.
-const MOST_EVENTS: u64 = 2_000_000_000;
 
 /// Shrinks the failures of a search and writes their logs. Returns them, and the known defects, which
 /// are not shrunk.
@@ -39,7 +33,7 @@ pub(crate) fn triage_all(
     let mut seeds: Vec<_> = unknown.map(|(_, hit)| hit.seed).collect();
     seeds.sort_unstable();
     let last_shrunk = seeds.get(MOST_SHRUNK - 1).copied().unwrap_or(u64::MAX);
-    let mut shrinker = Shrinker::new(processes, options.progress);
+    let mut reducer = Reducer::new(scenario, options, journal, processes);
     for (signature, hit) in hits {
         let mut found = Found::new(&signature, hit.detail.clone(), hit.seed, hit.count);
         if options.tolerates(&signature, &hit) {
@@ -54,11 +48,12 @@ pub(crate) fn triage_all(
             failures.push(found);
         } else if journal.restore(&signature, &mut found) {
             failures.push(found);
+        } else if !failures.is_empty() && processes.deadline.is_some_and(Deadline::ends_shrinking) {
+            // A test reports only its first failure in full.
+            found.log = journal.log(&signature);
+            failures.push(found);
         } else {
-            if options.progress {
-                say(&format!("{}: shrinks: {signature}", scenario.name()));
-            }
-            triage(scenario, options, journal, &signature, &hit, &mut shrinker, &mut found);
+            triage(scenario, options, journal, &signature, &hit, &mut reducer, &mut found);
             add(&mut failures, found);
         }
     }
@@ -86,7 +81,7 @@ fn triage(
     journal: &Journal,
     signature: &Signature,
     hit: &Hit,
-    shrinker: &mut Shrinker<'_>,
+    reducer: &mut Reducer<'_>,
     found: &mut Found,
 ) {
     if signature.property == NOT_DETERMINISTIC {
@@ -115,55 +110,8 @@ fn triage(
             return found.trouble = Some(format!("its requests cannot be read again: {error}"));
         }
     };
-    let before = Size { deviations: plan.len(), events: recorded.outcome.events };
     let first = Witness { seed: found.seed, plan };
-    let watch = Stopwatch::start();
-    let has_time = || options.shrink_time.is_none_or(|limit| watch.elapsed() < limit);
-    let keep_going = || !options.stopped() && has_time();
-    let attempts = options.shrink_attempts.min(MOST_EVENTS / (1 + recorded.outcome.events));
-    let failing = (&first, &*hit.others, before);
-    let by_worker =
-        shrink_in_worker((scenario, world), journal, shrinker, failing, attempts, &keep_going);
-    let shrunk = by_worker.or_else(|| {
-        let budget = Budget::new(attempts).keep_going(&keep_going);
-        Some((smallest_witness((scenario, world), first, &hit.others, budget, &())?, None))
-    });
-    let Some((shrunk, trouble)) = shrunk else {
-        found.trouble = Some("its recording does not fail again".to_owned());
-        return;
-    };
-    let reasons = shrinker.reasons(scenario, world, &shrunk.log);
-    keep((scenario, world), journal, signature, (&shrunk, reasons), found);
-    found.trouble = found.trouble.take().or(trouble);
-}
-
-/// Shrinks a recorded seed in a worker. Also returns the reason if that has ended early. Returns nothing
-/// if there is no worker, or if the seed does not fail there as it does here.
-fn shrink_in_worker(
-    (scenario, world): (Tested<'_>, &dyn AnyWorld),
-    journal: &Journal,
-    shrinker: &mut Shrinker<'_>,
-    (first, others, before): (&Witness, &[u64], Size),
-    attempts: u64,
-    keep_going: &dyn Fn() -> bool,
-) -> Option<(ShrunkLog, Option<String>)> {
-    let watch = Stopwatch::start();
-    let Reduced { best, attempts, end } =
-        shrinker.shrink(world, (first, others), attempts, keep_going)?;
-    let log = scenario.log_of(world, best.seed, best.plan, None)?;
-    let reason = match end {
-        ShrinkEnd::Whole(size) => return Some((ShrunkLog { log, size }, None)),
-        ShrinkEnd::Lost(symptom) => format!("the process was lost ({symptom})"),
-        ShrinkEnd::Fatal(Witness { seed, plan }, fatal) => {
-            let log = journal.fatal(scenario, world, seed, plan, &fatal);
-            let log = log.map(|log| format!("; {}", log.display())).unwrap_or_default();
-            format!("with other faults, {}{log}", fatal.detail)
-        }
-    };
-    let after = Size { deviations: log.deviations.len(), events: log.expected.event };
-    let elapsed_s = watch.elapsed().as_secs_f64();
-    let size = ShrunkSize { before, after, attempts, elapsed_s, minimal: false };
-    Some((ShrunkLog { log, size }, Some(format!("not shrunk to the end: {reason}"))))
+    reducer.reduce(world, signature, (first, recorded.outcome.events), &hit.others, found);
 }
 
 /// Writes the log of a step that never returns.
@@ -191,7 +139,7 @@ pub(crate) fn keep_fatal(
 }
 
 /// Writes the log of a failure, and adds its path or the error to the report.
-fn keep(
+pub(crate) fn keep(
     (scenario, world): (Tested<'_>, &dyn AnyWorld),
     journal: &Journal,
     signature: &Signature,

@@ -7,14 +7,15 @@
 use std::cell::Cell;
 
 use stormglass_machine::Dice;
-use stormglass_replay::{AnyWorld, most_events};
-use stormglass_shrinker::{Budget, Item, Verdict};
+use stormglass_replay::most_events;
+use stormglass_shrinker::{Budget, Item, Verdict, shrink_with_lookahead};
 use stormglass_simulator::{Deviation, Signature};
 
 use crate::candidates::Failing;
 use crate::clock::Stopwatch;
 use crate::item::DeviationItem;
 use crate::report::ShrunkSize;
+use crate::runs::Runs;
 use crate::shrink::{Observer, ShrunkLog, shrink_plan};
 use crate::tested::Tested;
 
@@ -40,15 +41,15 @@ pub(crate) struct Witness {
 ///
 /// Returns nothing if the run does not fail.
 pub(crate) fn smallest_witness(
-    (scenario, world): (Tested<'_>, &dyn AnyWorld),
+    (scenario, runs): (Tested<'_>, &Runs<'_>),
     first: Witness,
     others: &[u64],
     budget: Budget<'_>,
     observer: &dyn Observer,
 ) -> Option<ShrunkLog> {
-    let watch = Stopwatch::start();
+    let (watch, world) = (Stopwatch::start(), runs.world());
     let shrink = |Witness { seed, plan }, budget: Budget<'_>, observer: &dyn Observer| {
-        shrink_plan(scenario, world, seed, plan, budget, observer)
+        shrink_plan(scenario, runs, seed, plan, budget, observer)
     };
     // Even the first run may take so long that its worker is examined.
     observer.attempt(first.seed, &first.plan);
@@ -57,23 +58,27 @@ pub(crate) fn smallest_witness(
         return shrink(first, budget, observer);
     }
     let events = world.replay(first.seed, &first.plan, u64::MAX).outcome.events;
+    if runs.affordable(events) / 2 <= LEAST_PATIENCE {
+        return shrink(first, budget, observer);
+    }
     let patience = (PATIENCE_EVENTS / events.max(1)).clamp(LEAST_PATIENCE, MOST_PATIENCE);
     let tally = Tally { observer, attempts: Cell::new(0), fewest: Cell::new(first.plan.len()) };
     let is_patient = || match tally.is_small() {
         true => budget.allows(0),
-        false => budget.half().at_most(patience).allows(tally.attempts.get()),
+        false => runs.is_below(50) && budget.half().at_most(patience).allows(tally.attempts.get()),
     };
     let shrunk = shrink(first, budget.keep_going(&is_patient), &tally)?;
     let (ShrunkLog { log, size }, left) = (&shrunk, budget.less(shrunk.size.attempts));
     tally.better(log.seed, &log.deviations);
-    if tally.is_small() && size.minimal || !left.allows(0) {
+    if tally.is_small() && size.minimal || !left.allows(0) || !runs.is_below(100) {
         return Some(shrunk);
     }
+    let may_search = || runs.is_below(75) && left.allows(0);
     let mut search = Search {
-        world,
+        runs,
         signature: log.signature(),
         tally: &tally,
-        budget: left.half().at_most(2 * patience),
+        budget: left.half().at_most(2 * patience).keep_going(&may_search),
         attempts: 0,
         most_events: most_events(events),
     };
@@ -113,7 +118,7 @@ impl Observer for Tally<'_> {
 }
 
 struct Search<'s> {
-    world: &'s (dyn AnyWorld + 's),
+    runs: &'s Runs<'s>,
     signature: Signature,
     tally: &'s Tally<'s>,
     budget: Budget<'s>,
@@ -129,7 +134,8 @@ impl Search<'_> {
             if self.tally.is_small() || !self.budget.half().allows(self.attempts) {
                 break;
             }
-            let recorded = self.world.record(seed, None);
+            let recorded = self.runs.world().record(seed, None);
+            self.runs.count(recorded.outcome.events);
             self.most_events = self.most_events.max(most_events(recorded.outcome.events));
             witnesses.extend(self.thinned(Witness { seed, plan: recorded.deviations }));
         }
@@ -148,17 +154,18 @@ impl Search<'_> {
 
     /// Removes deviations from a run. Returns nothing if it does not fail in the same way.
     fn thinned(&mut self, Witness { seed, plan }: Witness) -> Option<Witness> {
-        let Search { world, ref signature, tally, most_events, .. } = *self;
-        let failing = Failing { world, seed, signature, deviations: &plan, observer: tally };
+        let Search { runs, ref signature, tally, most_events, .. } = *self;
+        let (world, failing) = (runs.world(), Failing::new(runs, (seed, &plan), signature, tally));
         let item = |deviation| Removable(DeviationItem { deviation, world });
         let plan_of = |items: &[Removable<'_>]| -> Vec<_> {
             items.iter().map(|item| item.0.deviation.clone()).collect()
         };
         let budget = self.budget.less(self.attempts).at_most(1 + REMOVALS * plan.len() as u64);
         let (items, mut fails) = (plan.iter().cloned().map(item).collect(), false);
-        let shrunk = stormglass_shrinker::shrink(items, budget, |items: &[Removable<'_>]| {
+        let shrunk = shrink_with_lookahead(items, budget, |items, next| {
             self.attempts += 1;
-            let verdict = failing.verdict(&plan_of(items), most_events);
+            let ahead = &mut next.map(|items| (plan_of(&items), most_events));
+            let verdict = failing.verdict(&plan_of(items), most_events, ahead);
             fails |= !matches!(verdict, Verdict::Passes);
             verdict
         });

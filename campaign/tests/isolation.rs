@@ -10,7 +10,7 @@ use stormglass_machine::{Env, Input, Machine};
 use stormglass_simulator::{Plain, STEP_RETURNS, World, ensure};
 
 #[path = "../../replay/tests/isolation/threads.rs"]
-mod threads;
+pub mod threads;
 
 use threads::{Threads, abort};
 

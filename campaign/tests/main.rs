@@ -13,5 +13,8 @@ mod processes;
 mod reactions;
 mod scripted;
 mod shrinking;
+mod slow;
+mod subject;
 mod tuned;
+mod unfinished;
 mod witness;

@@ -4,8 +4,10 @@ use std::env;
 use std::ffi::OsString;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use crate::options::{parse_seed, parse_seeds};
+use crate::worker::time_variable;
 
 /// The runs that the user chooses instead of the test's own.
 pub(super) enum Chosen {
@@ -31,6 +33,11 @@ pub(super) fn chosen() -> Result<Option<Chosen>, String> {
     seeds
         .map(|seeds| seeds.map(Chosen::Seeds))
         .map_err(|error| format!("STORMGLASS_SEEDS: {error}"))
+}
+
+/// The user's limit of the time after the first failure, if there is one.
+pub(super) fn shrink_for() -> Result<Option<Duration>, String> {
+    time_variable("STORMGLASS_SHRINK_FOR")
 }
 
 /// True if a log of another scenario may pass over this one.

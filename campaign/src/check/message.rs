@@ -3,21 +3,32 @@
 use std::path::{Path, PathBuf};
 
 use stormglass_replay::{Form, LogError, Picture, RawLog, Summary, without_copy, write_new};
+use stormglass_simulator::STEP_RETURNS;
 
 use super::{Check, environment};
+use crate::reducer::OUT_OF_TIME;
 use crate::traced::read_repeatable;
 use crate::words::{counted, quoted};
 use crate::{Found, Report};
 
 impl Check<'_> {
-    /// The message for a failure that seeds have found.
-    pub(super) fn failure(&self, report: &Report, found: &Found) -> String {
+    /// The message for a failure that a search of so many seeds has found.
+    pub(super) fn failure(&self, report: &Report, found: &Found, wanted: u64) -> String {
         let others = match report.failures.len() - 1 {
             0 => String::new(),
             others => format!(" ({})", counted(others as u64, "other failure")),
         };
+        let is_fatal = report.failures.iter().any(|found| found.property == STEP_RETURNS);
+        let cut = match wanted.saturating_sub(report.seeds_run) {
+            left if left == 0 || report.ended_early || is_fatal => String::new(),
+            left => format!(
+                "The time limit has ended the search with {} left; STORMGLASS_SHRINK_FOR={} raises it.\n",
+                counted(left, "seed"),
+                self.more_time(),
+            ),
+        };
         format!(
-            "{}\nIn {} of {} seeds, first in seed {}{others}.\n{}",
+            "{}\nIn {} of {} seeds, first in seed {}{others}.\n{cut}{}",
             self.story(found),
             found.count,
             report.seeds_run,
@@ -54,13 +65,42 @@ impl Check<'_> {
         match &found.log {
             None => format!("Again:\n{again}"),
             Some(log) => format!(
-                "Again, on this computer, with its story:\n{}Again, on any other:\n{again}{}To replay it in every \
-                 `cargo test`, commit the log:\n    {}\n",
+                "Again, on this computer, with its story:\n{}Again, on any other:\n{again}{}",
                 self.replays(log),
-                self.page(log, found.summary.as_ref()),
-                copies(log, &environment::committed()),
+                self.uses(found, log),
             ),
         }
+    }
+
+    /// The lines with the page of a new log, and with the commands that commit it and shrink it further.
+    pub(super) fn uses(&self, found: &Found, log: &Path) -> String {
+        format!(
+            "{}To replay it in every `cargo test`, commit the log:\n    {}\n{}",
+            self.page(log, found.summary.as_ref()),
+            copies(log, &environment::committed()),
+            self.shrinks(found, log).unwrap_or_default(),
+        )
+    }
+
+    /// The lines that continue to shrink a log, if a limit has ended that.
+    fn shrinks(&self, found: &Found, log: &Path) -> Option<String> {
+        let size = found.shrunk?;
+        let reason = match &found.trouble {
+            Some(trouble) if trouble.starts_with(OUT_OF_TIME) => String::new(),
+            None if !size.minimal => {
+                let runs = counted(size.attempts, "run");
+                format!("The log is not yet minimal: its budget has ended after {runs}. ")
+            }
+            _ => return None,
+        };
+        let (time, replays) = (self.more_time(), self.replays(log));
+        let replays = replays.trim_start();
+        Some(format!("{reason}To shrink it further:\n    STORMGLASS_SHRINK_FOR={time} {replays}"))
+    }
+
+    /// A longer time limit than that of this run.
+    fn more_time(&self) -> String {
+        format!("{}min", (self.deadline.limit.as_secs() / 30).max(10))
     }
 
     /// The line that replays a log.

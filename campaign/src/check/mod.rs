@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use stormglass_simulator::{STEP_RETURNS, Scenario};
 
+use crate::deadline::{Deadline, USUAL_LIMIT};
 use crate::journal::Journal;
 use crate::running::Running;
 use crate::search::{Processes, campaign_in};
@@ -15,33 +16,36 @@ use crate::words::counted;
 use crate::worker::{
     Answer, Launch, Order, Polled, SeedLimit, Shown, Task, Worker, serve_check, step_limit, task,
 };
-use crate::{Options, Report};
+use crate::{Options, Report, debugger};
 
 mod environment;
 mod message;
 mod replay;
+mod shrink;
 mod stuck;
 
 use environment::Chosen;
 
 /// Runs a range of seeds in a `cargo test`, after the logs that are committed with the package.
 ///
-/// A failure is shrunk, and the test panics with its summary, the paths of its log and its page, and the
-/// lines that run it again. A test that passes prints what its seeds have reached: `cargo test --
-/// --nocapture` shows it.
+/// A failure is printed as soon as it is found. It is shrunk on all cores, and the test panics with its
+/// summary, the paths of its log and its page, and the lines that run it again. That takes at most
+/// `STORMGLASS_SHRINK_FOR` (50 s) and a few runs. A test that passes prints what its seeds have reached:
+/// `cargo test -- --nocapture` shows it.
 ///
 /// Logs in `tests/stormglass` of the package (`.json` or `.bin`) are replayed first, if they are of this
 /// scenario. The test fails if the run of one violates anything that is no known defect.
 ///
 /// Variables change what is run: `STORMGLASS_SEEDS=0..100000` runs these seeds, `STORMGLASS_SEED=7` this one
-/// and no committed log, and `STORMGLASS_LOG=FILE` replays a log. New logs are written to the folder
-/// `STORMGLASS_OUT`, by default `stormglass` in Cargo's target folder, or `stormglass-logs` if Cargo has not
-/// built the program.
+/// and no committed log, and `STORMGLASS_LOG=FILE` replays a log; with `STORMGLASS_SHRINK_FOR`, it shrinks
+/// the log further. New logs are written to the folder `STORMGLASS_OUT`, by default `stormglass` in Cargo's
+/// target folder, or `stormglass-logs` if Cargo has not built the program.
 ///
 /// Other processes run the first seeds a second time, and shrink failures. Such a process runs the test up
 /// to this call, after the seeds have been run here, and then ends it like a panic. If a test sets up
 /// something that must exist only once, it asks [`is_worker`](crate::is_worker). A step that takes longer
 /// than `STORMGLASS_STEP_LIMIT` (5 s) ends the process, after a report with its seed, node and input.
+/// Under a debugger there is no such limit.
 ///
 /// If the scenario has an [isolation](Scenario::isolation), other processes run everything.
 ///
@@ -63,7 +67,11 @@ fn check_seeds(scenario: Tested<'_>, seeds: Range<u64>) {
     if let Some(task) = task() {
         return serve_check(scenario, &task, nth);
     }
-    let elsewhere = scenario.isolation().and_then(|_| run_elsewhere(scenario, &seeds, nth));
+    // A debugger that follows the first child then comes to the run.
+    let is_debugged =
+        matches!(environment::chosen(), Ok(Some(Chosen::Log(_)))) && debugger::is_attached();
+    let isolation = scenario.isolation().filter(|_| !is_debugged);
+    let elsewhere = isolation.and_then(|_| run_elsewhere(scenario, &seeds, nth));
     match elsewhere.unwrap_or_else(|| run(scenario, seeds, nth)) {
         Ok(summary) => println!("\n{}", summary.trim_end()),
         Err(message) => panic!("{message}"),
@@ -92,7 +100,7 @@ fn run_elsewhere(
 /// Runs the seeds of the test, or what the environment chooses. Returns a summary, or the message of the
 /// failure.
 pub(crate) fn run(scenario: Tested<'_>, seeds: Range<u64>, nth: u64) -> Result<String, String> {
-    let chosen = environment::chosen()?;
+    let (chosen, shrink_for) = (environment::chosen()?, environment::shrink_for()?);
     let mut check = Check {
         scenario,
         nth,
@@ -100,10 +108,11 @@ pub(crate) fn run(scenario: Tested<'_>, seeds: Range<u64>, nth: u64) -> Result<S
         launch: Launch::of_test(nth),
         out: environment::out(),
         limit: step_limit()?,
+        deadline: Deadline::new(shrink_for.unwrap_or(USUAL_LIMIT)),
         running: None,
     };
     if let Some(Chosen::Log(path)) = chosen {
-        return check.replay_named(&path);
+        return check.replay_named(&path, shrink_for.is_some());
     }
     check.running =
         check.launch.is_some().then(|| Running::begin(scenario.name(), &check.test, &check.out));
@@ -112,8 +121,8 @@ pub(crate) fn run(scenario: Tested<'_>, seeds: Range<u64>, nth: u64) -> Result<S
         Some(Chosen::Seeds(seeds)) => (seeds, check.replay_committed()?),
         _ => (seeds, check.replay_committed()?),
     };
-    let report = check.campaign(seeds)?;
-    check.judge(&report)?;
+    let report = check.campaign(seeds.clone())?;
+    check.judge(&report, seeds.end - seeds.start)?;
     let replayed = match logs {
         0 => String::new(),
         logs => format!("  replayed {}, none fails\n", counted(logs, "committed log")),
@@ -142,6 +151,7 @@ struct Check<'s> {
     out: PathBuf,
     /// Limit of the real time of a step.
     limit: Duration,
+    deadline: Deadline,
     /// Tells the next run of the test if this one ends its process.
     running: Option<Running>,
 }
@@ -159,7 +169,7 @@ impl Check<'_> {
         if seeds.is_empty() {
             return Err(format!("a check of the seeds {start}..{end} would run none"));
         }
-        let options = Options { out: self.out.clone(), ..Options::new(seeds) };
+        let options = self.options(seeds);
         if self.has_died() {
             let report = self.search(&options, self.launch.as_ref(), None);
             // Otherwise the process was not ended by a step, but by Ctrl-C for example.
@@ -181,24 +191,40 @@ impl Check<'_> {
         workers: Option<&Launch>,
         second: Option<SecondRun<'_>>,
     ) -> Report {
+        self.with_processes(options, workers, |processes| {
+            campaign_in(self.scenario, options, processes, second)
+        })
+    }
+
+    fn options(&self, seeds: Range<u64>) -> Options {
+        Options { out: self.out.clone(), ..Options::new(seeds) }
+    }
+
+    /// Does some work with the processes of this test.
+    fn with_processes<T>(
+        &self,
+        options: &Options,
+        workers: Option<&Launch>,
+        work: impl FnOnce(&Processes<'_>) -> T,
+    ) -> T {
         let stuck = |seed, journal: &Journal| self.end_if_seed_is_stuck(options, journal, seed);
-        let processes = Processes {
+        work(&Processes {
             task: Task::of(self.scenario, false),
             workers,
             shrinker: self.launch.as_ref(),
             to_first_fatal: true,
+            deadline: Some(&self.deadline),
             limit: self.limit,
             seed_limit: &SeedLimit::new(self.limit),
             stuck: &stuck,
-        };
-        campaign_in(self.scenario, options, &processes, second)
+        })
     }
 
-    /// Returns the message of a report that does not pass.
-    fn judge(&self, report: &Report) -> Result<(), String> {
+    /// Returns the message if the report for so many seeds does not pass.
+    fn judge(&self, report: &Report, wanted: u64) -> Result<(), String> {
         let (scenario, seeds) = (&report.scenario, report.seeds_run);
         if let Some(found) = report.failures.first() {
-            return Err(self.failure(report, found));
+            return Err(self.failure(report, found, wanted));
         }
         let never: Vec<_> = report.missed().collect();
         if !never.is_empty() {

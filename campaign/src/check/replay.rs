@@ -3,18 +3,21 @@
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use stormglass_replay::{Comparison, LogError, RawLog, Verdict};
-use stormglass_simulator::STEP_RETURNS;
+use stormglass_replay::{AnyWorld, Comparison, Log, LogError, RawLog, Verdict, shown};
+use stormglass_simulator::{Failure, STEP_RETURNS};
 
 use super::{Check, environment};
+use crate::debugger;
+use crate::progress::note;
 use crate::running::Running;
-use crate::say;
 use crate::traced::{Replayed, replay_log, stack_of};
+use crate::witness::Witness;
 use crate::words::quoted;
 
 impl Check<'_> {
-    /// Replays a log of `STORMGLASS_LOG`. Returns its story if it no longer fails.
-    pub(super) fn replay_named(&self, path: &Path) -> Result<String, String> {
+    /// Replays a log of `STORMGLASS_LOG`. Returns its story if it finishes without a violation. With `shrinks`, a
+    /// log that still fails is shrunk.
+    pub(super) fn replay_named(&self, path: &Path, shrinks: bool) -> Result<String, String> {
         let raw = RawLog::open(path).map_err(|error| unreadable(&error))?;
         let (name, of) = (self.scenario.name(), &raw.head().scenario);
         if name != of {
@@ -25,9 +28,7 @@ impl Check<'_> {
             };
         }
         let world = &*self.scenario.scenario().world(false);
-        let replayed = world
-            .read(&raw)
-            .and_then(|log| replay_log(self.scenario, world, path, &log, self.launch.as_ref()));
+        let replayed = world.read(&raw).and_then(|log| self.replay_traced(world, path, &log));
         let Replayed { comparison, not_deterministic } =
             replayed.map_err(|error| error.to_string())?;
         let story = comparison.story.join("\n");
@@ -36,16 +37,52 @@ impl Check<'_> {
                 "\n{story}\n\nIn another process it is another run: the machine is not deterministic.\n"
             ));
         }
-        match comparison.verdict {
-            Verdict::Absent => Ok(format!("{story}\n\nIt no longer happens.")),
-            _ => {
-                let run = (comparison.seed, &comparison.deviations[..]);
-                let stack = stack_of(world, comparison.outcome.failure.as_ref(), run);
-                let stack = stack.map(|stack| format!("{stack}\n\n")).unwrap_or_default();
-                let compared = compared(&comparison, path);
-                Err(format!("\n{story}\n\n{stack}{compared}{}", self.page(path, None)))
+        let is_absent = comparison.verdict == Verdict::Absent;
+        let failure = match &comparison.outcome.failure {
+            None => return Ok(format!("{story}\n\nIt no longer happens.")),
+            Some(failure) if is_absent && failure.violation.known => {
+                self.note_known(path, failure);
+                return Ok(story);
             }
+            Some(failure) => failure,
+        };
+        let is_fatal = failure.property == STEP_RETURNS;
+        if shrinks && !is_absent && !is_fatal {
+            let run = Witness { seed: comparison.seed, plan: comparison.deviations.clone() };
+            return Err(self.shrink_further(world, path, run, failure));
         }
+        let compared = compared(&comparison, path);
+        // The stack and the page repeat the run, which would not return, or come to a breakpoint again.
+        if is_absent && is_fatal || debugger::is_attached() {
+            return Err(format!("\n{story}\n\n{compared}"));
+        }
+        let stack = stack_of(world, Some(failure), (comparison.seed, &comparison.deviations));
+        let stack = stack.map(|stack| format!("{stack}\n\n")).unwrap_or_default();
+        Err(format!("\n{story}\n\n{stack}{compared}{}", self.page(path, None)))
+    }
+
+    /// Replays a log after a worker has traced it. Without a worker, a step that never returns ends this process.
+    fn replay_traced(
+        &self,
+        world: &dyn AnyWorld,
+        path: &Path,
+        log: &Log,
+    ) -> Result<Replayed, LogError> {
+        if self.launch.is_none() && !debugger::is_attached() {
+            self.end_if_a_step_is_stuck(world, path, log);
+            return Ok(Replayed { comparison: world.replay_log(log), not_deterministic: false });
+        }
+        replay_log(self.scenario, world, path, log, self.launch.as_ref())
+    }
+
+    /// Prints that a replay has ended at a known defect. The harness would not show the output of a test that passes.
+    fn note_known(&self, path: &Path, failure: &Failure) {
+        note(&format!(
+            "{}: the replay of {} ends early with a known defect, which may hide its violation: {}",
+            self.scenario.name(),
+            path.display(),
+            failure.signature(),
+        ));
     }
 
     /// Replays the logs of this scenario that are committed with the package. Returns their number, or the
@@ -64,35 +101,31 @@ impl Check<'_> {
             if raw.head().scenario == self.scenario.name() {
                 count += 1;
                 let comparison = self.replay_one(&raw).map_err(in_every_test)?;
-                comparison.map_or(Ok(()), |comparison| self.judge_committed(&path, &comparison))?;
+                self.judge_committed(&path, &comparison)?;
             }
         }
         Ok(count)
     }
 
-    /// Replays a committed log. Returns nothing if that takes another process and there is none.
-    fn replay_one(&self, raw: &RawLog) -> Result<Option<Comparison>, LogError> {
+    /// Replays a committed log.
+    fn replay_one(&self, raw: &RawLog) -> Result<Comparison, LogError> {
         let world = &*self.scenario.scenario().world(false);
         let log = world.read(raw)?;
-        if !self.has_died() && log.expected.property != STEP_RETURNS {
-            return Ok(Some(self.replay_watched(world, raw.path(), &log)));
+        if self.launch.is_some() && !self.has_died() && log.expected.property != STEP_RETURNS {
+            return Ok(self.replay_watched(world, raw.path(), &log));
         }
-        match replay_log(self.scenario, world, raw.path(), &log, self.launch.as_ref()) {
-            Ok(replayed) => Ok(Some(replayed.comparison)),
-            Err(error @ LogError::NeverReturns { .. }) => {
-                say(&format!("not replayed: {error}"));
-                Ok(None)
-            }
-            Err(error) => Err(error),
-        }
+        Ok(self.replay_traced(world, raw.path(), &log)?.comparison)
     }
 
     /// Returns the message if the run of a committed log violates anything but a known defect.
     fn judge_committed(&self, path: &Path, comparison: &Comparison) -> Result<(), String> {
-        let failure = comparison.outcome.failure.as_ref();
-        let Some(failure) = failure.filter(|failure| !failure.violation.known) else {
+        let Some(failure) = &comparison.outcome.failure else { return Ok(()) };
+        if failure.violation.known {
+            if comparison.verdict == Verdict::Absent {
+                self.note_known(path, failure);
+            }
             return Ok(());
-        };
+        }
         let page = match &*failure.property {
             // Its run cannot be repeated in this process.
             STEP_RETURNS => {
@@ -129,13 +162,19 @@ fn logs(folder: &Path) -> Result<Vec<PathBuf>, LogError> {
 /// A sentence that compares a run that fails with its log.
 fn compared(comparison: &Comparison, path: &Path) -> String {
     let path = path.display();
-    match comparison.verdict {
-        Verdict::Exact => format!("The very same run as in {path}.\n"),
-        Verdict::Drifted => {
+    let fatal =
+        comparison.outcome.failure.as_ref().filter(|failure| failure.property == STEP_RETURNS);
+    match (comparison.verdict, fatal) {
+        (Verdict::Absent, Some(fatal)) => format!(
+            "The replay of {path} did not finish, so its violation may still be there: {}\n",
+            shown(&fatal.violation.detail)
+        ),
+        (Verdict::Exact, _) => format!("The very same run as in {path}.\n"),
+        (Verdict::Drifted, _) => {
             format!("The same violation as in {path}, but the run has changed since.\n")
         }
-        Verdict::Absent => {
-            format!("Another violation than in {path}, whose own no longer happens.\n")
+        (Verdict::Absent, None) => {
+            format!("Another violation than in {path} ends the run, and may hide that one.\n")
         }
     }
 }

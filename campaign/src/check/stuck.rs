@@ -1,18 +1,24 @@
 //! Ends the process of a test in which a step never returns: nothing else ends the step.
 
 use std::path::Path;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+use std::sync::{Mutex, PoisonError};
 
-use stormglass_replay::{AnyWorld, Comparison, Log};
+use humantime::format_duration;
+use stormglass_replay::{AnyWorld, Comparison, LatestStep, Log, RunOf, shown};
+use stormglass_simulator::FatalStep;
 
 use super::Check;
 use crate::journal::Journal;
 use crate::running::Running;
+use crate::search::POLL_EVERY;
 use crate::share::Hit;
+use crate::stalls::Stalls;
 use crate::traced::trace;
 use crate::triage::keep_fatal;
 use crate::worker::{Examined, Subject};
-use crate::{Found, Options, say};
+use crate::{Found, Options, debugger, say};
 
 /// The exit code of tests that have failed.
 const FAILED: i32 = 101;
@@ -37,7 +43,7 @@ impl Check<'_> {
             Examined::Unknown => say(&format!(
                 "{}: seed {seed} takes very long; a step may never return. Alone:\n    \
                  STORMGLASS_SEED={seed} cargo test {}",
-                self.scenario.name(),
+                shown(self.scenario.name()),
                 self.test
             )),
         }
@@ -63,17 +69,46 @@ impl Check<'_> {
     /// Waits until the replay has ended, which closes the channel.
     fn end_if_log_is_stuck(&self, path: &Path, subject: Subject, ended: &Receiver<()>) {
         if ended.recv_timeout(self.limit) == Err(RecvTimeoutError::Timeout)
+            && !debugger::is_attached_here_or_below()
             && let Examined::Fatal(fatal) = trace(self.scenario, subject, self.launch.as_ref())
         {
-            let failure = format!(
-                "\n{}: VIOLATED: {}\n\n{}\n\nIn {}.",
-                self.scenario.name(),
-                fatal.failure(0).signature(),
-                fatal.detail,
-                path.display()
-            );
-            self.end(&failure, &format!("Again:\n{}", self.replays(path)));
+            self.end_at(path, &fatal);
         }
+    }
+
+    /// Runs a log as written, and ends the process if a step of it never returns. For tests without workers.
+    pub(super) fn end_if_a_step_is_stuck(&self, world: &dyn AnyWorld, path: &Path, log: &Log) {
+        let (latest, events) = (&Mutex::new(LatestStep::default()), &[AtomicU64::new(0)]);
+        let latest = || latest.lock().unwrap_or_else(PoisonError::into_inner);
+        let (running, ended) = mpsc::channel::<()>();
+        std::thread::scope(|scope| {
+            scope.spawn(move || {
+                let mut stalls = Stalls::new(events);
+                while ended.recv_timeout(POLL_EVERY) == Err(RecvTimeoutError::Timeout) {
+                    if stalls.poll(POLL_EVERY, self.limit).is_some() {
+                        let symptom = format!("no end after {}", format_duration(self.limit));
+                        self.end_at(path, &std::mem::take(&mut *latest()).fatal(&symptom));
+                    }
+                }
+            });
+            world.report(RunOf::Log(log), &mut |event| {
+                latest().follow(event);
+                events[0].fetch_add(1, Ordering::Relaxed);
+            });
+            drop(running);
+        });
+    }
+
+    /// Ends the process at a step of a log that never returns.
+    fn end_at(&self, path: &Path, fatal: &FatalStep) -> ! {
+        let failure = format!(
+            "\n{}: VIOLATED: {}\n\n{}\n\nThe replay of {} did not finish.",
+            self.scenario.name(),
+            fatal.failure(0).signature(),
+            fatal.detail,
+            path.display()
+        );
+        self.end(&failure, &format!("Again:\n{}", self.replays(path)))
     }
 
     fn end(&self, failure: &str, next_steps: &str) -> ! {

@@ -104,7 +104,7 @@ pub(crate) struct Failing<'w> {
     /// Maximum number of events of a run that must fail in the same way.
     most: u64,
     /// Called often. If it returns false, the explanation has only the results so far.
-    keep_going: &'w (dyn Fn() -> bool + Sync),
+    pub(crate) keep_going: &'w (dyn Fn() -> bool + Sync),
 }
 
 impl<'w> Failing<'w> {

@@ -41,7 +41,7 @@ impl Part {
     pub(crate) fn find(self, failing: &Failing<'_>) -> Content {
         let Failing { world, log, keep_going, .. } = *failing;
         match self {
-            Part::Summary => Content::Summary(world.summary_of(log)),
+            Part::Summary => Content::Summary(world.summary_while(log, keep_going)),
             Part::Chain => Content::Chain(world.decisive_steps(log).unwrap_or_default()),
             Part::Margins => {
                 let (margins, closest) = margins::find(failing);

@@ -59,7 +59,7 @@ impl<'o> Done<'o> {
         let length = options.time_limit.map_or(options.seeds.end - options.seeds.start, millis);
         // The figures have a line of their own, cut off where the terminal ends.
         let style = "{prefix} {wide_bar} {percent}%, {eta} left\n  {wide_msg}";
-        let bar = || Bar::new(scenario, Some(length), style);
+        let bar = || Bar::new(&shown(scenario), Some(length), style);
         Done {
             scenario,
             options,
@@ -77,8 +77,8 @@ impl<'o> Done<'o> {
     /// Prints a line if progress is wanted. On a terminal it stands above the bar.
     pub(crate) fn say(&self, line: &str) {
         match &self.bar {
-            Some(bar) => bar.suspend(|| say(&shown(line))),
-            None if self.options.progress => say(&shown(line)),
+            Some(bar) => bar.suspend(|| note(line)),
+            None if self.options.progress => note(line),
             None => {}
         }
     }
@@ -154,7 +154,7 @@ impl<'d> Progress<'d> {
             }
             None if elapsed >= self.last_line + LINE_EVERY => {
                 self.last_line = elapsed;
-                say(&format!("{}: {}", done.scenario, self.figures(elapsed)));
+                note(&format!("{}: {}", done.scenario, self.figures(elapsed)));
             }
             None => {}
         }
@@ -217,7 +217,7 @@ impl Countdown {
     /// Begins a search of this name, with at most so many attempts.
     pub fn new(what: &str, most: u64, wanted: bool) -> Countdown {
         let style = "{prefix} {wide_bar} {pos} of {len}, {eta} left";
-        Countdown(wanted.then(|| Bar::new(what, Some(most), style)).flatten())
+        Countdown(wanted.then(|| Bar::new(&shown(what), Some(most), style)).flatten())
     }
 
     /// Shows the number of attempts so far.
@@ -234,5 +234,12 @@ fn millis(time: Duration) -> u64 {
 
 /// Prints a line on standard error. Ignores errors: the reader may be gone.
 pub fn say(line: &str) {
-    let _ = writeln!(std::io::stderr(), "{line}");
+    // Not by a macro, whose output the test harness holds back until the test ends. In one write, since other
+    // processes share the stream.
+    let _ = std::io::stderr().write_all(format!("{line}\n").as_bytes());
+}
+
+/// Prints a line that contains texts of users. Their line breaks and escape characters are escaped.
+pub(crate) fn note(line: &str) {
+    say(&shown(line));
 }

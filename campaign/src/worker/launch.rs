@@ -119,16 +119,22 @@ impl Launch {
     }
 }
 
-/// Limit of the real time of a step. One that takes longer counts as a step that never returns.
+/// Limit of the real time of a step. One that takes longer counts as a step that never returns, unless a
+/// debugger is attached.
 ///
 /// # Errors
 ///
 /// If `STORMGLASS_STEP_LIMIT` is no time.
 pub fn step_limit() -> Result<Duration, String> {
-    let Some(text) = std::env::var_os(STEP_LIMIT).filter(|text| !text.is_empty()) else {
-        return Ok(USUAL_STEP_LIMIT);
+    Ok(time_variable(STEP_LIMIT)?.unwrap_or(USUAL_STEP_LIMIT))
+}
+
+/// The time in a variable, if that is set and not empty.
+pub(crate) fn time_variable(name: &str) -> Result<Option<Duration>, String> {
+    let Some(text) = std::env::var_os(name).filter(|text| !text.is_empty()) else {
+        return Ok(None);
     };
     let time = text.to_str().and_then(|text| humantime::parse_duration(text).ok());
     let time = time.filter(|time| !time.is_zero());
-    time.ok_or_else(|| format!("{STEP_LIMIT}={text:?} is no time; write 5s or 2min"))
+    time.map(Some).ok_or_else(|| format!("{name}={text:?} is no time; write 5s or 2min"))
 }

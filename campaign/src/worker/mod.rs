@@ -29,7 +29,7 @@ mod serve;
 mod shrinker;
 
 pub(crate) use examine::{Examined, examine};
-pub(crate) use launch::{Launch, Task, task};
+pub(crate) use launch::{Launch, Task, task, time_variable};
 pub use launch::{is_worker, step_limit};
 pub(crate) use limit::SeedLimit;
 pub(crate) use process::{Polled, Shown, Worker};

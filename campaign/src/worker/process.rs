@@ -1,3 +1,4 @@
+use std::cell::Cell;
 use std::io::{BufRead, BufReader, Read, Write as _};
 use std::process::{Child, ChildStdin};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
@@ -6,7 +7,7 @@ use std::time::Duration;
 
 use super::launch::{Launch, Task};
 use super::protocol::{Answer, MARK, Order};
-use crate::say;
+use crate::{debugger, say};
 
 /// Longest time that one poll waits for an answer.
 const POLL_EVERY: Duration = Duration::from_millis(100);
@@ -24,7 +25,7 @@ pub(crate) struct Worker {
     last_line: Option<JoinHandle<String>>,
     /// Number of polls since its last answer. They are counted, not measured: a computer that sleeps or is
     /// too busy to run this process does not run the worker either.
-    polls: u32,
+    polls: Cell<u32>,
 }
 
 /// The output of a worker that is passed on.
@@ -60,7 +61,7 @@ impl Worker {
         std::thread::spawn(move || read_answers(out, &sender, shown == Shown::All));
         let last_line =
             Some(std::thread::spawn(move || read_errors(errors, shown != Shown::Nothing)));
-        let mut worker = Worker { process, orders, answers, last_line, polls: 0 };
+        let mut worker = Worker { process, orders, answers, last_line, polls: Cell::new(0) };
         loop {
             match worker.poll() {
                 Polled::Answer(Answer::Ready) => return Some(worker),
@@ -81,20 +82,27 @@ impl Worker {
     pub(crate) fn poll(&mut self) -> Polled {
         match self.answers.recv_timeout(POLL_EVERY) {
             Ok(answer) => {
-                self.polls = 0;
+                self.polls.set(0);
                 Polled::Answer(answer)
             }
             Err(RecvTimeoutError::Timeout) => {
-                self.polls += 1;
+                self.polls.update(|polls| polls + 1);
                 Polled::Nothing
             }
             Err(RecvTimeoutError::Disconnected) => Polled::End,
         }
     }
 
-    /// Returns true if there has been no answer for this long.
+    /// Returns true if there has been no answer for this long. Under a debugger, the time begins anew.
     pub(crate) fn is_silent(&self, limit: Duration) -> bool {
-        POLL_EVERY * self.polls >= limit
+        if self.silence() >= limit && debugger::is_attached_here_or_below() {
+            self.polls.set(0);
+        }
+        self.silence() >= limit
+    }
+
+    fn silence(&self) -> Duration {
+        POLL_EVERY * self.polls.get()
     }
 
     /// Waits for its end. Returns the exit status, with the last line on standard error.
@@ -114,7 +122,7 @@ impl Drop for Worker {
     fn drop(&mut self) {
         // Without orders it ends by itself, and a test in it removes its temporary files.
         self.orders = None;
-        while !self.is_silent(GRACE) && !matches!(self.poll(), Polled::End) {}
+        while self.silence() < GRACE && !matches!(self.poll(), Polled::End) {}
         // It may have ended already.
         let _ = self.process.kill();
         let _ = self.process.wait();

@@ -8,6 +8,7 @@ use stormglass_simulator::{Deviation, FatalStep, Outcome};
 
 use crate::explain::{Content, Part};
 use crate::report::ShrunkSize;
+use crate::runs::Effort;
 use crate::share::Share;
 use crate::witness::Witness;
 
@@ -34,6 +35,7 @@ pub(crate) enum Order {
         others: Vec<u64>,
         /// Limit of the number of runs.
         attempts: u64,
+        effort: Effort,
         /// The first attempt whose deviations are reported.
         reported_from: u64,
     },
@@ -88,8 +90,8 @@ pub(crate) enum Answer {
     Attempts(u64),
     /// The same, with the last attempt.
     Attempt(u64, Encoded),
-    /// This run of so many deviations fails in the same way, and is the best so far.
-    Better(Encoded, usize),
+    /// This run fails in the same way, and is the best so far.
+    Better(Encoded),
     /// The shrunk run. Nothing if the run does not fail.
     Shrunk(Option<(Encoded, ShrunkSize)>),
     /// Another run for an explanation begins.

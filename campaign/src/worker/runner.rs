@@ -11,11 +11,12 @@ use super::launch::{Launch, Task};
 use super::limit::SeedLimit;
 use super::process::{Polled, Shown, Worker};
 use super::protocol::{Answer, Ended, Order, Subject};
+use crate::Options;
+use crate::progress::note;
 use crate::report::pair_name;
 use crate::search::Processes;
 use crate::share::Share;
 use crate::tested::Tested;
-use crate::{Options, say};
 
 /// Number of attempts to start another process, and the pause between them: memory may be short for a
 /// while.
@@ -226,7 +227,7 @@ impl<'s> Runner<'s> {
                 }
                 Examined::Unknown => {
                     let name = &self.task.scenario;
-                    say(&format!("{name}: seed {seed} is left out: no process can be started"));
+                    note(&format!("{name}: seed {seed} is left out: no process can be started"));
                     self.seeds.start += 1;
                     break;
                 }
@@ -236,7 +237,7 @@ impl<'s> Runner<'s> {
         }
         match symptom {
             _ if fatal.is_some() || over() => {}
-            Some(symptom) => say(&format!(
+            Some(symptom) => note(&format!(
                 "{}: a process has ended ({symptom}) while it ran the seeds {}..{}; run one by one, \
                  they do not do that",
                 self.task.scenario, block.start, block.end

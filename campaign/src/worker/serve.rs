@@ -20,6 +20,7 @@ use crate::check;
 use crate::clock::Stopwatch;
 use crate::explain::{Content, Failing, Part};
 use crate::report::ShrunkSize;
+use crate::runs::{Effort, Runs};
 use crate::share::Share;
 use crate::shrink::{Observer, ShrunkLog};
 use crate::tested::Tested;
@@ -93,7 +94,7 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>) {
                     answer(&Answer::Ended(vec![Ended::new(seed, outcome)]));
                 }
             }
-            Order::Shrink { run, others, attempts, reported_from } => {
+            Order::Shrink { run, others, attempts, effort, reported_from } => {
                 let world = &*scenario.scenario().world(false);
                 let observer = Attempts {
                     world,
@@ -101,7 +102,7 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>) {
                     since: Cell::new(Stopwatch::start()),
                     reported_from,
                 };
-                let shrunk = shrunk(scenario, &run, &others, attempts, &observer);
+                let shrunk = shrunk(scenario, &run, &others, (attempts, effort), &observer);
                 answer(&Answer::Shrunk(shrunk));
             }
             Order::Explain(part, log) => answer(&Answer::Explained(explain(scenario, part, log))),
@@ -174,14 +175,18 @@ fn shrunk(
     scenario: Tested<'_>,
     run: &Encoded,
     others: &[u64],
-    attempts: u64,
+    (attempts, effort): (u64, Effort),
     observer: &Attempts<'_>,
 ) -> Option<(Encoded, ShrunkSize)> {
     let world = observer.world;
-    let keep_going = || !STOP.load(Ordering::Relaxed);
-    let budget = Budget::new(attempts).keep_going(&keep_going);
-    let ShrunkLog { log, size } =
-        smallest_witness((scenario, world), run.read(world)?, others, budget, observer)?;
+    let keep_going = || {
+        observer.report_now_and_then();
+        !STOP.load(Ordering::Relaxed)
+    };
+    let (budget, first) = (Budget::new(attempts).keep_going(&keep_going), run.read(world)?);
+    let ShrunkLog { log, size } = Runs::with((scenario, world), effort, |runs| {
+        smallest_witness((scenario, runs), first, others, budget, observer)
+    })?;
     Some((Encoded::new(world, log.seed, &log.deviations), size))
 }
 
@@ -194,20 +199,28 @@ struct Attempts<'w> {
     reported_from: u64,
 }
 
+impl Attempts<'_> {
+    fn report_now_and_then(&self) {
+        if self.since.get().elapsed() >= COLLECTED {
+            answer(&Answer::Attempts(self.count.get()));
+            self.since.set(Stopwatch::start());
+        }
+    }
+}
+
 impl Observer for Attempts<'_> {
     fn attempt(&self, seed: u64, deviations: &[Deviation]) {
         let count = self.count.get() + 1;
         self.count.set(count);
         if count >= self.reported_from {
             answer(&Answer::Attempt(count, Encoded::new(self.world, seed, deviations)));
-        } else if self.since.get().elapsed() >= COLLECTED {
-            answer(&Answer::Attempts(count));
-            self.since.set(Stopwatch::start());
+        } else {
+            self.report_now_and_then();
         }
     }
 
     fn better(&self, seed: u64, deviations: &[Deviation]) {
-        answer(&Answer::Better(Encoded::new(self.world, seed, deviations), deviations.len()));
+        answer(&Answer::Better(Encoded::new(self.world, seed, deviations)));
     }
 }
 

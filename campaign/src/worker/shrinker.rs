@@ -8,16 +8,14 @@ use super::launch::{Launch, Task};
 use super::process::{Polled, Shown, Worker};
 use super::protocol::{Answer, Encoded, Order, Subject};
 use crate::explain::{Explainer, Failing};
+use crate::interim::Interim;
 use crate::reasons::Reasons;
 use crate::report::ShrunkSize;
+use crate::runs::Effort;
 use crate::search::Processes;
+use crate::shrink::Observer as _;
 use crate::tested::Tested;
 use crate::witness::Witness;
-use crate::words::counted;
-use crate::{Stopwatch, say};
-
-/// Time between two lines of progress.
-const LINE_EVERY: Duration = Duration::from_secs(5);
 
 /// Shrinks failing runs in a worker: a machine may loop or abort with one of the many lists of
 /// deviations that are tried.
@@ -26,7 +24,6 @@ pub(crate) struct Shrinker<'p> {
     task: Task,
     step_limit: Duration,
     limit: Duration,
-    progress: bool,
     /// Kept from one failure to the next.
     worker: Option<Worker>,
 }
@@ -49,10 +46,10 @@ pub(crate) enum ShrinkEnd {
 }
 
 impl<'p> Shrinker<'p> {
-    pub(crate) fn new(processes: &Processes<'p>, progress: bool) -> Self {
+    pub(crate) fn new(processes: &Processes<'p>) -> Self {
         let (step_limit, limit) = (processes.limit, processes.seed_limit.get());
         let task = processes.task.clone();
-        Shrinker { launch: processes.shrinker, task, step_limit, limit, progress, worker: None }
+        Shrinker { launch: processes.shrinker, task, step_limit, limit, worker: None }
     }
 
     /// Returns nothing if there is no worker, or if the run does not fail there.
@@ -60,20 +57,22 @@ impl<'p> Shrinker<'p> {
         &mut self,
         world: &dyn AnyWorld,
         (first, others): (&Witness, &[u64]),
-        attempts: u64,
+        (attempts, mut effort): (u64, Effort),
         keep_going: &dyn Fn() -> bool,
+        interim: &Interim<'_>,
     ) -> Option<Reduced> {
         let launch = self.launch?;
         let original = Encoded::new(world, first.seed, &first.plan);
-        // If an attempt ends the worker, a second one reports each attempt, and so finds it.
-        let mut reported_from = u64::MAX;
+        // If an attempt ends the worker, a second one reports each attempt, and so finds it. It makes no runs
+        // ahead, since one of those may have been the cause.
+        let (mut reported_from, threads) = (u64::MAX, effort.threads);
         loop {
             let start = || Worker::start(launch, &self.task, self.limit, Shown::Nothing);
             let worker = self.worker.take().or_else(start)?;
             let (run, others) = (original.clone(), others.to_vec());
-            let order = Order::Shrink { run, others, attempts, reported_from };
+            let order = Order::Shrink { run, others, attempts, effort, reported_from };
             let Attempts { count, last, best, symptom } =
-                match self.attempts(worker, &order, keep_going) {
+                match self.attempts(worker, &order, keep_going, (world, interim)) {
                     Ok(shrunk) => {
                         let (best, size) = shrunk?;
                         let (best, end) = (best.read(world)?, ShrinkEnd::Whole(size));
@@ -82,7 +81,7 @@ impl<'p> Shrinker<'p> {
                     Err(lost) => lost,
                 };
             if last.is_none() && reported_from == u64::MAX && keep_going() {
-                reported_from = count;
+                (reported_from, effort.threads) = (count, 1);
                 continue;
             }
             let examined =
@@ -93,7 +92,7 @@ impl<'p> Shrinker<'p> {
                 // not depend on the speed of the computer.
                 Some(Examined::Ended(_)) if symptom.is_none() => {
                     self.limit *= 2;
-                    reported_from = u64::MAX;
+                    (reported_from, effort.threads) = (u64::MAX, threads);
                     continue;
                 }
                 _ => ShrinkEnd::Lost(symptom.unwrap_or_else(|| "no answer".to_owned())),
@@ -109,10 +108,12 @@ impl<'p> Shrinker<'p> {
         scenario: Tested<'_>,
         world: &dyn AnyWorld,
         log: &Log,
+        keep_going: &(dyn Fn() -> bool + Sync),
     ) -> Reasons {
         let (task, worker) = (self.task.clone(), self.worker.take());
         let mut explainer = Explainer { launch: self.launch, task, limit: self.step_limit, worker };
-        let reasons = Reasons::find(&mut explainer, &Failing::new(scenario, world, log, &|| true));
+        let reasons =
+            Reasons::find(&mut explainer, &Failing::new(scenario, world, log, keep_going));
         self.worker = explainer.worker;
         reasons
     }
@@ -123,16 +124,12 @@ impl<'p> Shrinker<'p> {
         mut worker: Worker,
         order: &Order,
         keep_going: &dyn Fn() -> bool,
+        (world, interim): (&dyn AnyWorld, &Interim<'_>),
     ) -> Result<Option<(Encoded, ShrunkSize)>, Attempts> {
         worker.order(order);
         let (mut count, mut last, mut best, mut stopped) = (0, None, None, false);
-        let (mut left, mut since) = (0, Stopwatch::start());
         let symptom = loop {
-            if self.progress && best.is_some() && since.elapsed() >= LINE_EVERY {
-                let (left, runs) = (counted(left as u64, "deviation"), counted(count, "run"));
-                say(&format!("  {left} left after {runs}"));
-                since = Stopwatch::start();
-            }
+            interim.advance(count);
             if !stopped && !keep_going() {
                 worker.order(&Order::Stop);
                 stopped = true;
@@ -140,7 +137,12 @@ impl<'p> Shrinker<'p> {
             match worker.poll() {
                 Polled::Answer(Answer::Attempts(so_far)) => count = so_far,
                 Polled::Answer(Answer::Attempt(so_far, run)) => (count, last) = (so_far, Some(run)),
-                Polled::Answer(Answer::Better(run, length)) => (best, left) = (Some(run), length),
+                Polled::Answer(Answer::Better(run)) => {
+                    if let Some(Witness { seed, plan }) = run.read(world) {
+                        interim.better(seed, &plan);
+                    }
+                    best = Some(run);
+                }
                 Polled::Answer(Answer::Shrunk(shrunk)) => {
                     // A worker that was stopped takes no further orders.
                     self.worker = Some(worker).filter(|_| !stopped);

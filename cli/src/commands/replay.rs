@@ -1,7 +1,7 @@
 use std::fmt::Write as _;
 
 use serde::Serialize;
-use stormglass_campaign::{self as campaign, counted};
+use stormglass_campaign::{self as campaign, STEP_RETURNS, counted};
 use stormglass_replay::{Drift, Moved, RawLog, Step, StepNow, Unmatched};
 
 use crate::arguments::Replay;
@@ -82,8 +82,11 @@ fn text(log: &Opened, replayed: &Replayed, arguments: &Replay, repair: Option<&s
     let meaning = match *verdict {
         "exact" => "the very same run",
         "drifted" => "the same violation, but the run has changed since",
+        _ if replayed.replay.property.as_deref() == Some(STEP_RETURNS) => {
+            "the replay did not finish, so the violation may still be there"
+        }
+        _ if signature.is_some() => "another violation ends the run, and may hide this one",
         _ if arguments.healthy => "it does not happen without the planted bug",
-        _ if signature.is_some() => "it no longer happens, but another violation does",
         _ => "it no longer happens",
     };
     let title = match arguments.healthy {

@@ -54,7 +54,8 @@ pub(crate) fn shrink(session: &mut Session, arguments: &Shrink) -> Result<Exit, 
         to_the_end: true,
         progress: session.progress,
     });
-    let Some(mut shrink) = log.scenario.shrink(&log.raw, budget, prove, &out)? else {
+    let shrunk = log.scenario.shrink_with_progress(&log.raw, budget, prove, &out, session.progress);
+    let Some(mut shrink) = shrunk? else {
         session.print(&Absent { verdict: "absent" }, || {
             "absent: it no longer happens, so there is nothing to shrink".to_owned()
         });

@@ -81,6 +81,30 @@ fn shrinking_and_explaining_continue_after_a_similar_run_has_ended_a_worker() {
 }
 
 #[test]
+fn no_command_calls_a_violation_gone_if_the_replay_does_not_finish() {
+    let folder = tempdir().expect("a folder");
+    let (_, out, _) = run(&["campaign", "aborting", "--seeds", "0..200", "--json"], folder.path());
+    let report: serde_json::Value = serde_json::from_str(&out).expect("one object");
+    let log = report["failures"][0]["log"].as_str().expect("the failure has a log");
+    let text = std::fs::read_to_string(folder.path().join(log)).expect("it can be read");
+    let of_another_bug = text.replace("each step returns", "sums are small");
+    std::fs::write(folder.path().join("old.json"), of_another_bug).expect("it can be written");
+    let commands: [(&[&str], i32); 5] = [
+        (&["replay", "old.json"], 1),
+        (&["replay", "old.json", "--bisect"], 125),
+        (&["replay", "old.json", "--repair"], 2),
+        (&["shrink", "old.json"], 2),
+        (&["explain", "old.json"], 2),
+    ];
+    for (command, code) in commands {
+        let (output, out, errors) = run(command, folder.path());
+        assert_eq!(output.status.code(), Some(code), "{command:?}: {out}{errors}");
+        assert!(format!("{out}{errors}").contains("did not finish"), "{command:?}: {out}{errors}");
+    }
+    assert_eq!(run(&["corpus", "."], folder.path()).0.status.code(), Some(1));
+}
+
+#[test]
 fn workers_plant_the_bug_even_if_the_scenario_does_not_report_it() {
     let folder = tempdir().expect("a folder");
     let campaign = ["campaign", "sound", "--planted", "all", "--seeds", "0..100", "--json"];

@@ -1,0 +1,202 @@
+//! Failures whose runs are slow: early reports, progress, budgets, time limits and threads.
+
+use std::collections::BTreeSet;
+use std::io::{BufRead as _, BufReader};
+use std::process::Stdio;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use stormglass_campaign::{Options, campaign, check, shrink};
+use stormglass_machine::{Env, Input, Machine, NodeId};
+use stormglass_shrinker::Budget;
+use stormglass_simulator::{Deviation, Faults, Plain, Settings, ensure};
+
+use crate::subject::{Subject, assert_has, is_subject};
+
+/// Adds up its requests, and counts some timers.
+struct Sum {
+    sum: u64,
+    limit: u64,
+    timers: u64,
+}
+
+impl Machine for Sum {
+    type Message = ();
+    type Request = u64;
+    type Response = ();
+    type Timer = ();
+    type Record = ();
+
+    fn restore(&mut self, (): ()) {}
+
+    fn step(&mut self, input: Input<Self>, env: &mut Env<Self>) {
+        match input {
+            Input::Request { request, .. } => self.sum += request,
+            _ if self.timers > 0 => {
+                self.timers -= 1;
+                env.set_timer((), Duration::from_millis(1));
+            }
+            _ => {}
+        }
+    }
+
+    fn state(&self) -> &'static str {
+        "Adding"
+    }
+}
+
+/// Makes requests of 5 to 9, which must sum to less than a limit. Each run calls `begin`.
+fn sums(requests: u32, limit: u64, timers: u64, begin: fn()) -> Plain<Sum> {
+    let machine = move |_| {
+        begin();
+        Sum { sum: 0, limit, timers }
+    };
+    Plain::from_fn("sums", 1, machine)
+        .settings(Settings { faults: Faults::NONE, ..Settings::default() })
+        .ask(requests, |rng| 5 + rng.below(5))
+        .finally("the sum is small", |world| {
+            let Sum { sum, limit, .. } = world.machine(NodeId(0));
+            ensure(sum < limit, || format!("it is {sum}\u{1b}[2J"))
+        })
+}
+
+/// Waits for the milliseconds of the variable `SLOW`.
+fn wait() {
+    let millis = std::env::var("SLOW").map_or(0, |text| text.parse().expect("it is a number"));
+    #[expect(clippy::disallowed_methods, reason = "a slow run is the point")]
+    std::thread::sleep(Duration::from_millis(millis));
+}
+
+fn deviations(log: &str) -> usize {
+    let log = std::fs::read(log).expect("it can be read");
+    let log: serde_json::Value = serde_json::from_slice(&log).expect("it is whole");
+    log["deviations"].as_array().expect("they are a list").len()
+}
+
+#[test]
+fn a_test_that_is_killed_has_shown_its_failure_and_kept_its_best_log() {
+    if is_subject() {
+        return check(&sums(40, 100, 0, wait), 0..1);
+    }
+    for threads in ["1", "2"] {
+        let test =
+            Subject::new("slow::a_test_that_is_killed_has_shown_its_failure_and_kept_its_best_log");
+        let mut command = test.command(&[("SLOW", "30"), ("RUST_TEST_THREADS", threads)]);
+        let mut process = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+        let errors = BufReader::new(process.stderr.take().expect("it is a pipe"));
+        let mut lines = errors.lines().map_while(Result::ok);
+        let first = Vec::from_iter(lines.by_ref().take(2)).join("\n");
+        let progress = lines.find(|line| line.contains(" left after ") && !line.contains(": 40 "));
+        process.kill().and_then(|()| process.wait()).expect("it can be ended");
+        let log = test.log();
+        assert_has(&first, &["sums: VIOLATED in seed 0: the sum is small", &log, "\\u{1b}[2J"]);
+        assert_has(&progress.expect("progress is shown"), &["sums: ", &log]);
+        assert!(deviations(&log) < 40);
+    }
+}
+
+#[test]
+fn a_time_limit_is_said_with_the_way_to_go_on() {
+    if is_subject() {
+        return check(&sums(40, 10, 0, wait), 0..100_000);
+    }
+    let test = Subject::new("slow::a_time_limit_is_said_with_the_way_to_go_on");
+    let (passed, text) = test.run(&[("SLOW", "100"), ("STORMGLASS_SHRINK_FOR", "500ms")]);
+    let log = test.log();
+    let go_on = format!("STORMGLASS_SHRINK_FOR=10min STORMGLASS_LOG={log} cargo test slow::");
+    assert!(!passed && deviations(&log) > 2, "{text}");
+    assert_has(&text, &["the time limit of 500ms", "ended the search", "In a browser:", &go_on]);
+
+    let (passed, text) = test.run(&[("STORMGLASS_SHRINK_FOR", "10min"), ("STORMGLASS_LOG", &log)]);
+    assert!(!passed && !text.contains("time limit") && !text.contains("SHRINK_FOR"), "{text}");
+    assert_eq!(deviations(&test.log()), 2, "{text}");
+
+    let (passed, text) = test.run(&[("STORMGLASS_SHRINK_FOR", "long")]);
+    assert!(!passed && text.contains("STORMGLASS_SHRINK_FOR=\"long\" is no time"), "{text}");
+}
+
+#[test]
+fn a_campaign_says_that_its_time_limit_has_ended_shrinking() {
+    let out = tempfile::tempdir().expect("there is room for a folder");
+    let (out, shrink_time) = (out.path().to_owned(), Some(Duration::ZERO));
+    let report =
+        campaign(&sums(4, 10, 0, || {}), &Options { out, shrink_time, ..Options::new(0..1) });
+    assert_has(&report.to_string(), &["the time limit of 0s", "`shrink LOG` continues"]);
+}
+
+#[test]
+fn slow_runs_are_shrunk_on_all_threads_with_the_same_result() {
+    static THREADS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    let sums = sums(12, 20, 0, || {
+        THREADS.lock().unwrap().insert(format!("{:?}", std::thread::current().id()));
+        std::thread::park_timeout(Duration::from_millis(1));
+    });
+    let shrunk = |jobs: usize, shrink_attempts| {
+        let folder = tempfile::tempdir().expect("there is room for a folder");
+        let (out, threads) = (folder.path().to_owned(), jobs.try_into().unwrap());
+        let options = Options { out, jobs: threads, shrink_attempts, ..Options::new(0..1) };
+        THREADS.lock().unwrap().clear();
+        let found = campaign(&sums, &options).failures.remove(0);
+        // One more has run the seed.
+        assert_eq!(THREADS.lock().unwrap().len(), jobs + 1);
+        let log = std::fs::read_to_string(found.log.expect("it has a log")).expect("it is there");
+        (log, found.shrunk.map(|size| (size.attempts, size.minimal)))
+    };
+    for attempts in [30, 600] {
+        let alone = shrunk(1, attempts);
+        assert_eq!([shrunk(2, attempts), shrunk(5, attempts)], [alone.clone(), alone]);
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn runs_in_processes_of_their_own_cost_more_of_the_budget() {
+    if is_subject() {
+        let isolated = sums(600, 3_500, 5_000, || {}).isolation(&crate::isolation::threads::Threads);
+        return check(&isolated, 0..1);
+    }
+    let test = Subject::new("slow::runs_in_processes_of_their_own_cost_more_of_the_budget");
+    let (_, text) = test.run(&[]);
+    let runs = text.split_once("its budget has ended after ").expect(&text).1;
+    let runs: u64 = runs.split(' ').next().unwrap().parse().expect("it is a number");
+    assert!((250..450).contains(&runs), "{text}");
+    assert_has(&text, &["STORMGLASS_SHRINK_FOR=10min"]);
+}
+
+#[test]
+fn a_long_minimal_list_takes_no_runs_beyond_its_attempts() {
+    static RUNS: AtomicU64 = AtomicU64::new(0);
+    let needs_all = sums(0, 50, 1_000, || {
+        RUNS.fetch_add(1, Ordering::Relaxed);
+    });
+    let request = |nth| Deviation::Request {
+        client: 0,
+        nth,
+        at: Duration::ZERO,
+        node: NodeId(0),
+        request: 1,
+    };
+    let budget = Budget::new(1_000);
+    let shrunk = shrink(&needs_all, 0, (0..50).map(request).collect(), budget);
+    let size = shrunk.expect("it fails").size;
+    assert!(
+        size.minimal && RUNS.load(Ordering::Relaxed) < size.attempts + 200,
+        "{size:?}, {RUNS:?}"
+    );
+}
+
+#[test]
+fn progress_lines_escape_the_texts_of_users() {
+    const HOSTILE: &str = "a\n::error::b\u{1b}[2J";
+    if is_subject() {
+        let hostile = Plain::new(HOSTILE, 1, |_| Sum { sum: 0, limit: 0, timers: 0 })
+            .finally(HOSTILE, |_| ensure(false, || HOSTILE));
+        let out = std::env::var_os("STORMGLASS_OUT").expect("it is set").into();
+        campaign(&hostile, &Options { out, progress: true, ..Options::new(0..1) });
+        return;
+    }
+    let (_, text) = Subject::new("slow::progress_lines_escape_the_texts_of_users").run(&[]);
+    assert_has(&text, &["shrinks: a\\n::error::b\\u{1b}[2J"]);
+    assert!(!text.contains("\n::error::") && !text.contains('\u{1b}'), "{text}");
+}
