@@ -3,7 +3,8 @@
 use std::path::Path;
 
 use stormglass_campaign::{Options, Registry, Report};
-use stormglass_scenarios::raft;
+use stormglass_replay::RawLog;
+use stormglass_scenarios::raft::{self, Replicated};
 
 /// Enough seeds to reach all expected states.
 const SEEDS: u64 = 300;
@@ -25,7 +26,9 @@ fn report(name: &str, seeds: u64) -> Report {
 
 #[test]
 fn one_group_satisfies_all_properties_and_reaches_all_states() {
-    for plan in raft::PLANS.into_iter().chain([raft::Replicated::with_knobs().plan()]) {
+    let others =
+        [Replicated::with_knobs, Replicated::with_empty_disks, Replicated::with_slow_links];
+    for plan in raft::PLANS.into_iter().chain(others.map(|new| new().plan())) {
         let report = report(plan.name, SEEDS);
         assert!(report.passed && report.known.is_empty(), "{report}");
         assert!(report.unreached.is_empty(), "{report}");
@@ -38,10 +41,18 @@ fn many_groups_satisfy_all_properties() {
     assert!(report.passed && report.known.is_empty(), "{report}");
 }
 
+/// Each log has made an earlier version of the machine fail.
 #[test]
-fn a_leader_whose_disk_stays_slow_may_lag_behind_its_clients() {
+fn the_logs_of_fixed_defects_pass() {
     let registry = Registry::new().with_list(raft::list());
-    let scenario = registry.find("raft-snapshots").and_then(|entry| entry.build(None));
-    let run = scenario.expect("it is listed").run(4_150, false);
-    assert_eq!(run.signature, None);
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("raft/regressions");
+    let logs: Vec<_> = std::fs::read_dir(folder).expect("the folder exists").collect();
+    assert!(!logs.is_empty());
+    for entry in logs {
+        let path = entry.expect("it can be listed").path();
+        let log = RawLog::open(&path).expect("it is a log");
+        let scenario = registry.of(&log, false).expect("its scenario is listed");
+        let replay = scenario.replay(&log).expect("it fits its scenario");
+        assert_eq!(replay.verdict, "absent", "{}", path.display());
+    }
 }

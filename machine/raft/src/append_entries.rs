@@ -10,8 +10,12 @@ use crate::{
 impl<S: StateMachine> Step<'_, '_, S> {
     pub(crate) fn append_entries(&mut self, from: NodeId, request: &AppendEntries<S::Command>) {
         self.recognize_leader(from);
+        if self.ask_for_recovery_index(from) {
+            return;
+        }
         let outcome = self.append_if_consistent(request);
         let matched = outcome.match_index().unwrap_or(0);
+        self.vote_if_caught_up(from, matched);
         let response = AppendEntriesResponse { term: self.term, round: request.round, outcome };
         self.flush_and_send(from, Message::AppendEntriesResponse(response));
         self.commit_to(request.leader_commit.min(matched));

@@ -32,6 +32,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
         // A new leader may find a committed configuration that still needs its next step.
         let first_of_term = self.log.term_at(old) != Some(self.term);
         self.commit_index = new;
+        while self.leadership.appends.pop_front_if(|(last, _)| *last <= new).is_some() {}
         self.observe(Observation::CommitAdvanced { old, new });
         self.apply();
         if self.role == Role::Leader {

@@ -62,9 +62,12 @@ impl<S: StateMachine> Step<'_, '_, S> {
         }
         let term = self.term;
         self.observe(Observation::ElectionTimeout { term });
-        if !self.may_campaign() {
+        // A first term must not begin before a quorum knows that the group is new.
+        let is_founding = self.checks_empty_disk && term == 0;
+        if self.abstains() || !self.may_campaign() {
             self.reset_election_timer();
-        } else if self.options.pre_vote {
+            self.ask_initial_voters();
+        } else if self.options.pre_vote || is_founding {
             self.start_pre_vote();
         } else {
             self.start_election(false);
@@ -78,10 +81,14 @@ impl<S: StateMachine> Step<'_, '_, S> {
         self.change_role(Role::PreCandidate);
         self.observe(Observation::PreVoteStarted { election_term });
         self.reset_election_timer();
-        let (last_log_index, last_log_term) = self.log.end();
-        let request = PreVoteRequest { term: election_term, last_log_index, last_log_term };
-        self.request_votes(&Message::PreVoteRequest(request));
+        self.request_pre_votes();
         self.count_vote(self.id());
+    }
+
+    pub(crate) fn request_pre_votes(&mut self) {
+        let (last_log_index, last_log_term) = self.log.end();
+        let request = PreVoteRequest { term: self.term + 1, last_log_index, last_log_term };
+        self.request_votes(&Message::PreVoteRequest(request));
     }
 
     /// Starts a new term and asks for votes. `transfer` is true if the leader has asked for it.
@@ -112,7 +119,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
     pub(crate) fn pre_vote_request(&mut self, from: NodeId, request: &PreVoteRequest) {
         let (candidate, election_term) = (from, request.term);
         self.observe(Observation::PreVoteRequested { candidate, election_term });
-        let granted = self.grants_pre_vote(from, request);
+        let granted = !self.abstains() && self.grants_pre_vote(from, request);
         self.observe(Observation::PreVoteGranted { candidate, granted, election_term });
         let response = PreVoteResponse { term: self.term, election_term, vote_granted: granted };
         self.flush_and_send(from, Message::PreVoteResponse(response));
@@ -129,6 +136,8 @@ impl<S: StateMachine> Step<'_, '_, S> {
         let current = response.election_term == self.term + 1;
         if self.role == Role::PreCandidate && current && response.vote_granted {
             self.count_vote(from);
+        } else if current {
+            self.take_over_if_quorum_answers(from);
         }
     }
 

@@ -20,11 +20,17 @@ impl<S: StateMachine> Raft<S> {
 impl<S: StateMachine> Step<'_, '_, S> {
     pub(crate) fn install_snapshot(&mut self, from: NodeId, request: InstallSnapshot<S::Response>) {
         self.recognize_leader(from);
+        if self.ask_for_recovery_index(from) {
+            return;
+        }
         let (round, last_included_index) = (request.round, request.metadata.last_included_index);
         let (next_offset, done) = match self.includes_snapshot(&request.metadata) {
             true => (request.offset, true),
             false => self.add_chunk(request),
         };
+        if done {
+            self.vote_if_caught_up(from, last_included_index);
+        }
         let term = self.term;
         let response =
             InstallSnapshotResponse { term, round, last_included_index, next_offset, done };

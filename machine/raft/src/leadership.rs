@@ -51,6 +51,9 @@ pub struct Leadership<S: StateMachine> {
     pub(crate) changes: Vec<(RequestId, ConfigurationChange)>,
     /// Target and request of a leadership transfer. Meanwhile all proposals are refused.
     pub(crate) transfer: Option<(NodeId, RequestId)>,
+    /// Last index and time of each append that is not committed yet.
+    #[serde(default)]
+    pub(crate) appends: VecDeque<(LogIndex, Time)>,
 }
 
 impl<S: StateMachine> Default for Leadership<S> {
@@ -68,6 +71,7 @@ impl<S: StateMachine> Default for Leadership<S> {
             reads: VecDeque::new(),
             changes: Vec::new(),
             transfer: None,
+            appends: VecDeque::new(),
         }
     }
 }

@@ -9,10 +9,10 @@
 //! lost, delayed, duplicated and reordered; clocks drift within a stated bound, if leases are used.
 //! Byzantine faults are not tolerated.
 //!
-//! A node whose disk was replaced is another server: it may vote twice, and lacks entries that the
-//! leader counts on. An operator must remove it from the configuration and add it again. Otherwise
-//! the leader keeps sending the entries after the last acknowledged one, and the node refuses them
-//! until there is another leader.
+//! A node may lose its whole disk only if it is created
+//! [`with_empty_disk_check`](Raft::with_empty_disk_check). Otherwise it takes the empty disk for its
+//! first start, and its votes can elect a leader that lacks committed entries. Removing the node
+//! first does not prevent this, since other nodes may not know of the removal.
 //!
 //! ```
 //! use stormglass_machine::{Dice, Effect, Env, Input, Machine, NodeId, RequestId, Time};
@@ -113,6 +113,7 @@ mod commit;
 mod compaction;
 mod configuration;
 mod election;
+mod empty_disk;
 mod entry;
 #[cfg(feature = "planted-bugs")]
 mod flawed;
@@ -146,15 +147,19 @@ mod terms;
 mod timer;
 mod transfer;
 
+use empty_disk::Abstention;
 use memberships::Memberships;
 use message::MessageOf;
 use progress::{Mode, Peer};
 use reads::{ForwardedRead, Reader};
+use send_snapshot::ChunkCursor;
 use sessions::Admission;
 use step::Step;
+use transfer::Takeover;
 
 pub use bug::{Bug, Planted};
 pub use configuration::Configuration;
+pub use empty_disk::ABSTENTION;
 pub use entry::{Entries, Entry, LogIndex, Payload, Term};
 pub use leadership::Leadership;
 pub use log::Log;

@@ -27,7 +27,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
             Message::InstallSnapshotResponse(reply) => self.install_snapshot_response(from, &reply),
             Message::TimeoutNow { .. } => self.timeout_now(from),
             Message::ReadIndexRequest(request) => self.read_index_request(from, &request),
-            Message::ReadIndexResponse(reply) => self.read_index_response(&reply),
+            Message::ReadIndexResponse(reply) => self.read_index_response(from, &reply),
         }
     }
 
@@ -78,9 +78,11 @@ impl<S: StateMachine> Machine for Raft<S> {
         self.check_invariants();
     }
 
-    /// The name of the role, or `"Learner"` for a follower without a vote.
+    /// The name of the role, `"Abstaining"` after a start with an empty disk, or `"Learner"` for a
+    /// follower without a vote.
     fn state(&self) -> &'static str {
         match self.role {
+            _ if self.abstains() => "Abstaining",
             Role::Follower if !self.configuration().is_voter(self.id()) => "Learner",
             role => role.name(),
         }

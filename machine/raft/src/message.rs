@@ -26,7 +26,7 @@ pub enum Message<C, R> {
     InstallSnapshot(InstallSnapshot<R>),
     /// Reports how much of a snapshot has arrived.
     InstallSnapshotResponse(InstallSnapshotResponse),
-    /// Asks the receiver to start an election at once.
+    /// Asks the receiver to start an election without waiting for its timeout.
     TimeoutNow {
         /// Term of the leader that transfers its leadership.
         term: Term,
@@ -172,7 +172,8 @@ pub struct InstallSnapshotResponse {
 /// Asks the leader for the index that a read of a follower must include.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct ReadIndexRequest {
-    /// Term of the sender.
+    /// Term of the sender. Zero if the sender [abstains](crate::Raft::abstains), and asks for the
+    /// index that its log must reach before it votes.
     pub term: Term,
     /// Number of the read, which the response repeats. Unique, even after a restart.
     pub ticket: u64,

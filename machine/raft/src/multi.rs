@@ -98,6 +98,13 @@ impl<S: StateMachine> MultiRaft<S> {
         MultiRaft { groups, led: 0, has_heartbeat_timer, records: 0, compacted }
     }
 
+    /// Makes it safe to start this node with an empty disk: see [`Raft::with_empty_disk_check`].
+    #[must_use]
+    pub fn with_empty_disk_check(self) -> MultiRaft<S> {
+        let groups = self.groups.into_iter().map(|(id, raft)| (id, raft.with_empty_disk_check()));
+        MultiRaft { groups: groups.collect(), ..self }
+    }
+
     fn position(&self, id: GroupId) -> Option<usize> {
         self.groups.binary_search_by_key(&id, |(id, _)| *id).ok()
     }

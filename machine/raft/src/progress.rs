@@ -6,7 +6,7 @@ use alloc::sync::Arc;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{NodeId, Time};
 
-use crate::{LogIndex, Options, Snapshot};
+use crate::{ChunkCursor, LogIndex, Options, Snapshot};
 
 /// A follower. Invariant: `match_index < next_index`, and `match_index` never decreases.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -25,10 +25,18 @@ pub(crate) struct Peer<R> {
     /// former membership, and describe the disk that the node had then.
     pub(crate) first_round: u64,
     pub(crate) heard_at: Time,
-    /// Index of the configuration that removed the node. Until it is committed, the node gets
-    /// entries only in response to a refusal, since a leader without this entry may need its vote.
-    /// Then it gets the entry, and is dropped.
+    /// Index of the configuration that removed the node. Until it is committed, the node gets no
+    /// entries, since a leader without this entry may need its vote. Then it gets the entry, and is
+    /// dropped.
     pub(crate) removed_at: Option<LogIndex>,
+    /// Ticket and recovery index of a follower that has started with an empty disk.
+    #[serde(default)]
+    pub(crate) recovery: Option<(u64, LogIndex)>,
+    /// True if two more rounds had started when its last response arrived.
+    #[serde(default)]
+    pub(crate) is_distant: bool,
+    #[serde(default)]
+    pub(crate) chunks: ChunkCursor,
 }
 
 /// The way in which a follower gets entries.
@@ -58,7 +66,15 @@ impl<R> Peer<R> {
             first_round,
             heard_at: now,
             removed_at: None,
+            recovery: None,
+            is_distant: false,
+            chunks: ChunkCursor::default(),
         }
+    }
+
+    /// True if the follower has acknowledged entries, up to its recovery index if it has one.
+    pub(crate) fn votes(&self) -> bool {
+        self.match_index >= self.recovery.map_or(1, |(_, index)| index)
     }
 
     /// Records that the follower has the log up to `index`. Ignores outdated responses.

@@ -40,12 +40,22 @@ impl<S: StateMachine> Step<'_, '_, S> {
         } else if self.is_transferring() {
             Err(ClientError::TransferInProgress)
         } else if ours >= self.options.uncommitted_limit
+            || self.is_behind()
             || payload_bytes::<S>(payload) > self.options.command_bytes_max
         {
             Err(ClientError::Overloaded)
         } else {
             Ok(())
         }
+    }
+
+    /// True if an entry has not been committed within two election timeouts. A refusal needs no
+    /// disk, so a leader with a slow one gets to the responses that wait behind the requests.
+    fn is_behind(&self) -> bool {
+        let patience = self.options.election_timeout_max() * 2;
+        let oldest = self.leadership.appends.front();
+        oldest.is_some_and(|(_, at)| self.env.now() > *at + patience)
+            && !self.imitates_first_release()
     }
 
     /// Appends the waiting proposals with one write and one message to each follower.
@@ -78,6 +88,8 @@ impl<S: StateMachine> Step<'_, '_, S> {
     pub(crate) fn append(&mut self, entries: &Entries<S::Command>) {
         let first = self.log.last_index() + 1;
         self.extend_log(first, entries);
+        let append = (self.log.last_index(), self.env.now());
+        self.leadership.appends.push_back(append);
         if self.memberships.newest().0 >= first {
             self.adopt_configuration();
         }

@@ -7,8 +7,9 @@ use serde::{Deserialize, Serialize};
 use stormglass_machine::{NodeId, Time, flawed_by};
 
 use crate::{
-    Chunk, Configuration, ForwardedRead, Leadership, Log, LogIndex, Memberships, Observation,
-    Observer, Options, Role, Sessions, Snapshot, StateMachine, Term,
+    ABSTENTION, Abstention, Chunk, Configuration, ForwardedRead, Leadership, Log, LogIndex,
+    Memberships, Observation, Observer, Options, Role, Sessions, Snapshot, StateMachine, Takeover,
+    Term,
 };
 
 /// One node of one Raft group.
@@ -52,6 +53,12 @@ pub struct Raft<S: StateMachine> {
     pub(crate) leadership: Leadership<S>,
     pub(crate) forwarded_reads: Vec<ForwardedRead<S::Query>>,
     pub(crate) next_ticket: u64,
+    #[serde(default)]
+    pub(crate) checks_empty_disk: bool,
+    #[serde(default)]
+    pub(crate) abstention: Option<Abstention>,
+    #[serde(default)]
+    pub(crate) takeover: Option<Takeover>,
     #[cfg(feature = "first-release")]
     #[serde(skip)]
     pub(crate) imitates_first_release: bool,
@@ -90,6 +97,9 @@ impl<S: StateMachine> Raft<S> {
             leadership: Leadership::default(),
             forwarded_reads: Vec::new(),
             next_ticket: 0,
+            checks_empty_disk: false,
+            abstention: None,
+            takeover: None,
             #[cfg(feature = "first-release")]
             imitates_first_release: false,
             options,
@@ -129,7 +139,7 @@ impl<S: StateMachine> Raft<S> {
 
     /// The candidate that has this node's vote in the current term.
     pub fn voted_for(&self) -> Option<NodeId> {
-        self.voted_for
+        self.voted_for.filter(|node| *node != ABSTENTION)
     }
 
     /// The current role.
@@ -190,6 +200,14 @@ impl<S: StateMachine> Raft<S> {
     #[flawed_by(ConfigurationWhenCommitted)]
     pub(crate) fn configuration_entry(&self) -> &(LogIndex, Arc<Configuration>) {
         self.memberships.newest()
+    }
+
+    /// True in upgrade tests, if the fixes since the first release are turned off.
+    pub(crate) fn imitates_first_release(&self) -> bool {
+        #[cfg(feature = "first-release")]
+        return self.imitates_first_release;
+        #[cfg(not(feature = "first-release"))]
+        false
     }
 
     pub(crate) fn snapshot_index(&self) -> LogIndex {

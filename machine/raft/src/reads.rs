@@ -116,7 +116,12 @@ impl<S: StateMachine> Step<'_, '_, S> {
         self.env.respond(id, Response::Read { index, response });
     }
 
-    fn answer_follower(&mut self, node: NodeId, ticket: u64, read_index: Option<LogIndex>) {
+    pub(crate) fn answer_follower(
+        &mut self,
+        node: NodeId,
+        ticket: u64,
+        read_index: Option<LogIndex>,
+    ) {
         let response = ReadIndexResponse { term: self.term, ticket, read_index };
         self.flush_and_send(node, Message::ReadIndexResponse(response));
     }
@@ -133,9 +138,14 @@ impl<S: StateMachine> Step<'_, '_, S> {
         self.env.respond(id, Response::ReadRefused(error));
     }
 
-    fn forward_read(&mut self, id: RequestId, query: S::Query, leader: NodeId) {
+    pub(crate) fn new_ticket(&mut self) -> u64 {
         let ticket = self.next_ticket;
         self.next_ticket = ticket.wrapping_add(1);
+        ticket
+    }
+
+    fn forward_read(&mut self, id: RequestId, query: S::Query, leader: NodeId) {
+        let ticket = self.new_ticket();
         let patience = self.options.election_timeout_max();
         if self.forwarded_reads.is_empty() {
             self.set_timer(Timer::Read, patience);
@@ -147,11 +157,15 @@ impl<S: StateMachine> Step<'_, '_, S> {
     }
 
     pub(crate) fn read_index_request(&mut self, node: NodeId, request: &ReadIndexRequest) {
+        if request.term == 0 && !self.imitates_first_release() {
+            return self.recovery_index_request(node, request.ticket);
+        }
         let reader = Reader::Follower { node, ticket: request.ticket };
         if self.role == Role::Leader { self.confirm_read(reader) } else { self.refuse_read(reader) }
     }
 
-    pub(crate) fn read_index_response(&mut self, response: &ReadIndexResponse) {
+    pub(crate) fn read_index_response(&mut self, from: NodeId, response: &ReadIndexResponse) {
+        self.recovery_index_response(from, response);
         let ours = |read: &ForwardedRead<_>| read.ticket == response.ticket;
         if response.read_index.is_none() {
             if let Some(read) = self.take_forwarded(ours) {

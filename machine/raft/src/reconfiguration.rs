@@ -7,8 +7,8 @@ use alloc::sync::Arc;
 use stormglass_machine::{NodeId, RequestId, flawed_by};
 
 use crate::{
-    ConfigError, Configuration, ConfigurationChange, Entry, Payload, Response, Role, StateMachine,
-    Step,
+    ConfigError, Configuration, ConfigurationChange, Entry, Payload, Peer, Response, Role,
+    StateMachine, Step,
 };
 
 impl<S: StateMachine> Step<'_, '_, S> {
@@ -17,6 +17,9 @@ impl<S: StateMachine> Step<'_, '_, S> {
         self.append_batch();
         let next = self.check_reconfiguration().and_then(|()| self.configuration().after(&change));
         match next {
+            Ok(next) if !self.can_work_in(&next) => {
+                self.env.respond(id, Response::ConfigRefused(ConfigError::LeaderNotReady));
+            }
             Ok(next) => {
                 self.leadership.changes.push((id, change));
                 self.append_configuration(next);
@@ -83,8 +86,9 @@ impl<S: StateMachine> Step<'_, '_, S> {
         {
             return;
         }
-        let enough = Some(self.leadership.committed_at_heartbeat.max(self.configuration_index()));
-        let has_enough = |node: &&NodeId| self.leadership.match_index(**node) >= enough;
+        let enough = self.leadership.committed_at_heartbeat.max(self.configuration_index());
+        let is_ready = |peer: &Peer<_>| peer.match_index >= enough && peer.votes();
+        let has_enough = |node: &&NodeId| self.leadership.peer(**node).is_some_and(is_ready);
         let ready = self.configuration().joining().iter().find(has_enough).copied();
         if let Some(node) = ready {
             self.append_configuration(self.configuration().with_promoted(node));

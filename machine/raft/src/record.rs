@@ -16,7 +16,8 @@ pub enum Record<C, R> {
     Ballot {
         /// The current term.
         term: Term,
-        /// The candidate that has this node's vote in the term.
+        /// The candidate that has this node's vote in the term, or
+        /// [`ABSTENTION`](crate::ABSTENTION).
         voted_for: Option<NodeId>,
     },
     /// Appends entries to the log, after removing all entries from `first` on.
@@ -41,7 +42,7 @@ pub enum Record<C, R> {
 pub struct Image<C, R> {
     /// The current term.
     pub term: Term,
-    /// The candidate that has this node's vote in the term.
+    /// The candidate that has this node's vote in the term, or [`ABSTENTION`](crate::ABSTENTION).
     pub voted_for: Option<NodeId>,
     /// The latest snapshot, if there is one.
     pub snapshot: Option<Arc<Snapshot<R>>>,

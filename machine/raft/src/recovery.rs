@@ -77,6 +77,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
         self.raft.next_ticket = self.env.rng().next_u64();
         self.reset_election_timer();
         self.replay_log();
+        self.abstain_if_disk_was_empty();
     }
 
     /// Applies the committed entries after the snapshot again.

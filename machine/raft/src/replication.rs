@@ -209,7 +209,8 @@ impl<S: StateMachine> Step<'_, '_, S> {
     /// Sends the entries again at once, unless the follower refuses entries that it once had, for
     /// example after the loss of its disk. Then the next heartbeat is early enough.
     pub(crate) fn retry_refused(&mut self, position: usize, refused: LogIndex) {
-        if self.leadership.peers[position].next_index <= refused {
+        let has_to_wait = self.is_being_removed(position) && !self.imitates_first_release();
+        if self.leadership.peers[position].next_index <= refused && !has_to_wait {
             self.send_entries(position);
         }
     }

@@ -103,7 +103,8 @@ pub enum ClientError {
         /// The new leader, if known.
         leader_hint: Option<NodeId>,
     },
-    /// There are too many uncommitted entries, or the command is too large. Nothing was appended.
+    /// There are too many uncommitted entries, the oldest of them has waited for two election
+    /// timeouts, or the command is too large. Nothing was appended.
     Overloaded,
     /// The leadership is being transferred. Nothing was appended.
     TransferInProgress,
@@ -142,7 +143,9 @@ pub enum ConfigError {
     },
     /// Another change is not committed yet, or the leadership is being transferred.
     ConfigChangeInProgress,
-    /// The leader has not committed an entry of its term yet.
+    /// The leader has not committed an entry of its term yet. Or it
+    /// [checks empty disks](crate::Raft::with_empty_disk_check), and does not know yet that a quorum
+    /// of the new configuration can vote.
     LeaderNotReady,
     /// The node already has the requested role, or the voters are already the requested ones.
     NodeAlreadyExists,

@@ -67,12 +67,15 @@ impl<S: StateMachine> Step<'_, '_, S> {
             return None;
         }
         let position = self.leadership.position(from)?;
+        let current = self.leadership.round;
         let peer = &mut self.raft.leadership.peers[position];
         if round < peer.first_round {
             return None;
         }
         peer.heard_at = self.env.now();
-        peer.acked_round = peer.acked_round.max(round);
+        if round >= peer.acked_round {
+            (peer.acked_round, peer.is_distant) = (round, current.saturating_sub(round) >= 2);
+        }
         self.confirm_rounds();
         Some(position)
     }

@@ -1,11 +1,25 @@
 //! Sender of InstallSnapshot: a leader sends a snapshot in chunks to a follower that needs
-//! compacted entries. Each response triggers the next chunk.
+//! compacted entries. Each response triggers the next chunk. To a distant follower, each heartbeat
+//! sends a further one, so that a transfer does not take a round trip for each chunk.
 
 use alloc::sync::Arc;
 
+use serde::{Deserialize, Serialize};
 use stormglass_machine::{NodeId, flawed_by};
 
 use crate::{InstallSnapshot, InstallSnapshotResponse, Message, Mode, StateMachine, Step};
+
+/// The chunks of the current snapshot that a follower was sent.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct ChunkCursor {
+    /// End of the last chunk.
+    next: u64,
+    /// Highest end of a chunk.
+    furthest: u64,
+    /// The last round in which a chunk was repeated. Responses up to it may show no progress
+    /// although no chunk is lost.
+    repeated_in: u64,
+}
 
 impl<S: StateMachine> Step<'_, '_, S> {
     /// Starts to send the current snapshot.
@@ -16,26 +30,45 @@ impl<S: StateMachine> Step<'_, '_, S> {
         };
         let peer = &mut self.leadership.peers[position];
         peer.in_flight.clear();
-        peer.mode = Mode::Snapshot { snapshot, offset: 0 };
+        (peer.mode, peer.chunks) = (Mode::Snapshot { snapshot, offset: 0 }, ChunkCursor::default());
         self.send_next_chunk(position);
     }
 
-    /// Sends the first chunk that the follower has not confirmed.
-    pub(crate) fn send_next_chunk(&mut self, position: usize) {
+    /// The start of the next chunk that can be sent to a distant follower before it has confirmed
+    /// the earlier ones.
+    fn chunk_ahead(&self, position: usize) -> Option<u64> {
         let peer = &self.leadership.peers[position];
+        let Mode::Snapshot { snapshot, offset } = &peer.mode else { return None };
+        let (next, size) = (peer.chunks.next, self.options.snapshot_chunk_bytes as u64);
+        let in_flight = next.checked_sub(*offset)?.saturating_add(size);
+        let fits =
+            next < snapshot.data.len() as u64 && in_flight <= self.options.in_flight_bytes as u64;
+        (fits && peer.is_distant && !self.imitates_first_release()).then_some(next)
+    }
+
+    /// Sends the next chunk ahead, or else the first one that the follower has not confirmed.
+    pub(crate) fn send_next_chunk(&mut self, position: usize) {
+        let (ahead, round) = (self.chunk_ahead(position), self.leadership.round);
+        let peer = &mut self.raft.leadership.peers[position];
         let Mode::Snapshot { snapshot, offset } = &peer.mode else {
             return;
         };
-        let (to, from) = (peer.node, *offset as usize);
-        let until = snapshot.data.len().min(from + self.options.snapshot_chunk_bytes);
+        let offset = ahead.unwrap_or(*offset);
+        let (to, from) = (peer.node, offset as usize);
+        let until = snapshot.data.len().min(from + self.raft.options.snapshot_chunk_bytes);
+        let cursor = &mut peer.chunks;
+        if offset < cursor.furthest {
+            cursor.repeated_in = round;
+        }
+        (cursor.next, cursor.furthest) = (until as u64, cursor.furthest.max(until as u64));
         let is_last = until == snapshot.data.len();
         let chunk = InstallSnapshot {
-            term: self.term,
+            term: self.raft.term,
             metadata: snapshot.metadata.clone(),
-            offset: *offset,
+            offset,
             data: Arc::from(&snapshot.data[from..until]),
             done: is_last.then(|| snapshot.sessions.clone()),
-            round: self.leadership.round,
+            round,
         };
         self.send(to, Message::InstallSnapshot(chunk));
     }
@@ -53,7 +86,8 @@ impl<S: StateMachine> Step<'_, '_, S> {
         let Some(position) = self.record_response(from, reply.round) else {
             return;
         };
-        let Mode::Snapshot { snapshot, offset } = &mut self.leadership.peers[position].mode else {
+        let peer = &mut self.raft.leadership.peers[position];
+        let Mode::Snapshot { snapshot, offset } = &mut peer.mode else {
             return;
         };
         if reply.last_included_index != snapshot.metadata.last_included_index {
@@ -64,10 +98,12 @@ impl<S: StateMachine> Step<'_, '_, S> {
             return;
         }
         let before = core::mem::replace(offset, reply.next_offset.min(snapshot.data.len() as u64));
-        // A follower that has fewer bytes than before has lost chunks or could not read them. The
-        // next heartbeat sends them again.
+        // Without progress, chunks were lost or could not be read. The next heartbeat sends them
+        // again.
         if *offset > before {
             self.send_next_chunk(position);
+        } else if reply.round > peer.chunks.repeated_in {
+            peer.chunks.next = *offset;
         }
     }
 }

@@ -5,8 +5,8 @@ use core::cmp::Ordering;
 use stormglass_machine::{NodeId, flawed_by};
 
 use crate::{
-    AppendEntriesResponse, AppendOutcome, Message, MessageOf, Observation, Record, Role,
-    StateMachine, Step, Term,
+    ABSTENTION, AppendEntriesResponse, AppendOutcome, Message, MessageOf, Observation, Record,
+    Role, StateMachine, Step, Term,
 };
 
 /// Rounds start at one.
@@ -70,8 +70,9 @@ impl<S: StateMachine> Step<'_, '_, S> {
     }
 
     pub(crate) fn set_ballot(&mut self, term: Term, voted_for: Option<NodeId>) {
-        self.write_ballot(term, voted_for);
-        (self.term, self.voted_for) = (term, voted_for);
+        let ballot = if self.abstains() { Some(ABSTENTION) } else { voted_for };
+        self.write_ballot(term, ballot);
+        (self.term, self.voted_for) = (term, ballot);
         if let Some(candidate) = voted_for {
             self.observe(Observation::VotedFor { candidate, term });
         }

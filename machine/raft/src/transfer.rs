@@ -1,8 +1,24 @@
-//! Leadership transfer: the target gets all entries and then starts an election at once.
+//! Leadership transfer: the target gets all entries, checks that it reaches a quorum, and then
+//! starts an election without waiting for its timeout.
 
-use stormglass_machine::{NodeId, RequestId, flawed_by};
+use alloc::vec::Vec;
+use core::time::Duration;
 
-use crate::{Message, Response, Role, StateMachine, Step, Timer, TransferError};
+use serde::{Deserialize, Serialize};
+use stormglass_machine::{NodeId, RequestId, Time, flawed_by};
+
+use crate::{Message, Response, Role, StateMachine, Step, Term, Timer, TransferError};
+
+/// The target of a transfer checks that it reaches a quorum. Otherwise its election would depose the
+/// leader, and leave the group without one. It asks for pre-votes, which nodes that hear the leader
+/// refuse: here any response counts.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Takeover {
+    term: Term,
+    since: Time,
+    /// The nodes that have answered.
+    reached: Vec<NodeId>,
+}
 
 impl<S: StateMachine> Step<'_, '_, S> {
     pub(crate) fn transfer_leadership(&mut self, id: RequestId, to: Option<NodeId>) {
@@ -64,11 +80,50 @@ impl<S: StateMachine> Step<'_, '_, S> {
         }
     }
 
-    /// Starts an election on request of the leader.
+    fn may_take_over(&self) -> bool {
+        self.role == Role::Follower && self.configuration().is_voter(self.id()) && !self.abstains()
+    }
+
+    /// Takes over on request of the leader. A removed leader has stepped down already, so that an
+    /// election can do no harm.
     pub(crate) fn timeout_now(&mut self, from: NodeId) {
-        let may = self.role == Role::Follower && self.configuration().is_voter(self.id());
-        if may && self.leader.is_none_or(|leader| leader == from) {
-            self.start_election(true);
+        if !self.may_take_over() || self.leader.is_some_and(|leader| leader != from) {
+            return;
+        }
+        let checks = self.options.pre_vote && !self.imitates_first_release();
+        if !checks || !self.configuration().is_voter(from) {
+            return self.start_election(true);
+        }
+        // The leader repeats its request. One transfer has one check, so that slow responses are
+        // not taken for those of a later check.
+        if !self.takeover_began_within(self.options.election_timeout_max()) {
+            let (term, since, reached) = (self.term, self.env.now(), Vec::from([self.id()]));
+            self.takeover = Some(Takeover { term, since, reached });
+        }
+        if self.takeover_began_within(self.options.election_timeout_min()) {
+            self.request_pre_votes();
+        }
+    }
+
+    fn takeover_began_within(&self, span: Duration) -> bool {
+        let is_recent = |one: &Takeover| one.term == self.term && self.env.now() < one.since + span;
+        self.takeover.as_ref().is_some_and(is_recent)
+    }
+
+    /// Counts a response to a pre-vote. One that takes an election timeout is too slow for an
+    /// election.
+    pub(crate) fn take_over_if_quorum_answers(&mut self, from: NodeId) {
+        let is_in_time = self.takeover_began_within(self.options.election_timeout_min());
+        if !is_in_time || !self.may_take_over() {
+            return;
+        }
+        let Some(mut takeover) = self.takeover.take() else { return };
+        if !takeover.reached.contains(&from) {
+            takeover.reached.push(from);
+        }
+        match self.has_quorum(|node| takeover.reached.contains(&node)) {
+            true => self.start_election(true),
+            false => self.takeover = Some(takeover),
         }
     }
 }

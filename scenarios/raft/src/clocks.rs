@@ -5,10 +5,13 @@ use std::time::Duration;
 
 use stormglass_machine::Dice;
 use stormglass_raft::{Bug, Options, Role};
-use stormglass_simulator::{Asked, Faults, Property, Settings};
+use stormglass_simulator::{
+    Asked, Faults, Property, Scenario as _, Settings, Verdict, World, ensure,
+};
 
 use super::findings::Judge;
 use super::host::RaftRequest;
+use super::limits::{CLOCK_DRIFT_PER_MILLION, longest_lease, shortest_timeout};
 use super::plan::{self, Plan, Replicated};
 use super::workload::Workload;
 
@@ -19,7 +22,7 @@ pub const PLAN: Plan = Plan {
     nodes: 3..=5,
     settings,
     ask,
-    sometimes,
+    sometimes: properties,
     bugs: &[Bug::LeaseFromReceipt, Bug::LeaseByWallClock],
     ..plan::PLAN
 };
@@ -47,7 +50,7 @@ fn settings() -> Settings {
         late_timer: true,
         client_link: true,
         clock_offset: Duration::from_secs(1),
-        clock_drift_ppm: Options::CLOCK_DRIFT_PER_MILLION,
+        clock_drift_ppm: CLOCK_DRIFT_PER_MILLION,
         clock_step: Duration::from_secs(2),
         ..Faults::NONE
     };
@@ -63,10 +66,10 @@ fn settings_beyond() -> Settings {
 
 /// All nodes use leases that assume little drift, and a silent leader is replaced soon.
 fn configure_beyond(options: Options, _: u32) -> Options {
-    let shortest = options.election_timeout_min();
+    let shortest = shortest_timeout(&options);
     let election_timeout = shortest..=shortest + Duration::from_millis(30);
     let options = Options { election_timeout, clock_drift_per_million: 10_000, ..options };
-    let longest = options.lease_duration_max();
+    let longest = longest_lease(&options, options.clock_drift_per_million);
     options.with_lease_duration(Some(longest))
 }
 
@@ -79,6 +82,25 @@ fn ask_beyond(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) 
     workload.operations(9);
     // Nodes with fast clocks win the elections. Only transfers let a node with a slow clock lead.
     workload.transfers(32);
+}
+
+/// A lease must be safe for the extremes of this scenario's clocks. Two leases overlap only if a run
+/// has both extremes and a very quick election, which is too rare to wait for.
+fn leases_allow_for_drift(world: &World<'_, Replicated>) -> Verdict {
+    let drift = world.scenario().settings().faults.clock_drift_ppm;
+    world.live().try_for_each(|(node, raft)| {
+        let (lease, longest) =
+            (raft.options().lease_duration, longest_lease(raft.options(), drift));
+        ensure(lease <= Some(longest), || {
+            format!("node {node} has leases of {lease:?}, but only {longest:?} are safe")
+        })
+    })
+}
+
+fn properties() -> Vec<Property<Replicated>> {
+    let mut all = sometimes();
+    all.push(Property::finally("lease-allows-for-drift", leases_allow_for_drift));
+    all
 }
 
 fn sometimes() -> Vec<Property<Replicated>> {

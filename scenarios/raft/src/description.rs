@@ -29,6 +29,9 @@ pub fn describe(raft: &Node) -> String {
     if raft.last_applied() != raft.commit_index() {
         let _ = write!(told, ", applied up to {}", raft.last_applied());
     }
+    if raft.abstains() {
+        told.push_str(", abstains");
+    }
     if let Some((index, bytes)) = raft.incoming_snapshot() {
         let _ = write!(told, ", has {bytes} bytes of a snapshot up to {index}");
     }

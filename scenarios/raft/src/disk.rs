@@ -90,6 +90,8 @@ impl Incoming {
 pub struct Disk {
     pub term: Term,
     pub vote: Option<NodeId>,
+    /// True if a record has a term and a vote.
+    pub has_ballot: bool,
     pub log: Terms,
     /// Index of the latest snapshot.
     pub snapshot: LogIndex,
@@ -132,6 +134,7 @@ impl Disk {
     /// Applies a record that has become durable.
     pub fn keep(&mut self, record: &Written) {
         self.log.follow(record);
+        self.has_ballot |= matches!(record, Record::Ballot { .. } | Record::Image(_));
         match record {
             Record::Ballot { term, voted_for } => (self.term, self.vote) = (*term, *voted_for),
             Record::Image(image) => {

@@ -2,14 +2,16 @@
 
 use std::cell::Cell;
 
-use stormglass_machine::{Effect, Input, NodeId};
-use stormglass_raft::{Role, Timer};
+use stormglass_machine::{Effect, Input, NodeId, RequestId};
+use stormglass_raft::{LogIndex, Role, Timer};
 use stormglass_simulator::{Cluster, Event, Verdict};
 
 use super::findings::{Findings, Judge};
 use super::group::{Group, Tally};
 use super::host::{GroupEffect, GroupInput, Host};
-use super::witness::{Asked, MOST_NODES};
+use super::observations::Asked;
+use super::properties::LAST_REQUEST;
+use super::witness::MOST_NODES;
 
 /// The ghost state of a run.
 #[derive(Clone, Debug, Default)]
@@ -21,7 +23,13 @@ pub struct Ghost {
     touched: Vec<usize>,
     /// The nodes that wait for a flush.
     flushing: [bool; MOST_NODES],
-    findings: Findings,
+    /// The nodes whose disks have been slow or have failed since the end of the fault phase.
+    pub(super) has_bad_disk: [bool; MOST_NODES],
+    /// The commit index of the first group at [`LAST_REQUEST`].
+    pub(super) committed_by_last_request: LogIndex,
+    /// The request of the current step, if it is for an unknown group.
+    pub(super) unknown_group: Option<RequestId>,
+    pub(super) findings: Findings,
 }
 
 impl Ghost {
@@ -60,6 +68,13 @@ impl Ghost {
             Event::Effect { node, effect } => self.effect(node, effect),
             Event::Crashed { node, .. } => self.crashed(cluster, node, false),
             Event::Replaced { node, .. } => self.crashed(cluster, node, true),
+            Event::Slow { node, .. } | Event::Disk { node, .. } if cluster.calm().is_some() => {
+                self.has_bad_disk[node.index()] = true;
+            }
+            Event::Client { .. } if cluster.calm() < Some(LAST_REQUEST) => {
+                self.committed_by_last_request =
+                    self.groups.first().map_or(0, |one| one.history.last());
+            }
             Event::Healed => self.healed(),
             _ => {}
         }
@@ -68,14 +83,14 @@ impl Ghost {
     #[cold]
     fn crashed<M: Host>(&mut self, cluster: &Cluster<M>, node: NodeId, replaced: bool) {
         self.flushing[node.index()] = false;
+        // If more disks are lost than the scenario tolerates, the node still counts as the same
+        // server.
+        if replaced && !cluster.is_beyond_tolerance() {
+            self.groups.iter_mut().for_each(|group| group.replaced(node));
+        }
         self.read_disk(cluster, node);
         for group in 0..self.groups.len() {
             self.in_group(group, |group| group.crashed(node));
-            // If more disks are lost than the scenario tolerates, the node still counts as the same
-            // server.
-            if replaced && !cluster.is_beyond_tolerance() {
-                self.in_group(group, |group| group.replaced(node));
-            }
         }
     }
 
@@ -84,9 +99,8 @@ impl Ghost {
         for group in &mut self.groups {
             let terms = group.witnesses.iter().map(|witness| witness.seen.term);
             group.term_at_heal = terms.max().unwrap_or(0);
-            group.asked_at_heal = group.asked_to_stand;
+            group.takeovers_at_heal = group.tally.takeovers;
             group.elections_at_heal = group.tally.elections;
-            group.committed_at_heal = group.history.last();
         }
     }
 

@@ -14,8 +14,9 @@ use super::findings::{Findings, Judge};
 use super::history::History;
 use super::host::{GroupEffect, GroupInput, Node, RaftMessage};
 use super::judge;
+use super::observations::{Heard, Seen};
 use super::store::Answer;
-use super::witness::{Heard, Seen, Witness};
+use super::witness::Witness;
 
 /// The global knowledge about one group.
 #[derive(Clone, Debug)]
@@ -38,16 +39,12 @@ pub struct Group {
     pub answers: BTreeMap<(ClientId, u64), (LogIndex, Answer)>,
     /// The term of a new commit since the last check of leases.
     pub committed_in: Option<Term>,
-    /// The highest term at the end of the fault phase, and the value of `asked_to_stand` at that
-    /// time.
+    /// The highest term at the end of the fault phase, and the number of successful transfers at
+    /// that time.
     pub term_at_heal: Term,
-    pub asked_at_heal: u64,
+    pub takeovers_at_heal: u64,
     /// Number of elected leaders at the end of the fault phase.
     pub elections_at_heal: u64,
-    /// The last committed index at the end of the fault phase.
-    pub committed_at_heal: u64,
-    /// Number of requests to start an election.
-    pub asked_to_stand: u64,
     pub findings: Findings,
     pub tally: Tally,
 }
@@ -67,6 +64,8 @@ pub struct Tally {
     pub configurations: u64,
     pub joint: u64,
     pub transfers: u64,
+    /// Elections that the target of a transfer has won.
+    pub takeovers: u64,
     pub stale_reads: u64,
     /// Reads that a leader has answered at once, although it needs a follower for a quorum.
     pub lease_reads: u64,
@@ -82,6 +81,8 @@ pub struct Tally {
     pub truncations: u64,
     /// Replaced disks.
     pub disks: u64,
+    /// Nodes that had an empty disk, and vote again after catching up.
+    pub recoveries: u64,
 }
 
 /// A step of a node.
@@ -109,6 +110,13 @@ pub trait Surroundings {
     /// True if a node outside the core is up and linked with one of the core. Its messages may be
     /// seconds old, and their terms can depose leaders.
     fn is_disturbed(&self) -> bool;
+
+    /// True after the end of the fault phase.
+    fn has_healed(&self) -> bool;
+
+    /// True if the faults have ended `since` ago or earlier, and a link between the nodes is cut
+    /// for ever.
+    fn stays_cut(&self, one: NodeId, other: NodeId, since: Duration) -> bool;
 }
 
 impl<M: Machine> Surroundings for Cluster<M> {
@@ -127,6 +135,14 @@ impl<M: Machine> Surroundings for Cluster<M> {
         let core: Vec<_> = self.core().collect();
         let mut others = self.ids().filter(|node| self.is_up(*node) && !core.contains(node));
         others.any(|other| core.iter().any(|node| self.is_linked(other, *node)))
+    }
+
+    fn has_healed(&self) -> bool {
+        self.calm().is_some()
+    }
+
+    fn stays_cut(&self, one: NodeId, other: NodeId, since: Duration) -> bool {
+        self.calm() >= Some(since) && !(self.is_linked(one, other) && self.is_linked(other, one))
     }
 }
 
@@ -162,10 +178,8 @@ impl Group {
             answers: BTreeMap::new(),
             committed_in: None,
             term_at_heal: 0,
-            asked_at_heal: 0,
+            takeovers_at_heal: 0,
             elections_at_heal: 0,
-            committed_at_heal: 0,
-            asked_to_stand: 0,
             findings: Findings::default(),
             tally: Tally::default(),
         }
@@ -180,6 +194,21 @@ impl Group {
     #[inline]
     pub fn of_mut(&mut self, node: NodeId) -> &mut Witness {
         &mut self.witnesses[node.index()]
+    }
+
+    /// True if the follower has an entry on disk, or had it on a disk that it has lost in the
+    /// leader's term.
+    #[inline]
+    pub fn has_stored(
+        &self,
+        leader: NodeId,
+        follower: NodeId,
+        index: LogIndex,
+        term: Term,
+    ) -> bool {
+        let mut lost = self.of(leader).lost_logs.iter();
+        self.of(follower).disk.log.holds(index, term)
+            || lost.any(|(node, log)| *node == follower && log.holds(index, term))
     }
 
     /// Records a violation if the condition does not hold.
@@ -200,11 +229,12 @@ impl Group {
     /// Called after a new process has restored its records, before its first step.
     pub fn started(&mut self, node: NodeId, raft: &Node) {
         let first = Arc::new(Configuration::new(raft.options().initial_voters.clone()));
+        let committed_at_start = self.history.last();
         let witness = self.of_mut(node);
         let disk = std::mem::take(&mut witness.disk);
         let votes = std::mem::take(&mut witness.votes);
         let used_tickets = std::mem::take(&mut witness.used_tickets);
-        *witness = Witness { disk, votes, used_tickets, ..Witness::new(raft) };
+        *witness = Witness { disk, votes, used_tickets, committed_at_start, ..Witness::new(raft) };
         witness.configurations.replace(0, first);
         witness.memory = witness.disk.log.clone();
         witness.incoming = witness.disk.incoming;
@@ -229,9 +259,6 @@ impl Group {
         now: Time,
         clock: Time,
     ) {
-        if let GroupInput::Message { message: Message::TimeoutNow { .. }, .. } = given {
-            self.asked_to_stand += 1;
-        }
         if self.has_neighbours {
             judge::isolation::untouched(self, node, raft);
         }
@@ -273,6 +300,7 @@ impl Group {
         self.ensure(to != node, Judge::MessageTruth, "to itself", |_| {
             format!("node {node} sends itself {message:?}")
         });
+        self.of_mut(node).heard.receivers |= 1 << to.0;
         match message {
             Message::AppendEntries(request) => {
                 judge::messages::append(self, node, raft, to, request)
@@ -299,6 +327,9 @@ impl Group {
                 judge::votes::vote(self, node, raft, to, response, clock);
             }
             Message::TimeoutNow { term } => judge::transfers::hands_over(self, node, to, *term),
+            Message::ReadIndexRequest(request) if request.term == 0 => {
+                judge::empty_disks::asks(self, node, request.ticket);
+            }
             Message::ReadIndexRequest(request) => {
                 judge::waiting_reads::forwards(self, node, raft, request.ticket, clock);
             }
@@ -392,11 +423,15 @@ impl Group {
         self.answers.retain(|_, (index, _)| *index > upto);
     }
 
-    /// Called when the disk of a removed node is replaced. The node counts as another server, which
-    /// has never voted.
+    /// Called when a disk is replaced, before it is read again. The node counts as another server,
+    /// which has never voted.
     pub fn replaced(&mut self, node: NodeId) {
         self.tally.disks += 1;
         self.of_mut(node).votes.clear();
+        let log = self.of(node).disk.log.clone();
+        for leader in self.witnesses.iter_mut().filter(|other| other.seen.role == Role::Leader) {
+            leader.lost_logs.push((node, log.clone()));
+        }
     }
 
     /// Called after a crash, when the disk has been read again.

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use stormglass_raft::{
     ClientError, ClientId, Configuration, LogIndex, Payload, Stamp, StateMachine as _, Term,
-    UNACKNOWLEDGED_MAX,
 };
 
 use super::disk::Configurations;
+use super::limits::UNACKNOWLEDGED_MAX;
 use super::store::{Answer, Command, Store, Summary};
 
 /// A committed entry and its results.

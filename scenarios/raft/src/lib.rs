@@ -21,6 +21,7 @@ mod crashes;
 mod description;
 mod disk;
 mod disks;
+mod empty_disks;
 mod entries;
 mod findings;
 mod ghost;
@@ -28,11 +29,13 @@ mod group;
 mod history;
 mod host;
 mod judge;
+mod limits;
 mod liveness;
 pub mod load;
 mod many;
 mod membership;
 mod model;
+mod observations;
 mod options;
 mod partitions;
 mod plan;
@@ -41,6 +44,7 @@ mod recovery;
 mod replacements;
 mod rolling;
 mod sizes;
+mod slow_links;
 mod snapshots;
 mod steady;
 mod store;
@@ -60,7 +64,7 @@ pub use store::{Answer, Command, Query, Store};
 
 use stormglass_replay::bug_called;
 
-/// The scenarios with a single group and fixed options.
+/// Scenarios with a single group and fixed options. [`Replicated`] has constructors for three more.
 pub static PLANS: [&Plan; 12] = [
     &steady::PLAN,
     &partitions::PLAN,
@@ -89,8 +93,12 @@ pub fn register<C: Catalogue>(catalogue: C) -> C {
             Replicated::new(plan).with_bug(bug_called(name, Bug::ALL, Bug::name))
         })
     });
-    let (name, about) = (options::PLAN.name, options::PLAN.about);
-    let catalogue = catalogue.with_planted(name, about, Vec::new(), |_| Replicated::with_knobs());
+    let others =
+        [Replicated::with_knobs, Replicated::with_empty_disks, Replicated::with_slow_links];
+    let catalogue = others.into_iter().fold(catalogue, |catalogue, new| {
+        let plan = new().plan();
+        catalogue.with_planted(plan.name, plan.about, Vec::new(), move |_| new())
+    });
     catalogue.with_planted(Many::NAME, Many::ABOUT, planted(Many::BUGS), |name| {
         Many::default().with_bug(bug_called(name, Bug::ALL, Bug::name))
     })

@@ -9,7 +9,7 @@ use stormglass_simulator::{Scenario, Verdict, Violation, World, ensure};
 use super::ghost::Ghost;
 use super::group::quorum;
 use super::host::{Host, Node};
-use super::properties::COMMITTED;
+use super::properties::{COMMITTED, LAST_REQUEST};
 use super::stuck;
 
 /// A scenario that works with these judges.
@@ -42,7 +42,8 @@ fn leader<'a, S: Judged>(world: &'a World<'_, S>, group: usize) -> Option<&'a No
 }
 
 /// The nodes that heal and have undisturbed links with the leader in both directions. If the leader
-/// heals, these are all nodes that heal.
+/// heals, these are all nodes that heal. Two round trips over a slow link can take longer than the
+/// recovery phase: `raft-slow-links` has a longer one for them.
 fn in_touch<'a, S: Judged>(
     world: &'a World<'_, S>,
     leader: &Node,
@@ -88,22 +89,26 @@ pub fn leader_elected<S: Judged>(world: &World<'_, S>) -> Verdict {
     everywhere(world, |group| elected(world, group).map(|_| ()))
 }
 
-/// True at the deadline if a leader that stays partly broken has committed new entries in its term. With a slow
-/// disk, it may never catch up with clients that retry.
-fn is_overloaded<S: Judged>(world: &World<'_, S>, leader: &Node, group: usize) -> bool {
-    let ghost = &world.ghost().groups[group];
+/// The longest time for which an entry may wait for its commit: a leader refuses proposals after two
+/// election timeouts, and gets as long again for the ones that it has accepted.
+const COMMIT_DELAY: Duration = Duration::from_millis(1_200);
+
+/// True at the deadline if a leader outside the core commits each entry in time. With a slow disk or
+/// slow links, steady requests never leave its whole log committed.
+fn keeps_up<S: Judged>(world: &World<'_, S>, leader: &Node, group: usize) -> bool {
+    let (node, ghost) = (leader.id(), &world.ghost().groups[group]);
     world.calm() >= Some(COMMITTED)
-        && world.core().all(|node| node != leader.id())
-        && leader.commit_index() > ghost.committed_at_heal
+        && world.core().all(|core| core != node)
+        && ghost.of(node).commit_delay(world.clock(node)) <= COMMIT_DELAY
         && leader.log().term_at(leader.commit_index()) == Some(leader.current_term())
 }
 
-/// The leader has committed its whole log in its own term, unless it is overloaded, and accepts proposals.
+/// The leader has committed its whole log in its own term, or keeps up, and accepts proposals.
 pub fn commit_in_time<S: Judged>(world: &World<'_, S>) -> Verdict {
     everywhere(world, |group| {
         let raft = elected(world, group)?;
         let ready = (raft.commit_index() == raft.log().last_index()
-            || is_overloaded(world, raft, group))
+            || keeps_up(world, raft, group))
             && raft.log().last_term() == raft.current_term()
             && raft.configuration().is_voter(raft.id())
             && raft.leadership().transfer_target().is_none();
@@ -120,10 +125,28 @@ pub fn follower_catches_up<S: Judged>(world: &World<'_, S>) -> Verdict {
             raft.log().last_index() != leader.log().last_index()
                 || raft.last_applied() != leader.last_applied()
                 || raft.current_term() != leader.current_term()
+                || raft.abstains()
         });
         let Some(raft) = lagging else { return Ok(()) };
         Err(describe(world, group, || stuck::follower(world, group, raft, leader)))
     })
+}
+
+/// Every node with a sound disk whose links to the leader are not cut, however slow they are, has
+/// applied the entries that were committed by the last request.
+pub fn distant_follower_catches_up<S: Judged>(world: &World<'_, S>) -> Verdict {
+    ensure(world.calm() >= Some(LAST_REQUEST), String::new)?;
+    let (leader, ghost) = (elected(world, 0)?, world.ghost());
+    let linked = world.ids().filter(|node| {
+        world.is_linked(leader.id(), *node)
+            && world.is_linked(*node, leader.id())
+            && !ghost.has_bad_disk[node.index()]
+    });
+    let mut followers = linked.filter_map(|node| part(world, node, 0));
+    match followers.find(|raft| raft.last_applied() < ghost.committed_by_last_request) {
+        Some(raft) => Err(describe(world, 0, || stuck::follower(world, 0, raft, leader))),
+        None => Ok(()),
+    }
 }
 
 /// No configuration is joint, and each joining node has become a voter if it is up and has
@@ -140,7 +163,7 @@ pub fn change_finishes<S: Judged>(world: &World<'_, S>) -> Verdict {
     })
 }
 
-/// Maximum number of terms after the faults.
+/// Maximum number of terms after the faults, besides those of successful transfers.
 const MOST_TERMS: u64 = 12;
 
 /// True if all nodes that are up ask for pre-votes. Otherwise a node without a chance to win raises
@@ -156,14 +179,14 @@ pub fn few_terms<S: Judged>(world: &World<'_, S>) -> Verdict {
         let last = parts.map(Node::current_term).max().unwrap_or(0);
         let ghost = &world.ghost().groups[group];
         let first = ghost.term_at_heal;
-        let asked = ghost.asked_to_stand - ghost.asked_at_heal;
+        let takeovers = ghost.tally.takeovers - ghost.takeovers_at_heal;
         if !has_pre_votes(world, group) {
             let elected = ghost.tally.elections - ghost.elections_at_heal;
-            return ensure(elected <= asked + MOST_TERMS, || {
+            return ensure(elected <= takeovers + MOST_TERMS, || {
                 format!("group {group} has elected {elected} leaders since term {first}")
             });
         }
-        ensure(last <= first + asked + MOST_TERMS, || {
+        ensure(last <= first + takeovers + MOST_TERMS, || {
             format!("group {group} has gone from term {first} to term {last}")
         })
     })

@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use stormglass_history::Bounds;
 use stormglass_machine::{Dice, NodeId};
-use stormglass_raft::{Bug, GroupId, MultiRaft, MultiRequest, Options, Response, UnknownGroup};
+use stormglass_raft::{
+    Bug, GroupId, MultiRaft, MultiRequest, Options, Request, Response, UnknownGroup,
+};
 use stormglass_simulator::{
     Asked, Clients, Cluster, Event, Facts, Faults, MachineInfo, Property, Reply, Scenario,
     Settings, Verdict, World,
@@ -13,8 +15,9 @@ use stormglass_simulator::{
 
 use super::ghost::Ghost;
 use super::host::Host as _;
+use super::judge::sharing;
 use super::properties::{self, name};
-use super::store::{Answer, Command, Query, Store};
+use super::store::{Answer, Command, HUGE_KEY, LARGE_KEY, Query, Store};
 use super::workload::{self, Workload};
 use super::{counters, description, model, plan, recovery};
 
@@ -82,6 +85,8 @@ impl Scenario for Many {
     fn machine(&self, node: NodeId, count: u32) -> Machine {
         let options = Options {
             heartbeat_interval: HEARTBEAT,
+            // Images of all groups are written only after a snapshot.
+            snapshot_threshold: 2 + 2 * u64::from(node.0),
             ..Options::new(node, (0..count).map(NodeId).collect())
         };
         let options = match self.bug {
@@ -123,8 +128,16 @@ impl Scenario for Many {
         let mut of_one = Vec::new();
         Workload::new(count, dice, &mut of_one, plan::REQUESTS_END / 2).operations(6);
         // All clients are known in each group, since each client first opens its sessions.
-        asked.extend(of_one.into_iter().map(|Asked { client, at, node, request }| {
-            let group = GroupId(dice.below(4) * (GROUPS - 1) / 3);
+        let has_large_commands = dice.below(2) == 0;
+        asked.extend(of_one.into_iter().map(|Asked { client, at, node, mut request }| {
+            let is_unknown = dice.below(32) == 0;
+            let group = GroupId(if is_unknown { GROUPS } else { dice.below(4) * (GROUPS - 1) / 3 });
+            if let Request::ClientCommand { command: Command::Append { key, .. }, .. } =
+                &mut request
+                && has_large_commands
+            {
+                *key = [LARGE_KEY, HUGE_KEY][dice.below(2) as usize];
+            }
             Asked { client, at, node, request: MultiRequest { group, request } }
         }));
     }
@@ -149,6 +162,7 @@ impl Scenario for Many {
     #[inline(always)]
     fn observe(&self, ghost: &mut Ghost, cluster: &Cluster<Machine>, event: Event<'_, Machine>) {
         ghost.observe(cluster, event);
+        sharing::observe(ghost, cluster, event);
     }
 
     fn has_findings(&self, ghost: &Ghost) -> bool {

@@ -8,6 +8,7 @@ use stormglass_raft::Options;
 use stormglass_simulator::{Asked, Faults, Knob, Knobs, Property, Settings};
 
 use super::host::RaftRequest;
+use super::limits::longest_lease;
 use super::plan::{self, Plan, Replicated};
 use super::store::Command;
 use super::workload::Workload;
@@ -88,7 +89,7 @@ pub fn tuned(node: NodeId, count: u32, knobs: &Knobs) -> Options {
         ..Options::new(node, (0..voters).filter(|_| knows).map(NodeId).collect())
     };
     let percent = knobs.get("lease in percent of the longest") as u32;
-    let lease = options.lease_duration_max() * percent / 100;
+    let lease = longest_lease(&options, options.clock_drift_per_million) * percent / 100;
     options.with_lease_duration(is_on("leases").then_some(lease))
 }
 

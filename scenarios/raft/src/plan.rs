@@ -16,7 +16,7 @@ use super::ghost::Ghost;
 use super::host::{Node, RaftRequest, RaftResponse};
 use super::properties::{self, RECOVERY_PHASE};
 use super::store::Store;
-use super::{counters, description, model, options, recovery, workload};
+use super::{counters, description, empty_disks, model, options, recovery, slow_links, workload};
 
 /// Duration of the fault phase.
 pub const FAULT_PHASE: Duration = Duration::from_secs(4);
@@ -44,11 +44,12 @@ pub struct Plan {
     pub patience: Option<Duration>,
     /// Draws the restarts by an operator.
     pub restarts: fn(u32, &mut Dice) -> Vec<Crash>,
-    /// States that a campaign must reach.
+    /// States that a campaign must reach, and further properties of this scenario.
     pub sometimes: fn() -> Vec<Property<Replicated>>,
     /// True if the clock drift is within the bound that leases rely on.
     pub clocks_are_sound: bool,
-    /// Number of nodes that may lose their disks, given the number of all nodes.
+    /// Number of nodes that may lose their disks, given the number of all nodes. If there are any,
+    /// all nodes check empty disks.
     pub losable: fn(u32) -> u32,
     /// The bugs that are detected in this scenario.
     pub bugs: &'static [Bug],
@@ -62,12 +63,25 @@ pub struct Replicated {
     bugs: Planted,
     /// True if knobs vary the options.
     has_knobs: bool,
+    /// True if a disk may be replaced while its node is a member.
+    replaces_members: bool,
 }
 
 impl Replicated {
     /// Creates the scenario of a plan.
     pub fn new(plan: &'static Plan) -> Self {
-        Replicated { plan, bug: None, bugs: Planted::default(), has_knobs: false }
+        let bugs = Planted::default();
+        Replicated { plan, bug: None, bugs, has_knobs: false, replaces_members: false }
+    }
+
+    /// Creates the scenario `raft-empty-disks`, in which members lose their disks at any time.
+    pub fn with_empty_disks() -> Self {
+        Replicated { replaces_members: true, ..Replicated::new(&empty_disks::PLAN) }
+    }
+
+    /// Creates the scenario `raft-slow-links`, in which followers catch up over slow links.
+    pub fn with_slow_links() -> Self {
+        Replicated::new(&slow_links::PLAN)
     }
 
     /// Creates the scenario `raft-options`, in which knobs vary all options.
@@ -146,7 +160,8 @@ impl Scenario for Replicated {
     fn machine(&self, node: NodeId, count: u32) -> Node {
         let options = Options::new(node, (0..count).map(NodeId).collect());
         let options = (self.plan.configure)(options, count).with_bugs(self.bugs);
-        Node::new(options, Store::default())
+        let raft = Node::new(options, Store::default());
+        if (self.plan.losable)(count) > 0 { raft.with_empty_disk_check() } else { raft }
     }
 
     fn knobs(&self) -> Vec<Knob> {
@@ -185,7 +200,7 @@ impl Scenario for Replicated {
     }
 
     fn replaceable(&self, world: &World<'_, Self>, node: NodeId) -> bool {
-        recovery::is_expendable(world, node)
+        self.replaces_members || recovery::is_expendable(world, node)
     }
 
     fn requests(&self, count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {

@@ -29,6 +29,8 @@ pub mod name {
 pub const ELECTED: Duration = Duration::from_secs(3);
 /// Nearly all groups have a leader by then. From then on, a leader commits without delay.
 pub const LAST_RECOVERY: Duration = Duration::from_millis(1_500);
+/// No request begins later, unless its client is still busy.
+pub const LAST_REQUEST: Duration = Duration::from_millis(2_500);
 /// Includes the time to commit the remaining entries.
 pub const COMMITTED: Duration = Duration::from_millis(3_500);
 /// Includes the time for all followers to catch up.

@@ -8,13 +8,17 @@ use super::group::{Surroundings as _, quorum};
 use super::host::Host as _;
 use super::liveness::{Judged, has_pre_votes};
 
-/// True if the nodes that heal, and have not refused their disks, are a quorum of all
-/// configurations that may come into force. Without pre-votes, a partly broken node can depose every leader.
+/// True if the nodes that heal, have not refused their disks and may vote are a quorum of all
+/// configurations that may come into force. If all nodes heal, they can found a new group. Without
+/// pre-votes, a partly broken node can depose every leader.
 pub fn is_possible<S: Judged>(world: &World<'_, S>) -> bool {
     let heals = |node: NodeId| world.core().any(|core| core == node) && !world.refused(node);
     let is_quiet = has_pre_votes(world, 0) || !world.is_disturbed();
     is_quiet
         && world.ghost().groups.iter().all(|group| {
+            let is_new = group.witnesses.iter().all(|witness| witness.disk.term == 0);
+            let can_found = is_new && world.ids().all(heals);
+            let heals = |node| heals(node) && (can_found || !group.of(node).has_no_vote());
             let committed = group.history.configurations().newest();
             let open =
                 world.core().flat_map(|node| group.of(node).configurations.after(committed.0));

@@ -1,14 +1,15 @@
 //! An operator removes nodes and adds them again. Meanwhile their disks may be replaced by empty
 //! ones.
 //!
-//! Raft relies on stable storage, so a node with a new disk is another server. A disk is replaced
-//! only while its node is no member
-//! ([`Scenario::replaceable`](stormglass_simulator::Scenario::replaceable)).
+//! Here a disk is replaced only while its node is no member
+//! ([`Scenario::replaceable`](stormglass_simulator::Scenario::replaceable)). In `raft-empty-disks`,
+//! members lose theirs.
 
 use stormglass_machine::Dice;
 use stormglass_raft::Bug;
 use stormglass_simulator::{Asked, Faults, Property, Settings};
 
+use super::empty_disks;
 use super::host::RaftRequest;
 use super::plan::{self, Plan, Replicated};
 use super::workload::Workload;
@@ -20,9 +21,7 @@ pub const PLAN: Plan = Plan {
     settings,
     ask,
     sometimes,
-    // A node with an empty disk uses the initial configuration, so a majority of such nodes would
-    // form a second group.
-    losable: |count| (count - 1) / 2,
+    losable: empty_disks::losable,
     bugs: &[Bug::OldDiskCounts],
     ..plan::PLAN
 };

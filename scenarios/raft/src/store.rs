@@ -8,6 +8,10 @@ use stormglass_raft::{CorruptSnapshot, StateMachine};
 
 /// Number of lists, of counters and of registers.
 pub const KEYS: usize = 4;
+/// An append with this key counts as half a megabyte.
+pub const LARGE_KEY: u8 = u8::MAX - 1;
+/// An append with this key counts as two megabytes.
+pub const HUGE_KEY: u8 = u8::MAX;
 
 /// A command. Every key is mapped to an existing one.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -136,6 +140,14 @@ impl StateMachine for Store {
     type Query = Query;
     type Response = Answer;
     type Observer = ();
+
+    fn command_bytes(command: &Command) -> usize {
+        match command {
+            Command::Append { key: LARGE_KEY, .. } => 1 << 19,
+            Command::Append { key: HUGE_KEY, .. } => 1 << 21,
+            _ => size_of::<Command>(),
+        }
+    }
 
     fn apply(&mut self, command: &Command) -> Answer {
         self.applied += 1;

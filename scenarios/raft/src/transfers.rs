@@ -39,14 +39,16 @@ fn settings() -> Settings {
 fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
     let mut workload = Workload::new(count, dice, asked, plan::REQUESTS_END);
     workload.operations(6);
-    workload.to = plan::FAULT_PHASE;
-    workload.transfers(16);
+    workload.transfers(24);
 }
 
 fn sometimes() -> Vec<Property<Replicated>> {
     vec![
         Property::sometimes("a leader asks another to stand", |world, _| {
             world.ghost().tally().transfers > 0
+        }),
+        Property::sometimes("the target of a transfer is elected", |world, _| {
+            world.ghost().tally().takeovers > 0
         }),
         Property::sometimes("a leader waits for another to take over", |world, node| {
             world.machine(node).leadership().transfer_target().is_some()

@@ -1,18 +1,24 @@
 //! The knowledge about one node of a group: its disk, its log in memory, its state after the last
 //! step, and the input of the current step.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
 use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_raft::{
-    AppendOutcome, ClientId, Configuration, ConfigurationChange, LogIndex, Message,
-    ReadIndexResponse, Request, Role, Stamp, StateMachine as _, Term, Timer,
+    ABSTENTION, AppendOutcome, Configuration, LogIndex, Message, ReadIndexResponse, Role,
+    StateMachine as _, Term, Timer,
 };
 
 use super::disk::{Configurations, Disk, Incoming, Terms};
+use super::group::quorum;
 use super::host::{GroupInput, Node, RaftMessage, RaftRequest};
-use super::store::{Command, Store};
+use super::limits::shortest_timeout;
+use super::observations::{
+    Append, Asked, Candidacy, Forwarded, Grants, Heard, Pending, Reader, Seen, Ticket, Vote,
+};
+use super::store::Store;
 
 /// Maximum nodes of a cluster in these scenarios.
 pub const MOST_NODES: usize = 9;
@@ -84,200 +90,24 @@ pub struct Witness {
     pub batched: usize,
     /// For a leader: last index and bytes of the latest appends to each node.
     pub in_flight: [Vec<(LogIndex, usize)>; MOST_NODES],
+    /// For a leader: last index and time by its clock of each append that is not committed.
+    pub appends: VecDeque<(LogIndex, Time)>,
+    /// For a leader: the logs on the disks that its followers have lost. It may have their
+    /// acknowledgements.
+    pub lost_logs: Vec<(NodeId, Terms)>,
+    /// The last time at which no time limit applied to its requests: its quorum needed a node
+    /// outside the core, or a follower that received a snapshot.
+    pub held_up_at: Time,
+    /// Term and time of the last check for a quorum as the target of a transfer.
+    pub checked_quorum: Option<(Term, Time)>,
+    /// The ticket with which it asks for its recovery index, and that index.
+    pub recovery: (Option<u64>, Option<LogIndex>),
+    /// The last committed index when its process started.
+    pub committed_at_start: LogIndex,
+    /// True if the node checks empty disks.
+    pub checks_empty_disk: bool,
     /// One bit for each timer that is set.
     pub armed: u8,
-}
-
-/// A received append.
-#[derive(Clone, Copy, Debug)]
-pub struct Append {
-    pub prev_log_index: LogIndex,
-    pub prev_log_term: Term,
-    pub entries: usize,
-    /// Last index of the receiver's log on arrival.
-    pub log_end: LogIndex,
-}
-
-/// A granted vote, with the voter's clock and its last contact with a leader at that time.
-#[derive(Clone, Copy, Debug)]
-pub struct Vote {
-    pub term: Term,
-    pub candidate: NodeId,
-    pub clock: Time,
-    pub led_by: Option<(Time, NodeId)>,
-}
-
-/// A read that a follower has forwarded to the leader.
-#[derive(Clone, Copy, Debug)]
-pub struct Ticket {
-    pub from: NodeId,
-    pub number: u64,
-    /// Time and heartbeat round of the first arrival.
-    pub at: Time,
-    pub round: u64,
-    /// Heartbeat round of the last repeated arrival.
-    pub again: Option<u64>,
-}
-
-/// The origin of a read.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Reader {
-    Client(RequestId),
-    /// A follower and its ticket.
-    Follower(NodeId, u64),
-}
-
-/// A read that waits at a follower.
-#[derive(Clone, Copy, Debug)]
-pub struct Forwarded {
-    pub id: RequestId,
-    pub ticket: u64,
-    /// End of its time limit, by the follower's clock.
-    pub deadline: Time,
-    /// The lowest and the highest read index that has arrived.
-    pub indices: Option<(LogIndex, LogIndex)>,
-    /// True if a refusal has arrived.
-    pub refused: bool,
-}
-
-/// A request for a vote or a pre-vote.
-#[derive(Clone, Copy, Debug)]
-pub struct Candidacy {
-    /// Term of the election.
-    pub term: Term,
-    /// The end of the candidate's log.
-    pub last: (Term, LogIndex),
-    pub transfer: bool,
-}
-
-/// The votes or pre-votes of one term.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Grants {
-    pub term: Term,
-    /// One bit for each voter.
-    pub voters: u32,
-    /// True if a voter has granted it more than once.
-    pub repeated: bool,
-}
-
-impl std::fmt::Display for Grants {
-    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let voters: Vec<_> = (0..u32::BITS).filter(|node| self.has(NodeId(*node))).collect();
-        let repeated = if self.repeated { ", one of them twice" } else { "" };
-        write!(out, "those of {voters:?} for term {}{repeated}", self.term)
-    }
-}
-
-impl Grants {
-    fn note(&mut self, term: Term, from: NodeId) {
-        if term > self.term {
-            *self = Grants { term, ..Grants::default() };
-        }
-        if term == self.term {
-            self.repeated |= self.has(from);
-            self.voters |= 1 << from.0;
-        }
-    }
-
-    /// True if this node has granted it.
-    pub fn has(&self, node: NodeId) -> bool {
-        self.voters & 1 << node.0 != 0
-    }
-}
-
-/// The state of a node after a step.
-#[derive(Clone, Copy, Debug)]
-pub struct Seen {
-    pub role: Role,
-    pub term: Term,
-    pub vote: Option<NodeId>,
-    pub commit: LogIndex,
-    pub applied: LogIndex,
-    pub last: LogIndex,
-    pub configuration: LogIndex,
-    pub confirmed: u64,
-    pub in_transfer: bool,
-}
-
-/// The relevant inputs of a node in one step.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Heard {
-    pub start: bool,
-    /// `pre_vote`: a message about a pre-vote. `pre_vote_response`: a response to one, of term
-    /// `pre_vote_term`. `other`: any other input.
-    pub pre_vote: bool,
-    pub pre_vote_response: bool,
-    pub pre_vote_term: Term,
-    pub other: bool,
-    /// An append or a snapshot of a current leader.
-    pub leader: bool,
-    pub append: Option<(NodeId, Term)>,
-    /// A request for a vote or pre-vote, with its sender.
-    pub candidate: Option<NodeId>,
-    /// True if the node has answered a leader or a candidate.
-    pub answered: bool,
-    /// A request of the current leader to start an election.
-    pub timeout_now: bool,
-    /// A granted vote.
-    pub vote: bool,
-    /// An append from an earlier term.
-    pub stale: bool,
-    pub install: Option<(LogIndex, Term)>,
-    /// The sender of a response to a leader.
-    pub answer: Option<NodeId>,
-    /// True if that response is a refusal.
-    pub conflict: bool,
-    pub timer: Option<Timer>,
-    pub request: Option<RequestId>,
-    /// A command or registration that the node has not refused.
-    pub proposal: bool,
-    /// True if the proposal exceeds a limit of the options.
-    pub overload: bool,
-    pub higher_term: Term,
-    /// The highest term of messages that a node must not ignore.
-    pub later_term: Term,
-}
-
-/// A request without a response.
-#[derive(Clone, Debug)]
-pub struct Pending {
-    pub id: RequestId,
-    pub asked: Asked,
-    pub at: Time,
-    /// Commit index at the time of the request.
-    pub committed: LogIndex,
-    /// The last round at the time of the request, if the node was the leader.
-    pub round: Option<u64>,
-    /// True if the response only waits for a flush.
-    pub answered: bool,
-}
-
-/// The content of a request.
-#[derive(Clone, Debug)]
-pub enum Asked {
-    Command(Command, Option<Stamp>),
-    Register(ClientId),
-    Read,
-    Change(ConfigurationChange),
-    Transfer(Option<NodeId>),
-}
-
-impl Seen {
-    /// The current state of a node.
-    #[inline]
-    pub fn of(raft: &Node) -> Self {
-        Seen {
-            role: raft.role(),
-            term: raft.current_term(),
-            vote: raft.voted_for(),
-            commit: raft.commit_index(),
-            applied: raft.last_applied(),
-            last: raft.log().last_index(),
-            configuration: raft.configuration_index(),
-            confirmed: raft.leadership().confirmed_round(),
-            in_transfer: raft.leadership().transfer_target().is_some(),
-        }
-    }
 }
 
 impl Witness {
@@ -318,6 +148,13 @@ impl Witness {
             used_tickets: Vec::new(),
             batched: 0,
             in_flight: Default::default(),
+            appends: VecDeque::new(),
+            lost_logs: Vec::new(),
+            held_up_at: Time::ZERO,
+            checked_quorum: None,
+            recovery: (None, None),
+            committed_at_start: 0,
+            checks_empty_disk: raft.checks_empty_disk(),
             armed: 0,
         }
     }
@@ -325,6 +162,16 @@ impl Witness {
     /// The configuration in force according to the log.
     pub fn configuration(&self) -> &Arc<Configuration> {
         &self.configurations.newest().1
+    }
+
+    /// True if its disk does not show that it may vote: it is empty, or has an abstention.
+    pub fn has_no_vote(&self) -> bool {
+        self.disk.vote == Some(ABSTENTION) || self.checks_empty_disk && !self.disk.has_ballot
+    }
+
+    /// For a leader: the time for which its oldest uncommitted entry has waited.
+    pub fn commit_delay(&self, clock: Time) -> Duration {
+        self.appends.front().map_or(Duration::ZERO, |(_, at)| clock.since(*at))
     }
 
     /// The term and index of its last entry, by which candidates are compared.
@@ -336,7 +183,7 @@ impl Witness {
     /// election timeout. After a restart it is the node itself.
     pub fn recent_leader(&self, raft: &Node, clock: Time) -> Option<NodeId> {
         let (at, leader) = self.led_by?;
-        (clock < at + raft.options().election_timeout_min()).then_some(leader)
+        (clock < at + shortest_timeout(raft.options())).then_some(leader)
     }
 
     /// The leader of the current term, if the node has heard it recently.
@@ -437,6 +284,12 @@ impl Witness {
             }
             Message::InstallSnapshotResponse(response) if term == current => {
                 self.is_answered(from, response.round, clock);
+                let is_ready = |node: NodeId| {
+                    node == raft.id() || self.matched[node.index()] >= self.memory.base()
+                };
+                if !quorum(self.configuration(), is_ready) {
+                    self.held_up_at = now;
+                }
             }
             Message::TimeoutNow { .. } => {
                 self.asked_to_stand = self.asked_to_stand.max(term + 1);
@@ -460,6 +313,10 @@ impl Witness {
             Message::RequestVoteResponse(response) if response.vote_granted => {
                 self.heard.vote = true;
                 self.granted.note(term, from);
+            }
+            Message::ReadIndexRequest(_) if term == 0 => {
+                self.heard.empty_disk = Some(from);
+                self.in_flight[from.index()].clear();
             }
             Message::ReadIndexRequest(request) => self.gets_ticket(raft, from, request.ticket, now),
             Message::ReadIndexResponse(response) => self.gets_read_index(response),
@@ -496,6 +353,9 @@ impl Witness {
     }
 
     fn gets_read_index(&mut self, response: &ReadIndexResponse) {
+        if self.recovery.0 == Some(response.ticket) {
+            self.recovery.1 = self.recovery.1.or(response.read_index);
+        }
         let read = self.forwarded.iter_mut().find(|read| read.ticket == response.ticket);
         let Some(read) = read else { return };
         let Some(index) = response.read_index else { return read.refused = true };
@@ -518,34 +378,5 @@ impl Witness {
     #[inline]
     pub fn is_armed(&self, timer: Timer) -> bool {
         self.armed & 1 << timer as u8 != 0
-    }
-}
-
-impl Heard {
-    fn note(&mut self, message: &RaftMessage, term: Term) {
-        let pre_vote = matches!(message, Message::PreVoteRequest(_) | Message::PreVoteResponse(_));
-        self.pre_vote |= pre_vote;
-        self.other |= !pre_vote;
-        if !matches!(message, Message::PreVoteRequest(_)) {
-            self.higher_term = self.higher_term.max(term);
-        }
-        // Nodes that hear a leader ignore candidates.
-        if !matches!(message, Message::PreVoteRequest(_) | Message::RequestVote(_)) {
-            self.later_term = self.later_term.max(term);
-        }
-    }
-}
-
-impl Asked {
-    fn of(request: &RaftRequest) -> Self {
-        match request {
-            Request::ClientCommand { command, session } => {
-                Asked::Command(command.clone(), *session)
-            }
-            Request::Register { client } => Asked::Register(*client),
-            Request::Read(_) => Asked::Read,
-            Request::ConfigChange(change) => Asked::Change(change.clone()),
-            Request::TransferLeadership { to } => Asked::Transfer(*to),
-        }
     }
 }

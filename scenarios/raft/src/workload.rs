@@ -5,11 +5,12 @@ use std::time::Duration;
 use stormglass_machine::{Dice, Machine, NodeId};
 use stormglass_raft::{
     ClientError, ClientId, ConfigError, ConfigurationChange, ReadError, Request, Response, Stamp,
-    TransferError, UNACKNOWLEDGED_MAX,
+    TransferError,
 };
 use stormglass_simulator::{Asked, Attempt, Clients, Reply};
 
 use super::host::{RaftRequest, RaftResponse};
+use super::limits::UNACKNOWLEDGED_MAX;
 use super::store::{Command, KEYS, Query};
 
 /// Number of clients.
@@ -78,6 +79,11 @@ impl<'a> Workload<'a> {
             };
             self.operation(at);
         }
+    }
+
+    /// Adds this number of operations, all at the same time.
+    pub fn burst(&mut self, at: Duration, operations: u32) {
+        (0..operations).for_each(|_| self.operation(at));
     }
 
     /// Lets one client send more commands than its session remembers, and acknowledge only few.

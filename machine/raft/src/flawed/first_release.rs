@@ -1,13 +1,22 @@
 //! The behaviour of the first release, for tests that run it in lockstep with today's code.
 
-use crate::{Bug, Planted, Raft, StateMachine, Step};
+use crate::{Bug, MultiRaft, Planted, Raft, StateMachine, Step};
 
 impl<S: StateMachine> Raft<S> {
     /// Turns off the fixes that are newer than the first release.
     #[doc(hidden)]
     pub fn imitate_first_release(&mut self) {
         self.imitates_first_release = true;
+        (self.checks_empty_disk, self.voted_for) = (false, None);
         self.options.planted = self.options.planted.and(Planted::new(Bug::OldDiskCounts));
+    }
+}
+
+impl<S: StateMachine> MultiRaft<S> {
+    /// Turns off the fixes that are newer than the first release.
+    #[doc(hidden)]
+    pub fn imitate_first_release(&mut self) {
+        self.groups.iter_mut().for_each(|(_, raft)| raft.imitate_first_release());
     }
 }
 

@@ -19,6 +19,8 @@ impl<S: StateMachine> Step<'_, '_, S> {
         self.leadership.peers[position].removed_at = None;
     }
 
+    pub(crate) fn flawed_forget_former_disk(&mut self, _position: usize) {}
+
     pub(crate) fn flawed_is_change_pending(&self) -> bool {
         false
     }

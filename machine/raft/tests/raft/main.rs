@@ -2,6 +2,7 @@
 
 mod cluster;
 mod elections;
+mod empty_disks;
 mod flow;
 mod group;
 mod interpreter;

@@ -236,3 +236,26 @@ fn a_response_from_a_former_membership_is_ignored() {
     group.cluster.deliver(other, leader, late);
     assert_eq!(group.node(leader).leadership().match_index(node(other)), Some(0));
 }
+
+#[test]
+fn a_target_that_reaches_no_quorum_leaves_the_leader_in_place() {
+    let mut group = Group::of(5);
+    let leader = group.elect();
+    let (target, term) = ((leader + 1) % 5, group.node(leader).current_term());
+    group.cluster.split(&[target], &[2, 3, 4].map(|other| (leader + other) % 5));
+    let id = group.ask(leader, Request::TransferLeadership { to: Some(node(target)) });
+    assert_eq!(group.answer(id), Response::TransferRefused(TransferError::TimedOut));
+    assert_eq!((group.leader(), group.node(target).current_term()), (Some(leader), term));
+}
+
+#[test]
+fn a_target_that_has_lost_its_vote_ignores_a_late_request_to_take_over() {
+    let mut group = Group::of(3);
+    let leader = group.elect();
+    let (target, term) = ((leader + 1) % 3, group.node(leader).current_term());
+    let demotion = ConfigurationChange::AddLearner(node(target));
+    group.ask(leader, Request::ConfigChange(demotion));
+    group.run(200);
+    let late = Message::TimeoutNow { term };
+    assert!(group.cluster.deliver(leader, target, late).is_empty());
+}

@@ -10,6 +10,7 @@ use super::scripts::SCRIPTS;
 /// The bugs that random faults rarely reveal, in the order of their scripts.
 const SCRIPTED: &[Bug] = &[
     Bug::VoteClearedFirst,
+    Bug::VoteClearedInTerm,
     Bug::OldGrants,
     Bug::StaleLeaderResetsTimer,
     Bug::SameTimeout,

@@ -20,6 +20,7 @@ pub type Script = (&'static str, fn(Adjust) -> bool);
 
 pub const SCRIPTS: &[Script] = &[
     ("a vote outlives a crash while the term rises", vote_outlives_crash),
+    ("a candidate that concedes keeps its vote", conceding_keeps_vote),
     ("a grant of an earlier term does not count", old_grant_does_not_count),
     ("a leader of an earlier term does not keep followers quiet", stale_leader_is_ignored),
     ("nodes that start together do not stay together", timeouts_differ),
@@ -96,6 +97,12 @@ fn candidate(adjust: Adjust) -> Group {
     let mut group = alone(Box::new(plain));
     group.until("it stands a second time", |group| group.node(0).current_term() == 2);
     group
+}
+
+fn conceding_keeps_vote(adjust: Adjust) -> bool {
+    let mut group = candidate(adjust);
+    say(&mut group, 1, append(2, (0, 0), &[], 0));
+    !has_granted(&say(&mut group, 2, vote(2, true)))
 }
 
 fn old_grant_does_not_count(adjust: Adjust) -> bool {

@@ -4,8 +4,9 @@ use stormglass_machine::{NodeId, Time};
 use stormglass_raft::{LogIndex, RequestVote, Role, Timer};
 
 use crate::findings::Judge;
-use crate::group::{Group, Step};
+use crate::group::{Group, Step, quorum};
 use crate::host::Node;
+use crate::limits::longest_timeout;
 use crate::witness::Witness;
 
 /// True if the node is a voter, or if the entry that takes its vote may still be overwritten.
@@ -25,14 +26,19 @@ pub fn asks(
 ) {
     let witness = group.of(node);
     let is_late = witness.recent_leader(raft, clock).is_none();
-    let has_pre_votes = witness.heard.pre_vote_response
-        || witness.configuration().has_quorum(|voter| voter == node);
+    let has_pre_votes =
+        witness.heard.pre_vote_response || quorum(witness.configuration(), |voter| voter == node);
+    let is_founding = witness.checks_empty_disk && raft.current_term() == 0;
     let has_reason = match request {
         Some(request) if request.transfer => witness.asked_to_stand == request.term,
         Some(_) => is_late && (has_pre_votes || !raft.options().pre_vote),
-        None => is_late && raft.options().pre_vote,
+        None if witness.heard.timeout_now => true,
+        None => is_late && (raft.options().pre_vote || is_founding),
     };
     let is_eligible = is_eligible(witness, node, witness.seen.commit);
+    if request.is_none() && witness.heard.timeout_now {
+        group.of_mut(node).checked_quorum = Some((raft.current_term(), clock));
+    }
     group.ensure(has_reason, Judge::StableLeader, "an election without a reason", |_| {
         let what = if request.is_some() { "votes" } else { "pre-votes" };
         format!("node {node} asks for {what} in term {} without a reason", raft.current_term())
@@ -50,12 +56,20 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
     }
 }
 
-/// A voter starts an election after its timeout, and on request of its leader.
+/// A voter starts an election after its timeout. On request of its leader it does so, or checks that
+/// it reaches a quorum.
 fn stands_when_due(group: &mut Group, step: &Step<'_>) {
     let (node, witness) = (step.node, group.of(step.node));
-    let stays = step.raft.role() == Role::Follower && step.raft.voted_for() != Some(node);
+    let stays = step.raft.role() == Role::Follower
+        && step.raft.voted_for() != Some(node)
+        && !witness.has_no_vote();
     if step.heard.timeout_now {
-        let is_due = step.before.role == Role::Follower && witness.configuration().is_voter(node);
+        let has_checked = witness.checked_quorum.is_some_and(|(term, at)| {
+            term == step.before.term && step.clock < at + longest_timeout(step.raft.options())
+        });
+        let is_due = step.before.role == Role::Follower
+            && witness.configuration().is_voter(node)
+            && !has_checked;
         return group.ensure(!(is_due && stays), Judge::Transfer, "ignored", |_| {
             format!("node {node} ignores the request of its leader to start an election")
         });

@@ -6,7 +6,8 @@ use stormglass_raft::{ConfigError, Configuration, ConfigurationChange, LogIndex,
 use crate::findings::Judge;
 use crate::group::{Group, Step};
 use crate::host::Node;
-use crate::witness::{Asked, MOST_NODES};
+use crate::observations::Asked;
+use crate::witness::MOST_NODES;
 
 /// The part of a node in a configuration. Of a joint one, only the new voters count.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -72,7 +73,9 @@ pub fn proposed(group: &mut Group, node: NodeId, raft: &Node, next: &Configurati
     let is_promotion = |joining: &NodeId| {
         let (mut promoted, disk) = (old, &group.of(*joining).disk);
         promoted[joining.index()] = Part::Voter;
-        new == promoted && (disk.log.last() >= index || disk.term > raft.current_term())
+        let mut lost = witness.lost_logs.iter();
+        let had_it = lost.any(|(other, log)| other == joining && log.last() >= index);
+        new == promoted && (disk.log.last() >= index || had_it || disk.term > raft.current_term())
     };
     let in_transfer = witness.seen.in_transfer && raft.leadership().transfer_target().is_some();
     let has_reason = match before.is_joint() {
@@ -104,7 +107,15 @@ pub fn answered(
         Err(ConfigError::NodeNotFound) => changed(old, change) == old && is_removal,
         Err(ConfigError::CannotRemoveLastNode) => !changed(old, change).contains(&Part::Voter),
         Err(ConfigError::ConfigChangeInProgress) => witness.seen.in_transfer || *index > commit,
-        Err(ConfigError::LeaderNotReady) => witness.memory.at(commit) != Some(raft.current_term()),
+        Err(ConfigError::LeaderNotReady) => {
+            let lags = |(other, part): (usize, &Part)| {
+                other != node.index()
+                    && (*part == Part::Voter || old[other] == Part::Voter)
+                    && witness.matched[other] < witness.memory.last()
+            };
+            witness.memory.at(commit) != Some(raft.current_term())
+                || witness.checks_empty_disk && changed(old, change).iter().enumerate().any(lags)
+        }
         Err(ConfigError::NotLeader { .. } | ConfigError::OutcomeUnknown { .. }) => true,
     };
     group.ensure(is_true, Judge::ReplyTruth, "a membership change", |group| {

@@ -96,7 +96,7 @@ fn has_quorum(
 ) -> bool {
     let Some(term) = group.of(node).memory.at(index) else { return false };
     quorum(configuration, |voter| {
-        voter == node && with_memory || group.of(voter).disk.log.holds(index, term)
+        voter == node && with_memory || group.has_stored(node, voter, index, term)
     })
 }
 

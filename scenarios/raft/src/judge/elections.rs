@@ -32,12 +32,14 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
         long_after_the_faults(group, step);
         has_everything(group, step.node, step.raft.current_term());
         let clock = step.clock;
-        let witness = group.of_mut(step.node);
+        let witness = &mut group.witnesses[step.node.index()];
         witness.answered.fill(0);
         witness.matched.fill(0);
         witness.heard_at.fill(clock);
         witness.justified = 0;
         witness.tickets.clear();
+        witness.lost_logs.clear();
+        group.tally.takeovers += u64::from(witness.asked_to_stand == step.raft.current_term());
     }
 }
 

@@ -1,7 +1,7 @@
 //! Checks that the groups of a node do not affect each other.
 
 use stormglass_machine::NodeId;
-use stormglass_raft::Role;
+use stormglass_raft::{Role, Timer};
 
 use crate::description::named;
 use crate::findings::Judge;
@@ -51,6 +51,14 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
                 named(raft.current_leader()),
                 routing(group)
             )
+        });
+    }
+    if heard.timer == Some(Timer::Heartbeat) && raft.role() == Role::Leader {
+        let is_left_out = |node: &NodeId| *node != step.node && heard.receivers & 1 << node.0 == 0;
+        let left_out = raft.configuration().members().find(is_left_out);
+        group.ensure(left_out.is_none(), Judge::GroupIsolation, "no heartbeat", |group| {
+            let (node, number) = (step.node, group.number);
+            format!("node {node} sends {} no heartbeat of group {number}", named(left_out))
         });
     }
     let stands = raft.voted_for() == Some(step.node);

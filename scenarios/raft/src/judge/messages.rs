@@ -127,13 +127,12 @@ fn within_limits(
     });
 }
 
-/// Until its removal is committed, a node gets entries only in response to a refusal.
+/// Until its removal is committed, a node gets no entries.
 fn spares_removed(group: &mut Group, node: NodeId, to: NodeId) {
     let configurations = &group.of(node).configurations;
     let (index, newest) = configurations.newest();
     let is_leaving = !newest.contains(to) && configurations.at(index - 1).1.contains(to);
-    let has_refused = group.of(node).heard.answer == Some(to) && group.of(node).heard.conflict;
-    group.ensure(!is_leaving || has_refused, Judge::ProgressSane, "to a removed node", |_| {
+    group.ensure(!is_leaving, Judge::ProgressSane, "to a removed node", |_| {
         format!("node {node} sends node {to} an append before its removal is committed")
     });
 }

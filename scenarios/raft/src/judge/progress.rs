@@ -5,6 +5,7 @@ use stormglass_raft::{Role, Timer};
 
 use crate::findings::Judge;
 use crate::group::{Group, Step};
+use crate::limits::longest_timeout;
 
 /// Called after a step. Only the follower that has responded can have made progress.
 pub fn stepped(group: &mut Group, step: &Step<'_>) {
@@ -13,6 +14,11 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
     }
     if step.before.configuration != step.raft.configuration_index() {
         newcomers_begin_anew(group, step);
+    }
+    if let Some(follower) = step.heard.empty_disk {
+        let matched = step.raft.leadership().match_index(follower).unwrap_or(0);
+        let known = &mut group.of_mut(step.node).matched[follower.index()];
+        *known = matched.min(*known);
     }
     if let Some(follower) = step.heard.answer {
         follower_is_as_thought(group, step, follower);
@@ -24,7 +30,7 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
 
 /// A leader drops a removed node that has not answered for an election timeout.
 fn silent_outsiders_are_dropped(group: &mut Group, step: &Step<'_>) {
-    let (witness, patience) = (group.of(step.node), step.raft.options().election_timeout_max());
+    let (witness, patience) = (group.of(step.node), longest_timeout(step.raft.options()));
     let (_, configuration) = witness.configurations.at(step.before.configuration);
     let is_silent = |node: &NodeId| step.clock > witness.heard_at[node.index()] + patience;
     let mut followers = step.raft.leadership().followers();
@@ -44,6 +50,7 @@ fn newcomers_begin_anew(group: &mut Group, step: &Step<'_>) {
     for node in step.raft.configuration().members().filter(|node| !before.contains(*node)) {
         witness.matched[node.index()] = 0;
         witness.heard_at[node.index()] = clock;
+        witness.lost_logs.retain(|(follower, _)| *follower != node);
     }
 }
 
@@ -90,7 +97,8 @@ fn match_is_sound(group: &mut Group, step: &Step<'_>, follower: NodeId, matched:
     let own = group.of(step.node).memory.at(matched).or(group.history.term(matched));
     // Entries that the leader has compacted in this step are not known any more.
     let ends_before = matched <= group.of(step.node).memory.last();
-    let sound = ends_before && own.is_none_or(|term| disk.log.holds(matched, term));
+    let sound =
+        ends_before && own.is_none_or(|term| group.has_stored(step.node, follower, matched, term));
     group.ensure(sound, Judge::MatchSound, "", |group| {
         let theirs = group.of(follower).disk.log.at(matched);
         format!(

@@ -4,14 +4,18 @@
 use stormglass_machine::NodeId;
 use stormglass_raft::{AppendOutcome, LogIndex, Message, Term};
 
+use super::empty_disks;
 use crate::findings::Judge;
 use crate::group::Group;
 use crate::host::{Node, RaftMessage};
-use crate::witness::Append;
+use crate::observations::Append;
 
 /// Called when a message is sent.
 pub fn sent(group: &mut Group, node: NodeId, to: NodeId, message: &RaftMessage) {
     let term = message.term();
+    if group.of(node).checks_empty_disk && group.of(node).has_no_vote() {
+        empty_disks::sent(group, node, message);
+    }
     match message {
         Message::PreVoteRequest(_) => return,
         Message::RequestVote(_) => vote(group, node, term, node),

@@ -1,12 +1,13 @@
 //! Checks the limits of proposals: a leader refuses those beyond its limits, and appends the others
 //! in time.
 
-use stormglass_machine::NodeId;
+use stormglass_machine::{NodeId, Time};
 use stormglass_raft::{ClientError, Entry, Payload, Role, Timer};
 
 use crate::findings::Judge;
 use crate::group::{Group, Step};
 use crate::host::Node;
+use crate::limits::longest_timeout;
 use crate::store::Command;
 
 /// Called before a leader appends entries.
@@ -20,11 +21,14 @@ pub fn appended(group: &mut Group, node: NodeId, entries: &[Entry<Command>]) {
 
 /// Called before the proposal of this step is refused. The refusal must have the reason that it
 /// names, and the log must not have grown.
-pub fn refused(group: &mut Group, node: NodeId, raft: &Node, error: ClientError) {
+pub fn refused(group: &mut Group, node: NodeId, raft: &Node, error: ClientError, clock: Time) {
     let witness = group.of_mut(node);
     let is_true = match error {
         ClientError::NotLeader { .. } => true,
-        ClientError::Overloaded => witness.heard.overload,
+        ClientError::Overloaded => {
+            witness.heard.overload
+                || witness.commit_delay(clock) >= longest_timeout(raft.options()) * 2
+        }
         // A removed leader hands over its leadership, too.
         ClientError::TransferInProgress => {
             witness.seen.in_transfer || !raft.configuration().is_voter(node)
@@ -47,8 +51,13 @@ pub fn refused(group: &mut Group, node: NodeId, raft: &Node, error: ClientError)
 pub fn stepped(group: &mut Group, step: &Step<'_>) {
     let (node, witness) = (step.node, group.of_mut(step.node));
     if step.raft.role() != Role::Leader {
+        witness.appends.clear();
         return witness.batched = 0;
     }
+    if witness.memory.last() > step.before.last {
+        witness.appends.push_back((witness.memory.last(), step.clock));
+    }
+    while witness.appends.pop_front_if(|(last, _)| *last <= step.raft.commit_index()).is_some() {}
     let (batched, options) = (witness.batched, step.raft.options());
     let may_wait = || {
         batched < options.batch_size
@@ -56,6 +65,9 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
             && witness.is_armed(Timer::Batch)
     };
     let is_in_time = batched == 0 || may_wait();
+    if step.heard.proposal {
+        keeps_up(group, step);
+    }
     group.ensure(is_in_time, Judge::CommandAnswered, "a batch", |_| {
         format!("node {node} has {batched} waiting proposals, which are due or have no timer")
     });
@@ -65,4 +77,14 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
         "accepted",
         |_| format!("node {node} accepts a proposal beyond its limits"),
     );
+}
+
+/// After the faults, a leader that cannot keep up refuses proposals, so that its backlog does not
+/// grow for ever.
+fn keeps_up(group: &mut Group, step: &Step<'_>) {
+    let delay = group.of(step.node).commit_delay(step.clock);
+    let is_behind = delay > longest_timeout(step.raft.options()) * 2 && step.around.has_healed();
+    group.ensure(!is_behind, Judge::LogBounded, "accepted while behind", |_| {
+        format!("node {} accepts a proposal, although an entry has waited for {delay:?}", step.node)
+    });
 }

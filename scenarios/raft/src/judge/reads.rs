@@ -9,7 +9,8 @@ use crate::description::{contact, members, span};
 use crate::findings::Judge;
 use crate::group::{Group, Step, quorum};
 use crate::host::Node;
-use crate::witness::Ticket;
+use crate::limits::shortest_timeout;
+use crate::observations::Ticket;
 
 /// Called after a step.
 pub fn stepped(group: &mut Group, step: &Step<'_>) {
@@ -173,7 +174,7 @@ fn election(group: &Group, step: &Step<'_>, term: Term) -> Option<String> {
         )?;
     let reason = match group.of(leader).asked_to_stand == term {
         true => "for a leadership transfer".to_owned(),
-        false => format!("(timeout ≥ {})", span(step.raft.options().election_timeout_min())),
+        false => format!("(timeout ≥ {})", span(shortest_timeout(step.raft.options()))),
     };
     let contact = contact(NodeId(voter), vote.led_by, vote.clock);
     Some(format!("; node {leader} stood {reason}, and node {voter} {contact} when it voted"))

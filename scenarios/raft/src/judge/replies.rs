@@ -11,8 +11,8 @@ use crate::findings::Judge;
 use crate::group::{Group, quorum};
 use crate::history::Reply;
 use crate::host::{Node, RaftResponse};
+use crate::observations::{Asked, Pending};
 use crate::store::Answer;
-use crate::witness::{Asked, Pending};
 
 /// Called when a client gets a response.
 pub fn answered(group: &mut Group, node: NodeId, id: RequestId, response: &RaftResponse) {
@@ -151,7 +151,7 @@ fn mismatch(group: &Group, node: NodeId, asked: &Asked, index: LogIndex) -> Stri
 fn is_durable(group: &mut Group, node: NodeId, index: LogIndex) {
     let Some(term) = group.of(node).memory.at(index) else { return };
     let configurations = &group.of(node).configurations;
-    let has = |voter: NodeId| group.of(voter).disk.log.holds(index, term);
+    let has = |voter: NodeId| group.has_stored(node, voter, index, term);
     // One of these configurations has committed it.
     let durable =
         quorum(&configurations.at(index).1, has) || quorum(&configurations.newest().1, has);
@@ -185,7 +185,7 @@ pub fn planned(
             waiting_reads::answers_client(group, node, raft, id, None, clock)
         }
         (Response::CommandRefused(error), _) if at_once => {
-            proposals::refused(group, node, raft, *error)
+            proposals::refused(group, node, raft, *error, clock)
         }
         (Response::ConfigChanged { index }, Asked::Change(change)) => {
             let change = change.clone();

@@ -1,8 +1,9 @@
 //! Checks that terms never decrease, neither in memory nor across a restart.
 
 use stormglass_machine::NodeId;
-use stormglass_raft::Term;
+use stormglass_raft::{ABSTENTION, Term};
 
+use super::empty_disks;
 use crate::description::named;
 use crate::findings::Judge;
 use crate::group::{Group, Step};
@@ -35,6 +36,10 @@ pub fn durable(group: &mut Group, node: NodeId, term: Term, vote: Option<NodeId>
     group.ensure(term >= before, Judge::TermMonotone, "on disk", |_| {
         format!("the disk of node {node} goes from term {before} to {term}")
     });
+    let witness = group.of(node);
+    if witness.checks_empty_disk && witness.has_no_vote() && vote != Some(ABSTENTION) {
+        return empty_disks::votes_again(group, node, term == 0);
+    }
     let taken_back = term == before && given.is_some() && vote != given;
     group.ensure(!taken_back, Judge::OneVote, "taken back", |group| {
         let seen = &group.of(node).seen;

@@ -10,8 +10,9 @@ use super::{changes, transfers};
 use crate::findings::Judge;
 use crate::group::{Group, Step, quorum};
 use crate::host::Node;
+use crate::limits::{longest_timeout, shortest_timeout};
+use crate::observations::Asked;
 use crate::properties::LAST_RECOVERY;
-use crate::witness::Asked;
 
 /// Called after a step.
 pub fn stepped(group: &mut Group, step: &Step<'_>) {
@@ -27,6 +28,8 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
     if let Some(since_faults) = step.since_faults() {
         clients_are_answered(group, step, since_faults);
         proposals_are_committed(group, step, since_faults);
+    } else {
+        group.of_mut(step.node).held_up_at = step.now;
     }
 }
 
@@ -39,7 +42,7 @@ fn leader_hears_a_quorum(group: &mut Group, step: &Step<'_>) {
     if step.before.configuration != raft.configuration_index() {
         return;
     }
-    let (clock, patience) = (step.clock, raft.options().election_timeout_max() * 2);
+    let (clock, patience) = (step.clock, longest_timeout(raft.options()) * 2);
     let witness = group.of(step.node);
     let heard =
         |node: NodeId| node == step.node || clock < witness.heard_at[node.index()] + patience;
@@ -103,11 +106,12 @@ fn operators_wait_for_a_reason(group: &mut Group, step: &Step<'_>) {
 
 /// After the faults end, requests get a response in time.
 fn clients_are_answered(group: &mut Group, step: &Step<'_>, since_faults: Duration) {
-    let bound = step.raft.options().election_timeout_max() * 5;
+    let bound = longest_timeout(step.raft.options()) * 5;
     if since_faults < bound {
         return;
     }
-    let late = group.of(step.node).pending.iter().find(|pending| step.now > pending.at + bound);
+    let witness = group.of(step.node);
+    let late = witness.pending.iter().find(|one| step.now > one.at.max(witness.held_up_at) + bound);
     let Some(late) = late else { return };
     let judge = match late.asked {
         Asked::Read => Judge::ReadAnswered,
@@ -120,15 +124,17 @@ fn clients_are_answered(group: &mut Group, step: &Step<'_>, since_faults: Durati
 }
 
 /// Long after the faults, a leader without a pending membership change commits within two round
-/// trips and a heartbeat. The shortest election timeout is more than enough for the round trips.
+/// trips and a heartbeat. The shortest election timeout is more than enough for the round trips. If
+/// its quorum needs a follower that receives a snapshot, the time counts from the last chunk.
 fn proposals_are_committed(group: &mut Group, step: &Step<'_>, since_faults: Duration) {
     let (raft, options) = (step.raft, step.raft.options());
-    let bound = options.election_timeout_min() + options.heartbeat_interval + options.batch_delay;
+    let bound = shortest_timeout(options) + options.heartbeat_interval + options.batch_delay;
     let settled = raft.configuration_index() <= raft.commit_index();
     if raft.role() != Role::Leader || since_faults < LAST_RECOVERY + bound || !settled {
         return;
     }
     let healed = step.now - (since_faults - LAST_RECOVERY);
+    let healed = healed.max(group.of(step.node).held_up_at);
     let late = group.of(step.node).pending.iter().find(|pending| {
         let command = matches!(pending.asked, Asked::Command(..));
         command && pending.round.is_some() && step.now > pending.at.max(healed) + bound
@@ -154,7 +160,7 @@ pub fn set(
         Timer::Heartbeat => after == options.heartbeat_interval,
         // Later proposals must not postpone the first.
         Timer::Batch => after == options.batch_delay && witness.batched <= 1,
-        Timer::Transfer => after == options.election_timeout_max(),
+        Timer::Transfer => after == longest_timeout(options),
         Timer::Read => witness.forwarded.iter().all(|read| clock + after <= read.deadline),
     };
     group.ensure(!misled, Judge::TimersArmed, "by an earlier term", |_| {

@@ -7,8 +7,9 @@ use stormglass_machine::NodeId;
 use stormglass_raft::{Role, Term, Timer, TransferError};
 
 use crate::findings::Judge;
-use crate::group::{Group, Step};
+use crate::group::{Group, Step, quorum};
 use crate::host::Node;
+use crate::limits::longest_timeout;
 
 /// Called before a leader asks another node to start an election.
 pub fn hands_over(group: &mut Group, node: NodeId, to: NodeId, term: Term) {
@@ -17,7 +18,7 @@ pub fn hands_over(group: &mut Group, node: NodeId, to: NodeId, term: Term) {
     let log = &group.of(node).memory;
     let (last, last_term) = (log.last(), log.at(log.last()).unwrap_or(0));
     let target = &group.of(to).disk;
-    let has_all = target.log.holds(last, last_term) || target.term > term;
+    let has_all = group.has_stored(node, to, last, last_term) || target.term > term;
     group.ensure(has_all, Judge::Transfer, "to one that lacks entries", |group| {
         let has = group.of(to).disk.log.last();
         format!("node {node} hands its log of {last} entries over to {to}, which has {has}")
@@ -74,6 +75,9 @@ pub fn waits(group: &mut Group, step: &Step<'_>, to: Option<NodeId>, is_new: boo
 /// Called after a step.
 pub fn stepped(group: &mut Group, step: &Step<'_>) {
     let raft = step.raft;
+    if raft.role() == Role::Candidate && raft.current_term() > step.before.term {
+        target_reaches_a_quorum(group, step);
+    }
     let under_way = raft.role() == Role::Leader && raft.leadership().transfer_target().is_some();
     let goes_on = under_way && step.before.in_transfer && step.before.term == raft.current_term();
     if goes_on && step.heard.proposal {
@@ -91,9 +95,27 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
         *since = Some(step.now);
     }
     let since = since.unwrap_or(step.now);
-    let bound = raft.options().election_timeout_max() * 3 / 2;
+    let bound = longest_timeout(raft.options()) * 3 / 2;
     let late = |since_faults: Duration| since_faults > bound && step.now > since + bound;
     group.ensure(!step.since_faults().is_some_and(late), Judge::TransferInTime, "", |_| {
         format!("node {} has been handing over its leadership since {since}", step.node)
+    });
+}
+
+/// A target that is cut off from a quorum must not depose the leader. Without pre-votes it cannot
+/// know, and a removed leader steps down anyway.
+fn target_reaches_a_quorum(group: &mut Group, step: &Step<'_>) {
+    let (node, witness, options) = (step.node, group.of(step.node), step.raft.options());
+    let leader = group.leaders.get(step.before.term as usize).copied().flatten();
+    let deposes = witness.asked_to_stand == step.raft.current_term()
+        && leader.is_some_and(|leader| witness.configuration().is_voter(leader));
+    if !deposes || !options.pre_vote {
+        return;
+    }
+    let since = longest_timeout(options);
+    let reaches = |other| other == node || !step.around.stays_cut(node, other, since);
+    let has_quorum = quorum(witness.configuration(), reaches);
+    group.ensure(has_quorum, Judge::Transfer, "to one without a quorum", |_| {
+        format!("node {node} deposes its leader on request, although it cannot reach a quorum")
     });
 }

@@ -7,7 +7,8 @@ use crate::description::{contact, span};
 use crate::findings::Judge;
 use crate::group::Group;
 use crate::host::Node;
-use crate::witness::{Candidacy, Vote};
+use crate::limits::shortest_timeout;
+use crate::observations::{Candidacy, Vote};
 
 /// Called before a candidate gets the response to its request for a pre-vote.
 pub fn pre_vote(
@@ -30,6 +31,7 @@ pub fn pre_vote(
         });
     }
     let is_due = is_free(group, node, raft, to, clock)
+        && !group.of(node).has_no_vote()
         && term > raft.current_term()
         && last >= group.of(node).log_end();
     group.ensure(!is_due, Judge::VoteGiven, "", |group| {
@@ -42,7 +44,7 @@ pub fn pre_vote(
              {} and the candidate's log is up to date. It {}; the shortest election timeout is {}",
             raft.current_term(),
             contact(node, group.of(node).led_by, clock),
-            span(raft.options().election_timeout_min())
+            span(shortest_timeout(raft.options()))
         )
     });
 }
@@ -73,6 +75,7 @@ pub fn vote(
         return;
     }
     let has_vote = witness.configuration().is_voter(node)
+        && !witness.has_no_vote()
         && (term > seen.term || term == seen.term && seen.vote.is_none_or(|vote| vote == to));
     let is_due = has_vote && is_up_to_date && (transfer || is_free(group, node, raft, to, clock));
     group.ensure(!is_due, Judge::VoteGiven, "a vote", |_| {
@@ -96,7 +99,7 @@ fn keeps_leader(group: &mut Group, node: NodeId, raft: &Node, to: NodeId, what: 
             "node {node} grants node {to} a {what}, although it {}; the shortest election \
              timeout is {}",
             contact(node, group.of(node).led_by, clock),
-            span(raft.options().election_timeout_min())
+            span(shortest_timeout(raft.options()))
         )
     });
     group.ensure(!leads, Judge::StableLeader, "", |_| {

@@ -5,9 +5,11 @@ use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_raft::{LogIndex, ReadIndexResponse, Role, Timer};
 
 use crate::findings::Judge;
-use crate::group::{Group, Step};
+use crate::group::{Group, Step, quorum};
 use crate::host::Node;
-use crate::witness::{Forwarded, Reader, Witness};
+use crate::limits::longest_timeout;
+use crate::observations::{Forwarded, Reader};
+use crate::witness::Witness;
 
 /// Removes a read that waits for a round. Returns false if there is none.
 fn take(witness: &mut Witness, reader: Reader) -> bool {
@@ -23,7 +25,7 @@ pub fn forwards(group: &mut Group, node: NodeId, raft: &Node, ticket: u64, clock
     if let Some(id) = witness.heard.request
         && take(witness, Reader::Client(id))
     {
-        let deadline = clock + raft.options().election_timeout_max();
+        let deadline = clock + longest_timeout(raft.options());
         witness.forwarded.push(Forwarded { id, ticket, deadline, indices: None, refused: false });
     }
     group.ensure(is_new, Judge::MessageTruth, "a ticket", |_| {
@@ -45,7 +47,10 @@ pub fn answers_follower(
     take(group.of_mut(node), Reader::Follower(to, response.ticket));
     let is_refused = response.read_index.is_none();
     let (leads, led) = (raft.role() == Role::Leader, group.of(node).seen.role == Role::Leader);
-    group.ensure(!(is_refused && leads), Judge::ReadAnswered, "refused", |_| {
+    // A node with an empty disk gets a recovery index only if it is a member.
+    let is_outsider =
+        group.of(node).heard.empty_disk == Some(to) && !group.of(node).configuration().contains(to);
+    group.ensure(!(is_refused && leads) || is_outsider, Judge::ReadAnswered, "refused", |_| {
         format!("node {node} refuses node {to} a read index, although it leads")
     });
     group.ensure(is_refused || leads || led, Judge::FreshRead, "by a follower", |_| {
@@ -72,7 +77,7 @@ pub fn answers_client(
     let can_forward =
         at_once && raft.options().follower_reads && witness.known_leader(raft, clock).is_some();
     let can_answer = can_forward || raft.role() == Role::Leader;
-    let by_lease = at_once && !witness.configuration().has_quorum(|voter| voter == node);
+    let by_lease = at_once && !quorum(witness.configuration(), |voter| voter == node);
     group.tally.lease_reads += u64::from(index.is_some() && by_lease);
     group.ensure(index.is_some() || !can_answer, Judge::ReadAnswered, "refused", |_| {
         format!("node {node} refuses a read, although it leads or can ask its leader")

@@ -24,10 +24,23 @@ impl<F: Format + Data> Release for old::Raft<ReleasedStore<F>> {
         same_variant!(timer, old::Timer => Timer: Election Heartbeat Batch Transfer Read)
     }
 
-    /// A leader counts the former disk of a node that was removed and added again.
     fn excused(&self) -> Option<&'static str> {
-        let is_affected = self.role() == old::Role::Leader && self.configuration_index() > 0;
-        is_affected.then_some(Bug::OldDiskCounts.expected())
+        let is_removed = |node| !self.configuration().contains(node);
+        let is_removing = self.configuration_index() > self.commit_index()
+            && self.leadership().followers().any(is_removed);
+        match self.role() {
+            // The target of a transfer does not check that it reaches a quorum.
+            old::Role::Candidate => Some("transfer"),
+            // After a refusal, a node gets its removal before that is committed.
+            old::Role::Leader if is_removing => Some("progress-sane"),
+            // A leader counts the former disk of a node that was removed and added again.
+            old::Role::Leader if self.configuration_index() > 0 => {
+                Some(Bug::OldDiskCounts.expected())
+            }
+            // A leader accepts proposals however far it is behind.
+            old::Role::Leader => Some("log-bounded"),
+            _ => None,
+        }
     }
 }
 
@@ -58,7 +71,8 @@ fn released<F: Format + Data>(mut today: Today) -> Node<old::Raft<ReleasedStore<
     Node::released(old::Raft::new(options(today.options()), ReleasedStore::default()), today)
 }
 
-fn many(today: MultiRaft<Store>) -> Node<old::MultiRaft<ReleasedStore>> {
+fn many(mut today: MultiRaft<Store>) -> Node<old::MultiRaft<ReleasedStore>> {
+    today.imitate_first_release();
     let groups = today.groups().map(|(group, raft)| {
         (old::GroupId(group.0), options(raft.options()), ReleasedStore::default())
     });

@@ -42,6 +42,10 @@ impl<F: Format> StateMachine for ReleasedStore<F> {
     type Response = F;
     type Observer = ();
 
+    fn command_bytes(command: &Command) -> usize {
+        Store::command_bytes(command)
+    }
+
     fn apply(&mut self, command: &Command) -> F {
         self.0.apply(command).into()
     }

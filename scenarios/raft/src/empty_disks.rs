@@ -1,0 +1,75 @@
+//! Members lose their disks at any time, while leaders and members change. No operator helps them.
+
+use stormglass_machine::Dice;
+use stormglass_raft::Options;
+use stormglass_simulator::{Asked, Faults, Property, Settings};
+
+use super::host::RaftRequest;
+use super::plan::{self, Plan, Replicated};
+use super::workload::Workload;
+
+pub const PLAN: Plan = Plan {
+    name: "raft-empty-disks",
+    about: "Members come back with empty disks, and get in again by themselves; nothing is lost.",
+    nodes: 3..=5,
+    settings,
+    configure,
+    ask,
+    sometimes,
+    losable,
+    ..plan::PLAN
+};
+
+/// Less than a quorum. The other nodes may have missed all elections, and if no disk shows one, the
+/// nodes found a second group.
+pub fn losable(count: u32) -> u32 {
+    count / 2
+}
+
+/// A disk is lost as a whole, and never in part.
+fn settings() -> Settings {
+    let faults = Faults {
+        delay: true,
+        drop: true,
+        duplicate: true,
+        cut: true,
+        clog: true,
+        crash: true,
+        crash_loop: true,
+        lose_unflushed: true,
+        pause: true,
+        slow_flush: true,
+        late_timer: true,
+        client_link: true,
+        core: true,
+        replaced_disk: true,
+        ..Faults::NONE
+    };
+    Settings { faults, ..plan::settings() }
+}
+
+/// Catching up takes several messages, so that faults can interrupt it. One node of four has no
+/// pre-votes.
+fn configure(options: Options, count: u32) -> Options {
+    Options {
+        pre_vote: count != 4 || options.node.0 > 0,
+        follower_reads: true,
+        entries_per_message: 2,
+        snapshot_chunk_bytes: 48,
+        ..(plan::PLAN.configure)(options, count)
+    }
+}
+
+fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
+    let mut workload = Workload::new(count, dice, asked, plan::REQUESTS_END);
+    workload.operations(6);
+    workload.to = plan::FAULT_PHASE;
+    workload.transfers(3);
+    workload.changes(2);
+}
+
+fn sometimes() -> Vec<Property<Replicated>> {
+    vec![Property::sometimes("a node with a new disk votes again", |world, _| {
+        world.ghost().tally().recoveries > 0
+    })]
+}
