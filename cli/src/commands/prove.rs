@@ -14,6 +14,7 @@ use stormglass_scenarios::fabric::{
 };
 
 use super::replay::replay_opened;
+use super::strategy_keys::Keys;
 use crate::arguments::{Prove, Replay};
 use crate::exit::Exit;
 use crate::log::Opened;
@@ -77,10 +78,16 @@ fn read(path: &Path) -> Result<FabricStrategy, Problem> {
             &mut track,
         ))
     });
-    strategy.map_err(|error| {
-        if let Err(foreign) = check_kind(path, &text, YAML) {
-            return advised(foreign);
-        }
+    if strategy.is_err() {
+        check_kind(path, &text, YAML).map_err(advised)?;
+    }
+    // An unknown key comes first: it is often the reason why another one is missing.
+    let keys = serde_saphyr::from_str::<Keys>(&text);
+    let unknown = keys.as_ref().ok().and_then(|keys| keys.first_unknown(strategy.as_ref().ok()));
+    if let Some(unknown) = unknown {
+        return Err(Problem::new(format!("{}:{unknown}", path.display())));
+    }
+    strategy.and_then(|strategy| keys.map(|_| strategy)).map_err(|error| {
         let message = error.without_snippet().render_with_formatter(&UserMessageFormatter);
         let field = match track.path().to_string().as_str() {
             "." | "?" => String::new(),

@@ -89,6 +89,49 @@ fn a_malformed_strategy_is_refused_with_line_and_column() {
 }
 
 #[test]
+fn an_unknown_key_is_refused_with_its_position_and_the_nearest_right_one() {
+    let table = [
+        (
+            "min_zones: 1",
+            "min_zones: 1, min_zone: 5",
+            "13:45: unknown key placement.min_zone; did you mean min_zones?",
+        ),
+        (
+            "min_zones: 1",
+            "min_zone: 1",
+            "13:31: unknown key placement.min_zone; did you mean min_zones?",
+        ),
+        ("membership:", "membreship:", "10:1: unknown key membreship; did you mean membership?"),
+        (
+            "name: home",
+            "name: home\nelection_timeout_ms: 60000",
+            "4:1: unknown key election_timeout_ms; did you mean election_timeout_ms, under consensus.kind?",
+        ),
+        (
+            "quorum_size: 3",
+            "quorum_size: 3\n    name: other",
+            "8:5: unknown key consensus.kind.name; did you mean name, at the top level?",
+        ),
+        // A key of another policy.
+        (
+            "kind: zone-aware",
+            "kind: spread",
+            "13:27: unknown key placement.min_zones; remove it, the keys here are: kind",
+        ),
+        (
+            "millis: 500",
+            "millis: 500, \"\\n\": [1]",
+            "14:31: unknown key reconciliation.\\n; remove it, the keys here are: millis",
+        ),
+    ];
+    for (from, to, words) in table {
+        let ran = prove(from, to, &[]);
+        assert_eq!((ran.code, ran.out.as_str(), ran.errors.lines().count()), (2, "", 1), "{ran:?}");
+        assert!(ran.errors.contains(&format!("strategy.yaml:{words}")), "{words}: {}", ran.errors);
+    }
+}
+
+#[test]
 fn files_that_are_too_long_or_no_text_are_refused() {
     let folder = tempdir().expect("a folder");
     let file = folder.path().join("strategy.yaml");
