@@ -63,17 +63,18 @@
 //! * A role comes with a fencing token. The tokens of a role grow in the order of the log.
 //! * A view has each member once. A forgotten member does not come back by hearsay.
 //! * Every stored blob hashes to its name. A referenced blob is never collected.
-//! * A chain accounts for every log index, marks what it leaves out, and never forks.
+//! * A chain accounts for every log index after its anchor, marks what it leaves out, and never forks.
 //! * Equal inputs give equal outputs: decisions use no clock, no hash maps and no fractions.
 //! * `no_std` with `alloc`; no `unsafe`.
 //!
 //! # Limits
 //!
-//! The chain of a node is never truncated. Each applied command adds a block of 600 to 1,000 bytes
-//! as JSON, and each seal interval with new blocks adds a seal as large. All of that stays in
-//! memory, and each snapshot rewrites it, together with all blobs, as one record: close to 100 MB
-//! after 100,000 commands. The strategy sets the number of entries between two snapshots
-//! (`snapshot_interval_entries`).
+//! Each applied command adds a block of 600 to 1,000 bytes as JSON to the chain of a node, and each
+//! seal interval with new blocks adds a seal as large. A snapshot
+//! [truncates](attestation::Ledger::truncate) the chain to about its latest
+//! [4,096 blocks](node::FabricNode::with_kept_blocks), and rewrites these, together with all blobs,
+//! as one record. The strategy sets the number of entries between two snapshots
+//! (`snapshot_interval_entries`). If operators must sign seals and do not, the chain keeps growing.
 
 #![no_std]
 #![forbid(unsafe_code)]

@@ -1,14 +1,24 @@
+use alloc::boxed::Box;
 use alloc::vec::Vec;
+use core::fmt;
 
-use serde::{Deserialize, Serialize};
+use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
+use serde::de::{MapAccess, SeqAccess, Visitor};
+use serde::ser::SerializeMap as _;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::block::{Attested, Block, BlockHash, Witness};
 use super::key::Signer;
+use super::seal::Seal;
 
 /// Blocks, each with the hash of the previous one.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
-#[serde(transparent)]
+///
+/// A truncated chain begins with an *anchor*: the seal of the blocks that it has dropped. Numbers of
+/// blocks and lengths include those. A whole chain is serialised as the list of its blocks, and a
+/// truncated one as a map with the keys `anchor` and `blocks`.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Chain {
+    anchor: Option<Box<Seal>>,
     blocks: Vec<Block>,
 }
 
@@ -39,15 +49,48 @@ pub enum ChainError {
 }
 
 impl Chain {
-    /// The blocks, oldest first.
+    /// A chain that has dropped all blocks under this seal, and has no later ones yet.
+    pub fn after(anchor: Seal) -> Chain {
+        Chain { anchor: Some(Box::new(anchor)), blocks: Vec::new() }
+    }
+
+    /// The seal of the dropped blocks, if the chain is truncated.
+    pub fn anchor(&self) -> Option<&Seal> {
+        self.anchor.as_deref()
+    }
+
+    /// The head of the dropped blocks; its length is zero if the chain is whole.
+    pub fn dropped(&self) -> Head {
+        self.anchor().map(Seal::head).unwrap_or_default()
+    }
+
+    /// Number of all blocks, including the dropped ones.
+    #[inline]
+    pub fn length(&self) -> u64 {
+        self.anchor().map_or(0, |anchor| anchor.count).saturating_add(self.blocks.len() as u64)
+    }
+
+    /// The blocks after the first `count`; `None` if there are fewer, or if some of the later ones
+    /// are dropped.
+    pub fn blocks_after(&self, count: u64) -> Option<&[Block]> {
+        self.blocks.get(usize::try_from(count.checked_sub(self.dropped().length)?).ok()?..)
+    }
+
+    /// Drops the blocks under a seal of this chain.
+    pub(super) fn truncate(&mut self, anchor: Seal) {
+        self.blocks.drain(..(anchor.count - self.dropped().length) as usize);
+        self.anchor = Some(Box::new(anchor));
+    }
+
+    /// The blocks that are not dropped, oldest first.
     pub fn blocks(&self) -> &[Block] {
         &self.blocks
     }
 
     /// The length and the last hash.
     pub fn head(&self) -> Head {
-        let hash = self.blocks.last().map_or(BlockHash::NONE, Block::hash);
-        Head { length: self.blocks.len() as u64, hash }
+        let hash = self.blocks.last().map_or(self.dropped().hash, Block::hash);
+        Head { length: self.length(), hash }
     }
 
     /// Signs and appends a block.
@@ -69,7 +112,7 @@ impl Chain {
         self.blocks.push(block);
     }
 
-    /// Adds a witness's signature to a block.
+    /// Adds a witness's signature to a block, by its position in [`blocks`](Chain::blocks).
     ///
     /// # Panics
     ///
@@ -89,8 +132,9 @@ impl Chain {
     ///
     /// The first inconsistency.
     pub fn check_consistency(&self) -> Result<(), ChainError> {
-        let mut previous = BlockHash::NONE;
-        for (number, block) in self.blocks.iter().enumerate() {
+        let mut previous = self.dropped().hash;
+        for (position, block) in self.blocks.iter().enumerate() {
+            let number = position.saturating_add(self.dropped().length as usize);
             let payload = block.payload();
             if block.prev_hash != previous {
                 return Err(match number {
@@ -113,6 +157,46 @@ impl Chain {
 
 impl FromIterator<Block> for Chain {
     fn from_iter<I: IntoIterator<Item = Block>>(blocks: I) -> Self {
-        Chain { blocks: blocks.into_iter().collect() }
+        Chain { anchor: None, blocks: blocks.into_iter().collect() }
+    }
+}
+
+impl Serialize for Chain {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let Some(anchor) = &self.anchor else { return self.blocks.serialize(serializer) };
+        let mut map = serializer.serialize_map(Some(2))?;
+        map.serialize_entry("anchor", anchor)?;
+        map.serialize_entry("blocks", &self.blocks)?;
+        map.end()
+    }
+}
+
+impl<'de> Deserialize<'de> for Chain {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Chain, D::Error> {
+        deserializer.deserialize_any(ChainVisitor)
+    }
+}
+
+struct ChainVisitor;
+
+impl<'de> Visitor<'de> for ChainVisitor {
+    type Value = Chain;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("a list of blocks, or a map with an anchor and blocks")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, blocks: A) -> Result<Chain, A::Error> {
+        Ok(Chain { anchor: None, blocks: Vec::deserialize(SeqAccessDeserializer::new(blocks))? })
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Chain, A::Error> {
+        #[derive(Deserialize)]
+        struct Truncated {
+            anchor: Box<Seal>,
+            blocks: Vec<Block>,
+        }
+        let Truncated { anchor, blocks } = Truncated::deserialize(MapAccessDeserializer::new(map))?;
+        Ok(Chain { anchor: Some(anchor), blocks })
     }
 }

@@ -38,7 +38,8 @@ pub enum LedgerRecord {
     Block(Block),
     /// A new seal.
     Seal(Seal),
-    /// A seal, by its number, with the signature of an operator.
+    /// A seal, by its number, with the signature of an operator. As the first record of a ledger, it
+    /// is the anchor of a truncated chain, with or without that signature.
     Countersigned(usize, Seal),
 }
 
@@ -79,14 +80,33 @@ impl Ledger {
         match record {
             LedgerRecord::Block(block) => self.chain.push(block),
             LedgerRecord::Seal(seal) => self.seals.restore(seal),
+            LedgerRecord::Countersigned(number, anchor) if self.chain.length() == 0 => {
+                self.chain = Chain::after(anchor.clone());
+                self.seals.restore_anchor(number, anchor);
+            }
             LedgerRecord::Countersigned(number, seal) => self.seals.replace(number, seal),
         }
     }
 
     /// All records that restore the ledger.
     pub fn records(&self) -> Vec<LedgerRecord> {
+        let mut seals = self.seals.all().iter().cloned();
+        let anchor = self.chain.anchor().and_then(|_| seals.next());
+        let anchor = anchor.map(|seal| LedgerRecord::Countersigned(self.seals.dropped(), seal));
         let blocks = self.chain.blocks().iter().cloned().map(LedgerRecord::Block);
-        blocks.chain(self.seals.all().iter().cloned().map(LedgerRecord::Seal)).collect()
+        anchor.into_iter().chain(blocks).chain(seals.map(LedgerRecord::Seal)).collect()
+    }
+
+    /// Drops old blocks and their seals, but not the latest `kept` blocks, and never the last one.
+    /// [`records`](Ledger::records) then replace all earlier ones on disk.
+    ///
+    /// The chain is cut at a complete seal, which becomes its anchor. So blocks stay until they are
+    /// sealed, also by an operator if that is required.
+    pub fn truncate(&mut self, kept: usize) {
+        let droppable = self.chain.length().saturating_sub(kept.max(1) as u64);
+        if let Some(anchor) = self.seals.truncate(droppable) {
+            self.chain.truncate(anchor.clone());
+        }
     }
 
     /// The former name of [`restore`](Ledger::restore).

@@ -111,6 +111,8 @@ impl Seal {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Seals {
     seals: Vec<Seal>,
+    /// Number of the seals before the first one here.
+    dropped: usize,
     /// Number of sealed blocks.
     sealed: u64,
     /// The operators, one of which must sign each seal if `needs_operator` is set.
@@ -121,10 +123,36 @@ pub struct Seals {
 impl Seals {
     /// No seals. With `needs_operator`, one of the operators must sign each of them.
     pub fn new(needs_operator: bool, operators: BTreeSet<MemberId>) -> Seals {
-        Seals { seals: Vec::new(), sealed: 0, operators, needs_operator }
+        Seals { seals: Vec::new(), dropped: 0, sealed: 0, operators, needs_operator }
     }
 
-    /// All seals, oldest first.
+    /// Number of the seals that were dropped with their blocks. This is the number of the first of
+    /// [`all`](Seals::all).
+    pub fn dropped(&self) -> usize {
+        self.dropped
+    }
+
+    /// Drops the seals before the latest complete one of at most `count` blocks, and returns that.
+    pub(super) fn truncate(&mut self, count: u64) -> Option<&Seal> {
+        let may_anchor =
+            |seal: &Seal| seal.count <= count && self.status(seal) == SealStatus::Complete;
+        let position = self.seals.iter().rposition(may_anchor)?;
+        self.seals.drain(..position);
+        self.dropped += position;
+        self.seals.first()
+    }
+
+    /// Restores from disk the anchor of a truncated chain, with its number.
+    pub(super) fn restore_anchor(&mut self, number: usize, anchor: Seal) {
+        self.dropped = number;
+        self.restore(anchor);
+    }
+
+    fn get_mut(&mut self, number: usize) -> Option<&mut Seal> {
+        self.seals.get_mut(number.checked_sub(self.dropped)?)
+    }
+
+    /// The seals, oldest first. Those of a truncated chain begin with its anchor.
     pub fn all(&self) -> &[Seal] {
         &self.seals
     }
@@ -144,13 +172,13 @@ impl Seals {
 
     /// Seals the blocks since the last seal, if there are any.
     pub fn seal(&mut self, chain: &Chain, signer: &Signer) -> Option<&Seal> {
-        let fresh = chain.blocks().get(self.sealed as usize..)?;
+        let fresh = chain.blocks_after(self.sealed)?;
         let (first, last) = (fresh.first()?, fresh.last()?);
         let mut seal = Seal {
             from_index: first.first_index(),
             to_index: last.raft_log_index,
             head_hash: last.hash(),
-            count: chain.blocks().len() as u64,
+            count: chain.length(),
             prev_seal_hash: self.seals.last().map_or(BlockHash::NONE, Seal::hash),
             node: signer.id(),
             node_signature: Signature([0; 64]),
@@ -179,8 +207,7 @@ impl Seals {
     ///
     /// If there is no such seal.
     pub fn replace(&mut self, number: usize, seal: Seal) {
-        assert!(self.seals.len() > number, "a seal is written down before it is signed again");
-        self.seals[number] = seal;
+        *self.get_mut(number).expect("a seal is written down before it is signed again") = seal;
     }
 
     /// Adds the signature of an operator to a seal. On a complete seal this has no effect.
@@ -194,8 +221,9 @@ impl Seals {
         operator: MemberId,
         signature: Signature,
     ) -> Result<&Seal, SealError> {
-        let seal = self.seals.get_mut(number).ok_or(SealError::NoSuchSeal(number))?;
-        if !self.operators.contains(&operator) {
+        let is_operator = self.operators.contains(&operator);
+        let seal = self.get_mut(number).ok_or(SealError::NoSuchSeal(number))?;
+        if !is_operator {
             return Err(SealError::NotAnOperator);
         }
         if !signature.is_by(operator, &seal.payload()) {
@@ -205,15 +233,17 @@ impl Seals {
         Ok(seal)
     }
 
-    /// Checks that these are all seals of this chain, in order. A [`Verifier`](super::Verifier)
-    /// checks the chain itself.
+    /// Checks that these are all seals of this chain from its anchor on, in order. A
+    /// [`Verifier`](super::Verifier) checks the chain itself.
     ///
     /// # Errors
     ///
     /// The first error. A missing signature of an operator is none.
     pub fn verify(&self, chain: &Chain, owner: MemberId) -> Result<(), SealError> {
-        let (mut previous, mut sealed) = (BlockHash::NONE, 0);
-        for (number, seal) in self.seals.iter().enumerate() {
+        let mut anchor = chain.anchor();
+        let (mut previous, mut sealed) =
+            (anchor.map_or(BlockHash::NONE, |one| one.prev_seal_hash), 0);
+        for (number, seal) in (self.dropped..).zip(&self.seals) {
             let payload = seal.payload();
             if seal.prev_seal_hash != previous {
                 return Err(SealError::BrokenLink(number));
@@ -229,13 +259,18 @@ impl Seals {
                     return Err(SealError::InvalidOperatorSignature(number));
                 }
             }
-            let under = chain.blocks().get(sealed..seal.count as usize);
-            if !under.is_some_and(|blocks| Seals::is_of(seal, blocks)) {
+            let under =
+                || chain.blocks_after(sealed)?.get(..seal.count.checked_sub(sealed)? as usize);
+            let is_of_chain = match anchor.take() {
+                Some(anchor) => anchor.payload() == payload,
+                None => under().is_some_and(|blocks| Seals::is_of(seal, blocks)),
+            };
+            if !is_of_chain {
                 return Err(SealError::OtherChain(number));
             }
-            (previous, sealed) = (BlockHash::of(&payload), seal.count as usize);
+            (previous, sealed) = (BlockHash::of(&payload), seal.count);
         }
-        Ok(())
+        anchor.map_or(Ok(()), |_| Err(SealError::NoSuchSeal(self.dropped)))
     }
 
     fn is_of(seal: &Seal, blocks: &[Block]) -> bool {

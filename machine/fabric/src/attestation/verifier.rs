@@ -6,6 +6,7 @@ use stormglass_machine::flawed_by;
 
 use super::block::{Attested, Block, BlockHash};
 use super::chain::{Chain, ChainError, Head};
+use super::seal::Seal;
 use crate::bug::Planted;
 use crate::member::MemberId;
 
@@ -34,7 +35,8 @@ pub enum VerifierError {
     /// Another member than the owner has signed a block.
     #[error("block {0} is not by the owner of the chain")]
     OtherSigner(usize),
-    /// Entries are missing, possibly the first ones, or accounted for twice.
+    /// Entries are missing, possibly the first ones, or accounted for twice. Also for the first
+    /// block of a truncated chain, if the head that was seen is among the earlier, dropped ones.
     #[error("block {0} does not go on where the one before it ends, or the log begins")]
     Gap(usize),
     /// The term or the time decreases.
@@ -56,13 +58,27 @@ pub enum VerifierError {
     Rewritten(u64),
 }
 
+/// Summary of the block before the next one. All zeros before the first, since the log starts at
+/// index 1. An anchor has no term and no time.
+#[derive(Clone, Copy, Default)]
+struct Previous {
+    hash: BlockHash,
+    index: u64,
+    term: u64,
+    at_ms: u64,
+}
+
 impl Verifier {
     /// A verifier for a chain that was never seen.
     pub fn new(owner: MemberId, trusted: BTreeSet<MemberId>) -> Verifier {
         Verifier { owner, trusted, seen: Head::default(), planted: Planted::default() }
     }
 
-    /// Checks that this is the whole chain of the owner.
+    /// Checks that this is the whole chain of the owner, from its anchor on if it is truncated.
+    ///
+    /// The owner's signature under the anchor vouches for the dropped blocks. A head that was seen
+    /// before the anchor cannot be compared any more, so the chain is rejected until a later one is
+    /// known.
     ///
     /// # Errors
     ///
@@ -72,22 +88,50 @@ impl Verifier {
         if !self.trusted.contains(&self.owner) {
             return Err(VerifierError::UntrustedOwner);
         }
-        self.verify_blocks(chain.blocks())?;
+        chain.anchor().map_or(Ok(()), |anchor| self.verify_anchor(anchor))?;
+        self.verify_blocks(chain.anchor(), chain.blocks())?;
         self.verify_length(chain)
     }
 
+    /// Checks an anchor in place of the last block under it.
+    fn verify_anchor(&self, anchor: &Seal) -> Result<(), VerifierError> {
+        let last = anchor.count.checked_sub(1).ok_or(ChainError::InvalidGenesis)?;
+        if anchor.node != self.owner {
+            Err(VerifierError::OtherSigner(last as usize))
+        } else if !anchor.is_genuine() {
+            Err(ChainError::InvalidLeaderSignature(last as usize).into())
+        } else if (1..anchor.count).contains(&self.seen.length) {
+            Err(VerifierError::Gap(anchor.count as usize))
+        } else if self.seen.length == anchor.count && self.seen.hash != anchor.head_hash {
+            Err(VerifierError::Rewritten(last))
+        } else {
+            Ok(())
+        }
+    }
+
     #[flawed_by(VerifierSkipsLast)]
-    pub(crate) fn verify_blocks(&self, blocks: &[Block]) -> Result<(), VerifierError> {
-        let mut previous: Option<(&Block, BlockHash)> = None;
-        for (number, block) in blocks.iter().enumerate() {
+    pub(crate) fn verify_blocks(
+        &self,
+        anchor: Option<&Seal>,
+        blocks: &[Block],
+    ) -> Result<(), VerifierError> {
+        let mut previous = anchor.map_or_else(Previous::default, |anchor| Previous {
+            hash: anchor.head_hash,
+            index: anchor.to_index,
+            ..Previous::default()
+        });
+        for (position, block) in blocks.iter().enumerate() {
+            let number = position.saturating_add(anchor.map_or(0, |anchor| anchor.count as usize));
             let payload = block.payload();
             self.verify_order(number, block, previous)?;
             self.verify_signatures(number, block, &payload)?;
             let hash = BlockHash::of(&payload);
-            if number as u64 + 1 == self.seen.length && hash != self.seen.hash {
+            if self.seen.length.checked_sub(1) == Some(number as u64) && hash != self.seen.hash {
                 return Err(VerifierError::Rewritten(number as u64));
             }
-            previous = Some((block, hash));
+            let (index, term, at_ms) =
+                (block.raft_log_index, block.raft_term, block.committed_at_ms);
+            previous = Previous { hash, index, term, at_ms };
         }
         Ok(())
     }
@@ -96,18 +140,15 @@ impl Verifier {
         &self,
         number: usize,
         block: &Block,
-        previous: Option<(&Block, BlockHash)>,
+        previous: Previous,
     ) -> Result<(), VerifierError> {
-        let (hash, error) = match previous {
-            None => (BlockHash::NONE, ChainError::InvalidGenesis),
-            Some((_, hash)) => (hash, ChainError::BrokenLink(number)),
-        };
-        if block.prev_hash != hash {
-            return Err(error.into());
+        if block.prev_hash != previous.hash {
+            return Err(VerifierError::Chain(match number {
+                0 => ChainError::InvalidGenesis,
+                _ => ChainError::BrokenLink(number),
+            }));
         }
-        // The log starts at index 1.
-        let last = previous.map_or(0, |(previous, _)| previous.raft_log_index);
-        let first = block.first_index();
+        let (last, first) = (previous.index, block.first_index());
         let goes_on = match block.assignment {
             Attested::Base { .. } => first > last,
             Attested::Command(_) | Attested::Blank { .. } => last.checked_add(1) == Some(first),
@@ -115,10 +156,7 @@ impl Verifier {
         if !goes_on || block.raft_log_index < first {
             return Err(VerifierError::Gap(number));
         }
-        let goes_back = |previous: &Block| {
-            block.raft_term < previous.raft_term || block.committed_at_ms < previous.committed_at_ms
-        };
-        match previous.is_some_and(|(previous, _)| goes_back(previous)) {
+        match block.raft_term < previous.term || block.committed_at_ms < previous.at_ms {
             true => Err(VerifierError::OutOfOrder(number)),
             false => Ok(()),
         }
@@ -151,7 +189,7 @@ impl Verifier {
 
     #[flawed_by(TruncationUnnoticed)]
     pub(crate) fn verify_length(&self, chain: &Chain) -> Result<(), VerifierError> {
-        let (length, seen) = (chain.blocks().len() as u64, self.seen.length);
+        let (length, seen) = (chain.length(), self.seen.length);
         match length < seen {
             true => Err(VerifierError::Truncated { length, seen }),
             false => Ok(()),

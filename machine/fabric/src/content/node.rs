@@ -91,6 +91,12 @@ impl Content {
         self.wants.want(self.blobs.missing());
     }
 
+    /// Continues from a life of the member, unless a later one is on disk. The membership plane
+    /// learns its number from others after a loss of data, which advertisements cannot.
+    pub(crate) fn follow_life(&mut self, life: u64) {
+        (self.life, self.has_gap) = (self.life.max(life), false);
+    }
+
     /// All records that restore the blobs.
     pub fn records(&self) -> Vec<ContentRecord> {
         let blobs = self.blobs.held().values().map(|blob| blob.bytes.clone());

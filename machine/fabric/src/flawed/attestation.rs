@@ -2,7 +2,7 @@ use alloc::vec::Vec;
 use core::mem;
 
 use crate::attestation::{
-    Attested, Block, BlockHash, Chain, Ledger, LedgerRecord, Verifier, VerifierError,
+    Attested, Block, BlockHash, Chain, Ledger, LedgerRecord, Seal, Verifier, VerifierError,
 };
 use crate::bug::Bug;
 use crate::roles::Applied;
@@ -49,7 +49,7 @@ impl Ledger {
     }
 
     pub(crate) fn flawed_seal(&mut self) -> Option<LedgerRecord> {
-        let fresh = self.chain.blocks().len() as u64 - self.seals.sealed().length;
+        let fresh = self.chain.length() - self.seals.sealed().length;
         (fresh >= 8).then(|| self.without(&[Bug::SealsWhenFull], Ledger::seal))?
     }
 }
@@ -60,10 +60,15 @@ impl Verifier {
         self.verify_length(chain)
     }
 
-    pub(crate) fn flawed_verify_blocks(&self, blocks: &[Block]) -> Result<(), VerifierError> {
+    pub(crate) fn flawed_verify_blocks(
+        &self,
+        anchor: Option<&Seal>,
+        blocks: &[Block],
+    ) -> Result<(), VerifierError> {
         let all_but_last = &blocks[..blocks.len().saturating_sub(1)];
-        self.clone()
-            .without(&[Bug::VerifierSkipsLast], |verifier| verifier.verify_blocks(all_but_last))
+        self.clone().without(&[Bug::VerifierSkipsLast], |verifier| {
+            verifier.verify_blocks(anchor, all_but_last)
+        })
     }
 
     pub(crate) fn flawed_verify_length(&self, _: &Chain) -> Result<(), VerifierError> {

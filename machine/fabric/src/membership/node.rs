@@ -19,6 +19,9 @@ use crate::attestation::Signer;
 use crate::life;
 use crate::member::MemberId;
 
+/// Rounds without a live member after which a node stops relying on its seeds alone.
+const LONELY_ROUNDS: u32 = 3;
+
 /// The options of the membership plane.
 #[derive(Clone, Debug)]
 pub struct MembershipOptions {
@@ -31,7 +34,8 @@ pub struct MembershipOptions {
     /// The possible members by node. Records of any others are ignored. Without a directory, every
     /// valid signature makes a member.
     pub directory: Option<BTreeMap<NodeId, MemberId>>,
-    /// The nodes to contact when no member is known.
+    /// The nodes to contact when no member is known. If a node stays alone for three rounds, it
+    /// contacts the nodes of the directory as well.
     pub seeds: Vec<NodeId>,
     /// Time between two rounds of gossip.
     pub gossip_cadence: Duration,
@@ -57,6 +61,10 @@ pub struct Membership {
     /// Number of own records that this process has published.
     published: u64,
     pub(crate) table: MemberTable,
+    /// Number of rounds since another member was last alive.
+    lonely_rounds: u32,
+    #[cfg(feature = "first-release")]
+    pub(crate) imitates_first_release: bool,
 }
 
 impl Membership {
@@ -71,6 +79,9 @@ impl Membership {
             own: None,
             published: 0,
             table,
+            lonely_rounds: 0,
+            #[cfg(feature = "first-release")]
+            imitates_first_release: false,
         }
     }
 
@@ -155,13 +166,29 @@ impl Membership {
             all.retain(|other| *other != node);
             all
         };
-        let (live, dead) = (self.table.addresses(true), self.table.addresses(false));
+        let (live, mut dead) = (self.table.addresses(true), self.table.addresses(false));
+        self.lonely_rounds = if live.is_empty() { self.lonely_rounds.saturating_add(1) } else { 0 };
+        if self.searches_directory() {
+            let possible = self.options.directory.iter().flat_map(BTreeMap::keys);
+            let unknown: Vec<_> = possible.filter(|node| !dead.contains(node)).copied().collect();
+            dead.extend(unknown);
+        }
         let seeds = others(self.options.seeds.clone());
         for partner in partners(&others(live), &others(dead), &seeds, env.dice()) {
             let (cluster, digest) = (self.options.cluster.clone(), self.digest(env));
             env.send(partner, MembershipMessage::Syn { cluster, digest });
         }
         self.table.evaluate(env.now(), env.wall());
+    }
+
+    /// True if the seeds have led to no member for too long. A round contacts only one of them, which
+    /// may be a dead one many times in a row.
+    fn searches_directory(&self) -> bool {
+        #[cfg(feature = "first-release")]
+        if self.imitates_first_release {
+            return false;
+        }
+        self.lonely_rounds > LONELY_ROUNDS
     }
 
     fn receive(&mut self, from: NodeId, message: MembershipMessage, env: &mut Env<'_, Self>) {

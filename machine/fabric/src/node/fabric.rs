@@ -15,11 +15,14 @@ use crate::membership::Membership;
 use crate::reconciliation::Controller;
 use crate::roles::{Command, MeshShape, Proposal, RoleMachine};
 
+/// Default number of the latest blocks that a snapshot leaves in the chain.
+const KEPT_BLOCKS: usize = 4_096;
+
 /// One node of a fabric.
 #[derive(Clone, Debug)]
 pub struct FabricNode {
     pub(crate) options: FabricOptions,
-    pub(super) membership: Membership,
+    pub(crate) membership: Membership,
     pub(crate) raft: Raft<RoleMachine>,
     pub(crate) content: Content,
     pub(super) ledger: Ledger,
@@ -31,9 +34,15 @@ pub struct FabricNode {
     /// Pending requests of this node to its own consensus.
     pub(super) pending: BTreeMap<u64, Purpose>,
     pub(super) next_request: u64,
+    /// The revision of the view and the commit index when it last looked for missing learners.
+    pub(super) admitted_at: (u64, u64),
+    /// Number of the latest blocks that a snapshot leaves in the chain.
+    pub(crate) kept_blocks: usize,
     /// The longest head seen of each other member's chain.
     heads: BTreeMap<MemberId, Head>,
     pub(super) buffers: Buffers,
+    #[cfg(feature = "first-release")]
+    pub(crate) imitates_first_release: bool,
 }
 
 impl FabricNode {
@@ -55,10 +64,26 @@ impl FabricNode {
             references_at: None,
             pending: BTreeMap::new(),
             next_request: 0,
+            admitted_at: (0, 0),
+            kept_blocks: KEPT_BLOCKS,
             heads: BTreeMap::new(),
             buffers: Buffers::default(),
+            #[cfg(feature = "first-release")]
+            imitates_first_release: false,
             options,
         }
+    }
+
+    /// Sets the number of the latest blocks that a snapshot leaves in the chain: see
+    /// [`Ledger::truncate`]. The default is 4,096, and `usize::MAX` keeps the whole chain.
+    #[must_use]
+    pub fn with_kept_blocks(self, kept_blocks: usize) -> FabricNode {
+        FabricNode { kept_blocks, ..self }
+    }
+
+    /// Number of the latest blocks that a snapshot leaves in the chain.
+    pub fn kept_blocks(&self) -> usize {
+        self.kept_blocks
     }
 
     /// The options.
@@ -233,6 +258,7 @@ impl Machine for FabricNode {
             Input::Timer(FabricTimer::Reconcile) => self.reconcile(env),
             Input::Timer(FabricTimer::Seal) => self.seal(env),
         }
+        self.admit_after_changes(env);
     }
 
     #[inline]

@@ -32,7 +32,7 @@ pub struct FabricOptions {
     pub directory: BTreeMap<NodeId, MemberId>,
     /// The initial voters.
     pub voters: Vec<NodeId>,
-    /// The nodes to contact when no member is known.
+    /// The nodes to contact first when no member is known.
     pub seeds: Vec<NodeId>,
     /// The keys of the operators.
     pub operators: BTreeSet<MemberId>,

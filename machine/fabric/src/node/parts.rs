@@ -119,11 +119,22 @@ impl FabricNode {
         env: &mut Env<'_, FabricNode>,
     ) {
         let (effects, before) = (&mut self.buffers.membership, self.membership.revision());
+        let is_start = matches!(input, Input::Start);
         self.membership.step(input, &mut env.part(effects));
         effects.drain(..).for_each(|effect| forward(effect, env));
         if self.membership.revision() != before {
             self.content.set_peers(self.peers(), self.latency());
+            // At the start, the content plane has yet to count this life.
+            self.share_life(self.membership.incarnation().saturating_sub(is_start.into()));
         }
+    }
+
+    fn share_life(&mut self, life: u64) {
+        #[cfg(feature = "first-release")]
+        if self.imitates_first_release {
+            return;
+        }
+        self.content.follow_life(life);
     }
 
     #[inline]
@@ -166,6 +177,7 @@ impl FabricNode {
         for (at, effect) in effects.drain(..).enumerate() {
             match effect {
                 Effect::Checkpoint(Record::Image(image)) => {
+                    self.ledger.truncate(self.kept_blocks);
                     env.checkpoint(FabricRecord::Image(self.image(image)));
                     checkpoint_flush = Some(at + 1);
                 }

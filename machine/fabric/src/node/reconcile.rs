@@ -3,6 +3,7 @@
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
+use core::mem;
 
 use stormglass_machine::{Env, Input, NodeId, RequestId, flawed_by};
 use stormglass_raft::{ConfigurationChange, Request, Response, Role};
@@ -98,6 +99,24 @@ impl FabricNode {
             // nothing about that.
             self.pending.retain(|_, purpose| *purpose != Purpose::Command);
             self.submit(Purpose::Command, Request::ClientCommand { command, session: None }, env);
+        }
+    }
+
+    /// Looks for missing learners whenever the view or the commit index of a leader has changed. So a
+    /// member waits for the admission before its own, and not for the next tick.
+    #[inline]
+    pub(super) fn admit_after_changes(&mut self, env: &mut Env<'_, Self>) {
+        #[cfg(feature = "first-release")]
+        if self.imitates_first_release {
+            return;
+        }
+        // A single voter commits each admission at once.
+        while self.raft.role() == Role::Leader {
+            let state = (self.membership.revision(), self.raft.commit_index());
+            if mem::replace(&mut self.admitted_at, state) == state {
+                return;
+            }
+            self.admit(env);
         }
     }
 

@@ -5,7 +5,9 @@
 //! deadline. The rest of a failed plan is dropped: the next tick plans anew.
 
 use alloc::borrow::Cow;
-use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+#[cfg(feature = "planted-bugs")]
+use alloc::collections::BTreeSet;
+use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use core::time::Duration;
 
@@ -102,6 +104,8 @@ pub struct Controller {
     /// The evicted members, which a planted bug never readmits.
     #[cfg(feature = "planted-bugs")]
     pub(crate) evicted: BTreeSet<MemberId>,
+    #[cfg(feature = "first-release")]
+    pub(crate) imitates_first_release: bool,
 }
 
 impl Controller {
@@ -115,6 +119,8 @@ impl Controller {
             last_plan: None,
             #[cfg(feature = "planted-bugs")]
             evicted: BTreeSet::new(),
+            #[cfg(feature = "first-release")]
+            imitates_first_release: false,
         }
     }
 
@@ -195,11 +201,9 @@ impl Controller {
         self.moved.retain(|_, moved| now.since(*moved) < damping);
         let mut commands = Vec::new();
         let mut shape = Cow::Borrowed(inputs.shape);
-        if let Some(formation) = self.options.policies.formation {
-            let found = formation.evaluate(&Inputs { shape: &shape, ..*inputs });
-            self.add_due(found, &mut shape, &mut commands);
-        }
-        if let Some(replacement) = self.replacement(inputs) {
+        let is_put_off = self.plan_formation(inputs, &mut shape, &mut commands);
+        // The replacement knows no masters, and would take roles from the wrong members.
+        if let Some(replacement) = self.replacement(inputs).filter(|_| !is_put_off) {
             let found = replacement.evaluate(&Inputs { shape: &shape, ..*inputs });
             self.add_due(found, &mut shape, &mut commands);
         }
@@ -211,6 +215,25 @@ impl Controller {
         self.promote_first(&mut commands);
         commands.truncate(self.options.commands_per_tick);
         commands
+    }
+
+    /// Adds the commands of the formation. Returns true if they have to wait.
+    fn plan_formation(
+        &self,
+        inputs: &Inputs<'_>,
+        shape: &mut Cow<'_, MeshShape>,
+        commands: &mut Vec<Command>,
+    ) -> bool {
+        let Some(formation) = self.options.policies.formation else { return false };
+        #[cfg(feature = "first-release")]
+        if self.imitates_first_release {
+            self.add_due(formation.change_masters(inputs), shape, commands);
+            return false;
+        }
+        let found = formation.evaluate(inputs);
+        let wanted = commands.len() + found.len();
+        self.add_due(found, shape, commands);
+        commands.len() < wanted
     }
 
     /// Moves promotions to the front, since one policy may demote a member that another one has
@@ -244,21 +267,19 @@ impl Controller {
         }
     }
 
-    /// All commands except those about members whose roles have just changed. While a promotion to a
-    /// role has to wait, demotions from that role wait, too, or the role would have no holder for a
+    /// All commands of a policy, or none if one is about a member whose roles have just changed. A
+    /// part of them could leave a role without a holder, or make further members wait in the next
     /// tick.
     pub(crate) fn due(&self, found: Vec<Command>) -> Vec<Command> {
-        let is_due = |command: &Command| {
-            subject(command).is_none_or(|member| !self.moved.contains_key(&member))
-        };
-        let (due, put_off): (Vec<_>, Vec<_>) = found.into_iter().partition(is_due);
-        let awaited: BTreeSet<_> = put_off.iter().filter_map(Command::promoted).flatten().collect();
-        let is_early = |command: &Command| {
-            command
-                .relinquished()
-                .is_some_and(|roles| roles.iter().any(|role| awaited.contains(role)))
-        };
-        due.into_iter().filter(|command| !is_early(command)).collect()
+        #[cfg(feature = "first-release")]
+        if self.imitates_first_release {
+            return self.partly_due(found);
+        }
+        if found.iter().all(|command| self.is_due(command)) { found } else { Vec::new() }
+    }
+
+    pub(crate) fn is_due(&self, command: &Command) -> bool {
+        subject(command).is_none_or(|member| !self.moved.contains_key(&member))
     }
 }
 

@@ -1,3 +1,4 @@
+use alloc::borrow::Cow;
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
@@ -9,9 +10,12 @@ use super::table::{LocalState, Table, TopologyRole, Transition};
 use super::topology::Topology;
 use crate::bug::Planted;
 use crate::member::MemberId;
-use crate::roles::{Command, NodeRole, Reason};
+use crate::roles::{Assignment, Command, NodeRole, Reason};
 
 /// The policy that keeps a topology: each master votes and has the whole control plane.
+///
+/// The masters are the holders of [`NodeRole::Etcd`]. If an operator grants or takes away a part of
+/// the control plane, masters get the roles that they lack, and other members lose theirs.
 ///
 /// It is stateless: its table is derived from the committed shape each time.
 #[derive(Clone, Copy, Debug)]
@@ -25,6 +29,42 @@ pub struct Formation {
 impl Formation {
     /// The required commands: promotions first, then demotions.
     pub fn evaluate(&self, inputs: &Inputs<'_>) -> Vec<Command> {
+        let mut commands = self.change_masters(inputs);
+        if !inputs.has_quorum() {
+            return commands;
+        }
+        let mut shape = Cow::Borrowed(inputs.shape);
+        commands.iter().for_each(|command| shape.to_mut().foresee(command));
+        let (after, eligible) = (Inputs { shape: &shape, ..*inputs }, inputs.eligible());
+        if eligible.iter().any(|member| shape.has(*member, NodeRole::Etcd)) {
+            commands.extend(self.align_roles(&after, &eligible));
+            commands.sort_by_key(|command| command.promoted().is_none());
+        } else if !eligible.is_empty() {
+            // The topology has not begun, so no master could take over the roles of a lost member.
+            commands.clear();
+        }
+        commands
+    }
+
+    /// The commands that give the whole control plane to each master, and no part of it to any other
+    /// member.
+    fn align_roles(&self, inputs: &Inputs<'_>, eligible: &[MemberId]) -> Vec<Command> {
+        let align = |(member, assignment): (&MemberId, &Assignment)| {
+            let is_whole = NodeRole::CONTROL_PLANE.into_iter().all(|role| assignment.has(role));
+            let has_part = NodeRole::CONTROL_PLANE.into_iter().any(|role| assignment.has(role));
+            match assignment.has(NodeRole::Etcd) {
+                true if !is_whole && eligible.contains(member) => {
+                    self.promote(*member, Reason::Rebalance, inputs)
+                }
+                false if has_part => self.demote(*member, Reason::Rebalance, inputs),
+                _ => None,
+            }
+        };
+        inputs.shape.assignments.iter().filter_map(align).collect()
+    }
+
+    /// The commands that lead to the right masters: promotions first, then demotions.
+    pub(super) fn change_masters(&self, inputs: &Inputs<'_>) -> Vec<Command> {
         let transitions = self.transitions(inputs).into_iter();
         let (first, then): (Vec<_>, Vec<_>) =
             transitions.partition(|transition| transition.is_to_voter());

@@ -1,3 +1,4 @@
+use alloc::borrow::Cow;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
@@ -14,10 +15,11 @@ pub struct Placing {
 }
 
 impl Placing {
-    /// The required commands in the order of the workloads, and the workloads that cannot be
-    /// placed.
+    /// The required commands, and the workloads that cannot be placed after them. Those stay where
+    /// they are, for an operator to act on.
     ///
-    /// Those stay where they are, for an operator to act on.
+    /// The commands are in the order of the workloads, except that one that needs the slots of a
+    /// later workload comes after the command that frees them.
     pub fn evaluate(
         &self,
         inputs: &Inputs<'_>,
@@ -27,21 +29,30 @@ impl Placing {
         }
         let (mut commands, mut unplaceable) = (Vec::new(), BTreeMap::new());
         let mut facts = inputs.facts.to_vec();
-        for (id, workload) in &inputs.shape.workloads {
-            let placement = inputs.shape.placements.get(id);
-            let existing = placement.map_or(&[][..], |placement| &placement.nodes);
-            match self.placer.place(workload.replicas, existing, &facts) {
-                Decision::Placed(nodes) if nodes == existing => {}
-                Decision::Placed(nodes) => {
-                    move_load(&mut facts, existing, &nodes);
-                    commands.push(Command::Place { workload: *id, nodes });
-                }
-                Decision::Unplaceable(reason) => {
-                    unplaceable.insert(*id, reason);
+        let mut shape = Cow::Borrowed(inputs.shape);
+        // This ends: a workload that was placed once moves again only to be spread more evenly.
+        loop {
+            let planned = commands.len();
+            for (id, workload) in &inputs.shape.workloads {
+                let existing = shape.placements.get(id).map_or(&[][..], |one| &one.nodes);
+                unplaceable.remove(id);
+                match self.placer.place(workload.replicas, existing, &facts) {
+                    Decision::Placed(nodes) if nodes == existing => {}
+                    Decision::Placed(nodes) => {
+                        move_load(&mut facts, existing, &nodes);
+                        let command = Command::Place { workload: *id, nodes };
+                        shape.to_mut().foresee(&command);
+                        commands.push(command);
+                    }
+                    Decision::Unplaceable(reason) => {
+                        unplaceable.insert(*id, reason);
+                    }
                 }
             }
+            if commands.len() == planned {
+                return (commands, unplaceable);
+            }
         }
-        (commands, unplaceable)
     }
 }
 

@@ -152,6 +152,33 @@ fn later_policies_see_earlier_commands_unless_the_bug_is_planted() {
     assert_eq!(planned(Planted::new(Bug::StaleShape)), 3 + 4 * 3);
 }
 
+#[test]
+fn the_replacement_does_not_undo_a_formation_that_has_to_wait() {
+    let solo = together(Topology::Solo, Planted::default());
+    let mut controller =
+        Controller::new(ControllerOptions { damping: Duration::from_millis(50), ..solo });
+    let (view, empty) = (members([1, 2]), MeshShape::default());
+    // This promotes the first member, whose demotion then has to wait.
+    controller.tick(at(0), 0, CONFIRMED, &inputs(&view, &empty));
+    let parts = shape([promote(1, &[NodeRole::ApiServer]), promote(2, &[NodeRole::Etcd])]);
+    assert_eq!(controller.plan(at(10), &inputs(&view, &parts)), []);
+    let plan = controller.plan(at(50), &inputs(&view, &parts));
+    assert!(matches!(plan[..], [Command::Promote { .. }, Command::Demote { .. }]), "{plan:?}");
+}
+
+/// If the dead holder lost one role now, the loss of the others would have to wait once more.
+#[test]
+fn an_interrupted_replacement_goes_on_as_a_whole() {
+    let damping = Duration::from_millis(50);
+    let mut controller =
+        Controller::new(ControllerOptions { damping, ..options(Planted::default()) });
+    let (view, lost) = (members([1]), promote(2, &NodeRole::CONTROL_PLANE));
+    controller.tick(at(0), 0, CONFIRMED, &inputs(&view, &shape([lost.clone()])));
+    let begun = shape([lost, promote(1, &[NodeRole::ApiServer])]);
+    assert_eq!(controller.plan(at(10), &inputs(&view, &begun)), []);
+    assert_eq!(controller.plan(at(50), &inputs(&view, &begun)).len(), 3 + 4);
+}
+
 proptest! {
     /// For any policies, topology and past, the planned commands lead to a state that needs no
     /// further ones.

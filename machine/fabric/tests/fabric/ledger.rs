@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use stormglass_fabric::attestation::{
-    Attested, BlockHash, Ledger, LedgerRecord, Seals, Verifier, VerifierError,
+    Attested, BlockHash, Chain, Head, Ledger, LedgerRecord, Seals, Verifier, VerifierError,
 };
 use stormglass_fabric::roles::{Applied, Command, NodeRole, WorkloadId};
 use stormglass_fabric::{Bug, Planted};
@@ -123,4 +123,70 @@ fn the_signature_of_an_operator_is_durable() {
     records.into_iter().for_each(|record| again.restore(record));
     assert_eq!(again.seals(), ledger.seals());
     assert_eq!(again.chain(), ledger.chain());
+}
+
+/// A ledger with a seal after every third of twelve commands.
+fn sealed(seals: Seals) -> Ledger {
+    let mut ledger = Ledger::new(signer(1), seals, Planted::default());
+    for first in [1, 4, 7, 10] {
+        ledger.attest((first..first + 3).map(applied).collect(), 0);
+        ledger.seal();
+    }
+    ledger
+}
+
+#[test]
+fn a_truncated_chain_goes_on_as_the_whole_one_does_also_after_a_restart() {
+    for (kept, dropped) in [(0, 9), (3, 9), (4, 6), (9, 3), (10, 0), (usize::MAX, 0)] {
+        let (mut whole, mut cut) = (sealed(Seals::default()), sealed(Seals::default()));
+        cut.truncate(kept);
+        assert_eq!(commands(&cut), Vec::from_iter(dropped + 1..=12), "{kept}");
+        let mut restarted = ledger(Planted::default());
+        cut.records().into_iter().for_each(|record| restarted.restore(record));
+        assert_eq!((restarted.chain(), restarted.seals()), (cut.chain(), cut.seals()));
+        for one in [&mut whole, &mut restarted] {
+            one.attest(vec![applied(14)], 0);
+        }
+        assert_eq!(restarted.seal(), whole.seal());
+        assert_eq!(Verifier { seen: whole.head(), ..verifier() }.verify(restarted.chain()), Ok(()));
+        assert_eq!(restarted.chain().check_consistency(), Ok(()));
+        assert_eq!(restarted.seals().verify(restarted.chain(), signer(1).id()), Ok(()));
+        let json = serde_json::to_string(restarted.chain()).expect("it can be written");
+        assert_eq!(json.starts_with('['), dropped == 0);
+        assert_eq!(
+            &serde_json::from_str::<Chain>(&json).expect("it can be read"),
+            restarted.chain()
+        );
+    }
+}
+
+#[test]
+fn a_head_before_the_anchor_cannot_be_compared() {
+    let mut ledger = sealed(Seals::default());
+    let heads: Vec<_> = ledger.seals().all().iter().map(|seal| seal.head()).collect();
+    ledger.truncate(4);
+    let verdict = |seen| Verifier { seen, ..verifier() }.verify(ledger.chain());
+    assert_eq!(verdict(heads[0]), Err(VerifierError::Gap(6)));
+    for seen in [Head::default(), heads[1], heads[2]] {
+        assert_eq!(verdict(seen), Ok(()));
+    }
+    for length in [6, 9] {
+        assert_eq!(verdict(Head { length, ..heads[0] }), Err(VerifierError::Rewritten(length - 1)));
+    }
+}
+
+#[test]
+fn blocks_stay_until_an_operator_has_signed_and_seals_keep_their_numbers() {
+    let operator = signer(2);
+    let mut ledger = sealed(Seals::new(true, BTreeSet::from([operator.id()])));
+    let signatures: Vec<_> =
+        ledger.seals().all().iter().map(|seal| operator.sign(&seal.payload())).collect();
+    ledger.truncate(1);
+    assert_eq!(ledger.chain().dropped().length, 0);
+    for (number, dropped) in [(1, 6), (2, 9)] {
+        ledger.countersign(number, operator.id(), signatures[number]).expect("it is there");
+        ledger.truncate(1);
+        assert_eq!((ledger.chain().dropped().length, ledger.seals().dropped()), (dropped, number));
+    }
+    assert!(ledger.countersign(0, operator.id(), signatures[0]).is_err());
 }

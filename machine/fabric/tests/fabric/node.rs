@@ -17,7 +17,9 @@ use stormglass_fabric::node::{
 use stormglass_fabric::placement::{Shortage, Unplaceable};
 use stormglass_fabric::reconciliation::{Target, Topology};
 use stormglass_fabric::roles::{Command, JOURNAL_MAX, NodeRole, Workload, WorkloadId};
-use stormglass_fabric::strategy::{ConsensusKind, FabricStrategy, PlacementPolicy};
+use stormglass_fabric::strategy::{
+    ConsensusKind, FabricStrategy, PlacementPolicy, ReconciliationCadence,
+};
 use stormglass_fabric::{Bug, MemberId, Planted};
 use stormglass_machine::{
     AfterGap, Dice, Effect, Env, Gap, Input, Kind as _, Machine as _, NodeId, RequestId, Time,
@@ -534,7 +536,7 @@ fn a_node_with_an_unreadable_last_record_draws_an_unused_life() {
         lives.collect::<Vec<_>>()
     };
     let lives: BTreeSet<_> = (0..8).flat_map(begun).collect();
-    assert_eq!(lives.len(), 2 * 8, "{lives:?}");
+    assert_eq!(lives.len(), 8, "both planes have the same number: {lives:?}");
 }
 
 #[test]
@@ -618,4 +620,55 @@ fn a_node_keeps_its_blobs_until_it_knows_the_new_references() {
     nodes.boot(node);
     nodes.run(Duration::from_secs(90));
     assert!(has(&nodes, node));
+}
+
+#[test]
+fn snapshots_bound_the_chain() {
+    let build = |node| FabricNode::new(options(node, 3, Planted::default())).with_kept_blocks(10);
+    let mut nodes = Nodes::new(3, build);
+    until(&mut nodes, 10, "formed", |nodes| masters(nodes, 3, 0).len() == 3);
+    for _ in 0..100 {
+        propose(&mut nodes, 3, Command::Restore { node_id: id(0) });
+        nodes.run(Duration::from_millis(100));
+    }
+    nodes.crash(0);
+    nodes.boot(0);
+    nodes.run(Duration::from_secs(3));
+    for chain in (0..3).map(|node| nodes.node(node).ledger().chain()) {
+        // The kept blocks, those of a seal interval, and those since the last snapshot.
+        assert!(
+            chain.length() > 100 && chain.blocks().len() <= 10 + 10 + 20,
+            "{:?}",
+            chain.dropped()
+        );
+    }
+    verify(&nodes, 3);
+}
+
+#[test]
+fn learners_join_without_a_tick_and_without_a_live_seed() {
+    let mut nodes = Nodes::new(7, |node| {
+        let mut options = options(node, 7, Planted::default());
+        options.strategy.reconciliation = ReconciliationCadence::new(60_000).expect("not zero");
+        options.seeds = vec![NodeId(1)];
+        FabricNode::new(options)
+    });
+    nodes.crash(1);
+    until(&mut nodes, 2, "all follow", |nodes| {
+        running(nodes, 7).into_iter().all(|node| nodes.node(node).raft().current_leader().is_some())
+    });
+}
+
+#[test]
+fn advertisements_count_again_after_a_disk_was_replaced() {
+    let mut nodes = cluster(4, Planted::default());
+    nodes.run(Duration::from_secs(10));
+    nodes.crash(3);
+    nodes.wipe(3);
+    nodes.boot(3);
+    nodes.ask(3, FabricRequest::Content(ContentRequest::Put(Arc::from(&b"new"[..]))));
+    until(&mut nodes, 2, "advertised", |nodes| {
+        let known = nodes.node(0).content().wants().advertised(NodeId(3));
+        known.is_some_and(|hashes| hashes.contains(&ContentHash::of(b"new")))
+    });
 }

@@ -215,6 +215,18 @@ fn workloads_are_placed_and_unplaceable_ones_are_reported() {
     assert!(placing.evaluate(&alone).0.is_empty(), "no majority");
 }
 
+#[test]
+fn a_workload_gets_the_slots_that_a_later_one_frees_in_the_same_plan() {
+    let placing = Placing { placer: Placer::new(PlacementPolicy::None) };
+    let place = |id, nodes| Command::Place { workload: WorkloadId(id), nodes };
+    let shape = shape([submit(1, 1), submit(2, 1), place(2, members([1, 1]))]);
+    let (view, nodes) = (members([1]), [facts(1, "a", 0, 2, None)]);
+    let seen = Inputs { view: &view, voters: &[], facts: &nodes, shape: &shape };
+    let (commands, unplaceable) = placing.evaluate(&seen);
+    assert_eq!(commands, [place(2, members([1])), place(1, members([1]))]);
+    assert!(unplaceable.is_empty(), "{unplaceable:?}");
+}
+
 fn is_about_roles(command: &Command) -> bool {
     matches!(
         command,
@@ -283,6 +295,26 @@ proptest! {
         let part = after(&past, &commands[..cut.min(commands.len())]);
         for role in ALL {
             prop_assert!(before.holders(role).is_empty() || !part.holders(role).is_empty(), "{role:?}");
+        }
+    }
+
+    /// The past gives members any parts of the control plane.
+    #[test]
+    fn one_plan_gives_the_control_plane_to_the_masters_and_never_leaves_a_role_without_a_holder(topology in any_topology(), past in any_past(), view in proptest::collection::btree_set(0..6_u8, 1..6)) {
+        let (view, before) = (members(view), shape(past.clone()));
+        let eligible = view.iter().filter(|one| !before.has(**one, Quarantined)).count();
+        let policy = formation(topology, Planted::default());
+        let commands = policy.evaluate(&inputs(&view, &[], &before));
+        let rest = after(&past, &commands);
+        prop_assert_eq!(policy.evaluate(&inputs(&view, &[], &rest)), []);
+        for role in ALL.into_iter().filter(|_| eligible > 0) {
+            for cut in 0..=commands.len() {
+                let is_held = !after(&past, &commands[..cut]).holders(role).is_empty();
+                prop_assert!(is_held || before.holders(role).is_empty(), "{:?}", commands);
+            }
+            if eligible >= topology.min_nodes() {
+                prop_assert_eq!(rest.holders(role), rest.holders(Etcd));
+            }
         }
     }
 

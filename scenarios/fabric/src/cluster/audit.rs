@@ -27,17 +27,29 @@ fn pair(world: &Worlds<'_>) -> Option<(NodeId, NodeId)> {
     (!world.ghost().node(owner).is_spoiled).then_some((auditor, owner))
 }
 
+/// A chain with the same anchor, and these blocks.
+pub fn with_blocks(chain: &Chain, blocks: impl IntoIterator<Item = Block>) -> Chain {
+    let mut other = chain.anchor().cloned().map(Chain::after).unwrap_or_default();
+    blocks.into_iter().for_each(|block| other.push(block));
+    other
+}
+
 /// The first blocks, with the last of them changed.
 fn with_last(chain: &Chain, change: impl FnOnce(&mut Block)) -> Option<Chain> {
     let mut blocks: Vec<_> = chain.blocks().iter().take(FEW).cloned().collect();
     change(blocks.last_mut()?);
-    Some(blocks.into_iter().collect())
+    Some(with_blocks(chain, blocks))
 }
 
 pub fn whole(world: &Worlds<'_>) -> Verdict {
     let Some((auditor, owner)) = pair(world) else { return Ok(()) };
-    let verifier = world.machine(auditor).verifier(member(owner));
+    let mut verifier = world.machine(auditor).verifier(member(owner));
     let chain = world.machine(owner).ledger().chain();
+    if (1..chain.dropped().length).contains(&verifier.seen.length) {
+        let is_refused = verifier.verify(chain).is_err();
+        ensure(is_refused, || "a chain is believed although the head that was seen is dropped")?;
+        verifier.seen = chain.dropped();
+    }
     let verdict = verifier.verify(chain);
     ensure(verdict.is_ok(), || {
         format!("node {auditor} rejects the chain of {owner}: {verdict:?}")
@@ -49,6 +61,7 @@ pub fn whole(world: &Worlds<'_>) -> Verdict {
     ensure(is_noticed, || "a changed last block goes unnoticed")?;
     if world.scenario().is_strict {
         forgeries::blocks(world, auditor, owner)?;
+        forgeries::anchors(world, auditor, owner)?;
         forgeries::seals(world, owner)?;
     }
     Ok(())
@@ -58,8 +71,9 @@ pub fn own_key(world: &Worlds<'_>) -> Verdict {
     let Some((auditor, owner)) = pair(world) else { return Ok(()) };
     let mut verifier = world.machine(auditor).verifier(member(owner));
     verifier.seen = Default::default();
-    let mut forged = Chain::default();
-    for block in world.machine(owner).ledger().chain().blocks().iter().take(FEW) {
+    let chain = world.machine(owner).ledger().chain();
+    let mut forged = with_blocks(chain, []);
+    for block in chain.blocks().iter().take(FEW) {
         let place = (block.raft_term, block.raft_log_index);
         forged.append(block.assignment.clone(), block.committed_at_ms, place, &signer(STRANGER));
     }
@@ -74,9 +88,11 @@ pub fn own_key(world: &Worlds<'_>) -> Verdict {
 pub fn head(world: &Worlds<'_>) -> Verdict {
     let Some((auditor, owner)) = pair(world) else { return Ok(()) };
     let mut verifier = world.machine(auditor).verifier(member(owner));
-    let Some(shorter) = verifier.seen.length.checked_sub(1) else { return Ok(()) };
-    let blocks = world.machine(owner).ledger().chain().blocks();
-    let first = |count: usize| blocks.iter().take(count).cloned().collect::<Chain>();
+    let chain = world.machine(owner).ledger().chain();
+    let Some(shorter) = verifier.seen.length.checked_sub(chain.dropped().length + 1) else {
+        return Ok(());
+    };
+    let first = |count: usize| with_blocks(chain, chain.blocks().iter().take(count).cloned());
     let short = first(FEW.min(shorter as usize));
     let mut is_noticed = verifier.verify(&short).is_err();
     // The loss of a single block, which is cheaper to show with a short chain.

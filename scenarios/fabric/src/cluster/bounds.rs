@@ -60,6 +60,17 @@ impl Bounds {
         Bounds { answered, seen: at_most(seen), led, settled, fetched, sealed }
     }
 
+    /// Time limit for a state that follows from the desired one: `within`, unless that has last
+    /// changed when the cluster had to be seen and led already. From then on it gets the same time.
+    pub(super) fn after_change(&self, within: Duration, last: Option<Duration>) -> Duration {
+        within + last.unwrap_or_default().saturating_sub(self.seen.max(self.led))
+    }
+
+    /// The limits for a cluster with learners, which can follow a leader only once it sees them.
+    pub(super) fn with_learners(self) -> Bounds {
+        Bounds { led: self.led.max(self.seen), ..self }
+    }
+
     /// Upper limit of the events in a run, from the rounds of all parts, the faults and the
     /// requests.
     pub fn most_events(strategy: &FabricStrategy, nodes: u32, lasts: Duration) -> u64 {

@@ -43,9 +43,8 @@ impl Ghost {
         self.ensure(ledger.last_index() >= last, Judge::AppendedAtOnce, || {
             format!("node {node} has applied {last} and its chain ends at {}", ledger.last_index())
         });
-        let blocks = ledger.chain().blocks();
-        let known = self.node(node).chain.len();
-        for block in blocks.get(known..).into_iter().flatten() {
+        let known = self.node(node).chain.len() as u64;
+        for block in ledger.chain().blocks_after(known).into_iter().flatten() {
             self.appended(machine, node, block);
         }
     }
@@ -53,7 +52,7 @@ impl Ghost {
     /// Checks a seal when its timer has fired.
     pub(super) fn check_seal(&mut self, machine: &FabricNode, node: NodeId) {
         let ledger = machine.ledger();
-        let (sealed, all) = (ledger.seals().sealed().length, ledger.chain().blocks().len() as u64);
+        let (sealed, all) = (ledger.seals().sealed().length, ledger.chain().length());
         self.ensure(sealed == all, Judge::SealedInTime, || {
             format!("node {node} has sealed {sealed} of {all} blocks")
         });

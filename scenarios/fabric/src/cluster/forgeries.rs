@@ -1,7 +1,7 @@
 //! Thorough audits: a real chain and its seals get one flaw each, which must be noticed.
 
 use stormglass_fabric::attestation::{
-    Attested, Block, BlockHash, Chain, Seal, SealStatus, Seals, Verifier,
+    Attested, Block, BlockHash, Chain, Head, Seal, SealStatus, Seals, Verifier,
 };
 use stormglass_fabric::node::{FabricNode, FabricRequest, FabricResponse};
 use stormglass_machine::{Effect, Input, Machine as _, NodeId, RequestId};
@@ -9,17 +9,18 @@ use stormglass_simulator::{Verdict, World, ensure};
 
 use super::super::members::{member, signer};
 use super::setup::STRANGER;
-use super::{Fabric, strict};
+use super::{Fabric, audit, strict};
 
 /// The key of an operator.
 const OPERATOR: NodeId = NodeId(6);
 
 /// Checks that a verifier rejects flawed blocks, although the owner has signed them.
 pub fn blocks(world: &World<'_, Fabric>, auditor: NodeId, owner: NodeId) -> Verdict {
-    let Some(real) = world.machine(owner).ledger().chain().blocks().get(..2) else { return Ok(()) };
+    let chain = world.machine(owner).ledger().chain();
+    let Some(real) = chain.blocks().get(..2) else { return Ok(()) };
     let (key, last) = (signer(owner), &real[1]);
     let (term, index, at_ms) = (last.raft_term, last.raft_log_index, last.committed_at_ms);
-    let with = |block| real.iter().cloned().chain([block]).collect::<Chain>();
+    let with = |block| audit::with_blocks(chain, real.iter().cloned().chain([block]));
     let next = |what, at_ms, place| with(Block::sign(last.hash(), what, at_ms, place, &key));
     let base = || Attested::Base { shape_hash: BlockHash::NONE };
     let blank = |blank_from| Attested::Blank { blank_from };
@@ -59,14 +60,48 @@ pub fn blocks(world: &World<'_, Fabric>, auditor: NodeId, owner: NodeId) -> Verd
     ensure(informed.verify(&rewritten).is_err(), || "a rewritten chain is believed")
 }
 
+/// Checks that a verifier rejects a truncated chain with a flawed anchor.
+pub fn anchors(world: &World<'_, Fabric>, auditor: NodeId, owner: NodeId) -> Verdict {
+    let chain = world.machine(owner).ledger().chain();
+    let (Some(real), Some(first)) = (chain.anchor(), chain.blocks().first()) else { return Ok(()) };
+    let is_believed = |anchor: Option<Seal>, seen| {
+        let mut chain = anchor.map(Chain::after).unwrap_or_default();
+        chain.push(first.clone());
+        Verifier { seen, ..world.machine(auditor).verifier(member(owner)) }.verify(&chain).is_ok()
+    };
+    ensure(is_believed(Some(real.clone()), real.head()), || "a genuine anchor is rejected")?;
+    let flawed = [
+        ("no anchor", None),
+        ("a forged anchor", Some(signed(real.clone(), STRANGER))),
+        (
+            "a stranger's anchor",
+            Some(signed(Seal { node: member(STRANGER), ..real.clone() }, STRANGER)),
+        ),
+        ("another head", Some(signed(Seal { head_hash: BlockHash::NONE, ..real.clone() }, owner))),
+        (
+            "another end",
+            Some(signed(Seal { to_index: first.raft_log_index, ..real.clone() }, owner)),
+        ),
+    ];
+    for (flaw, anchor) in flawed {
+        let is_noticed = !is_believed(anchor, Head::default());
+        ensure(is_noticed, || format!("a truncated chain with {flaw} is believed"))?;
+    }
+    let other = Head { hash: BlockHash::NONE, ..real.head() };
+    ensure(!is_believed(Some(real.clone()), other), || "a rewritten anchor is believed")
+}
+
+/// The seal with the signature of this key.
+fn signed(seal: Seal, key: NodeId) -> Seal {
+    Seal { node_signature: signer(key).sign(&seal.payload()), ..seal }
+}
+
 /// Checks that the seals of a node match its chain, and that flawed ones do not.
 pub fn seals(world: &World<'_, Fabric>, owner: NodeId) -> Verdict {
     let ledger = world.machine(owner).ledger();
     let verdict = ledger.seals().verify(ledger.chain(), member(owner));
     ensure(verdict.is_ok(), || format!("the seals of node {owner} are rejected: {verdict:?}"))?;
     let Some(real) = ledger.seals().all().first() else { return Ok(()) };
-    let signed =
-        |seal: Seal, node| Seal { node_signature: signer(node).sign(&seal.payload()), ..seal };
     let countersigned = |name, key| {
         let operator_signature = Some((member(name), signer(key).sign(&real.payload())));
         Seal { operator_signature, ..real.clone() }
@@ -109,7 +144,8 @@ pub fn countersignatures(world: &World<'_, Fabric>, owner: NodeId) -> Verdict {
     ensure(seals.status(seal) == SealStatus::Complete, || "a seal needs an operator, unasked")?;
     for (name, key) in [(STRANGER, STRANGER), (OPERATOR, STRANGER), (OPERATOR, OPERATOR)] {
         let (operator, signature) = (member(name), signer(key).sign(&seal.payload()));
-        let request = FabricRequest::Countersign { seal: 0, operator, signature };
+        let number = restored.ledger().seals().dropped();
+        let request = FabricRequest::Countersign { seal: number, operator, signature };
         let (mut running, mut restarted) = (restored.clone(), restored.clone());
         let effects =
             strict::probe(&mut running, owner, Input::Request { id: RequestId(0), request });

@@ -2,11 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use stormglass_fabric::MemberId;
-use stormglass_fabric::content::{ContentHash, ContentMessage};
+use stormglass_fabric::content::{ContentHash, ContentMessage, ContentRequest};
 use stormglass_fabric::membership::SignedRecord;
-use stormglass_fabric::node::{FabricMessage, FabricNode, FabricRecord, FabricTimer};
+use stormglass_fabric::node::{
+    FabricMessage, FabricNode, FabricRecord, FabricRequest, FabricTimer,
+};
 use stormglass_fabric::roles::{Command, Proposal, Reason};
 use stormglass_machine::{Effect, Input, NodeId, RequestId, Time};
 use stormglass_raft::{Entry, Message, Payload};
@@ -38,6 +41,9 @@ pub struct Ghost {
     pub(super) snapshots: BTreeMap<u64, Vec<u8>>,
     /// The leader of each term.
     pub(super) leaders: BTreeMap<u64, NodeId>,
+    /// Time in the recovery phase at which the desired state has last changed: by a client, or with the
+    /// view of a leader.
+    pub(super) last_change: Option<Duration>,
     pub(super) sink: Sink,
     pub(super) findings: Findings,
     pub(super) tally: Tally,
@@ -243,6 +249,9 @@ impl Ghost {
         let raft = machine.raft();
         if votes_alone(machine, node) && !self.node(node).is_spoiled {
             self.retract(raft.log().last_index());
+            // It wins an election and appends in one step. A term that is not on its disk has had no
+            // effect, and is used again.
+            self.written.retain(|(_, term), _| *term <= raft.current_term());
         }
         let first = raft.log().base() + 1;
         self.nodes[node.index()].process = ProcessState {
@@ -279,6 +288,14 @@ impl Ghost {
             Input::Request { id, request } => {
                 self.process(node).asked.insert(*id, cluster.clock(node));
                 self.record_stored_blob(node, request);
+                let leads = cluster.machine(node).raft().role() == stormglass_raft::Role::Leader;
+                match request {
+                    FabricRequest::Propose(_) if leads => self.last_change = cluster.calm(),
+                    FabricRequest::Content(ContentRequest::Put(_)) => {
+                        self.last_change = cluster.calm()
+                    }
+                    _ => {}
+                }
             }
             Input::Message { from, message: FabricMessage::Content(message) } => {
                 self.content_arrives(cluster.machine(node), node, *from, message);
@@ -335,7 +352,7 @@ impl Ghost {
         self.chain_stepped(machine, node);
         self.planned(machine, node);
         self.content_stepped(cluster, node, effects);
-        self.view_stepped(machine, node, cluster.now());
+        self.view_stepped(cluster, node);
     }
 
     fn record_write(&mut self, node: NodeId, record: &FabricRecord) {
@@ -391,13 +408,19 @@ impl Ghost {
         }
     }
 
-    fn view_stepped(&mut self, machine: &FabricNode, node: NodeId, now: Time) {
+    fn view_stepped(&mut self, cluster: &Cluster<FabricNode>, node: NodeId) {
+        let (machine, now) = (cluster.machine(node), cluster.now());
         let revision = Some(machine.membership().revision());
         if self.node(node).process.revision == revision {
             return;
         }
         self.process(node).revision = revision;
         self.result_cache.changed(Subject::Views);
+        self.result_cache.changed(Subject::Log);
+        // After the time limit of M-L3, only a partly broken node may still come and go.
+        if self.node(node).process.leads.is_some() {
+            self.last_change = cluster.calm();
+        }
         let view = machine.membership().view();
         let in_order = view.windows(2).all(|two| two[0].record.node_id < two[1].record.node_id);
         self.ensure(in_order, Judge::ViewOnce, || {

@@ -16,7 +16,7 @@ use super::super::members::{member, node_of, numbers};
 use super::bounds::Bounds;
 use super::ghost::NodeState;
 use super::result_cache::Subject;
-use super::{Fabric, content, setup, sink};
+use super::{Fabric, content, plans, setup, sink};
 
 pub const ALL_SEEN: &str = "M-L3: everybody sees everybody";
 pub const ONE_LEADER: &str = "C-L1: everybody follows one leader";
@@ -43,15 +43,33 @@ macro_rules! since_change {
             {
                 return Ok(());
             }
-            // A violation is reported only from the time limit on, and needs no description before.
-            let within = world.scenario().bounds().$within;
-            match world.calm().is_some_and(|passed| passed < within) {
-                true => Err(Violation::new("")),
-                false => $check(world),
-            }
+            overdue(world, world.scenario().bounds().$within, $check)
         })
         .stays()
     };
+}
+
+/// The verdict of a check that fails now.
+fn overdue(world: &Worlds<'_>, within: Duration, check: fn(&Worlds<'_>) -> Verdict) -> Verdict {
+    let (bounds, passed) = (world.scenario().bounds(), world.calm().unwrap_or_default());
+    if passed < within {
+        // A violation is reported only from the time limit on, and needs no description before.
+        return Err(Violation::new(""));
+    }
+    // The simulator counts from the end of the faults, but a client with a backlog changes the
+    // desired state later than that. Views and leaders do not depend on requests.
+    let follows_requests = within >= bounds.settled && within > bounds.seen.max(bounds.led);
+    match follows_requests && passed < bounds.after_change(within, world.ghost().last_change) {
+        true => Ok(()),
+        false => check(world),
+    }
+}
+
+/// True if a late change has moved a time limit, and that has not passed yet.
+pub fn is_extended(world: &Worlds<'_>) -> bool {
+    let (bounds, passed) = (world.scenario().bounds(), world.calm().unwrap_or_default());
+    let last = bounds.after_change(bounds.fetched.max(bounds.sealed), world.ghost().last_change);
+    last > bounds.fetched.max(bounds.sealed) && (bounds.settled..last).contains(&passed)
 }
 
 /// All liveness properties.
@@ -79,26 +97,43 @@ fn healed<'w>(world: &'w Worlds<'_>) -> impl Iterator<Item = NodeId> + use<'w> {
     world.core().filter(|node| !world.refused(*node))
 }
 
+/// The node that stays partly broken, if any. It may be seen by some nodes, and may lead.
+fn gray(world: &Worlds<'_>) -> Option<NodeId> {
+    let is_possible = world.scenario().plan().is(&plans::GRAY);
+    (0..world.count()).map(NodeId).find(|node| is_possible && world.core().all(|one| one != *node))
+}
+
+/// The healed nodes, except those without a good link to a partly broken leader.
 fn machines<'w>(world: &'w Worlds<'_>) -> impl Iterator<Item = (NodeId, &'w FabricNode)> + use<'w> {
-    healed(world).filter_map(|node| Some((node, world.get(node)?)))
+    let gray = gray(world).filter(|gray| leader(world).is_some_and(|(node, _)| node == *gray));
+    let is_good = |from, to| world.is_linked(from, to) && !world.is_link_slow(from, to);
+    let is_reached =
+        move |node: &NodeId| gray.is_none_or(|gray| is_good(gray, *node) && is_good(*node, gray));
+    healed(world).filter(is_reached).filter_map(|node| Some((node, world.get(node)?)))
 }
 
 fn leader<'w>(world: &'w Worlds<'_>) -> Option<(NodeId, &'w FabricNode)> {
-    let leading = machines(world).filter(|(_, machine)| machine.raft().role() == Role::Leader);
+    let running =
+        healed(world).chain(gray(world)).filter_map(|node| Some((node, world.get(node)?)));
+    let leading = running.filter(|(_, machine)| machine.raft().role() == Role::Leader);
     leading.max_by_key(|(_, machine)| machine.raft().current_term())
 }
 
 /// The available members outside quarantine.
 pub fn eligible(world: &Worlds<'_>) -> BTreeSet<MemberId> {
     let shape = world.ghost().newest();
-    let all = healed(world).map(member);
+    let is_seen = |gray: &NodeId| {
+        let view = leader(world).map(|(_, machine)| machine.membership().view());
+        view.iter().flatten().any(|one| one.record.gossip_addr == *gray)
+    };
+    let all = healed(world).chain(gray(world).filter(is_seen)).map(member);
     all.filter(|member| !shape.has(*member, NodeRole::Quarantined)).collect()
 }
 
 /// Every request is answered in time, even without a majority.
 pub fn answered(world: &Worlds<'_>) -> Verdict {
     let most = world.scenario().bounds().answered;
-    for (node, _) in world.live() {
+    for (node, _) in world.live().filter(|(node, _)| Some(*node) != gray(world)) {
         let asked = world.ghost().node(node).process.asked.values();
         let mut waiting = asked.map(|at| world.clock(node).since(*at));
         if let Some(asked) = waiting.find(|since| *since > most) {
@@ -116,10 +151,7 @@ pub fn led(world: &Worlds<'_>) -> Verdict {
         return Err(Violation::new("nobody leads"));
     };
     let term = machine.raft().current_term();
-    // Nodes outside the configuration do not count.
-    let mut others =
-        machines(world).filter(|(node, _)| machine.raft().configuration().contains(*node));
-    let astray = others.find(|(_, other)| {
+    let astray = machines(world).find(|(_, other)| {
         (other.raft().current_leader(), other.raft().current_term()) != (Some(leader), term)
     });
     match astray {
@@ -138,7 +170,11 @@ pub fn seen(world: &Worlds<'_>) -> Verdict {
     let there: BTreeSet<_> = healed(world).collect();
     for (node, machine) in machines(world) {
         let view = machine.membership().view();
-        let view: BTreeSet<_> = view.iter().map(|one| one.record.gossip_addr).collect();
+        let view: BTreeSet<_> = view
+            .iter()
+            .map(|one| one.record.gossip_addr)
+            .filter(|one| Some(*one) != gray(world))
+            .collect();
         if view != there {
             return Err(Violation::new(format!("node {node} sees {view:?} of {there:?}")));
         }
@@ -156,7 +192,7 @@ pub fn equal(world: &Worlds<'_>) -> Verdict {
     }
 }
 
-/// The number of masters is right for the available members.
+/// The number of masters is right for the available members, and only they hold the control plane.
 pub fn formed(world: &Worlds<'_>) -> Verdict {
     let (Some(topology), _) = world.scenario().plan().policies(world.knobs()) else {
         return Ok(());
@@ -168,6 +204,13 @@ pub fn formed(world: &Worlds<'_>) -> Verdict {
     }
     let masters = shape.holders(NodeRole::Etcd);
     let ideal = setup::masters(topology, eligible.len());
+    let other = NodeRole::CONTROL_PLANE.into_iter().find(|role| shape.holders(*role) != masters);
+    if let Some(role) = other.filter(|_| world.scenario().is_strict) {
+        let (holders, masters) = (numbers(&shape.holders(role)), numbers(&masters));
+        return Err(Violation::new(format!(
+            "{role:?} is {holders:?}, the masters are {masters:?}"
+        )));
+    }
     ensure(masters.len() == ideal && masters.is_subset(&eligible), || {
         let state = format!(
             "{ideal} masters wanted of the eligible {:?}, present {:?}, lost {:?}, \
@@ -242,9 +285,6 @@ pub fn quiet(world: &Worlds<'_>) -> Verdict {
 /// Every workload that can be placed is placed.
 pub fn placed(world: &Worlds<'_>) -> Verdict {
     let Some((_, machine)) = leader(world) else { return Err(Violation::new("nobody leads")) };
-    if setup::is_scarce(machine) {
-        return Ok(());
-    }
     let policy = &machine.options().strategy.placement;
     let shape = world.ghost().newest();
     let eligible = eligible(world);
@@ -253,7 +293,10 @@ pub fn placed(world: &Worlds<'_>) -> Verdict {
         let is_placed = nodes.len() == workload.replicas as usize
             && nodes.iter().all(|node| eligible.contains(node))
             && setup::is_kept(policy, nodes);
-        if !is_placed && setup::can_be_placed(policy, &eligible, workload.replicas) {
+        // If slots are scarce, the strict rules check that a reported shortage is real.
+        let is_short =
+            setup::is_scarce(machine) && machine.controller().unplaceable().contains_key(id);
+        if !is_placed && !is_short && setup::can_be_placed(policy, &eligible, workload.replicas) {
             return Err(Violation::new(format!("workload {} is not placed", id.0)));
         }
     }
@@ -345,8 +388,7 @@ pub fn sealed(world: &Worlds<'_>) -> Verdict {
         let (ledger, seals) = (machine.ledger(), machine.ledger().seals());
         let has_operators = !machine.options().operators.is_empty();
         let is_open = |seal| has_operators && seals.status(seal) != SealStatus::Complete;
-        seals.sealed().length != ledger.chain().blocks().len() as u64
-            || seals.all().iter().any(is_open)
+        seals.sealed().length != ledger.chain().length() || seals.all().iter().any(is_open)
     });
     match open {
         None => Ok(()),

@@ -114,10 +114,17 @@ impl Fabric {
         Fabric { plan, strategy, bounds, bug, only: None, is_strict: plan.varies_options() }
     }
 
+    /// The scenario of the composed node with this name, without a planted bug.
+    pub fn named(name: &str) -> Option<Fabric> {
+        all_plans().find(|plan| plan.name == name).map(|plan| Fabric::new(plan, None))
+    }
+
     /// Replaces the strategy.
     #[must_use]
     pub fn with_strategy(self, strategy: FabricStrategy) -> Fabric {
+        let has_learners = strategy.consensus.quorum_size() < *self.plan.nodes.end();
         let bounds = Bounds::of(&strategy);
+        let bounds = if has_learners { bounds.with_learners() } else { bounds };
         Fabric { strategy, bounds, ..self }
     }
 
@@ -146,9 +153,13 @@ impl Fabric {
     }
 }
 
+fn all_plans() -> impl Iterator<Item = &'static Plan> {
+    plans::ALL.into_iter().chain(options::ALL).chain([&plans::GRAY])
+}
+
 /// Adds the scenarios of the composed node.
 pub fn register<C: Catalogue>(catalogue: C) -> C {
-    plans::ALL.into_iter().chain(options::ALL).fold(catalogue, |catalogue, plan| {
+    all_plans().fold(catalogue, |catalogue, plan| {
         let properties = Fabric::new(plan, None).properties();
         let planted = plan.bugs.iter().map(|bug| listed(*bug, &properties)).collect();
         catalogue.with_planted(plan.name, plan.about, planted, move |name| {
@@ -183,7 +194,7 @@ impl Scenario for Fabric {
         let strategy = (self.plan.tune)(self.strategy.clone(), knobs);
         let mut options = setup::options(node, count, self.plan, strategy, self.bugs());
         self.plan.tune_options(&mut options, knobs);
-        FabricNode::new(options)
+        self.plan.tune_node(FabricNode::new(options), knobs)
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
@@ -213,7 +224,10 @@ impl Scenario for Fabric {
         if self.plan.is(&operators::OPERATORS) {
             operators::requests(count, dice, asked);
         }
-        if self.is_strict && !self.plan.is(&options::OPTIONS) {
+        if self.plan.is(&operators::SCARCITY) {
+            operators::large_workloads(count, dice, asked);
+        }
+        if self.is_strict && !self.plan.is(&options::OPTIONS) && dice.below(2) == 0 {
             operators::spread(asked);
         }
     }
@@ -296,8 +310,8 @@ impl Scenario for Fabric {
     }
 
     /// Together, the properties wait for all that takes longer than a few heartbeats.
-    fn settled(&self, _world: &World<'_, Self>) -> bool {
-        self.only.is_none()
+    fn settled(&self, world: &World<'_, Self>) -> bool {
+        self.only.is_none() && !liveness::is_extended(world)
     }
 
     fn planted(&self) -> Option<&str> {

@@ -1,12 +1,13 @@
 //! Scenarios with many requests and every placement policy.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use stormglass_fabric::attestation::Seal;
 use stormglass_fabric::content::{ContentHash, ContentRequest};
 use stormglass_fabric::membership::MembershipRequest;
 use stormglass_fabric::node::{FabricMessage, FabricRequest};
-use stormglass_fabric::roles::{Command, NodeRole, Reason, RoleQuery, WorkloadId};
+use stormglass_fabric::roles::{Command, NodeRole, Reason, RoleQuery, Workload, WorkloadId};
 use stormglass_fabric::strategy::{FabricStrategy, PlacementPolicy};
 use stormglass_machine::{Dice, NodeId};
 use stormglass_simulator::{Asked, Faults, Knob, Knobs, Settings};
@@ -51,17 +52,30 @@ pub static SCARCITY: Plan = Plan {
     ..BUSY
 };
 
-/// A leader adds one learner in each tick, so more nodes would exceed the time limits.
 pub static SINGLE_VOTER: Plan = Plan {
     name: "fabric-single-voter",
-    about: "One voter and two learners, with a snapshot after every entry.",
-    nodes: 3..=3,
+    about: "One voter and up to four learners, with a snapshot after every entry.",
     strategy: || strategy(1, 0),
     ..BUSY
 };
 
 fn settings() -> Settings {
-    let faults = Faults { knobs: true, corrupt: true, torn_record: true, ..ALL_FAULTS };
+    let faults = Faults {
+        knobs: true,
+        corrupt: true,
+        clog: true,
+        slow_link: true,
+        throttle: true,
+        crash_loop: true,
+        domain: true,
+        clock_drift_ppm: 200,
+        torn_record: true,
+        failing_flush: true,
+        failed_write_back: true,
+        full_disk: true,
+        slow_disk: true,
+        ..ALL_FAULTS
+    };
     Settings { faults, ..setup::settings() }
 }
 
@@ -82,7 +96,7 @@ fn tune(strategy: FabricStrategy, knobs: &Knobs) -> FabricStrategy {
     FabricStrategy { placement, ..options::tune(strategy, knobs) }
 }
 
-/// Spreads requests over many clients, so that none has a backlog beyond the time limits.
+/// Spreads requests over many clients, so that they overlap instead of waiting for each other.
 pub fn spread(asked: &mut [Asked<FabricRequest>]) {
     asked.iter_mut().zip((0..12).cycle()).for_each(|(one, client)| one.client = client);
 }
@@ -92,19 +106,16 @@ pub fn requests(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<FabricRequest
     let any_node = |dice: &mut Dice| NodeId(dice.below(count.into()) as u32);
     for _ in 0..dice.within(0..=12) {
         let (node_id, reason) = (member(any_node(dice)), Reason::Operator);
-        // A topology does not cope with members that have a part of the control plane.
-        let role = *dice.pick(&[NodeRole::Worker, NodeRole::Worker, NodeRole::Observer]);
+        let roles = any_roles(dice);
         let workload = WorkloadId(dice.below(setup::WORKLOADS));
-        let request = match dice.below(12) {
+        let request = match dice.below(13) {
             0..=3 => {
                 let nodes = (0..dice.within(1..=4)).map(|_| member(any_node(dice))).collect();
                 FabricRequest::Propose(Command::Place { workload, nodes })
             }
-            4..=6 => {
-                FabricRequest::Propose(Command::Promote { node_id, roles: [role].into(), reason })
-            }
-            7 => {
-                let roles_relinquished = [role].into();
+            4..=6 => FabricRequest::Propose(Command::Promote { node_id, roles, reason }),
+            7 | 12 => {
+                let roles_relinquished = roles;
                 FabricRequest::Propose(Command::Demote { node_id, roles_relinquished, reason })
             }
             8 => FabricRequest::Read(RoleQuery::Placement(workload)),
@@ -117,6 +128,26 @@ pub fn requests(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<FabricRequest
         };
         let at = Duration::from_millis(dice.below(setup::STORM.as_millis() as u64));
         asked.push(Asked { client: 2, at, node: any_node(dice), request });
+    }
+}
+
+/// Draws one role, or any part of the control plane.
+fn any_roles(dice: &mut Dice) -> BTreeSet<NodeRole> {
+    match dice.below(4) {
+        0 => [*dice.pick(&[NodeRole::Worker, NodeRole::Worker, NodeRole::Observer])].into(),
+        1 => [*dice.pick(&NodeRole::CONTROL_PLANE)].into(),
+        _ => NodeRole::CONTROL_PLANE.into_iter().filter(|_| dice.below(2) == 0).collect(),
+    }
+}
+
+/// Draws workloads with more replicas than there are members.
+pub fn large_workloads(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<FabricRequest>>) {
+    for _ in 0..dice.within(0..=4) {
+        let (id, replicas) = (WorkloadId(dice.below(setup::WORKLOADS)), dice.within(4..=9) as u32);
+        let workload = Workload { id, replicas, content: BTreeSet::new() };
+        let request = FabricRequest::Propose(Command::Submit { workload });
+        let at = Duration::from_millis(dice.below(setup::STORM.as_millis() as u64));
+        asked.push(Asked { client: 2, at, node: NodeId(dice.below(count.into()) as u32), request });
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_fabric::node::FabricOptions;
+use stormglass_fabric::node::{FabricNode, FabricOptions};
 use stormglass_fabric::reconciliation::{Target, Topology};
 use stormglass_fabric::strategy::FabricStrategy;
 use stormglass_simulator::{Faults, Knob, Knobs, Settings};
@@ -15,6 +15,7 @@ const ENTRIES: &str = "entries per message";
 const BLOB_BYTES: &str = "largest blob";
 const GRACE: &str = "grace ms";
 const RETENTION: &str = "retention ms";
+const KEPT_BLOCKS: &str = "kept blocks";
 const SEEDS: &str = "seeds";
 /// Zero for none, or else a position in [`Topology::ALL`], from 1.
 const TOPOLOGY: &str = "topology";
@@ -42,6 +43,7 @@ pub fn knobs() -> Vec<Knob> {
         Knob::one_of(SEEDS, 2, [3, 4]),
         Knob::within(TOPOLOGY, 0, 0..=Topology::ALL.len() as u64),
         Knob::within(HOLDERS, 1, 0..=4),
+        Knob::one_of(KEPT_BLOCKS, 4, [1, 16, 4_096]),
     ]
 }
 
@@ -63,6 +65,14 @@ impl Plan {
         let topology = knobs.get(TOPOLOGY).checked_sub(1).map(|at| Topology::ALL[at as usize]);
         let holders = knobs.get(HOLDERS) as usize;
         (topology, (holders > 0).then(|| Target::uniform(holders)))
+    }
+
+    /// Applies the knobs of a run to a node.
+    pub(super) fn tune_node(&self, node: FabricNode, knobs: &Knobs) -> FabricNode {
+        match self.varies_options() {
+            true => node.with_kept_blocks(knobs.get(KEPT_BLOCKS) as usize),
+            false => node,
+        }
     }
 
     /// Applies the knobs of a run to the options of a node.

@@ -105,9 +105,6 @@ impl Ghost {
         };
         let mut more = concluded(&plan.view, &after, &machine.facts(&after));
         more.retain(changes);
-        // A workload gets the slots that a later one frees only in the next plan.
-        let is_scarce = setup::is_scarce(machine);
-        more.retain(|command| !is_scarce || !matches!(command, Command::Place { .. }));
         let is_last = more.is_empty() || first.len() >= options.commands_per_tick;
         self.ensure(is_last, Judge::OneLook, || {
             format!("node {node} wants {first:?}, and would then want {more:?}")

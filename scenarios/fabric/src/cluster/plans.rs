@@ -267,6 +267,18 @@ static DISKS: Plan = Plan {
     ..PLAN
 };
 
+pub(super) static GRAY: Plan = Plan {
+    name: "fabric-gray-failures",
+    about: "One node stays partly broken: some of its links are cut or slow, or its disk is full or slow.",
+    nodes: 3..=5,
+    settings: || {
+        let faults = Faults { core: false, gray_failure: true, ..ALL_FAULTS };
+        Settings { faults, ..setup::settings() }
+    },
+    topology: Some(Topology::Quorum3m),
+    ..PLAN
+};
+
 static STRATEGIES: Plan = Plan {
     name: "fabric-strategies",
     about: "Random strategies that pass the strict check, each within its own time limits.",

@@ -18,7 +18,7 @@ pub struct Fingerprint {
     commit: u64,
     applied: u64,
     last_command: u64,
-    blocks: usize,
+    blocks: u64,
     plans: u64,
 }
 
@@ -35,7 +35,7 @@ impl Fingerprint {
             commit: raft.commit_index(),
             applied: raft.last_applied(),
             last_command: machine.shape().last_applied.index,
-            blocks: machine.ledger().chain().blocks().len(),
+            blocks: machine.ledger().chain().length(),
             plans: machine.controller().last_plan().map_or(0, |plan| plan.number),
         }
     }
@@ -46,7 +46,7 @@ impl Fingerprint {
 pub enum Subject {
     /// The views of the nodes.
     Views,
-    /// The committed entries.
+    /// The committed entries, and the views, which decide if a partly broken node counts.
     Log,
     Anything,
 }

@@ -44,9 +44,9 @@ pub fn settings() -> Settings {
     }
 }
 
-/// The zone of a node. That of the fourth is unknown.
+/// The zone of a node. That of the fourth is unknown, and zones alternate in the order of the keys.
 pub fn zone(node: NodeId) -> Option<&'static str> {
-    [Some("a"), Some("b"), Some("a"), None, Some("b")].get(node.index()).copied().flatten()
+    [Some("a"), Some("b"), Some("a"), None, Some("a")].get(node.index()).copied().flatten()
 }
 
 /// The rack of a node. That of the fourth is unknown.
@@ -258,7 +258,7 @@ pub fn describe(machine: &FabricNode) -> String {
     });
     let runs: Vec<_> = runs.collect();
     let (blobs, blocks) =
-        (machine.content().blobs().held().len(), machine.ledger().chain().blocks().len());
+        (machine.content().blobs().held().len(), machine.ledger().chain().length());
     let known = [roles, runs].concat().join(", ");
     let known = if known.is_empty() { String::new() } else { format!(", {known}") };
     format!(

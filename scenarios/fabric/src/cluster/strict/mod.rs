@@ -107,6 +107,7 @@ impl Checker<'_> {
         self.check_blobs(&input, effects);
         self.check_seals(&input, effects);
         self.check_blocks(effects);
+        self.check_truncation(effects);
         self.check_proposals(effects);
         self.check_unplaceable_response(&input, effects);
     }

@@ -35,6 +35,25 @@ fn nodes_of(shape: &Model, workload: WorkloadId) -> &[MemberId] {
 }
 
 impl Task<'_> {
+    fn describe(
+        &self,
+        id: WorkloadId,
+        nodes: &[MemberId],
+        shortage: Option<Unplaceable>,
+    ) -> String {
+        format!(
+            "wants workload {} with {} replicas on {:?}, with the shortage {shortage:?}; under \
+             {:?}, {:?} may stay, and nodes {:?} have {:?} slots for it",
+            id.0,
+            self.replicas,
+            numbers(nodes),
+            self.policy,
+            numbers(&self.existing),
+            numbers(self.slots.keys()),
+            self.slots.values()
+        )
+    }
+
     /// True if the shortage is real, with these numbers.
     fn lacks(&self, shortage: Unplaceable) -> bool {
         let (domains, covered) = setup::domains(self.policy, self.slots.keys());
@@ -94,33 +113,20 @@ impl<'a> Checker<'a> {
             return;
         }
         let Some(mut shape) = self.ghost.model(plan.after).cloned() else { return };
-        for id in shape.workloads.keys().copied().collect::<Vec<_>>() {
-            let task = self.task(plan, &shape, id);
-            let places =
-                |one: &&_| matches!(one, Command::Place { workload, .. } if *workload == id);
-            if let Some(command) = plan.commands.iter().find(places) {
-                shape.apply(command, FencingToken::default());
-            }
-            let nodes = nodes_of(&shape, id);
-            let shortage = self.machine.controller().unplaceable().get(&id);
-            let describe = || {
-                format!(
-                    "wants workload {} with {} replicas on {:?}, with the shortage {shortage:?}; \
-                     under {:?}, {:?} may stay, and nodes {:?} have {:?} slots for it",
-                    id.0,
-                    task.replicas,
-                    numbers(nodes),
-                    task.policy,
-                    numbers(&task.existing),
-                    numbers(task.slots.keys()),
-                    task.slots.values()
-                )
-            };
-            let is_right = shortage.map_or_else(|| task.fits(nodes), |one| task.lacks(*one));
-            self.ensure(is_right, Judge::PolicyKept, describe);
-            if is_right && shortage.is_none() {
-                self.ensure(task.moves_little(nodes), Judge::MovesLittle, describe);
-            }
+        for command in &plan.commands {
+            let Command::Place { workload, nodes } = command else { continue };
+            let task = self.task(plan, &shape, *workload);
+            let describe = || task.describe(*workload, nodes, None);
+            let fits = task.fits(nodes);
+            self.ensure(fits, Judge::PolicyKept, describe);
+            self.ensure(!fits || task.moves_little(nodes), Judge::MovesLittle, describe);
+            shape.apply(command, FencingToken::default());
+        }
+        for id in shape.workloads.keys() {
+            let (task, nodes) = (self.task(plan, &shape, *id), nodes_of(&shape, *id));
+            let shortage = self.machine.controller().unplaceable().get(id).copied();
+            let is_right = shortage.map_or_else(|| task.fits(nodes), |one| task.lacks(one));
+            self.ensure(is_right, Judge::PolicyKept, || task.describe(*id, nodes, shortage));
         }
     }
 

@@ -23,7 +23,7 @@ impl Checker<'_> {
     pub(super) fn check_chain_is_durable(&mut self, effect: &Effect<FabricNode>) {
         match effect {
             Effect::Send { message: FabricMessage::Sealed(seal), .. } => {
-                let is_it = |one: &_| matches!(one, LedgerRecord::Seal(one) if one == &**seal);
+                let is_it = |one: &_| matches!(one, LedgerRecord::Seal(one) | LedgerRecord::Countersigned(_, one) if one == &**seal);
                 self.ensure(self.is_durable(is_it), Judge::SealedInTime, || {
                     format!("sends its seal of {} blocks, which is not on its disk", seal.count)
                 });
@@ -64,6 +64,30 @@ impl Checker<'_> {
             let is_alone = votes_alone(self.machine, self.node);
             self.ensure(!is_early || !is_alone, Judge::ChainExact, || {
                 format!("attests entry {index} before any log has it")
+            });
+        }
+    }
+
+    /// Checks that a snapshot has the latest blocks, and no seal at which the chain could be cut.
+    pub(super) fn check_truncation(&mut self, effects: &[Effect<FabricNode>]) {
+        for effect in effects {
+            let Effect::Checkpoint(FabricRecord::Image(image)) = effect else { continue };
+            let (mut dropped, mut blocks, mut next_seal) = (0, 0, None);
+            for record in &image.ledger {
+                match record {
+                    LedgerRecord::Countersigned(_, anchor) => dropped = anchor.count,
+                    LedgerRecord::Block(_) => blocks += 1,
+                    LedgerRecord::Seal(seal) => next_seal = next_seal.or(Some(seal.count)),
+                }
+            }
+            let kept = self.machine.kept_blocks() as u64;
+            let has_enough = dropped == 0 || blocks >= kept;
+            let has_few = next_seal.is_none_or(|count| dropped + blocks - count < kept);
+            self.ensure(has_enough && has_few, Judge::ChainGrows, || {
+                format!(
+                    "should keep {kept} blocks, and writes {blocks} after {dropped} dropped ones; \
+                     the next seal counts {next_seal:?}"
+                )
             });
         }
     }
