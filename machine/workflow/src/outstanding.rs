@@ -30,12 +30,11 @@ struct Entry<A> {
 #[derive(Debug)]
 pub struct Outstanding<T: TrackedActionTypes> {
     all: BTreeMap<T::Id, Entry<T::Action>>,
-    under_way: usize,
 }
 
 impl<T: TrackedActionTypes> Default for Outstanding<T> {
     fn default() -> Self {
-        Outstanding { all: BTreeMap::new(), under_way: 0 }
+        Outstanding { all: BTreeMap::new() }
     }
 }
 
@@ -54,7 +53,7 @@ impl<T: TrackedActionTypes> Outstanding<T> {
     /// yet: then it is sent after a pause, which grows each time.
     pub(crate) fn add(&mut self, tracked: TrackedAction<T>, now: Time, config: &Config) {
         let (id, action) = tracked.into_parts();
-        let tries = match self.remove(&id) {
+        let tries = match self.all.remove(&id) {
             Some(Entry { phase: Phase::Answered, tries, .. }) => tries + 1,
             _ => 0,
         };
@@ -72,7 +71,7 @@ impl<T: TrackedActionTypes> Outstanding<T> {
 
     /// The answer is committed.
     pub(crate) fn finish(&mut self, id: &T::Id) {
-        self.remove(id);
+        self.all.remove(id);
     }
 
     /// The transition has refused the answer: waits for another.
@@ -91,7 +90,7 @@ impl<T: TrackedActionTypes> Outstanding<T> {
         now: Time,
         config: &Config,
     ) -> Option<(T::Id, T::Action)> {
-        if self.under_way >= config.window {
+        if !self.has_room(config) {
             return None;
         }
         let is_due = |entry: &Entry<_>| matches!(entry.phase, Phase::Waiting(due) if due <= now);
@@ -121,14 +120,12 @@ impl<T: TrackedActionTypes> Outstanding<T> {
     /// Removes the actions that are still overdue after `restore` has named all that are to be
     /// retried: the state says that they are finished.
     pub(crate) fn drop_overdue(&mut self, now: Time) {
-        let before = self.all.len();
         self.all.retain(|_, entry| !is_overdue(entry, now));
-        self.under_way -= before - self.all.len();
     }
 
     /// Time until an action is due or an answer overdue.
     pub(crate) fn next_due(&self, now: Time, config: &Config) -> Option<Duration> {
-        let has_room = self.under_way < config.window;
+        let has_room = self.has_room(config);
         let due = self.all.values().filter_map(|entry| match entry.phase {
             Phase::Waiting(due) if has_room => Some(due),
             Phase::UnderWay(deadline) => Some(deadline),
@@ -137,17 +134,16 @@ impl<T: TrackedActionTypes> Outstanding<T> {
         Some(due.min()?.since(now))
     }
 
-    fn enter(&mut self, id: &T::Id, phase: Phase) {
-        let Some(entry) = self.all.get_mut(id) else { return };
-        self.under_way -= usize::from(matches!(entry.phase, Phase::UnderWay(_)));
-        self.under_way += usize::from(matches!(phase, Phase::UnderWay(_)));
-        entry.phase = phase;
+    /// True if fewer actions are under way than the window allows.
+    fn has_room(&self, config: &Config) -> bool {
+        let under_way = self.all.values().filter(|entry| matches!(entry.phase, Phase::UnderWay(_)));
+        under_way.count() < config.window
     }
 
-    fn remove(&mut self, id: &T::Id) -> Option<Entry<T::Action>> {
-        let entry = self.all.remove(id)?;
-        self.under_way -= usize::from(matches!(entry.phase, Phase::UnderWay(_)));
-        Some(entry)
+    fn enter(&mut self, id: &T::Id, phase: Phase) {
+        if let Some(entry) = self.all.get_mut(id) {
+            entry.phase = phase;
+        }
     }
 }
 
