@@ -1,4 +1,4 @@
-//! Workflows: five state machines under the same oracles. The external system of each is slow,
+//! Workflows: six state machines under the same oracles. The external system of each is slow,
 //! refuses commands, and answers late and twice.
 //!
 //! They differ in their state and in the guarantees of the external system:
@@ -8,6 +8,7 @@
 //! * [`LoyaltyServer`]: a till that is not idempotent, so that only status queries are repeated.
 //! * [`Dentist`]: requests compete for slots, and those that lose release their holds.
 //! * [`Payments`]: a processor that knows ids, so that commands are repeated until it answers.
+//! * Shipping: awaits the reads of its store, and starts an action in answer to a result.
 //!
 //! Each has a second scenario, [`Flow::with_options`], which varies every option of the runtime.
 //!
@@ -35,6 +36,7 @@ pub mod payment;
 mod print;
 mod properties;
 mod scenario;
+mod shipping;
 
 use stormglass_replay::{Catalogue, Planted};
 
@@ -45,6 +47,7 @@ pub use loyalty_client::LoyaltyClient;
 pub use loyalty_server::LoyaltyServer;
 pub use payment::Payments;
 pub use scenario::{Flow, Plant};
+use shipping::Shipping;
 
 use stormglass_replay::bug_called;
 
@@ -57,7 +60,8 @@ pub fn list() -> Vec<stormglass_replay::Listed> {
 /// Adds the scenarios of this machine.
 pub fn register<C: Catalogue>(catalogue: C) -> C {
     let catalogue = add::<LoyaltyClient, C>(add::<Counter, C>(catalogue));
-    add::<Payments, C>(add::<Dentist, C>(add::<LoyaltyServer, C>(catalogue)))
+    let catalogue = add::<Dentist, C>(add::<LoyaltyServer, C>(catalogue));
+    add::<Shipping, C>(add::<Payments, C>(catalogue))
 }
 
 /// Adds the scenarios of an example.

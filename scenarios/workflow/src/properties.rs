@@ -199,6 +199,9 @@ fn kept<E: Example>(world: &World<'_, Flow<E>>, node: NodeId) -> Verdict {
     let answered = worker.outstanding().iter().filter(|(.., phase)| *phase == Phase::Answered);
     let lost = answered.map(|(id, ..)| id).find(|id| !worker.is_answered(id));
     let is_idle = worker.stage().is_none() && worker.waiting() == (0, 0);
+    if let Some((id, ..)) = worker.outstanding().iter().find(|(id, ..)| worker.is_answered(id)) {
+        ensure(!is_idle, || format!("node 0 is idle, and takes action {id:?} for answered"))?;
+    }
     let Some(lost) = lost.or_else(|| ghost.retries.uncommitted().filter(|_| is_idle)) else {
         return Ok(());
     };
