@@ -4,6 +4,7 @@
 use std::path::Path;
 
 use stormglass_campaign::{Options, Registry, Report};
+use stormglass_replay::RawLog;
 use stormglass_scenarios::replica;
 
 fn report(name: &str, strict: bool) -> Report {
@@ -30,7 +31,7 @@ fn with_hardening_nothing_is_violated_and_everything_is_reached() {
 
 #[test]
 fn with_any_options_nothing_is_violated_and_everything_is_reached() {
-    for name in ["replica-options", "replica-slow-options"] {
+    for name in ["replica-options", "replica-slow-options", "replica-long-options"] {
         let report = report(name, true);
         assert!(report.passed && report.unreached.is_empty(), "{report}");
     }
@@ -53,4 +54,20 @@ fn known_defects_fail_a_strict_campaign() {
     let leaderless =
         |cause: &str| report.failures.iter().any(|found| found.signature.contains(cause));
     assert!(leaderless("O1: ") && leaderless("O2: "), "{report}");
+}
+
+/// Each log is a shrunk failure of a defect that the hardened machine has had.
+#[test]
+fn no_log_of_a_fixed_defect_fails() {
+    let registry = Registry::new().with_list(replica::list());
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("replica/regressions");
+    let files = Vec::from_iter(folder.read_dir().expect("the folder exists"));
+    assert!(!files.is_empty());
+    for file in files {
+        let path = file.expect("the folder can be listed").path();
+        let log = RawLog::open(&path).expect("it is a log");
+        let scenario = registry.of(&log, false).expect("its scenario exists");
+        let replay = scenario.replay(&log).expect("it fits its scenario");
+        assert_eq!(replay.verdict, "absent", "{}", path.display());
+    }
 }

@@ -138,10 +138,28 @@ pub fn apply(
     rules: ApplyRules,
     now: Time,
 ) -> Result<u64, ApplyError> {
+    apply_up_to(log, response, rules, u64::MAX, now)
+}
+
+/// Applies the first entry of a response, and further ones up to this many payload bytes in all.
+pub(crate) fn apply_up_to(
+    log: &mut Log,
+    response: &mut SyncResponse,
+    rules: ApplyRules,
+    bytes_max: u64,
+    now: Time,
+) -> Result<u64, ApplyError> {
     if rules.renumber {
         renumber(response, log.next_seq());
     }
     check(log, response, rules)?;
+    let mut bytes = 0;
+    let fitting = response.entries.iter().take_while(|entry| {
+        bytes += entry.bytes.len() as u64;
+        bytes <= bytes_max
+    });
+    let count = fitting.count().max(1);
+    response.entries.truncate(count);
     log.append_batch(core::mem::take(&mut response.entries), now)
         .map_err(ApplyError::AppendFailed)?;
     Ok(log.next_seq())

@@ -2,7 +2,7 @@
 
 use stormglass_machine::{Env, NodeId, Time, flawed_by};
 
-use crate::catch_up::{ApplyError, ApplyRules, apply};
+use crate::catch_up::{ApplyError, ApplyRules, apply_up_to};
 use crate::config::OnUnderCapacity;
 use crate::message::{Message, NackCode, Stamp, SyncNack, SyncRequest, SyncResponse};
 use crate::replica::Replica;
@@ -119,7 +119,8 @@ impl Replica {
     ) -> Result<u64, ApplyError> {
         let rules = self.apply_rules();
         let (request_id, tail_before) = (response.request_id, self.tail());
-        let result = apply(&mut self.log, response, rules, env.now());
+        let bytes_max = if self.is_fully_hardened() { self.log.room() } else { u64::MAX };
+        let result = apply_up_to(&mut self.log, response, rules, bytes_max, env.now());
         self.trace.sync.push(match result {
             Ok(tail) => {
                 let (first_seq, entries) = (response.first_seq, tail - tail_before);

@@ -51,7 +51,14 @@ pub struct Hardening {
 impl Hardening {
     /// No fixes: all weaknesses of the original.
     pub const NONE: Hardening = Hardening::all_set_to(false);
-    /// All fixes.
+    /// All fixes. Five have no switch of their own, and are on only if all switches are:
+    ///
+    /// * A request for entries that the leader has sent before waits behind the replicas that it
+    ///   has refused for lack of budget. So a full replica does not starve the others.
+    /// * A replica stores as much of a response as it has room for.
+    /// * A full lane drops no heartbeat and no request: the node handles the oldest one first.
+    /// * A leader flushes its log when it steps down.
+    /// * A replica that is missing from its own replica set sends no heartbeats.
     pub const ALL: Hardening = Hardening::all_set_to(true);
 
     const fn all_set_to(on: bool) -> Hardening {

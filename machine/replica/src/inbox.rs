@@ -95,6 +95,13 @@ impl Inbox {
         Err(LaneFull)
     }
 
+    /// Removes and returns the oldest heartbeat or request, if this item is one and finds its lane
+    /// full.
+    pub(crate) fn make_room(&mut self, item: &Item) -> Option<Item> {
+        let is_full = !item.goes_first() && self.low.len() == self.low_capacity;
+        self.low.pop_front_if(|_| is_full)
+    }
+
     /// Makes a tick due. A second tick has no effect until the first is taken.
     pub fn tick_is_due(&mut self) {
         self.tick_due = true;

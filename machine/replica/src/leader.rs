@@ -52,11 +52,15 @@ impl Replica {
         response: SyncResponse,
         env: &mut Env<'_, Self>,
     ) {
-        let cost = response.cost_estimate();
-        if !self.admit(request.class, cost, env.now()) {
+        let (cost, now) = (response.cost_estimate(), env.now());
+        let must_wait = self.is_fully_hardened()
+            && self.turns.must_wait(to, request.since_seq, now, self.tracker.silence());
+        if must_wait || !self.admit(request.class, cost, now) {
+            self.turns.refuse(to, now);
             let nack = refusal(request, NackCode::Backpressure, 0, Stamp::default());
             return self.refuse(to, nack, env);
         }
+        self.turns.serve(to, request.since_seq);
         self.metrics.sync_bytes += cost;
         self.trace.sync.push(SyncAction::Answered {
             to,

@@ -6,7 +6,8 @@
 //!
 //! It reproduces the replication of the crate `net-mesh` 0.23.0 with every observable weakness: an
 //! append is acknowledged by the leader alone, there is no quorum, two nodes may lead at once, and
-//! logs may silently differ for ever. [`Hardening`] has a switch to fix each weakness.
+//! logs may silently differ for ever. [`Hardening`] fixes these weaknesses, except the
+//! lack of a quorum.
 //!
 //! ```
 //! use stormglass_machine::{Dice, Env, Input, Machine, NodeId, Time};
@@ -25,18 +26,14 @@
 //! * Every change of the role passes [`check_transition`].
 //! * Replication never invents or changes an entry. With the prefix check it may truncate a suffix;
 //!   otherwise entries are removed from the front only.
-//! * A replica with a log on disk advertises received entries only after they are durable. A node
-//!   may advertise its own appends before that, even after it has stepped down.
+//! * A replica with a log on disk advertises received entries only after they are durable. With
+//!   [`Hardening::ALL`] this holds for the entries that it has appended as a leader, too.
 //! * An answer counts only if it was requested, only once, and only from the believed leader.
 //! * `no_std` with `alloc`; no `unsafe`, no clock, no floats, no hash maps.
 //!
 //! # Not provided
 //!
 //! There is no quorum, no commit index and no lease: the tail in a heartbeat acknowledges nothing.
-//!
-//! There is no fairness among replicas, even with all hardening. One without room for a response asks
-//! at each tick, and can use up the leader's budget. An inbox with less room than two messages for each
-//! peer can drop the same message at each tick.
 
 #![no_std]
 #![forbid(unsafe_code)]
@@ -72,6 +69,7 @@ mod tag;
 mod tick;
 mod trace;
 mod tracker;
+mod turns;
 
 pub use backoff::Backoff;
 pub use bandwidth::{Ledger, TokenBucket};

@@ -85,6 +85,11 @@ impl Log {
         self.live_bytes
     }
 
+    /// Number of payload bytes that still fit.
+    pub(crate) fn room(&self) -> u64 {
+        self.segment_bytes.saturating_sub(self.live_bytes)
+    }
+
     /// The entries held, in order.
     pub fn entries(&self) -> impl DoubleEndedIterator<Item = &Entry> + ExactSizeIterator {
         self.held.iter().map(|held| &held.entry)

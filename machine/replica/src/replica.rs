@@ -20,6 +20,7 @@ use crate::role::{Role, Signal};
 use crate::tag::TagSink;
 use crate::trace::Trace;
 use crate::tracker::{Order, Tracker};
+use crate::turns::Turns;
 
 /// One node of a replicated channel: its role, its log, and its knowledge of the peers.
 #[derive(Clone, Debug)]
@@ -40,6 +41,7 @@ pub struct Replica {
     pub(crate) outstanding: Outstanding,
     pub(crate) backoff: Backoff,
     pub(crate) bucket: TokenBucket,
+    pub(crate) turns: Turns,
     pub(crate) inbox: Inbox,
     pub(crate) work_is_set: bool,
     pub(crate) first_tick_at: Time,
@@ -83,6 +85,7 @@ impl Replica {
                 true => bucket.admitting_oversized(),
                 false => bucket,
             },
+            turns: Turns::default(),
             inbox: config.inbox(),
             work_is_set: false,
             first_tick_at: Time::ZERO,
@@ -214,6 +217,11 @@ impl Replica {
         self.config.storage == Storage::Persistent
     }
 
+    /// True if the fixes without a switch are on. See [`Hardening::ALL`].
+    pub(crate) fn is_fully_hardened(&self) -> bool {
+        self.config.hardening == Hardening::ALL
+    }
+
     /// The order that decides between two leaders.
     pub(crate) fn order(&self) -> Order {
         if self.hardening.epoch_order { Order::Epoch } else { Order::Tail }
@@ -236,6 +244,9 @@ impl Replica {
         let result =
             self.coordinator.transition(target, signal, &mut self.metrics, &mut self.trace);
         if self.role() != before {
+            if before == Role::Leader {
+                self.end_leadership(env);
+            }
             match self.role() {
                 Role::Leader => self.begin_leadership(env),
                 Role::Replica => self.waiting_since = self.clock(env),
@@ -263,6 +274,13 @@ impl Replica {
         }
     }
 
+    /// Makes the node's own appends durable, since it will advertise them as a replica.
+    fn end_leadership(&mut self, env: &mut Env<'_, Self>) {
+        if self.is_fully_hardened() && self.durable_tail() < self.tail() {
+            self.flush(env);
+        }
+    }
+
     pub(crate) fn await_selection(&mut self, after: Option<Duration>, env: &mut Env<'_, Self>) {
         if let Some(after) = after.filter(|_| !self.closed) {
             env.set_timer(Timer::Select, after);
@@ -277,8 +295,13 @@ impl Replica {
     }
 
     fn receive(&mut self, item: Item, env: &mut Env<'_, Self>) {
+        // Ticks are periodic, so the same message would find the lane full each time.
+        let oldest = if self.is_fully_hardened() { self.inbox.make_room(&item) } else { None };
         // An item is lost if its lane is full, as if the network had lost it. The inbox counts it.
         let _ = self.inbox.push(item);
+        if let Some(oldest) = oldest {
+            self.handle_item(oldest, env);
+        }
         self.arrange_work(env);
     }
 
@@ -294,14 +317,20 @@ impl Replica {
     fn work(&mut self, env: &mut Env<'_, Self>) {
         match self.inbox.pop() {
             Some(Work::Tick) => self.tick(env),
-            Some(Work::Item(Item::Message { from, message })) => self.handle(from, message, env),
-            Some(Work::Item(Item::Shutdown(id))) => {
-                self.close(env);
-                env.respond(id, Response::Done);
-            }
+            Some(Work::Item(item)) => self.handle_item(item, env),
             None => {}
         }
         self.arrange_work(env);
+    }
+
+    fn handle_item(&mut self, item: Item, env: &mut Env<'_, Self>) {
+        match item {
+            Item::Message { from, message } => self.handle(from, message, env),
+            Item::Shutdown(id) => {
+                self.close(env);
+                env.respond(id, Response::Done);
+            }
+        }
     }
 
     /// Sets the next tick to a multiple of the interval after the first one. Missed ticks are

@@ -29,7 +29,10 @@ impl Replica {
 
     fn tick_as_replica(&mut self, env: &mut Env<'_, Self>) {
         let now = self.clock(env);
-        self.send_heartbeats(env);
+        // A node outside its own replica set never elects itself, so its peers must not either.
+        if !self.is_fully_hardened() || self.config.replica_set.contains(&self.config.node) {
+            self.send_heartbeats(env);
+        }
         let leader = self.tracker.believed().and_then(|leader| self.tracker.peer(leader));
         self.metrics.lag = leader.map(|leader| now.since(leader.last_seen)).unwrap_or_default();
         if self.misses_leader(now) {

@@ -139,6 +139,26 @@ impl<'a> Asker<'a> {
         }
     }
 
+    /// Adds up to `2^doublings` rounds of requests. In each, a client writes to every node, every
+    /// node may sweep, and one node becomes idle or leader while the others ask for the entry.
+    pub fn handovers(&mut self, doublings: u64, interval: Duration) {
+        let round = interval * 4;
+        for _ in 0..1 << self.dice.below(doublings + 1) {
+            let at = self.at().min(self.to - round);
+            let sweeps = self.dice.per_million(500_000);
+            for node in (0..self.count).map(NodeId) {
+                let payload = self.payload(24);
+                self.push(WRITER, at, node, Request::Append(payload));
+                if sweeps {
+                    self.push(OPERATOR, at + MOMENT, node, Request::SweepRetention);
+                }
+            }
+            let later = Duration::from_millis(self.dice.below(round.as_millis() as u64 / 2));
+            let node = self.node();
+            self.election(at + later, node);
+        }
+    }
+
     /// Adds failures of the tag sink in some runs.
     pub fn sink_failures(&mut self) {
         for _ in 0..self.dice.below(4) {

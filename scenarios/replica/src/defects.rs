@@ -27,6 +27,8 @@ pub enum Defect {
     AnyoneAppends,
     /// A tag stays wrong after a failed call to the sink.
     StaleTag,
+    /// A replica with room for a part of a response stores none of it.
+    WholeResponse,
 }
 
 impl fmt::Display for Defect {
@@ -41,6 +43,7 @@ impl fmt::Display for Defect {
             Defect::ForgottenTail => "O9: an empty log on disk starts again at zero",
             Defect::AnyoneAppends => "O10: a node appends without leading",
             Defect::StaleTag => "O11: a failed call to the tag sink is never tried again",
+            Defect::WholeResponse => "O13: a replica stores a response whole or not at all",
         })
     }
 }

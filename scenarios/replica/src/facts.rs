@@ -29,6 +29,7 @@ pub fn count(world: &World<'_, Replication>, facts: &mut Facts) {
     facts.add("skips over a bad range", sum(|witness| witness.gates.bad_ranges));
     facts.add("suffixes taken back", sum(|witness| witness.gates.truncations));
     facts.add("refused for lack of budget", sum(|witness| witness.answers.refused_for_budget));
+    facts.add("former leaders advertise unflushed appends", sum(|one| one.durability.unflushed));
     facts.add("messages of strangers", sum(|witness| witness.strangers.seen));
     facts.add("clients turned away", sum(|witness| witness.turned_away));
     let polite = ghost.politeness.is_polite() && ghost.politeness.leaderships > 1;

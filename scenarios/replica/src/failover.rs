@@ -1,6 +1,6 @@
 //! Loss of leaders: nodes crash, alone or all at once, pause, and relinquish their leadership. No
-//! links are cut. In a cluster of four, the last node is missing from its own replica set and has
-//! no room for entries, so it can follow but never lead.
+//! links are cut. In a cluster of four, the last node is missing from its own replica set, so it
+//! can follow but never lead. With hardening, some seeds give it room for entries.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use stormglass_replica::{Bug, Config, OnUnderCapacity, Request, Role, Storage};
 use stormglass_simulator::{Asked, Faults, Property, Settings};
 
 use super::asks::Asker;
-use super::plan::{LATENCY, Plan, Replication};
+use super::plan::{LATENCY, Plan, Replication, Tuning};
 use super::properties::name;
 
 const STORM: Duration = Duration::from_secs(5);
@@ -24,7 +24,16 @@ pub const PLAN: Plan = Plan {
     nodes: 3..=5,
     settings,
     configure,
-    tuning: None,
+    tuning: Some(Tuning {
+        name: "room outside the replica set",
+        usual: 0,
+        // With this value the node can have the most advanced log.
+        other: 1_000,
+        tune: |config, segment_bytes| match config.replica_set.contains(&config.node) {
+            true => config,
+            false => Config { segment_bytes, ..config },
+        },
+    }),
     ask,
     sometimes,
     bugs: &[

@@ -1,4 +1,4 @@
-//! Scenarios of the replica machine: five plans, each with and without hardening, and two that
+//! Scenarios of the replica machine: five plans, each with and without hardening, and three that
 //! vary every option.
 //!
 //! With hardening all properties must hold: after the faults there is one stable leader, every node
@@ -29,6 +29,7 @@ mod options;
 mod oracle;
 mod partition;
 mod plan;
+mod promised;
 mod properties;
 
 use stormglass_replay::{Catalogue, Planted};

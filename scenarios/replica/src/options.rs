@@ -2,7 +2,8 @@
 //! differ in their storage, class and limits, and corrupted messages are delivered.
 //!
 //! The second plan is forty times slower. So requests expire and class Background starves, which
-//! takes fixed times.
+//! takes fixed times. The third has a fault phase of 600 intervals. So pauses after useless responses
+//! grow and are forgotten, and a node leads, follows and restarts several times.
 
 use std::time::Duration;
 
@@ -19,13 +20,15 @@ use super::properties;
 
 const STORM: Duration = Duration::from_secs(5);
 const SLOWDOWN: u32 = 40;
+const LONG_SLOWDOWN: u32 = 3;
+const LONG_STORM: Duration = Duration::from_secs(180);
 /// The value of a knob that turns its option off.
 const OFF: u64 = 1_000_000;
 /// One bit for each switch of the hardening.
 const ALL_FIXES: u64 = (1 << 17) - 1;
 
 /// The plans. A knob turns off the hardening, so they have only one name each.
-pub static PLANS: [&Plan; 2] = [&PLAN, &SLOW_PLAN];
+pub static PLANS: [&Plan; 3] = [&PLAN, &SLOW_PLAN, &LONG_PLAN];
 
 const PLAN: Plan = Plan {
     names: ["replica-options"; 2],
@@ -45,6 +48,25 @@ const SLOW_PLAN: Plan = Plan {
     settings: || settings(SLOWDOWN),
     configure: |config, _| Config { heartbeat_interval: INTERVAL * SLOWDOWN, ..config },
     ask: |count, dice, asked| ask(count, dice, asked, STORM * SLOWDOWN),
+    ..PLAN
+};
+
+const LONG_PLAN: Plan = Plan {
+    names: ["replica-long-options"; 2],
+    about: ["every option varies, and faults last long enough for pauses to grow"; 2],
+    nodes: 2..=3,
+    settings: || Settings { storm: LONG_STORM, ..settings(LONG_SLOWDOWN) },
+    configure: |config, _| Config {
+        heartbeat_interval: INTERVAL * LONG_SLOWDOWN,
+        // Each sweep empties the log of the first node, which then refuses ranges.
+        retention: Retention { entries: (config.node.0 == 0).then_some(0), ..config.retention },
+        ..config
+    },
+    ask: |count, dice, asked| {
+        let mut asker = Asker::new(count, dice, asked, LONG_STORM);
+        asker.handovers(5, INTERVAL * LONG_SLOWDOWN);
+        asker.operator();
+    },
     ..PLAN
 };
 
@@ -103,6 +125,7 @@ pub fn tune(config: Config, count: u32, knob: impl Fn(&str) -> u64) -> Config {
     let classes =
         [BandwidthClass::Foreground, BandwidthClass::Background, BandwidthClass::Realtime];
     let reactions = [OnUnderCapacity::Withdraw, OnUnderCapacity::EvictOldest];
+    let retained = optional("retained entries").map(|entries| entries as usize);
     let roomy = if node % 2 == 0 { 3 } else { 1 };
     Config {
         channel: ChannelId(if is_last { knob("channel of the last node") } else { 7 }),
@@ -114,7 +137,7 @@ pub fn tune(config: Config, count: u32, knob: impl Fn(&str) -> u64) -> Config {
         checkpoint_threshold: knob("checkpoint threshold") as usize,
         segment_bytes: knob("segment bytes") * roomy,
         retention: Retention {
-            entries: optional("retained entries").map(|entries| entries as usize),
+            entries: config.retention.entries.or(retained),
             bytes: optional("retained bytes"),
             age: optional("retained intervals").map(|intervals| interval * intervals as u32),
         },
@@ -158,12 +181,9 @@ fn hardening(missing: u64) -> Hardening {
     }
 }
 
-/// True if a cluster with these knobs must converge. It needs all fixes, placement, and room for a
-/// heartbeat and a request of each peer at once: a shorter lane may drop the same one at each tick.
-pub fn converges(knobs: &Knobs, count: u32) -> bool {
-    knobs.get("missing fixes") == 0
-        && knobs.get("selection percent") != OFF
-        && knobs.get("low lane") >= 2 * u64::from(count - 1)
+/// True if a cluster with these knobs must converge. It needs all fixes, and placement.
+pub fn converges(knobs: &Knobs) -> bool {
+    knobs.get("missing fixes") == 0 && knobs.get("selection percent") != OFF
 }
 
 /// A message that a peer with a bug might send. Entries keep their sequence numbers.

@@ -37,7 +37,7 @@ pub struct Plan {
     /// Adapts the configuration of a node, in a cluster of this size.
     pub configure: fn(Config, u32) -> Config,
     /// A number in the configuration that seeds may vary. Without hardening it keeps the usual
-    /// value: with the other one, replicas would be stuck for ever.
+    /// value, since the other one may need a fix.
     pub tuning: Option<Tuning>,
     /// Adds the requests of clients and operators.
     pub ask: fn(u32, &mut Dice, &mut Vec<Asked<Request>>),
@@ -228,7 +228,7 @@ impl Scenario for Replication {
     }
 
     fn recoverable(&self, world: &World<'_, Self>) -> bool {
-        !self.varies_options || options::converges(world.knobs(), world.count())
+        !self.varies_options || options::converges(world.knobs())
     }
 
     fn facts(&self, world: &World<'_, Self>, facts: &mut Facts) {

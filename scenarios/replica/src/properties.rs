@@ -6,8 +6,8 @@ use super::Replication;
 use super::defects::Defect;
 use super::finally::{agreement, convergence, losses};
 use super::oracle::{
-    Witness, ages, answers, disk, durability, emission, epochs, gates, handling, heard, pulls,
-    replies, roles, shadow, strangers, tags, timers,
+    Witness, ages, answers, budget, disk, durability, emission, epochs, gates, handling, heard,
+    pulls, replies, roles, shadow, strangers, tags, timers,
 };
 
 /// The names of the properties, for the lists of planted bugs.
@@ -40,6 +40,7 @@ pub mod name {
     pub const REFUSAL: &str = "a leader that refuses a range says where its log begins";
     pub const BUDGET: &str = "the budget pays for what is sent, and for nothing else";
     pub const RESERVE: &str = "class Background leaves a reserve to the others";
+    pub const TURNS: &str = "no replica gets the same entries twice while another one is refused";
     pub const RETENTION: &str = "a sweep takes what is beyond a limit, and nothing else";
     pub const PROVENANCE: &str = "every entry was appended under its number";
     pub const IMMUTABLE: &str = "an entry never changes";
@@ -114,6 +115,7 @@ fn during_steps() -> Vec<Property<Replication>> {
             name::COUNTERS,
             roles: roles::Rule::Counters,
             gates: gates::Rule::Counters,
+            answers: answers::Rule::Counters,
             knowledge: heard::Rule::Lag
         ),
         found!(name::EVENTS, roles: roles::Rule::Events),
@@ -139,8 +141,9 @@ fn during_steps() -> Vec<Property<Replication>> {
         found!(name::ONLY_LEADERS_ANSWER, answers: answers::Rule::Role),
         found!(name::CONTENT, answers: answers::Rule::Content),
         found!(name::REFUSAL, answers: answers::Rule::Refusal),
-        found!(name::RESERVE, answers: answers::Rule::Reserve),
-        found!(name::BUDGET, answers: answers::Rule::Budget),
+        found!(name::RESERVE, budget: budget::Rule::Reserve),
+        found!(name::BUDGET, budget: budget::Rule::Rate),
+        found!(name::TURNS, budget: budget::Rule::Turns),
         found!(name::PROVENANCE, shadow: shadow::Rule::Provenance),
         found!(name::RECOVERED, shadow: shadow::Rule::Recovered, disk: disk::Rule::Complete),
         found!(name::IMMUTABLE, shadow: shadow::Rule::Immutable),

@@ -29,8 +29,13 @@ impl Release for old::Replica {
             // Of two waiting shutdowns, it answers only the first.
             return Some("every shutdown is answered");
         }
+        let config = self.config();
+        if !config.replica_set.contains(&config.node) && self.tail() > 0 {
+            // It sends heartbeats, so its peers elect it, but it never elects itself.
+            return Some("a quiet cluster has one leader, and keeps it");
+        }
         // It never sends a response that exceeds the share of its bandwidth class.
-        let is_slow = self.config().network_bytes_per_second == SLOW_NETWORK;
+        let is_slow = config.network_bytes_per_second == SLOW_NETWORK;
         (is_slow && self.role() == old::Role::Leader)
             .then_some("everybody has caught up with the leader")
     }
@@ -63,7 +68,8 @@ fn config(today: &Config) -> Result<old::Config, String> {
     ]))
 }
 
-/// Turns off the fixes and options that are newer than the release.
+/// Turns off the fixes and options that are newer than the release. Those without a switch are off
+/// as soon as one switch is.
 fn without_later_fixes(today: Config) -> Config {
     let hardening = Hardening { entry_bound: false, oversized_grants: false, ..today.hardening };
     Config { hardening, response_bytes_max: RESPONSE_BYTES_MAX, ..today }

@@ -78,6 +78,26 @@ fn leaders_are_compared_by_epoch_and_then_by_their_tail_at_the_election() {
 }
 
 #[test]
+fn a_leader_flushes_its_appends_when_it_steps_down() {
+    for (config, durable) in [(config(), 0), (hardened(), 2)] {
+        let mut node = Node::leader(Config { storage: Storage::Persistent, ..config });
+        node.append(2);
+        assert_eq!(node.replica.durable_tail(), 0);
+        node.ask(Request::relinquish());
+        assert_eq!(node.replica.durable_tail(), durable);
+    }
+}
+
+#[test]
+fn a_replica_outside_its_own_set_follows_without_heartbeats() {
+    for (config, heartbeats) in [(config(), 2), (hardened(), 0)] {
+        let mut node = Node::replica(Config { replica_set: vec![NodeId(0), NodeId(2)], ..config });
+        node.lag_behind(0, 1);
+        assert_eq!(node.next_tick().heartbeats().len(), heartbeats);
+    }
+}
+
+#[test]
 fn the_longest_log_wins() {
     let mut node = Node::replica(hardened());
     node.heartbeat(2, Role::Replica, 3);
@@ -190,6 +210,7 @@ fn a_leader_finds_the_position_at_which_the_logs_diverge() {
     assert_eq!(cut(&[a, a, b], &[a, a, c, c]), Some(2), "a run of its own");
     assert_eq!(cut(&[a, a], &[a, a, a]), Some(2), "beyond the tail");
     assert_eq!(cut(&[b], &[a, a]), Some(0));
+    assert_eq!(cut(&[a, c, c], &[c]), Some(0), "a stamp that is used again, without epochs");
 }
 
 #[test]

@@ -20,5 +20,6 @@ mod oversized;
 mod planted;
 mod recovery;
 mod roles;
+mod scarcity;
 mod ticks;
 mod tracker;

@@ -95,6 +95,15 @@ fn an_entry_from_the_time_of_a_larger_limit_is_sent_alone() {
 }
 
 #[test]
+fn several_entries_in_a_response_cost_at_most_three_mebibytes() {
+    let mut leader = Node::leader(hardened());
+    for _ in 0..3 {
+        leader.ask(Request::Append(vec![0; 1 << 20]));
+    }
+    assert_eq!(given(&mut leader, request(0)), [0, 1]);
+}
+
+#[test]
 fn the_largest_responses_fit_into_a_message_of_the_driver() {
     let entry = |seq, bytes| Entry { seq, stamp: Stamp::default(), bytes };
     let one = vec![entry(u64::MAX, vec![0; ENTRY_BYTES_MAX as usize])];

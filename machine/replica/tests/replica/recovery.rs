@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use stormglass_machine::{Effect, Input, RequestId};
 use stormglass_replica::{
-    Config, Record, Replica, Request, Retention, Role, Stamp, Storage, Timer,
+    Config, Entry, Record, Replica, Request, Retention, Role, Stamp, Storage, Timer,
 };
 
 use super::node::{Node, bytes_of, config, entries, hardened, persistent};
@@ -27,6 +27,14 @@ fn a_log_that_was_swept_empty_starts_again_at_zero_unless_hardened() {
     let restarted = |config| Node::restart(config, records.clone()).replica.tail();
     assert_eq!(restarted(persistent()), 0);
     assert_eq!(restarted(hardened()), 3);
+}
+
+#[test]
+fn a_log_that_has_started_again_at_zero_follows_no_entry() {
+    let stamp = Stamp { epoch: 1, ..Stamp::default() };
+    let first = Record::Append(Entry { seq: 0, stamp, bytes: bytes_of(0) });
+    let records = vec![first.clone(), Record::Evict { before: 1 }, first];
+    assert_eq!(Node::restart(persistent(), records).replica.log().base(), Stamp::default());
 }
 
 #[test]

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use stormglass_machine::NodeId;
-use stormglass_replica::{Replica, Role, Storage};
+use stormglass_replica::{Hardening, Replica, Role, Storage};
 use stormglass_simulator::{Verdict, Violation, World};
 
-use super::{is_pressed, participants};
+use super::participants;
 use crate::Replication;
 use crate::defects::Defect;
 use crate::plan::in_words;
@@ -82,8 +82,8 @@ fn stuck(world: &World<'_, Replication>, machine: &Replica) -> Option<Defect> {
     }
 }
 
-/// All participants have the log of the leader. A replica that can never catch up keeps asking, and
-/// may use up the leader's budget for the others.
+/// All participants have the log of the leader, as far as they have room for it. Without hardening,
+/// a replica that cannot skip keeps asking, and may use up the leader's budget for the others.
 pub fn caught_up(world: &World<'_, Replication>) -> Verdict {
     let Some((leader, leading)) =
         participants(world).find(|(_, machine)| machine.role() == Role::Leader)
@@ -100,7 +100,7 @@ pub fn caught_up(world: &World<'_, Replication>) -> Verdict {
             let detail = format!("node {node} is a candidate, and nothing moves it");
             return Err(Violation::new(detail).known(Defect::StuckCandidate.to_string()));
         }
-        if level || is_pressed(world, node) || waits(world, node, leader) || starves(world, node) {
+        if level || is_full(machine, leading) {
             continue;
         }
         let violation = Violation::new(format!(
@@ -108,26 +108,22 @@ pub fn caught_up(world: &World<'_, Replication>) -> Verdict {
             machine.tail(),
             leading.tail()
         ));
-        return Err(match wedged {
-            true => violation.known(Defect::CannotSkip.to_string()),
-            false => violation,
+        let refuses_whole = machine.config().hardening != Hardening::ALL
+            && world.ghost().of(node).gates.lacked_room;
+        return Err(match (wedged, refuses_whole) {
+            (true, _) => violation.known(Defect::CannotSkip.to_string()),
+            (_, true) => violation.known(Defect::WholeResponse.to_string()),
+            _ => violation,
         });
     }
     Ok(())
 }
 
-/// True if this node pauses its requests, after the leader has advertised entries without
-/// delivering them.
-fn waits(world: &World<'_, Replication>, node: NodeId, leader: NodeId) -> bool {
-    world.ghost().of(node).pulls.pauses(leader, world.clock(node))
-}
-
-/// True if this node is refused for lack of budget while one without room asks at each tick. The machine
-/// allows that, and only plans that vary all options have so little of both.
-fn starves(world: &World<'_, Replication>, node: NodeId) -> bool {
-    world.scenario().varies_options
-        && world.ghost().of(node).gates.throttled
-        && participants(world).any(|(other, _)| is_pressed(world, other))
+/// True if the leader's next entry for this node does not fit into its log.
+fn is_full(machine: &Replica, leading: &Replica) -> bool {
+    let held: usize = machine.log().entries().map(|entry| entry.bytes.len()).sum();
+    let next = leading.log().get(machine.tail());
+    next.is_some_and(|next| (held + next.bytes.len()) as u64 > machine.config().segment_bytes)
 }
 
 fn cannot_skip(world: &World<'_, Replication>, machine: &Replica, leading: &Replica) -> bool {

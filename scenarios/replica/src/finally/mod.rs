@@ -27,8 +27,3 @@ pub fn is_member(world: &World<'_, Replication>, node: NodeId) -> bool {
         && lists(NodeId(0))
         && channel(NodeId(0)).is_none_or(|first| channel(node) == Some(first))
 }
-
-/// True if this node had no room for a response even in the recovery phase, and so cannot catch up.
-pub fn is_pressed(world: &World<'_, Replication>, node: NodeId) -> bool {
-    world.ghost().of(node).gates.pressed_in_calm > 0
-}

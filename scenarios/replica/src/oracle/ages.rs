@@ -1,6 +1,7 @@
 //! The age of each entry by the clock of its node, which retention sweeps depend on.
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use stormglass_machine::Time;
 use stormglass_replica::{OnUnderCapacity, Retention, SyncAction};
@@ -52,46 +53,41 @@ impl Ages {
         self.follow(step);
     }
 
-    /// Evicts entries from the front until the limits hold, and compares the result.
+    /// After a sweep the log is within its limits, and would not be with one more entry.
     fn sweep(&mut self, step: &Step<'_>) {
-        let limits = step.machine.config().retention;
-        let mut bytes: u64 = self.entries.iter().map(|known| known.bytes).sum();
-        let mut evicted = None;
-        while let Some(oldest) = self.entries.front() {
-            let exceeds = limits.entries.is_some_and(|most| self.entries.len() > most)
-                || limits.bytes.is_some_and(|most| bytes > most)
-                || limits.age.is_some_and(|most| step.clock.since(oldest.since) > most);
-            if !exceeds {
-                break;
-            }
-            bytes -= oldest.bytes;
-            evicted = self.entries.pop_front();
-            self.first += 1;
-        }
         let first = step.machine.log().first_seq();
-        self.findings.expect(Swept, first == self.first, || {
-            let (node, count) = (step.node, self.entries.len());
-            let (action, seq, known, count, bytes) = match (evicted, self.entries.front()) {
-                (Some(known), _) if first < self.first => {
-                    ("keeps", self.first - 1, known, count + 1, bytes + known.bytes)
-                }
-                (_, Some(known)) if first > self.first => {
-                    ("evicts", self.first, *known, count, bytes)
-                }
-                _ => {
-                    return format!(
-                        "after a sweep the log of node {node} begins at {first}, not {}",
-                        self.first
-                    );
-                }
+        let evicted = first.saturating_sub(self.first) as usize;
+        if self.exceeds_limits(step, evicted) {
+            self.wrong_sweep(step, "keeps", evicted);
+        } else if evicted > 0 && !self.exceeds_limits(step, evicted - 1) {
+            self.wrong_sweep(step, "evicts", evicted - 1);
+        }
+    }
+
+    /// True if the entries from this position on exceed a limit of the retention.
+    fn exceeds_limits(&self, step: &Step<'_>, position: usize) -> bool {
+        let (limits, mut kept) = (step.config().retention, self.entries.iter().skip(position));
+        kept.len() > limits.entries.unwrap_or(usize::MAX)
+            || kept.clone().map(|known| known.bytes).sum::<u64>() > limits.bytes.unwrap_or(u64::MAX)
+            || kept.any(|known| step.clock.since(known.since) > limits.age.unwrap_or(Duration::MAX))
+    }
+
+    fn wrong_sweep(&mut self, step: &Step<'_>, action: &str, position: usize) {
+        let (seq, kept) = (self.first + position as u64, self.entries.iter().skip(position));
+        self.findings.add(Swept, "", || {
+            let Some(known) = kept.clone().next() else {
+                return format!("node {} {action} entry {seq}, which it does not hold", step.node);
             };
             let origin = if known.recovered { "recovered at a restart" } else { "stored" };
             format!(
-                "node {node} {action} entry {seq}, {origin} {:?} ago (its clock reads {}); from \
-                 there on it held {count} entries, {bytes} bytes; limits: {}",
+                "node {} {action} entry {seq}, {origin} {:?} ago (its clock reads {}); from there \
+                 on it held {} entries, {} bytes; limits: {}",
+                step.node,
                 step.clock.since(known.since),
                 step.clock,
-                describe(limits)
+                kept.len(),
+                kept.map(|known| known.bytes).sum::<u64>(),
+                describe(step.config().retention)
             )
         });
     }

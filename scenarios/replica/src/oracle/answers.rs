@@ -1,10 +1,7 @@
 //! Answers to requests for entries: only a leader sends entries, it sends those that it holds, and
 //! it refuses only ranges that it does not hold.
 
-use stormglass_machine::{Effect, NodeId, Time};
-use stormglass_replica::constants::{
-    BACKGROUND_RESPONSE_BYTES_MAX, ENTRY_OVERHEAD_BYTES, RESPONSE_HEADER_ESTIMATE_BYTES,
-};
+use stormglass_machine::{Effect, NodeId};
 use stormglass_replica::{
     BandwidthClass, Config, Hardening, Message, NackCode, Replica, Role, SyncNack, SyncResponse,
 };
@@ -15,6 +12,7 @@ use super::handling::{Handling, Heard, Question};
 use super::history::digest;
 use super::step::Step;
 use crate::plan::entries_in_words;
+use crate::promised::{BACKGROUND_BYTES, BATCH_BYTES, ENTRY_COST, RESPONSE_COST};
 use stormglass_simulator::Findings;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,56 +23,51 @@ pub enum Rule {
     Content,
     /// A leader refuses only a range of which it holds nothing, and names the beginning of its log.
     Refusal,
-    /// The budget admits all responses that it can pay for, and charges only for these.
-    Budget,
-    /// Class Background leaves a reserve to the other classes.
-    Reserve,
+    /// The metrics count the bytes of all responses.
+    Counters,
 }
 
-/// Checks the answers of one node, with a model of its budget.
+/// Checks the answers of one node.
 #[derive(Clone, Debug, Default)]
 pub struct Answers {
-    pub budget: Budget,
     pub refused_for_budget: u64,
     pub findings: Findings<Rule>,
 }
 
-/// The part of its log that a leader must send.
-struct Slice {
-    first: u64,
-    count: u64,
-    cost: u64,
-}
-
 impl Answers {
-    /// Resets the state of a process that starts.
-    pub fn reset(&mut self, machine: &Replica, clock: Time) {
-        self.budget = Budget::new(machine.config(), clock);
-    }
-
     /// `log` is the model of the node's log.
     #[inline]
-    pub fn step(&mut self, step: &Step<'_>, log: &Entries) {
+    pub fn step(&mut self, step: &Step<'_>, log: &Entries, budget: &mut Budget) {
         match *step.handling {
             Handling::Message(from, Heard::Request(question)) => {
-                self.request(step, from, question, log);
+                self.request(step, from, question, log, budget);
             }
             _ => self.unasked(step),
         }
     }
 
-    fn request(&mut self, step: &Step<'_>, from: NodeId, question: Question, log: &Entries) {
-        let old = step.before.metrics.sync_bytes;
-        let (mut charged, mut answers) = (0, 0);
+    fn request(
+        &mut self,
+        step: &Step<'_>,
+        from: NodeId,
+        question: Question,
+        log: &Entries,
+        budget: &mut Budget,
+    ) {
+        let (mut sent, mut answers) = (0, 0);
         for effect in step.effects {
             let Effect::Send { to, message } = effect else { continue };
             let request_id = match message {
                 Message::SyncResponse(response) => {
-                    charged = self.response(step, question, response, log);
+                    sent = RESPONSE_COST + self.response(step, question, response, log);
+                    budget.sent(step, from, question, sent);
                     response.request_id
                 }
                 Message::SyncNack(nack) => {
                     self.nack(step, question, nack, log);
+                    if nack.code == NackCode::Backpressure {
+                        budget.refused(step, from, question, highest_cost(step, question, log));
+                    }
                     nack.request_id
                 }
                 Message::Heartbeat(_) | Message::SyncRequest(_) => continue,
@@ -89,18 +82,9 @@ impl Answers {
         self.findings.expect(Rule::Content, answers == 1, || {
             format!("node {} sends {answers} answers to {}", step.node, step.handling)
         });
-        let counted = step.machine.metrics().sync_bytes - old;
-        let (available, left) = (step.machine.budget().available(), self.budget.bytes());
-        self.findings.expect(Rule::Budget, counted == charged && available == left, || {
-            format!(
-                "node {} answers with {charged} bytes, counts {counted}, and has a budget of \
-                 {available} instead of {left}",
-                step.node
-            )
-        });
-        let (bucket, debt) = (step.machine.budget(), self.budget.debt());
-        self.findings.expect(Rule::Budget, bucket.balances() && bucket.debt() == debt, || {
-            format!("node {} has a debt of {debt} bytes, but its budget is {bucket:?}", step.node)
+        let counted = step.machine.metrics().sync_bytes - step.before.metrics.sync_bytes;
+        self.findings.expect(Rule::Counters, counted == sent, || {
+            format!("node {} answers with {sent} bytes, and counts {counted}", step.node)
         });
     }
 
@@ -117,6 +101,7 @@ impl Answers {
         });
     }
 
+    /// Checks a response, and returns the cost of its entries.
     fn response(
         &mut self,
         step: &Step<'_>,
@@ -127,23 +112,29 @@ impl Answers {
         self.findings.expect(Rule::Role, step.before.role == Role::Leader, || {
             format!("node {} answers as {:?}", step.node, step.before.role)
         });
-        let slice = slice(step, question, log);
+        let (first, count) = (question.since.max(log.first), response.entries.len() as u64);
         let held = |(seq, entry)| log.get(seq).is_some_and(|held| held.digest == digest(entry));
-        let right = response.first_seq == slice.first
-            && response.entries.len() as u64 == slice.count
-            && (slice.first..).zip(&response.entries).all(held);
-        self.findings.expect(Rule::Content, right, || {
-            format!(
-                "node {} gives {} entries from {}, not {} from {}",
-                step.node,
-                response.entries.len(),
-                response.first_seq,
-                slice.count,
-                slice.first
-            )
+        let is_own = response.first_seq == first && (first..).zip(&response.entries).all(held);
+        let (cost, limit) = (costs(log, first).take(count as usize).sum(), limit(step, question));
+        let is_full = costs(log, first + count).next().is_none_or(|next| {
+            // A single entry may exceed the limit.
+            count > 0 && cost + next > limit
         });
+        self.findings.expect(
+            Rule::Content,
+            is_own && is_full && (cost <= limit || count == 1),
+            || {
+                format!(
+                    "node {} holds {}, and answers {} with {}, which cost {cost} of {limit} bytes",
+                    step.node,
+                    log.describe(),
+                    step.handling,
+                    entries_in_words(response.first_seq, response.first_seq + count)
+                )
+            },
+        );
         let said = (response.previous, response.leader_first_retained);
-        let wanted = (log.stamp_before(slice.first).unwrap_or_default(), floor(step, log));
+        let wanted = (log.stamp_before(first).unwrap_or_default(), floor(step, log));
         self.findings.expect(Rule::Content, said == wanted, || {
             format!("a response of node {} begins with {said:?} instead of {wanted:?}", step.node)
         });
@@ -153,16 +144,7 @@ impl Answers {
         self.findings.expect(Rule::Refusal, !must_refuse, || {
             format!("node {} holds {}, and does not refuse {question:?}", step.node, log.describe())
         });
-        let admitted = self.budget.admit(question.class, slice.cost, step.clock);
-        let rule = match question.class {
-            BandwidthClass::Background => Rule::Reserve,
-            _ => Rule::Budget,
-        };
-        self.findings.expect(rule, admitted || step.before.role != Role::Leader, || {
-            let budget = self.budget.describe(question.class, self.budget.bytes());
-            format!("node {} sends {} bytes that it must refuse: {budget}", step.node, slice.cost)
-        });
-        slice.cost
+        cost
     }
 
     fn nack(&mut self, step: &Step<'_>, question: Question, nack: &SyncNack, log: &Entries) {
@@ -187,10 +169,13 @@ impl Answers {
                 });
             }
             NackCode::PrefixMismatch => {
+                // A truncation removes something, but no entry that both logs are known to have.
+                let is_shared = *step.fixes == Hardening::ALL
+                    && log.get(nack.floor).is_some_and(|held| held.stamp == question.last);
                 let right = step.intended().prefix_check
                     && differs(question, log)
-                    && nack.floor < question.since
-                    && (!log.is_sorted() || nack.floor == common_end(question, log));
+                    && (question.run_start..question.since).contains(&nack.floor)
+                    && !is_shared;
                 self.findings.expect(Rule::Refusal, right, || {
                     format!(
                         "node {} holds {}, and answers {question:?} with a truncation to {}",
@@ -200,19 +185,7 @@ impl Answers {
                     )
                 });
             }
-            NackCode::Backpressure => {
-                self.refused_for_budget += 1;
-                let cost = slice(step, question, log).cost;
-                let admitted = self.budget.admit(question.class, cost, step.clock);
-                self.findings.expect(Rule::Budget, !admitted, || {
-                    let available = step.machine.budget().available();
-                    let budget = self.budget.describe(question.class, available);
-                    format!(
-                        "node {} refuses a response of {cost} bytes that it must admit: {budget}",
-                        step.node
-                    )
-                });
-            }
+            NackCode::Backpressure => self.refused_for_budget += 1,
             NackCode::ChannelClosed => self.findings.add(Rule::Role, "", || {
                 format!("node {} is open, and says that the channel is closed", step.node)
             }),
@@ -233,17 +206,9 @@ fn differs(question: Question, log: &Entries) -> bool {
             && log.stamp_before(question.since).is_some_and(|stamp| stamp != question.last)
 }
 
-/// The end of those entries of the replica's last run that the leader has, too.
-fn common_end(question: Question, log: &Entries) -> u64 {
-    let end = log.run(question.last).last().map(|seq| seq + 1);
-    end.filter(|end| (question.run_start..question.since).contains(end))
-        .unwrap_or(question.run_start)
-}
-
 /// True if the leader has had the requested entries, but can send none of them.
 fn is_out_of_range(question: Question, log: &Entries, fixes: &Hardening, config: &Config) -> bool {
-    let fits =
-        |bytes| fixes.entry_bound || ENTRY_OVERHEAD_BYTES + bytes <= config.response_bytes_max;
+    let fits = |bytes| fixes.entry_bound || ENTRY_COST + bytes <= config.response_bytes_max;
     let first = log.get(question.since.max(log.first));
     question.since < log.tail() && !first.is_some_and(|held| fits(held.bytes))
 }
@@ -270,28 +235,23 @@ fn wrong_refusal(step: &Step<'_>, since: u64, said: u64, floor: u64) -> String {
     }
 }
 
-fn slice(step: &Step<'_>, question: Question, log: &Entries) -> Slice {
-    let most = step.config().response_bytes_max;
-    let asked = match question.chunk_max {
-        0 => most,
-        bytes => bytes.min(most),
-    };
-    let limit = match question.class {
-        BandwidthClass::Background => asked.min(BACKGROUND_RESPONSE_BYTES_MAX),
-        _ => asked,
-    };
-    let first = match question.since < log.tail() {
-        true => question.since.max(log.first),
-        false => question.since,
-    };
-    let (mut count, mut bytes) = (0, 0);
-    while let Some(entry) = log.get(first + count) {
-        let cost = ENTRY_OVERHEAD_BYTES + entry.bytes;
-        if count > 0 && bytes + cost > limit {
-            break;
-        }
-        bytes += cost;
-        count += 1;
-    }
-    Slice { first, count, cost: RESPONSE_HEADER_ESTIMATE_BYTES + bytes }
+/// The most that several entries in a response may cost.
+fn limit(step: &Step<'_>, question: Question) -> u64 {
+    let limits = [
+        (question.chunk_max > 0).then_some(question.chunk_max),
+        (question.class == BandwidthClass::Background).then_some(BACKGROUND_BYTES),
+        step.fixes.entry_bound.then_some(BATCH_BYTES),
+    ];
+    limits.into_iter().flatten().fold(step.config().response_bytes_max, u64::min)
+}
+
+/// The costs of the entries held from this sequence number on.
+fn costs(log: &Entries, first: u64) -> impl Iterator<Item = u64> {
+    (first..).map_while(|seq| Some(ENTRY_COST + log.get(seq)?.bytes))
+}
+
+/// The most that a response to this request may cost.
+fn highest_cost(step: &Step<'_>, question: Question, log: &Entries) -> u64 {
+    let costs = || costs(log, question.since.max(log.first));
+    RESPONSE_COST + costs().sum::<u64>().min(limit(step, question)).max(costs().next().unwrap_or(0))
 }

@@ -1,87 +1,175 @@
-use stormglass_machine::Time;
-use stormglass_replica::constants::{STARVATION_GRANT_PER_MILLION, STARVATION_WINDOW};
+//! The promises of a leader's budget, checked against the responses that it has sent: it keeps to
+//! its rate, it refuses only after it has spent the budget, and replicas take turns.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use stormglass_machine::{NodeId, Time};
 use stormglass_replica::{BandwidthClass, Config};
+use stormglass_simulator::Findings;
 
-const NANOS: u128 = 1_000_000_000;
+use super::handling::Question;
+use super::step::Step;
+use crate::promised::STARVATION;
 
-/// A model of a leader's budget for catch-up. Its capacity is the refill of one second, and it
-/// counts billionths of a byte.
+const SECOND: Duration = Duration::from_secs(1);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Rule {
+    /// Responses exceed the rate by one second's worth at most, and no request is refused while
+    /// the responses of the last second leave room for it.
+    Rate,
+    /// Class Background gets only its share of that excess.
+    Reserve,
+    /// While a replica is refused, no other one gets the same entries twice.
+    Turns,
+}
+
+/// The requests of one replica.
+#[derive(Clone, Copy, Debug, Default)]
+struct Asker {
+    /// The first sequence number of its last admitted request, and the time of the response.
+    served: Option<(u64, Time)>,
+    /// The times of the first and the last refusal since then.
+    refused: Option<(Time, Time)>,
+}
+
+/// The responses and refusals of one process.
 #[derive(Clone, Debug, Default)]
 pub struct Budget {
-    rate: u128,
-    background: u128,
-    level: u128,
-    debt: u128,
-    at: Time,
+    /// The times and costs of the responses of the last second.
+    recent: VecDeque<(Time, u64)>,
+    /// The time at which a link with the configured rate would have sent all responses.
+    sent_by: Time,
     background_at: Time,
-    /// True if costs beyond the limit of their class are admitted when the budget is full.
-    oversized: bool,
+    askers: Vec<Asker>,
+    pub findings: Findings<Rule>,
 }
 
 impl Budget {
-    /// A full budget, at the start of the process.
-    pub fn new(config: &Config, at: Time) -> Budget {
-        let network = u128::from(config.network_bytes_per_second);
-        let rate = network * u128::from(config.budget_per_million) / 1_000_000;
-        let background = rate * NANOS / 1_000_000 * u128::from(config.background_per_million);
-        let level = rate * NANOS;
-        let oversized = config.hardening.oversized_grants;
-        Budget { rate, background, level, debt: 0, at, background_at: at, oversized }
+    /// Resets the state of a process that starts in a cluster of this size.
+    pub fn reset(&mut self, count: usize, clock: Time) {
+        self.recent.clear();
+        (self.sent_by, self.background_at) = (clock, clock);
+        self.askers.clear();
+        self.askers.resize(count, Asker::default());
     }
 
-    /// Whole bytes that are left.
-    pub fn bytes(&self) -> u64 {
-        (self.level / NANOS) as u64
-    }
-
-    /// Whole bytes that class Realtime has taken from an empty budget.
-    pub fn debt(&self) -> u64 {
-        (self.debt / NANOS) as u64
-    }
-
-    /// Describes the budget with `available` bytes left, and the limit of a class.
-    pub(super) fn describe(&self, class: BandwidthClass, available: u64) -> String {
-        let most = match class {
-            BandwidthClass::Foreground => self.rate,
-            BandwidthClass::Background => self.background / NANOS,
-            BandwidthClass::Realtime => self.rate / 2,
-        };
-        let full = if u128::from(available) == self.rate { " (full)" } else { "" };
-        format!(
-            "the share of class {class:?} is {most} bytes, and the budget holds {available} of \
-             {} bytes{full}",
-            self.rate
-        )
-    }
-
-    /// Takes this many bytes out of the budget. False if they are not available.
-    pub fn admit(&mut self, class: BandwidthClass, bytes: u64, now: Time) -> bool {
-        let full = self.rate * NANOS;
-        let gained = now.since(self.at).as_nanos() * self.rate;
-        self.level = full.min(self.level + gained);
-        self.at = now;
-        let cost = u128::from(bytes) * NANOS;
-        let share = |per_million: u32| full / 1_000_000 * u128::from(per_million);
-        let has_turn = |most| self.oversized && cost > most && self.level == full;
-        let admitted = match class {
-            BandwidthClass::Foreground => self.level >= cost || self.level == full,
-            BandwidthClass::Background => {
-                let small = self.oversized || cost <= share(STARVATION_GRANT_PER_MILLION);
-                let starved = now.since(self.background_at) > STARVATION_WINDOW && small;
-                let background = self.background;
-                self.level >= cost + (full - background) || starved || has_turn(background)
-            }
-            BandwidthClass::Realtime => cost <= full / 2 || has_turn(full / 2),
-        };
-        if admitted {
-            if class == BandwidthClass::Realtime {
-                self.debt += cost.saturating_sub(self.level);
-            }
-            self.level = self.level.saturating_sub(cost);
-            if class == BandwidthClass::Background {
-                self.background_at = now;
-            }
+    /// Checks a response of this cost.
+    pub fn sent(&mut self, step: &Step<'_>, to: NodeId, question: Question, cost: u64) {
+        let (class, clock) = (question.class, step.clock);
+        let is_small = step.intended().oversized_grants || cost <= rate(step.config()) / 10;
+        if !(self.is_starved(class, clock) && is_small) {
+            self.keeps_rate(step, class, cost);
         }
-        admitted
+        if class == BandwidthClass::Background {
+            self.background_at = clock;
+        }
+        let passed = self.last_copy(to, question).and_then(|at| {
+            self.waiting(step, to).find(|(_, since)| *since < at && step.is_fully_hardened())
+        });
+        if let Some((other, since)) = passed {
+            self.findings.add(Rule::Turns, "", || {
+                format!(
+                    "node {} sends entry {} to node {to} again, and has refused node {other} for {:?}",
+                    step.node,
+                    question.since,
+                    clock.since(since)
+                )
+            });
+        }
+        self.askers[to.index()] = Asker { served: Some((question.since, clock)), refused: None };
+        self.spent(clock);
+        self.recent.push_back((clock, cost));
+    }
+
+    /// Checks the refusal of a response that costs at most this much.
+    pub fn refused(&mut self, step: &Step<'_>, to: NodeId, question: Question, cost: u64) {
+        let (class, clock, config) = (question.class, step.clock, step.config());
+        let (spent, share) = (self.spent(clock), share(config, class));
+        let any_size = step.intended().oversized_grants;
+        let is_due = match class {
+            _ if spent == 0 && any_size => true,
+            BandwidthClass::Foreground => spent == 0 || spent + cost <= share,
+            BandwidthClass::Realtime => cost <= share,
+            BandwidthClass::Background => {
+                let is_small = any_size || cost <= rate(config) / 10;
+                spent + cost <= share || is_small && self.is_starved(class, clock)
+            }
+        };
+        let yields = step.is_fully_hardened()
+            && self.last_copy(to, question).is_some()
+            && self.waiting(step, to).next().is_some();
+        self.findings.expect(Rule::Rate, !is_due || yields, || {
+            format!(
+                "node {} refuses a response of at most {cost} bytes, but has sent only {spent} in \
+                 the last second; the share of class {class:?} is {share} of {} bytes",
+                step.node,
+                rate(config)
+            )
+        });
+        let refused = &mut self.askers[to.index()].refused;
+        *refused = Some((refused.map_or(clock, |(first, _)| first), clock));
+    }
+
+    /// A response counts as its class's share at most, since a larger one could never be sent.
+    fn keeps_rate(&mut self, step: &Step<'_>, class: BandwidthClass, cost: u64) {
+        let (rate, share) = (rate(step.config()), share(step.config(), class));
+        let behind = self.sent_by.since(step.clock);
+        let excess = (behind.as_nanos() * u128::from(rate) / SECOND.as_nanos()) as u64;
+        let may_be_large = class == BandwidthClass::Foreground || step.intended().oversized_grants;
+        let counted = if may_be_large { cost.min(share) } else { cost };
+        let is_urgent = class == BandwidthClass::Realtime && cost <= share;
+        let rule = if class == BandwidthClass::Background { Rule::Reserve } else { Rule::Rate };
+        self.findings.expect(rule, is_urgent || excess + counted <= share, || {
+            format!(
+                "node {} sends {cost} bytes, and is {excess} bytes ahead of its rate already; the \
+                 share of class {class:?} is {share} of {rate} bytes",
+                step.node
+            )
+        });
+        let takes = (u128::from(cost) * SECOND.as_nanos()).checked_div(rate.into()).unwrap_or(0);
+        self.sent_by = step.clock + SECOND.min(behind + Duration::from_nanos(takes as u64));
+    }
+
+    /// The cost of the responses of the last second.
+    fn spent(&mut self, clock: Time) -> u64 {
+        self.recent.retain(|(at, _)| clock.since(*at) < SECOND);
+        self.recent.iter().map(|(_, cost)| cost).sum()
+    }
+
+    fn is_starved(&self, class: BandwidthClass, clock: Time) -> bool {
+        class == BandwidthClass::Background && clock.since(self.background_at) > STARVATION
+    }
+
+    /// The time of the last response to this replica, if that was to the same request.
+    fn last_copy(&self, asker: NodeId, question: Question) -> Option<Time> {
+        let served = self.askers[asker.index()].served;
+        served.filter(|(since, _)| *since == question.since).map(|(_, at)| at)
+    }
+
+    /// The other replicas that are refused and still ask, with the times of their first refusals.
+    fn waiting(&self, step: &Step<'_>, asker: NodeId) -> impl Iterator<Item = (NodeId, Time)> {
+        let (clock, silence) = (step.clock, step.silence());
+        (0..).map(NodeId).zip(&self.askers).filter_map(move |(node, other)| {
+            let (first, last) = other.refused?;
+            (node != asker && clock.since(last) < silence).then_some((node, first))
+        })
+    }
+}
+
+/// The budget in bytes per second.
+fn rate(config: &Config) -> u64 {
+    config.network_bytes_per_second * u64::from(config.budget_per_million) / 1_000_000
+}
+
+/// The bytes that a class may take at once.
+fn share(config: &Config, class: BandwidthClass) -> u64 {
+    match class {
+        BandwidthClass::Foreground => rate(config),
+        BandwidthClass::Realtime => rate(config) / 2,
+        BandwidthClass::Background => {
+            rate(config) * u64::from(config.background_per_million) / 1_000_000
+        }
     }
 }

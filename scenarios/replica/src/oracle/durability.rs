@@ -1,31 +1,35 @@
-//! A replica advertises received entries only after they are durable.
+//! A replica advertises only durable entries.
 
 use stormglass_machine::{Effect, NodeId};
-use stormglass_replica::{Message, Record, Replica, Role};
+use stormglass_replica::{Config, Hardening, Message, Record, Replica, Role};
+use stormglass_simulator::Findings;
 
 use super::handling::Handling;
 use super::step::Step;
-use stormglass_simulator::Findings;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Early;
 
-/// The received entries of one node that are not flushed. The appends of a leader do not count:
-/// they need not be durable.
+/// The entries of one node that are not flushed.
 #[derive(Clone, Debug, Default)]
 pub struct Durability {
+    is_fully_hardened: bool,
     /// True if the current step handles a message, and so writes only what it has received.
     receiving: bool,
-    /// The tail of the received entries that are not durable.
-    loose: Option<u64>,
+    /// The lowest unflushed sequence number of the received entries.
+    received: Option<u64>,
+    /// The same of the node's own appends.
+    appended: Option<u64>,
+    /// Number of heartbeats that advertise such appends, as the original does.
+    pub unflushed: u64,
     pub findings: Findings<Early>,
 }
 
 impl Durability {
     /// Resets the state of a process that starts.
-    pub fn reset(&mut self) {
-        self.receiving = false;
-        self.loose = None;
+    pub fn reset(&mut self, config: &Config) {
+        self.is_fully_hardened = config.hardening == Hardening::ALL;
+        (self.receiving, self.received, self.appended) = (false, None, None);
     }
 
     pub fn step(&mut self, step: &Step<'_>) {
@@ -36,16 +40,20 @@ impl Durability {
     #[inline]
     pub fn effect(&mut self, node: NodeId, effect: &Effect<Replica>) {
         match effect {
-            Effect::Write(Record::Append(entry)) if self.receiving => {
-                self.loose = Some(entry.seq + 1);
+            Effect::Write(Record::Append(entry)) => {
+                let loose = if self.receiving { &mut self.received } else { &mut self.appended };
+                loose.get_or_insert(entry.seq);
             }
-            Effect::Write(Record::Skip { to, .. }) => self.loose = Some(*to),
-            Effect::Flush => self.loose = None,
+            Effect::Write(Record::Skip { to, .. }) => self.received = to.checked_sub(1),
+            Effect::Flush => (self.received, self.appended) = (None, None),
             Effect::Send { message: Message::Heartbeat(heartbeat), .. }
                 if heartbeat.role == Role::Replica =>
             {
-                let loose = self.loose;
-                self.findings.expect(Early, loose.is_none_or(|to| heartbeat.tail < to), || {
+                let covers = |loose: Option<u64>| loose.is_some_and(|seq| seq < heartbeat.tail);
+                let own = covers(self.appended);
+                self.unflushed += u64::from(own);
+                let is_early = covers(self.received) || own && self.is_fully_hardened;
+                self.findings.expect(Early, !is_early, || {
                     format!(
                         "node {node} says that it has everything below {}, and its disk has not",
                         heartbeat.tail

@@ -15,7 +15,8 @@ pub enum Rule {
     Silent,
     /// A new leader sends heartbeats at once.
     Announces,
-    /// Each tick sends one heartbeat to each peer. There are no others.
+    /// Each tick sends one heartbeat to each peer, except at a hardened replica outside its own
+    /// replica set. There are no others.
     Once,
     /// A heartbeat has the channel, the role, the end of the log and the wall clock of its sender.
     Truthful,
@@ -42,8 +43,10 @@ impl Emission {
                 format!("node {} is closed and sends something", step.node)
             });
         }
+        let is_heard = || !step.is_fully_hardened() || step.members().contains(&step.node);
         let speaks = matches!(step.handling, Handling::Tick)
-            && matches!(step.before.role, Role::Leader | Role::Replica);
+            && (step.before.role == Role::Leader
+                || step.before.role == Role::Replica && is_heard());
         let announces = step.won() && step.intended().announce_on_winning;
         if sends || speaks || announces {
             self.messages(step, speaks, announces);

@@ -1,5 +1,5 @@
-//! The epochs of a node, from its disk, the heartbeats that it handles and the elections that it
-//! wins. Its own heartbeats and entries must carry them.
+//! Each leadership has a higher epoch than all that its node has stored or heard of. Its heartbeats
+//! and entries carry that epoch.
 
 use stormglass_machine::Effect;
 use stormglass_replica::{Message, Role, Stamp};
@@ -58,13 +58,15 @@ impl Epochs {
     }
 
     fn begin_leadership(&mut self, step: &Step<'_>) {
-        if step.fixes.epoch_order {
-            self.highest += 1;
-            self.elected_at = step.machine.tail();
-        }
-        if step.fixes.epoch_order || step.fixes.prefix_check {
-            self.stamp = Stamp { epoch: self.highest, leader: step.node };
-        }
+        let (stamp, highest) = (step.machine.stamp(), self.highest);
+        let is_new = stamp.epoch > highest || !step.fixes.epoch_order;
+        let is_own =
+            stamp.leader == step.node || !(step.fixes.epoch_order || step.fixes.prefix_check);
+        self.findings.expect(Mislabelled, is_new && is_own, || {
+            format!("node {} knows of epoch {highest}, and leads with {stamp:?}", step.node)
+        });
+        (self.highest, self.stamp) = (stamp.epoch, stamp);
+        self.elected_at = if step.fixes.epoch_order { step.machine.tail() } else { 0 };
     }
 
     fn appended(&mut self, step: &Step<'_>) {

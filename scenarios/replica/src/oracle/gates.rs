@@ -3,11 +3,11 @@
 
 use stormglass_machine::{Effect, NodeId, Time};
 use stormglass_replica::catch_up::ApplyError;
-use stormglass_replica::constants::{REQUEST_LIFETIME, REQUEST_REGISTRY_CAPACITY};
 use stormglass_replica::{Message, NackCode, OnUnderCapacity, Role, Storage, SyncAction};
 
 use super::handling::{Handling, Heard};
 use super::step::Step;
+use crate::promised::{OPEN_REQUESTS, REQUEST_LIFETIME};
 use stormglass_simulator::Findings;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,9 +37,9 @@ pub enum Change {
     Other,
     /// The response has no entries.
     Empty,
-    /// The entries of the response follow the tail, and are appended.
+    /// Entries of the response follow the tail, and are appended.
     Extended,
-    /// The entries of the response do not fit.
+    /// No entry of the response is appended, for lack of room.
     NoRoom,
     /// A suffix is truncated.
     Truncated,
@@ -60,10 +60,8 @@ pub struct Gates {
     tokens: Vec<Token>,
     /// The request that was answered last, and the time of the answer.
     used: Option<(Token, Time)>,
-    /// Number of responses in the recovery phase for which there was no room.
-    pub pressed_in_calm: u64,
-    /// True if the last answer was a refusal for lack of budget.
-    pub throttled: bool,
+    /// True if the last response that counted did not fit.
+    pub lacked_room: bool,
     pub gaps: u64,
     pub bad_ranges: u64,
     pub truncations: u64,
@@ -99,19 +97,16 @@ impl Gates {
         token.is_live(clock)
     }
 
-    pub fn step(&mut self, step: &Step<'_>, live: bool, calm: bool) -> Change {
+    pub fn step(&mut self, step: &Step<'_>, live: bool) -> Change {
         let mut change = Change::Other;
         match *step.handling {
             Handling::Message(from, answer @ Heard::Response { .. }) => {
                 self.answered(step, from, live);
-                self.throttled = false;
                 let gate = live && step.before.belief == Some(from);
                 change = self.response(step, answer, gate && step.before.role == Role::Replica);
-                self.pressed_in_calm += u64::from(calm && change == Change::NoRoom);
             }
-            Handling::Message(from, answer @ Heard::Nack { code, .. }) => {
+            Handling::Message(from, answer @ Heard::Nack { .. }) => {
                 self.answered(step, from, live);
-                self.throttled = code == NackCode::Backpressure;
                 change = self.nack(step, answer, live && step.before.belief == Some(from));
             }
             Handling::Append(_) => {
@@ -125,10 +120,6 @@ impl Gates {
         self.abandon(step, change);
         self.register(step);
         let tokens = step.machine.outstanding().tokens().len();
-        let bounded = step.intended().registry_bound;
-        self.findings.expect(Rule::Bound, !bounded || tokens <= REQUEST_REGISTRY_CAPACITY, || {
-            format!("node {} waits for {tokens} answers", step.node)
-        });
         self.findings.expect(Rule::Bound, tokens >= self.tokens.len(), || {
             format!("node {} keeps {tokens} of {} open requests", step.node, self.tokens.len())
         });
@@ -212,7 +203,7 @@ impl Gates {
 
     fn response(&mut self, step: &Step<'_>, answer: Heard, gate: bool) -> Change {
         let before = step.before;
-        let Heard::Response { first, count, bytes, previous, valid: true, .. } = answer else {
+        let Heard::Response { first, count, sizes, previous, valid: true, .. } = answer else {
             return self.ignores(step);
         };
         if !gate || first < before.tail {
@@ -244,9 +235,14 @@ impl Gates {
         }
         let held = if gap { 0 } else { before.live_bytes };
         let config = step.machine.config();
-        if held + bytes <= config.segment_bytes {
-            let wanted = first + count;
-            self.tail(step, step.machine.tail() == wanted, wanted);
+        let fits = |bytes| held + bytes <= config.segment_bytes;
+        self.lacked_room = !fits(if step.is_fully_hardened() { sizes.first } else { sizes.all });
+        if !self.lacked_room {
+            let (tail, end) = (step.machine.tail(), first + count);
+            match fits(sizes.all) {
+                true => self.tail(step, tail == end, end),
+                false => self.tail(step, first < tail && tail < end, first + 1),
+            }
             return if gap { Change::Other } else { Change::Extended };
         }
         self.tail(step, step.machine.tail() == first, first);
@@ -308,25 +304,20 @@ impl Gates {
         self.tokens.retain(|token| !is_dropped(token.leader));
     }
 
+    /// A request stays open for its lifetime. With the bound, only the newest ones do.
     fn register(&mut self, step: &Step<'_>) {
         for effect in step.effects {
             let Effect::Send { to, message: Message::SyncRequest(request) } = effect else {
                 continue;
             };
-            if self.tokens.len() >= REQUEST_REGISTRY_CAPACITY {
-                self.tokens.retain(|token| token.is_live(step.clock));
-                let oldest = step.machine.outstanding().tokens().first();
-                let age = oldest.map(|token| step.clock.since(token.asked_at)).unwrap_or_default();
-                self.findings.expect(Rule::Bound, age < REQUEST_LIFETIME, || {
-                    format!("the full registry of node {} keeps a request for {age:?}", step.node)
-                });
-                if step.intended().registry_bound && self.tokens.len() >= REQUEST_REGISTRY_CAPACITY
-                {
-                    self.tokens.remove(0);
-                }
-            }
-            let request_id = request.request_id;
-            self.tokens.push(Token { leader: *to, request_id, at: step.clock });
+            self.tokens.push(Token { leader: *to, request_id: request.request_id, at: step.clock });
+            let expired = self.tokens.partition_point(|token| !token.is_live(step.clock));
+            let bound = if step.intended().registry_bound { OPEN_REQUESTS } else { usize::MAX };
+            self.tokens.drain(..expired.max(self.tokens.len().saturating_sub(bound)));
+            let kept = step.machine.outstanding().tokens().len();
+            self.findings.expect(Rule::Bound, kept <= self.tokens.len().max(OPEN_REQUESTS), || {
+                format!("node {} waits for {kept} answers", step.node)
+            });
         }
     }
 }

@@ -6,8 +6,8 @@ use std::fmt;
 
 use stormglass_machine::{Effect, Input, NodeId, RequestId};
 use stormglass_replica::{
-    BandwidthClass, Heartbeat, Message, NackCode, Replica, Request, Role, Signal, Stamp, SyncNack,
-    SyncResponse, Timer,
+    BandwidthClass, Hardening, Heartbeat, Message, NackCode, Replica, Request, Role, Signal, Stamp,
+    SyncNack, SyncResponse, Timer,
 };
 
 use super::history::hash;
@@ -93,8 +93,15 @@ impl Payload {
 pub enum Heard {
     Heartbeat { role: Role, tail: u64, wall: u64, epoch: u64, elected_at: u64, last: Stamp },
     Request(Question),
-    Response { request_id: u64, first: u64, count: u64, bytes: u64, previous: Stamp, valid: bool },
+    Response { request_id: u64, first: u64, count: u64, sizes: Sizes, previous: Stamp, valid: bool },
     Nack { request_id: u64, code: NackCode, since: u64, floor: u64, base: Stamp },
+}
+
+/// The payload bytes in a response.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Sizes {
+    pub first: u64,
+    pub all: u64,
 }
 
 /// A request for entries.
@@ -218,6 +225,8 @@ impl Lanes {
             true => (&mut self.high, config.high_lane_capacity, &mut self.dropped.0),
             false => (&mut self.low, config.low_lane_capacity, &mut self.dropped.1),
         };
+        let loses_none = !is_answer(message) && config.hardening == Hardening::ALL;
+        let oldest = if loses_none && lane.len() >= capacity { lane.pop_front() } else { None };
         if lane.len() >= capacity {
             *dropped += 1;
         } else if message.channel() == config.channel && config.replica_set.contains(&from) {
@@ -225,7 +234,7 @@ impl Lanes {
         } else {
             lane.push_back(Handling::Foreign(from));
         }
-        Handling::Nothing
+        oldest.unwrap_or_default()
     }
 
     #[inline]
@@ -287,7 +296,10 @@ fn heard(message: &Message) -> Heard {
             request_id: *request_id,
             first: *first_seq,
             count: entries.len() as u64,
-            bytes: entries.iter().map(|entry| entry.bytes.len() as u64).sum(),
+            sizes: Sizes {
+                first: entries.first().map_or(0, |entry| entry.bytes.len() as u64),
+                all: entries.iter().map(|entry| entry.bytes.len() as u64).sum(),
+            },
             previous: *previous,
             valid: (*first_seq..).zip(entries).all(|(seq, entry)| entry.seq == seq),
         },

@@ -1,7 +1,7 @@
 //! The ghost state of a run, and the oracles that check each step.
 //!
-//! Each oracle is a small model of one aspect. It follows the inputs and effects of a node, and
-//! computes the expected state independently of the machine.
+//! Each oracle checks the promises of `docs/replica.md` about one subject, from the inputs and
+//! effects of a node. Their numbers are in [`promised`](crate::promised).
 
 pub mod ages;
 pub mod answers;
@@ -32,6 +32,7 @@ use stormglass_simulator::{Cluster, Event};
 
 use ages::Ages;
 use answers::Answers;
+use budget::Budget;
 use disk::Disk;
 use durability::Durability;
 use emission::Emission;
@@ -58,6 +59,7 @@ pub struct Witness {
     pub knowledge: Knowledge,
     pub gates: Gates,
     pub answers: Answers,
+    pub budget: Budget,
     pub tag: Tag,
     pub shadow: Shadow,
     pub ages: Ages,
@@ -88,12 +90,12 @@ impl Witness {
             ($($oracle:ident)+) => { $(!self.$oracle.findings.is_empty())|+ };
         }
         any!(lanes knowledge gates answers tag shadow ages durability emission strangers roles)
-            | any!(disk epochs pulls replies timers)
+            | any!(budget disk epochs pulls replies timers)
             | self.appended_without_leading.is_some()
     }
 
     /// Checks a step that handles an item or a request.
-    fn handled(&mut self, step: &Step<'_>, history: &History, calm: bool) {
+    fn handled(&mut self, step: &Step<'_>, history: &History) {
         match *step.handling {
             Handling::Start => self.shadow.check_start(step.machine, history),
             Handling::Foreign(from) => {
@@ -107,11 +109,11 @@ impl Witness {
         self.shadow.step(step, history);
         self.shadow.check_checkpoints(step);
         let log = &self.shadow.log;
-        let change = self.gates.step(step, live, calm);
+        let change = self.gates.step(step, live);
         self.roles.step(step, change);
         self.ages.step(step, change);
         self.pulls.step(step, change, &self.knowledge, log);
-        self.answers.step(step, log);
+        self.answers.step(step, log, &mut self.budget);
         self.tag.step(step, &self.knowledge);
         self.durability.step(step);
         self.disk.step(step, log, self.epochs.stamp.epoch);
@@ -170,9 +172,9 @@ impl Ghost {
         witness.lanes.started();
         witness.knowledge.reset();
         witness.gates.reset();
-        witness.answers.reset(machine, cluster.clock(node));
+        witness.budget.reset(count, cluster.clock(node));
         witness.tag.reset();
-        witness.durability.reset();
+        witness.durability.reset(machine.config());
         witness.shadow.started(machine, cluster.records(node));
         witness.ever_forgot_tail |= witness.shadow.forgot_tail;
         witness.disk.started(&witness.shadow.log, cluster.records(node));
@@ -212,7 +214,7 @@ impl Ghost {
         witness.replies.step(&step);
         witness.emission.step(&step);
         if !matches!(handling, Handling::Nothing) || step.changed() {
-            witness.handled(&step, &self.history, cluster.calm().is_some());
+            witness.handled(&step, &self.history);
         }
         self.has_findings |= witness.has_findings();
         if before.role != machine.role() || !machine.trace().transitions.is_empty() {

@@ -1,10 +1,9 @@
 //! The requests for entries that a replica must send: one at each tick while it lags, unless it
 //! pauses after useless responses.
 
+use std::time::Duration;
+
 use stormglass_machine::{Effect, NodeId, Time};
-use stormglass_replica::constants::{
-    BACKOFF_FIRST, BACKOFF_FORGIVEN, BACKOFF_FORGOTTEN_AFTER, BACKOFF_MAX,
-};
 use stormglass_replica::{Message, Role, SyncRequest};
 use stormglass_simulator::Findings;
 
@@ -13,6 +12,7 @@ use super::gates::Change;
 use super::handling::Handling;
 use super::heard::Knowledge;
 use super::step::Step;
+use crate::promised::{PAUSE_FORGOTTEN_AFTER, PAUSES};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Misasked;
@@ -20,7 +20,7 @@ pub struct Misasked;
 /// The consecutive useless responses of one leader.
 #[derive(Clone, Copy, Debug, Default)]
 struct Strikes {
-    count: u32,
+    count: usize,
     pause_ends: Option<Time>,
 }
 
@@ -41,7 +41,7 @@ impl Pulls {
     }
 
     /// True if the node must send no request to this leader.
-    pub fn pauses(&self, leader: NodeId, clock: Time) -> bool {
+    fn pauses(&self, leader: NodeId, clock: Time) -> bool {
         let ends = self.strikes.get(leader.index()).and_then(|strikes| strikes.pause_ends);
         ends.is_some_and(|end| clock < end)
     }
@@ -77,7 +77,7 @@ impl Pulls {
 
     fn forget_expired(&mut self, clock: Time) {
         for strikes in &mut self.strikes {
-            if strikes.pause_ends.is_some_and(|end| clock.since(end) > BACKOFF_FORGOTTEN_AFTER) {
+            if strikes.pause_ends.is_some_and(|end| clock.since(end) > PAUSE_FORGOTTEN_AFTER) {
                 *strikes = Strikes::default();
             }
         }
@@ -99,11 +99,9 @@ impl Pulls {
         self.useless += 1;
         self.strikes.resize(self.strikes.len().max(leader.index() + 1), Strikes::default());
         let strikes = &mut self.strikes[leader.index()];
+        let pause = Duration::from_secs(PAUSES[strikes.count.min(PAUSES.len() - 1)]);
         strikes.count += 1;
-        let pauses =
-            std::iter::successors(Some(BACKOFF_FIRST), |last| Some(BACKOFF_MAX.min(*last * 2)));
-        let pause = (BACKOFF_FORGIVEN..strikes.count).zip(pauses).last();
-        strikes.pause_ends = pause.map(|(_, pause)| step.clock + pause);
+        strikes.pause_ends = (!pause.is_zero()).then(|| step.clock + pause);
     }
 
     fn content(&mut self, step: &Step<'_>, request: &SyncRequest, log: &Entries) {

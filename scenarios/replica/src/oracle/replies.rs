@@ -1,12 +1,12 @@
 //! Responses to clients and operators: each request gets one, and it says what has happened.
 
 use stormglass_machine::{Effect, Input, RequestId};
-use stormglass_replica::constants::{ENTRY_BYTES_MAX, ENTRY_OVERHEAD_BYTES};
 use stormglass_replica::{AppendError, Replica, Response, Role};
 use stormglass_simulator::Findings;
 
 use super::handling::{Handling, Payload};
 use super::step::Step;
+use crate::promised::{ENTRY_BYTES, ENTRY_COST};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rule {
@@ -81,8 +81,8 @@ impl Replies {
     /// Checks the new entry, and returns the expected response.
     fn append(&mut self, step: &Step<'_>, payload: Payload) -> Response {
         let (before, config) = (step.before, step.config());
-        let most = config.response_bytes_max.saturating_sub(ENTRY_OVERHEAD_BYTES);
-        let oversized = step.fixes.entry_bound && payload.bytes > most.min(ENTRY_BYTES_MAX);
+        let most = config.response_bytes_max.saturating_sub(ENTRY_COST);
+        let oversized = step.fixes.entry_bound && payload.bytes > most.min(ENTRY_BYTES);
         let response = if step.fixes.append_gate && before.role != Role::Leader {
             Response::NotLeader { hint: before.belief }
         } else if oversized || before.live_bytes + payload.bytes > config.segment_bytes {

@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use stormglass_machine::{Effect, NodeId, Time};
-use stormglass_replica::constants::SILENCE_INTERVALS;
 use stormglass_replica::{Config, Hardening, Metrics, Replica, Role, Stamp, Storage};
 
 use super::handling::Handling;
+use crate::promised::SILENT_INTERVALS;
 
 /// The state of a node before a step.
 #[derive(Clone, Copy, Debug, Default)]
@@ -69,6 +69,12 @@ impl Step<'_> {
         &self.config().hardening
     }
 
+    /// True if the node must keep the promises that have no switch of their own.
+    #[inline]
+    pub fn is_fully_hardened(&self) -> bool {
+        *self.intended() == Hardening::ALL
+    }
+
     #[inline]
     pub fn is_persistent(&self) -> bool {
         self.config().storage == Storage::Persistent
@@ -76,7 +82,7 @@ impl Step<'_> {
 
     /// The time without a heartbeat after which a peer is silent.
     pub fn silence(&self) -> Duration {
-        self.config().heartbeat_interval.saturating_mul(SILENCE_INTERVALS)
+        self.config().heartbeat_interval.saturating_mul(SILENT_INTERVALS)
     }
 
     /// The replica set in the node's configuration.
