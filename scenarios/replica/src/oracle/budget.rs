@@ -160,7 +160,7 @@ impl Budget {
 
 /// The budget in bytes per second.
 fn rate(config: &Config) -> u64 {
-    config.network_bytes_per_second * u64::from(config.budget_per_million) / 1_000_000
+    part(config.network_bytes_per_second, config.budget_per_million)
 }
 
 /// The bytes that a class may take at once.
@@ -168,8 +168,10 @@ fn share(config: &Config, class: BandwidthClass) -> u64 {
     match class {
         BandwidthClass::Foreground => rate(config),
         BandwidthClass::Realtime => rate(config) / 2,
-        BandwidthClass::Background => {
-            rate(config) * u64::from(config.background_per_million) / 1_000_000
-        }
+        BandwidthClass::Background => part(rate(config), config.background_per_million),
     }
+}
+
+fn part(whole: u64, per_million: u32) -> u64 {
+    (u128::from(whole) * u128::from(per_million) / 1_000_000) as u64
 }
