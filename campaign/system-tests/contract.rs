@@ -16,7 +16,7 @@ fn prepared(exchange: &dyn Exchange, name: &str, lease: Duration) -> CampaignId 
 }
 
 #[track_caller]
-fn next(exchange: &dyn Exchange, build: &str) -> Lease {
+pub fn next(exchange: &dyn Exchange, build: &str) -> Lease {
     let mut lease = None;
     wait_until(|| {
         lease = exchange.take(build).unwrap();
@@ -108,4 +108,48 @@ fn a_record_in_a_folder_is_read_once_it_is_whole() {
         std::fs::write(file, &whole[..length]).unwrap();
         assert_eq!(records(&folder, &campaign, cursor).len(), usize::from(length == whole.len()));
     }
+}
+
+#[test]
+fn records_in_a_folder_are_found_after_damaged_ones() {
+    let project = Project::with_bugs("");
+    let folder = Folder::new(project.path(""));
+    let campaign = prepared(&folder, "a.b", HOUR);
+    folder.append(&campaign, b"record").unwrap();
+    let file = &project.files("results/a.b")[0];
+    let whole = std::fs::read(file).unwrap();
+    let halves = (1..whole.len()).map(|length| whole[..length].to_vec());
+    for damaged in halves.chain([vec![0; 7], vec![0; 2 * LARGEST_MESSAGE + 10]]) {
+        let cursor = &mut Cursor::new();
+        std::fs::write(file, [&whole[..], &damaged].concat()).unwrap();
+        let mut read = records(&folder, &campaign, cursor);
+        folder.append(&campaign, b"next").unwrap();
+        folder.append(&campaign, b"last").unwrap();
+        read.extend(records(&folder, &campaign, cursor));
+        assert!(read.ends_with(&[b"next".to_vec(), b"last".to_vec()]), "{}", damaged.len());
+        assert!(read.concat() == [&b"record"[..], &damaged, b"nextlast"].concat());
+    }
+}
+
+/// Writes to `/dev/null` succeed and its sync fails, as on a full NFS server.
+#[test]
+#[cfg(target_os = "linux")]
+fn an_error_after_the_write_of_a_record_is_reported() {
+    let project = Project::with_bugs("");
+    let folder = Folder::new(project.path(""));
+    let campaign = prepared(&folder, "a.b", HOUR);
+    folder.append(&campaign, b"first").unwrap();
+    let file = &project.files("results/a.b")[0];
+    std::fs::remove_file(file).and(std::os::unix::fs::symlink("/dev/null", file)).unwrap();
+    assert!(folder.append(&campaign, b"lost").is_err());
+    folder.append(&campaign, b"next").unwrap();
+    assert_eq!(records(&folder, &campaign, &mut Cursor::new()), [b"next"]);
+}
+
+#[test]
+fn results_of_the_first_format_are_read() {
+    let project = Project::with_bugs("");
+    std::fs::create_dir_all(project.path("results/a.b")).unwrap();
+    project.write("results/a.b/0123456789abcdef", include_bytes!("data/results"));
+    project.run("status --exchange .").exits(0).prints("bank: 20 seeds");
 }

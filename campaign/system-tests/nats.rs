@@ -3,6 +3,7 @@
 use std::io::Write as _;
 use std::net::TcpListener;
 use std::process::Command;
+use std::time::Duration;
 
 use stormglass_exchange::{Exchange, ExchangeError};
 use stormglass_nats::Nats;
@@ -98,6 +99,28 @@ fn a_worker_may_neither_offer_nor_withdraw() {
             "{result:?}"
         );
     }
+}
+
+#[test]
+fn a_worker_may_acknowledge_with_the_subjects_of_newer_servers() {
+    let Some(mut server) = Server::start() else { return };
+    let flag = "feature_flags { js_ack_fc_v2: true }";
+    server.folder.write("nats.conf", server.folder.read("nats.conf") + flag);
+    let mut test = Command::new(server.program);
+    test.args(["-t", "-c", "nats.conf"]).current_dir(server.folder.path(""));
+    test.env("COORDINATOR_PASSWORD", "coordinator").env("WORKER_PASSWORD", "worker");
+    if Process::start(&mut test).wait().errors.contains("feature_flags") {
+        let _ = writeln!(std::io::stderr(), "NOT TESTED: nats-server is older than 2.14");
+        return;
+    }
+    server.restart();
+    let [coordinator, worker] = ["coordinator", "worker"].map(|it| server.connect(it).unwrap());
+    let campaign = "a.b".to_owned().try_into().unwrap();
+    coordinator.prepare(&campaign, Duration::from_hours(1)).unwrap();
+    coordinator.offer(&campaign, "0", b"task").unwrap();
+    let lease = contract::next(&worker, "a");
+    assert!(!lease.receipt.starts_with("$JS.ACK.STORMGLASS_WORK.") && !lease.redelivered);
+    assert_eq!(worker.renew(&lease).and(worker.finish(&lease)), Ok(()));
 }
 
 #[test]

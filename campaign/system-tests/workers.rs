@@ -1,6 +1,11 @@
 //! Coordinators and workers in trouble.
 
-use crate::project::{Process, Project, items, seeds_run, wait_until};
+use std::fs::Permissions;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
+use std::os::unix::process::CommandExt;
+use std::process::Command;
+
+use crate::project::{PROGRAM, Process, Project, items, seeds_run, wait_until};
 
 /// Checks that a campaign is complete although `lose` removes all data of its exchange.
 pub fn outlives_loss(exchange: &str, lose: &mut dyn FnMut(&Project)) {
@@ -56,8 +61,8 @@ fn only_workers_with_the_same_build_and_the_same_runs_take_part() {
 
     let other_build =
         "cp \"$0\" other && echo >>other && ./other worker --exchange exchange --idle 200ms";
-    let mut shell = std::process::Command::new("sh");
-    shell.args(["-c", other_build, crate::project::PROGRAM]).current_dir(project.path(""));
+    let mut shell = Command::new("sh");
+    shell.args(["-c", other_build, PROGRAM]).current_dir(project.path(""));
     Process::start(&mut shell).wait().exits(0).prints("there was no work for the build");
 
     let elsewhere = Project::with_bugs("differs");
@@ -108,7 +113,8 @@ fn damaged_results_are_computed_again() {
     let name = project.status(".")["campaign"].as_str().unwrap().to_owned();
     let file = &project.files(&format!("results/{name}"))[0];
     let mut bytes = std::fs::read(file).unwrap();
-    bytes.iter_mut().skip(20).step_by(100).for_each(|byte| *byte ^= 1);
+    let half = bytes.len() / 2;
+    bytes[..half].iter_mut().skip(20).step_by(100).for_each(|byte| *byte ^= 1);
     std::fs::write(file, bytes).unwrap();
     let second = project.run(campaign).prints("damaged record");
     assert_eq!(project.timeless(&first), project.timeless(&second));
@@ -122,4 +128,35 @@ fn unusable_exchanges_are_refused() {
         project.run(&format!("{command} --exchange s3://bucket")).refuses("s3:// is not supported");
     }
     project.run("campaign bank --exchange . --lease 1ms").refuses("from 200ms to 1h");
+}
+
+#[test]
+fn a_worker_of_another_user_takes_part() {
+    const NOBODY: u32 = 65_534;
+    let project = Project::with_bugs("");
+    let (root, exchange) = (project.path(""), project.path("exchange"));
+    std::fs::create_dir(&exchange).unwrap();
+    for (folder, mode) in [(&root, 0o755), (&exchange, 0o1777)] {
+        std::fs::set_permissions(folder, Permissions::from_mode(mode)).unwrap();
+    }
+    let shell = |script: &str| {
+        let mut shell = Command::new("sh");
+        shell.args(["-c", script, PROGRAM]).current_dir(&root);
+        shell
+    };
+    Process::start(&mut shell(r#"install -m 755 "$0" bank"#)).wait().exits(0);
+    let bank =
+        |arguments| shell(&format!("umask 077; exec ./bank {arguments} --exchange exchange"));
+    let coordinator = Process::start(&mut bank("campaign bank --coordinate-only"));
+    wait_until(|| project.status("exchange")["queued"].as_u64() > Some(0));
+    let private = "find exchange/* ! -name '.*' ! -perm -006 ! -path '*.2' -o -perm -1000";
+    assert_eq!(Process::start(&mut shell(private)).wait().exits(0).out, "");
+    let mut worker = bank("worker");
+    if root.metadata().unwrap().uid() == 0 {
+        worker.uid(NOBODY).gid(NOBODY);
+    }
+    let _worker = Process::start(&mut worker);
+    coordinator.wait().exits(0).prints("1000 seeds");
+    let unreadable = Process::start(&mut shell("find exchange/results ! -perm -004")).wait();
+    assert_eq!(unreadable.exits(0).out, "");
 }

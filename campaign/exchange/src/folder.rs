@@ -5,20 +5,23 @@
 //! | `queues/BUILD/lease` | the duration of leases in milliseconds |
 //! | `queues/BUILD/waiting/JOBS.NAME` | a task |
 //! | `queues/BUILD/leased/JOBS.NAME.RANDOM` | a leased task, last modified by its latest heartbeat |
-//! | `results/BUILD.JOBS/RANDOM` | the records of one process, each after its length |
+//! | `results/BUILD.JOBS/RANDOM.2` | the [`records`] of one process |
 //!
 //! It needs only what network file systems have, too: one of several renames of a file succeeds, each log file has
-//! one writer, and all times come from the clock of the file system. Nothing is synced, since a lost result is
-//! computed again.
+//! one writer, and all times come from the clock of the file system. A lost result is computed again.
+
+mod records;
+mod sharing;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::hash::{BuildHasher, RandomState};
-use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
+use std::io::{self, ErrorKind, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
+use self::sharing::{Access, share};
 use crate::{CampaignId, Cursor, Exchange, ExchangeError, LARGEST_MESSAGE, Lease};
 
 const WAITING: &str = "waiting";
@@ -63,6 +66,34 @@ impl Folder {
         Ok(tasks)
     }
 
+    /// Creates a folder of the exchange, with those above it.
+    fn create(&self, folder: &Path) -> io::Result<()> {
+        let parent = folder.parent().filter(|_| folder != self.root && !folder.is_dir());
+        let Some(parent) = parent else { return fs::create_dir_all(folder) };
+        self.create(parent)?;
+        // No other user must see it before it has its permissions.
+        let temporary = parent.join(format!(".{}", random_name()));
+        fs::create_dir(&temporary)?;
+        if let Ok(created) = File::open(&temporary) {
+            share(&self.root, &created, Access::Folder);
+        }
+        fs::rename(&temporary, folder).or_else(|error| {
+            let _ = fs::remove_dir(&temporary);
+            // Another process may have been faster.
+            if folder.is_dir() { Ok(()) } else { Err(error) }
+        })
+    }
+
+    /// Writes a file of a queue, so that no reader sees a part of it.
+    fn publish(&self, queue: &Path, file: &str, content: &[u8]) -> io::Result<()> {
+        let temporary = queue.join(format!(".{}", random_name()));
+        let created = File::create_new(&temporary)?;
+        share(&self.root, &created, Access::ReadAndWrite);
+        write_and_sync(created, content)
+            .and_then(|()| fs::rename(&temporary, queue.join(file)))
+            .inspect_err(|_| drop(fs::remove_file(&temporary)))
+    }
+
     /// Does an operation, and names this folder in its error.
     fn attempt<T>(&self, operation: impl FnOnce() -> io::Result<T>) -> Result<T, ExchangeError> {
         operation().map_err(|error| {
@@ -84,15 +115,15 @@ impl Exchange for Folder {
         let queue = self.queue(campaign.build());
         self.attempt(|| {
             for folder in [queue.join(WAITING), queue.join(LEASED), self.results(campaign)] {
-                fs::create_dir_all(folder)?;
+                self.create(&folder)?;
             }
-            publish(&queue, LEASE, lease.as_millis().to_string().as_bytes())
+            self.publish(&queue, LEASE, lease.as_millis().to_string().as_bytes())
         })
     }
 
     fn offer(&self, campaign: &CampaignId, name: &str, task: &[u8]) -> Result<(), ExchangeError> {
         let file = format!("{WAITING}/{}.{name}", campaign.jobs());
-        self.attempt(|| publish(&self.queue(campaign.build()), &file, task))
+        self.attempt(|| self.publish(&self.queue(campaign.build()), &file, task))
     }
 
     fn queued(&self, campaign: &CampaignId) -> Result<Vec<String>, ExchangeError> {
@@ -128,12 +159,17 @@ impl Exchange for Folder {
     fn append(&self, campaign: &CampaignId, record: &[u8]) -> Result<(), ExchangeError> {
         let mut logs = self.logs.lock().unwrap_or_else(PoisonError::into_inner);
         // After an error the file may end with half a record, so the next one begins a new file.
-        let path =
-            logs.remove(campaign).unwrap_or_else(|| self.results(campaign).join(random_name()));
-        let frame = [&(record.len() as u32).to_le_bytes(), record].concat();
+        let new = || self.results(campaign).join(random_name()).with_extension(records::FORMAT);
+        let path = logs.remove(campaign).unwrap_or_else(new);
         self.attempt(|| {
-            fs::create_dir_all(self.results(campaign))?;
-            File::options().create(true).append(true).open(&path)?.write_all(&frame)
+            self.create(&self.results(campaign))?;
+            let file = match unless_gone(File::options().append(true).open(&path))? {
+                Some(file) => file,
+                None => {
+                    File::create_new(&path).inspect(|new| share(&self.root, new, Access::Read))?
+                }
+            };
+            write_and_sync(file, &records::frame(record))
         })?;
         logs.insert(campaign.clone(), path);
         Ok(())
@@ -154,7 +190,7 @@ impl Exchange for Folder {
                     *position = 0;
                 }
                 if file.is_file() && file.len() > *position {
-                    read_records(&path, position, each)?;
+                    records::read(&path, position, each)?;
                 }
             }
             Ok(())
@@ -194,11 +230,11 @@ fn list(folder: &Path) -> io::Result<BTreeMap<String, PathBuf>> {
     Ok(files)
 }
 
-/// Writes a file of a queue, so that no reader sees a part of it.
-fn publish(queue: &Path, file: &str, content: &[u8]) -> io::Result<()> {
-    let temporary = queue.join(format!(".{}", random_name()));
-    fs::write(&temporary, content)?;
-    fs::rename(temporary, queue.join(file))
+/// Writes to a file, and waits for the result. NFS reports a full disk only then or at `close`, whose result
+/// the standard library drops.
+fn write_and_sync(mut file: File, content: &[u8]) -> io::Result<()> {
+    file.write_all(content)?;
+    file.sync_data()
 }
 
 /// The tasks that can be taken, oldest first: name, path, and true if a lease of it has expired.
@@ -237,26 +273,4 @@ fn touch(path: &Path) -> io::Result<Vec<u8>> {
     (&file).take(LARGEST_MESSAGE as u64).read_to_end(&mut task)?;
     file.rewind()?;
     file.write_all(&task).map(|()| task)
-}
-
-/// Reads the whole records of a file from a position on, and advances that.
-fn read_records(path: &Path, position: &mut u64, each: &mut dyn FnMut(&[u8])) -> io::Result<()> {
-    let mut file = File::open(path)?;
-    file.seek(SeekFrom::Start(*position))?;
-    let next = |length: usize| {
-        let mut bytes = Vec::new();
-        let read = (&file).take(length as u64).read_to_end(&mut bytes);
-        read.map(|read| (read == length).then_some(bytes))
-    };
-    while let Some(head) = next(4)? {
-        let length = u32::from_le_bytes([head[0], head[1], head[2], head[3]]) as usize;
-        // A network file system may show zeros until the data has arrived.
-        if !(1..=LARGEST_MESSAGE).contains(&length) {
-            break;
-        }
-        let Some(record) = next(length)? else { break };
-        *position += (head.len() + length) as u64;
-        each(&record);
-    }
-    Ok(())
 }
