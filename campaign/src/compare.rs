@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use stormglass_replay::is_same_panic;
+use stormglass_replay::{is_same_panic, write_line};
 use stormglass_simulator::{NO_PANIC, Tally};
 
 use crate::Report;
 use crate::chance;
 use crate::recovery::Recovery;
-use crate::report::{Coverage, Found, RARELY};
+use crate::report::{Coverage, Found};
 use crate::words::{counted, rounded};
 
 /// The part of an earlier report that is compared, read from its JSON. Unknown fields are ignored.
@@ -185,6 +185,9 @@ pub fn compare(earlier: &Earlier, now: &Report) -> Changes {
     let (scenario, planted) = (now.scenario.clone(), now.planted.clone());
     Changes { scenario, planted, trend, undecided_failures, changes }
 }
+
+/// A feature that fewer seeds have shown is so rare that others may have missed it by chance.
+const RARELY: u64 = 10;
 
 /// Returns true if a feature of `count` seeds would hardly be missing by chance in as many others: with other
 /// code, the same seeds are other runs. A feature of less than one seed in a hundred is rare.
@@ -450,14 +453,14 @@ impl fmt::Display for Changes {
             Trend::Better => "better than the earlier campaign",
             Trend::Same => "no worse than the earlier campaign",
         };
-        writeln!(out, "{}: {verdict}", crate::title(&self.scenario, self.planted.as_deref()))?;
+        write_line!(out, "{}: {verdict}", crate::title(&self.scenario, self.planted.as_deref()))?;
         for Change { trend, what } in &self.changes {
             let mark = match trend {
                 Trend::Worse => "WORSE",
                 Trend::Better => "better",
                 Trend::Same => "",
             };
-            writeln!(out, "  {mark:6}  {what}")?;
+            write_line!(out, "  {mark:6}  {what}")?;
         }
         Ok(())
     }

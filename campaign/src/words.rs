@@ -2,17 +2,19 @@
 
 use std::path::Path;
 
+use stormglass_replay::shown;
+
 /// A count with its noun: "1 run", "2 runs".
 pub fn counted(count: u64, what: &str) -> String {
     let plural = if count == 1 { "" } else { "s" };
     format!("{count} {what}{plural}")
 }
 
-/// A scenario with its planted bug.
+/// A scenario with its planted bug, on one line.
 pub fn title(scenario: &str, planted: Option<&str>) -> String {
     match planted {
-        Some(bug) => format!("{scenario} with {bug} planted"),
-        None => scenario.to_owned(),
+        Some(bug) => shown(&format!("{scenario} with {bug} planted")),
+        None => shown(scenario),
     }
 }
 

@@ -1,6 +1,8 @@
 //! The program under test. The file `bugs` in the current folder stands for its source code, so that tests can
 //! change it without a compiler.
 
+mod shouting;
+
 use std::process::{Command, ExitCode};
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -77,8 +79,11 @@ fn accounts(name: &'static str, bug: Option<&str>) -> Plain<Account> {
         Some(_) => |_| Account { is_planted: !has("blind"), ..Account::default() },
         None => |_| Account::default(),
     };
-    Plain::new(name, 2, machine)
-        .ask(4, |rng| rng.below(1_000))
+    let mut accounts = Plain::new(name, 2, machine).ask(4, |rng| rng.below(1_000));
+    if has("hopes") {
+        accounts = accounts.sometimes("a fine", |world, node| world.machine(node).fined);
+    }
+    accounts
         .always("no overdraft", |world, node| {
             ensure(!world.machine(node).overdrawn, || "overdrawn")
         })
@@ -93,6 +98,7 @@ fn main() -> ExitCode {
     let registry = Registry::new()
         .with_planted("bank", "two accounts", bugs, |bug| accounts("bank", bug))
         .with("bank-2", "two more", || accounts("bank-2", None));
+    let registry = if has("shouts") { shouting::add_to(registry) } else { registry };
     #[cfg(feature = "raft")]
     let registry = registry.with_list(stormglass_raft_scenarios::list());
     stormglass_cli::main(&registry)

@@ -10,4 +10,5 @@ mod nats;
 mod nights;
 mod parts;
 mod project;
+mod texts;
 mod workers;

@@ -73,3 +73,15 @@ fn parts_that_do_not_fit_are_refused() {
     project.run("merge changed").refuses("changed: EOF while parsing");
     project.run("merge nowhere").refuses("nowhere: ");
 }
+
+#[test]
+fn a_state_is_missed_by_the_seeds_of_all_parts_together() {
+    let project = Project::with_bugs("hopes");
+    project.run("campaign bank* --seeds 0..500").exits(0).prints("1 not seen, which may be chance");
+    for share in ["1/2", "2/2"] {
+        project.run(&format!("campaign bank* --out parts --part {share}")).exits(0);
+    }
+    let merged = project.run("merge parts").exits(1);
+    let last = "bank-2: FAILED: nothing is violated, but never seen in 1000 seeds: a fine";
+    assert_eq!(merged.out.lines().last(), Some(last));
+}

@@ -2,7 +2,7 @@
 
 use std::num::NonZeroUsize;
 use std::ops::RangeInclusive;
-use std::panic::catch_unwind;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::ThreadId;
@@ -496,13 +496,29 @@ fn a_sometimes_property_that_no_seed_shows_fails_the_campaign() {
         .sometimes("a node knows more than anybody said", |world, node| {
             world.machine(node).best > 1_000
         });
-    let (report, _out) = run(&scenario, 2);
+    let (few, out) = run(&scenario, 2);
+    assert!(few.passed, "{few}");
+    let report = campaign(&scenario, &Options { seeds: 0..1_000, ..options(2, &out) });
     assert!(!report.passed);
     assert_eq!(report.never_seen().collect::<Vec<_>>(), ["a node knows more than anybody said"]);
     assert!(report.sometimes["a node is asked"] > 100);
     let text = report.to_string();
-    let first = "rumours: FAILED: nothing is violated, but what should be seen sometimes never was";
+    let first = "rumours: FAILED: nothing is violated, but never seen in 1000 seeds: a node knows \
+                 more than anybody said";
     assert_eq!(text.lines().next(), Some(first));
+}
+
+#[test]
+fn the_texts_of_a_scenario_are_no_commands_in_reports_and_in_the_messages_of_tests() {
+    const TEXT: &str = "a\n::error::b \u{1b}[31m ##[error]c";
+    let scenario = healthy().finally(TEXT, |_| Err(Violation::new(TEXT).because(TEXT)));
+    let panicked = catch_unwind(AssertUnwindSafe(|| check(&scenario, 0..2))).expect_err("it fails");
+    let message = panicked.downcast_ref::<String>().expect("a panic has a message");
+    for text in [&run(&scenario, 1).0.to_string(), message] {
+        assert!(text.contains(r"a\n::error::b \u{1b}[31m ##\[error]c"), "{text}");
+        assert!(text.lines().all(|line| !line.trim_start().starts_with("::")), "{text}");
+        assert!(!text.contains('\u{1b}') && !text.contains("##["), "{text}");
+    }
 }
 
 #[test]

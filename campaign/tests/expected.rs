@@ -3,17 +3,20 @@
 use std::num::NonZeroUsize;
 use std::ops::RangeInclusive;
 use std::panic::catch_unwind;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::AtomicBool;
 
 use stormglass_campaign::{Options, Report, Trend, campaign, check, compare};
 use stormglass_machine::{Env, Input, Machine, NodeId};
-use stormglass_simulator::{Facts, Property, Scenario, World};
+use stormglass_simulator::{Facts, Plain, Property, Scenario, World};
 use tempfile::{TempDir, tempdir};
 
-/// Does nothing.
-struct Idle;
+/// Is lucky in 1 start of 100.
+#[derive(Default)]
+struct Gambler {
+    is_lucky: bool,
+}
 
-impl Machine for Idle {
+impl Machine for Gambler {
     type Message = ();
     type Request = ();
     type Response = ();
@@ -22,7 +25,9 @@ impl Machine for Idle {
 
     fn restore(&mut self, (): ()) {}
 
-    fn step(&mut self, _: Input<Self>, _: &mut Env<Self>) {}
+    fn step(&mut self, _: Input<Self>, env: &mut Env<Self>) {
+        self.is_lucky = env.rng().below(100) == 0;
+    }
 
     fn state(&self) -> &'static str {
         "Idle"
@@ -43,24 +48,40 @@ fn an_expected_counter_that_no_seed_raises_fails_the_campaign() {
     assert!(report.passed && report.unreached.is_empty(), "{report}");
 
     let more = Expecting::these(&["a crash", "a miracle"]);
-    let failed = run(0..500, &more);
+    let failed = run(0..10_000, &more);
     assert!(!failed.passed, "{failed}");
     assert_eq!(failed.missed().collect::<Vec<_>>(), ["a miracle"]);
     assert!(failed.to_string().contains("NEVER REACHED: a miracle"), "{failed}");
     let panicked = catch_unwind(|| check(&more, 0..500)).expect_err("it fails");
     let text = panicked.downcast_ref::<String>().expect("a panic has a message");
-    assert!(text.contains("never seen in 500 seeds: a miracle"), "{text}");
+    assert!(text.contains("never seen in 10000 seeds: a miracle"), "{text}");
 
     // These need not show everything.
-    assert!(run(7..8, &more).passed, "a single seed");
-    assert!(run(0..100, &more).passed, "few seeds");
-    let rare = Expecting::these(&["a first run", "a miracle"]);
-    assert!(run(0..500, &rare).passed, "chance may have left it out");
+    assert_eq!(run(7..8, &more).inconclusive().count(), 0, "a single seed");
+    let few = run(0..9_999, &more);
+    assert!(few.passed && few.inconclusive().eq([("a miracle", 10_000)]), "{few}");
     let planted = Expecting { planted: Some("bug"), ..Expecting::these(&["a miracle"]) };
-    assert!(run(0..500, &planted).passed, "a planted bug may prevent it");
+    assert!(run(0..10_000, &planted).passed, "a planted bug may prevent it");
     static STOP: AtomicBool = AtomicBool::new(true);
     let interrupted = campaign(&more, &Options { stop: &STOP, ..options(2, &out) });
     assert_eq!(interrupted.missed().count(), 0);
+}
+
+#[test]
+fn seeds_that_miss_a_rare_state_by_chance_pass() {
+    let scenario = Plain::new("lottery", 1, |_| Gambler::default())
+        .sometimes("a node is lucky", |world, node| world.machine(node).is_lucky);
+    let out = tempdir().expect("a folder");
+    let run =
+        |start| campaign(&scenario, &Options { seeds: start..start + 20, ..options(1, &out) });
+    let reports = (0..400).step_by(20).map(run);
+    let unlucky = Vec::from_iter(reports.filter(|report| report.never_seen().count() > 0));
+    assert!(unlucky.len() > 5 && unlucky.iter().all(|report| report.passed));
+    assert_eq!(
+        unlucky[0].verdict().to_string(),
+        "lottery: passed; not seen, which may be chance in fewer than 1000 seeds: a node is lucky\n"
+    );
+    check(&scenario, unlucky[0].first_seed..unlucky[0].first_seed + 20);
 }
 
 #[test]
@@ -84,17 +105,16 @@ fn an_expected_counter_that_is_no_longer_raised_is_worse() {
 struct Expecting {
     expected: &'static [&'static str],
     planted: Option<&'static str>,
-    runs: AtomicU64,
 }
 
 impl Expecting {
     fn these(expected: &'static [&'static str]) -> Self {
-        Expecting { expected, planted: None, runs: AtomicU64::new(0) }
+        Expecting { expected, planted: None }
     }
 }
 
 impl Scenario for Expecting {
-    type Machine = Idle;
+    type Machine = Gambler;
     type Ghost = ();
 
     fn name(&self) -> &str {
@@ -109,8 +129,8 @@ impl Scenario for Expecting {
         3..=3
     }
 
-    fn machine(&self, _: NodeId, _: u32) -> Idle {
-        Idle
+    fn machine(&self, _: NodeId, _: u32) -> Gambler {
+        Gambler::default()
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
@@ -121,7 +141,6 @@ impl Scenario for Expecting {
         let crashed = world.ids().any(|node| world.crashes(node) > 0);
         facts.add("a crash", crashed.into());
         facts.add("a start", 1);
-        facts.add("a first run", (self.runs.fetch_add(1, Ordering::Relaxed) == 0).into());
     }
 
     fn expected_facts(&self) -> Vec<String> {

@@ -5,7 +5,7 @@ use clap::error::ErrorKind;
 use stormglass_campaign::{PartError, ResumeError, UnknownName};
 use stormglass_exchange::ExchangeError;
 use stormglass_nightly::LedgerError;
-use stormglass_replay::{LogError, shown};
+use stormglass_replay::{LogError, shown_line};
 
 /// An error of the command, printed as one line that says what to do.
 #[derive(Debug)]
@@ -25,7 +25,7 @@ impl Problem {
 impl fmt::Display for Problem {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let words = self.0.split(['\n', '\r']).map(str::trim).filter(|line| !line.is_empty());
-        formatter.write_str(&shown(&words.collect::<Vec<_>>().join(" ")))
+        formatter.write_str(&shown_line(&words.collect::<Vec<_>>().join(" ")))
     }
 }
 

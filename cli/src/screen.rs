@@ -3,7 +3,7 @@ use std::io::{self, Write};
 
 use clap::builder::styling::{AnsiColor, Style};
 use serde::Serialize;
-use stormglass_replay::{misleads, shown};
+use stormglass_replay::{misleads, shown, shown_line};
 
 use crate::problem::Problem;
 
@@ -46,11 +46,16 @@ impl<'t> Screen<'t> {
         Screen { out, colours, lost: None }
     }
 
-    /// Prints lines for people, with control characters escaped.
+    /// Prints lines for people, without control characters and commands for a CI server.
     pub(crate) fn text(&mut self, text: impl fmt::Display) {
         for line in text.to_string().lines() {
-            self.line(&shown(line));
+            self.line(&shown_line(line));
         }
+    }
+
+    /// Prints HTML or SVG. Backslashes in it would change its styles and its data.
+    pub(crate) fn page(&mut self, page: &str) {
+        page.lines().for_each(|line| self.write(&format!("{}\n", shown(line))));
     }
 
     /// Prints the single object of `--json`.
@@ -70,7 +75,8 @@ impl<'t> Screen<'t> {
             }
         }
         safe.push('\n');
-        self.write(&safe);
+        // GitHub Actions obeys this sequence anywhere in a line. It only occurs within strings.
+        self.write(&safe.replace("##[", r"##\u005b"));
     }
 
     fn line(&mut self, line: &str) {
@@ -107,4 +113,9 @@ impl<'t> Screen<'t> {
             _ => Ok(()),
         }
     }
+}
+
+/// Joins lines, none of which may become two.
+pub(crate) fn joined(lines: &[String]) -> String {
+    lines.iter().map(|line| shown(line)).collect::<Vec<_>>().join("\n")
 }

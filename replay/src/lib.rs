@@ -118,7 +118,7 @@ pub use repair::RepairedLog;
 pub use replay::{Comparison, Verdict, most_events};
 pub use runs::{Reported, RunOf};
 pub use script::script;
-pub use shown::{misleads, shown};
+pub use shown::{misleads, shown, shown_line, shown_lines};
 pub use stored::StoredStory;
 pub use story::{Form, Story};
 pub use summary::{Need, Summary};

@@ -13,6 +13,39 @@ pub fn shown(text: &str) -> String {
     safe
 }
 
+/// Makes a text one line of output: [`shown`], and no command for a CI server.
+///
+/// GitHub Actions obeys a line that begins with `::`, also after blanks. It and other servers obey `##[`
+/// or `##word[` anywhere in a line. A backslash is put into both.
+pub fn shown_line(text: &str) -> String {
+    let line = shown(text);
+    let is_command = |at: &usize| {
+        line[..*at].trim_end_matches(|letter: char| letter.is_ascii_alphabetic()).ends_with("##")
+    };
+    let brackets: Vec<_> = line.match_indices('[').map(|(at, _)| at).filter(is_command).collect();
+    let colons = line.trim_start().starts_with("::").then(|| line.len() - line.trim_start().len());
+    let mut safe = String::with_capacity(line.len());
+    let mut from = 0;
+    for at in colons.into_iter().chain(brackets) {
+        safe.extend([&line[from..at], "\\"]);
+        from = at;
+    }
+    safe + &line[from..]
+}
+
+/// Applies [`shown_line`] to each line of a text, and keeps the line breaks.
+pub fn shown_lines(text: &str) -> String {
+    text.split('\n').map(shown_line).collect::<Vec<_>>().join("\n")
+}
+
+/// Like `writeln!`, but always writes a single line: see [`shown_line`].
+#[macro_export]
+macro_rules! write_line {
+    ($out:expr, $($format:tt)+) => {
+        ::std::writeln!($out, "{}", $crate::shown_line(&::std::format!($($format)+)))
+    };
+}
+
 /// True if a character controls the terminal, is invisible, or changes the appearance of others.
 /// These are the Unicode categories Cc, Cf, Zl and Zp, and the private characters, which fonts may
 /// lack.
@@ -37,5 +70,19 @@ mod tests {
         for words in ["Grüße, e\u{301}, 日本語, עברית", "→ ✂ ≈ “x” \\ \" '"] {
             assert_eq!(shown(words), words);
         }
+    }
+
+    #[test]
+    fn no_line_is_a_command_of_a_ci_server() {
+        for (text, line) in [
+            ("::error::a", r"\::error::a"),
+            (" \u{a0}::stop-commands::a", " \u{a0}\\::stop-commands::a"),
+            ("a\n::error::b", r"a\n::error::b"),
+            ("::a ##[error]b ##vso[task.complete]", r"\::a ##\[error]b ##vso\[task.complete]"),
+            ("std::io #[test] ## [1]", "std::io #[test] ## [1]"),
+        ] {
+            assert_eq!((&*shown_line(text), &*shown_line(line)), (line, line));
+        }
+        assert_eq!(shown_lines("a\r\n  ::b\n"), "a\\r\n  \\::b\n");
     }
 }

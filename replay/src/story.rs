@@ -8,6 +8,7 @@ use stormglass_simulator::{Cluster, Deviation, Event, Failure, RequestOf, Scenar
 use crate::causes::{Chain, Hop, LeadsTo, Path};
 use crate::decisive::describe;
 use crate::repetition::{by_importance, listed, without_node};
+use crate::shown::shown_line;
 use crate::timeline::Timeline;
 use crate::trace::{
     Delivery, Entry, EntryKind, Lasting, Place, Recorder, Snapshot, Trace, Weight, clock,
@@ -106,7 +107,7 @@ impl<'s, S: Scenario> Story<'s, S> {
         let mut lines = Lines::new(&trace, Form::default());
         lines.entries(&listed(&trace, &Chain::of(&trace)));
         lines.nodes("states so far");
-        lines.all
+        lines.finish()
     }
 
     /// The lines of the story of a run that has ended.
@@ -163,7 +164,7 @@ fn written(mut lines: Lines<'_>, chain: &Chain, listed: &BTreeSet<usize>) -> Vec
     lines.entries(listed);
     let Some(violation) = &trace.violation else {
         lines.put(trace.end, None, "the run ends; all properties held");
-        return lines.all;
+        return lines.finish();
     };
     let [first, others @ ..] = &violation.detail[..] else { unreachable!("there is a line") };
     let is_brief = std::mem::take(&mut lines.is_brief);
@@ -182,7 +183,7 @@ fn written(mut lines: Lines<'_>, chain: &Chain, listed: &BTreeSet<usize>) -> Vec
     lines.all.extend(others.map(|line| format!("{:margin$}{line}", "").trim_end().to_owned()));
     lines.nodes("final states");
     lines.chain(chain);
-    lines.all
+    lines.finish()
 }
 
 /// The lines of a story, while they are written.
@@ -200,6 +201,11 @@ impl<'t> Lines<'t> {
     fn new(trace: &'t Trace, form: Form) -> Self {
         let digits = trace.numbers().end.to_string().len().max(2);
         Lines { trace, form, is_brief: false, digits, all: Vec::new() }
+    }
+
+    /// The lines, safe to print: states, kinds and the names of properties are texts of the user.
+    fn finish(self) -> Vec<String> {
+        self.all.iter().map(|line| shown_line(line)).collect()
     }
 
     /// The column in which texts begin.

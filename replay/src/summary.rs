@@ -12,7 +12,7 @@ use crate::ending::{repeats, states, stops};
 use crate::judge::Judge;
 use crate::log::Log;
 use crate::runs::Until;
-use crate::shown::shown;
+use crate::shown::{shown, shown_line};
 use crate::story::Form;
 use crate::words::in_words;
 use crate::wrap::{shortened, wrap};
@@ -90,7 +90,7 @@ impl Summary {
                 false => abridged(deviation, widest.saturating_sub(2)),
             };
             let head = if nth == 0 { "  it takes  " } else { MARGIN };
-            lines.push(format!("{head}{deviation:widest$}{without}").trim_end().to_owned());
+            lines.push(shown_line(format!("{head}{deviation:widest$}{without}").trim_end()));
         }
         lines.extend(self.course(room, most.saturating_sub(lines.len())));
         lines
@@ -158,7 +158,8 @@ fn part(head: &str, text: &str, room: usize, most: usize) -> Vec<String> {
         lines[most - 1] = shortened(&format!("{} …", lines[most - 1]), room.saturating_sub(2));
     }
     let head = |nth| if nth == 0 { head } else { MARGIN };
-    lines.iter().enumerate().map(|(nth, line)| format!("{}{line}", head(nth))).collect()
+    let line = |(nth, line)| shown_line(&format!("{}{line}", head(nth)));
+    lines.iter().enumerate().map(line).collect()
 }
 
 impl dyn AnyWorld + '_ {

@@ -45,7 +45,7 @@ pub const ORACLES: &[Oracle] = &[
         reports: None,
         what: "A state is reached in at least one seed of a campaign.",
         parameters: "name, function of the world and a node",
-        silent: "one seed has shown it; the campaign was ended early",
+        silent: "one seed has shown it; the campaign was ended early, or has fewer than 1,000 seeds",
         only_finds: "a safe path that is never taken, so that nothing else is tested",
     },
     Oracle {

@@ -148,8 +148,8 @@ impl<S: Scenario> Property<S> {
         Property { name, check: Check::Finally(Function::Pointer(check)) }
     }
 
-    /// Creates a coverage property: some seed of a campaign must reach the state. Otherwise the
-    /// campaign does not pass.
+    /// Creates a coverage property: a campaign of 1,000 seeds or more fails if none reaches the state.
+    /// So at least 1 seed in 100 should reach it.
     pub fn sometimes(name: &'static str, check: fn(&World<'_, S>, NodeId) -> bool) -> Self {
         Property { name, check: Check::Sometimes(Function::Pointer(check)) }
     }

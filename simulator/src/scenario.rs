@@ -148,8 +148,8 @@ pub trait Scenario: Sized + Sync {
     fn facts(&self, _world: &World<'_, Self>, _counters: &mut Counters) {}
 
     /// Names of the counters that each campaign should see at least once. It lists those that it
-    /// did not. One that is missing in 500 seeds or more fails the campaign, unless other expected
-    /// counters are so rare that this may be chance.
+    /// did not. One that is missing in 10,000 seeds or more fails the campaign, so at least 1 seed in
+    /// 1,000 should raise each.
     fn expected_counters(&self) -> Vec<String> {
         self.expected_facts()
     }

@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use stormglass_campaign::say;
-use stormglass_replay::shown;
+use stormglass_replay::shown_line;
 
 use crate::ExchangeError;
 
@@ -39,7 +39,7 @@ impl Backoff {
         match result {
             Err(ExchangeError::Transient(error)) => {
                 if self.progress && !was_failing {
-                    say(&format!("{} (retrying)", shown(&error)));
+                    say(&format!("{} (retrying)", shown_line(&error)));
                 }
                 Ok(None)
             }

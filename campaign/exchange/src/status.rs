@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::Serialize;
 use stormglass_campaign::{Job, SeedSet, WORKER_SURVIVES, counted, title};
+use stormglass_replay::write_line;
 
 use crate::results::{Activity, Results, queued};
 use crate::{CampaignId, Exchange, ExchangeError};
@@ -139,7 +140,7 @@ impl fmt::Display for Status {
                 false => writeln!(out, "; missing {missing}")?,
             }
             for FailureStatus { signature, seed, count } in failures {
-                writeln!(
+                write_line!(
                     out,
                     "    VIOLATED in {} (first {seed}): {signature}",
                     counted(*count, "seed")
@@ -147,8 +148,8 @@ impl fmt::Display for Status {
             }
         }
         for WorkerStatus { name, state, seeds_run } in &self.workers {
-            writeln!(out, "  worker {name}: {state}, {}", counted(*seeds_run, "seed"))?;
+            write_line!(out, "  worker {name}: {state}, {}", counted(*seeds_run, "seed"))?;
         }
-        self.warnings.iter().try_for_each(|warning| writeln!(out, "  {warning}"))
+        self.warnings.iter().try_for_each(|warning| write_line!(out, "  {warning}"))
     }
 }

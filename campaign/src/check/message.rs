@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use stormglass_replay::{Form, LogError, Picture, RawLog, Summary, without_copy, write_new};
+use stormglass_replay::{Form, LogError, Picture, RawLog, Summary, shown, without_copy, write_new};
 use stormglass_simulator::STEP_RETURNS;
 
 use super::{Check, environment};
@@ -39,7 +39,7 @@ impl Check<'_> {
 
     /// A failure with its summary, or with its story if there is no summary.
     pub(super) fn story(&self, found: &Found) -> String {
-        let name = self.scenario.name();
+        let name = shown(self.scenario.name());
         let (mut text, lines) = match &found.summary {
             Some(summary) => {
                 let mut lines = summary.lines(Form::default());
@@ -48,7 +48,7 @@ impl Check<'_> {
                 (format!("\n{name}: "), lines)
             }
             None => {
-                let signature = &found.signature;
+                let signature = shown(&found.signature);
                 (format!("\n{name}: VIOLATED: {signature}\n\n"), found.story.clone())
             }
         };

@@ -4,6 +4,7 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use stormglass_replay::{shown, shown_lines};
 use stormglass_simulator::{STEP_RETURNS, Scenario};
 
 use crate::deadline::{Deadline, USUAL_LIMIT};
@@ -47,6 +48,9 @@ use environment::Chosen;
 /// than `STORMGLASS_STEP_LIMIT` (5 s) ends the process, after a report with its seed, node and input.
 /// Under a debugger there is no such limit.
 ///
+/// If the seeds miss a `sometimes` property or an expected counter, the following ones are run as well, until it
+/// is seen or [chance no longer explains that](Report::missed).
+///
 /// If the scenario has an [isolation](Scenario::isolation), other processes run everything.
 ///
 /// # Panics
@@ -73,8 +77,8 @@ fn check_seeds(scenario: Tested<'_>, seeds: Range<u64>) {
     let isolation = scenario.isolation().filter(|_| !is_debugged);
     let elsewhere = isolation.and_then(|_| run_elsewhere(scenario, &seeds, nth));
     match elsewhere.unwrap_or_else(|| run(scenario, seeds, nth)) {
-        Ok(summary) => println!("\n{}", summary.trim_end()),
-        Err(message) => panic!("{message}"),
+        Ok(summary) => println!("\n{}", shown_lines(summary.trim_end())),
+        Err(message) => panic!("{}", shown_lines(&message)),
     }
 }
 
@@ -116,18 +120,30 @@ pub(crate) fn run(scenario: Tested<'_>, seeds: Range<u64>, nth: u64) -> Result<S
     }
     check.running =
         check.launch.is_some().then(|| Running::begin(scenario.name(), &check.test, &check.out));
-    let (seeds, logs) = match chosen {
+    let has_own_seeds = chosen.is_none();
+    let (mut seeds, logs) = match chosen {
         Some(Chosen::Seed(seed)) => (seed..seed + 1, 0),
         Some(Chosen::Seeds(seeds)) => (seeds, check.replay_committed()?),
         _ => (seeds, check.replay_committed()?),
     };
-    let report = check.campaign(seeds.clone())?;
+    let mut report = check.campaign(seeds.clone())?;
+    while let Some(more) = more_seeds(&report).filter(|_| has_own_seeds) {
+        report = check.campaign(more.clone())?;
+        seeds = more;
+    }
     check.judge(&report, seeds.end - seeds.start)?;
     let replayed = match logs {
         0 => String::new(),
         logs => format!("  replayed {}, none fails\n", counted(logs, "committed log")),
     };
     Ok(format!("{}{replayed}", report.summary()))
+}
+
+/// Up to four times the seeds of a report, if it has passed and they were too few to judge an expected state.
+fn more_seeds(report: &Report) -> Option<Range<u64>> {
+    let enough = report.inconclusive().map(|(_, seeds)| seeds).min().filter(|_| report.passed)?;
+    let start = report.first_seed;
+    Some(start..start.checked_add(enough.min(4 * report.seeds_run))?)
 }
 
 /// The arguments of `cargo test` that run this test and no other. `NAME` stands for a test on the main
@@ -232,7 +248,7 @@ impl Check<'_> {
                 "{scenario}: never seen in {}: {}\nMore seeds may reach it: STORMGLASS_SEEDS=0..{} \
                  cargo test {}",
                 counted(seeds, "seed"),
-                never.join("; "),
+                shown(&never.join("; ")),
                 seeds.saturating_mul(10),
                 self.test,
             ));

@@ -137,7 +137,7 @@ impl Check<'_> {
         Err(format!(
             "\n{}: VIOLATED: {}\n\n{}\n\n{}Again:\n{}{page}",
             self.scenario.name(),
-            failure.signature(),
+            shown(&failure.signature().to_string()),
             comparison.story.join("\n"),
             compared(comparison, path),
             self.replays(path),

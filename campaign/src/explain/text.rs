@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use stormglass_replay::{DecisiveSteps, Form};
+use stormglass_replay::{DecisiveSteps, Form, shown, shown_lines, write_line};
 use stormglass_simulator::span_in_words;
 
 use super::{Closest, Explanation, Likelihood, Margin, Order, TurningPoint};
@@ -19,12 +19,13 @@ impl Explanation {
         self.write_margins(&mut text);
         self.write_chain(&mut text);
         if !self.next.is_empty() {
-            let _ = writeln!(text, "\nThe same run then violates: {}", self.next.join("; "));
+            let _ =
+                writeln!(text, "\nThe same run then violates: {}", shown(&self.next.join("; ")));
         }
         if self.incomplete {
             text.push_str("\nSome parts are missing: in a similar run, a step does not return.\n");
         }
-        text
+        shown_lines(&text)
     }
 
     /// Writes the chain if it is longer than that of the summary, and the steps that it leaves out.
@@ -59,7 +60,8 @@ impl Explanation {
                 let (before, after) = (percent(before), percent(after));
                 let _ = writeln!(
                     text,
-                    "It became likely with this step ({before} before, {after} after):\n  {step}"
+                    "It became likely with this step ({before} before, {after} after):\n  {}",
+                    shown(step)
                 );
             }
             None if curve.is_empty() => {}
@@ -69,7 +71,7 @@ impl Explanation {
             text.push_str("From there on, these inputs in a row distinguish the runs that fail:\n");
         }
         for Order { state, inputs: [first, second], failing, passing } in orders {
-            let _ = writeln!(
+            let _ = write_line!(
                 text,
                 "  {first}, then {second} in state {state}: {:.0} % of them, {:.0} % of the others",
                 100.0 * failing,
@@ -85,14 +87,17 @@ impl Explanation {
         }
         for margins in margins.chunk_by(|one, next| one.deviation == next.deviation) {
             let ranges: Vec<_> = margins.iter().map(in_words).collect();
-            let _ = writeln!(text, "  {}\n    {}", margins[0].deviation, ranges.join("; "));
+            let _ = writeln!(text, "  {}\n    {}", shown(&margins[0].deviation), ranges.join("; "));
         }
         if let Some(Closest { change, divergence }) = closest {
             let _ = writeln!(
                 text,
-                "\nThe closest run that does not:\n  {change}\n  {} steps are the same; then, instead of\n    \
+                "\nThe closest run that does not:\n  {}\n  {} steps are the same; then, instead of\n    \
                  {}\n  follows\n    {}",
-                divergence.alike, divergence.here, divergence.there
+                shown(change),
+                divergence.alike,
+                shown(&divergence.here),
+                shown(&divergence.there)
             );
         }
     }

@@ -111,7 +111,7 @@ impl<'r> Reporter<'r> {
                 && let Some(line) = self.journal.found(self.scenario, signature, hit)
                 && self.options.progress
             {
-                say(&stormglass_replay::shown(&line));
+                say(&stormglass_replay::shown_line(&line));
             }
         }
     }

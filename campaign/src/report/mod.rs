@@ -27,11 +27,11 @@ pub fn with_chain(digest: u64, seed: u64, chain: u64) -> u64 {
     digest.wrapping_add(chain.wrapping_mul(seed.wrapping_mul(2) | 1))
 }
 
-/// In fewer seeds than this, an expected counter may be missing by chance.
-const CONCLUSIVE_SEEDS: u64 = 500;
-
-/// A feature that fewer seeds have shown is so rare that others may have missed it by chance.
-pub(crate) const RARELY: u64 = 10;
+/// Number of seeds from which on a `sometimes` property must be seen. Seeds that never reach a state only show that
+/// it is rare. So many miss one that 1 seed in 100 reaches with a probability of less than 1 in 20,000.
+const SEEDS_FOR_SOMETIMES: u64 = 1_000;
+/// The same for an expected counter, which 1 seed in 1,000 raises: counters stand for the cells of whole tables.
+const SEEDS_FOR_COUNTER: u64 = 10_000;
 
 /// The result of a campaign.
 #[derive(Clone, Debug, Serialize)]
@@ -243,23 +243,28 @@ impl Report {
         self.sometimes.iter().filter(|(_, count)| **count == 0).map(|(name, _)| name.as_str())
     }
 
-    /// The `sometimes` properties that no seed showed and, if there were enough seeds, the expected counters
-    /// that none raised.
+    /// The expected states that no seed has reached, although chance does not explain that: `sometimes`
+    /// properties from 1,000 seeds on, and expected counters from 10,000. They fail the campaign.
     ///
-    /// Nothing is missed by a single seed, by a campaign that was ended early or went beyond tolerance,
-    /// or by one with a planted bug, which may prevent it.
+    /// Nothing is missed by a campaign that was ended early or went beyond tolerance, or by one with a planted
+    /// bug, which may prevent it.
     pub fn missed(&self) -> impl Iterator<Item = &str> {
-        let whole = !self.interrupted && !self.ended_early && self.seeds_run > 1;
-        let judged = whole && !self.beyond && self.planted.is_none();
-        let counters = self.unreached.iter().filter(|_| self.is_conclusive());
-        self.never_seen().chain(counters.map(String::as_str)).filter(move |_| judged)
+        self.unseen().filter(|(_, seeds)| self.seeds_run >= *seeds).map(|(name, _)| name)
     }
 
-    /// True if chance does not explain that no seed raised an expected counter. It does if there were
-    /// few seeds, or if other expected counters are so rare that they were nearly missed.
-    fn is_conclusive(&self) -> bool {
-        let runs = |name| self.facts.get(name).map_or(0, |counter| counter.runs);
-        self.seeds_run >= CONCLUSIVE_SEEDS && self.reached.iter().all(|name| runs(name) >= RARELY)
+    /// The expected states that no seed has reached, and that would be [missed](Report::missed) with more seeds.
+    /// Each has the number of seeds that this takes.
+    pub fn inconclusive(&self) -> impl Iterator<Item = (&str, u64)> {
+        self.unseen().filter(|(_, seeds)| self.seeds_run < *seeds)
+    }
+
+    /// The expected states that no seed has reached, each with the number of seeds that must reach it.
+    fn unseen(&self) -> impl Iterator<Item = (&str, u64)> {
+        let whole = !self.interrupted && !self.ended_early && self.seeds_run > 1;
+        let judged = whole && !self.beyond && self.planted.is_none();
+        let properties = self.never_seen().map(|name| (name, SEEDS_FOR_SOMETIMES));
+        let counters = self.unreached.iter().map(|name| (name.as_str(), SEEDS_FOR_COUNTER));
+        properties.chain(counters).filter(move |_| judged)
     }
 
     /// Number of seeds whose client history could not be judged, if these are more than half and at

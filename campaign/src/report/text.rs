@@ -3,7 +3,7 @@
 use std::fmt::{self, Formatter};
 
 use stormglass_machine::SiteTally;
-use stormglass_replay::{Form, Summary};
+use stormglass_replay::{Form, Summary, write_line};
 use stormglass_simulator::{Tally, UNDECIDED};
 
 use super::{Found, Report, ShrunkSize};
@@ -92,7 +92,7 @@ impl Report {
     fn write_reached(&self, out: &mut Formatter<'_>) -> fmt::Result {
         for Found { count, seed, signature, .. } in &self.known {
             let seeds = self.seeds_run;
-            writeln!(
+            write_line!(
                 out,
                 "  known defect, in {count} of {seeds} seeds (first {seed}): {signature}"
             )?;
@@ -112,7 +112,7 @@ impl Report {
     fn write_verdict(&self, out: &mut Formatter<'_>) -> fmt::Result {
         let title = crate::title(&self.scenario, self.planted.as_deref());
         let beyond = if self.beyond { " beyond tolerance" } else { "" };
-        writeln!(out, "{title}{beyond}: {}", self.conclusion())
+        write_line!(out, "{title}{beyond}: {}", self.conclusion())
     }
 
     fn write_size(&self, out: &mut Formatter<'_>) -> fmt::Result {
@@ -173,14 +173,17 @@ impl Report {
             );
         }
         match (self.passed, self.failures.len(), unseen) {
-            (true, ..) => "passed".to_owned(),
-            (false, 0, 1) => {
-                "FAILED: nothing is violated, but what should be seen sometimes never was"
-                    .to_owned()
-            }
-            (false, 0, unseen @ 2..) => format!(
-                "FAILED: nothing is violated, but {unseen} properties that should be seen sometimes never \
-                 were"
+            (true, ..) => match self.inconclusive().map(|(_, seeds)| seeds).max() {
+                None => "passed".to_owned(),
+                Some(seeds) => format!(
+                    "passed; not seen, which may be chance in fewer than {seeds} seeds: {}",
+                    listed(self.inconclusive().map(|(name, _)| name))
+                ),
+            },
+            (false, 0, 1..) => format!(
+                "FAILED: nothing is violated, but never seen in {} seeds: {}",
+                self.seeds_run,
+                listed(self.missed())
             ),
             (false, failures @ 2.., _) => {
                 let causes = counted(self.cause_count() as u64, "cause");
@@ -198,14 +201,14 @@ impl Report {
         form: Form,
     ) -> fmt::Result {
         let Found { count, signature, seed, .. } = found;
-        writeln!(out, "  VIOLATED in {count} of {} seeds: {signature}", self.seeds_run)?;
+        write_line!(out, "  VIOLATED in {count} of {} seeds: {signature}", self.seeds_run)?;
         let mut detail = found.detail.lines();
-        writeln!(out, "    seed {seed}: {}", detail.next().unwrap_or_default())?;
+        write_line!(out, "    seed {seed}: {}", detail.next().unwrap_or_default())?;
         for line in detail {
-            writeln!(out, "{}", format!("      {line}").trim_end())?;
+            write_line!(out, "{}", format!("      {line}").trim_end())?;
         }
         if let Some(ShrunkSize { before, after, attempts, minimal, .. }) = &found.shrunk {
-            writeln!(
+            write_line!(
                 out,
                 "    {} shrunk to {} in {}{}",
                 counted(before.deviations as u64, "deviation"),
@@ -215,15 +218,15 @@ impl Report {
             )?;
         }
         if let Some(trouble) = &found.trouble {
-            writeln!(out, "    {trouble}")?;
+            write_line!(out, "    {trouble}")?;
         }
         let reasons = |summary: &Summary| summary.reasons(form);
         let lines = found.summary.as_ref().map_or_else(|| found.story.clone(), reasons);
         for line in &lines {
-            writeln!(out, "{}", format!("    {line}").trim_end())?;
+            write_line!(out, "{}", format!("    {line}").trim_end())?;
         }
         if let Some(log) = &found.log {
-            writeln!(out, "    {program} replay {}", quoted(log))?;
+            write_line!(out, "    {program} replay {}", quoted(log))?;
         }
         Ok(())
     }
@@ -231,8 +234,8 @@ impl Report {
     fn write_sometimes(&self, out: &mut Formatter<'_>) -> fmt::Result {
         for (name, count) in &self.sometimes {
             match count {
-                0 => writeln!(out, "  NEVER SEEN: {name} (more seeds may reach it)")?,
-                count => writeln!(out, "  sometimes, in {}: {name}", counted(*count, "seed"))?,
+                0 => write_line!(out, "  NEVER SEEN: {name} (more seeds may reach it)")?,
+                count => write_line!(out, "  sometimes, in {}: {name}", counted(*count, "seed"))?,
             }
         }
         Ok(())
@@ -257,14 +260,14 @@ impl Report {
     fn write_coverage(&self, out: &mut Formatter<'_>) -> fmt::Result {
         writeln!(out, "  {}:", self.reached_states())?;
         for state in self.coverage.states.keys() {
-            writeln!(out, "    {state}: {}", self.coverage.kinds(state).join(", "))?;
+            write_line!(out, "    {state}: {}", self.coverage.kinds(state).join(", "))?;
         }
         for (site, SiteTally { reached, fired }) in &self.coverage.sites {
             let times = counted(*reached, "time");
             match (reached, fired) {
-                (0, _) => writeln!(out, "  site NEVER REACHED: {site}")?,
-                (_, 0) => writeln!(out, "  site reached {times}, NEVER FIRED: {site}")?,
-                _ => writeln!(out, "  site reached {times}, fired {fired}: {site}")?,
+                (0, _) => write_line!(out, "  site NEVER REACHED: {site}")?,
+                (_, 0) => write_line!(out, "  site reached {times}, NEVER FIRED: {site}")?,
+                _ => write_line!(out, "  site reached {times}, fired {fired}: {site}")?,
             }
         }
         Ok(())
@@ -274,13 +277,22 @@ impl Report {
     fn write_expected(&self, out: &mut Formatter<'_>) -> fmt::Result {
         let expected = self.reached.len() + self.unreached.len();
         if expected > 0 {
-            writeln!(out, "  reached {} of {expected} expected:", self.reached.len())?;
-            writeln!(out, "    {}", self.reached.join(", "))?;
+            write_line!(out, "  reached {} of {expected} expected:", self.reached.len())?;
+            write_line!(out, "    {}", self.reached.join(", "))?;
         }
         for name in &self.unreached {
-            writeln!(out, "    NEVER REACHED: {name} (more seeds may reach it)")?;
+            write_line!(out, "    NEVER REACHED: {name} (more seeds may reach it)")?;
         }
         Ok(())
+    }
+}
+
+/// The first few names, and the number of the others.
+fn listed<'n>(mut names: impl Iterator<Item = &'n str>) -> String {
+    let first = Vec::from_iter(names.by_ref().take(3)).join("; ");
+    match names.count() {
+        0 => first,
+        others => format!("{first}; and {others} more"),
     }
 }
 
@@ -288,18 +300,18 @@ fn write_counter(out: &mut Formatter<'_>, name: &str, counter: Tally) -> fmt::Re
     let Tally { runs, total, most } = counter;
     let runs = counted(runs, "seed");
     match total {
-        0 => writeln!(out, "  {name}: up to {most}, in {runs}"),
-        _ => writeln!(out, "  counted: {name}: {total} in {runs}, at most {most} in one"),
+        0 => write_line!(out, "  {name}: up to {most}, in {runs}"),
+        _ => write_line!(out, "  counted: {name}: {total} in {runs}, at most {most} in one"),
     }
 }
 
 fn write_recovery(out: &mut Formatter<'_>, name: &str, recovery: &Recovery) -> fmt::Result {
     let Recovery { count, min_s, median_s, p90_s, p99_s, max_s, .. } = *recovery;
     if count == 0 {
-        return writeln!(out, "  recovery, in no seed: {name}");
+        return write_line!(out, "  recovery, in no seed: {name}");
     }
     let [min, median, p90, p99, max] = [min_s, median_s, p90_s, p99_s, max_s].map(rounded);
-    writeln!(
+    write_line!(
         out,
         "  recovery, in {}: {min} at least, median {median}, 90 % {p90}, 99 % {p99}, {max} at \
          most: {name}",

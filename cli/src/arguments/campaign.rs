@@ -40,9 +40,9 @@ The log of a failure is on disk as soon as the failure is found. Ctrl-C ends a c
 report. The report ends with the verdict, the stories of the most frequent and the smallest \
 failure, and the logs of the others.
 
-A campaign of more than one seed also fails if a \"sometimes\" property was never seen. One of 500 \
-seeds or more fails if an expected fact was never reached, unless other facts are so rare that \
-chance explains the gap. With --planted, exit code 1 means that the bug was found.
+A campaign of 1000 seeds or more also fails if a \"sometimes\" property was never seen, and one of \
+10000 or more if an expected counter was never raised. Fewer seeds may miss them by chance, which is \
+only reported. With --planted, exit code 1 means that the bug was found.
 
 With --compare, the exit code depends on the comparison alone: 1 if the new campaign is worse or \
 found a failure that the earlier one did not, otherwise 0. Worse means: a new failure; a \
@@ -58,7 +58,8 @@ pub(crate) struct Campaign {
     /// Names of scenarios, patterns such as 'NAME-*', or all.
     #[arg(required = true, value_name = "SCENARIO")]
     pub(crate) scenarios: Vec<String>,
-    /// Range of seeds, without its end [default: 0..1000; unlimited with --for].
+    /// Range of seeds, without its end [default: 0..1000; unlimited with --for; with --ledger,
+    /// after those of the last night].
     #[arg(long, value_name = "A..B", value_parser = parse_seeds, allow_hyphen_values = true)]
     pub(crate) seeds: Option<Range<u64>>,
     /// Time limit, such as 90s or 8h, divided equally among the scenarios.

@@ -3,6 +3,7 @@ use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 use stormglass_campaign::counted;
+use stormglass_replay::write_line;
 
 use crate::arguments::Corpus;
 use crate::exit::Exit;
@@ -105,7 +106,7 @@ fn text(table: &Table) -> String {
     for row in &table.logs {
         let verdict = row.verdict;
         let _ = match (&row.scenario, &row.trouble) {
-            (Some(scenario), _) => writeln!(
+            (Some(scenario), _) => write_line!(
                 text,
                 "{verdict:10}  {scenario}  {}  {}  {}",
                 row.planted.as_deref().unwrap_or("-"),
@@ -113,7 +114,7 @@ fn text(table: &Table) -> String {
                 row.log.display(),
             ),
             (None, trouble) => {
-                writeln!(text, "{verdict:10}  {}", trouble.as_deref().unwrap_or_default())
+                write_line!(text, "{verdict:10}  {}", trouble.as_deref().unwrap_or_default())
             }
         };
     }

@@ -7,7 +7,7 @@ use stormglass_campaign::{
     self as campaign, Entry, IncidentReplay, OtherPath, RecordedNode, Recordings, ShrunkSize,
     counted,
 };
-use stormglass_replay::{RawLog, Step, Timeline, free_name};
+use stormglass_replay::{RawLog, Step, Timeline, free_name, shown, write_line};
 use stormglass_shrinker::Budget;
 
 use crate::arguments::Incident;
@@ -152,7 +152,7 @@ fn reasons(session: &Session, log: &Path) -> Result<Vec<String>, Problem> {
 fn text(output: &Output, program: &str) -> String {
     let mut text = String::new();
     for line in output.story.iter().flatten() {
-        let _ = writeln!(text, "{line}");
+        let _ = write_line!(text, "{line}");
     }
     let IncidentReplay { nodes, steps, duration_s, diverges, signature, later, detail, .. } =
         output.replay;
@@ -170,15 +170,19 @@ fn text(output: &Output, program: &str) -> String {
         }
         return text;
     };
-    let detail = detail.as_deref().unwrap_or_default();
+    let mut lines = detail.as_deref().unwrap_or_default().lines();
+    let detail = lines.next().unwrap_or_default();
     let _ = match later {
-        false => writeln!(text, "VIOLATED: {signature}: {detail}"),
-        true => writeln!(
+        false => write_line!(text, "VIOLATED: {signature}: {detail}"),
+        true => write_line!(
             text,
             "all properties held so far; VIOLATED when the nodes run on in the simulator without \
              faults: {signature}: {detail}"
         ),
     };
+    for line in lines {
+        let _ = write_line!(text, "    {line}");
+    }
     let Some(search) = &output.search else { return text };
     let runs = counted(search.runs, "run");
     let (Some(size), Some(out)) = (&search.size, search.out) else {
@@ -195,7 +199,7 @@ fn text(output: &Output, program: &str) -> String {
         size.after.deviations,
     );
     for line in &search.reasons {
-        let _ = writeln!(text, "{line}");
+        let _ = write_line!(text, "{line}");
     }
     let _ = writeln!(text, "  {program} explain {}", campaign::quoted(out));
     text
@@ -207,7 +211,8 @@ fn write_futures(text: &mut String, futures: &[Future]) {
     }
     for Future { signature, seeds, first } in futures {
         let seeds = counted(*seeds, "seed");
-        let _ = writeln!(text, "with the faults of {seeds}, {first} first, VIOLATED: {signature}");
+        let _ =
+            write_line!(text, "with the faults of {seeds}, {first} first, VIOLATED: {signature}");
     }
 }
 
@@ -231,10 +236,11 @@ fn write_other(text: &mut String, other: &OtherPath) {
     let _ = writeln!(
         text,
         "diverges: in step {step} of node {node}, this build does not do what was recorded\n  \
-         {input}\n  now:"
+         {}\n  now:",
+        shown(input)
     );
     for effect in effects {
-        let _ = writeln!(text, "    {effect}");
+        let _ = write_line!(text, "    {effect}");
     }
     if effects.is_empty() {
         text.push_str("    no effects\n");

@@ -2,6 +2,7 @@ use std::fmt::Write as _;
 
 use serde::Serialize;
 use stormglass_campaign::{Entry, Planted, counted};
+use stormglass_replay::{shown, write_line};
 
 use crate::arguments::List;
 use crate::exit::Exit;
@@ -39,13 +40,14 @@ pub(crate) fn list(session: &mut Session, arguments: &List) -> Result<Exit, Prob
 
 fn text(entry: &Entry, with_bugs: bool) -> String {
     let Entry { name, about, bugs, .. } = entry;
+    let (name, about) = (shown(name), shown(about));
     if !with_bugs && !bugs.is_empty() {
         return format!("{name}: {about} ({} to plant)\n", counted(bugs.len() as u64, "bug"));
     }
     let mut text = format!("{name}: {about}\n");
     let widest = bugs.iter().map(|bug| bug.name.len()).max().unwrap_or_default();
     for Planted { name, about, caught_by } in bugs {
-        let _ = writeln!(text, "    {name:widest$}  {about} (caught by: {caught_by})");
+        let _ = write_line!(text, "    {name:widest$}  {about} (caught by: {caught_by})");
     }
     text
 }

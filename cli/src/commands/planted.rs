@@ -7,14 +7,14 @@ use stormglass_campaign::{
     BugRow, Entry, Found, Options, Planted as Bug, Report, Size, UnknownName, quoted,
     replace_columns,
 };
-use stormglass_replay::write_whole;
+use stormglass_replay::{shown, write_whole};
 
 use crate::NAME;
 use crate::arguments::Planted;
 use crate::exit::Exit;
 use crate::problem::Problem;
 use crate::replaced::{self, Kind, TABLE};
-use crate::session::{Session, folder};
+use crate::session::Session;
 
 /// The columns after the names of scenario and bug.
 const COLUMNS: Range<usize> = 2..10;
@@ -144,9 +144,9 @@ fn kept(folder: &Path, entry: &Entry, bug: &Bug) -> PathBuf {
 }
 
 fn keep(log: &Path, kept: &Path) -> Result<(), Problem> {
-    let copied = std::fs::create_dir_all(folder(kept)).and_then(|()| std::fs::copy(log, kept));
-    copied.map_err(|error| Problem::file(kept, &error, "name another folder with --keep"))?;
-    Ok(())
+    let content = std::fs::read(log)
+        .map_err(|error| Problem::file(log, &error, "name another folder with --out"))?;
+    Ok(write_whole(kept, &content)?)
 }
 
 /// Selects the failure of the expected property, or else that of the lowest seed.
@@ -234,7 +234,7 @@ fn cells(row: &Row) -> [String; 10] {
         figure(row.after.map(|after| after.events)),
         figure(row.attempts),
     ];
-    cells.map(|cell| cell.replace('|', "\\|"))
+    cells.map(|cell| shown(&cell).replace('|', "\\|"))
 }
 
 fn figure(figure: Option<impl ToString>) -> String {

@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 
 use serde::Serialize;
 use stormglass_campaign::{self as campaign, counted};
-use stormglass_replay::{Verdict, free_name, without_copy};
+use stormglass_replay::{Verdict, free_name, without_copy, write_line};
 
 use crate::arguments::Replay;
 use crate::exit::Exit;
@@ -68,7 +68,7 @@ pub(crate) fn repair(session: &mut Session, arguments: &Replay) -> Result<Exit, 
 fn text(repaired: &Repaired, program: &str) -> String {
     let mut text = String::new();
     for line in repaired.story.unwrap_or_default() {
-        let _ = writeln!(text, "{line}");
+        let _ = write_line!(text, "{line}");
     }
     let campaign::Repair { verdict, tried, exhausted, deviations, .. } = repaired.repair;
     let tried = counted(*tried, "run");

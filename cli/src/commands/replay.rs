@@ -2,7 +2,7 @@ use std::fmt::Write as _;
 
 use serde::Serialize;
 use stormglass_campaign::{self as campaign, STEP_RETURNS, counted};
-use stormglass_replay::{Drift, Moved, RawLog, Step, StepNow, Unmatched};
+use stormglass_replay::{Drift, Moved, RawLog, Step, StepNow, Unmatched, shown, write_line};
 
 use crate::arguments::Replay;
 use crate::bisect;
@@ -76,7 +76,7 @@ pub(crate) fn replay_opened(
 fn text(log: &Opened, replayed: &Replayed, arguments: &Replay, repair: Option<&str>) -> String {
     let mut text = String::new();
     for line in replayed.story.unwrap_or_default() {
-        let _ = writeln!(text, "{line}");
+        let _ = write_line!(text, "{line}");
     }
     let campaign::Replay { verdict, signature, events, chain, deviations, .. } = replayed.replay;
     let meaning = match *verdict {
@@ -103,19 +103,19 @@ fn text(log: &Opened, replayed: &Replayed, arguments: &Replay, repair: Option<&s
     }
     let (deviations, events) =
         (counted(*deviations as u64, "deviation"), counted(*events, "event"));
-    let _ = writeln!(text, "  {title}, {deviations}, {events}, chain {chain}");
+    let _ = write_line!(text, "  {title}, {deviations}, {events}, chain {chain}");
     let _ = match signature {
         Some(_) if !replayed.summary.is_empty() => {
             writeln!(text, "  {}", replayed.summary.join("\n"))
         }
-        Some(signature) => writeln!(text, "  VIOLATED: {signature}"),
+        Some(signature) => write_line!(text, "  VIOLATED: {signature}"),
         None => writeln!(text, "  everything held"),
     };
     for line in replayed.replay.stack.iter().flat_map(|stack| stack.lines()) {
-        let _ = writeln!(text, "{line}");
+        let _ = write_line!(text, "{line}");
     }
     if *verdict == "absent" {
-        let _ = writeln!(text, "  expected: {}", replayed.replay.expected);
+        let _ = write_line!(text, "  expected: {}", replayed.replay.expected);
     }
     // The first step that differs is more precise than the first line of the story.
     let line =
@@ -129,7 +129,7 @@ fn text(log: &Opened, replayed: &Replayed, arguments: &Replay, repair: Option<&s
     }
     write_drift(&mut text, replayed.replay);
     if let Some(repair) = repair.filter(|_| *verdict != "exact") {
-        let _ = writeln!(text, "  to find a log that fails today: {repair}");
+        let _ = write_line!(text, "  to find a log that fails today: {repair}");
     }
     text
 }
@@ -153,10 +153,11 @@ fn write_drift(text: &mut String, replay: &campaign::Replay) {
             _ => writeln!(text, "  {alike} steps are the same, and now there are no more"),
         };
         for effect in effects.iter().take(LISTED) {
-            let _ = writeln!(text, "        → {}", shortened(effect));
+            let _ = write_line!(text, "        → {}", shortened(effect));
         }
     }
     for Moved { then, now } in moved.iter().take(LISTED) {
+        let (then, now) = (shown(then), shown(now));
         let _ =
             writeln!(text, "  matched by its position in the run: {then}\n    which is now: {now}");
     }
@@ -175,8 +176,9 @@ fn write_drift(text: &mut String, replay: &campaign::Replay) {
 const WIDEST: usize = 300;
 
 fn shortened(line: &str) -> String {
+    let line = shown(line);
     match line.char_indices().nth(WIDEST) {
         Some((end, _)) => format!("{}…", &line[..end]),
-        None => line.to_owned(),
+        None => line,
     }
 }

@@ -2,7 +2,7 @@ use std::fmt::Write as _;
 
 use serde::Serialize;
 use stormglass_campaign::{self as campaign, counted};
-use stormglass_replay::{Step, Timeline};
+use stormglass_replay::{Step, Timeline, write_line};
 
 use crate::arguments::Run;
 use crate::exit::Exit;
@@ -38,17 +38,21 @@ pub(crate) fn run(session: &mut Session, arguments: &Run) -> Result<Exit, Proble
 fn text(run: &campaign::Run, arguments: &Run, program: &str) -> String {
     let mut text = String::new();
     for line in &run.story {
-        let _ = writeln!(text, "{line}");
+        let _ = write_line!(text, "{line}");
     }
     let campaign::Run { scenario, seed, events, simulated_s, chain, deviations, .. } = run;
+    let mut detail = run.detail.as_deref().unwrap_or_default().lines();
     let verdict = match &run.signature {
         None => "passed".to_owned(),
         Some(signature) => {
             let how = if run.known { "known defect" } else { "VIOLATED" };
-            format!("{how}: {signature}: {}", run.detail.as_deref().unwrap_or_default())
+            format!("{how}: {signature}: {}", detail.next().unwrap_or_default())
         }
     };
-    let _ = writeln!(text, "{scenario}, seed {seed}: {verdict}");
+    let _ = write_line!(text, "{scenario}, seed {seed}: {verdict}");
+    for line in detail {
+        let _ = write_line!(text, "    {line}");
+    }
     let _ = writeln!(
         text,
         "  {}, {}, {simulated_s} s simulated, chain {chain}",
@@ -63,7 +67,7 @@ fn text(run: &campaign::Run, arguments: &Run, program: &str) -> String {
         if run.known {
             more.push_str(" --strict");
         }
-        let _ = writeln!(
+        let _ = write_line!(
             text,
             "  to shrink it and write its log: {program} campaign {scenario} --seeds {seed}..{}{more}",
             seed + 1,

@@ -10,6 +10,7 @@ use crate::arguments::Shrink;
 use crate::exit::Exit;
 use crate::log::{Opened, beside, check_name};
 use crate::problem::Problem;
+use crate::screen::joined;
 use crate::session::Session;
 
 #[derive(Serialize)]
@@ -85,7 +86,7 @@ fn text(shrink: &campaign::Shrink, continues: &str, out: &Path, program: &str) -
     format!(
         "{}\n{continues}{} and {} shrunk to {} and {} in {}, {elapsed_s:.2} s: \
          {minimal}\n{}  {program} replay {}\n",
-        shrink.story.join("\n"),
+        joined(&shrink.story),
         counted(before.deviations as u64, "deviation"),
         counted(before.events, "event"),
         after.deviations,

@@ -10,6 +10,7 @@ use crate::exit::Exit;
 use crate::form::replay_exactly;
 use crate::problem::Problem;
 use crate::replaced::{self, Kind, STDOUT};
+use crate::screen::joined;
 use crate::session::{Session, folder};
 
 #[derive(Serialize)]
@@ -107,7 +108,7 @@ fn is_stdout(page: &Option<PathBuf>) -> bool {
 
 fn text(output: &Output) -> String {
     let Some(Written { verdict, html, svg }) = &output.written else {
-        return output.story.join("\n");
+        return joined(&output.story);
     };
     let mut text = String::new();
     for path in [html, svg].into_iter().flatten() {
@@ -185,7 +186,7 @@ fn write_page(
     page: impl Fn() -> String,
 ) -> Result<(), Problem> {
     match path {
-        Some(path) if path == Path::new(STDOUT) => session.screen.text(page()),
+        Some(path) if path == Path::new(STDOUT) => session.screen.page(&page()),
         Some(path) => write_whole(path, page().as_bytes())?,
         None => {}
     }

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::io::BufRead;
 
 use stormglass_campaign::Replay;
-use stormglass_replay::{NodeState, Step, Timeline};
+use stormglass_replay::{NodeState, Step, Timeline, shown, write_line};
 
 use crate::arguments::Walk;
 use crate::exit::Exit;
@@ -63,7 +63,7 @@ pub(crate) fn walk(
     if steps.is_empty() {
         return Err(Problem::new(format!("{}: its run has no steps", arguments.log.display())));
     }
-    let signature = replay.signature.as_deref().unwrap_or("nothing");
+    let signature = shown(replay.signature.as_deref().unwrap_or("nothing"));
     session.screen.text(format!("{}: violates {signature}\n{KEYS}", log.title()));
     Walker { replay: &replay, steps, at: 0, full: false, breakpoints: Vec::new() }
         .interact(session, input);
@@ -85,7 +85,7 @@ impl Walker<'_> {
     fn interact(&mut self, session: &mut Session, input: &mut dyn BufRead) {
         let mut latest = None;
         loop {
-            session.screen.text(shown(&self.replay.timeline, &self.steps[self.at], self.full));
+            session.screen.text(described(&self.replay.timeline, &self.steps[self.at], self.full));
             session.screen.flush();
             let mut line = String::new();
             if session.interrupt.is_raised()
@@ -95,7 +95,9 @@ impl Walker<'_> {
                 return;
             }
             let message = match read(line.trim(), &mut latest) {
-                Some(command) => self.carry_out(command).unwrap_or_else(Some),
+                Some(command) => {
+                    self.carry_out(command).unwrap_or_else(|error| Some(shown(&error)))
+                }
                 None => Some("h lists all commands".to_owned()),
             };
             if let Some(message) = message {
@@ -202,24 +204,25 @@ fn has_word(step: &Step<'_>, word: &str) -> bool {
 }
 
 /// A step, its effects, and all nodes after it.
-fn shown(timeline: &Timeline, step: &Step<'_>, full: bool) -> String {
+fn described(timeline: &Timeline, step: &Step<'_>, full: bool) -> String {
     let Step { number, time_s, text, effects, causes, .. } = step;
-    let mut shown = format!("\n{number}  {time_s:.6} s  {text}\n");
+    let mut lines = format!("\n{number}  {time_s:.6} s  {}\n", shown(text));
     if let Some(cause) = causes.first() {
-        let _ = writeln!(shown, "    caused by {cause}");
+        let _ = writeln!(lines, "    caused by {cause}");
     }
     for effect in *effects {
         let effect = if full { effect.clone() } else { shortened(effect) };
-        let _ = writeln!(shown, "    → {effect}");
+        let _ = write_line!(lines, "    → {effect}");
     }
     for NodeState { node, state, description, change } in timeline.nodes_after(*number) {
         let sign = if change.is_empty() { ' ' } else { '●' };
-        let _ = writeln!(shown, "  {sign} node {node}  {}  {description}", state.unwrap_or("down"));
+        let _ =
+            write_line!(lines, "  {sign} node {node}  {}  {description}", state.unwrap_or("down"));
         if !change.is_empty() {
-            let _ = writeln!(shown, "      {change}");
+            let _ = write_line!(lines, "      {change}");
         }
     }
-    shown
+    lines
 }
 
 /// Longer effects are cut off, unless they are wanted in full.

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use stormglass_campaign::{counted, quoted};
-use stormglass_replay::shown;
+use stormglass_replay::{shown_line, write_line};
 
 use super::{Failure, Frequency, Morning, Related, Searched, Status};
 
@@ -53,7 +53,7 @@ impl Entry<'_> {
             self.page.filter(|_| self.is_worse).map(|page| format!("page: {}", page.display()));
         let lines =
             facts.chain(self.summary.iter().cloned()).chain(self.command.clone()).chain(page);
-        lines.map(|line| shown(&line)).collect()
+        lines.map(|line| shown_line(&line)).collect()
     }
 }
 
@@ -84,11 +84,11 @@ impl Morning {
     /// The report as plain text. Command lines in it begin with this program.
     pub fn text(&self, program: &str) -> String {
         let top = self.invalidity().into_iter().chain([self.sentence()]).chain(self.costs());
-        let mut text: String = top.map(|line| shown(&line) + "\n").collect();
+        let mut text: String = top.map(|line| shown_line(&line) + "\n").collect();
         for Section { heading, entries } in self.sections(program) {
             let _ = writeln!(text, "\n{heading}");
             for entry in entries {
-                let _ = writeln!(text, "  {}", shown(&entry.title));
+                let _ = write_line!(text, "  {}", entry.title);
                 text.extend(entry.details().iter().map(|line| format!("    {line}\n")));
             }
         }

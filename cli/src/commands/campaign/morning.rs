@@ -4,7 +4,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use serde::Serialize;
-use stormglass_campaign::{Report, say};
+use stormglass_campaign::Report;
 use stormglass_nightly::{Morning, Night};
 use stormglass_replay::{write_new, write_whole};
 
@@ -61,11 +61,19 @@ pub(super) fn report(
 
 /// Prints annotations for GitHub, on standard error because of --json, and adds to the summary of the job.
 fn annotate(morning: &Morning, program: &str) -> Result<(), Problem> {
-    morning.annotations(program).iter().for_each(|line| say(line));
+    for line in morning.annotations(program) {
+        // Unlike lines of progress, these must be commands. The reader may be gone.
+        let _ = writeln!(std::io::stderr(), "{line}");
+    }
     let Some(path) = std::env::var_os("GITHUB_STEP_SUMMARY").map(PathBuf::from) else {
         return Ok(());
     };
     let file = std::fs::File::options().create(true).append(true).open(&path);
-    file.and_then(|mut file| file.write_all(morning.job_summary(program).as_bytes()))
+    let append = |mut file: std::fs::File| {
+        file.write_all(morning.job_summary(program).as_bytes())?;
+        // A network file system reports its errors only then. A pipe cannot be synced.
+        if path.is_file() { file.sync_data() } else { Ok(()) }
+    };
+    file.and_then(append)
         .map_err(|error| Problem::file(&path, &error, "check the variable GITHUB_STEP_SUMMARY"))
 }

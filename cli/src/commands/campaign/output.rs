@@ -3,7 +3,7 @@
 use serde::Serialize;
 use stormglass_campaign::{Changes, EarlierReports, Job, Options, Report, Trend, say};
 use stormglass_nightly::{Ledger, Night};
-use stormglass_replay::{shown, write_whole};
+use stormglass_replay::{shown_line, write_whole};
 
 use super::search::Results;
 use super::{compare, junit, morning, text};
@@ -90,7 +90,7 @@ impl<'o> Output<'o> {
             session.screen.text(text::figures(report));
             session.screen.flush();
         } else if session.progress {
-            say(&shown(&text::passed(report)));
+            say(&shown_line(&text::passed(report)));
         }
     }
 
@@ -125,7 +125,7 @@ impl<'o> Output<'o> {
                 }
             }
         } else {
-            warnings.iter().for_each(|warning| session.screen.text(warning));
+            warnings.iter().for_each(|warning| session.screen.text(shown_line(warning)));
             if !single {
                 session.screen.text(text::summary(reports, unbegun.len(), fail_fast));
             }

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::fmt::Write as _;
 
 use stormglass_campaign::{Found, Report, counted, title};
-use stormglass_replay::Form;
+use stormglass_replay::{Form, write_line};
 
 fn title_of(report: &Report) -> String {
     title(&report.scenario, report.planted.as_deref())
@@ -27,15 +27,16 @@ pub(super) fn summary(reports: &[Report], unbegun: usize, fail_fast: bool) -> St
     let mut text = "\n".to_owned();
     for report in reports {
         let verdict = if report.passed { "passed" } else { "FAILED" };
-        let never = match report.missed().count() {
-            0 => String::new(),
-            never => format!(", {never} never seen"),
+        let never = match (report.missed().count(), report.inconclusive().count()) {
+            (0, 0) => String::new(),
+            (0, unseen) => format!(", {unseen} not seen, which may be chance"),
+            (never, _) => format!(", {never} never seen"),
         };
         let missing = match &report.missing {
             seeds if seeds.is_empty() => String::new(),
             seeds => format!("; the seeds {seeds} are missing"),
         };
-        let _ = writeln!(
+        let _ = write_line!(
             text,
             "{verdict}  {:widest$}  {}, {}{never}{missing}",
             title_of(report),
@@ -82,17 +83,23 @@ fn size((_, found): &Failure<'_>) -> (usize, u64) {
 }
 
 impl Ending<'_> {
-    /// The verdict of a single campaign; the most frequent failure, and the one with the fewest
-    /// deviations if that is another, with their summaries; then the others with their logs.
+    /// The verdict of a single campaign, and the failures. Of several campaigns, the verdicts of those that fail
+    /// without a violation come last.
     pub(super) fn text(&self) -> String {
+        if let ([report], true) = (self.reports, self.single) {
+            return format!("\n{}{}", report.verdict(), self.violations());
+        }
+        let others = self.reports.iter().filter(|it| !it.passed && it.failures.is_empty());
+        let verdicts: String = others.map(|report| report.verdict().to_string()).collect();
+        let gap = if verdicts.is_empty() { "" } else { "\n" };
+        format!("{}{gap}{verdicts}", self.violations())
+    }
+
+    /// The most frequent failure, and the one with the fewest deviations if that is another, with their
+    /// summaries; then the others with their logs.
+    fn violations(&self) -> String {
         let mut text = String::new();
         let mut failures = self.failures();
-        if let ([report], true) = (self.reports, self.single) {
-            let _ = write!(text, "\n{}", report.verdict());
-            for name in report.missed().filter(|_| failures.is_empty()) {
-                let _ = writeln!(text, "  NEVER SEEN: {name} (more seeds may reach it)");
-            }
-        }
         if failures.is_empty() {
             return text;
         }
@@ -154,13 +161,13 @@ impl Ending<'_> {
         for failure in others.iter().take(OTHERS) {
             let (nth, Found { count, signature, log, trouble, .. }) = *failure;
             let (title, seeds) = (self.title(*failure), self.reports[nth].seeds_run);
-            let _ = writeln!(text, "  in {count} of {seeds} seeds{title}: {signature}");
+            let _ = write_line!(text, "  in {count} of {seeds} seeds{title}: {signature}");
             if let Some(other) = same_cause(*failure) {
-                let _ = writeln!(text, "    probably the same cause: {other}");
+                let _ = write_line!(text, "    probably the same cause: {other}");
             }
             let _ = match (log, trouble) {
-                (Some(log), _) => writeln!(text, "    {}", log.display()),
-                (None, Some(trouble)) => writeln!(text, "    {trouble}"),
+                (Some(log), _) => write_line!(text, "    {}", log.display()),
+                (None, Some(trouble)) => write_line!(text, "    {trouble}"),
                 (None, None) => Ok(()),
             };
         }
