@@ -1,11 +1,12 @@
 //! The ledger as people and git change it.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::nights::{NIGHT, changes};
-use crate::project::Project;
+use crate::project::{Project, wait_until};
 
 const FINDINGS: &str = "ledger/findings.jsonl";
+const REPORTS: &str = "ledger/reports.jsonl";
 
 /// Sets a field of the only finding.
 fn edit(project: &Project, field: &str, value: impl Into<Value>) {
@@ -52,6 +53,9 @@ fn a_lost_log_is_replaced_and_other_scenarios_are_left_alone() {
     project.night("fines", 1);
     std::fs::remove_dir_all(project.path("ledger/logs")).unwrap();
     project.run(&format!("{NIGHT} --seeds 0..1")).exits(0).prints("it may still be there");
+    project
+        .run(&format!("{NIGHT} --seeds 0..1"))
+        .prints(".json is missing; commit the folder logs");
     assert_eq!(changes(&project.night("fines", 0)), ["as-before no fine"]);
     project.run("corpus ledger/logs").exits(0);
     let before = project.read(FINDINGS);
@@ -80,10 +84,13 @@ fn an_invalid_line_is_refused_before_any_seed() {
     let project = Project::with_bugs("");
     project.night("fines", 1);
     let valid = project.read(FINDINGS);
-    let edits: [(_, Value, _); 4] = [
-        ("until", "31.1.2030".into(), "\"31.1.2030\" is no date"),
-        ("log", "../../bugs".into(), "\"../../bugs\" is not the name of a file"),
-        ("open", "yes".into(), "invalid type"),
+    let edits: [(_, Value, _); 7] = [
+        ("until", "31.1.2030".into(), r#"the field "until": "31.1.2030" is no date"#),
+        ("log", "../../bugs".into(), r#"the field "log": "../../bugs" is not the name of a file"#),
+        ("open", "yes".into(), r#"the field "open": invalid type"#),
+        ("scenario", 7.into(), r#"the field "scenario": invalid type"#),
+        ("cause", 7.into(), r#"the field "cause": invalid type"#),
+        ("frequency", json!({ "count": -1 }), r#"the field "frequency.count": invalid value"#),
         ("format", 2.into(), "format 2, and this program reads 1"),
     ];
     for (field, value, error) in edits {
@@ -92,5 +99,74 @@ fn an_invalid_line_is_refused_before_any_seed() {
         project.run(NIGHT).refuses(&format!("findings.jsonl: line 1: {error}"));
     }
     project.write(FINDINGS, valid + "=======\n");
-    project.run(NIGHT).refuses("line 2: expected value; correct or remove this line");
+    project.run(NIGHT).refuses("line 2: expected value at column 1; correct or remove this line");
+}
+
+#[test]
+fn fields_that_people_add_are_kept_at_any_level() {
+    let project = Project::with_bugs("");
+    project.night("fines", 1);
+    let places = [
+        (FINDINGS, ""),
+        (FINDINGS, "/frequency"),
+        (REPORTS, ""),
+        (REPORTS, "/report"),
+        (REPORTS, "/report/coverage"),
+        ("ledger/seeds.jsonl", ""),
+    ];
+    let line = |file| serde_json::from_str::<Value>(&project.read(file)).unwrap();
+    let owner = json!({ "team": "storage", "people": [1, null] });
+    for (file, place) in places {
+        let mut edited = line(file);
+        edited.pointer_mut(place).unwrap()["owner"] = owner.clone();
+        // As after a merge with a branch that lacks the field.
+        project.write(file, format!("{edited}\n{}", project.read(file)));
+        project.night("fines", 0);
+    }
+    edit(&project, "issue", 123);
+    assert_eq!(project.night("fines", 0)["failures"][0]["issue"], "123");
+    project.night("forgets", 1);
+    for (file, place) in places {
+        assert_eq!(line(file).pointer(place).unwrap()["owner"], owner, "{file} {place}");
+    }
+    assert_eq!(line(FINDINGS)["issue"], 123);
+    assert!(!project.read(REPORTS).contains("Used"), "a state that is gone is no added field");
+}
+
+#[test]
+fn an_edit_during_a_night_is_kept() {
+    let project = Project::with_bugs("");
+    project.night("fines", 1);
+    let night = project.start(&format!("{NIGHT} --exchange x --coordinate-only"));
+    wait_until(|| project.status("x")["queued"].as_u64() > Some(0));
+    edit(&project, "owner", "storage");
+    edit(&project, "until", "2999-01-31");
+    let _worker = project.start("worker --exchange x");
+    night.wait().exits(0);
+    let findings = project.read(FINDINGS);
+    assert!(findings.contains("storage") && findings.contains("2999-01-31"), "{findings}");
+}
+
+#[test]
+fn a_report_that_cannot_be_compared_is_named() {
+    let project = Project::with_bugs("");
+    project.night("", 0);
+    project
+        .write(REPORTS, project.read(REPORTS).replace(r#""seeds_run":1000"#, r#""seeds_run":"""#));
+    project
+        .run(NIGHT)
+        .exits(0)
+        .prints(r#"not compared with its last report: the field "seeds_run""#);
+}
+
+#[test]
+fn a_ledger_without_a_file_of_seeds_continues_after_its_report() {
+    let project = Project::with_bugs("");
+    std::fs::create_dir(project.path("ledger")).unwrap();
+    project.write(FINDINGS, include_str!("data/findings.jsonl"));
+    project.write(REPORTS, include_str!("data/reports.jsonl"));
+    edit(&project, "until", "2999-01-31");
+    let morning = project.night("fines", 0);
+    assert_eq!(changes(&morning), ["as-before no fine"]);
+    assert_eq!(morning["scenarios"][0]["first_seed"], 1_000);
 }

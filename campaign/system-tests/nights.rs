@@ -85,10 +85,8 @@ fn runs_continue_after_a_known_failure_and_its_consequences_are_new_once() {
     let morning = project.night("overdraws", 0);
     assert_eq!(changes(&morning), ["as-before no overdraft"]);
     let known = &morning["failures"][0];
-    assert_eq!(
-        (&known["tonight"], &known["ended"]),
-        (&known["before"], &known["related"][0]["count"])
-    );
+    assert_eq!(known["before"], first["failures"][1]["tonight"]);
+    assert_eq!(known["ended"], known["related"][0]["count"]);
     let consequence = &known["related"][0];
     assert_eq!(
         (&consequence["signature"], &consequence["follows"]),
@@ -100,7 +98,7 @@ fn runs_continue_after_a_known_failure_and_its_consequences_are_new_once() {
     // A bug of its own with the signature of the consequence, and one that the known failure nearly always hides.
     let morning = project.night("overdraws fines pays-twice", 1);
     assert_eq!(changes(&morning), ["new no fine", "new single payments", "as-before no overdraft"]);
-    let hidden = project.run("campaign bank --json").json();
+    let hidden = project.run("campaign bank --seeds 3000..4000 --json").json();
     let count = |report: &Value| {
         items(&report["failures"])
             .find(|it| it["signature"] == "single payments")
@@ -153,6 +151,58 @@ fn a_night_that_misses_its_canary_is_not_valid() {
     Project::with_bugs("").run(&format!("{NIGHT} --canary repeat")).refuses("did you mean repeats");
 }
 
+/// The first seed and the number of seeds of the first scenario of a night that passes.
+#[track_caller]
+fn seeds(project: &Project, arguments: &str) -> (u64, u64) {
+    let report = &project.run(&format!("{arguments} --json")).exits(0).json()["scenarios"][0];
+    (report["first_seed"].as_u64().unwrap(), report["seeds_run"].as_u64().unwrap())
+}
+
+#[test]
+fn each_night_continues_the_seeds_of_the_one_before() {
+    let project = Project::with_bugs("");
+    let night = |more: &str| seeds(&project, &format!("{NIGHT} {more}"));
+    let mut next = 0;
+    for more in ["", "--for 1s", "--for 500ms --exchange x", "--for 500ms --exchange x", ""] {
+        let (first, count) = night(more);
+        assert!(first == next && count > 0, "{more}: {first}, {count}");
+        next += count;
+    }
+    night("--seeds 0..10");
+    night(&format!("--seeds {}..{}", next + 500, next + 510));
+    night(&format!("--seeds {}..{}", next - 5, next + 5));
+    assert_eq!(night(""), (next + 5, 1_000));
+    assert_eq!(seeds(&project, "campaign bank-2 --ledger ledger"), (0, 1_000));
+}
+
+#[test]
+fn nights_in_parts_continue_the_seeds() {
+    let project = Project::with_bugs("");
+    for (more, first) in [("", 0), ("--for 1s", 1_000), ("", 1_000_000_001_000)] {
+        for share in ["1/2", "2/2"] {
+            project.run(&format!("{NIGHT} {more} --out {first} --part {share}")).exits(0);
+        }
+        // A repeated merge skips no seeds.
+        for _ in 0..2 {
+            assert_eq!(seeds(&project, &format!("merge {first} --ledger ledger")).0, first);
+        }
+    }
+}
+
+#[test]
+fn an_interrupted_night_is_resumed_with_its_seeds() {
+    let project = Project::with_bugs("");
+    project.night("", 0);
+    project.write("bugs", "fines");
+    let night = project.start(&format!("{NIGHT} --for 1h --out logs --shrink-attempts 0"));
+    wait_until(|| project.path("logs").exists() && !project.files("logs").is_empty());
+    night.terminate().prints("NOT VALID");
+    assert!(project.path("logs/bank.checkpoint").exists(), "it refuses other seeds");
+    let resumed = format!("{NIGHT} --for 1s --out logs --shrink-attempts 0 --resume --json");
+    let resumed = project.run(&resumed).exits(1);
+    assert_eq!(resumed.json()["scenarios"][0]["first_seed"], 1_000);
+}
+
 #[test]
 fn parts_make_a_night() {
     let project = Project::with_bugs("");
@@ -163,7 +213,7 @@ fn parts_make_a_night() {
     part("1/2");
     let half = project.run("merge parts --ledger ledger").exits(1);
     half.prints("500 seeds in 1 scenario; 1 range missing.")
-        .prints("the seeds 500..1000 are missing");
+        .prints("the seeds 1500..2000 are missing");
     part("2/2");
     project.run("merge parts --ledger other").refuses("name it with --ledger");
     project.run("merge parts").refuses("name it with --ledger");
@@ -227,4 +277,14 @@ fn a_bug_that_was_fixed_since_does_not_hide_the_commit_of_a_new_one() {
     let commits = ["is-poor", "is-poor pays-twice", "is-poor pays-twice", "pays-twice"]
         .map(|bugs| project.commit(bugs));
     project.bisected("").exits(1).prints(&format!("introduced by {}", commits[1]));
+}
+
+#[test]
+fn each_workflow_of_the_manual_fetches_submodules() {
+    for page in [include_str!("../../docs/ci.md"), include_str!("../../docs/distributed.md")] {
+        for rest in page.split("actions/checkout").skip(1) {
+            let step = rest.split("- ").next().unwrap();
+            assert!(step.contains("submodules: true"), "{step}");
+        }
+    }
 }

@@ -6,9 +6,11 @@ use std::time::{Duration, SystemTime};
 
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::Value;
 use stormglass_campaign::{Job, Report, Signature, title};
 
 use crate::Frequency;
+use crate::ledger::Added;
 
 /// Time for which a new failure counts as known, unless a person sets another date.
 const TOLERATED: Duration = Duration::from_hours(30 * 24);
@@ -54,8 +56,8 @@ pub(crate) struct Finding {
     pub(crate) signature: Signature,
     /// False once it is gone.
     pub(crate) open: bool,
-    /// A note by a person, such as the address of an issue.
-    pub(crate) issue: Option<String>,
+    /// A note by a person, such as the address or the number of an issue.
+    pub(crate) issue: Option<Value>,
     /// The last day on which it does not fail a night.
     #[serde(deserialize_with = "date")]
     pub(crate) until: String,
@@ -74,6 +76,8 @@ pub(crate) struct Finding {
     /// The name of its file in the ledger's folder of logs.
     #[serde(default, deserialize_with = "file_name")]
     pub(crate) log: Option<String>,
+    #[serde(skip)]
+    pub(crate) added: Added,
 }
 
 impl Finding {
@@ -86,8 +90,23 @@ impl Finding {
             until: newer.until.max(older.until),
             first_seen: newer.first_seen.min(older.first_seen),
             consequences: &newer.consequences | &older.consequences,
+            added: newer.added.or(&older.added),
             ..newer
         }
+    }
+
+    /// Takes over the fields for people from a line that may have been edited since it was read.
+    pub(crate) fn take_edits(&mut self, read: &Finding, edited: Finding) {
+        (self.issue, self.added) = (edited.issue, edited.added);
+        if edited.until != read.until {
+            self.until = edited.until;
+        }
+    }
+
+    /// The issue as reports print it.
+    pub(crate) fn issue_text(&self) -> Option<String> {
+        let text = |issue: &Value| issue.as_str().map_or_else(|| issue.to_string(), str::to_owned);
+        self.issue.as_ref().map(text)
     }
 }
 

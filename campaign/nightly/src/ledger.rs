@@ -3,32 +3,37 @@
 //! Git merges two ledgers without conflicts. It keeps the lines of both sides (`merge=union`), and the reader
 //! reconciles those of one finding. Logs are named after their content, and never change.
 
+mod added;
+mod lines;
+
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use stormglass_campaign::{Earlier, Signature};
-use stormglass_replay::{EMPTY_FILE, LogError, read_text, write_whole};
+use stormglass_campaign::{Earlier, Job, Report, Signature};
+use stormglass_replay::{LogError, write_whole};
 
+pub(crate) use self::added::Added;
 use crate::finding::{Finding, Subject};
 
 const FINDINGS: &str = "findings.jsonl";
 const REPORTS: &str = "reports.jsonl";
+const SEEDS: &str = "seeds.jsonl";
 const LOGS: &str = "logs";
 const ATTRIBUTES: &str = "*.jsonl merge=union\n";
 
-/// The version of the format, which each line has.
-const FORMAT: u32 = 1;
-/// Limit of the size of a file, in bytes.
-const LARGEST: u64 = 256 << 20;
+type Findings = BTreeMap<(Subject, Signature), Finding>;
 
-/// The failures of earlier nights with their logs, and the latest report of each scenario.
+/// The failures of earlier nights with their logs, and the latest report and the next seed of each scenario.
 pub struct Ledger {
     folder: PathBuf,
-    findings: BTreeMap<(Subject, Signature), Finding>,
-    pub(crate) reports: BTreeMap<Subject, LastReport>,
+    findings: Findings,
+    /// The findings as they were read, by which later edits of the file are recognised.
+    opened: Findings,
+    reports: BTreeMap<Subject, LastReport>,
+    seeds: BTreeMap<Subject, NextSeed>,
     /// The logs that are not saved yet, by name.
     new_logs: BTreeMap<String, Vec<u8>>,
 }
@@ -42,20 +47,25 @@ pub(crate) struct LastReport {
     pub(crate) commit: Option<String>,
     /// Without its failures.
     pub(crate) report: Value,
+    #[serde(skip)]
+    pub(crate) added: Added,
 }
 
 impl LastReport {
-    pub(crate) fn earlier(&self) -> Option<Earlier> {
-        Earlier::deserialize(&self.report).ok()
+    /// Its figures, or the error in them.
+    pub(crate) fn earlier(&self) -> Result<Earlier, String> {
+        lines::typed(&self.report)
     }
 }
 
+/// The seed with which the next night of a subject begins.
 #[derive(Serialize, Deserialize)]
-#[serde(expecting = "an object")]
-struct Line<T> {
-    format: u32,
+struct NextSeed {
     #[serde(flatten)]
-    entry: T,
+    subject: Subject,
+    next_seed: u64,
+    #[serde(skip)]
+    added: Added,
 }
 
 /// A ledger that cannot be read or written.
@@ -84,25 +94,47 @@ impl Ledger {
     ///
     /// If one of its files cannot be read, or has an invalid line.
     pub fn open(folder: &Path) -> Result<Ledger, LedgerError> {
-        let mut reports: Vec<LastReport> = read_lines(&folder.join(REPORTS))?;
-        reports.sort_by(|one, other| one.updated.cmp(&other.updated));
+        let findings = read_findings(folder)?;
         let mut ledger = Ledger {
             folder: folder.to_owned(),
-            findings: BTreeMap::new(),
+            opened: findings.clone(),
+            findings,
             reports: BTreeMap::new(),
+            seeds: BTreeMap::new(),
             new_logs: BTreeMap::new(),
         };
-        ledger.reports.extend(reports.into_iter().map(|last| (last.subject.clone(), last)));
-        read_lines(&folder.join(FINDINGS))?.into_iter().for_each(|finding| ledger.add(finding));
+        let mut reports = lines::read::<LastReport>(&folder.join(REPORTS))?;
+        reports.sort_by(|(one, _), (other, _)| one.updated.cmp(&other.updated));
+        for (last, added) in reports {
+            ledger.set_report(LastReport { added, ..last });
+        }
+        for (next, added) in lines::read::<NextSeed>(&folder.join(SEEDS))? {
+            ledger.raise_seed(NextSeed { added, ..next });
+        }
         Ok(ledger)
     }
 
-    /// Writes it to its folder.
+    /// Moves the seeds of each job, so that they begin where the last night of its scenario has ended. A job
+    /// keeps its number of seeds, or its end if that is `u64::MAX`. A canary keeps its seeds.
+    pub fn continue_seeds(&self, jobs: &mut [Job]) {
+        for job in jobs.iter_mut().filter(|job| !job.canary) {
+            let start = self.next_seed(&Subject::from(&*job));
+            let end = match job.seeds.end {
+                u64::MAX => u64::MAX,
+                end => start.saturating_add(end.saturating_sub(job.seeds.start)),
+            };
+            job.seeds = start.min(u64::MAX - 1)..end;
+        }
+    }
+
+    /// Writes it to its folder. Keeps the edits of findings that people have made since it was read.
     ///
     /// # Errors
     ///
-    /// If a file cannot be written. Each file is replaced as a whole, and logs before the lines that name them.
+    /// If a file cannot be written, or if an edit has made a finding invalid. Each file is replaced as a whole,
+    /// and logs before the lines that name them.
     pub fn save(&self) -> Result<(), LedgerError> {
+        let findings = self.with_edits(read_findings(&self.folder)?);
         let attributes = self.folder.join(".gitattributes");
         if !attributes.exists() {
             write_whole(&attributes, ATTRIBUTES.as_bytes())?;
@@ -110,17 +142,74 @@ impl Ledger {
         for (name, log) in &self.new_logs {
             write_whole(&self.log(name), log)?;
         }
-        write_lines(&self.folder.join(FINDINGS), self.findings.values())?;
-        write_lines(&self.folder.join(REPORTS), self.reports.values())
+        lines::write(&self.folder.join(FINDINGS), findings.values().map(|it| (it, &it.added)))?;
+        lines::write(&self.folder.join(REPORTS), self.reports.values().map(|it| (it, &it.added)))?;
+        lines::write(&self.folder.join(SEEDS), self.seeds.values().map(|it| (it, &it.added)))
+    }
+
+    /// The findings, with the notes and the new lines of those that the file has now.
+    fn with_edits(&self, in_file: Findings) -> Findings {
+        let mut findings = self.findings.clone();
+        for (key, edited) in in_file {
+            match (self.opened.get(&key), findings.get_mut(&key)) {
+                (None, _) => insert(&mut findings, edited),
+                (Some(opened), Some(finding)) => finding.take_edits(opened, edited),
+                (Some(_), None) => {}
+            }
+        }
+        findings
+    }
+
+    /// The latest report of a subject.
+    pub(crate) fn report(&self, subject: &Subject) -> Option<&LastReport> {
+        self.reports.get(subject)
+    }
+
+    /// Replaces the report of a subject, and keeps the fields that were added to it.
+    pub(crate) fn set_report(&mut self, mut last: LastReport) {
+        if let Some(older) = self.reports.get(&last.subject) {
+            Added::of_report(&older.report, &last.report).restore(&mut last.report);
+            last.added = last.added.or(&older.added);
+        }
+        self.reports.insert(last.subject.clone(), last);
+    }
+
+    /// The first seed of the next night. A ledger without the file of seeds continues after its report.
+    fn next_seed(&self, subject: &Subject) -> u64 {
+        let after_report = || {
+            let earlier = self.report(subject)?.earlier().ok()?;
+            Some(earlier.first_seed?.saturating_add(earlier.seeds_run))
+        };
+        self.seeds.get(subject).map(|it| it.next_seed).or_else(after_report).unwrap_or(0)
+    }
+
+    /// Lets the next night begin after the seeds of this one, if they include the seed that was next.
+    pub(crate) fn advance(&mut self, seeds: &Range<u64>, report: &Report) {
+        let subject = Subject::from(report);
+        let end = match seeds.end {
+            u64::MAX => {
+                seeds.start.saturating_add(report.seeds_run).saturating_add(report.missing.len())
+            }
+            end if report.missing.is_empty() => end,
+            // The missing parts can still be run.
+            _ => seeds.start,
+        };
+        let next = self.next_seed(&subject);
+        let next_seed = if (seeds.start..end).contains(&next) { end } else { next };
+        self.raise_seed(NextSeed { subject, next_seed, added: Added::default() });
+    }
+
+    /// Of two next seeds of a subject, keeps the higher.
+    fn raise_seed(&mut self, mut next: NextSeed) {
+        if let Some(other) = self.seeds.get(&next.subject) {
+            next.next_seed = next.next_seed.max(other.next_seed);
+            next.added = next.added.or(&other.added);
+        }
+        self.seeds.insert(next.subject.clone(), next);
     }
 
     pub(crate) fn add(&mut self, finding: Finding) {
-        let key = (finding.subject.clone(), finding.signature.clone());
-        let merged = match self.findings.remove(&key) {
-            Some(other) => other.merge(finding),
-            None => finding,
-        };
-        self.findings.insert(key, merged);
+        insert(&mut self.findings, finding);
     }
 
     /// Removes and returns the findings of a subject.
@@ -156,41 +245,20 @@ impl Ledger {
     }
 }
 
-fn read_lines<T: DeserializeOwned>(path: &Path) -> Result<Vec<T>, LedgerError> {
-    if !path.exists() {
-        return Ok(Vec::new());
+fn read_findings(folder: &Path) -> Result<Findings, LedgerError> {
+    let mut findings = Findings::new();
+    for (finding, added) in lines::read::<Finding>(&folder.join(FINDINGS))? {
+        insert(&mut findings, Finding { added, ..finding });
     }
-    let text = match read_text(path, "a ledger", LARGEST) {
-        Err(LogError::Foreign { found: EMPTY_FILE, .. }) => String::new(),
-        text => text?,
-    };
-    let lines = text.lines().zip(1..).filter(|(text, _)| !text.trim().is_empty());
-    let read = |(text, line)| {
-        parse(text).map_err(|problem| LedgerError::Line { path: path.to_owned(), line, problem })
-    };
-    lines.map(read).collect()
+    Ok(findings)
 }
 
-fn parse<T: DeserializeOwned>(line: &str) -> Result<T, String> {
-    let invalid = |error: serde_json::Error| {
-        let text = error.to_string();
-        let problem = text.rsplit_once(" at line ").map_or(&*text, |(problem, _)| problem);
-        format!("{problem}; correct or remove this line")
+/// Adds a finding, or merges it with another line of the same failure.
+fn insert(findings: &mut Findings, finding: Finding) {
+    let key = (finding.subject.clone(), finding.signature.clone());
+    let merged = match findings.remove(&key) {
+        Some(other) => other.merge(finding),
+        None => finding,
     };
-    match serde_json::from_str::<Line<Value>>(line).map_err(invalid)? {
-        Line { format: FORMAT, entry } => T::deserialize(entry).map_err(invalid),
-        Line { format, .. } => {
-            Err(format!("format {format}, and this program reads {FORMAT}; use a newer one"))
-        }
-    }
-}
-
-fn write_lines(
-    path: &Path,
-    entries: impl Iterator<Item = impl Serialize>,
-) -> Result<(), LedgerError> {
-    let line = |entry| {
-        serde_json::to_string(&Line { format: FORMAT, entry }).expect("its keys are strings") + "\n"
-    };
-    Ok(write_whole(path, entries.map(line).collect::<String>().as_bytes())?)
+    findings.insert(key, merged);
 }

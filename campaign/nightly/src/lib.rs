@@ -11,7 +11,9 @@
 //! let registry = Registry::new(); // with the scenario "gossip"
 //! let options = Options::new(0..100_000);
 //! let mut jobs = [Job::new("gossip", None, &options)];
-//! let night = Night::begin(Ledger::open("ledger".as_ref())?, &registry, &mut jobs, &options);
+//! let ledger = Ledger::open("ledger".as_ref())?;
+//! ledger.continue_seeds(&mut jobs);
+//! let night = Night::begin(ledger, &registry, &mut jobs, &options);
 //! let report = jobs[0].build(&registry)?.campaign(&jobs[0].options(&options));
 //! let (morning, ledger) = night.end(&[report], None);
 //! println!("{}", morning.text("stormglass"));

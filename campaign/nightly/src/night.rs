@@ -8,12 +8,12 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 
 use stormglass_campaign::{Job, Options, Registry, Report, Runnable, Trend, compare, say};
-use stormglass_replay::{Form, LogError, RawLog, StoredStory, shown, without_copy, write_new};
+use stormglass_replay::{Form, LogError, RawLog, StoredStory, shown_line, without_copy, write_new};
 
 use self::tracked::{Tracked, Tracker};
 use crate::bisect::{self, Worktree};
 use crate::finding::Now;
-use crate::ledger::LastReport;
+use crate::ledger::{Added, LastReport};
 use crate::recheck::Recheck;
 use crate::{Failure, Ledger, Morning, Origin, Regression, Searched, Subject};
 
@@ -37,13 +37,20 @@ impl<'n> Night<'n> {
         jobs: &mut [Job],
         options: &'n Options,
     ) -> Self {
-        let mut subjects = BTreeMap::new();
+        let (mut subjects, mut warnings) = (BTreeMap::new(), Vec::new());
         for job in jobs.iter_mut().filter(|job| !job.canary) {
             let Ok(scenario) = job.build(registry) else { continue };
             let subject = Subject::from(&*job);
             let mut findings = Vec::new();
             for mut finding in ledger.take(&subject) {
                 let log = finding.log.as_deref().map(|name| ledger.log(name));
+                if let Some(log) = log.as_ref().filter(|log| !log.exists()) {
+                    warnings.push(format!(
+                        "{subject}: {}: its log {} is missing; commit the folder logs with the ledger",
+                        finding.signature,
+                        log.display()
+                    ));
+                }
                 let recheck = Recheck::of(&*scenario, log, finding.open, options);
                 if let Recheck::Fails { signature, .. } = &recheck {
                     finding.signature = signature.clone();
@@ -53,14 +60,17 @@ impl<'n> Night<'n> {
                 }
                 findings.push(Tracked::earlier(finding, recheck));
             }
-            subjects.insert(subject, Tracker { scenario, findings });
+            if let Some(Err(error)) = ledger.report(&subject).map(LastReport::earlier) {
+                warnings.push(format!("{subject}: not compared with its last report: {error}"));
+            }
+            subjects.insert(subject, Tracker { scenario, seeds: job.seeds.clone(), findings });
         }
         uncover_canary(registry, jobs);
         let unknown =
             ledger.open_scenarios().into_iter().filter(|name| registry.find(name).is_err());
         let warning =
             |name| format!("{name}: has open findings and is no scenario; rename it in the ledger");
-        let warnings = unknown.map(warning).collect();
+        warnings.extend(unknown.map(warning));
         Night { ledger, options, commit: bisect::head(), subjects, warnings }
     }
 
@@ -84,6 +94,7 @@ impl<'n> Night<'n> {
                 }
                 morning.failures.push(failure);
             }
+            self.ledger.advance(&tracker.seeds, report);
             tracker.update(&mut self.ledger, &now);
             morning.regressions.extend(self.regressions(report));
             morning.searched.push(Searched::of(report));
@@ -136,7 +147,7 @@ impl<'n> Night<'n> {
     /// The expectations that a campaign has missed, and its losses against the night before.
     fn regressions(&self, report: &Report) -> Vec<Regression> {
         let subject = Subject::from(report);
-        let earlier = self.ledger.reports.get(&subject).and_then(LastReport::earlier);
+        let earlier = self.ledger.report(&subject).and_then(|last| last.earlier().ok());
         let changes = earlier
             .into_iter()
             .flat_map(|earlier| compare(&earlier, &without_failures(report)).changes);
@@ -165,12 +176,14 @@ impl<'n> Night<'n> {
         let fresh = failures.iter_mut().filter(|failure| failure.status.is_fresh());
         for failure in fresh.take(MOST_BISECTED).take_while(|_| keep_going()) {
             let Some(log) = &failure.log else { continue };
-            let good =
-                self.ledger.reports.get(&failure.subject).and_then(|last| last.commit.as_ref());
+            let good = self.ledger.report(&failure.subject).and_then(|last| last.commit.as_ref());
             let good = good.ok_or_else(|| "no earlier night has a commit".to_owned());
             let origin = good.and_then(|good| {
                 if self.options.progress {
-                    say(&shown(&format!("{}: bisects: {}", failure.subject, failure.signature)));
+                    say(&shown_line(&format!(
+                        "{}: bisects: {}",
+                        failure.subject, failure.signature
+                    )));
                 }
                 worktree.as_ref().map_err(String::clone)?.bisect(good, log)
             });
@@ -180,7 +193,7 @@ impl<'n> Night<'n> {
 
     /// Keeps a report for the next comparison, unless it is incomplete or much smaller than the last one.
     fn remember(&mut self, report: &Report, now: &Now) {
-        let earlier = self.ledger.reports.get(&report.into()).and_then(LastReport::earlier);
+        let earlier = self.ledger.report(&report.into()).and_then(|last| last.earlier().ok());
         if Searched::of(report).gap().is_some()
             || earlier.is_some_and(|earlier| report.seeds_run < earlier.seeds_run / 4)
         {
@@ -189,9 +202,13 @@ impl<'n> Night<'n> {
         let (subject, updated, commit) =
             (Subject::from(report), now.time.clone(), self.commit.clone());
         let report = serde_json::to_value(without_failures(report)).expect("a report is JSON");
-        self.ledger
-            .reports
-            .insert(subject.clone(), LastReport { subject, updated, commit, report });
+        self.ledger.set_report(LastReport {
+            subject,
+            updated,
+            commit,
+            report,
+            added: Added::default(),
+        });
     }
 }
 

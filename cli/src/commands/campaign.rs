@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use stormglass_campaign::{Entry, Job, Options, UnknownName};
 use stormglass_exchange::Coordinator;
+use stormglass_nightly::Ledger;
 
 use self::output::Output;
 pub(crate) use self::parts::merge;
@@ -25,6 +26,9 @@ use crate::session::{ALL, Session, is_many};
 /// The seeds that must find a canary: those of the command `planted`.
 const CANARY_SEEDS: Range<u64> = 0..2_000;
 
+/// The seeds of a night in parts with a time limit. Parts divide their range, so they must leave some for later.
+const NIGHT_IN_PARTS: Range<u64> = 0..1_000_000_000_000;
+
 /// Time between two checkpoints, and so the work that is lost if the process is killed.
 const CHECKPOINT: Duration = Duration::from_secs(30);
 
@@ -34,6 +38,9 @@ pub(crate) fn campaign(session: &mut Session, arguments: &Campaign) -> Result<Ex
     let mut jobs: Vec<_> =
         chosen.iter().map(|(entry, bug)| Job::new(entry.name, *bug, options)).collect();
     jobs.extend(arguments.canary.as_deref().map(|bug| canary(session, &chosen, bug)).transpose()?);
+    if let (None, Some(ledger)) = (&arguments.seeds, &arguments.reporting.ledger) {
+        Ledger::open(ledger)?.continue_seeds(&mut jobs);
+    }
     let exchange = arguments.exchange.as_deref().map(super::exchange::open).transpose()?;
     let single = matches!(&arguments.scenarios[..], [one] if !is_many(one))
         && arguments.planted.as_deref() != Some(ALL);
@@ -102,8 +109,14 @@ fn choose<'t>(
 
 /// The options of all jobs together.
 fn options(session: &Session, arguments: &Campaign) -> Result<Options, Problem> {
-    let unbounded = if arguments.time_limit.is_some() { 0..u64::MAX } else { DEFAULT_SEEDS };
-    let usual = Options::new(arguments.seeds.clone().unwrap_or(unbounded));
+    let seeds = match arguments.time_limit {
+        None => DEFAULT_SEEDS,
+        Some(_) if arguments.part.is_some() && arguments.reporting.ledger.is_some() => {
+            NIGHT_IN_PARTS
+        }
+        Some(_) => 0..u64::MAX,
+    };
+    let usual = Options::new(arguments.seeds.clone().unwrap_or(seeds));
     let search = Options {
         time_limit: arguments.time_limit,
         jobs: arguments.jobs.unwrap_or(usual.jobs),

@@ -1,6 +1,7 @@
 //! The findings of one subject in the course of a night: before it, replayed, and searched.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::path::PathBuf;
 
 use stormglass_campaign::{Found, Report, Runnable, Signature, chance_explains};
@@ -8,6 +9,7 @@ use stormglass_replay::{Form, RawLog};
 use stormglass_simulator::KnownFailure;
 
 use crate::finding::{Finding, Now, signature_of};
+use crate::ledger::Added;
 use crate::recheck::Recheck;
 use crate::{Failure, Frequency, Ledger, Related, Status};
 
@@ -17,6 +19,8 @@ const RARE: u64 = 10;
 /// The scenario of a subject, and its findings.
 pub(super) struct Tracker {
     pub(super) scenario: Box<dyn Runnable>,
+    /// The seeds of its job.
+    pub(super) seeds: Range<u64>,
     pub(super) findings: Vec<Tracked>,
 }
 
@@ -55,6 +59,7 @@ impl Tracked {
             updated: now.time.clone(),
             frequency: tonight,
             log: None,
+            added: Added::default(),
         };
         Tracked {
             finding,
@@ -106,8 +111,7 @@ impl Tracked {
     }
 
     fn failure(&self, status: Status, related: Vec<Related>) -> Failure {
-        let Finding { subject, signature, issue, until, first_seen, frequency, .. } =
-            self.finding.clone();
+        let Finding { subject, signature, until, first_seen, frequency, .. } = self.finding.clone();
         let found = self.found.as_ref().filter(|found| found.log == self.log());
         let summary = found.map(|found| match &found.summary {
             Some(summary) => summary.lines(Form::default()),
@@ -127,7 +131,7 @@ impl Tracked {
             seed: found.map(|found| found.seed),
             first_seen,
             until,
-            issue,
+            issue: self.finding.issue_text(),
             summary: summary.unwrap_or_default(),
             note,
             after: self.after.clone(),
