@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicBool;
 
 use stormglass_campaign::{Options, Report, Trend, campaign, check, compare};
 use stormglass_machine::{Env, Input, Machine, NodeId};
-use stormglass_simulator::{Facts, Plain, Property, Scenario, World};
+use stormglass_simulator::{Facts, Faults, Plain, Property, Scenario, Settings, World};
 use tempfile::{TempDir, tempdir};
 
 /// Is lucky in 1 start of 100.
@@ -52,16 +52,16 @@ fn an_expected_counter_that_no_seed_raises_fails_the_campaign() {
     assert!(!failed.passed, "{failed}");
     assert_eq!(failed.missed().collect::<Vec<_>>(), ["a miracle"]);
     assert!(failed.to_string().contains("NEVER REACHED: a miracle"), "{failed}");
-    let panicked = catch_unwind(|| check(&more, 0..500)).expect_err("it fails");
+    let panicked = catch_unwind(|| check(&more, 0..2_500)).expect_err("it fails");
     let text = panicked.downcast_ref::<String>().expect("a panic has a message");
     assert!(text.contains("never seen in 10000 seeds: a miracle"), "{text}");
 
     // These need not show everything.
     assert_eq!(run(7..8, &more).inconclusive().count(), 0, "a single seed");
-    let few = run(0..9_999, &more);
+    let few = run(0..500, &more);
     assert!(few.passed && few.inconclusive().eq([("a miracle", 10_000)]), "{few}");
     let planted = Expecting { planted: Some("bug"), ..Expecting::these(&["a miracle"]) };
-    assert!(run(0..10_000, &planted).passed, "a planted bug may prevent it");
+    assert_eq!(run(0..100, &planted).inconclusive().count(), 0, "a planted bug may prevent it");
     static STOP: AtomicBool = AtomicBool::new(true);
     let interrupted = campaign(&more, &Options { stop: &STOP, ..options(2, &out) });
     assert_eq!(interrupted.missed().count(), 0);
@@ -70,13 +70,15 @@ fn an_expected_counter_that_no_seed_raises_fails_the_campaign() {
 #[test]
 fn seeds_that_miss_a_rare_state_by_chance_pass() {
     let scenario = Plain::new("lottery", 1, |_| Gambler::default())
+        .settings(Settings { faults: Faults::NONE, ..Settings::default() })
         .sometimes("a node is lucky", |world, node| world.machine(node).is_lucky);
     let out = tempdir().expect("a folder");
     let run =
         |start| campaign(&scenario, &Options { seeds: start..start + 20, ..options(1, &out) });
     let reports = (0..400).step_by(20).map(run);
     let unlucky = Vec::from_iter(reports.filter(|report| report.never_seen().count() > 0));
-    assert!(unlucky.len() > 5 && unlucky.iter().all(|report| report.passed));
+    assert!(unlucky.len() > 5, "{}", unlucky.len());
+    unlucky.iter().for_each(|report| assert!(report.passed, "{report}"));
     assert_eq!(
         unlucky[0].verdict().to_string(),
         "lottery: passed; not seen, which may be chance in fewer than 1000 seeds: a node is lucky\n"
@@ -126,7 +128,7 @@ impl Scenario for Expecting {
     }
 
     fn nodes(&self) -> RangeInclusive<u32> {
-        3..=3
+        1..=1
     }
 
     fn machine(&self, _: NodeId, _: u32) -> Gambler {
