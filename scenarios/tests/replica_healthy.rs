@@ -12,7 +12,10 @@ fn report(name: &str, strict: bool) -> Report {
     let entry = registry.find(name).unwrap_or_else(|error| panic!("{error}"));
     let scenario = entry.build(None).expect("a scenario without a bug");
     let out = Path::new(env!("CARGO_TARGET_TMPDIR")).join("replica-healthy");
-    scenario.campaign(&Options { strict, out, shrink_attempts: 200, ..Options::new(0..600) })
+    let options = Options { strict, out, shrink_attempts: 200, ..Options::new(0..600) };
+    let report = scenario.campaign(&options);
+    assert!(!report.passed || report.never_seen().next().is_none(), "{report}");
+    report
 }
 
 fn plans() -> impl Iterator<Item = [&'static str; 2]> {
