@@ -153,7 +153,8 @@ fn slow_runs_are_shrunk_on_all_threads_with_the_same_result() {
 #[test]
 fn runs_in_processes_of_their_own_cost_more_of_the_budget() {
     if is_subject() {
-        let isolated = sums(600, 3_500, 5_000, || {}).isolation(&crate::isolation::threads::Threads);
+        let isolated =
+            sums(600, 3_500, 5_000, || {}).isolation(&crate::isolation::threads::Threads);
         return check(&isolated, 0..1);
     }
     let test = Subject::new("slow::runs_in_processes_of_their_own_cost_more_of_the_budget");
