@@ -102,10 +102,26 @@ impl<'r> Report<'r> {
                 writeln!(out, "{}, fn {function}", file.display())?;
             }
             let more = if code.chars().count() > LONGEST_CODE { "…" } else { "" };
-            writeln!(out, "{line:>6}  {kind:11}  {change}: {code:.LONGEST_CODE$}{more}")?;
+            let code = escaped(&format!("{code:.LONGEST_CODE$}"));
+            writeln!(out, "{line:>6}  {kind:11}  {change}: {code}{more}")?;
         }
         Ok(())
     }
+}
+
+/// A user's text that begins no line, steers no terminal, and has no command for a CI server.
+fn escaped(text: &str) -> String {
+    let mut safe = String::new();
+    for letter in text.chars() {
+        let is_command = letter == '['
+            && safe.trim_end_matches(|letter: char| letter.is_ascii_alphabetic()).ends_with("##");
+        match letter {
+            _ if letter.is_control() => safe.extend(letter.escape_default()),
+            _ if is_command => safe.push_str("\\["),
+            _ => safe.push(letter),
+        }
+    }
+    safe
 }
 
 /// Writes how often each name occurs, the most frequent first.
@@ -121,7 +137,7 @@ fn write_counts(
     if !counts.is_empty() {
         writeln!(out, "\n{title}")?;
     }
-    counts.iter().try_for_each(|(name, count)| writeln!(out, "{count:>6}  {name}"))
+    counts.iter().try_for_each(|(name, count)| writeln!(out, "{count:>6}  {}", escaped(name)))
 }
 
 impl fmt::Display for Report<'_> {
@@ -140,5 +156,18 @@ impl fmt::Display for Report<'_> {
             }
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_name_of_a_property_stays_text() {
+        let name = "журнал[0]\n::error::\u{1b}[2J ##[group]";
+        let counts = fmt::from_fn(|out| write_counts(out, "killed", [name.to_owned()].into_iter()));
+        let expected = r"     1  журнал[0]\n::error::\u{1b}[2J ##\[group]";
+        assert_eq!(counts.to_string(), format!("\nkilled\n{expected}\n"));
     }
 }

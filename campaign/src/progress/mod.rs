@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use stormglass_replay::shown;
+use stormglass_replay::{shown, shown_line};
 use stormglass_simulator::Signature;
 
 use crate::Options;
@@ -241,5 +241,5 @@ pub fn say(line: &str) {
 
 /// Prints a line that contains texts of users. Their line breaks and escape characters are escaped.
 pub(crate) fn note(line: &str) {
-    say(&shown(line));
+    say(&shown_line(line));
 }

@@ -22,10 +22,10 @@ jobs:
           key: cargo-${{ runner.os }}-${{ hashFiles('Cargo.lock') }}-${{ github.run_id }}
           restore-keys: cargo-${{ runner.os }}-
       - run: cargo test
-      # Each run of this workflow tries 9999 seeds of its own.
+      # Each run of this workflow tries 10,000 seeds of its own.
       - run: >
           cargo run --example simulate -- campaign all --junit report.xml
-          --seeds ${{ github.run_number }}0000..${{ github.run_number }}9999
+          --seeds ${{ github.run_number }}00000..${{ github.run_number }}10000
       - name: Draw a page for each failure
         if: failure()
         run: |
