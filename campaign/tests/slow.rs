@@ -12,7 +12,7 @@ use stormglass_machine::{Env, Input, Machine, NodeId};
 use stormglass_shrinker::Budget;
 use stormglass_simulator::{Deviation, Faults, Plain, Settings, ensure};
 
-use crate::subject::{Subject, assert_has, is_subject};
+use crate::subject::{NO_WORKERS, Subject, assert_has, check_one_seed, is_subject};
 
 /// Adds up its requests, and counts some timers.
 struct Sum {
@@ -77,12 +77,12 @@ fn deviations(log: &str) -> usize {
 #[test]
 fn a_test_that_is_killed_has_shown_its_failure_and_kept_its_best_log() {
     if is_subject() {
-        return check(&sums(40, 100, 0, wait), 0..1);
+        return check_one_seed(&sums(40, 100, 0, wait));
     }
-    for threads in ["1", "2"] {
+    for workers in [NO_WORKERS, ("WORKERS", "1")] {
         let test =
             Subject::new("slow::a_test_that_is_killed_has_shown_its_failure_and_kept_its_best_log");
-        let mut command = test.command(&[("SLOW", "30"), ("RUST_TEST_THREADS", threads)]);
+        let mut command = test.command(&[("SLOW", "30"), workers]);
         let mut process = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
         let errors = BufReader::new(process.stderr.take().expect("it is a pipe"));
         let mut lines = errors.lines().map_while(Result::ok);

@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 use std::process::Command;
 
+use stormglass_campaign::check;
+use stormglass_simulator::Scenario;
 use tempfile::TempDir;
 
 /// A test, with a folder for its package and its logs.
@@ -55,6 +57,19 @@ impl Subject {
 /// True in a process that a [`Subject`] has started.
 pub fn is_subject() -> bool {
     std::env::var_os("SUBJECT").is_some()
+}
+
+/// The variable with which [`check_one_seed`] has no workers.
+pub const NO_WORKERS: (&str, &str) = ("NO_WORKERS", "1");
+
+/// Checks seed 0. A thread that the test has started cannot start workers.
+pub fn check_one_seed<S: Scenario + Sync>(scenario: &S) {
+    if std::env::var_os(NO_WORKERS.0).is_none() {
+        return check(scenario, 0..1);
+    }
+    std::thread::scope(|scope| {
+        scope.spawn(|| check(scenario, 0..1));
+    });
 }
 
 #[track_caller]

@@ -1,10 +1,9 @@
 //! Replays that do not finish, or end with another violation than that of their log.
 
-use stormglass_campaign::check;
 use stormglass_machine::{Env, Input, Machine};
 use stormglass_simulator::{Faults, Plain, Settings, Violation, ensure};
 
-use crate::subject::{Subject, assert_has, is_subject};
+use crate::subject::{NO_WORKERS, Subject, assert_has, check_one_seed, is_subject};
 
 /// Counts requests, and calls its bug at each.
 struct Counter {
@@ -65,12 +64,10 @@ fn check_counters() {
         }),
         _ => counters(|| {}),
     };
-    check(&counters, 0..1);
+    check_one_seed(&counters);
 }
 
 const QUICK: (&str, &str) = ("STORMGLASS_STEP_LIMIT", "1s");
-/// The harness then runs tests on its main thread, from which no worker can be started.
-const NO_WORKERS: (&str, &str) = ("RUST_TEST_THREADS", "1");
 
 #[test]
 fn a_replay_that_does_not_finish_fails() {
