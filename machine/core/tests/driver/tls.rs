@@ -72,7 +72,11 @@ impl Authority {
     fn send(&self, cluster: &Cluster, credentials: Option<Credentials>, value: u8) -> TcpStream {
         let mut roots = RootCertStore::empty();
         roots.add(self.issuer.der().clone()).unwrap();
-        let builder = ClientConfig::builder().with_root_certificates(roots);
+        #[allow(deprecated, reason = "the driver uses this provider")]
+        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let builder = ClientConfig::builder_with_provider(provider);
+        let builder = builder.with_safe_default_protocol_versions().unwrap();
+        let builder = builder.with_root_certificates(roots);
         let config = match credentials {
             None => builder.with_no_client_auth(),
             Some((certificate, key)) => {
