@@ -12,7 +12,9 @@ use crate::property::{Failure, NO_INTERNAL_PANIC, NO_PANIC, Violation};
 pub const TOLERATED_PANICS: &str = "panics and exits";
 
 /// The crates of Stormglass that work during a run: their folders in the repository, and their packages.
-const OWN_CRATES: [(&str, &str); 5] = [
+const OWN_CRATES: [(&str, &str); 7] = [
+    ("history", "stormglass-history"),
+    ("checkers", "stormglass-checkers"),
     ("simulator", "stormglass-simulator"),
     ("replay", "stormglass-replay"),
     ("process", "stormglass-process"),
@@ -21,8 +23,8 @@ const OWN_CRATES: [(&str, &str); 5] = [
 ];
 
 /// The files of these crates that panic if a scenario calls them with wrong arguments.
-const CHECKS_ARGUMENTS: [&str; 5] =
-    ["closures.rs", "cluster.rs", "knob.rs", "script/", "tolerance.rs"];
+const CHECKS_ARGUMENTS: [&str; 6] =
+    ["closures.rs", "cluster.rs", "history.rs", "knob.rs", "script/", "tolerance.rs"];
 
 thread_local! {
     static QUIET: Cell<bool> = const { Cell::new(false) };
@@ -176,6 +178,8 @@ mod tests {
             ("/home/stormglass/simulator/src/queue/mod.rs:51", checkout, true),
             ("/home/stormglass/simulator/src/cluster.rs:395", checkout, false),
             ("/home/stormglass/machine/raft/src/log.rs:7", checkout, false),
+            ("/home/stormglass/history/src/isolation/cycle.rs:7", checkout, true),
+            ("/registry/stormglass-checkers-0.1.0/src/log.rs:7", registry, true),
             ("simulator/src/main.rs:7", checkout, false),
             ("/registry/stormglass-kernel-0.1.0/src/kernel.rs:7:9", registry, true),
             ("vendor/stormglass-symbols/src/polls.rs:7:9", registry, true),
