@@ -18,7 +18,7 @@ const EXIT: &str = "exit";
 const FULL_DISK: &[&str] =
     &["no space left", "os error 28)", "storagefull", "enospc", "disk is full", "diskfull"];
 /// The same for `EIO`.
-const FAILED_SYNC: &[&str] = &["input/output error", "os error 5)", "i/o error"];
+const FAILED_SYNC: &[&str] = &["input/output error", "os error 5)", "disk i/o error"];
 
 /// Parts of the messages with which a thread or a task passes on the panic of another one.
 const PASSED_ON: [&str; 7] = [
@@ -149,7 +149,15 @@ impl Panics {
 
 #[cfg(test)]
 mod tests {
-    use super::has_whole_parts;
+    use super::*;
+
+    #[test]
+    fn an_error_of_the_network_is_not_taken_for_a_failed_sync() {
+        let is_named =
+            |text: &str| FAILED_SYNC.iter().any(|name| text.to_lowercase().contains(name));
+        assert!(is_named("disk I/O error") && is_named("Input/output error (os error 5)"));
+        assert!(!is_named("I/O error: Connection reset by peer (os error 104)"));
+    }
 
     #[test]
     fn a_place_is_named_by_whole_folders_files_and_lines() {
