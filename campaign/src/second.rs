@@ -48,7 +48,7 @@ impl<'l> SecondRun<'l> {
                 let (once, again) = (world.search(seed), world.search(seed));
                 (!once.is_same_run(&again)).then_some((seed, again))
             };
-            return self.seeds.filter_map(differing).collect();
+            return self.seeds.take_while(|_| keep_going()).filter_map(differing).collect();
         }
         let task = Task { again: true, ..Task::of(scenario, false) };
         let start = |launch| Worker::start(launch, &task, self.limit, Shown::Nothing);

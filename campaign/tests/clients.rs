@@ -220,6 +220,13 @@ fn a_seed_whose_check_reaches_the_default_bounds_is_cheap_counted_and_passes() {
     let line = "counted: histories too hard to judge within the bounds: 1 in 1 seed";
     assert!(report.passed && report.to_string().contains(line), "{report}");
     assert!(STEPS.load(Ordering::Relaxed) < 10_000, "{STEPS:?}");
+
+    // A test adds seeds, and so does not pass if none of its histories can be judged.
+    let panic = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
+        stormglass_campaign::check(&scenario, 7..10)
+    }));
+    let message = panic.expect_err("it fails").downcast::<String>().expect("with a message");
+    assert!(message.contains("judged"), "{message}");
 }
 
 /// A counter that is off by one if an answer is lost: the client asks again for what has happened.

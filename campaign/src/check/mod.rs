@@ -5,10 +5,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use stormglass_replay::{shown, shown_lines};
-use stormglass_simulator::{STEP_RETURNS, Scenario};
+use stormglass_simulator::{STEP_RETURNS, Scenario, UNDECIDED};
 
 use crate::deadline::{Deadline, USUAL_LIMIT};
 use crate::journal::Journal;
+use crate::progress::note;
 use crate::running::Running;
 use crate::search::{Processes, campaign_in};
 use crate::second::SecondRun;
@@ -127,7 +128,8 @@ pub(crate) fn run(scenario: Tested<'_>, seeds: Range<u64>, nth: u64) -> Result<S
         _ => (seeds, check.replay_committed()?),
     };
     let mut report = check.campaign(seeds.clone())?;
-    while let Some(more) = more_seeds(&report).filter(|_| has_own_seeds) {
+    while let Some((more, reason)) = more_seeds(&report).filter(|_| has_own_seeds) {
+        note(&format!("{}: runs the seeds {more:?}, since {reason}", scenario.name()));
         report = check.campaign(more.clone())?;
         seeds = more;
     }
@@ -139,11 +141,20 @@ pub(crate) fn run(scenario: Tested<'_>, seeds: Range<u64>, nth: u64) -> Result<S
     Ok(format!("{}{replayed}", report.summary()))
 }
 
-/// Up to four times the seeds of a report, if it has passed and they were too few to judge an expected state.
-fn more_seeds(report: &Report) -> Option<Range<u64>> {
-    let enough = report.inconclusive().map(|(_, seeds)| seeds).min().filter(|_| report.passed)?;
-    let start = report.first_seed;
-    Some(start..start.checked_add(enough.min(4 * report.seeds_run))?)
+/// Up to four times the seeds of a report, if it has passed and they were too few for a verdict. With the reason.
+fn more_seeds(report: &Report) -> Option<(Range<u64>, String)> {
+    let (start, run) = (report.first_seed, report.seeds_run);
+    let undecided = report.facts.get(UNDECIDED).map_or(0, |tally| tally.runs);
+    let (enough, reason) = match report.inconclusive().min_by_key(|(_, seeds)| *seeds) {
+        _ if !report.passed => return None,
+        Some((state, seeds)) => (seeds, format!("{run} have not reached: {state}")),
+        // Enough of these make the report fail.
+        None if undecided > run / 2 => {
+            (u64::MAX, format!("{undecided} of {run} could not be judged"))
+        }
+        None => return None,
+    };
+    Some((start..start.checked_add(enough.min(4 * run))?, reason))
 }
 
 /// The arguments of `cargo test` that run this test and no other. `NAME` stands for a test on the main
