@@ -41,9 +41,10 @@ pub struct Ghost {
     pub(super) snapshots: BTreeMap<u64, Vec<u8>>,
     /// The leader of each term.
     pub(super) leaders: BTreeMap<u64, NodeId>,
-    /// Time in the recovery phase at which the desired state has last changed: by a client, or with the
-    /// view of a leader.
+    /// Time in the recovery phase at which a client has last changed the desired state.
     pub(super) last_change: Option<Duration>,
+    /// The same for the view of a leader.
+    pub(super) last_view_change: Option<Duration>,
     pub(super) sink: Sink,
     pub(super) findings: Findings,
     pub(super) tally: Tally,
@@ -417,9 +418,8 @@ impl Ghost {
         self.process(node).revision = revision;
         self.result_cache.changed(Subject::Views);
         self.result_cache.changed(Subject::Log);
-        // After the time limit of M-L3, only a partly broken node may still come and go.
         if self.node(node).process.leads.is_some() {
-            self.last_change = cluster.calm();
+            self.last_view_change = cluster.calm();
         }
         let view = machine.membership().view();
         let in_order = view.windows(2).all(|two| two[0].record.node_id < two[1].record.node_id);

@@ -59,16 +59,24 @@ fn overdue(world: &Worlds<'_>, within: Duration, check: fn(&Worlds<'_>) -> Verdi
     // The simulator counts from the end of the faults, but a client with a backlog changes the
     // desired state later than that. Views and leaders do not depend on requests.
     let follows_requests = within >= bounds.settled && within > bounds.seen.max(bounds.led);
-    match follows_requests && passed < bounds.after_change(within, world.ghost().last_change) {
+    match follows_requests && passed < bounds.after_change(within, last_change(world)) {
         true => Ok(()),
         false => check(world),
     }
 }
 
+/// Time of the last change of the desired state. A partly broken node changes it when it comes or goes.
+fn last_change(world: &Worlds<'_>) -> Option<Duration> {
+    let ghost = world.ghost();
+    ghost
+        .last_change
+        .max(ghost.last_view_change.filter(|_| world.scenario().plan().is(&plans::GRAY)))
+}
+
 /// True if a late change has moved a time limit, and that has not passed yet.
 pub fn is_extended(world: &Worlds<'_>) -> bool {
     let (bounds, passed) = (world.scenario().bounds(), world.calm().unwrap_or_default());
-    let last = bounds.after_change(bounds.fetched.max(bounds.sealed), world.ghost().last_change);
+    let last = bounds.after_change(bounds.fetched.max(bounds.sealed), last_change(world));
     last > bounds.fetched.max(bounds.sealed) && (bounds.settled..last).contains(&passed)
 }
 
