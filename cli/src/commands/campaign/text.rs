@@ -89,7 +89,10 @@ impl Ending<'_> {
         if let ([report], true) = (self.reports, self.single) {
             return format!("\n{}{}", report.verdict(), self.violations());
         }
-        let others = self.reports.iter().filter(|it| !it.passed && it.failures.is_empty());
+        let others = self
+            .reports
+            .iter()
+            .filter(|it| !it.passed && !it.interrupted && it.failures.is_empty());
         let verdicts: String = others.map(|report| report.verdict().to_string()).collect();
         let gap = if verdicts.is_empty() { "" } else { "\n" };
         format!("{}{gap}{verdicts}", self.violations())
