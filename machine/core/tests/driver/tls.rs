@@ -159,7 +159,7 @@ fn a_node_sends_nothing_to_a_peer_without_the_right_certificate() {
             }
         };
         let receiver = driver.start(Echo::default()).unwrap();
-        ask(&receiver, Request::Greet(1));
+        ask(&receiver, Request::Greet(0));
         ask(&sender, Request::Send(NodeId(1), 5));
         wait_for_refusal(&receiver);
         let handle = sender.handle().clone();
