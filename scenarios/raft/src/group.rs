@@ -107,6 +107,9 @@ pub trait Surroundings {
     /// outside the core, or if a quorum needs a vote from there: such a node may be slow for ever.
     fn since_faults(&self, raft: &Node) -> Option<Duration>;
 
+    /// True if the node is in the core, whose faults all end.
+    fn heals(&self, node: NodeId) -> bool;
+
     /// True if a node outside the core is up and linked with one of the core. Its messages may be
     /// seconds old, and their terms can depose leaders.
     fn is_disturbed(&self) -> bool;
@@ -129,6 +132,10 @@ impl<M: Machine> Surroundings for Cluster<M> {
         let core = self.core().fold(0_u32, |core, node| core | 1 << node.0);
         let heals = |node: NodeId| core & 1 << node.0 != 0;
         (heals(raft.id()) && quorum(raft.configuration(), heals)).then_some(since_faults)
+    }
+
+    fn heals(&self, node: NodeId) -> bool {
+        self.core().any(|other| other == node)
     }
 
     fn is_disturbed(&self) -> bool {

@@ -133,6 +133,8 @@ pub struct Heard {
     /// An append or a snapshot of a current leader.
     pub leader: bool,
     pub append: Option<(NodeId, Term)>,
+    /// After a response to a chunk of a snapshot: one bit for each node that is behind the log.
+    pub need_snapshot: u32,
     /// A request for a vote or pre-vote, with its sender.
     pub candidate: Option<NodeId>,
     /// True if the node has answered a leader or a candidate.

@@ -12,7 +12,6 @@ use stormglass_raft::{
 };
 
 use super::disk::{Configurations, Disk, Incoming, Terms};
-use super::group::quorum;
 use super::host::{GroupInput, Node, RaftMessage, RaftRequest};
 use super::limits::shortest_timeout;
 use super::observations::{
@@ -284,12 +283,9 @@ impl Witness {
             }
             Message::InstallSnapshotResponse(response) if term == current => {
                 self.is_answered(from, response.round, clock);
-                let is_ready = |node: NodeId| {
-                    node == raft.id() || self.matched[node.index()] >= self.memory.base()
-                };
-                if !quorum(self.configuration(), is_ready) {
-                    self.held_up_at = now;
-                }
+                let base = self.memory.base();
+                let behind = (0..MOST_NODES).filter(|node| self.matched[*node] < base);
+                self.heard.need_snapshot = behind.fold(0, |nodes, node| nodes | 1 << node);
             }
             Message::TimeoutNow { .. } => {
                 self.asked_to_stand = self.asked_to_stand.max(term + 1);

@@ -21,6 +21,9 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
     }
     log_is_short(group, step);
     timers_are_set(group, step);
+    if waits_for_snapshot(group, step) {
+        group.of_mut(step.node).held_up_at = step.now;
+    }
     if group.of(step.node).pending.is_empty() {
         return;
     }
@@ -31,6 +34,14 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
     } else {
         group.of_mut(step.node).held_up_at = step.now;
     }
+}
+
+/// True if the leader has no quorum of healthy nodes without a follower that receives a snapshot.
+fn waits_for_snapshot(group: &Group, step: &Step<'_>) -> bool {
+    let behind = step.heard.need_snapshot;
+    let is_ready =
+        |node: NodeId| node == step.node || behind & 1 << node.0 == 0 && step.around.heals(node);
+    behind != 0 && !quorum(group.of(step.node).configuration(), is_ready)
 }
 
 /// A leader that sends heartbeats must have heard a quorum within two election timeouts.
