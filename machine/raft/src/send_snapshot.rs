@@ -1,6 +1,7 @@
 //! Sender of InstallSnapshot: a leader sends a snapshot in chunks to a follower that needs
-//! compacted entries. Each response triggers the next chunk. To a distant follower, each heartbeat
-//! sends a further one, so that a transfer does not take a round trip for each chunk.
+//! compacted entries. Each response triggers the next chunk. To a distant follower, or of a long
+//! snapshot, each heartbeat sends a further one, so that a transfer does not take a round trip for
+//! each chunk.
 
 use alloc::sync::Arc;
 
@@ -8,6 +9,10 @@ use serde::{Deserialize, Serialize};
 use stormglass_machine::{NodeId, flawed_by};
 
 use crate::{InstallSnapshot, InstallSnapshotResponse, Message, Mode, StateMachine, Step};
+
+/// A snapshot of more chunks is long. At one round trip for each, the leader may compact its log
+/// again before the follower has it.
+const FEW_CHUNKS: u64 = 16;
 
 /// The chunks of the current snapshot that a follower was sent.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
@@ -34,8 +39,8 @@ impl<S: StateMachine> Step<'_, '_, S> {
         self.send_next_chunk(position);
     }
 
-    /// The start of the next chunk that can be sent to a distant follower before it has confirmed
-    /// the earlier ones.
+    /// The start of the next chunk that can be sent before the follower has confirmed the earlier
+    /// ones.
     fn chunk_ahead(&self, position: usize) -> Option<u64> {
         let peer = &self.leadership.peers[position];
         let Mode::Snapshot { snapshot, offset } = &peer.mode else { return None };
@@ -43,7 +48,9 @@ impl<S: StateMachine> Step<'_, '_, S> {
         let in_flight = next.checked_sub(*offset)?.saturating_add(size);
         let fits =
             next < snapshot.data.len() as u64 && in_flight <= self.options.in_flight_bytes as u64;
-        (fits && peer.is_distant && !self.imitates_first_release()).then_some(next)
+        let is_slow =
+            peer.is_distant || snapshot.data.len() as u64 > size.saturating_mul(FEW_CHUNKS);
+        (fits && is_slow && !self.imitates_first_release()).then_some(next)
     }
 
     /// Sends the next chunk ahead, or else the first one that the follower has not confirmed.
