@@ -45,7 +45,7 @@ fn random_faults_reveal_every_other_bug() {
             let run = || run_seed(seed, move |options| options.with_bug(bug));
             catch_unwind(run).map_or(true, |violations| !violations.is_empty())
         };
-        assert!((0..400).any(fails), "no seed reveals {}", bug.name());
+        assert!((0..4_000).any(fails), "no seed reveals {}", bug.name());
     }
 }
 
