@@ -56,8 +56,8 @@
 //! other details of machines in [`machine`]. The package contains further pages: the README, and `docs`.
 
 // The code in these pages is compiled and run.
-#![cfg_attr(doctest, doc = include_str!("../docs/scripts.md"))]
-#![cfg_attr(doctest, doc = include_str!("../docs/workflow.md"))]
+#![cfg_attr(doctest, doc = include_str!("../docs/guide/scripts.md"))]
+#![cfg_attr(doctest, doc = include_str!("../docs/machines/workflow.md"))]
 #![forbid(unsafe_code)]
 
 pub use stormglass_campaign::{

@@ -1,4 +1,4 @@
-//! The example of a history in docs/oracles.md.
+//! The example of a history in docs/reference/checks.md.
 
 use stormglass::history::Bounds;
 use stormglass::history::models::register::{Register, RegisterOperation, RegisterResult};

@@ -35,18 +35,18 @@ fn the_readme_shows_whole_files_that_compile() {
 
 #[test]
 fn the_page_on_oracles_shows_a_whole_file_that_compiles() {
-    assert_shows("docs/oracles.md", &shown("tests/clients.rs"));
+    assert_shows("docs/reference/checks.md", &shown("tests/clients.rs"));
 }
 
 #[test]
 fn the_page_on_continuous_integration_shows_the_workflow_of_new_projects() {
     let workflow = read("cli/src/commands/new/template/test.yml");
-    assert!(read("docs/ci.md").contains(&format!("```yaml\n{workflow}```")));
+    assert!(read("docs/guide/ci.md").contains(&format!("```yaml\n{workflow}```")));
 }
 
 #[test]
 fn the_short_script_consists_of_lines_of_a_test_in_their_order() {
-    let (page, test) = (read("docs/scripts.md"), read("campaign/tests/scripted.rs"));
+    let (page, test) = (read("docs/guide/scripts.md"), read("campaign/tests/scripted.rs"));
     let (_, rest) = page.split_once("```text\n").expect("the page shows a script");
     let (script, _) = rest.split_once("```").expect("it ends");
     assert!(script.lines().count() > 5, "{script}");
@@ -59,7 +59,7 @@ fn the_short_script_consists_of_lines_of_a_test_in_their_order() {
 /// The page itself is compiled and run as a test of the documentation.
 #[test]
 fn the_workflow_of_the_page_has_fewer_than_120_lines() {
-    let page = read("docs/workflow.md");
+    let page = read("docs/machines/workflow.md");
     let (_, rest) = page.split_once("```rust\n").expect("it shows a workflow");
     let (workflow, _) = rest.split_once("```").expect("which ends");
     let lines = workflow.lines().count();

@@ -7,7 +7,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # `upgrades/released` and `.ci/api` build earlier commits.
+          # `simulator/upgrades/released` and `.ci/api` build earlier commits.
           fetch-depth: 0
       # The oldest compiler that is promised to work.
       - run: rustup toolchain install 1.95 --profile minimal --component rustfmt,clippy && rustup default 1.95

@@ -1,5 +1,5 @@
 //! Tests strategies as clusters, whatever the checks of their settings say, for the table in
-//! docs/fabric.md.
+//! docs/machines/fabric.md.
 
 use std::path::Path;
 
@@ -83,7 +83,7 @@ fn the_table_of_strategies_is_up_to_date() {
     let rows: Vec<_> =
         CHANGES.iter().map(|(changed, change)| row(changed, &proof(change))).collect();
     let table = format!("{HEAD}\n|---|---|---|---|\n{}\n", rows.join("\n"));
-    let document = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/fabric.md");
+    let document = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/machines/fabric.md");
     stormglass_generated::check_section(document, "strategies", &table);
 }
 

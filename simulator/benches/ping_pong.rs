@@ -3,7 +3,7 @@
 
 #[path = "../tests/ping_pong/mod.rs"]
 mod ping_pong;
-#[path = "../../bench/src/workloads/unchecked.rs"]
+#[path = "../../tools/bench/src/workloads/unchecked.rs"]
 mod unchecked;
 
 use divan::counter::ItemsCount;

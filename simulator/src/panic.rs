@@ -13,13 +13,13 @@ pub const TOLERATED_PANICS: &str = "panics and exits";
 
 /// The crates of Stormglass that work during a run: their folders in the repository, and their packages.
 const OWN_CRATES: [(&str, &str); 7] = [
-    ("history", "stormglass-history"),
-    ("checkers", "stormglass-checkers"),
+    ("simulator/history", "stormglass-history"),
+    ("simulator/checkers", "stormglass-checkers"),
     ("simulator", "stormglass-simulator"),
     ("replay", "stormglass-replay"),
-    ("process", "stormglass-process"),
-    ("process/kernel", "stormglass-kernel"),
-    ("process/symbols", "stormglass-symbols"),
+    ("programs", "stormglass-process"),
+    ("programs/kernel", "stormglass-kernel"),
+    ("programs/symbols", "stormglass-symbols"),
 ];
 
 /// The files of these crates that panic if a scenario calls them with wrong arguments.
@@ -174,17 +174,17 @@ mod tests {
         let checkout = "/home/stormglass/simulator/src/panic.rs";
         let registry = "/registry/stormglass-simulator-0.1.0/src/panic.rs";
         for (place, this_file, expected) in [
-            ("/home/stormglass/process/kernel/src/files/tree.rs:7:9", checkout, true),
+            ("/home/stormglass/programs/kernel/src/files/tree.rs:7:9", checkout, true),
             ("/home/stormglass/simulator/src/queue/mod.rs:51", checkout, true),
             ("/home/stormglass/simulator/src/cluster.rs:395", checkout, false),
             ("/home/stormglass/machine/raft/src/log.rs:7", checkout, false),
-            ("/home/stormglass/history/src/isolation/cycle.rs:7", checkout, true),
+            ("/home/stormglass/simulator/history/src/isolation/cycle.rs:7", checkout, true),
             ("/registry/stormglass-checkers-0.1.0/src/log.rs:7", registry, true),
             ("simulator/src/main.rs:7", checkout, false),
             ("/registry/stormglass-kernel-0.1.0/src/kernel.rs:7:9", registry, true),
             ("vendor/stormglass-symbols/src/polls.rs:7:9", registry, true),
             ("/registry/stormglass-raft-0.1.0/src/log.rs:7", registry, false),
-            ("process/src/main.rs:7", registry, false),
+            ("programs/src/main.rs:7", registry, false),
             ("exit", registry, false),
         ] {
             assert_eq!(is_own(place, this_file), expected, "{place}");

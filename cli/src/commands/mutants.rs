@@ -18,7 +18,7 @@ pub(crate) fn mutants(session: &Session, Mutants { arguments }: &Mutants) -> Res
         Command::new(program).args(session.json.then_some("--json")).args(arguments).status();
     let status = status.map_err(|error| {
         Problem::new(format!(
-            "{PROGRAM} does not start: {error}; in a checkout of stormglass, run cargo install --path mutants"
+            "{PROGRAM} does not start: {error}; in a checkout of stormglass, run cargo install --path campaign/mutants"
         ))
     })?;
     Ok(match status.code() {

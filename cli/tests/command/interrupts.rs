@@ -65,7 +65,7 @@ fn interrupted_shrinking_writes_the_smallest_log_so_far() {
 fn an_interrupted_proof_has_no_verdict() {
     let folder = tempdir().expect("a folder");
     let file = folder.path().join("strategy.yaml");
-    std::fs::write(&file, include_str!("../../../docs/homelab.yaml"))
+    std::fs::write(&file, include_str!("../../../docs/machines/homelab.yaml"))
         .expect("the folder is writable");
     let logs = folder.path().join("logs");
     let ran = run_until(&AT_ONCE, &["prove", text(&file), "--out", text(&logs)]);

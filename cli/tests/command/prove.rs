@@ -9,7 +9,7 @@ use tempfile::tempdir;
 use crate::{Ran, run, text};
 
 /// The example of the documentation.
-const STRATEGY: &str = include_str!("../../../docs/homelab.yaml");
+const STRATEGY: &str = include_str!("../../../docs/machines/homelab.yaml");
 
 /// Runs `prove` on the strategy after a replacement in its text.
 fn prove(from: &str, to: &str, more: &[&str]) -> Ran {

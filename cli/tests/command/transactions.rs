@@ -23,7 +23,7 @@ fn the_verdict_depends_on_the_level_and_is_the_one_in_the_manual() {
     let ran = judged(WRITE_SKEW, "--model list-append --level serializable");
     assert_eq!((ran.code, &*ran.errors), (1, ""), "{ran:?}");
     assert!(ran.out.contains("G2-item"), "{}", ran.out);
-    let manual = std::fs::read_to_string("../docs/isolation.md").expect("the manual exists");
+    let manual = std::fs::read_to_string("../docs/guide/isolation.md").expect("the manual exists");
     assert!(manual.contains(&ran.out), "{}", ran.out);
 
     let ran = judged(WRITE_SKEW, "--model list-append --level snapshot-isolation");

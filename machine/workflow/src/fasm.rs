@@ -3,7 +3,7 @@
 //! The transition functions stay unchanged. The runtime copies, compares, hashes and prints their
 //! values, so these need a few derives, which [`Adaptable`] lists.
 //!
-//! `docs/workflow.md` has a complete example.
+//! `docs/machines/workflow.md` has a complete example.
 
 use alloc::vec::Vec;
 use core::fmt::Debug;

@@ -1,4 +1,4 @@
-//! The first test of docs/programs.md, whose service has a bug.
+//! The first test of docs/guide/programs.md, whose service has a bug.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! The numbers that `docs/replica.md` promises. They are not imported from the machine, so that a
+//! The numbers that `docs/machines/replica.md` promises. They are not imported from the machine, so that a
 //! wrong constant there violates a property.
 
 use std::time::Duration;

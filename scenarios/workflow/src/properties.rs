@@ -13,7 +13,7 @@ use super::oracle::trial::{Trial, process};
 use super::print::{counted, queued};
 use super::scenario::Flow;
 
-/// The names of the properties, with their numbers in `docs/workflow.md`.
+/// The names of the properties, with their numbers in `docs/machines/workflow.md`.
 pub mod name {
     /// F1
     pub const ATOMIC: &str = "a transition that fails changes nothing";

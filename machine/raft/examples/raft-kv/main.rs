@@ -5,7 +5,7 @@
 //! cargo run -p stormglass-raft --example raft-kv -- --help
 //! ```
 //!
-//! `docs/raft-kv.md` is a tutorial with three terminals: it starts a cluster, kills the leader and
+//! `docs/machines/raft-kv.md` is a tutorial with three terminals: it starts a cluster, kills the leader and
 //! restarts it.
 //!
 //! A client opens a session and numbers its commands. So a command is applied only once, even if

@@ -1,6 +1,6 @@
 //! The ghost state of a run, and the oracles that check each step.
 //!
-//! Each oracle checks the promises of `docs/replica.md` about one subject, from the inputs and
+//! Each oracle checks the promises of `docs/machines/replica.md` about one subject, from the inputs and
 //! effects of a node. Their numbers are in [`promised`](crate::promised).
 
 pub mod ages;

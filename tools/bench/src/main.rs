@@ -1,0 +1,102 @@
+//! Measurements of this project: the cost of a run (docs/results/performance.md), how fast the search finds bugs
+//! (docs/results/planted-bugs.md), how well failures shrink (docs/results/shrinking.md), and how well they are grouped by cause
+//! (docs/guide/logs.md).
+//!
+//! # Invariants
+//!
+//! * Figures that are compared come from the same process and the same rounds.
+//! * All measured work is checked: the same seeds do the same work in every round, and no run
+//!   fails.
+
+#![forbid(unsafe_code)]
+
+mod arguments;
+mod bugs;
+mod causes;
+mod choice;
+#[cfg(test)]
+#[path = "../../../cli/examples/counter/scenario.rs"]
+mod counter;
+mod cpu;
+mod document;
+#[cfg(test)]
+mod event_size;
+mod events;
+mod goals;
+mod hunts;
+mod idle;
+mod instructions;
+mod markdown;
+mod progress;
+mod queues;
+mod recording;
+mod report;
+mod rounds;
+mod shrinking;
+mod table;
+mod threads;
+mod workloads;
+
+use std::process::ExitCode;
+
+use clap::Parser;
+use serde::Serialize;
+
+use crate::arguments::{Arguments, Command};
+use crate::choice::Choice;
+use crate::document::Document;
+use crate::progress::Progress;
+use crate::report::Report;
+
+fn main() -> ExitCode {
+    let arguments = Arguments::parse();
+    let result = match &arguments.command {
+        Some(Command::RunOnce { row, seeds }) => {
+            instructions::run_once(row, *seeds);
+            Ok(ExitCode::SUCCESS)
+        }
+        Some(Command::Shrinking(arguments)) => shrinking::run(arguments),
+        Some(Command::Hunts(arguments)) => hunts::run(arguments).map(|()| ExitCode::SUCCESS),
+        Some(Command::Causes(arguments)) => causes::run(arguments).map(|()| ExitCode::SUCCESS),
+        None if arguments.list => {
+            println!("{}", report::names().join("\n"));
+            Ok(ExitCode::SUCCESS)
+        }
+        None => performance(&arguments).map(|()| ExitCode::SUCCESS),
+    };
+    result.unwrap_or_else(|message| {
+        eprintln!("{message}");
+        ExitCode::from(2)
+    })
+}
+
+fn performance(arguments: &Arguments) -> Result<(), String> {
+    let document = arguments.write.as_deref().map(Document::open).transpose()?;
+    let choice = Choice {
+        only: arguments.only.clone(),
+        rounds: arguments.rounds(),
+        instructions: !arguments.quick,
+        progress: Progress::new(),
+    };
+    let report = Report::measure(&choice)?;
+    let text = markdown::markdown(&report);
+    if let Some(document) = document {
+        document.write(&text)?;
+    }
+    print(&report, &text, arguments.json)
+}
+
+/// Prints figures as JSON or as text.
+fn print(figures: &impl Serialize, text: &str, json: bool) -> Result<(), String> {
+    match json {
+        true => {
+            let json = serde_json::to_string_pretty(figures);
+            println!(
+                "{}",
+                json.map_err(|error| format!("the figures have no JSON form: {error}"))?
+            );
+        }
+        false => print!("{text}"),
+    }
+    Ok(())
+}
