@@ -68,107 +68,70 @@
 
 #![forbid(unsafe_code)]
 
-#[doc(hidden)]
-pub mod any;
-mod candidates;
-mod chain;
-mod checker;
-mod checkpoints;
-mod clients;
-mod clock;
-mod closures;
-mod cluster;
-mod counters;
-mod coverage;
-mod deadlock;
+mod checks;
 mod decisions;
-mod deviation;
-mod disk;
-mod distribution;
-mod event;
-mod fatal;
 mod faults;
-mod findings;
-mod future;
-mod isolation;
-mod knob;
-mod lasso;
-mod linearizable;
-mod liveness;
-mod machine_info;
-#[cfg(feature = "mirror")]
-mod mirror;
-mod modes;
-mod network;
-mod oracle;
-mod panic;
-mod plain;
-mod property;
-mod queue;
-mod requests;
 mod run;
 mod scenario;
 mod script;
-#[doc(hidden)]
-pub mod shared;
-pub mod simpler;
-mod span;
-mod tolerance;
-mod twice;
-mod typed;
 mod world;
 
-pub use candidates::Candidates;
+pub use checks::checker::{Checker, Holds};
 #[doc(hidden)]
-pub use candidates::Candidates as Menu;
-pub use checker::{Checker, Holds};
-pub use checkpoints::Checkpoints;
+pub use checks::counters::Counters as Facts;
+pub use checks::counters::{Counters, Tally};
+pub use checks::coverage::Seeds;
+pub use checks::distribution::Distribution;
+pub use checks::fatal::FatalStep;
 #[doc(hidden)]
-pub use checkpoints::Copies;
-pub use clients::{Attempt, ClientEvent, Clients, Reply};
-pub use clock::MAX_DRIFT_PPM;
+pub use checks::fatal::with_announcements;
+pub use checks::findings::Findings;
+pub use checks::linearizable::UNDECIDED;
+pub use checks::oracle::{NOT_DETERMINISTIC, ORACLES, Oracle};
 #[doc(hidden)]
-pub use closures::Closures;
-pub use cluster::Cluster;
-#[doc(hidden)]
-pub use counters::Counters as Facts;
-pub use counters::{Counters, Tally};
-pub use coverage::Seeds;
-#[doc(hidden)]
-pub use deviation::{ChangedEffect, EffectSort, Impact};
-pub use deviation::{Deviation, Nonsense};
-pub use distribution::Distribution;
-pub use event::{DiskFault, Event};
-pub use fatal::FatalStep;
-#[doc(hidden)]
-pub use fatal::with_announcements;
-pub use faults::*;
-pub use findings::Findings;
-pub use isolation::Isolation;
-pub use knob::{Knob, Knobs};
-pub use linearizable::UNDECIDED;
-pub use machine_info::MachineInfo;
-#[cfg(feature = "mirror")]
-pub use mirror::{Around, Mirror};
-pub use modes::{Outcome, Recorded, Replayed, Watch};
-pub use oracle::{NOT_DETERMINISTIC, ORACLES, Oracle};
-#[doc(hidden)]
-pub use panic::caught;
-pub use panic::{TOLERATED_PANICS, panic_at, panic_stack};
-pub use plain::Plain;
-pub use property::{
+pub use checks::panic::caught;
+pub use checks::panic::{TOLERATED_PANICS, panic_at, panic_stack};
+pub use checks::property::{
     BOUNDED_EVENTS, Failure, KNOWN_RECEIVER, NO_INTERNAL_PANIC, NO_PANIC, Property, STEP_RETURNS,
     Signature, TIME_GOES_ON, Verdict, Violation, bounds_events, ensure,
 };
-pub use requests::RequestNumber;
+pub use checks::twice::{Difference, Step, first_difference};
+#[doc(hidden)]
+pub use checks::twice::{Transcript, first_difference_of};
+pub use decisions::candidates::Candidates;
+#[doc(hidden)]
+pub use decisions::candidates::Candidates as Menu;
+#[doc(hidden)]
+pub use decisions::deviation::{ChangedEffect, EffectSort, Impact};
+pub use decisions::deviation::{Deviation, Nonsense};
+pub use decisions::requests::RequestNumber;
+pub use decisions::simpler;
+pub use decisions::span::LONGEST as LONGEST_SPAN;
+pub use faults::*;
 pub use run::{Happened, Process};
+#[doc(hidden)]
+pub use scenario::closures::Closures;
+pub use scenario::isolation::Isolation;
+pub use scenario::knob::{Knob, Knobs};
+pub use scenario::machine_info::MachineInfo;
+pub use scenario::plain::Plain;
+pub use scenario::tolerance::Redundancy;
 pub use scenario::{Asked, LoggedRequest, Scenario, Settings};
 #[doc(hidden)]
 pub use script::StoryOf as Teller;
 pub use script::{Script, StoryOf};
-pub use span::LONGEST as LONGEST_SPAN;
-pub use tolerance::Redundancy;
-pub use twice::{Difference, Step, first_difference};
-#[doc(hidden)]
-pub use twice::{Transcript, first_difference_of};
 pub use world::World;
+#[doc(hidden)]
+pub use world::any;
+pub use world::checkpoints::Checkpoints;
+#[doc(hidden)]
+pub use world::checkpoints::Copies;
+pub use world::clients::{Attempt, ClientEvent, Clients, Reply};
+pub use world::clock::MAX_DRIFT_PPM;
+pub use world::cluster::Cluster;
+pub use world::event::{DiskFault, Event};
+#[cfg(feature = "mirror")]
+pub use world::mirror::{Around, Mirror};
+pub use world::modes::{Outcome, Recorded, Replayed, Watch};
+#[doc(hidden)]
+pub use world::shared;

@@ -281,7 +281,9 @@ fn a_bug_that_was_fixed_since_does_not_hide_the_commit_of_a_new_one() {
 
 #[test]
 fn each_workflow_of_the_manual_fetches_submodules() {
-    for page in [include_str!("../../docs/guide/ci.md"), include_str!("../../docs/guide/distributed.md")] {
+    for page in
+        [include_str!("../../docs/guide/ci.md"), include_str!("../../docs/guide/distributed.md")]
+    {
         for rest in page.split("actions/checkout").skip(1) {
             let step = rest.split("- ").next().unwrap();
             assert!(step.contains("submodules: true"), "{step}");

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use super::disk::Chance;
 use super::{Table, long_tailed};
-use crate::clients::Attempt;
 use crate::faults::{ClientLink, Fate, Way};
+use crate::world::clients::Attempt;
 
 /// A request of a client, or the answer to it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

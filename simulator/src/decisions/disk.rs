@@ -7,9 +7,9 @@ use smallvec::SmallVec;
 use stormglass_machine::{Dice, NodeId};
 
 use super::Table;
-use crate::deviation::Deviation;
-use crate::disk::RecordOutcome;
+use crate::decisions::deviation::Deviation;
 use crate::faults::{Drawn, ENTRIES, Faults};
+use crate::world::disk::RecordOutcome;
 
 /// The outcome of a flush.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -7,10 +7,10 @@ use stormglass_machine::{Firing, NodeId, Sites};
 use super::clients::ClientOutcomes;
 use super::disk::DiskOutcomes;
 use super::{About, Decisions, FlushOutcome, Names, Passage, Table};
-use crate::deviation::Deviation;
-use crate::disk::RecordOutcome;
-use crate::fatal::announce;
+use crate::checks::fatal::announce;
+use crate::decisions::deviation::Deviation;
 use crate::faults::{Change, Fate, Onset, SiteFires};
+use crate::world::disk::RecordOutcome;
 
 /// Decides as a list of deviations says. Events that it does not name are those of the fault-free
 /// run.

@@ -8,8 +8,8 @@ use stormglass_machine::{Dice, NodeId};
 use super::shape::{Handling, Impairment, Links};
 use super::{Drawn, Entry, Episode, Episodes, Family, Fault, Fields, Nonsense, Onset, Size, Words};
 use crate::Deviation;
-use crate::candidates::{Listing, Place, subsets};
-use crate::simpler::without_one;
+use crate::decisions::candidates::{Listing, Place, subsets};
+use crate::decisions::simpler::without_one;
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {

@@ -8,11 +8,11 @@ use super::{
     Change, Drawn, Entry, Family, Fate, Fault, Fields, LONGEST_DELAY, Onset, Size, Words, ordinal,
 };
 use crate::Deviation;
-use crate::candidates::{Listing, Place};
-use crate::clients::Attempt;
 use crate::decisions::Passage;
-use crate::deviation::Nonsense;
-use crate::simpler::shorter;
+use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::deviation::Nonsense;
+use crate::decisions::simpler::shorter;
+use crate::world::clients::Attempt;
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {

@@ -10,10 +10,10 @@ use super::{
     Words,
 };
 use crate::Deviation;
-use crate::candidates::{Listing, Place};
-use crate::clock::MAX_DRIFT_PPM;
-use crate::simpler::{shorter, smaller};
-use crate::span::LONGEST;
+use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::simpler::{shorter, smaller};
+use crate::decisions::span::LONGEST;
+use crate::world::clock::MAX_DRIFT_PPM;
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[

@@ -9,9 +9,9 @@ use super::{
     Drawn, Entry, Episode, Episodes, Family, Fault, Faults, Fields, Nonsense, Onset, Size, Words,
 };
 use crate::Deviation;
-use crate::candidates::{Listing, Place};
-use crate::simpler::shorter;
-use crate::span::{self, LONGEST};
+use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::simpler::shorter;
+use crate::decisions::span::{self, LONGEST};
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {

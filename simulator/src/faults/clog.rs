@@ -10,8 +10,8 @@ use super::{
     millis,
 };
 use crate::Deviation;
-use crate::candidates::{Listing, Place};
-use crate::span;
+use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::span;
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {

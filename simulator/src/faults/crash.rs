@@ -11,9 +11,9 @@ use super::{
     span_in_words,
 };
 use crate::Deviation;
-use crate::candidates::{ALL_RECORDS, Listing, Place, Step};
-use crate::simpler::{fewer, shorter, without_one};
-use crate::span;
+use crate::decisions::candidates::{ALL_RECORDS, Listing, Place, Step};
+use crate::decisions::simpler::{fewer, shorter, without_one};
+use crate::decisions::span;
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[

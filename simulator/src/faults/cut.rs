@@ -9,8 +9,8 @@ use super::{
     Drawn, Entry, Episode, Episodes, Family, Fault, Fields, Nonsense, Onset, Shape, Size, Words,
 };
 use crate::Deviation;
-use crate::candidates::{Listing, Place};
-use crate::span;
+use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::span;
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {

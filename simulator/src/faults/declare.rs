@@ -58,7 +58,7 @@ macro_rules! read_families {
                 /// Number of its request, from 0.
                 nth: u32,
                 /// Time since the start.
-                #[serde(with = "crate::span")]
+                #[serde(with = "crate::decisions::span")]
                 at: Duration,
                 /// The receiver.
                 node: NodeId,

@@ -3,10 +3,10 @@
 use stormglass_machine::Dice;
 
 use super::{Change, Episodes, Family, Faults};
-use crate::candidates::{Listing, Place};
 use crate::decisions::FlushOutcome;
-use crate::deviation::Deviation;
-use crate::disk::RecordOutcome;
+use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::deviation::Deviation;
+use crate::world::disk::RecordOutcome;
 
 /// What a family says of itself, apart from its faults.
 pub(crate) struct Entry {

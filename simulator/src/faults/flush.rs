@@ -9,10 +9,10 @@ use super::{
     Change, Drawn, Entry, Family, Fault, Fields, Onset, Size, Words, ordinal, span_in_words,
 };
 use crate::Deviation;
-use crate::candidates::{Flush, Listing, Place};
 use crate::decisions::FlushOutcome;
-use crate::simpler::{fewer, shorter};
-use crate::span;
+use crate::decisions::candidates::{Flush, Listing, Place};
+use crate::decisions::simpler::{fewer, shorter};
+use crate::decisions::span;
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {

@@ -9,9 +9,9 @@ use super::{
     DiskState, Drawn, Entry, Episode, Episodes, Family, Fault, Fields, Onset, Size, Words,
 };
 use crate::Deviation;
-use crate::candidates::{Listing, Place};
-use crate::simpler::shorter;
-use crate::span;
+use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::simpler::shorter;
+use crate::decisions::span;
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {

@@ -12,9 +12,9 @@ use super::{
     LONGEST_DELAY, Nonsense, Onset, Shape, Size, Words,
 };
 use crate::Deviation;
-use crate::candidates::{LARGE as LARGE_FOR_CANDIDATES, Listing, Place};
-use crate::simpler::{shorter, without_one};
-use crate::span;
+use crate::decisions::candidates::{LARGE as LARGE_FOR_CANDIDATES, Listing, Place};
+use crate::decisions::simpler::{shorter, without_one};
+use crate::decisions::span;
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {

@@ -5,7 +5,7 @@ use stormglass_machine::Dice;
 
 use super::{Drawn, Entry, Episodes, Family, Fault, Fields, Onset, Setting, Size, Words};
 use crate::Deviation;
-use crate::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Place};
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {

@@ -5,9 +5,9 @@ use stormglass_machine::NodeId;
 
 use super::{Change, Drawn, Entry, Family, Fault, Fields, Onset, Size, Words, ordinal};
 use crate::Deviation;
-use crate::candidates::{Flush, Listing, Place};
 use crate::decisions::FlushOutcome;
-use crate::simpler::fewer;
+use crate::decisions::candidates::{Flush, Listing, Place};
+use crate::decisions::simpler::fewer;
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {

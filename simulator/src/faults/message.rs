@@ -9,10 +9,10 @@ use super::{
     Change, Drawn, Entry, Family, Fault, Fields, Onset, Size, Words, ordinal, span_in_words,
 };
 use crate::Deviation;
-use crate::candidates::{Listing, Place, Sent};
-use crate::network::FIRST_RETRANSMISSION;
-use crate::simpler::{fewer, shorter, smaller};
-use crate::span;
+use crate::decisions::candidates::{Listing, Place, Sent};
+use crate::decisions::simpler::{fewer, shorter, smaller};
+use crate::decisions::span;
+use crate::world::network::FIRST_RETRANSMISSION;
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[

@@ -17,8 +17,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::NodeId;
 
-use crate::deviation::Nonsense;
-use crate::requests::RequestNumber;
+use crate::decisions::deviation::Nonsense;
+use crate::decisions::requests::RequestNumber;
 use crate::scenario::Scenario;
 
 #[macro_use]

@@ -6,7 +6,7 @@ use stormglass_machine::NodeId;
 
 use super::{Fate, Impairment, Tuned, WrongClock};
 use crate::decisions::{FlushOutcome, Passage};
-use crate::disk::RecordOutcome;
+use crate::world::disk::RecordOutcome;
 
 /// When a fault takes effect, and on what.
 pub(crate) enum Onset<'a> {

@@ -9,7 +9,7 @@ use super::{
     Clog, Cut, Drawn, Entry, Episode, Episodes, Family, Fault, Fields, Nonsense, Onset, Size, Words,
 };
 use crate::Deviation;
-use crate::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Place};
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {

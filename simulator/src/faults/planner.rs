@@ -9,13 +9,13 @@ use std::time::Duration;
 use stormglass_machine::{Dice, NodeId};
 
 use super::{Crash, Drawn, ENTRIES, Entry, Fault as _, Faults, Fields, LONGEST_DELAY, Shape};
-use crate::any::AnyScenario;
-use crate::deviation::Deviation;
-use crate::knob::Knobs;
-use crate::requests::RequestNumber;
+use crate::decisions::deviation::Deviation;
+use crate::decisions::requests::RequestNumber;
+use crate::decisions::span::LONGEST;
+use crate::scenario::knob::Knobs;
+use crate::scenario::tolerance::{Tolerances, admit};
 use crate::scenario::{Asked, Settings};
-use crate::span::LONGEST;
-use crate::tolerance::{Tolerances, admit};
+use crate::world::any::AnyScenario;
 
 /// The odds of one seed, in parts per million, and the longest delay.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -7,9 +7,9 @@ use stormglass_machine::NodeId;
 
 use super::{Drawn, Entry, Episode, Episodes, Family, Fault, Fields, Onset, Size, Words};
 use crate::Deviation;
-use crate::candidates::{Listing, Place};
-use crate::simpler::shorter;
-use crate::span;
+use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::simpler::shorter;
+use crate::decisions::span;
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {

@@ -5,9 +5,9 @@ use stormglass_machine::NodeId;
 
 use super::{Change, Drawn, Entry, Family, Fault, Fields, Onset, Size, Words, ordinal};
 use crate::Deviation;
-use crate::candidates::{Listing, Place};
-use crate::disk::RecordOutcome;
-use crate::simpler::fewer;
+use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::simpler::fewer;
+use crate::world::disk::RecordOutcome;
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {

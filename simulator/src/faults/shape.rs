@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_machine::{NodeId, Time};
 
 use super::{Episodes, LARGE};
-use crate::simpler::{shorter, without_one};
+use crate::decisions::simpler::{shorter, without_one};
 
 /// The links of a cut, a clog or a throttle. Lists of nodes are in ascending order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -10,8 +10,8 @@ use super::{
     Size, Words,
 };
 use crate::Deviation;
-use crate::simpler::shorter;
-use crate::span;
+use crate::decisions::simpler::shorter;
+use crate::decisions::span;
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {

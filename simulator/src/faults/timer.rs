@@ -9,9 +9,9 @@ use super::{
     Change, Drawn, Entry, Family, Fault, Fields, Onset, Size, Words, ordinal, span_in_words,
 };
 use crate::Deviation;
-use crate::candidates::{Listing, Place, SetTimer};
-use crate::simpler::{fewer, shorter};
-use crate::span;
+use crate::decisions::candidates::{Listing, Place, SetTimer};
+use crate::decisions::simpler::{fewer, shorter};
+use crate::decisions::span;
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {

@@ -5,8 +5,8 @@ use stormglass_machine::NodeId;
 
 use super::{Change, Drawn, Entry, Family, Fault, Fields, Onset, Size, Words, ordinal};
 use crate::Deviation;
-use crate::candidates::{Listing, Place};
-use crate::simpler::fewer;
+use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::simpler::fewer;
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {

@@ -6,11 +6,11 @@ use std::time::Duration;
 use stormglass_machine::{Input, Machine, NodeId, RequestId, Time};
 
 use super::Run;
-use crate::clients::{Answer, Attempt, ClientEvent, MOST_CLIENTS, Step};
-use crate::cluster::QueuedEvent;
+use crate::decisions::deviation::Deviation;
 use crate::decisions::{Decisions, Passage};
-use crate::deviation::Deviation;
 use crate::faults::{Fate, Way};
+use crate::world::clients::{Answer, Attempt, ClientEvent, MOST_CLIENTS, Step};
+use crate::world::cluster::QueuedEvent;
 use crate::{Event, Scenario};
 
 impl<S: Scenario> Run<'_, '_, S> {

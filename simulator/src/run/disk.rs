@@ -7,10 +7,10 @@ use std::time::Duration;
 use stormglass_machine::{AfterFlush, AfterGap, FlushError, Gap, Machine, NodeId};
 
 use super::{FLUSH_FAILED, FLUSHED, GAP, REPLACED, Run};
-use crate::cluster::{Cluster, QueuedEvent};
+use crate::checks::fatal::announce;
 use crate::decisions::{Decisions, FlushOutcome};
-use crate::disk::{Found, Kind, RecordOutcome};
-use crate::fatal::announce;
+use crate::world::cluster::{Cluster, QueuedEvent};
+use crate::world::disk::{Found, Kind, RecordOutcome};
 use crate::{DiskFault, Event, Scenario, World};
 
 /// Shortest wait before a failed flush is tried again.

@@ -6,9 +6,9 @@ use std::hash::{Hash, Hasher};
 use stormglass_machine::{Effect, Env, Machine, NodeId};
 
 use super::{Run, SYSTEM_SENDS};
-use crate::cluster::{QueuedEvent, Unheard};
-use crate::disk::{Kind, RecordOutcome};
-use crate::network::retransmission;
+use crate::world::cluster::{QueuedEvent, Unheard};
+use crate::world::disk::{Kind, RecordOutcome};
+use crate::world::network::retransmission;
 use crate::{Event, Scenario, World};
 
 /// A process that has ended.

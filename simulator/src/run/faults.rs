@@ -7,11 +7,11 @@ use stormglass_machine::{Input, NodeId, Sites};
 
 use super::down::Ended;
 use super::{CRASHED, Run};
-use crate::cluster::{Armed, QueuedEvent, request_id};
+use crate::checks::fatal::announce;
 use crate::decisions::Decisions;
-use crate::deviation::Deviation;
-use crate::fatal::announce;
+use crate::decisions::deviation::Deviation;
 use crate::faults::{Crash, Episode, Onset};
+use crate::world::cluster::{Armed, QueuedEvent, request_id};
 use crate::{Event, Scenario, World};
 
 impl<S: Scenario> Run<'_, '_, S> {

@@ -5,11 +5,11 @@ use std::time::Duration;
 use stormglass_machine::{Kind as _, Machine, NodeId, Time};
 
 use super::Run;
-use crate::cluster::QueuedEvent;
+use crate::checks::property::{KNOWN_RECEIVER, Violation};
 use crate::decisions::Decisions;
 use crate::faults::Fate;
-use crate::network::Sent;
-use crate::property::{KNOWN_RECEIVER, Violation};
+use crate::world::cluster::QueuedEvent;
+use crate::world::network::Sent;
 use crate::{Event, Scenario};
 
 impl<S: Scenario> Run<'_, '_, S> {

@@ -6,12 +6,12 @@ use std::ops::Deref;
 
 use stormglass_machine::{Effect, Env, Input, Kind as _, Machine as _, NodeId, Time};
 
-use crate::clock::first_reading;
-use crate::cluster::{Armed, QueuedEvent, node_rng};
 use crate::decisions::{Decider, Decisions};
-use crate::disk::Kind;
 use crate::faults::Onset;
 use crate::scenario::Scenario;
+use crate::world::clock::first_reading;
+use crate::world::cluster::{Armed, QueuedEvent, node_rng};
+use crate::world::disk::Kind;
 use crate::{Event, Watch, World};
 
 mod clients;

@@ -6,7 +6,7 @@ use stormglass_machine::{CaughtPanic, Machine as _, NodeId};
 
 use super::Run;
 use crate::decisions::Decisions;
-use crate::{Event, Scenario, panic};
+use crate::{Event, Scenario, checks::panic};
 
 impl<S: Scenario> Run<'_, '_, S> {
     /// Handles events. If a step panics, first records the buggify points that have fired in it: a replay

@@ -9,12 +9,12 @@ use std::time::Duration;
 use stormglass_machine::{AfterFlush, Dice, FlushError, Input, Machine, NodeId, Time};
 
 use super::Run;
-use crate::clock::Clock;
-use crate::cluster::{Cluster, QueuedEvent};
+use crate::decisions::deviation::Deviation;
 use crate::decisions::{Decider, Replay};
-use crate::deviation::Deviation;
-use crate::disk::{Kind, RecordOutcome};
 use crate::faults::Onset;
+use crate::world::clock::Clock;
+use crate::world::cluster::{Cluster, QueuedEvent};
+use crate::world::disk::{Kind, RecordOutcome};
 use crate::{Event, Outcome, Scenario, Watch, World};
 
 /// An event of a node outside of the simulator.

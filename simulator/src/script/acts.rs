@@ -7,11 +7,11 @@ use stormglass_machine::{NodeId, RequestId, Time};
 use super::Script;
 use super::driver::Hold;
 use crate::Scenario;
-use crate::cluster::request_id;
-use crate::deviation::Deviation;
+use crate::decisions::deviation::Deviation;
 use crate::faults::{
     Clog, Crash, Cut, Fate, LateTimer, MessageFault, Pause, RequestOf, Shape, SiteFires, Upgrade,
 };
+use crate::world::cluster::request_id;
 
 /// Time between the last event and an act.
 const BETWEEN: Duration = Duration::from_nanos(1);

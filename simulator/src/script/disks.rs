@@ -6,7 +6,7 @@ use stormglass_machine::NodeId;
 
 use super::Script;
 use crate::Scenario;
-use crate::deviation::Deviation;
+use crate::decisions::deviation::Deviation;
 use crate::faults::{
     FailedWriteBack, FailingFlush, LostFlush, MisdirectedWrite, ReadError, ReplacedDisk,
     RottenRecord, SlowFlush, TornRecord,

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use stormglass_machine::{Firing, NodeId, Sites, Time};
 
+use crate::decisions::deviation::Deviation;
 use crate::decisions::{Decisions, FlushOutcome, Passage, Replay};
-use crate::deviation::Deviation;
-use crate::disk::RecordOutcome;
 use crate::faults::{Fate, MessageFault};
+use crate::world::disk::RecordOutcome;
 
 /// Decides according to a list, and holds messages of some kinds on some links until they are
 /// released.

@@ -24,10 +24,10 @@ use stormglass_machine::{NodeId, RequestId, Time};
 
 use self::driver::Scripted;
 use self::notes::Notes;
+use crate::checks::property::Failure;
 use crate::decisions::Decider;
-use crate::deviation::Deviation;
+use crate::decisions::deviation::Deviation;
 use crate::faults::{Breakage, Broken, Degraded, GrayFailure, RequestOf, Tuned, WrongClock};
-use crate::property::Failure;
 use crate::run::Run;
 use crate::{Outcome, Scenario, Watch, World};
 

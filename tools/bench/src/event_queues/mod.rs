@@ -7,7 +7,7 @@ mod calendar_queue;
 mod four_ary_heap;
 mod hold;
 mod key;
-#[path = "../../../../simulator/src/queue/radix_heap.rs"]
+#[path = "../../../../simulator/src/world/queue/radix_heap.rs"]
 #[expect(dead_code, reason = "the simulator also searches its queue")]
 mod radix_heap;
 mod slab;

@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use stormglass_machine::Dice;
 
-use crate::simpler::smaller;
+use crate::decisions::simpler::smaller;
 
 /// A tunable that seeds vary: a batch size, a timeout, a limit. Many bugs need unusual values, such
 /// as a queue for one item or a timeout shorter than a round trip.

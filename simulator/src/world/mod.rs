@@ -1,3 +1,22 @@
+//! The state of a simulated cluster, and the ways to run it.
+
+pub mod any;
+pub(crate) mod checkpoints;
+pub(crate) mod clients;
+pub(crate) mod clock;
+pub(crate) mod cluster;
+pub(crate) mod disk;
+pub(crate) mod event;
+pub(crate) mod future;
+#[cfg(feature = "mirror")]
+pub(crate) mod mirror;
+pub(crate) mod modes;
+pub(crate) mod network;
+pub(crate) mod queue;
+pub(crate) mod run_hash;
+pub mod shared;
+pub(crate) mod typed;
+
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::hash::Hasher;
@@ -5,20 +24,22 @@ use std::ops::Deref;
 
 use stormglass_machine::{Effect, NodeId, SiteTally, Sites, Time};
 
-use crate::chain::Chain;
-use crate::clock::Clock;
-use crate::closures::{NodeCheck, NodeCondition, WorldCheck};
-use crate::cluster::{Cluster, QueuedEvent};
-use crate::counters::Counters;
-use crate::coverage::Coverage;
-use crate::deviation::Deviation;
-use crate::fatal::announce;
+use crate::checks::counters::Counters;
+use crate::checks::coverage::Coverage;
+use crate::checks::fatal::announce;
+use crate::checks::liveness::Liveness;
+use crate::checks::panic;
+use crate::checks::property::{
+    BOUNDED_EVENTS, Check, Failure, TIME_GOES_ON, Violation, bounds_events,
+};
+use crate::decisions::deviation::Deviation;
 use crate::faults::{Onset, Planner, RequestOf, Setting, WrongClock};
-use crate::knob::Knobs;
-use crate::liveness::Liveness;
-use crate::panic;
-use crate::property::{BOUNDED_EVENTS, Check, Failure, TIME_GOES_ON, Violation, bounds_events};
+use crate::scenario::closures::{NodeCheck, NodeCondition, WorldCheck};
+use crate::scenario::knob::Knobs;
 use crate::scenario::{Asked, Scenario, Settings};
+use crate::world::clock::Clock;
+use crate::world::cluster::{Cluster, QueuedEvent};
+use crate::world::run_hash::Chain;
 use crate::{KnownFailure, Signature};
 
 /// Runs the cluster of a scenario, one seed after the other.

@@ -9,16 +9,16 @@
 
 use stormglass_machine::Time;
 
-use crate::chain::Chain;
-use crate::clients::Driver;
-use crate::cluster::{Cluster, Node, QueuedEvent};
+use crate::decisions::deviation::Deviation;
 use crate::decisions::{Decider, Replay};
-use crate::deviation::Deviation;
 use crate::faults::{Change, Onset, RequestOf};
-use crate::knob::Knobs;
-use crate::modes::Outcome;
-use crate::network::Network;
 use crate::run::Run;
+use crate::scenario::knob::Knobs;
+use crate::world::clients::Driver;
+use crate::world::cluster::{Cluster, Node, QueuedEvent};
+use crate::world::modes::Outcome;
+use crate::world::network::Network;
+use crate::world::run_hash::Chain;
 use crate::{Scenario, World};
 
 /// Copies machines and ghost states, and with them whole worlds.

@@ -5,7 +5,7 @@ use std::hash::{Hash, Hasher};
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{Effect, Machine};
 
-use crate::chain::Chain;
+use crate::world::run_hash::Chain;
 use crate::{Cluster, Event, FatalStep, Outcome, Scenario, Watch, World};
 
 /// The first difference between two runs of one seed.

@@ -7,8 +7,8 @@ use scoped_tls_hkt::scoped_thread_local;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{Machine, Time};
 
-use crate::deviation::Deviation;
-use crate::property::{Failure, STEP_RETURNS, Violation};
+use crate::checks::property::{Failure, STEP_RETURNS, Violation};
+use crate::decisions::deviation::Deviation;
 use crate::{Cluster, DiskFault, Event, Outcome, Recorded, Replayed, Scenario, Watch, World};
 
 scoped_thread_local!(static ANNOUNCED: for<'a> &'a dyn Fn());

@@ -9,11 +9,11 @@ use std::time::Duration;
 
 use stormglass_machine::Time;
 
-use crate::cluster::QueuedEvent;
-use crate::distribution::Distribution;
-use crate::lasso::Lasso;
-use crate::property::{Eventually, Violation};
+use crate::checks::distribution::Distribution;
+use crate::checks::lasso::Lasso;
+use crate::checks::property::{Eventually, Violation};
 use crate::run::Run;
+use crate::world::cluster::QueuedEvent;
 use crate::{Scenario, World};
 
 /// All must hold for this part of the recovery phase before a run ends early.

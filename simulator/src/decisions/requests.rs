@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use hashbrown::HashTable;
 
-use crate::deviation::Deviation;
+use crate::decisions::deviation::Deviation;
 
 /// A request, by its number in the world that runs it.
 #[derive(Clone, Debug)]

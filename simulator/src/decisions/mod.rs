@@ -1,20 +1,25 @@
 //! Decides the outcome of each message, timer and flush: one interface and its implementations. The
 //! world cannot tell them apart.
 
+pub(crate) mod candidates;
+mod clients;
+pub(crate) mod deviation;
+mod disk;
+mod replay;
+pub(crate) mod requests;
+pub mod simpler;
+pub(crate) mod span;
+
 use std::hash::BuildHasherDefault;
 use std::time::Duration;
 
 use hashbrown::HashMap;
 use stormglass_machine::{Dice, Firing, NodeId, Sites};
 
-use crate::chain::Chain;
-use crate::deviation::Deviation;
-use crate::disk::RecordOutcome;
+use crate::decisions::deviation::Deviation;
 use crate::faults::{Change, ENTRIES, Fate, Odds};
-
-mod clients;
-mod disk;
-mod replay;
+use crate::world::disk::RecordOutcome;
+use crate::world::run_hash::Chain;
 
 pub(crate) use clients::{ClientChances, Passage};
 pub(crate) use disk::{DiskChances, FlushOutcome};
@@ -356,8 +361,8 @@ impl<D: Decisions> Decisions for Recorder<D> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::clients::Attempt;
     use crate::faults::Way;
+    use crate::world::clients::Attempt;
 
     const A: NodeId = NodeId(0);
     const B: NodeId = NodeId(1);

@@ -6,7 +6,7 @@ use std::cell::{Cell, RefCell};
 use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind, resume_unwind};
 use std::sync::Once;
 
-use crate::property::{Failure, NO_INTERNAL_PANIC, NO_PANIC, Violation};
+use crate::checks::property::{Failure, NO_INTERNAL_PANIC, NO_PANIC, Violation};
 
 /// The beginning of the names of the counters of [tolerated](stormglass_machine::CaughtPanic::Tolerated) panics.
 pub const TOLERATED_PANICS: &str = "panics and exits";
@@ -23,8 +23,14 @@ const OWN_CRATES: [(&str, &str); 7] = [
 ];
 
 /// The files of these crates that panic if a scenario calls them with wrong arguments.
-const CHECKS_ARGUMENTS: [&str; 6] =
-    ["closures.rs", "cluster.rs", "history.rs", "knob.rs", "script/", "tolerance.rs"];
+const CHECKS_ARGUMENTS: [&str; 6] = [
+    "scenario/closures.rs",
+    "scenario/knob.rs",
+    "scenario/tolerance.rs",
+    "script/",
+    "world/cluster.rs",
+    "history.rs",
+];
 
 thread_local! {
     static QUIET: Cell<bool> = const { Cell::new(false) };
@@ -72,7 +78,7 @@ pub(crate) fn counter(place: &str, reason: &str) -> String {
 fn is_own(place: &str, this_file: &str) -> bool {
     let (place, this_file) = (place.replace('\\', "/"), this_file.replace('\\', "/"));
     let Some((krate, file)) = place.rsplit_once("/src/") else { return false };
-    let checkout = this_file.strip_suffix("simulator/src/panic.rs");
+    let checkout = this_file.strip_suffix("simulator/src/checks/panic.rs");
     let last = krate.rsplit('/').next().unwrap_or(krate);
     let without_version =
         last.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.' || c == '-');
@@ -171,12 +177,12 @@ mod tests {
 
     #[test]
     fn own_code_is_recognised_in_a_checkout_and_in_a_registry() {
-        let checkout = "/home/stormglass/simulator/src/panic.rs";
-        let registry = "/registry/stormglass-simulator-0.1.0/src/panic.rs";
+        let checkout = "/home/stormglass/simulator/src/checks/panic.rs";
+        let registry = "/registry/stormglass-simulator-0.1.0/src/checks/panic.rs";
         for (place, this_file, expected) in [
             ("/home/stormglass/programs/kernel/src/files/tree.rs:7:9", checkout, true),
-            ("/home/stormglass/simulator/src/queue/mod.rs:51", checkout, true),
-            ("/home/stormglass/simulator/src/cluster.rs:395", checkout, false),
+            ("/home/stormglass/simulator/src/world/queue/mod.rs:51", checkout, true),
+            ("/home/stormglass/simulator/src/world/cluster.rs:395", checkout, false),
             ("/home/stormglass/machine/raft/src/log.rs:7", checkout, false),
             ("/home/stormglass/simulator/history/src/isolation/cycle.rs:7", checkout, true),
             ("/registry/stormglass-checkers-0.1.0/src/log.rs:7", registry, true),

@@ -10,10 +10,10 @@ use std::time::Duration;
 
 use stormglass_machine::{Kind as _, Machine, NodeId, Time};
 
-use crate::chain::Chain;
-use crate::cluster::{Cluster, QueuedEvent, request_id};
-use crate::deviation::Deviation;
+use crate::decisions::deviation::Deviation;
 use crate::run::Run;
+use crate::world::cluster::{Cluster, QueuedEvent, request_id};
+use crate::world::run_hash::Chain;
 use crate::{Scenario, World};
 
 /// Finds a loop in a sequence of states, and stores only one of them (Brent 1980). It compares each

@@ -3,8 +3,8 @@
 use stormglass_history::{Bounds, CallId, Model, Moment, Outcome, Verdict as Answer, check};
 use stormglass_machine::{Machine, Time};
 
+use crate::checks::property::{Verdict, Violation};
 use crate::faults::RequestOf;
-use crate::property::{Verdict, Violation};
 use crate::{Counters, Scenario, World};
 
 /// Counter of histories that could not be checked within the bounds.

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use stormglass_machine::NodeId;
 
-use crate::property::{Check, Eventually};
+use crate::checks::property::{Check, Eventually};
 use crate::{Property, Scenario, Verdict, World, ensure};
 
 /// The function of a property.

@@ -20,8 +20,8 @@ use std::time::Duration;
 
 use stormglass_machine::{Machine, NodeId, RequestId};
 
+use crate::decisions::span::LONGEST;
 use crate::faults::{Fate, Way};
-use crate::span::LONGEST;
 
 mod driver;
 

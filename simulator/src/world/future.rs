@@ -8,11 +8,11 @@ use std::collections::BTreeMap;
 
 use stormglass_machine::{NodeId, Time};
 
-use crate::cluster::{QueuedEvent, node_rng};
+use crate::decisions::deviation::Deviation;
 use crate::decisions::{Decider, Replay};
-use crate::deviation::Deviation;
-use crate::modes::{Outcome, Replayed};
 use crate::run::Run;
+use crate::world::cluster::{QueuedEvent, node_rng};
+use crate::world::modes::{Outcome, Replayed};
 use crate::{Scenario, Watch, World};
 
 /// The plan of a seed for a run that has begun already.

@@ -1,3 +1,12 @@
+//! What a user describes: nodes, their machines, requests, and the faults that they tolerate.
+
+pub(crate) mod closures;
+pub(crate) mod isolation;
+pub(crate) mod knob;
+pub(crate) mod machine_info;
+pub(crate) mod plain;
+pub(crate) mod tolerance;
+
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
@@ -5,11 +14,11 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stormglass_machine::{Dice, Machine, NodeId, Time};
 
-use crate::clock::MAX_DRIFT_PPM;
+use crate::decisions::span::LONGEST;
 use crate::faults::Crash;
 use crate::faults::LONGEST_DELAY;
-use crate::machine_info::MessageOf;
-use crate::span::LONGEST;
+use crate::scenario::machine_info::MessageOf;
+use crate::world::clock::MAX_DRIFT_PPM;
 use crate::{
     Clients, Closures, Cluster, Copies, Counters, Event, Faults, Isolation, Knob, Knobs,
     MachineInfo, Property, Redundancy, RequestOf, World,

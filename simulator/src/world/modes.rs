@@ -3,13 +3,14 @@
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{Dice, Machine, Time};
 
-use crate::clients::MOST_CLIENTS;
+use crate::checks::property::{BOUNDED_EVENTS, Failure};
+use crate::decisions::deviation::Deviation;
 use crate::decisions::{ClientChances, Decider, DiskChances, Recorder, Replay, Search};
-use crate::deviation::Deviation;
-use crate::property::{BOUNDED_EVENTS, Failure};
 use crate::run::Run;
+use crate::world::clients::MOST_CLIENTS;
 use crate::{
-    Asked, Cluster, Counters, Event, KnownFailure, RequestNumber, Scenario, Seeds, World, panic,
+    Asked, Cluster, Counters, Event, KnownFailure, RequestNumber, Scenario, Seeds, World,
+    checks::panic,
 };
 
 /// Receives the events of a run, in order.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use stormglass_machine::{Dice, Machine, NodeId, Time};
 
-use crate::closures::Stored;
+use crate::scenario::closures::Stored;
 use crate::{
     Asked, Checker, Clients, Closures, Cluster, Event, Isolation, Knob, Knobs, LoggedRequest,
     MachineInfo, Property, Redundancy, Scenario, Settings, Verdict, World,

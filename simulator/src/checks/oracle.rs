@@ -1,6 +1,8 @@
 //! The oracles, as they are documented. An oracle detects that a run is wrong.
 
-use crate::property::{BOUNDED_EVENTS, KNOWN_RECEIVER, NO_PANIC, STEP_RETURNS, TIME_GOES_ON};
+use crate::checks::property::{
+    BOUNDED_EVENTS, KNOWN_RECEIVER, NO_PANIC, STEP_RETURNS, TIME_GOES_ON,
+};
 
 /// A check that detects a wrong run or campaign.
 #[derive(Clone, Copy, Debug)]

@@ -5,9 +5,9 @@
 
 use stormglass_machine::{Effect, Input, Machine, NodeId};
 
-use crate::closures::Function;
-use crate::disk::Version;
-use crate::property::{Check, Eventually};
+use crate::checks::property::{Check, Eventually};
+use crate::scenario::closures::Function;
+use crate::world::disk::Version;
 use crate::{Cluster, Event, Property, Scenario, Verdict, Violation, World};
 
 /// A machine that wraps another one, with the same requests and responses.

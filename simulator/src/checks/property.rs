@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_history::CallId;
 use stormglass_machine::NodeId;
 
-use crate::closures::{Function, NodeCheck, NodeCondition, WorldCheck};
+use crate::scenario::closures::{Function, NodeCheck, NodeCondition, WorldCheck};
 use crate::{Scenario, World};
 
 /// The result of checking a property.

@@ -5,17 +5,17 @@ use smallvec::SmallVec;
 use stormglass_history::History;
 use stormglass_machine::{Dice, Effect, Kind as _, Machine, NodeId, RequestId, Time};
 
-use crate::clients::{Clients, Driver};
-use crate::clock::Clock;
-use crate::coverage::KindId;
+use crate::checks::coverage::KindId;
 use crate::decisions::FlushOutcome;
-use crate::deviation::Deviation;
-use crate::disk::Disk;
+use crate::decisions::deviation::Deviation;
+use crate::decisions::requests::Requests;
 use crate::faults::{DiskState, Episode, Onset};
-use crate::knob::Knobs;
-use crate::network::Network;
-use crate::queue::EventQueue;
-use crate::requests::Requests;
+use crate::scenario::knob::Knobs;
+use crate::world::clients::{Clients, Driver};
+use crate::world::clock::Clock;
+use crate::world::disk::Disk;
+use crate::world::network::Network;
+use crate::world::queue::EventQueue;
 
 /// The current state of the virtual cluster, as properties see it.
 pub struct Cluster<M: Machine> {

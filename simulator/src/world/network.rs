@@ -5,7 +5,7 @@ use std::time::Duration;
 use stormglass_machine::{NodeId, Time};
 
 use crate::decisions::Table;
-use crate::deviation::Deviation;
+use crate::decisions::deviation::Deviation;
 use crate::faults::{Handling, Impairment, Links};
 
 /// The impairments of links, as one list for cuts, clogs, throttles and those of single planes.

@@ -10,13 +10,13 @@ use std::time::Duration;
 
 use stormglass_machine::{NodeId, Time};
 
-use crate::any::AnyScenario;
+use crate::decisions::deviation::Deviation;
+use crate::decisions::requests::RequestNumber;
 use crate::decisions::{Decider, Passage, Replay};
-use crate::deviation::Deviation;
 use crate::faults::{ENTRIES, LONGEST_DELAY, Shape};
-use crate::knob::{Knob, Knobs};
-use crate::requests::RequestNumber;
 use crate::scenario::Settings;
+use crate::scenario::knob::{Knob, Knobs};
+use crate::world::any::AnyScenario;
 use crate::{Scenario, World};
 
 mod recording;

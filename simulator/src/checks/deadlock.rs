@@ -2,8 +2,8 @@
 
 use stormglass_machine::Machine;
 
-use crate::cluster::{Cluster, QueuedEvent};
-use crate::deviation::Deviation;
+use crate::decisions::deviation::Deviation;
+use crate::world::cluster::{Cluster, QueuedEvent};
 
 impl<M: Machine> Cluster<M> {
     /// True if neither `next` nor any event in the queue will have an effect.

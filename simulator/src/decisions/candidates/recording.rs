@@ -7,8 +7,8 @@ use std::time::Duration;
 use stormglass_machine::{Effect, Firing, Kind as _, Machine, NodeId, Sites, Time};
 
 use crate::decisions::{Decisions, FlushOutcome, Passage, Replay};
-use crate::disk::RecordOutcome;
 use crate::faults::Fate;
+use crate::world::disk::RecordOutcome;
 use crate::{Cluster, Event, Watch};
 
 /// The events of the fault phase of a run. Skips messages, timers and flushes that the list names.

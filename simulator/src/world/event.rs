@@ -2,8 +2,8 @@ use std::time::Duration;
 
 use stormglass_machine::{AfterFlush, AfterGap, Effect, FlushError, Gap, Input, Machine, NodeId};
 
-use crate::clients::ClientEvent;
 use crate::faults::Fate;
+use crate::world::clients::ClientEvent;
 
 /// An event of a run, for the ghost state of a scenario and for a [`Watch`](crate::Watch).
 pub enum Event<'a, M: Machine> {
