@@ -172,10 +172,14 @@ fn a_failure_of_real_processes_becomes_a_log_that_fails_in_the_simulator_alone()
 /// The log is replayed and explained like any other.
 fn fails_because_of_the_bug(log: &str) {
     let ran = stormglass(&["explain", log]);
-    assert!(
-        ran.code == 0 && ran.out.contains("equal values") && ran.out.contains("node 2 CRASHES"),
-        "{ran:?}"
-    );
+    // Every node has the bug, so the shrinker may move the crash to another one.
+    let differs_after_crash = |node| {
+        ran.out.contains(&format!("node {node} CRASHES"))
+            && ran.out.lines().next().is_some_and(|first| {
+                first.contains("equal values") && first.contains(&format!("node {node}"))
+            })
+    };
+    assert!(ran.code == 0 && (1..=3).any(differs_after_crash), "{ran:?}");
     let ran = stormglass(&["replay", log]);
     assert!(ran.code == 0 && ran.out.starts_with("exact"), "{ran:?}");
     let ran = stormglass(&["replay", log, "--healthy"]);
