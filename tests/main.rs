@@ -3,5 +3,6 @@
 mod architecture;
 mod clients;
 mod determinism;
+mod imports;
 mod readme;
 mod rumours;
