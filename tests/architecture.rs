@@ -94,7 +94,10 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-workflow-scenarios",
         ],
     ),
-    ("stormglass-chains", &["stormglass-simulator", "stormglass-campaign", "stormglass-scenarios"]),
+    (
+        "stormglass-run-hashes",
+        &["stormglass-simulator", "stormglass-campaign", "stormglass-scenarios"],
+    ),
     (
         "stormglass-cli",
         &[

@@ -83,7 +83,7 @@ fn a_seed_is_the_same_run_as_in_the_build_that_wrote_the_digests() {
 fn optimised(machine: &str) -> String {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let Range { start, end } = seeds(machine);
-    let arguments = ["run", "--quiet", "--locked", "--offline", "-p", "stormglass-chains"];
+    let arguments = ["run", "--quiet", "--locked", "--offline", "-p", "stormglass-run-hashes"];
     let output = Command::new(env!("CARGO"))
         .args(arguments)
         .args(["--profile", "optimised", "--"])

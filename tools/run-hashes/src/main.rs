@@ -1,5 +1,5 @@
-//! Runs the seeds A..B of each scenario of a machine, and prints on a line each its name and the
-//! digest of all their chains that a campaign reports.
+//! Runs the seeds A..B of each scenario of a machine, and prints one line for each scenario:
+//! its name, and the digest of its run hashes that a campaign reports.
 
 use std::ops::Range;
 use std::process::ExitCode;
@@ -7,15 +7,15 @@ use std::process::ExitCode;
 use stormglass_campaign::{Catalogue, Planted, parse_seeds, with_chain};
 use stormglass_simulator::{Scenario, World};
 
-/// What the chains of these seeds make together, for each scenario.
-struct Chains {
+/// The digest of the run hashes of these seeds, for each scenario.
+struct Hashes {
     seeds: Range<u64>,
-    /// How the names of the scenarios begin.
+    /// Prefix of the names of the scenarios.
     machine: String,
     digests: Vec<(&'static str, u64)>,
 }
 
-impl Catalogue for Chains {
+impl Catalogue for Hashes {
     fn with_planted<S: Scenario + 'static>(
         mut self,
         name: &'static str,
@@ -42,18 +42,18 @@ fn main() -> ExitCode {
     let asked = match &arguments[..] {
         [seeds, machine] => parse_seeds(seeds).map_err(|error| error.to_string()).map(|seeds| {
             let machine = machine.clone();
-            Chains { seeds, machine, digests: Vec::new() }
+            Hashes { seeds, machine, digests: Vec::new() }
         }),
-        _ => Err("which seeds, and of which machine? For example 0..48 raft".to_owned()),
+        _ => Err("give a range of seeds and a machine, such as 0..48 raft".to_owned()),
     };
-    let chains = match asked {
-        Ok(chains) => stormglass_scenarios::register(chains),
+    let hashes = match asked {
+        Ok(hashes) => stormglass_scenarios::register(hashes),
         Err(problem) => {
             eprintln!("{problem}");
             return ExitCode::from(2);
         }
     };
-    for (name, digest) in chains.digests {
+    for (name, digest) in hashes.digests {
         println!("{name} {digest:016x}");
     }
     ExitCode::SUCCESS
