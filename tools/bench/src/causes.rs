@@ -12,6 +12,7 @@ use stormglass_scenarios::raft::{PLANS, Plan, Replicated};
 
 use crate::arguments::Causes;
 use crate::progress::Progress;
+use crate::table::table;
 
 /// Number of seeds in a campaign.
 const SEEDS: u64 = 300;
@@ -103,12 +104,15 @@ fn culprit(plan: &'static Plan, bugs: &[Bug], found: &Found) -> Option<Bug> {
 }
 
 fn markdown(Table { campaigns, skipped }: &Table) -> String {
-    let mut text =
-        "| scenario | bugs | failures | causes | mixed |\n|---|---|---:|---:|---|\n".to_owned();
-    for Row { scenario, bugs, failures, causes, mixed } in campaigns {
-        let (bugs, mixed) = (bugs.join(", "), if *mixed { "yes" } else { "" });
-        let _ = writeln!(text, "| {scenario} | {bugs} | {failures} | {causes} | {mixed} |");
-    }
+    let mut text = table(campaigns.iter().map(|row| {
+        [
+            ("scenario", row.scenario.to_owned()),
+            ("bugs", row.bugs.join(", ")),
+            ("failures", row.failures.to_string()),
+            ("causes", row.causes.to_string()),
+            ("mixed", if row.mixed { "yes" } else { "" }.to_owned()),
+        ]
+    }));
     let right = || campaigns.iter().filter(|row| row.causes == row.bugs.len());
     let _ = writeln!(
         text,

@@ -5,8 +5,8 @@ use std::time::Duration;
 use serde::Serialize;
 
 use crate::choice::Choice;
-use crate::workloads::{Row, Work, Workload, floor, rows};
-use crate::{cpu, instructions, rounds};
+use crate::workloads::{ROWS, Row, Work, Workload, floor};
+use crate::{cpu, instructions, rounds, valgrind};
 
 /// Figures of a row.
 #[derive(Clone, Debug, Serialize)]
@@ -30,9 +30,6 @@ pub struct Event {
     pub instructions_per_event: Option<f64>,
     /// CPU time divided by that of the floor in the same round.
     pub times_the_floor: f64,
-    /// CPU time per event in each round, from which ratios are computed.
-    #[serde(skip)]
-    pub ns_in_rounds: Vec<f64>,
 }
 
 /// A row that is being measured.
@@ -79,14 +76,13 @@ impl Running {
             allocations_per_event: allocations as f64 / events,
             instructions_per_event: instructions,
             times_the_floor: rounds::ratio(&ns_in_rounds, floor),
-            ns_in_rounds,
         }
     }
 }
 
 /// Measures the selected rows, and the floor for comparison.
 pub fn measure(choice: &Choice) -> Result<Vec<Event>, String> {
-    let mut wanted: Vec<_> = rows().filter(|row| choice.takes(row.name)).collect();
+    let mut wanted: Vec<_> = ROWS.iter().filter(|row| choice.takes(row.name)).collect();
     if wanted.is_empty() {
         return Ok(Vec::new());
     }
@@ -103,7 +99,7 @@ pub fn measure(choice: &Choice) -> Result<Vec<Event>, String> {
         running.iter_mut().for_each(Running::take_time);
     }
     let floor = running[0].ns_in_rounds.clone();
-    let counts = choice.instructions && instructions::can_be_counted();
+    let counts = choice.instructions && valgrind::is_installed();
     let mut events = Vec::new();
     for one in running {
         let mut instructions = None;

@@ -1,12 +1,11 @@
 //! The cost of finding planted bugs. Changes of the search are judged by it.
 
-use std::fmt::Write as _;
-
 use serde::Serialize;
 use stormglass_campaign::{Entry, Planted, Registry};
 
 use crate::arguments::Hunts;
 use crate::progress::Progress;
+use crate::table::{table, whole};
 use crate::{bugs, cpu};
 
 /// A bug is given up after so many seeds for each of its hunts.
@@ -67,22 +66,24 @@ fn hunt(entry: &Entry, bug: Planted, hunts: u64) -> Row {
     Row { scenario: entry.name, bug: bug.name, found, seeds, events, processor_s }
 }
 
-fn markdown(table: &Table) -> String {
-    let mut text =
-        "| scenario | bug | seeds | events | CPU time |\n|---|---|---:|---:|---:|\n".to_owned();
-    let mut total = [0.0; 3];
-    for Row { scenario, bug, found, seeds, events, processor_s } in &table.bugs {
-        let each =
-            [*seeds as f64, *events as f64, *processor_s].map(|sum| sum / (*found).max(1) as f64);
-        total = std::array::from_fn(|column| total[column] + each[column]);
-        let _ = writeln!(text, "| {scenario} | {bug} | {}", cells(each));
-    }
-    let _ = writeln!(text, "| all {} | | {}", table.bugs.len(), cells(total));
-    text
-}
-
-fn cells([seeds, events, seconds]: [f64; 3]) -> String {
-    format!("{seeds:.0} | {events:.0} | {seconds:.2} s |")
+/// The means of each bug's hunts, and their sums.
+fn markdown(Table { bugs }: &Table) -> String {
+    let means = |row: &Row| {
+        let sums = [row.seeds as f64, row.events as f64, row.processor_s];
+        sums.map(|sum| sum / row.found.max(1) as f64)
+    };
+    let cells = |scenario: &str, bug: &str, [seeds, events, seconds]: [f64; 3]| {
+        [
+            ("scenario", scenario.to_owned()),
+            ("bug", bug.to_owned()),
+            ("seeds", whole(seeds)),
+            ("events", whole(events)),
+            ("CPU time", format!("{} ms", whole(seconds * 1e3))),
+        ]
+    };
+    let total = std::array::from_fn(|column| bugs.iter().map(|row| means(row)[column]).sum());
+    let rows = bugs.iter().map(|row| cells(row.scenario, row.bug, means(row)));
+    table(rows.chain([cells(&format!("all {}", bugs.len()), "", total)]))
 }
 
 #[cfg(test)]

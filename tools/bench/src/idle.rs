@@ -20,10 +20,9 @@ pub struct Idle {
     pub nodes: u32,
     /// Peak of allocated memory, divided by the number of nodes.
     pub bytes_per_node: f64,
-    /// Size of the machine, which is included.
-    pub machine_bytes: usize,
 }
 
+/// A machine of size zero.
 struct Idler;
 
 impl Machine for Idler {
@@ -56,5 +55,5 @@ pub fn measure(choice: &Choice) -> Option<Idle> {
         black_box(&world);
     });
     let bytes_per_node = info.bytes_max as f64 / f64::from(NODES);
-    Some(Idle { nodes: NODES, bytes_per_node, machine_bytes: size_of::<Idler>() })
+    Some(Idle { nodes: NODES, bytes_per_node })
 }

@@ -19,22 +19,19 @@ mod choice;
 mod counter;
 mod cpu;
 mod document;
-#[cfg(test)]
-mod event_size;
 mod events;
-mod goals;
 mod hunts;
 mod idle;
 mod instructions;
 mod markdown;
 mod progress;
-mod queues;
 mod recording;
 mod report;
 mod rounds;
 mod shrinking;
 mod table;
 mod threads;
+mod valgrind;
 mod workloads;
 
 use std::process::ExitCode;

@@ -1,129 +1,91 @@
 //! The tables of docs/results/performance.md.
 
-use stormglass_bench::STRUCTURES;
-
-use crate::goals::{Bound, Goal};
+use crate::events::Event;
+use crate::idle::Idle;
 use crate::recording::Recording;
 use crate::report::Report;
-use crate::table::{Table, count, figure};
+use crate::table::{table, whole};
+use crate::threads::Threads;
 
-/// All tables that have rows, each with a heading.
+/// All parts that were measured, each with a heading.
 pub fn markdown(report: &Report) -> String {
-    let tables = [
-        (!report.events.is_empty()).then(|| events(report)),
-        (!report.threads.is_empty()).then(|| threads(report)),
-        report.recording.as_ref().map(recording),
-        (!report.queues.is_empty()).then(|| queues(report)),
+    let parts = [
+        ("Cost of an event", table(report.events.iter().map(event))),
+        ("Two threads", table(report.threads.iter().map(threads))),
+        ("Recordings of real nodes", table(report.recording.iter().map(recording))),
+        ("Memory", report.idle.iter().map(idle).collect()),
     ];
-    let rounds = report.rounds;
-    let about = format!("Measured on {}; medians of {rounds} rounds.", report.computer);
-    let mut parts = vec![about];
-    parts.extend(tables.into_iter().flatten());
-    parts.push(goals(report));
-    parts.join("\n\n") + "\n"
-}
-
-fn part(heading: &str, table: &Table) -> String {
-    format!("## {heading}\n\n{}", table.markdown().trim_end())
-}
-
-fn events(report: &Report) -> String {
-    let mut table = Table::new([
-        "work",
-        "seeds",
-        "events/seed",
-        "ns/event",
-        "M events/s",
-        "seeds/s",
-        "simulated s/s",
-        "operations/s",
-        "allocations/event",
-        "instructions/event",
-        "× floor",
-    ]);
-    for event in &report.events {
-        let instructions = event.instructions_per_event;
-        table.row([
-            event.name.to_owned(),
-            count(event.seeds),
-            figure(event.events_per_seed),
-            figure(event.ns_per_event),
-            figure(event.million_events_per_cpu_s),
-            figure(event.seeds_per_cpu_s),
-            figure(event.simulated_s_per_cpu_s),
-            event.operations_per_cpu_s.map_or_else(|| "-".to_owned(), figure),
-            figure(event.allocations_per_event),
-            instructions.map_or_else(|| "not available".to_owned(), figure),
-            figure(event.times_the_floor),
-        ]);
+    let mut text =
+        format!("Measured on {}; medians of {} rounds.\n", report.computer, report.rounds);
+    for (heading, part) in parts.iter().filter(|(_, part)| !part.is_empty()) {
+        text += &format!("\n## {heading}\n\n{part}");
     }
-    part("Cost of an event", &table)
+    text
 }
 
-fn threads(report: &Report) -> String {
-    let mut table = Table::new([
-        "campaign",
-        "seeds",
-        "seeds/s, one thread",
-        "seeds/s, two",
-        "× seeds",
-        "× CPU time",
-    ]);
-    for threads in &report.threads {
-        let [one, two] = threads.seeds_per_s.map(figure);
-        table.row([
-            threads.name.to_owned(),
-            count(threads.seeds),
-            one,
-            two,
-            figure(threads.speed_up),
-            figure(threads.times_the_cpu),
-        ]);
+fn event(event: &Event) -> [(&str, String); 11] {
+    let optional = |number: Option<f64>| number.map_or_else(|| "-".to_owned(), figure);
+    [
+        ("work", event.name.to_owned()),
+        ("seeds", whole(event.seeds as f64)),
+        ("events/seed", figure(event.events_per_seed)),
+        ("ns/event", figure(event.ns_per_event)),
+        ("M events/s", figure(event.million_events_per_cpu_s)),
+        ("seeds/s", figure(event.seeds_per_cpu_s)),
+        ("simulated s/s", figure(event.simulated_s_per_cpu_s)),
+        ("operations/s", optional(event.operations_per_cpu_s)),
+        ("allocations/event", figure(event.allocations_per_event)),
+        ("instructions/event", optional(event.instructions_per_event)),
+        ("× floor", figure(event.times_the_floor)),
+    ]
+}
+
+fn threads(threads: &Threads) -> [(&str, String); 6] {
+    [
+        ("campaign", threads.name.to_owned()),
+        ("seeds", whole(threads.seeds as f64)),
+        ("seeds/s, one thread", figure(threads.seeds_per_s[0])),
+        ("seeds/s, two", figure(threads.seeds_per_s[1])),
+        ("× seeds", figure(threads.speed_up)),
+        ("× CPU time", figure(threads.times_the_cpu)),
+    ]
+}
+
+fn recording(recording: &Recording) -> [(&str, String); 5] {
+    [
+        ("cluster", recording.name.to_owned()),
+        ("commands/s", figure(recording.commands_per_s[0])),
+        ("commands/s, recorded", figure(recording.commands_per_s[1])),
+        ("× throughput", figure(recording.throughput)),
+        ("× CPU time", figure(recording.times_the_cpu)),
+    ]
+}
+
+fn idle(idle: &Idle) -> String {
+    let (nodes, bytes) = (whole(idle.nodes.into()), figure(idle.bytes_per_node));
+    format!("An idle node in a world of {nodes} takes {bytes} bytes, besides its machine.\n")
+}
+
+/// A number with at least three significant digits.
+fn figure(number: f64) -> String {
+    match number.abs() {
+        0.0 => "0".to_owned(),
+        size if size < 0.0005 => "< 0.001".to_owned(),
+        size if size < 0.995 => format!("{number:.3}"),
+        size if size < 9.995 => format!("{number:.2}"),
+        size if size < 99.95 => format!("{number:.1}"),
+        _ => whole(number),
     }
-    part("Two threads", &table)
 }
 
-fn recording(recording: &Recording) -> String {
-    let mut table =
-        Table::new(["cluster", "commands/s", "commands/s, recorded", "× throughput", "× CPU time"]);
-    let [without, with] = recording.commands_per_s.map(figure);
-    let (throughput, cpu) = (figure(recording.throughput), figure(recording.times_the_cpu));
-    table.row([recording.name.to_owned(), without, with, throughput, cpu]);
-    part("Recordings of real nodes", &table)
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-fn queues(report: &Report) -> String {
-    let names = STRUCTURES.iter().map(|structure| structure.name);
-    let mut table = Table::new(["ns to take one out and put it in again"].into_iter().chain(names));
-    for row in &report.queues {
-        table.row([row.name.clone()].into_iter().chain(row.ns.map(figure)));
+    #[test]
+    fn figures_have_three_significant_digits() {
+        let shown = [0.0, 0.0001, 0.25, 1.999, 9.999, 12.34, 99.99, 1_234_567.8].map(figure);
+        let expected = ["0", "< 0.001", "0.250", "2.00", "10.0", "12.3", "100", "1,234,568"];
+        assert_eq!(shown, expected);
     }
-    part("Event queues", &table)
-}
-
-fn goals(report: &Report) -> String {
-    let mut lines: Vec<_> = report.goals.iter().map(goal).collect();
-    if let Some(idle) = &report.idle {
-        let [bytes, nodes] = [figure(idle.bytes_per_node), count(idle.nodes.into())];
-        let machine = idle.machine_bytes;
-        lines.push(format!(
-            "* an idle node in a world of {nodes} takes {bytes} bytes, {machine} of them its machine"
-        ));
-    }
-    format!("## Goals\n\n{}", lines.join("\n"))
-}
-
-fn goal(goal: &Goal) -> String {
-    let (word, bound) = match goal.bound {
-        Bound::AtMost(bound) => ("at most", bound),
-        Bound::AtLeast(bound) => ("at least", bound),
-        Bound::LessThan(bound) => ("less than", bound),
-    };
-    let bound = figure(bound);
-    let verdict = match (goal.figure, goal.met) {
-        (Some(number), Some(true)) => format!("{}: **met**", figure(number)),
-        (Some(number), _) => format!("{}: **not met**", figure(number)),
-        (None, _) => "not measured".to_owned(),
-    };
-    format!("* {}, {word} {bound}: {verdict}", goal.what)
 }

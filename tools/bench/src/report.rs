@@ -4,14 +4,12 @@ use serde::Serialize;
 
 use crate::choice::Choice;
 use crate::events::{self, Event};
-use crate::goals::{self, Goal};
 use crate::idle::{self, Idle};
-use crate::queues::{self, Queue};
 use crate::recording::{self, Recording};
 use crate::threads::{self, Threads};
-use crate::workloads::rows;
+use crate::workloads::ROWS;
 
-/// All figures, and the goals for them.
+/// All figures.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
     /// Processor and number of cores.
@@ -26,20 +24,14 @@ pub struct Report {
     pub threads: Vec<Threads>,
     /// Cost of recording real nodes.
     pub recording: Option<Recording>,
-    /// Cost of the event queues.
-    #[serde(rename = "agendas")]
-    pub queues: Vec<Queue>,
-    /// Goals.
-    pub goals: Vec<Goal>,
 }
 
 /// Names of the rows of all tables.
 pub fn names() -> Vec<String> {
-    let mut names: Vec<_> = rows().map(|row| row.name.to_owned()).collect();
+    let mut names: Vec<_> = ROWS.iter().map(|row| row.name.to_owned()).collect();
     names.push(idle::NAME.to_owned());
     names.extend(threads::names().map(str::to_owned));
     names.push(recording::NAME.to_owned());
-    names.extend(queues::names());
     names
 }
 
@@ -52,23 +44,14 @@ impl Report {
                 choice.only
             ));
         }
-        let mut report = Report {
+        Ok(Report {
             computer: computer(),
             rounds: choice.rounds,
             events: events::measure(choice)?,
             idle: idle::measure(choice),
             threads: threads::measure(choice)?,
             recording: recording::measure(choice)?,
-            queues: queues::measure(choice),
-            goals: Vec::new(),
-        };
-        report.goals = goals::judge(&report);
-        Ok(report)
-    }
-
-    /// The row of this name in the table of events, if it was measured.
-    pub fn event(&self, name: &str) -> Option<&Event> {
-        self.events.iter().find(|event| event.name == name)
+        })
     }
 }
 

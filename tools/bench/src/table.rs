@@ -1,67 +1,38 @@
-//! Markdown tables with aligned columns.
+//! Markdown tables with aligned columns. The comparison in `peers` uses this file, too.
 
-/// A table with a header row. The first column has text, the others have figures.
-pub struct Table {
-    rows: Vec<Vec<String>>,
+/// A table of rows, in which each cell comes with the heading of its column. Columns with words are
+/// aligned left, the others right. Without rows the text is empty.
+pub fn table<H: ToString>(
+    rows: impl IntoIterator<Item: IntoIterator<Item = (H, String)>>,
+) -> String {
+    let mut columns: Vec<Vec<String>> = Vec::new();
+    for (index, (heading, cell)) in rows.into_iter().flat_map(|row| row.into_iter().enumerate()) {
+        match columns.get_mut(index) {
+            Some(column) => column.push(cell),
+            None => columns.push(vec![heading.to_string(), cell]),
+        }
+    }
+    let columns: Vec<_> = columns.iter().map(|cells| aligned(cells)).collect();
+    let line = |row: usize| columns.iter().map(|lines| &*lines[row]).collect::<String>() + "|\n";
+    (0..columns.first().map_or(0, Vec::len)).map(line).collect()
 }
 
-impl Table {
-    /// A table with this header row.
-    pub fn new<'h>(header: impl IntoIterator<Item = &'h str>) -> Self {
-        Table { rows: vec![header.into_iter().map(str::to_owned).collect()] }
-    }
-
-    /// Adds a row.
-    ///
-    /// # Panics
-    ///
-    /// If its number of cells differs from that of the header row.
-    pub fn row(&mut self, cells: impl IntoIterator<Item = String>) {
-        let cells: Vec<_> = cells.into_iter().collect();
-        assert_eq!(cells.len(), self.rows[0].len(), "a row has a cell for each column");
-        self.rows.push(cells);
-    }
-
-    /// The table as text; each column is as wide as its widest cell.
-    pub fn markdown(&self) -> String {
-        let widths: Vec<_> = (0..self.rows[0].len())
-            .map(|column| {
-                self.rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0)
-            })
-            .collect();
-        let rule = widths.iter().enumerate().map(|(column, width)| match column {
-            0 => format!("|{}", "-".repeat(width + 2)),
-            _ => format!("|{}:", "-".repeat(width + 1)),
-        });
-        let mut lines: Vec<_> = self.rows.iter().map(|row| line(row, &widths)).collect();
-        lines.insert(1, rule.collect::<String>() + "|");
-        lines.join("\n") + "\n"
-    }
+/// The lines of a column: its heading, a rule, and its other cells.
+fn aligned(cells: &[String]) -> Vec<String> {
+    let width = cells.iter().map(|cell| cell.chars().count()).max().unwrap_or(0);
+    let has_words = cells[1..].iter().any(|cell| cell.starts_with(char::is_alphabetic));
+    let line = |cell: &String| match has_words {
+        true => format!("| {cell:<width$} "),
+        false => format!("| {cell:>width$} "),
+    };
+    let mut lines: Vec<_> = cells.iter().map(line).collect();
+    lines.insert(1, format!("|{}{}", "-".repeat(width + 1), if has_words { '-' } else { ':' }));
+    lines
 }
 
-fn line(row: &[String], widths: &[usize]) -> String {
-    let cells = row.iter().zip(widths).enumerate().map(|(column, (cell, &width))| match column {
-        0 => format!("| {cell:<width$} "),
-        _ => format!("| {cell:>width$} "),
-    });
-    cells.collect::<String>() + "|"
-}
-
-/// A number with three significant digits and commas between thousands.
-pub fn figure(number: f64) -> String {
-    match number.abs() {
-        0.0 => "0".to_owned(),
-        size if size < 0.0005 => "< 0.001".to_owned(),
-        size if size < 0.995 => format!("{number:.3}"),
-        size if size < 9.995 => format!("{number:.2}"),
-        size if size < 99.95 => format!("{number:.1}"),
-        _ => count(number.round() as u64),
-    }
-}
-
-/// A number with commas between thousands.
-pub fn count(number: u64) -> String {
-    let digits = number.to_string();
+/// A rounded number with commas between thousands.
+pub fn whole(number: f64) -> String {
+    let digits = (number.round() as u64).to_string();
     let mut text = String::new();
     for (position, digit) in digits.chars().enumerate() {
         if position > 0 && (digits.len() - position).is_multiple_of(3) {
@@ -78,20 +49,16 @@ mod tests {
 
     #[test]
     fn columns_are_as_wide_as_their_widest_cell() {
-        let mut table = Table::new(["row", "ns"]);
-        table.row(["a longer name".to_owned(), figure(1234.5)]);
+        let row = |(name, ns): (&str, f64)| [("row", name.to_owned()), ("ns", whole(ns))];
         let expected = "\
-| row           |    ns |
-|---------------|------:|
-| a longer name | 1,235 |
+| row           |         ns |
+|---------------|-----------:|
+| a longer name | 12,345,678 |
+| b             |      1,000 |
+| c             |          0 |
 ";
-        assert_eq!(table.markdown(), expected);
-    }
-
-    #[test]
-    fn figures_have_three_significant_digits() {
-        let shown = [0.0, 0.0001, 0.25, 1.999, 9.999, 12.34, 99.99, 1_234_567.8].map(figure);
-        let expected = ["0", "< 0.001", "0.250", "2.00", "10.0", "12.3", "100", "1,234,568"];
-        assert_eq!(shown, expected);
+        let rows = [("a longer name", 12_345_678.0), ("b", 999.5), ("c", 0.0)];
+        assert_eq!(table(rows.map(row)), expected);
+        assert_eq!(table(rows.map(row).into_iter().take(0)), "");
     }
 }

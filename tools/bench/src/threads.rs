@@ -8,7 +8,7 @@ use stormglass_campaign::{Options, Report, campaign};
 use stormglass_simulator::Faults;
 
 use crate::choice::Choice;
-use crate::workloads::{Game, failover};
+use crate::workloads::{failover, game};
 use crate::{cpu, rounds};
 
 /// Figures of a campaign on one thread and on two.
@@ -37,12 +37,12 @@ const ROWS: [Row; 3] = [
     Row {
         name: "two threads, ping-pong",
         seeds: 2_000,
-        campaign: |options| campaign(&Game { faults: Faults::NONE, nodes: 5 }, options),
+        campaign: |options| campaign(&game(Faults::NONE), options),
     },
     Row {
         name: "two threads, ping-pong, faults",
         seeds: 4_000,
-        campaign: |options| campaign(&Game { faults: Faults::ALL, nodes: 5 }, options),
+        campaign: |options| campaign(&game(Faults::ALL), options),
     },
     Row {
         name: "two threads, replica-failover, faults",

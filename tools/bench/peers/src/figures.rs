@@ -1,7 +1,7 @@
 //! Cost of a system.
 
-use crate::instructions;
 use crate::program::{Program, Run};
+use crate::valgrind;
 
 /// Figures of a system.
 pub struct Figures<'p> {
@@ -75,9 +75,10 @@ impl<'p> Figures<'p> {
     /// Counts instructions per message, from the difference between a short and a long run.
     pub fn count_instructions(&mut self) -> Result<(), String> {
         let Some([short, long]) = self.program.system.counted else { return Ok(()) };
-        let count = |size| instructions::of_a_run(self.program, size);
-        let (short, long) = (count(short)?, count(long)?);
-        self.instructions = per_message([&short.0, &long.0], [short.1, long.1]);
+        let count = |size| valgrind::run(self.program.command_line(size));
+        let ((short, few), (long, more)) = (count(short)?, count(long)?);
+        let (short, long) = (self.program.parse(&short)?, self.program.parse(&long)?);
+        self.instructions = per_message([&short, &long], [few, more]);
         Ok(())
     }
 }

@@ -13,10 +13,13 @@ use crate::program::Program;
 use crate::systems::{System, WORKLOADS, Workload};
 
 mod figures;
-mod instructions;
+#[path = "../../src/table.rs"]
+mod markdown;
 mod program;
 mod systems;
 mod table;
+#[path = "../../src/valgrind.rs"]
+mod valgrind;
 
 /// Measures the cost of the same work on several simulators.
 ///
@@ -122,7 +125,7 @@ fn measure<'p>(arguments: &Arguments, programs: &'p [Program]) -> Vec<Figures<'p
     if !arguments.no_counts {
         eprintln!("counting allocations");
         keep(&mut all, Figures::count_allocations);
-        match instructions::can_be_counted() {
+        match valgrind::is_installed() {
             true => {
                 eprintln!("counting instructions, which takes a while");
                 keep(&mut all, Figures::count_instructions);

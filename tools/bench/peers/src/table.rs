@@ -3,45 +3,17 @@
 use serde_json::{Value, json};
 
 use crate::figures::Figures;
+use crate::markdown::{table, whole};
 use crate::program::release;
 use crate::systems::STORMGLASS;
 use crate::{System, Workload};
 
-/// The header row. Operations have a column if there are any.
-fn header(unit: &str, with_operations: bool) -> Vec<String> {
-    let mut header = vec![
-        "system".to_owned(),
-        format!("{unit}s"),
-        "CPU s".to_owned(),
-        format!("ns/{unit}"),
-        format!("{unit}s/CPU s"),
-        format!("allocations/{unit}"),
-        format!("instructions/{unit}"),
-        "× CPU".to_owned(),
-        "× instructions".to_owned(),
-    ];
-    if with_operations {
-        header.extend(["operations/CPU s".to_owned(), "instructions/operation".to_owned()]);
-    }
-    header
-}
-
 /// The table, with aligned columns.
 pub fn markdown(workload: &Workload, all: &[Figures<'_>]) -> String {
     let with_operations = all.iter().any(|figures| figures.median().operations > 0);
-    let mut rows = vec![header(workload.unit, with_operations)];
-    rows.extend(all.iter().map(|figures| row(figures, &Ratios::of(figures, all), with_operations)));
-    let widths: Vec<_> = (0..rows[0].len())
-        .map(|column| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0))
-        .collect();
-    let rule = widths.iter().enumerate().map(|(column, width)| match column {
-        0 => format!("|{}", "-".repeat(width + 2)),
-        _ => format!("|{}:", "-".repeat(width + 1)),
-    });
-    let mut lines: Vec<_> = rows.iter().map(|row| line(row, &widths)).collect();
-    lines.insert(1, rule.collect::<String>() + "|");
-    let about = workload.about;
-    format!("{}: {about} × is the ratio to {STORMGLASS}.\n\n{}\n", workload.name, lines.join("\n"))
+    let row = |figures| row(figures, &Ratios::of(figures, all), workload.unit, with_operations);
+    let (name, about, table) = (workload.name, workload.about, table(all.iter().map(row)));
+    format!("{name}: {about} × is the ratio to {STORMGLASS}.\n\n{table}")
 }
 
 /// The figures as one object.
@@ -84,28 +56,33 @@ impl Ratios {
     }
 }
 
-fn row(figures: &Figures<'_>, ratios: &Ratios, with_operations: bool) -> Vec<String> {
+fn row(
+    figures: &Figures<'_>,
+    ratios: &Ratios,
+    unit: &str,
+    with_operations: bool,
+) -> Vec<(String, String)> {
     let median = figures.median();
     // Adding zero after rounding turns -0 into 0.
     let hundredths = |figure: f64| format!("{:.2}", (figure * 100.0).round() / 100.0 + 0.0);
     let maybe = |figure: Option<f64>| figure.map_or("-".to_owned(), hundredths);
-    let whole = |figure: f64| thousands(figure.round() as u64);
     let maybe_whole = |figure: Option<f64>| figure.map_or("-".to_owned(), whole);
     let mut row = vec![
-        name(figures.program.system),
-        thousands(median.delivered),
-        format!("{:.3}", median.cpu_s),
-        whole(median.ns_per_message()),
-        whole(median.messages_per_s()),
-        maybe(figures.allocations),
-        maybe_whole(figures.instructions),
-        maybe(ratios.cpu),
-        maybe(ratios.instructions),
+        ("system".to_owned(), name(figures.program.system)),
+        (format!("{unit}s"), whole(median.delivered as f64)),
+        ("CPU s".to_owned(), format!("{:.3}", median.cpu_s)),
+        (format!("ns/{unit}"), whole(median.ns_per_message())),
+        (format!("{unit}s/CPU s"), whole(median.messages_per_s())),
+        (format!("allocations/{unit}"), maybe(figures.allocations)),
+        (format!("instructions/{unit}"), maybe_whole(figures.instructions)),
+        ("× CPU".to_owned(), maybe(ratios.cpu)),
+        ("× instructions".to_owned(), maybe(ratios.instructions)),
     ];
     if with_operations {
         let per_operation = median.delivered as f64 / median.operations.max(1) as f64;
         let instructions = figures.instructions.map(|count| count * per_operation);
-        row.extend([maybe_whole(median.operations_per_s()), maybe_whole(instructions)]);
+        row.push(("operations/CPU s".to_owned(), maybe_whole(median.operations_per_s())));
+        row.push(("instructions/operation".to_owned(), maybe_whole(instructions)));
     }
     row
 }
@@ -117,36 +94,9 @@ fn name(system: &System) -> String {
     }
 }
 
-fn line(row: &[String], widths: &[usize]) -> String {
-    let cells = row.iter().zip(widths).enumerate().map(|(column, (cell, &width))| match column {
-        0 => format!("| {cell:<width$} "),
-        _ => format!("| {cell:>width$} "),
-    });
-    cells.collect::<String>() + "|"
-}
-
-/// A number with commas between thousands.
-fn thousands(number: u64) -> String {
-    let digits = number.to_string();
-    let mut text = String::new();
-    for (position, digit) in digits.chars().enumerate() {
-        if position > 0 && (digits.len() - position).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn thousands_are_separated_by_commas() {
-        let shown = [0, 999, 1_000, 12_345_678].map(thousands);
-        assert_eq!(shown, ["0", "999", "1,000", "12,345,678"]);
-    }
 
     #[test]
     fn all_releases_are_in_the_lock_file() {

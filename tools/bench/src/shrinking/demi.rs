@@ -4,102 +4,55 @@
 //! "Minimizing Faulty Executions of Distributed Systems", NSDI 2016; deliveries and times from the
 //! raw data published with it.
 
-use std::fmt::Write as _;
-
 use super::Row;
 use super::markdown::cells;
+use crate::table::table;
 
-/// A bug of Raft that DEMi has shrunk.
-struct Theirs {
-    name: &'static str,
-    about: &'static str,
-    /// Name of the planted bug here.
-    bug: &'static str,
-    /// Delivered messages and timers: as found, after shrinking, and in a run made by hand.
-    deliveries: [u32; 3],
-    seconds: u32,
-}
+/// A bug of Raft that DEMi has shrunk: its name and description there; the planted bug here; the
+/// delivered messages and timers as found, after shrinking, and in a run made by hand; and the
+/// seconds that shrinking took.
+type Theirs = (&'static str, &'static str, &'static str, [u32; 3], u32);
 
 const ALL: &[Theirs] = &[
-    Theirs {
-        name: "raft-45",
-        about: "duplicate votes counted",
-        bug: "R06-duplicate-grants",
-        deliveries: [2160, 23, 22],
-        seconds: 170,
-    },
-    Theirs {
-        name: "raft-46",
-        about: "votes of earlier terms counted",
-        bug: "R07-old-grants",
-        deliveries: [1250, 35, 23],
-        seconds: 282,
-    },
-    Theirs {
-        name: "raft-56",
-        about: "forgotten vote",
-        bug: "R04-vote-cleared-in-term",
-        deliveries: [2380, 82, 21],
-        seconds: 2132,
-    },
-    Theirs {
-        name: "raft-58a",
-        about: "client commands before initialisation",
-        bug: "R35-commands-before-elected",
-        deliveries: [2850, 226, 51],
-        seconds: 43482,
-    },
-    Theirs {
-        name: "raft-58b",
-        about: "ambiguous log indexing",
-        bug: "R17-index-ambiguous",
-        deliveries: [1500, 40, 28],
-        seconds: 69,
-    },
-    Theirs {
-        name: "raft-42",
-        about: "quorum computed wrongly",
-        bug: "R15-half-is-majority",
-        deliveries: [1710, 180, 39],
-        seconds: 10676,
-    },
-    Theirs {
-        name: "raft-66",
-        about: "leader overwrites entries needlessly",
-        bug: "R20-overwrites-needlessly",
-        deliveries: [400, 77, 29],
-        seconds: 348,
-    },
+    ("raft-45", "duplicate votes counted", "R06-duplicate-grants", [2160, 23, 22], 170),
+    ("raft-46", "votes of earlier terms counted", "R07-old-grants", [1250, 35, 23], 282),
+    ("raft-56", "forgotten vote", "R04-vote-cleared-in-term", [2380, 82, 21], 2132),
+    (
+        "raft-58a",
+        "client commands before initialisation",
+        "R35-commands-before-elected",
+        [2850, 226, 51],
+        43482,
+    ),
+    ("raft-58b", "ambiguous log indexing", "R17-index-ambiguous", [1500, 40, 28], 69),
+    ("raft-42", "quorum computed wrongly", "R15-half-is-majority", [1710, 180, 39], 10676),
+    (
+        "raft-66",
+        "leader overwrites entries needlessly",
+        "R20-overwrites-needlessly",
+        [400, 77, 29],
+        348,
+    ),
 ];
 
 /// The table; empty if none of these bugs was measured.
 pub(super) fn markdown(rows: &[Row]) -> String {
-    let ours = |theirs: &Theirs| rows.iter().find(|row| row.bug == theirs.bug);
-    let mut text = String::new();
-    for theirs in ALL {
-        let Some(row) = ours(theirs) else { continue };
-        if text.is_empty() {
-            text.push_str(
-                "\nThe only other published figures are those of DEMi, which shrinks runs of actors \
-                 (Scott et al., Minimizing Faulty Executions of Distributed Systems, NSDI 2016). It \
-                 counts deliveries, and compares with runs that were made by hand. These are its \
-                 bugs of Raft and the same bugs here:\n\n\
-                 | DEMi | bug | deliveries | after | by hand | ratio | time | here | failures | \
-                 deviations | after | proven | ratio | events | after | time | longest |\n\
-                 |---|---|---:|---:|---:|---:|---:|---|---:|---:|---:|---:|---:|---:|---:|---:|\
-                 ---:|\n",
-            );
-        }
-        let Theirs { name, about, deliveries: [found, shrunk, by_hand], seconds, .. } = theirs;
-        let ratio = f64::from(*shrunk) / f64::from(*by_hand);
-        let [_, bug, failures, before, after, _, proven, ours, events, soon, _, _, time, longest] =
-            cells(row);
-        let _ = writeln!(
-            text,
-            "| {name} | {about} | {found} | {shrunk} | {by_hand} | {ratio:.2} | {seconds} s | \
-             {bug} | {failures} | {before} | {after} | {proven} | {ours} | {events} | {soon} | \
-             {time} | {longest} |",
-        );
-    }
-    text
+    let compared = |&(name, about, bug, [found, shrunk, by_hand], seconds): &Theirs| {
+        let [_, _, failures, before, after, _, proven, ratio, events, soon, _, _, time, longest] =
+            cells(rows.iter().find(|row| row.bug == bug)?);
+        let theirs = [
+            ("DEMi", name.to_owned()),
+            ("bug", about.to_owned()),
+            ("deliveries", found.to_string()),
+            ("after", shrunk.to_string()),
+            ("by hand", by_hand.to_string()),
+            ("ratio", format!("{:.2}", f64::from(shrunk) / f64::from(by_hand))),
+            ("time", format!("{seconds} s")),
+            ("here", bug.to_owned()),
+        ];
+        let ours = [failures, before, after, proven, ratio, events, soon, time, longest];
+        Some(theirs.into_iter().chain(ours))
+    };
+    let text = table(ALL.iter().filter_map(compared));
+    if text.is_empty() { text } else { format!("\nThe bugs that DEMi has shrunk:\n\n{text}") }
 }

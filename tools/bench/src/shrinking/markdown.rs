@@ -5,6 +5,7 @@ use stormglass_campaign::{BugRow, Measured};
 
 use super::{Row, Summary, Table, demi};
 use crate::arguments::{Bugs, Shrinking};
+use crate::table;
 
 /// The results as tables.
 pub(super) fn markdown(table: &Table, arguments: &Shrinking) -> String {
@@ -13,18 +14,13 @@ pub(super) fn markdown(table: &Table, arguments: &Shrinking) -> String {
     let only = only.as_ref().map(|bug| format!(" --only {bug}"));
     let mut text = format!(
         "Written by `stormglass-bench shrinking {}{} --seeds {}..{} --failing {failing} --budget \
-         {budget} --deep {deep}`.\n\n\
-         | scenario | bug | failures | deviations before | after | fewest | proven | ratio | events \
-         before | after | soonest proven | attempts | time | longest |\n\
-         |---|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|\n",
+         {budget} --deep {deep}`.\n\n",
         scenarios.join(" "),
         only.unwrap_or_default(),
         seeds.start,
         seeds.end,
     );
-    for row in &table.bugs {
-        let _ = writeln!(text, "| {} |", cells(row).join(" | "));
-    }
+    text += &table::table(table.bugs.iter().map(cells));
     let _ = writeln!(text, "\n{}", summary(&table.total));
     let bugs_with =
         |proven: fn(&Summary) -> bool| table.bugs.iter().filter(|row| proven(&row.summary)).count();
@@ -46,13 +42,13 @@ pub(super) const CORPUS_COLUMNS: Range<usize> = 10..17;
 /// The cells of these columns.
 pub(super) fn corpus_row(row: &Row) -> BugRow<'_> {
     let [_, _, measured, _, after, fewest, proven, _, _, events, soonest, _, _, longest] =
-        cells(row);
+        cells(row).map(|(_, cell)| cell);
     let cells = vec![measured, after, fewest, proven, soonest, events, longest];
     BugRow { scenario: row.scenario, bug: row.bug, cells }
 }
 
 /// The row of a bug. Numbers of deviations, events and attempts are medians.
-pub(super) fn cells(row: &Row) -> [String; 14] {
+pub(super) fn cells(row: &Row) -> [(&'static str, String); 14] {
     let Row { logs, summary, .. } = row;
     let median = |of: &dyn Fn(&Measured) -> u64| {
         let mut all: Vec<u64> = logs.iter().map(of).collect();
@@ -65,20 +61,20 @@ pub(super) fn cells(row: &Row) -> [String; 14] {
         _ => "–".to_owned(),
     };
     [
-        row.scenario.to_owned(),
-        row.bug.to_owned(),
-        summary.failures.to_string(),
-        median(&|log| log.shrunk.before.deviations as u64),
-        median(&|log| log.shrunk.after.deviations as u64),
-        median(&|log| log.best.deviations as u64),
-        summary.proven.to_string(),
-        ratio,
-        median(&|log| log.shrunk.before.events),
-        median(&|log| log.shrunk.after.events),
-        summary.proven_soonest.to_string(),
-        median(&|log| log.shrunk.attempts),
-        seconds(summary.median_s),
-        seconds(summary.longest_s),
+        ("scenario", row.scenario.to_owned()),
+        ("bug", row.bug.to_owned()),
+        ("failures", summary.failures.to_string()),
+        ("deviations before", median(&|log| log.shrunk.before.deviations as u64)),
+        ("after", median(&|log| log.shrunk.after.deviations as u64)),
+        ("fewest", median(&|log| log.best.deviations as u64)),
+        ("proven", summary.proven.to_string()),
+        ("ratio", ratio),
+        ("events before", median(&|log| log.shrunk.before.events)),
+        ("after", median(&|log| log.shrunk.after.events)),
+        ("soonest proven", summary.proven_soonest.to_string()),
+        ("attempts", median(&|log| log.shrunk.attempts)),
+        ("time", seconds(summary.median_s)),
+        ("longest", seconds(summary.longest_s)),
     ]
 }
 

@@ -3,17 +3,32 @@ use std::ops::Range;
 use stormglass_machine::Time;
 use stormglass_simulator::{Scenario, World};
 
+use super::unchecked::Unchecked;
 use super::{Work, Workload};
 
 /// Seeds of a scenario in one world.
 pub struct Seeds<S: Scenario + 'static> {
     world: World<'static, S>,
+    operations: Operations<S>,
 }
 
+/// Counts the completed operations of clients after a run.
+type Operations<S> = fn(&World<'static, S>) -> u64;
+
 impl<S: Scenario + 'static> Seeds<S> {
-    /// Creates the world. The scenario is leaked, since it is needed until the program ends.
+    /// A scenario whose operations are not counted.
     pub fn of(scenario: S) -> Box<dyn Workload> {
-        Box::new(Seeds { world: World::new(Box::leak(Box::new(scenario))) })
+        Seeds::with_operations(scenario, |_| 0)
+    }
+
+    /// The same without its checks.
+    pub fn unchecked(scenario: S) -> Box<dyn Workload> {
+        Seeds::of(Unchecked::new(scenario))
+    }
+
+    /// Creates the world. The scenario is leaked, since it is needed until the program ends.
+    pub fn with_operations(scenario: S, operations: Operations<S>) -> Box<dyn Workload> {
+        Box::new(Seeds { world: World::new(Box::leak(Box::new(scenario))), operations })
     }
 }
 
@@ -28,7 +43,8 @@ impl<S: Scenario> Workload for Seeds<S> {
                 panic!("{name} fails with seed {seed}: {}", failure.signature());
             }
             let simulated = outcome.time.since(Time::ZERO);
-            work += Work { events: outcome.events, simulated, operations: 0 };
+            let operations = (self.operations)(&self.world);
+            work += Work { events: outcome.events, simulated, operations };
         }
         work
     }

@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use allocation_counter::measure;
-use stormglass_bench::{Delays, STRUCTURES};
 use stormglass_machine::{Env, Input, Machine, NodeId};
 use stormglass_simulator::{Faults, Plain, Scenario, Settings, World};
 
-use crate::workloads::Game;
+use super::Workload;
+use super::floor::Floor;
+use super::rows::Game;
 
 type PingPong = <Game as Scenario>::Machine;
 
@@ -55,10 +56,9 @@ fn bytes_of_a_world(events: u32) -> i64 {
 }
 
 /// Memory of the radix heap with so many events of the floor.
-fn bytes_of_a_queue(events: usize) -> i64 {
-    let mut hold = None;
-    let info = measure(|| hold = Some((STRUCTURES[0].hold)(Delays::Constant, events)));
-    info.bytes_current
+fn bytes_of_a_queue(events: u32) -> i64 {
+    let mut floor = Floor::new(events);
+    measure(|| _ = floor.run(0..1)).bytes_current
 }
 
 #[test]
@@ -67,7 +67,7 @@ fn an_event_of_the_floor_is_as_large_as_one_of_ping_pong() {
     // The first world of a process allocates data that all worlds share.
     bytes_of_a_world(1);
     let world = bytes_of_a_world(many) - bytes_of_a_world(few);
-    let floor = bytes_of_a_queue(many as usize) - bytes_of_a_queue(few as usize);
+    let floor = bytes_of_a_queue(many) - bytes_of_a_queue(few);
     assert!(floor > i64::from(many - few) * 16, "{floor} bytes are too few for so many events");
     assert_eq!(world, floor);
 }
