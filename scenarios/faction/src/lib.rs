@@ -52,25 +52,25 @@ pub fn register<C: Catalogue>(catalogue: C) -> C {
     catalogue
         .with_planted(
             Bootstrap::NAME,
-            "A cluster without a deadline bootstraps, whatever the weather.",
+            "A cluster without a deadline bootstraps under all faults.",
             planted::listed(planted::IN_BOOTSTRAP),
             |name| Bootstrap { planted: bug_called(name, Bug::ALL, Bug::name) },
         )
         .with_planted(
             Churn::NAME,
-            "Processes come and go, operators try everything, and a stranger says it is ready.",
+            "Nodes crash and restart, operators send every request, and a non-member reports ready.",
             planted::listed(planted::IN_CHURN),
             |name| Churn { planted: bug_called(name, Bug::ALL, Bug::name) },
         )
         .with_planted(
             Deadline::NAME,
-            "Time is short: everybody bootstraps or times out, once and for ever.",
+            "With a short deadline, each node either bootstraps or times out, and the result is final.",
             planted::listed(planted::IN_DEADLINE),
             |name| Deadline { planted: bug_called(name, Bug::ALL, Bug::name) },
         )
         .with_planted(
             Options::NAME,
-            "Members, quorum and durations vary, and each message and timer is checked.",
+            "Members, quorum and timeouts vary; each message and timer is checked.",
             planted::listed(planted::IN_OPTIONS),
             |name| Options { planted: bug_called(name, Bug::ALL, Bug::name) },
         )

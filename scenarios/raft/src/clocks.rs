@@ -18,7 +18,7 @@ use super::workload::Workload;
 /// Clock drift within the bound.
 pub const PLAN: Plan = Plan {
     name: "raft-clocks",
-    about: "Clocks drift as far as leases allow, and wall clocks jump.",
+    about: "Clocks drift up to the bound that leases assume, and wall clocks jump.",
     nodes: 3..=5,
     settings,
     ask,
@@ -30,7 +30,7 @@ pub const PLAN: Plan = Plan {
 /// Clock drift beyond the bound.
 pub const BEYOND: Plan = Plan {
     name: "raft-clocks-beyond",
-    about: "Clocks drift far more than leases allow: reads may be stale, and nothing else breaks.",
+    about: "Clocks drift far beyond the bound of leases; reads may be stale, all else holds.",
     nodes: 3..=3,
     settings: settings_beyond,
     configure: configure_beyond,

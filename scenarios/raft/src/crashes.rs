@@ -12,7 +12,7 @@ use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-crashes",
-    about: "Nodes crash in the middle of what they do, and lose what was not flushed.",
+    about: "Nodes crash in the middle of a step, and lose unflushed writes.",
     nodes: 3..=5,
     settings,
     configure,

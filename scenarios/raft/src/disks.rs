@@ -14,7 +14,7 @@ use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-disks",
-    about: "Flushes fail, disks are full and slow, and crashes tear records; nothing is lost.",
+    about: "Failing flushes, full and slow disks, and torn writes; no committed entry is lost.",
     nodes: 1..=3,
     settings,
     ask,

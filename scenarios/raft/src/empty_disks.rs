@@ -10,7 +10,7 @@ use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-empty-disks",
-    about: "Members come back with empty disks, and get in again by themselves; nothing is lost.",
+    about: "Members restart with empty disks and recover without an operator; no commit is lost.",
     nodes: 3..=5,
     settings,
     configure,

@@ -41,7 +41,7 @@ impl Many {
     pub const NAME: &'static str = "raft-many-groups";
     /// One sentence about the scenario.
     pub const ABOUT: &'static str =
-        "Fifty groups share their nodes, and do not disturb each other.";
+        "Fifty Raft groups share their nodes without affecting each other.";
     /// The bugs that are detected in this scenario.
     pub const BUGS: &'static [Bug] = &[Bug::GroupsMixedUp];
 

@@ -11,7 +11,7 @@ use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-membership",
-    about: "Members come and go under every fault; a group never splits, and changes end.",
+    about: "Membership changes under all faults; they complete, and never cause a split brain.",
     nodes: 3..=6,
     settings,
     configure,

@@ -15,7 +15,7 @@ use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-options",
-    about: "Every option varies, down to its smallest value, under every fault.",
+    about: "Every option varies, down to its smallest value, under all faults.",
     nodes: 2..=5,
     settings,
     ask,

@@ -12,7 +12,7 @@ use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-partitions",
-    about: "Links are cut, clogged and slow; a majority that hears itself goes on.",
+    about: "Links are cut, clogged and slow; a connected majority makes progress.",
     nodes: 3..=5,
     settings,
     configure,

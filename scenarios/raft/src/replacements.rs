@@ -16,7 +16,7 @@ use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-replacements",
-    about: "Nodes are removed, get an empty disk, and are added again; nothing is lost.",
+    about: "Nodes are removed, get an empty disk, and are added again; no committed entry is lost.",
     nodes: 3..=5,
     settings,
     ask,

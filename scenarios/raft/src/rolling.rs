@@ -11,7 +11,7 @@ use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-rolling-restart",
-    about: "One node after the other is restarted, again and again; work goes on.",
+    about: "Repeated rolling restarts under load; commits continue.",
     nodes: 3..=5,
     settings,
     ask,

@@ -10,7 +10,7 @@ use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-sizes",
-    about: "Three to nine nodes under every fault, some of which never heal.",
+    about: "Three to nine nodes under all faults, some of which never heal.",
     nodes: 3..=9,
     settings,
     ask,

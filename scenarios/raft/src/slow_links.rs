@@ -15,7 +15,7 @@ use super::{liveness, snapshots};
 
 pub const PLAN: Plan = Plan {
     name: "raft-slow-links",
-    about: "Some links stay slow for ever, and the followers behind them still catch up.",
+    about: "Some links stay slow permanently; the followers behind them still catch up.",
     settings,
     configure,
     ask,

@@ -13,7 +13,7 @@ use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-snapshots",
-    about: "Snapshots every few entries, in small pieces, under every fault.",
+    about: "Frequent snapshots, sent in small chunks, under all faults.",
     nodes: 3..=5,
     settings,
     configure,

@@ -13,7 +13,7 @@ use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-steady",
-    about: "Clients ask all the time; messages are lost, late and doubled.",
+    about: "Constant client load while messages are lost, delayed and duplicated.",
     nodes: 5..=5,
     settings,
     configure,

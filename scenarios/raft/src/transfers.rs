@@ -10,7 +10,7 @@ use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-transfers",
-    about: "Leadership is handed over all the time; it succeeds or is given up, and work goes on.",
+    about: "Frequent leadership transfers; each succeeds or times out, and commits continue.",
     nodes: 3..=5,
     settings,
     ask,

@@ -20,8 +20,8 @@ const NETWORK: u64 = 2_000;
 pub const PLAN: Plan = Plan {
     names: ["replica-catch-up", "replica-catch-up-faithful"],
     about: [
-        "replicas lag, leaders sweep, and everybody catches up",
-        "replicas lag and leaders sweep; known weaknesses are recognised and counted",
+        "Replicas lag while leaders evict old entries; all hardened replicas catch up.",
+        "Replicas lag behind retention, without hardening; known defects are counted.",
     ],
     nodes: 3..=4,
     settings,

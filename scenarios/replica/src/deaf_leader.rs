@@ -18,8 +18,8 @@ const STORM: Duration = Duration::from_secs(80);
 pub const PLAN: Plan = Plan {
     names: ["replica-deaf-leader", "replica-deaf-leader-faithful"],
     about: [
-        "two nodes hear each other, or one of them, or none, for long",
-        "two nodes are cut off for long; known weaknesses are recognised and counted",
+        "Long one-way and two-way partitions between two hardened nodes.",
+        "Long partitions between two nodes, without hardening; known defects are counted.",
     ],
     nodes: 2..=2,
     settings,

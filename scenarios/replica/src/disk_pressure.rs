@@ -19,8 +19,8 @@ const STORM: Duration = Duration::from_secs(5);
 pub const PLAN: Plan = Plan {
     names: ["replica-disk-pressure", "replica-disk-pressure-faithful"],
     about: [
-        "logs have little room, and nodes withdraw, evict, close and come back",
-        "logs have little room; known weaknesses are recognised and counted",
+        "Logs run out of space; hardened nodes withdraw, evict, shut down and rejoin.",
+        "Logs run out of space, without hardening; known defects are counted.",
     ],
     nodes: 3..=4,
     settings,

@@ -18,8 +18,8 @@ const STORM: Duration = Duration::from_secs(5);
 pub const PLAN: Plan = Plan {
     names: ["replica-failover", "replica-failover-faithful"],
     about: [
-        "leaders crash, pause and let go, and a hardened cluster goes on with one",
-        "leaders crash, pause and let go; known weaknesses are recognised and counted",
+        "Leaders crash, pause and resign; a hardened cluster ends with one leader.",
+        "Leaders crash, pause and resign, without hardening; known defects are counted.",
     ],
     nodes: 3..=5,
     settings,

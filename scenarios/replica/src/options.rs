@@ -32,7 +32,7 @@ pub static PLANS: [&Plan; 3] = [&PLAN, &SLOW_PLAN, &LONG_PLAN];
 
 const PLAN: Plan = Plan {
     names: ["replica-options"; 2],
-    about: ["every option varies, and messages are corrupted"; 2],
+    about: ["Every option varies, and messages are corrupted."; 2],
     nodes: 1..=4,
     settings: || settings(1),
     configure: |config, _| config,
@@ -44,7 +44,7 @@ const PLAN: Plan = Plan {
 
 const SLOW_PLAN: Plan = Plan {
     names: ["replica-slow-options"; 2],
-    about: ["every option varies, and intervals are long enough for requests to expire"; 2],
+    about: ["Every option varies, with intervals long enough for requests to expire."; 2],
     settings: || settings(SLOWDOWN),
     configure: |config, _| Config { heartbeat_interval: INTERVAL * SLOWDOWN, ..config },
     ask: |count, dice, asked| ask(count, dice, asked, STORM * SLOWDOWN),
@@ -53,7 +53,7 @@ const SLOW_PLAN: Plan = Plan {
 
 const LONG_PLAN: Plan = Plan {
     names: ["replica-long-options"; 2],
-    about: ["every option varies, and faults last long enough for pauses to grow"; 2],
+    about: ["Every option varies, with faults long enough for backoff to grow."; 2],
     nodes: 2..=3,
     settings: || Settings { storm: LONG_STORM, ..settings(LONG_SLOWDOWN) },
     configure: |config, _| Config {

@@ -17,8 +17,8 @@ const STORM: Duration = Duration::from_secs(5);
 pub const PLAN: Plan = Plan {
     names: ["replica-partition", "replica-partition-faithful"],
     about: [
-        "links are cut and heal, and a hardened cluster ends with one history",
-        "links are cut and heal; known weaknesses are recognised and counted",
+        "Partitions form and heal; a hardened cluster converges on one log.",
+        "Partitions form and heal, without hardening; known defects are counted.",
     ],
     nodes: 3..=5,
     settings,

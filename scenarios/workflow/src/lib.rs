@@ -75,6 +75,6 @@ fn add<E: Example, C: Catalogue>(catalogue: C) -> C {
         let planted = bug_called(name, E::PLANTED, |(plant, _)| plant.name());
         Flow::<E>::new(planted.map(|(plant, _)| plant))
     });
-    let about = "Every option varies, requests are repeated, and answers contradict each other.";
+    let about = "Every option varies, clients repeat requests, and external results contradict each other.";
     catalogue.with_planted(E::WITH_OPTIONS, about, Vec::new(), |_| Flow::<E>::with_options())
 }

@@ -35,7 +35,7 @@ pub static OPERATORS: Plan = BUSY;
 
 const BUSY: Plan = Plan {
     name: "fabric-operators",
-    about: "Operators assign roles and workloads by hand, under every policy; seals are forged.",
+    about: "Operators assign roles and workloads manually, under every policy; seals are forged.",
     nodes: 3..=5,
     settings,
     strategy: || strategy(3, 7),

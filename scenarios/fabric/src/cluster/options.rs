@@ -27,7 +27,7 @@ pub static ALL: [&Plan; 4] = [&OPTIONS, &OPERATORS, &SCARCITY, &SINGLE_VOTER];
 
 pub static OPTIONS: Plan = Plan {
     name: "fabric-options",
-    about: "Every topology and number of holders, with short memories and small messages.",
+    about: "Every topology and number of role holders, with short retention and small messages.",
     settings: || Settings { faults: Faults { knobs: true, ..ALL_FAULTS }, ..setup::settings() },
     knobs,
     tune,

@@ -68,7 +68,7 @@ pub(super) const PLAN: Plan = Plan {
 
 static REPLACEMENT: Plan = Plan {
     name: "fabric-replacement",
-    about: "One holder of each role, which is replaced after a failure; workloads need a low latency.",
+    about: "Each role has one holder, which is replaced when it fails; workloads need low latency.",
     strategy: || {
         let placement = PlacementPolicy::LatencyAware { max_p99_ms: setup::LATENCY_MS };
         FabricStrategy { placement, ..FabricStrategy::homelab() }
@@ -123,7 +123,7 @@ static FORMATION: Plan = Plan {
 
 static POLICIES: Plan = Plan {
     name: "fabric-policies",
-    about: "A topology and the replacement of failed members at once: both policies agree and settle.",
+    about: "The topology policy and the replacement policy run together, and converge.",
     topology: Some(Topology::Quorum3m),
     bugs: &[Bug::StaleShape],
     ..PLAN
@@ -150,7 +150,7 @@ static PLANES: Plan = Plan {
 
 static CONTENT: Plan = Plan {
     name: "fabric-content",
-    about: "Garbled blobs, and a retention of half a second.",
+    about: "Corrupted blobs, and garbage collection after half a second.",
     settings: || {
         let faults = Faults {
             delay: true,
@@ -185,7 +185,7 @@ static CONTENT: Plan = Plan {
 
 static SNAPSHOTS: Plan = Plan {
     name: "fabric-snapshots",
-    about: "A snapshot after every other entry, which is installed on nodes that fall behind.",
+    about: "A snapshot every two entries, installed on nodes that fall behind.",
     strategy: || with_consensus(3, 150, 2),
     bugs: &[Bug::SnapshotLossy, Bug::InstalledSnapshotDropped, Bug::OldSnapshotRewinds],
     ..PLAN
@@ -193,7 +193,7 @@ static SNAPSHOTS: Plan = Plan {
 
 static VOTERS: Plan = Plan {
     name: "fabric-voters",
-    about: "Five voters, whose logs are copied entry by entry.",
+    about: "Five voters, with one log entry per message.",
     nodes: 5..=5,
     strategy: || with_consensus(5, 150, 1_000),
     entries_per_message: 1,
@@ -269,7 +269,7 @@ static DISKS: Plan = Plan {
 
 pub(super) static GRAY: Plan = Plan {
     name: "fabric-gray-failures",
-    about: "One node stays partly broken: some of its links are cut or slow, or its disk is full or slow.",
+    about: "One node stays degraded: some of its links are cut or slow, or its disk is full or slow.",
     nodes: 3..=5,
     settings: || {
         let faults = Faults { core: false, gray_failure: true, ..ALL_FAULTS };
@@ -281,7 +281,7 @@ pub(super) static GRAY: Plan = Plan {
 
 static STRATEGIES: Plan = Plan {
     name: "fabric-strategies",
-    about: "Random strategies that pass the strict check, each within its own time limits.",
+    about: "Random valid strategies, each checked against its own time limits.",
     settings: || Settings { faults: Faults { knobs: true, ..ALL_FAULTS }, ..setup::settings() },
     knobs: || KNOBS.map(|(name, dull, from, to)| Knob::within(name, dull, from..=to)).to_vec(),
     tune: |_, knobs| drawn(|name| knobs.get(name)),
@@ -291,7 +291,7 @@ static STRATEGIES: Plan = Plan {
 
 const AS_THE_ORIGINAL: Plan = Plan {
     name: "fabric-compatible",
-    about: "Nodes with all the defects of the original and a topology: the defects are counted.",
+    about: "Nodes with a topology and all defects of engenho-revoada, which are counted.",
     strategy: || with_consensus(3, 150, 20),
     topology: Some(Topology::Quorum3m),
     defects: &[
@@ -316,7 +316,7 @@ const AS_THE_ORIGINAL: Plan = Plan {
 
 static COMPATIBLE_REPLACEMENT: Plan = Plan {
     name: "fabric-compatible-replacement",
-    about: "Nodes with all the defects of the original, which replace failed members too late.",
+    about: "Replacement of failed members with all defects of engenho-revoada, which are counted.",
     topology: None,
     defects: &[Bug::DemotesFirst, Bug::MinorityActs, Bug::AppliesBeforeAppending],
     ..AS_THE_ORIGINAL

@@ -86,19 +86,19 @@ pub fn register<C: Catalogue>(catalogue: C) -> C {
     let properties = Gossip::new(None).properties();
     let catalogue = catalogue.with_planted(
         Gossip::COMPATIBLE,
-        "Members with all the defects of the original: the defects are counted.",
+        "Gossip membership with all defects of engenho-revoada, which are counted.",
         Vec::new(),
         |_| Gossip::compatible(),
     );
     let catalogue = catalogue.with_planted(
         Gossip::NAME,
-        "Crashes, partitions and forged records; in the end all members see each other.",
+        "Gossip under crashes, partitions and forged records; all views converge.",
         BUGS.iter().map(|bug| listed(*bug, &properties)).collect(),
         |name| Gossip::new(bug_called(name, Bug::ALL, Bug::name)),
     );
     catalogue.with_planted(
         Gossip::OPTIONS,
-        "Members with small messages, short memories, few seeds and other detectors.",
+        "Gossip with varied message sizes, grace periods, seed nodes and failure detectors.",
         Vec::new(),
         |_| Gossip { varies_options: true, ..Gossip::default() },
     )

@@ -16,19 +16,19 @@ use crate::example::bugs;
 use crate::print::debug_fields;
 
 bugs! {
-    /// A hold counts whatever the request has come to, so that one told twice lets its own slot go.
+    /// A duplicate confirmation of a hold is processed again, and releases the booked slot.
     NoStatusGuard "no-status-guard"
-    /// Whether a slot is free is looked at only when it is asked for.
+    /// A slot is checked when it is requested, but not when it is booked.
     NoCheckAtEnd "no-check-at-end"
-    /// Two appointments overlap only if they begin at the same time.
+    /// The check for overlapping appointments compares only their start times.
     ComparesStarts "compares-starts"
-    /// There may be no room to release a hold, and then it is not released.
+    /// A failure to add the release action is ignored, so the hold stays.
     SwallowsNoRoom "swallows-no-room"
-    /// A restart asks for the status of requests that have come to their end.
+    /// A restart queries the status of finished requests.
     RestoresFinished "restores-finished"
-    /// A result is taken for the oldest request that waits.
+    /// A result is applied to the oldest waiting request instead of its own.
     HitsOldest "hits-oldest"
-    /// A hold is released by a message that nobody waits for.
+    /// A hold is released by an untracked action, which is never retried.
     ReleasesUntracked "releases-untracked"
 }
 

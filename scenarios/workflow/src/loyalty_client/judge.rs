@@ -15,7 +15,7 @@ impl Example for LoyaltyClient {
     const NAME: &'static str = "workflow-loyalty-client";
     const WITH_OPTIONS: &'static str = "workflow-loyalty-client-options";
     const ABOUT: &'static str =
-        "Points are redeemed one order at a time, and orders are cancelled.";
+        "An app redeems loyalty points for one order at a time, and orders are cancelled.";
     const SOUND: &'static str = "the balance moves by what was confirmed for what is pending";
     const AGREES: &'static str = "the server has taken what the app has taken";
 

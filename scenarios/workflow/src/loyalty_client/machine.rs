@@ -14,13 +14,13 @@ use crate::example::bugs;
 use crate::print::debug_fields;
 
 bugs! {
-    /// The points of a cancelled order that the server has taken all the same are not asked back.
+    /// The app requests no refund if the server has redeemed the points of a cancelled order.
     ForgetsCancelled "forgets-cancelled"
-    /// Cancelling asks the points back at once, not knowing whether they were taken, and again each time.
+    /// Each cancellation requests a refund at once, before the result of the redemption is known.
     CancelRefunds "cancel-refunds"
     /// A redemption that has succeeded stays pending.
     IgnoresSuccess "ignores-success"
-    /// What the server has taken is taken from what is not there, down to zero, without a word.
+    /// Redeemed points are deducted twice, and the balance silently stops at zero.
     FloorsBalance "floors-balance"
 }
 

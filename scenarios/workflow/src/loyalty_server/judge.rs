@@ -22,7 +22,7 @@ impl Example for LoyaltyServer {
     const NAME: &'static str = "workflow-loyalty-server";
     const WITH_OPTIONS: &'static str = "workflow-loyalty-server-options";
     const ABOUT: &'static str =
-        "Points become discounts at a till that does twice what it is told twice.";
+        "A server redeems loyalty points for discounts at a till that is not idempotent.";
     const SOUND: &'static str = "points are granted, kept, on their way or redeemed";
     const AGREES: &'static str = "the till has given what was redeemed";
 

@@ -15,23 +15,23 @@ use crate::example::bugs;
 use crate::print::debug_fields;
 
 bugs! {
-    /// A redemption is sent to the till and is not kept in the state.
+    /// A redemption is sent to the till, but not stored in the state.
     NotStored "not-stored"
-    /// A restart sends the discount once more instead of asking for its status.
+    /// A restart resends a discount instead of querying its status.
     ResendsDiscount "resends-discount"
-    /// The till answers that it has not seen a discount, and does not refuse it later.
+    /// The till reports a discount as unknown, but still applies it if it arrives later.
     NoFence "no-fence"
-    /// That the till does not know a discount is taken for its having given it.
+    /// A discount that the till does not know counts as applied.
     UnknownIsDone "unknown-is-done"
-    /// The counter of ids does not move.
+    /// The id counter is never incremented.
     IdStandsStill "id-stands-still"
-    /// Points beyond the largest number are lost without a word.
+    /// Points that overflow the balance are silently dropped.
     SaturatingPoints "saturating-points"
-    /// A restart goes through the redemptions in the order of a hash map.
+    /// A restart restores the redemptions in the order of a hash map.
     HashOrder "hash-order"
-    /// A discount that takes time is never asked about again.
+    /// The status of a pending discount is not queried again.
     NeverAsksAgain "never-asks-again"
-    /// A discount that was given is left among those that are not.
+    /// A discount that was applied stays pending.
     IgnoresResult "ignores-result"
 }
 

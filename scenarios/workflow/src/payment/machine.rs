@@ -15,27 +15,27 @@ use crate::example::bugs;
 use crate::print::debug_fields;
 
 bugs! {
-    /// The id of a payment is drawn by chance.
+    /// The id of a payment is random.
     RandomId "random-id"
-    /// The id of a payment is made from its user and its amount.
+    /// The id of a payment is derived from its user and amount.
     IdFromContent "id-from-content"
-    /// The id of a payment comes from a counter beside the state.
+    /// The id of a payment comes from a counter outside the state.
     GlobalCounter "global-counter"
-    /// When a payment was made is read from the clock.
+    /// The transition reads the time of a payment from the wall clock.
     ReadsClock "reads-clock"
-    /// Money is set aside before there is room for the charge.
+    /// The account is debited even if adding the charge action fails.
     MutatesFirst "mutates-first"
-    /// The account is looked at when a payment is asked for, and debited when it is charged.
+    /// The balance is checked at the request, but debited only after the charge.
     NothingSetAside "nothing-set-aside"
-    /// A payment without a receipt is taken for one that was never entered.
+    /// A duplicate result is booked again once its receipt has expired.
     ForgetsReceipts "forgets-receipts"
-    /// A card that is declined for a payment that nobody knows brings money.
+    /// A decline for an unknown payment is refunded.
     RefundsUnknown "refunds-unknown"
-    /// A payment that was declined is made after all when money comes in.
+    /// A deposit marks declined payments as charged.
     ReopensDeclined "reopens-declined"
-    /// The processor takes a cent more than it says.
+    /// The processor charges one cent more than requested.
     HiddenFee "hidden-fee"
-    /// Every receipt is kept for ever.
+    /// Receipts are never deleted.
     KeepsReceipts "keeps-receipts"
 }
 
