@@ -39,7 +39,7 @@ stormglass_machine::bugs! {
     SnapshotMissesEntry "R46-snapshot-misses-entry" "snapshot-exact" "A snapshot is taken before its last entry is applied."
     SnapshotReplacedInPlace "R48-snapshot-replaced-in-place" "bounds" "The old snapshot is deleted before the new one is durable."
     ReadUnconfirmed "R49-read-unconfirmed" "fresh-read" "A leader answers reads without confirming its leadership."
-    ReadKeyedByClient "R51-read-keyed-by-client" "fresh-read" "The heartbeat round of a read also confirms its retry, and all reads in between."
+    ReadKeyedByClient "R51-read-keyed-by-client" "fresh-read" "A retried read is confirmed by the heartbeat round of its first attempt."
     OldRoundConfirms "R52-old-round-confirms" "fresh-read" "A heartbeat round confirms a read that arrived after the round began."
     LearnerConfirms "R54-learner-confirms" "electorate" "Learners and removed nodes count toward the quorum of a read."
     LeaseFromReceipt "R55-lease-from-receipt" "lease-exclusive" "A lease starts when the responses arrive instead of when the heartbeats were sent."
@@ -63,7 +63,7 @@ stormglass_machine::bugs! {
     TransferToLagging "R82-transfer-to-lagging" "transfer" "A leader transfers to a lagging node, and accepts proposals meanwhile."
     TransferNeverEnds "R84-transfer-never-ends" "transfer-in-time" "A leader rejects proposals for ever after a failed transfer."
     GroupsMixedUp "R85-groups-mixed-up" "group-isolation" "A batch of messages for several groups is delivered to the first group."
-    ReplyMixedUp "R87-reply-mixed-up" "reply-truth" "The result of a command goes to the most recent request."
+    ReplyMixedUp "R87-reply-mixed-up" "reply-truth" "The result of a command goes to all waiting clients."
     OldDiskCounts "R88-old-disk-counts" "match-sound" "A node that is removed and added again keeps the match index of its old disk."
 }
 
