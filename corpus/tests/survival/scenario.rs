@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use stormglass_campaign::{Entry, Registry};
 use stormglass_machine::{Dice, Machine, NodeId};
 use stormglass_scenarios::fabric::{self, Gossip};
-use stormglass_scenarios::faction::{Bootstrap, Churn, Deadline, Options};
+use stormglass_scenarios::faction::Faction;
 use stormglass_scenarios::raft::{Many, Replicated};
 use stormglass_scenarios::replica::{Mode, Replication};
 use stormglass_scenarios::{raft, replica};
@@ -210,19 +210,12 @@ fn with_changed(registry: Registry, entry: &Entry, change: Change) -> Registry {
             variant(replication.with_bug(bug.map(of_replica)), change)
         });
     }
+    if let Some(faction) = Faction::named(name) {
+        return registry.with_planted(name, about, bugs, move |bug| {
+            variant(faction.with_bug(bug.map(of_faction)), change)
+        });
+    }
     match name {
-        Bootstrap::NAME => registry.with_planted(name, about, bugs, move |bug| {
-            variant(Bootstrap { planted: bug.map(of_faction) }, change)
-        }),
-        Churn::NAME => registry.with_planted(name, about, bugs, move |bug| {
-            variant(Churn { planted: bug.map(of_faction) }, change)
-        }),
-        Deadline::NAME => registry.with_planted(name, about, bugs, move |bug| {
-            variant(Deadline { planted: bug.map(of_faction) }, change)
-        }),
-        Options::NAME => registry.with_planted(name, about, bugs, move |bug| {
-            variant(Options { planted: bug.map(of_faction) }, change)
-        }),
         Gossip::NAME => registry.with_planted(name, about, bugs, move |bug| {
             variant(Gossip::new(bug.map(of_fabric)), change)
         }),

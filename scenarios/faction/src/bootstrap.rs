@@ -1,14 +1,10 @@
-use std::ops::RangeInclusive;
+use stormglass_faction::{Bug, Request};
+use stormglass_simulator::Faults;
 
-use stormglass_faction::{Bug, FactionNode, Request};
-use stormglass_machine::{Dice, NodeId};
-use stormglass_simulator::{
-    Asked, Cluster, Event, Facts, Faults, MachineInfo, Property, Scenario, Settings, World,
-};
-
-use super::ghost::Ghost;
-use super::oracle::{self, cells, ending, seen};
-use super::setup;
+use super::ghost::Judged;
+use super::oracle::{ending, seen};
+use super::plan::Plan;
+use super::{planted, setup};
 
 /// A cluster without a deadline, under every kind of fault: in the end all nodes have bootstrapped.
 ///
@@ -24,72 +20,35 @@ impl Bootstrap {
     pub const NAME: &'static str = "faction-bootstrap";
 }
 
+pub(crate) const fn plan<S: Judged>() -> Plan<S> {
+    Plan {
+        name: Bootstrap::NAME,
+        about: "A cluster without a deadline bootstraps under all faults.",
+        nodes: 3..=6,
+        faults: Faults::ALL,
+        config: |node, count| setup::config(node, count, quorum(count)),
+        ask: |count, rng, asked| {
+            let kinds = [Request::Probe, Request::CompleteLocalParticipation];
+            setup::operators(&kinds, 8, count, rng, asked);
+        },
+        properties: || {
+            vec![
+                ending::all_bootstrap(),
+                seen::straight_to_bootstrapped(),
+                seen::latecomer(),
+                seen::window_in_solitude(),
+                seen::restart_while_collecting(),
+                seen::restart_after_conclusion(),
+            ]
+        },
+        varies_options: false,
+        unreachable: &["TimedOut", "DeadlineExpired"],
+        bugs: planted::IN_BOOTSTRAP,
+    }
+}
+
 /// A majority if the number of nodes is odd, all nodes if it is even.
 fn quorum(count: u32) -> usize {
     let needed = if count.is_multiple_of(2) { count } else { count / 2 + 1 };
     needed as usize
-}
-
-impl Scenario for Bootstrap {
-    type Machine = FactionNode;
-    type Ghost = Ghost;
-
-    fn name(&self) -> &str {
-        Bootstrap::NAME
-    }
-
-    fn nodes(&self) -> RangeInclusive<u32> {
-        3..=6
-    }
-
-    fn machine(&self, node: NodeId, count: u32) -> FactionNode {
-        setup::node(setup::config(node, count, quorum(count)), self.planted)
-    }
-
-    fn settings(&self) -> Settings {
-        setup::settings(Faults::ALL)
-    }
-
-    fn requests(&self, count: u32, dice: &mut Dice, asked: &mut Vec<Asked<Request>>) {
-        let kinds = [Request::Probe, Request::CompleteLocalParticipation];
-        setup::operators(&kinds, 8, count, dice, asked);
-    }
-
-    fn machine_info(&self) -> MachineInfo<Self> {
-        setup::machine_info()
-    }
-
-    fn observe(
-        &self,
-        ghost: &mut Ghost,
-        cluster: &Cluster<FactionNode>,
-        event: Event<'_, FactionNode>,
-    ) {
-        ghost.observe(cluster, event);
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        let mut properties = oracle::safety();
-        properties.extend([
-            ending::all_bootstrap(),
-            seen::straight_to_bootstrapped(),
-            seen::latecomer(),
-            seen::window_in_solitude(),
-            seen::restart_while_collecting(),
-            seen::restart_after_conclusion(),
-        ]);
-        properties
-    }
-
-    fn facts(&self, world: &World<'_, Self>, facts: &mut Facts) {
-        setup::facts(world, facts);
-    }
-
-    fn expected_facts(&self) -> Vec<String> {
-        cells::expected(&["TimedOut", "DeadlineExpired"])
-    }
-
-    fn planted(&self) -> Option<&str> {
-        self.planted.map(Bug::name)
-    }
 }

@@ -1,14 +1,10 @@
-use std::ops::RangeInclusive;
+use stormglass_faction::Bug;
+use stormglass_simulator::Faults;
 
-use stormglass_faction::{Bug, FactionNode, Request};
-use stormglass_machine::{Dice, NodeId};
-use stormglass_simulator::{
-    Asked, Cluster, Event, Facts, Faults, MachineInfo, Property, Scenario, Settings, World,
-};
-
-use super::ghost::Ghost;
-use super::oracle::{self, cells, ending, seen};
-use super::setup;
+use super::ghost::Judged;
+use super::oracle::{ending, seen};
+use super::plan::Plan;
+use super::{planted, setup};
 
 /// A cluster with many crashes and restarts, operators that send every request, and one node that
 /// is not a member for all.
@@ -29,6 +25,35 @@ impl Churn {
     pub const NAME: &'static str = "faction-churn";
 }
 
+pub(crate) const fn plan<S: Judged>() -> Plan<S> {
+    Plan {
+        name: Churn::NAME,
+        about: "Nodes crash and restart, operators send every request, and a non-member reports ready.",
+        nodes: 4..=6,
+        faults: FAULTS,
+        config: |node, count| {
+            let members = if node.0 < WITHOUT_LAST { count - 1 } else { count };
+            setup::config(node, members, quorum(count))
+        },
+        ask: |count, rng, asked| setup::operators(&setup::REQUESTS, 16, count, rng, asked),
+        properties: || {
+            vec![
+                ending::nobody_left_behind(),
+                seen::straight_to_bootstrapped(),
+                seen::latecomer(),
+                seen::restart_while_collecting(),
+                seen::restart_after_conclusion(),
+                seen::stranger(),
+                seen::gives_up_although_ready(),
+                seen::gives_up_before_it_is_ready(),
+            ]
+        },
+        varies_options: false,
+        unreachable: &[],
+        bugs: planted::IN_CHURN,
+    }
+}
+
 /// Number of nodes for which the last one is not a member.
 const WITHOUT_LAST: u32 = 2;
 
@@ -39,70 +64,3 @@ fn quorum(count: u32) -> usize {
 
 /// Faults of processes rather than links: no cuts, but crashes and the loss of single messages.
 const FAULTS: Faults = Faults { cut: false, ..Faults::ALL };
-
-impl Scenario for Churn {
-    type Machine = FactionNode;
-    type Ghost = Ghost;
-
-    fn name(&self) -> &str {
-        Churn::NAME
-    }
-
-    fn nodes(&self) -> RangeInclusive<u32> {
-        4..=6
-    }
-
-    fn machine(&self, node: NodeId, count: u32) -> FactionNode {
-        let members = if node.0 < WITHOUT_LAST { count - 1 } else { count };
-        setup::node(setup::config(node, members, quorum(count)), self.planted)
-    }
-
-    fn settings(&self) -> Settings {
-        setup::settings(FAULTS)
-    }
-
-    fn requests(&self, count: u32, dice: &mut Dice, asked: &mut Vec<Asked<Request>>) {
-        let kinds = [Request::Probe, Request::CompleteLocalParticipation, Request::ExpireDeadline];
-        setup::operators(&kinds, 16, count, dice, asked);
-    }
-
-    fn machine_info(&self) -> MachineInfo<Self> {
-        setup::machine_info()
-    }
-
-    fn observe(
-        &self,
-        ghost: &mut Ghost,
-        cluster: &Cluster<FactionNode>,
-        event: Event<'_, FactionNode>,
-    ) {
-        ghost.observe(cluster, event);
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        let mut properties = oracle::safety();
-        properties.extend([
-            ending::nobody_left_behind(),
-            seen::straight_to_bootstrapped(),
-            seen::latecomer(),
-            seen::restart_while_collecting(),
-            seen::restart_after_conclusion(),
-            seen::stranger(),
-            seen::gives_up_although_ready(),
-            seen::gives_up_before_it_is_ready(),
-        ]);
-        properties
-    }
-
-    fn facts(&self, world: &World<'_, Self>, facts: &mut Facts) {
-        setup::facts(world, facts);
-    }
-
-    fn expected_facts(&self) -> Vec<String> {
-        cells::expected(&[])
-    }
-
-    fn planted(&self) -> Option<&str> {
-        self.planted.map(Bug::name)
-    }
-}

@@ -9,6 +9,8 @@
 //! * [`Deadline`]: a short deadline; all nodes bootstrap or time out.
 //! * [`Options`]: knobs vary every option, and two more properties check each message and timer.
 //!
+//! [`Faction`] is any of them, chosen at run time.
+//!
 //! ```no_run
 //! use stormglass_faction_scenarios::Bootstrap;
 //! use stormglass_simulator::World;
@@ -19,6 +21,7 @@
 //! ```
 
 #![forbid(unsafe_code)]
+#![warn(unnameable_types)]
 
 mod bootstrap;
 mod churn;
@@ -26,20 +29,20 @@ mod deadline;
 mod ghost;
 mod options;
 mod oracle;
+mod plan;
 mod planted;
 mod setup;
 mod standing;
 
 use stormglass_faction::Bug;
-use stormglass_replay::Catalogue;
+use stormglass_replay::{Catalogue, Planted, bug_called};
 
 pub use bootstrap::Bootstrap;
 pub use churn::Churn;
 pub use deadline::Deadline;
 pub use ghost::Ghost;
 pub use options::Options;
-
-use stormglass_replay::bug_called;
+pub use plan::Faction;
 
 /// All scenarios of this crate, compiled with it.
 #[cfg(feature = "list")]
@@ -49,29 +52,15 @@ pub fn list() -> Vec<stormglass_replay::Listed> {
 
 /// Adds the scenarios of this machine.
 pub fn register<C: Catalogue>(catalogue: C) -> C {
-    catalogue
-        .with_planted(
-            Bootstrap::NAME,
-            "A cluster without a deadline bootstraps under all faults.",
-            planted::listed(planted::IN_BOOTSTRAP),
-            |name| Bootstrap { planted: bug_called(name, Bug::ALL, Bug::name) },
-        )
-        .with_planted(
-            Churn::NAME,
-            "Nodes crash and restart, operators send every request, and a non-member reports ready.",
-            planted::listed(planted::IN_CHURN),
-            |name| Churn { planted: bug_called(name, Bug::ALL, Bug::name) },
-        )
-        .with_planted(
-            Deadline::NAME,
-            "With a short deadline, each node either bootstraps or times out, and the result is final.",
-            planted::listed(planted::IN_DEADLINE),
-            |name| Deadline { planted: bug_called(name, Bug::ALL, Bug::name) },
-        )
-        .with_planted(
-            Options::NAME,
-            "Members, quorum and timeouts vary; each message and timer is checked.",
-            planted::listed(planted::IN_OPTIONS),
-            |name| Options { planted: bug_called(name, Bug::ALL, Bug::name) },
-        )
+    Faction::all().fold(catalogue, |catalogue, faction| {
+        let plan = faction.plan();
+        let bugs = plan.bugs.iter().map(|(bug, caught_by)| Planted {
+            name: bug.name(),
+            about: bug.description(),
+            caught_by,
+        });
+        catalogue.with_planted(plan.name, plan.about, bugs.collect(), move |name| {
+            faction.with_bug(bug_called(name, Bug::ALL, Bug::name))
+        })
+    })
 }

@@ -1,16 +1,13 @@
-use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use stormglass_faction::{Bug, Config, FactionNode, NodeConfig, PeerId, QuorumPolicy, Request};
-use stormglass_machine::{Dice, NodeId};
-use stormglass_simulator::{
-    Asked, Cluster, Event, Facts, Faults, Knob, Knobs, MachineInfo, Property, Scenario, Settings,
-    World,
-};
+use stormglass_faction::{Bug, Config, NodeConfig, PeerId, QuorumPolicy};
+use stormglass_machine::NodeId;
+use stormglass_simulator::{Faults, Knob, Knobs};
 
-use super::ghost::Ghost;
-use super::oracle::{self, cells, ending, messages, seen, timers};
-use super::setup;
+use super::ghost::Judged;
+use super::oracle::{ending, messages, seen, timers};
+use super::plan::Plan;
+use super::{planted, setup};
 
 /// A cluster of one to five nodes, in which knobs vary every option: the members, the quorum and
 /// all durations. Each message and each timer is checked.
@@ -23,6 +20,30 @@ pub struct Options {
 impl Options {
     /// The name of the scenario.
     pub const NAME: &'static str = "faction-options";
+}
+
+pub(crate) const fn plan<S: Judged>() -> Plan<S> {
+    Plan {
+        name: Options::NAME,
+        about: "Members, quorum and timeouts vary; each message and timer is checked.",
+        nodes: 1..=5,
+        faults: Faults::ALL,
+        config: |node, count| setup::config(node, count, count as usize / 2 + 1),
+        ask: |count, rng, asked| setup::operators(&setup::REQUESTS, 8, count, rng, asked),
+        properties: || {
+            vec![
+                messages::property(),
+                timers::property(),
+                ending::nobody_left_behind(),
+                seen::restart_while_collecting(),
+                seen::restart_after_conclusion(),
+                seen::stranger(),
+            ]
+        },
+        varies_options: true,
+        unreachable: &[],
+        bugs: planted::IN_OPTIONS,
+    }
 }
 
 const QUORUM: &str = "quorum percent";
@@ -38,7 +59,21 @@ const DEADLINE: &str = "deadline ms";
 /// Number of nodes, from the first on, whose durations the knobs do not change.
 const USUAL: &str = "nodes with usual durations";
 
-fn config(node: NodeId, count: u32, knobs: &Knobs) -> NodeConfig {
+pub fn knobs() -> Vec<Knob> {
+    vec![
+        Knob::one_of(QUORUM, 51, [100, 1, 0, 101]),
+        Knob::one_of(WITHOUT_LAST, 0, [1, 2, 5]),
+        Knob::one_of(COPIES, 1, [2]),
+        Knob::one_of(RETRY, 500, [100, 5]),
+        Knob::one_of(RETRY_LIMIT, 900, [300, 100]),
+        Knob::one_of(WINDOW, 300, [0, 600, 5]),
+        Knob::one_of(DEADLINE, 0, [450, 900, 5]),
+        Knob::one_of(USUAL, 0, [1, 2]),
+    ]
+}
+
+/// The configuration of a node with these values of the knobs.
+pub fn tuned(node: NodeId, count: u32, knobs: &Knobs) -> NodeConfig {
     let (id, count) = (PeerId::from(node.0), PeerId::from(count));
     let members = 0..count - u64::from(id < knobs.get(WITHOUT_LAST));
     let members = (0..knobs.get(COPIES)).flat_map(|_| members.clone()).collect();
@@ -55,89 +90,5 @@ fn config(node: NodeId, count: u32, knobs: &Knobs) -> NodeConfig {
         retry_interval_limit: duration(RETRY_LIMIT),
         collection_window: optional(WINDOW),
         deadline: optional(DEADLINE),
-    }
-}
-
-impl Scenario for Options {
-    type Machine = FactionNode;
-    type Ghost = Ghost;
-
-    fn name(&self) -> &str {
-        Options::NAME
-    }
-
-    fn nodes(&self) -> RangeInclusive<u32> {
-        1..=5
-    }
-
-    fn machine(&self, node: NodeId, count: u32) -> FactionNode {
-        setup::node(setup::config(node, count, count as usize / 2 + 1), self.planted)
-    }
-
-    fn knobs(&self) -> Vec<Knob> {
-        vec![
-            Knob::one_of(QUORUM, 51, [100, 1, 0, 101]),
-            Knob::one_of(WITHOUT_LAST, 0, [1, 2, 5]),
-            Knob::one_of(COPIES, 1, [2]),
-            Knob::one_of(RETRY, 500, [100, 5]),
-            Knob::one_of(RETRY_LIMIT, 900, [300, 100]),
-            Knob::one_of(WINDOW, 300, [0, 600, 5]),
-            Knob::one_of(DEADLINE, 0, [450, 900, 5]),
-            Knob::one_of(USUAL, 0, [1, 2]),
-        ]
-    }
-
-    fn tuned_machine(&self, node: NodeId, count: u32, knobs: &Knobs) -> FactionNode {
-        setup::node(config(node, count, knobs), self.planted)
-    }
-
-    fn settings(&self) -> Settings {
-        setup::settings(Faults::ALL)
-    }
-
-    fn requests(&self, count: u32, rng: &mut Dice, asked: &mut Vec<Asked<Request>>) {
-        let kinds = [Request::Probe, Request::CompleteLocalParticipation, Request::ExpireDeadline];
-        setup::operators(&kinds, 8, count, rng, asked);
-    }
-
-    fn machine_info(&self) -> MachineInfo<Self> {
-        setup::machine_info()
-    }
-
-    fn observe(
-        &self,
-        ghost: &mut Ghost,
-        cluster: &Cluster<FactionNode>,
-        event: Event<'_, FactionNode>,
-    ) {
-        ghost.observe(cluster, event);
-        if let Event::Stepped { node, effects } = event {
-            ghost.check_effects(cluster, node, effects);
-        }
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        let mut properties = oracle::safety();
-        properties.extend([
-            messages::property(),
-            timers::property(),
-            ending::nobody_left_behind(),
-            seen::restart_while_collecting(),
-            seen::restart_after_conclusion(),
-            seen::stranger(),
-        ]);
-        properties
-    }
-
-    fn facts(&self, world: &World<'_, Self>, facts: &mut Facts) {
-        setup::facts(world, facts);
-    }
-
-    fn expected_facts(&self) -> Vec<String> {
-        cells::expected(&[])
-    }
-
-    fn planted(&self) -> Option<&str> {
-        self.planted.map(Bug::name)
     }
 }

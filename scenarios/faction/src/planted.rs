@@ -1,7 +1,6 @@
 //! The planted bugs of each scenario, and the properties that must find them.
 
 use stormglass_faction::Bug;
-use stormglass_replay::Planted;
 
 use super::oracle::{conclusion, ending, lists, messages, promise, quorum, table, talk, timers};
 
@@ -53,13 +52,3 @@ pub const IN_DEADLINE: Bugs = &[
 /// The bugs to be found in [`Options`](super::Options).
 pub const IN_OPTIONS: Bugs =
     &[(Bug::AnswersStrangers, messages::NEEDED), (Bug::NoBackoff, timers::CONFIGURED)];
-
-/// The bugs as entries of the registry.
-pub fn listed(bugs: Bugs) -> Vec<Planted> {
-    let listed = |(bug, caught_by): &(Bug, &'static str)| Planted {
-        name: bug.name(),
-        about: bug.description(),
-        caught_by,
-    };
-    bugs.iter().map(listed).collect()
-}

@@ -2,9 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_faction::{
-    Bug, Config, FactionNode, NodeConfig, PeerId, Planted, QuorumPolicy, Request,
-};
+use stormglass_faction::{Config, FactionNode, NodeConfig, PeerId, QuorumPolicy, Request};
 use stormglass_machine::{Dice, NodeId};
 use stormglass_simulator::{Asked, Facts, Faults, MachineInfo, Settings, World};
 
@@ -52,10 +50,9 @@ pub fn config(node: NodeId, members: u32, quorum: usize) -> NodeConfig {
     }
 }
 
-/// A node, with a planted bug if there is one.
-pub fn node(config: NodeConfig, planted: Option<Bug>) -> FactionNode {
-    FactionNode::with_planted(config, planted.map_or(Planted::default(), Planted::new))
-}
+/// All kinds of requests.
+pub const REQUESTS: [Request; 3] =
+    [Request::Probe, Request::CompleteLocalParticipation, Request::ExpireDeadline];
 
 /// Adds up to `most` requests of these kinds to random nodes, in half of the seeds. Early times are
 /// more likely, since requests matter most before the nodes have concluded.
