@@ -11,6 +11,7 @@
 //! ```
 
 #![forbid(unsafe_code)]
+#![warn(unnameable_types)]
 
 pub use stormglass_fabric_scenarios as fabric;
 pub use stormglass_faction_scenarios as faction;

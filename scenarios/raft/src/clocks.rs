@@ -21,7 +21,7 @@ pub const PLAN: Plan = Plan {
     about: "Clocks drift up to the bound that leases assume, and wall clocks jump.",
     nodes: 3..=5,
     settings,
-    ask,
+    ask: plan::operations::<7>,
     sometimes: properties,
     bugs: &[Bug::LeaseFromReceipt, Bug::LeaseByWallClock],
     ..plan::PLAN
@@ -71,10 +71,6 @@ fn configure_beyond(options: Options, _: u32) -> Options {
     let options = Options { election_timeout, clock_drift_per_million: 10_000, ..options };
     let longest = longest_lease(&options, options.clock_drift_per_million);
     options.with_lease_duration(Some(longest))
-}
-
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
-    Workload::new(count, dice, asked, plan::REQUESTS_END).operations(7);
 }
 
 fn ask_beyond(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {

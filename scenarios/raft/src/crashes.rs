@@ -2,13 +2,11 @@
 //! records.
 
 use std::time::Duration;
-use stormglass_machine::Dice;
-use stormglass_raft::{Bug, Options, Role};
-use stormglass_simulator::{Asked, Faults, Property, Settings};
 
-use super::host::RaftRequest;
+use stormglass_raft::{Bug, Options, Role};
+use stormglass_simulator::{Faults, Property, Settings};
+
 use super::plan::{self, Plan, Replicated};
-use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-crashes",
@@ -16,7 +14,7 @@ pub const PLAN: Plan = Plan {
     nodes: 3..=5,
     settings,
     configure,
-    ask,
+    ask: plan::operations::<6>,
     sometimes,
     bugs: &[
         Bug::VoteNotDurable,
@@ -50,10 +48,6 @@ fn settings() -> Settings {
 fn configure(options: Options, count: u32) -> Options {
     let options = (plan::PLAN.configure)(options, count);
     Options { snapshot_threshold: 6, snapshot_chunk_bytes: 64, ..options }
-}
-
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
-    Workload::new(count, dice, asked, plan::REQUESTS_END).operations(6);
 }
 
 fn sometimes() -> Vec<Property<Replicated>> {

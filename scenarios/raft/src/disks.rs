@@ -4,20 +4,17 @@
 
 use std::time::Duration;
 
-use stormglass_machine::Dice;
 use stormglass_raft::Bug;
-use stormglass_simulator::{Asked, Faults, Property, Settings};
+use stormglass_simulator::{Faults, Property, Settings};
 
-use super::host::RaftRequest;
 use super::plan::{self, Plan, Replicated};
-use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-disks",
     about: "Failing flushes, full and slow disks, and torn writes; no committed entry is lost.",
     nodes: 1..=3,
     settings,
-    ask,
+    ask: plan::operations::<6>,
     sometimes,
     bugs: &[Bug::CommitsBeforeFlush],
     ..plan::PLAN
@@ -45,10 +42,6 @@ fn settings() -> Settings {
         restart: Duration::from_millis(50),
         ..plan::settings()
     }
-}
-
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
-    Workload::new(count, dice, asked, plan::REQUESTS_END).operations(6);
 }
 
 fn sometimes() -> Vec<Property<Replicated>> {

@@ -2,7 +2,7 @@
 
 use stormglass_machine::Dice;
 use stormglass_raft::Options;
-use stormglass_simulator::{Asked, Faults, Property, Settings};
+use stormglass_simulator::{Asked, Faults, Property};
 
 use super::host::RaftRequest;
 use super::plan::{self, Plan, Replicated};
@@ -12,7 +12,7 @@ pub const PLAN: Plan = Plan {
     name: "raft-empty-disks",
     about: "Members restart with empty disks and recover without an operator; no commit is lost.",
     nodes: 3..=5,
-    settings,
+    settings: || plan::under(FAULTS),
     configure,
     ask,
     sometimes,
@@ -27,26 +27,23 @@ pub fn losable(count: u32) -> u32 {
 }
 
 /// A disk is lost as a whole, and never in part.
-fn settings() -> Settings {
-    let faults = Faults {
-        delay: true,
-        drop: true,
-        duplicate: true,
-        cut: true,
-        clog: true,
-        crash: true,
-        crash_loop: true,
-        lose_unflushed: true,
-        pause: true,
-        slow_flush: true,
-        late_timer: true,
-        client_link: true,
-        core: true,
-        replaced_disk: true,
-        ..Faults::NONE
-    };
-    Settings { faults, ..plan::settings() }
-}
+const FAULTS: Faults = Faults {
+    delay: true,
+    drop: true,
+    duplicate: true,
+    cut: true,
+    clog: true,
+    crash: true,
+    crash_loop: true,
+    lose_unflushed: true,
+    pause: true,
+    slow_flush: true,
+    late_timer: true,
+    client_link: true,
+    core: true,
+    replaced_disk: true,
+    ..Faults::NONE
+};
 
 /// Catching up takes several messages, so that faults can interrupt it. One node of four has no
 /// pre-votes.

@@ -14,6 +14,7 @@
 //! ```
 
 #![forbid(unsafe_code)]
+#![warn(unnameable_types)]
 
 mod clocks;
 mod counters;
@@ -54,15 +55,13 @@ mod witness;
 mod workload;
 
 use stormglass_raft::Bug;
-use stormglass_replay::{Catalogue, Planted};
+use stormglass_replay::{Catalogue, Planted, bug_called};
 
 pub use ghost::Ghost;
 pub use host::Node;
 pub use many::Many;
 pub use plan::{Plan, Replicated};
 pub use store::{Answer, Command, Query, Store};
-
-use stormglass_replay::bug_called;
 
 /// Scenarios with a single group and fixed options. [`Replicated`] has constructors for three more.
 pub static PLANS: [&Plan; 12] = [

@@ -3,7 +3,7 @@
 
 use stormglass_machine::{Dice, NodeId};
 use stormglass_raft::{Bug, Options};
-use stormglass_simulator::{Asked, Faults, Property, Settings};
+use stormglass_simulator::{Asked, Faults, Property};
 
 use super::host::RaftRequest;
 use super::plan::{self, Plan, Replicated};
@@ -13,7 +13,7 @@ pub const PLAN: Plan = Plan {
     name: "raft-membership",
     about: "Membership changes under all faults; they complete, and never cause a split brain.",
     nodes: 3..=6,
-    settings,
+    settings: || plan::under(Faults::ALL),
     configure,
     ask,
     sometimes,
@@ -31,10 +31,6 @@ pub const PLAN: Plan = Plan {
     ],
     ..plan::PLAN
 };
-
-fn settings() -> Settings {
-    Settings { faults: Faults::ALL, ..plan::settings() }
-}
 
 /// Only the first three nodes are initial voters.
 fn configure(options: Options, count: u32) -> Options {

@@ -2,21 +2,18 @@
 
 use std::time::Duration;
 
-use stormglass_machine::Dice;
 use stormglass_raft::{Bug, Options, Role};
-use stormglass_simulator::{Asked, Faults, Property, Settings};
+use stormglass_simulator::{Faults, Property};
 
-use super::host::RaftRequest;
 use super::plan::{self, Plan, Replicated};
-use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-partitions",
     about: "Links are cut, clogged and slow; a connected majority makes progress.",
     nodes: 3..=5,
-    settings,
+    settings: || plan::under(FAULTS),
     configure,
-    ask,
+    ask: plan::operations::<6>,
     sometimes,
     bugs: &[
         Bug::DuplicateGrants,
@@ -44,33 +41,26 @@ pub const PLAN: Plan = Plan {
     ..plan::PLAN
 };
 
-fn settings() -> Settings {
-    let faults = Faults {
-        delay: true,
-        drop: true,
-        duplicate: true,
-        cut: true,
-        clog: true,
-        throttle: true,
-        slow_link: true,
-        pause: true,
-        client_link: true,
-        core: true,
-        gray_failure: true,
-        ..Faults::NONE
-    };
-    Settings { faults, ..plan::settings() }
-}
+const FAULTS: Faults = Faults {
+    delay: true,
+    drop: true,
+    duplicate: true,
+    cut: true,
+    clog: true,
+    throttle: true,
+    slow_link: true,
+    pause: true,
+    client_link: true,
+    core: true,
+    gray_failure: true,
+    ..Faults::NONE
+};
 
 /// Every other node batches proposals for long, so that it may have lost its leadership before it
 /// appends them.
 fn configure(options: Options, count: u32) -> Options {
     let batch_delay = Duration::from_millis(u64::from(options.node.0 % 2) * 20);
     Options { batch_delay, follower_reads: true, ..(plan::PLAN.configure)(options, count) }
-}
-
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
-    Workload::new(count, dice, asked, plan::REQUESTS_END).operations(6);
 }
 
 fn sometimes() -> Vec<Property<Replicated>> {

@@ -7,8 +7,8 @@ use stormglass_history::Bounds;
 use stormglass_machine::{Dice, NodeId};
 use stormglass_raft::{Bug, Options, Planted};
 use stormglass_simulator::{
-    Asked, Clients, Cluster, Crash, Event, Facts, Knob, Knobs, MachineInfo, Property, Redundancy,
-    Scenario, Settings, Verdict, World,
+    Asked, Clients, Cluster, Crash, Event, Facts, Faults, Knob, Knobs, MachineInfo, Property,
+    Redundancy, Scenario, Settings, Verdict, World,
 };
 
 use super::findings::Judge;
@@ -16,6 +16,7 @@ use super::ghost::Ghost;
 use super::host::{Node, RaftRequest, RaftResponse};
 use super::properties::{self, RECOVERY_PHASE};
 use super::store::Store;
+use super::workload::Workload;
 use super::{counters, description, empty_disks, model, options, recovery, slow_links, workload};
 
 /// Duration of the fault phase.
@@ -137,6 +138,20 @@ fn configure(options: Options, _: u32) -> Options {
 /// The default settings of all plans.
 pub fn settings() -> Settings {
     Settings { latency: LATENCY, storm: FAULT_PHASE, calm: RECOVERY_PHASE, ..Settings::default() }
+}
+
+/// The default settings with these faults.
+pub fn under(faults: Faults) -> Settings {
+    Settings { faults, ..settings() }
+}
+
+/// Draws up to `2^DOUBLINGS` operations of clients, and no requests of operators.
+pub fn operations<const DOUBLINGS: u64>(
+    count: u32,
+    rng: &mut Dice,
+    asked: &mut Vec<Asked<RaftRequest>>,
+) {
+    Workload::new(count, rng, asked, REQUESTS_END).operations(DOUBLINGS);
 }
 
 fn linearizable(world: &World<'_, Replicated>) -> Verdict {

@@ -7,7 +7,7 @@
 
 use stormglass_machine::Dice;
 use stormglass_raft::Bug;
-use stormglass_simulator::{Asked, Faults, Property, Settings};
+use stormglass_simulator::{Asked, Faults, Property};
 
 use super::empty_disks;
 use super::host::RaftRequest;
@@ -18,7 +18,7 @@ pub const PLAN: Plan = Plan {
     name: "raft-replacements",
     about: "Nodes are removed, get an empty disk, and are added again; no committed entry is lost.",
     nodes: 3..=5,
-    settings,
+    settings: || plan::under(FAULTS),
     ask,
     sometimes,
     losable: empty_disks::losable,
@@ -26,19 +26,16 @@ pub const PLAN: Plan = Plan {
     ..plan::PLAN
 };
 
-fn settings() -> Settings {
-    let faults = Faults {
-        delay: true,
-        drop: true,
-        duplicate: true,
-        crash: true,
-        late_timer: true,
-        client_link: true,
-        replaced_disk: true,
-        ..Faults::NONE
-    };
-    Settings { faults, ..plan::settings() }
-}
+const FAULTS: Faults = Faults {
+    delay: true,
+    drop: true,
+    duplicate: true,
+    crash: true,
+    late_timer: true,
+    client_link: true,
+    replaced_disk: true,
+    ..Faults::NONE
+};
 
 fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
     let mut workload = Workload::new(count, dice, asked, plan::REQUESTS_END);

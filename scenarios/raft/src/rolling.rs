@@ -3,18 +3,16 @@
 use std::time::Duration;
 
 use stormglass_machine::{Dice, NodeId};
-use stormglass_simulator::{Asked, Crash, Faults, Property, Settings};
+use stormglass_simulator::{Crash, Faults, Property, Settings};
 
-use super::host::RaftRequest;
 use super::plan::{self, Plan, Replicated};
-use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-rolling-restart",
     about: "Repeated rolling restarts under load; commits continue.",
     nodes: 3..=5,
     settings,
-    ask,
+    ask: plan::operations::<7>,
     restarts,
     sometimes,
     ..plan::PLAN
@@ -30,10 +28,6 @@ fn settings() -> Settings {
         ..Faults::NONE
     };
     Settings { faults, flush: Duration::from_millis(1), ..plan::settings() }
-}
-
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
-    Workload::new(count, dice, asked, plan::REQUESTS_END).operations(7);
 }
 
 /// Restarts one node after the other, with a pause after each.

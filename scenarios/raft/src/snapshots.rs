@@ -3,21 +3,18 @@
 
 use std::time::Duration;
 
-use stormglass_machine::Dice;
 use stormglass_raft::{Bug, Options};
-use stormglass_simulator::{Asked, Faults, Property, Settings};
+use stormglass_simulator::{Faults, Property};
 
-use super::host::RaftRequest;
 use super::plan::{self, Plan, Replicated};
-use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-snapshots",
     about: "Frequent snapshots, sent in small chunks, under all faults.",
     nodes: 3..=5,
-    settings,
+    settings: || plan::under(Faults::ALL),
     configure,
-    ask,
+    ask: plan::operations::<7>,
     // With a short timeout, an isolated leader gets many commands that no other node ever receives.
     patience: Some(Duration::from_millis(90)),
     sometimes,
@@ -33,10 +30,6 @@ pub const PLAN: Plan = Plan {
     ..plan::PLAN
 };
 
-fn settings() -> Settings {
-    Settings { faults: Faults::ALL, ..plan::settings() }
-}
-
 /// Each node keeps a different number of trailing entries.
 fn configure(options: Options, count: u32) -> Options {
     let node = u64::from(options.node.0);
@@ -49,10 +42,6 @@ fn configure(options: Options, count: u32) -> Options {
         session_limit: 2,
         ..(plan::PLAN.configure)(options, count)
     }
-}
-
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
-    Workload::new(count, dice, asked, plan::REQUESTS_END).operations(7);
 }
 
 fn sometimes() -> Vec<Property<Replicated>> {

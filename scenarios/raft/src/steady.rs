@@ -3,21 +3,18 @@
 
 use std::time::Duration;
 
-use stormglass_machine::Dice;
 use stormglass_raft::{Bug, Options, Role};
-use stormglass_simulator::{Asked, Faults, Property, Settings};
+use stormglass_simulator::{Faults, Property};
 
-use super::host::RaftRequest;
 use super::plan::{self, Plan, Replicated};
-use super::workload::Workload;
 
 pub const PLAN: Plan = Plan {
     name: "raft-steady",
     about: "Constant client load while messages are lost, delayed and duplicated.",
     nodes: 5..=5,
-    settings,
+    settings: || plan::under(FAULTS),
     configure,
-    ask,
+    ask: plan::operations::<7>,
     sometimes,
     bugs: &[
         Bug::SameTimeout,
@@ -35,18 +32,15 @@ pub const PLAN: Plan = Plan {
     ..plan::PLAN
 };
 
-fn settings() -> Settings {
-    let faults = Faults {
-        delay: true,
-        drop: true,
-        duplicate: true,
-        late_timer: true,
-        client_link: true,
-        slow_link: true,
-        ..Faults::NONE
-    };
-    Settings { faults, ..plan::settings() }
-}
+const FAULTS: Faults = Faults {
+    delay: true,
+    drop: true,
+    duplicate: true,
+    late_timer: true,
+    client_link: true,
+    slow_link: true,
+    ..Faults::NONE
+};
 
 fn configure(options: Options, count: u32) -> Options {
     let batch_delay = Duration::from_millis(3);
@@ -54,10 +48,6 @@ fn configure(options: Options, count: u32) -> Options {
     let snapshot_threshold = 4;
     let options = (plan::PLAN.configure)(options, count);
     Options { batch_delay, snapshot_threshold, follower_reads: true, ..options }
-}
-
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
-    Workload::new(count, dice, asked, plan::REQUESTS_END).operations(7);
 }
 
 fn sometimes() -> Vec<Property<Replicated>> {

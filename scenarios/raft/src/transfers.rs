@@ -2,7 +2,7 @@
 
 use stormglass_machine::Dice;
 use stormglass_raft::Bug;
-use stormglass_simulator::{Asked, Faults, Property, Settings};
+use stormglass_simulator::{Asked, Faults, Property};
 
 use super::host::RaftRequest;
 use super::plan::{self, Plan, Replicated};
@@ -12,29 +12,26 @@ pub const PLAN: Plan = Plan {
     name: "raft-transfers",
     about: "Frequent leadership transfers; each succeeds or times out, and commits continue.",
     nodes: 3..=5,
-    settings,
+    settings: || plan::under(FAULTS),
     ask,
     sometimes,
     bugs: &[Bug::VotesInsideLease, Bug::TransferToLagging, Bug::TransferNeverEnds],
     ..plan::PLAN
 };
 
-fn settings() -> Settings {
-    let faults = Faults {
-        delay: true,
-        drop: true,
-        duplicate: true,
-        cut: true,
-        crash: true,
-        pause: true,
-        late_timer: true,
-        client_link: true,
-        core: true,
-        gray_failure: true,
-        ..Faults::NONE
-    };
-    Settings { faults, ..plan::settings() }
-}
+const FAULTS: Faults = Faults {
+    delay: true,
+    drop: true,
+    duplicate: true,
+    cut: true,
+    crash: true,
+    pause: true,
+    late_timer: true,
+    client_link: true,
+    core: true,
+    gray_failure: true,
+    ..Faults::NONE
+};
 
 fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
     let mut workload = Workload::new(count, dice, asked, plan::REQUESTS_END);

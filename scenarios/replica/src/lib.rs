@@ -16,6 +16,7 @@
 //! ```
 
 #![forbid(unsafe_code)]
+#![warn(unnameable_types)]
 
 mod asks;
 mod catch_up;
@@ -32,12 +33,10 @@ mod plan;
 mod promised;
 mod properties;
 
-use stormglass_replay::{Catalogue, Planted};
+use stormglass_replay::{Catalogue, Planted, bug_called};
 use stormglass_replica::Bug;
 
 pub use plan::{Mode, Plan, Replication};
-
-use stormglass_replay::bug_called;
 
 /// The plans that run with and without hardening.
 pub static PLANS: [&Plan; 5] =

@@ -122,7 +122,8 @@ const START: u64 = u64::MAX - 30;
 impl Example for Counter {
     const NAME: &'static str = "workflow-counter";
     const WITH_OPTIONS: &'static str = "workflow-counter-options";
-    const ABOUT: &'static str = "A counter in a slow store applies and announces each increment exactly once.";
+    const ABOUT: &'static str =
+        "A counter in a slow store applies and announces each increment exactly once.";
     const SOUND: &'static str = "the counter has counted every input that was done";
     const AGREES: &'static str = "the counter is right in the end";
 

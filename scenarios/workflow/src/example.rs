@@ -199,4 +199,59 @@ macro_rules! bugs {
     };
 }
 
-pub(super) use bugs;
+/// Makes a workflow of a state machine that keeps its state in memory, and numbers its tracked
+/// actions. The module provides `Ask`, `Answer`, `Refused`, and `State` with the methods
+/// `transition` and `restore`; it gets `Tracked` and `Queue`.
+macro_rules! in_memory {
+    ($machine:ty, tracked: $command:ty, untracked: $notice:ty, external: $external:ty) => {
+        /// The types of the tracked actions.
+        pub struct Tracked;
+
+        impl stormglass_workflow::TrackedActionTypes for Tracked {
+            type Id = u64;
+            type Action = $command;
+            type Result = Answer;
+        }
+
+        pub(super) type Queue = stormglass_workflow::Actions<$notice, Tracked>;
+
+        impl From<NoRoom> for Refused {
+            fn from(error: NoRoom) -> Self {
+                Refused::Actions(error)
+            }
+        }
+
+        impl stormglass_workflow::StateMachine for $machine {
+            type State = State;
+            type RestoreState = State;
+            type Input = Ask;
+            type TrackedAction = Tracked;
+            type UntrackedAction = $notice;
+            type Actions = Queue;
+            type TransitionError = Refused;
+            type RestoreError = NoRoom;
+
+            async fn stf(
+                state: &mut State,
+                input: Input<Tracked, Ask>,
+                actions: &mut Queue,
+            ) -> Result<(), Refused> {
+                state.transition(input, actions)
+            }
+
+            async fn restore(state: &State, actions: &mut Queue) -> Result<(), NoRoom> {
+                state.restore(actions)
+            }
+        }
+
+        impl stormglass_workflow::Workflow for $machine {
+            type External = $external;
+
+            fn view(committed: &State) -> &State {
+                committed
+            }
+        }
+    };
+}
+
+pub(super) use {bugs, in_memory};

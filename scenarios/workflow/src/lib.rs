@@ -22,6 +22,7 @@
 //! ```
 
 #![forbid(unsafe_code)]
+#![warn(unnameable_types)]
 
 pub mod counter;
 pub mod dentist;
@@ -38,7 +39,7 @@ mod properties;
 mod scenario;
 mod shipping;
 
-use stormglass_replay::{Catalogue, Planted};
+use stormglass_replay::{Catalogue, Planted, bug_called};
 
 pub use counter::Counter;
 pub use dentist::Dentist;
@@ -48,8 +49,6 @@ pub use loyalty_server::LoyaltyServer;
 pub use payment::Payments;
 pub use scenario::{Flow, Plant};
 use shipping::Shipping;
-
-use stormglass_replay::bug_called;
 
 /// All scenarios of this crate, compiled with it.
 #[cfg(feature = "list")]
@@ -75,6 +74,7 @@ fn add<E: Example, C: Catalogue>(catalogue: C) -> C {
         let planted = bug_called(name, E::PLANTED, |(plant, _)| plant.name());
         Flow::<E>::new(planted.map(|(plant, _)| plant))
     });
-    let about = "Every option varies, clients repeat requests, and external results contradict each other.";
+    let about =
+        "Every option varies, clients repeat requests, and external results contradict each other.";
     catalogue.with_planted(E::WITH_OPTIONS, about, Vec::new(), |_| Flow::<E>::with_options())
 }

@@ -35,14 +35,13 @@ use stormglass_fabric::reconciliation::{Target, Topology};
 use stormglass_fabric::strategy::FabricStrategy;
 use stormglass_fabric::{Bug, Planted as Bugs};
 use stormglass_machine::{Dice, NodeId};
-use stormglass_replay::Catalogue;
+use stormglass_replay::{Catalogue, bug_called};
 use stormglass_simulator::{
     Asked, Clients, Cluster, Crash, Event, Facts, Knob, Knobs, MachineInfo, Property, Scenario,
     Settings, World,
 };
 
 use super::{has_number, listed};
-use stormglass_replay::bug_called;
 
 pub use bounds::Bounds;
 pub use ghost::Ghost;

@@ -12,7 +12,7 @@ use std::ops::RangeInclusive;
 use stormglass_fabric::membership::{Membership, MembershipRequest};
 use stormglass_fabric::{Bug, Planted as Bugs};
 use stormglass_machine::{Dice, NodeId};
-use stormglass_replay::Catalogue;
+use stormglass_replay::{Catalogue, bug_called};
 use stormglass_simulator::{
     Asked, Cluster, Event, Facts, Faults, Knob, Knobs, MachineInfo, Property, Redundancy, Scenario,
     Settings, World,
@@ -20,7 +20,6 @@ use stormglass_simulator::{
 
 use super::{has_number, listed};
 use ghost::Ghost;
-use stormglass_replay::bug_called;
 
 /// Nodes that gossip. With four or five nodes, the last one belongs to another cluster and contacts
 /// this one.

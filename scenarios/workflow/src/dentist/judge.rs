@@ -15,7 +15,8 @@ use crate::scenario::Plant;
 impl Example for Dentist {
     const NAME: &'static str = "workflow-dentist";
     const WITH_OPTIONS: &'static str = "workflow-dentist-options";
-    const ABOUT: &'static str = "Patients compete for appointments, each booked after a hold on its payment.";
+    const ABOUT: &'static str =
+        "Patients compete for appointments, each booked after a hold on its payment.";
     const SOUND: &'static str = "appointments do not overlap, and are those that were confirmed";
     const AGREES: &'static str = "every appointment has its hold, and every hold an appointment";
 

@@ -4,15 +4,12 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Kind;
-use stormglass_workflow::{
-    Action, Actions, ActionsContainer, InMemory, Input, NoRoom, StateMachine, TrackedActionTypes,
-    Workflow,
-};
+use stormglass_workflow::{Action, ActionsContainer, InMemory, Input, NoRoom};
 
 use super::flawed;
 use super::processor::Processor;
 use super::week::{Appointment, GRID, Range, Slot, is_open, overlap};
-use crate::example::bugs;
+use crate::example::{bugs, in_memory};
 use crate::print::debug_fields;
 
 bugs! {
@@ -180,63 +177,9 @@ pub enum Refused {
     Actions(NoRoom),
 }
 
-impl From<NoRoom> for Refused {
-    fn from(error: NoRoom) -> Self {
-        Refused::Actions(error)
-    }
-}
-
-/// The types of the processor's actions.
-pub struct Tracked;
-
-impl TrackedActionTypes for Tracked {
-    type Id = u64;
-    type Action = Command;
-    type Result = Answer;
-}
-
-pub(super) type Queue = Actions<Notice, Tracked>;
+in_memory!(Dentist, tracked: Command, untracked: Notice, external: Processor);
 
 impl InMemory for State {}
-
-impl StateMachine for Dentist {
-    type State = State;
-    type RestoreState = State;
-    type Input = Ask;
-    type TrackedAction = Tracked;
-    type UntrackedAction = Notice;
-    type Actions = Queue;
-    type TransitionError = Refused;
-    type RestoreError = NoRoom;
-
-    async fn stf(
-        state: &mut State,
-        input: Input<Tracked, Ask>,
-        actions: &mut Queue,
-    ) -> Result<(), Refused> {
-        match (state.bug, input) {
-            (Some(bug), Input::TrackedActionCompleted { id, result }) => {
-                flawed::complete(bug, state, id, result, actions)
-            }
-            (_, input) => state.apply(input, actions),
-        }
-    }
-
-    async fn restore(state: &State, actions: &mut Queue) -> Result<(), NoRoom> {
-        if state.bug == Some(Bug::RestoresFinished) {
-            return flawed::restore(state, actions);
-        }
-        for (id, request) in &state.requests {
-            let command = match request.status {
-                Status::AwaitingPreauth => Command::CheckStatus,
-                Status::SlotTaken => Command::Release,
-                Status::SlotConfirmed | Status::NoSlot => continue,
-            };
-            actions.add(Action::new_tracked(*id, command))?;
-        }
-        Ok(())
-    }
-}
 
 impl State {
     /// Creates an empty appointment book.
@@ -262,6 +205,36 @@ impl State {
         let times = times.filter(|at| range.can_fit(*at, minutes));
         let mut slots = days.iter().flat_map(|day| times.clone().map(|at| Slot { day: *day, at }));
         slots.find(|slot| self.is_free(*slot, kind))
+    }
+
+    /// Applies an input, with the planted bug if there is one.
+    fn transition(
+        &mut self,
+        input: Input<Tracked, Ask>,
+        actions: &mut Queue,
+    ) -> Result<(), Refused> {
+        match (self.bug, input) {
+            (Some(bug), Input::TrackedActionCompleted { id, result }) => {
+                flawed::complete(bug, self, id, result, actions)
+            }
+            (_, input) => self.apply(input, actions),
+        }
+    }
+
+    /// Adds the unfinished actions again after a restart.
+    fn restore(&self, actions: &mut Queue) -> Result<(), NoRoom> {
+        if self.bug == Some(Bug::RestoresFinished) {
+            return flawed::restore(self, actions);
+        }
+        for (id, request) in &self.requests {
+            let command = match request.status {
+                Status::AwaitingPreauth => Command::CheckStatus,
+                Status::SlotTaken => Command::Release,
+                Status::SlotConfirmed | Status::NoSlot => continue,
+            };
+            actions.add(Action::new_tracked(*id, command))?;
+        }
+        Ok(())
     }
 
     fn apply(&mut self, input: Input<Tracked, Ask>, actions: &mut Queue) -> Result<(), Refused> {
@@ -340,13 +313,5 @@ impl State {
             let oldest = self.requests.iter().find(ended).map(|(id, _)| *id);
             oldest.and_then(|id| self.requests.remove(&id));
         }
-    }
-}
-
-impl Workflow for Dentist {
-    type External = Processor;
-
-    fn view(committed: &State) -> &State {
-        committed
     }
 }

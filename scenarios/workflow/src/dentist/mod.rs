@@ -11,7 +11,7 @@ mod processor;
 mod week;
 
 pub use machine::{
-    Answer, Ask, Booking, Bug, Command, Dentist, Notice, Refused, Request, State, Status,
+    Answer, Ask, Booking, Bug, Command, Dentist, Notice, Refused, Request, State, Status, Tracked,
 };
-pub use processor::Hold;
+pub use processor::{Hold, Processor};
 pub use week::{Appointment, Range, Slot};

@@ -3,14 +3,11 @@
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Kind;
-use stormglass_workflow::{
-    Action, Actions, ActionsContainer, InMemory, Input, NoRoom, StateMachine, TrackedActionTypes,
-    Workflow,
-};
+use stormglass_workflow::{Action, ActionsContainer, InMemory, Input, NoRoom};
 
 use super::flawed;
 use super::server::Server;
-use crate::example::bugs;
+use crate::example::{bugs, in_memory};
 use crate::print::debug_fields;
 
 bugs! {
@@ -148,60 +145,36 @@ pub enum Refused {
     Actions(NoRoom),
 }
 
-impl From<NoRoom> for Refused {
-    fn from(error: NoRoom) -> Self {
-        Refused::Actions(error)
-    }
-}
-
-/// The types of the server's actions.
-pub struct Tracked;
-
-impl TrackedActionTypes for Tracked {
-    type Id = u64;
-    type Action = Command;
-    type Result = Answer;
-}
-
-pub(super) type Queue = Actions<Show, Tracked>;
+in_memory!(LoyaltyClient, tracked: Command, untracked: Show, external: Server);
 
 impl InMemory for State {}
-
-impl StateMachine for LoyaltyClient {
-    type State = State;
-    type RestoreState = State;
-    type Input = Ask;
-    type TrackedAction = Tracked;
-    type UntrackedAction = Show;
-    type Actions = Queue;
-    type TransitionError = Refused;
-    type RestoreError = NoRoom;
-
-    async fn stf(
-        state: &mut State,
-        input: Input<Tracked, Ask>,
-        actions: &mut Queue,
-    ) -> Result<(), Refused> {
-        match state.bug {
-            None => state.apply(input, actions),
-            Some(bug) => flawed::apply(bug, state, input, actions),
-        }
-    }
-
-    async fn restore(state: &State, actions: &mut Queue) -> Result<(), NoRoom> {
-        let Some(redemption) = &state.pending else { return Ok(()) };
-        let command = match redemption.status {
-            Status::Requested | Status::Cancelled => Command::CheckStatus,
-            Status::Refunding => Command::Refund,
-        };
-        actions.add(Action::new_tracked(redemption.id, command))
-    }
-}
 
 impl State {
     /// Creates a state without a redemption.
     pub fn new(bug: Option<Bug>) -> Self {
         State { balance: BALANCE, total: TOTAL, pending: None, next_id: 1, bug }
+    }
+
+    /// Applies an input, with the planted bug if there is one.
+    fn transition(
+        &mut self,
+        input: Input<Tracked, Ask>,
+        actions: &mut Queue,
+    ) -> Result<(), Refused> {
+        match self.bug {
+            None => self.apply(input, actions),
+            Some(bug) => flawed::apply(bug, self, input, actions),
+        }
+    }
+
+    /// Adds the unfinished actions again after a restart.
+    fn restore(&self, actions: &mut Queue) -> Result<(), NoRoom> {
+        let Some(redemption) = &self.pending else { return Ok(()) };
+        let command = match redemption.status {
+            Status::Requested | Status::Cancelled => Command::CheckStatus,
+            Status::Refunding => Command::Refund,
+        };
+        actions.add(Action::new_tracked(redemption.id, command))
     }
 
     pub(super) fn apply(
@@ -276,13 +249,5 @@ impl State {
             }
         }
         Ok(())
-    }
-}
-
-impl Workflow for LoyaltyClient {
-    type External = Server;
-
-    fn view(committed: &State) -> &State {
-        committed
     }
 }

@@ -9,6 +9,6 @@ mod machine;
 mod server;
 
 pub use machine::{
-    Answer, Ask, Bug, Command, LoyaltyClient, Redemption, Refused, Show, State, Status,
+    Answer, Ask, Bug, Command, LoyaltyClient, Redemption, Refused, Show, State, Status, Tracked,
 };
-pub use server::Redeemed;
+pub use server::{Redeemed, Server};

@@ -4,14 +4,11 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Kind;
-use stormglass_workflow::{
-    Action, Actions, ActionsContainer, InMemory, Input, NoRoom, Process, StateMachine,
-    TrackedActionTypes, Workflow,
-};
+use stormglass_workflow::{Action, ActionsContainer, InMemory, Input, NoRoom, Process};
 
 use super::flawed;
 use super::till::Till;
-use crate::example::bugs;
+use crate::example::{bugs, in_memory};
 use crate::print::debug_fields;
 
 bugs! {
@@ -158,55 +155,11 @@ pub enum Refused {
     Actions(NoRoom),
 }
 
-impl From<NoRoom> for Refused {
-    fn from(error: NoRoom) -> Self {
-        Refused::Actions(error)
-    }
-}
-
-/// The types of the till's actions.
-pub struct Tracked;
-
-impl TrackedActionTypes for Tracked {
-    type Id = u64;
-    type Action = Command;
-    type Result = Answer;
-}
-
-pub(super) type Queue = Actions<Notice, Tracked>;
+in_memory!(LoyaltyServer, tracked: Command, untracked: Notice, external: Till);
 
 impl InMemory for State {
     fn enter(&mut self, process: &Process) {
         self.process = process.clone();
-    }
-}
-
-impl StateMachine for LoyaltyServer {
-    type State = State;
-    type RestoreState = State;
-    type Input = Ask;
-    type TrackedAction = Tracked;
-    type UntrackedAction = Notice;
-    type Actions = Queue;
-    type TransitionError = Refused;
-    type RestoreError = NoRoom;
-
-    async fn stf(
-        state: &mut State,
-        input: Input<Tracked, Ask>,
-        actions: &mut Queue,
-    ) -> Result<(), Refused> {
-        match state.bug {
-            None => state.apply(input, actions),
-            Some(bug) => flawed::apply(bug, state, input, actions),
-        }
-    }
-
-    async fn restore(state: &State, actions: &mut Queue) -> Result<(), NoRoom> {
-        match state.bug {
-            None => state.check_pending(actions),
-            Some(bug) => flawed::restore(bug, state, actions),
-        }
     }
 }
 
@@ -219,6 +172,26 @@ impl State {
             next_id: 1,
             process: Process::default(),
             bug,
+        }
+    }
+
+    /// Applies an input, with the planted bug if there is one.
+    fn transition(
+        &mut self,
+        input: Input<Tracked, Ask>,
+        actions: &mut Queue,
+    ) -> Result<(), Refused> {
+        match self.bug {
+            None => self.apply(input, actions),
+            Some(bug) => flawed::apply(bug, self, input, actions),
+        }
+    }
+
+    /// Adds the unfinished actions again after a restart.
+    fn restore(&self, actions: &mut Queue) -> Result<(), NoRoom> {
+        match self.bug {
+            None => self.check_pending(actions),
+            Some(bug) => flawed::restore(bug, self, actions),
         }
     }
 
@@ -299,13 +272,5 @@ impl State {
         }
         self.pending.remove(&id);
         Ok(())
-    }
-}
-
-impl Workflow for LoyaltyServer {
-    type External = Till;
-
-    fn view(committed: &State) -> &State {
-        committed
     }
 }

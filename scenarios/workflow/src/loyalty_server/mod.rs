@@ -11,6 +11,6 @@ mod machine;
 mod till;
 
 pub use machine::{
-    Answer, Ask, Bug, Command, LoyaltyServer, Notice, Reason, Redemption, Refused, State,
+    Answer, Ask, Bug, Command, LoyaltyServer, Notice, Reason, Redemption, Refused, State, Tracked,
 };
-pub use till::{Discount, Refusal};
+pub use till::{Discount, Refusal, Till};

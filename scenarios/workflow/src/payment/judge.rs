@@ -19,7 +19,8 @@ pub struct Money {
 impl Example for Payments {
     const NAME: &'static str = "workflow-payment";
     const WITH_OPTIONS: &'static str = "workflow-payment-options";
-    const ABOUT: &'static str = "Card payments, retried at an idempotent processor until it answers.";
+    const ABOUT: &'static str =
+        "Card payments, retried at an idempotent processor until it answers.";
     const SOUND: &'static str = "money is in an account, set aside or charged";
     const AGREES: &'static str = "the processor has charged what the accounts have paid";
 

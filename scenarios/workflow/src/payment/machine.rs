@@ -4,14 +4,11 @@ use std::collections::{BTreeMap, VecDeque};
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Kind;
-use stormglass_workflow::{
-    Action, Actions, ActionsContainer, InMemory, Input, NoRoom, Process, StateMachine,
-    TrackedActionTypes, Workflow,
-};
+use stormglass_workflow::{Action, ActionsContainer, InMemory, Input, NoRoom, Process};
 
 use super::flawed;
 use super::processor::Processor;
-use crate::example::bugs;
+use crate::example::{bugs, in_memory};
 use crate::print::debug_fields;
 
 bugs! {
@@ -142,52 +139,11 @@ pub enum Refused {
     Actions(NoRoom),
 }
 
-impl From<NoRoom> for Refused {
-    fn from(error: NoRoom) -> Self {
-        Refused::Actions(error)
-    }
-}
-
-/// The types of the processor's actions.
-pub struct Tracked;
-
-impl TrackedActionTypes for Tracked {
-    type Id = u64;
-    type Action = Charge;
-    type Result = Answer;
-}
-
-pub(super) type Queue = Actions<Notice, Tracked>;
+in_memory!(Payments, tracked: Charge, untracked: Notice, external: Processor);
 
 impl InMemory for State {
     fn enter(&mut self, process: &Process) {
         self.process = process.clone();
-    }
-}
-
-impl StateMachine for Payments {
-    type State = State;
-    type RestoreState = State;
-    type Input = Ask;
-    type TrackedAction = Tracked;
-    type UntrackedAction = Notice;
-    type Actions = Queue;
-    type TransitionError = Refused;
-    type RestoreError = NoRoom;
-
-    async fn stf(
-        state: &mut State,
-        input: Input<Tracked, Ask>,
-        actions: &mut Queue,
-    ) -> Result<(), Refused> {
-        match state.bug {
-            None => state.apply(input, actions),
-            Some(bug) => flawed::apply(bug, state, input, actions),
-        }
-    }
-
-    async fn restore(state: &State, actions: &mut Queue) -> Result<(), NoRoom> {
-        state.pending.iter().try_for_each(|(id, payment)| actions.add(charge(*id, payment)))
     }
 }
 
@@ -207,6 +163,23 @@ impl State {
             process: Process::default(),
             bug,
         }
+    }
+
+    /// Applies an input, with the planted bug if there is one.
+    fn transition(
+        &mut self,
+        input: Input<Tracked, Ask>,
+        actions: &mut Queue,
+    ) -> Result<(), Refused> {
+        match self.bug {
+            None => self.apply(input, actions),
+            Some(bug) => flawed::apply(bug, self, input, actions),
+        }
+    }
+
+    /// Adds the unfinished actions again after a restart.
+    fn restore(&self, actions: &mut Queue) -> Result<(), NoRoom> {
+        self.pending.iter().try_for_each(|(id, payment)| actions.add(charge(*id, payment)))
     }
 
     pub(super) fn apply(
@@ -265,13 +238,5 @@ impl State {
             self.receipts.pop_front();
         }
         Ok(())
-    }
-}
-
-impl Workflow for Payments {
-    type External = Processor;
-
-    fn view(committed: &State) -> &State {
-        committed
     }
 }

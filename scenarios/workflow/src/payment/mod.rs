@@ -7,5 +7,7 @@ mod judge;
 mod machine;
 mod processor;
 
-pub use machine::{Answer, Ask, Bug, Charge, Notice, Payment, Payments, Receipt, Refused, State};
-pub use processor::Charged;
+pub use machine::{
+    Answer, Ask, Bug, Charge, Notice, Payment, Payments, Receipt, Refused, State, Tracked,
+};
+pub use processor::{Charged, Processor};
