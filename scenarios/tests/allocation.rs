@@ -13,7 +13,7 @@ use std::ops::RangeInclusive;
 use allocation_counter::measure;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{Dice, Effect, Env, Input, Kind, Machine, NodeId};
-use stormglass_scenarios::faction::{Bootstrap, Churn, Deadline};
+use stormglass_scenarios::faction::Faction;
 use stormglass_scenarios::raft::{Many, Replicated};
 use stormglass_scenarios::replica::{Mode, Replication};
 use stormglass_scenarios::{raft, replica};
@@ -216,9 +216,9 @@ fn is_the_same_when_metered(scenario: &impl Scenario) {
 
 #[test]
 fn a_world_of_factions_allocates_nothing() {
-    allocates_nothing(&Bootstrap::default());
-    allocates_nothing(&Churn::default());
-    allocates_nothing(&Deadline::default());
+    for name in ["faction-bootstrap", "faction-churn", "faction-deadline"] {
+        allocates_nothing(&Faction::named(name).expect("it is a scenario"));
+    }
 }
 
 #[test]

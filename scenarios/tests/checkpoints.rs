@@ -1,6 +1,6 @@
 //! A run that goes on from a copy of the world is the run that it would have been from its start.
 
-use stormglass_scenarios::faction::{Bootstrap, Churn, Deadline};
+use stormglass_scenarios::faction::Faction;
 use stormglass_scenarios::raft::{Many, PLANS as RAFT, Replicated};
 use stormglass_scenarios::replica::{Mode, PLANS as REPLICA, Replication};
 use stormglass_simulator::{Scenario, World};
@@ -45,9 +45,7 @@ fn what_goes_on_from_a_copy_is_the_same_run_in_the_other_worlds() {
     for plan in REPLICA {
         assert!(check(&Replication::new(plan, Mode::Hardened)) > 10, "{:?}", plan.names);
     }
-    for tried in
-        [check(&Bootstrap::default()), check(&Churn::default()), check(&Deadline::default())]
-    {
-        assert!(tried > 10, "{tried}");
+    for faction in Faction::all() {
+        assert!(check(&faction) > 10, "{}", faction.name());
     }
 }

@@ -1,7 +1,9 @@
 //! A seed is the same run in a used world, in a new one, recorded, and replayed from its recording.
 
 use stormglass_replay::Listed;
+use stormglass_scenarios::faction::{Bootstrap, Churn, Deadline, Options};
 use stormglass_scenarios::{fabric, faction, raft, replica, workflow};
+use stormglass_simulator::Scenario as _;
 
 /// Runs so many seeds of each scenario.
 fn check(scenarios: &[Listed], seeds: u64) {
@@ -23,6 +25,14 @@ fn check(scenarios: &[Listed], seeds: u64) {
 #[test]
 fn each_run_of_faction_is_the_same() {
     check(&faction::list(), 100);
+}
+
+#[test]
+fn each_type_of_faction_has_the_plan_of_its_name() {
+    assert_eq!(Bootstrap::default().name(), Bootstrap::NAME);
+    assert_eq!(Churn::default().name(), Churn::NAME);
+    assert_eq!(Deadline::default().name(), Deadline::NAME);
+    assert_eq!(Options::default().name(), Options::NAME);
 }
 
 #[test]

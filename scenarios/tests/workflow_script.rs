@@ -14,15 +14,15 @@ use loyalty_server::Ask;
 const WORKER: NodeId = NodeId(0);
 const TILL: NodeId = NodeId(1);
 
-type Shop<'s> = Script<'s, Flow<LoyaltyServer>>;
+type Shop = Script<'static, Flow<LoyaltyServer>>;
 
 fn redeem() -> Request<Ask> {
     Request::new(Ask::RedeemPoints { user: 1, order: 7, points: 30 })
 }
 
-/// Starts a shop in which user 1 has 100 points.
-fn open_shop(scenario: &Flow<LoyaltyServer>) -> Shop<'_> {
-    let mut shop = script(scenario, 2);
+/// Starts a shop in which user 1 has 100 points. Its scenario is leaked, since the script borrows it.
+fn open_shop() -> Shop {
+    let mut shop = script(Box::leak(Box::new(Flow::new(None))), 2);
     shop.ask(WORKER, Request::new(Ask::CreateAccount { user: 1 }));
     shop.run_until(|world| commits(world) == 1);
     shop.ask(WORKER, Request::new(Ask::AddPoints { user: 1, points: 100 }));
@@ -56,14 +56,14 @@ fn discounts(world: &World<'_, Flow<LoyaltyServer>>) -> u32 {
 }
 
 /// Runs to the end: the points are gone, and the discount was given once.
-fn ends_with_discount(mut shop: Shop<'_>) {
+fn ends_with_discount(mut shop: Shop) {
     shop.run_until(is_settled);
     assert_eq!((points(&shop), discounts(&shop)), (70, 1));
     shop.finish();
 }
 
 /// Runs to the end: the points are back, and the discount was not given.
-fn ends_without_discount(mut shop: Shop<'_>) {
+fn ends_without_discount(mut shop: Shop) {
     shop.run_until(is_settled);
     assert_eq!((points(&shop), discounts(&shop)), (100, 0));
     shop.finish();
@@ -71,8 +71,7 @@ fn ends_without_discount(mut shop: Shop<'_>) {
 
 #[test]
 fn p0_a_client_repeats_an_input_that_was_not_consumed() {
-    let scenario = Flow::new(None);
-    let mut shop = open_shop(&scenario);
+    let mut shop = open_shop();
     // The store refuses the first commit, so the input waits.
     shop.misbehave_next(WORKER, site::CONFLICT);
     shop.ask(WORKER, redeem());
@@ -85,8 +84,7 @@ fn p0_a_client_repeats_an_input_that_was_not_consumed() {
 
 #[test]
 fn p1_ids_of_a_transition_that_was_not_committed_are_used_again() {
-    let scenario = Flow::new(None);
-    let mut shop = open_shop(&scenario);
+    let mut shop = open_shop();
     shop.crash_after_effects(WORKER, 0);
     shop.ask(WORKER, redeem());
     shop.run_until(|world| !world.is_up(WORKER));
@@ -100,8 +98,7 @@ fn p1_ids_of_a_transition_that_was_not_committed_are_used_again() {
 #[test]
 fn p2_a_crash_during_a_commit_leaves_the_old_state_or_the_new_one() {
     for (lost, expected) in [(1, 2), (0, 3)] {
-        let scenario = Flow::new(None);
-        let mut shop = open_shop(&scenario);
+        let mut shop = open_shop();
         shop.ask(WORKER, redeem());
         shop.run_until(|world| world.is_held(WORKER));
         shop.crash_losing(WORKER, lost);
@@ -117,8 +114,7 @@ fn p2_a_crash_during_a_commit_leaves_the_old_state_or_the_new_one() {
 
 #[test]
 fn p3_a_repeated_input_is_not_consumed_again_when_its_response_was_lost() {
-    let scenario = Flow::new(None);
-    let mut shop = open_shop(&scenario);
+    let mut shop = open_shop();
     // The commit, its flush, two notices, the discount and a timer happen, but not the response.
     shop.crash_after_effects(WORKER, 6);
     shop.ask(WORKER, redeem());
@@ -130,8 +126,7 @@ fn p3_a_repeated_input_is_not_consumed_again_when_its_response_was_lost() {
 
 #[test]
 fn p4_a_status_query_makes_the_till_refuse_a_discount_that_was_not_sent() {
-    let scenario = Flow::new(None);
-    let mut shop = open_shop(&scenario);
+    let mut shop = open_shop();
     shop.crash_after_effects(WORKER, 2);
     shop.ask(WORKER, redeem());
     shop.run_until(|world| !world.is_up(WORKER));
@@ -142,8 +137,7 @@ fn p4_a_status_query_makes_the_till_refuse_a_discount_that_was_not_sent() {
 
 #[test]
 fn p5_the_till_refuses_a_discount_that_arrives_after_the_status_query() {
-    let scenario = Flow::new(None);
-    let mut shop = open_shop(&scenario);
+    let mut shop = open_shop();
     shop.hold("ApplyDiscount", WORKER, TILL);
     shop.ask(WORKER, redeem());
     shop.run_until(is_settled);
@@ -154,8 +148,7 @@ fn p5_the_till_refuses_a_discount_that_arrives_after_the_status_query() {
 
 #[test]
 fn p6_a_discount_is_not_given_again_when_its_answer_was_lost() {
-    let scenario = Flow::new(None);
-    let mut shop = open_shop(&scenario);
+    let mut shop = open_shop();
     shop.drop_next("DiscountApplied", TILL, WORKER);
     shop.ask(WORKER, redeem());
     shop.run_until(|world| discounts(world) == 1);
@@ -166,8 +159,7 @@ fn p6_a_discount_is_not_given_again_when_its_answer_was_lost() {
 
 #[test]
 fn p7_a_restart_asks_again_for_an_answer_that_was_not_committed() {
-    let scenario = Flow::new(None);
-    let mut shop = open_shop(&scenario);
+    let mut shop = open_shop();
     shop.ask(WORKER, redeem());
     shop.run_until(|world| discounts(world) == 1);
     shop.crash_after_effects(WORKER, 0);
@@ -205,8 +197,7 @@ fn p8_a_restart_sends_only_the_action_that_follows_from_the_last_answer() {
 
 #[test]
 fn p9_a_restart_can_be_interrupted_and_repeated() {
-    let scenario = Flow::new(None);
-    let mut shop = open_shop(&scenario);
+    let mut shop = open_shop();
     shop.drop_next("DiscountApplied", TILL, WORKER);
     shop.ask(WORKER, redeem());
     shop.run_until(|world| discounts(world) == 1);

@@ -53,17 +53,17 @@ pub static OPEN: Plan = Plan {
 };
 
 /// A script for a group of nodes.
-pub struct Group<'s>(Script<'s, Replicated>);
+pub struct Group(Script<'static, Replicated>);
 
-impl<'s> Deref for Group<'s> {
-    type Target = Script<'s, Replicated>;
+impl Deref for Group {
+    type Target = Script<'static, Replicated>;
 
     fn deref(&self) -> &Self::Target {
         &self.0
     }
 }
 
-impl DerefMut for Group<'_> {
+impl DerefMut for Group {
     fn deref_mut(&mut self) -> &mut Self::Target {
         &mut self.0
     }
@@ -74,17 +74,17 @@ pub const A_MOMENT: Duration = Duration::from_millis(60);
 /// Enough time for an election.
 pub const A_WHILE: Duration = Duration::from_millis(1_000);
 
-impl<'s> Group<'s> {
-    /// Starts a group.
-    #[track_caller]
-    pub fn of(scenario: &'s Replicated, nodes: u32) -> Self {
-        Group(script(scenario, nodes))
-    }
-
+impl Group {
     /// Starts a group and waits for a leader that has committed an entry of its term.
     #[track_caller]
-    pub fn with_leader(scenario: &'s Replicated, nodes: u32) -> (Self, NodeId) {
-        let mut group = Group::of(scenario, nodes);
+    pub fn with_leader(plan: &'static Plan, nodes: u32) -> (Self, NodeId) {
+        Group::of(Replicated::new(plan), nodes)
+    }
+
+    /// The same for any scenario. It is leaked, since the script borrows it.
+    #[track_caller]
+    pub fn of(scenario: Replicated, nodes: u32) -> (Self, NodeId) {
+        let mut group = Group(script(Box::leak(Box::new(scenario)), nodes));
         let leader = group.elect();
         (group, leader)
     }

@@ -2,7 +2,7 @@
 
 use stormglass_machine::{Machine as _, NodeId};
 use stormglass_raft::{ClientError, ConfigError, ConfigurationChange, Options, Payload, Role};
-use stormglass_scenarios::raft::{Plan, Replicated};
+use stormglass_scenarios::raft::Plan;
 
 use super::group::{A_MOMENT, A_WHILE, Group, OPEN, PLAN, Response, leads};
 
@@ -33,8 +33,7 @@ fn refused(error: ConfigError) -> Response {
 
 #[test]
 fn add_server() {
-    let scenario = Replicated::new(&OPEN);
-    let (mut group, leader) = Group::with_leader(&scenario, 4);
+    let (mut group, leader) = Group::with_leader(&OPEN, 4);
     group.append_all(leader, 1..=3);
     group.change_now(leader, AddServer(D));
     group.until_level(leader, &[D]);
@@ -57,8 +56,7 @@ fn add_server() {
 
 #[test]
 fn remove_server() {
-    let scenario = Replicated::new(&OPEN);
-    let (mut group, leader) = Group::with_leader(&scenario, 3);
+    let (mut group, leader) = Group::with_leader(&OPEN, 3);
     let [gone, stays] = followers(leader);
     group.change_now(leader, RemoveServer(gone));
     assert!(!group.configuration(leader).contains(gone));
@@ -85,8 +83,7 @@ fn remove_server() {
 #[test]
 fn a_replaced_disk_is_filled_again() {
     static LOSABLE: Plan = Plan { losable: |_| 1, ..PLAN };
-    let scenario = Replicated::new(&LOSABLE);
-    let (mut group, leader) = Group::with_leader(&scenario, 3);
+    let (mut group, leader) = Group::with_leader(&LOSABLE, 3);
     group.append_all(leader, 1..=5);
     let [other, _] = followers(leader);
     group.until_level(leader, &[other]);
@@ -105,7 +102,7 @@ fn a_replaced_disk_is_filled_again() {
 
 /// Adds two learners to a group of three, which are to replace the leader's followers. Returns the
 /// followers.
-fn replacement(group: &mut Group<'_>, leader: NodeId) -> [NodeId; 2] {
+fn replacement(group: &mut Group, leader: NodeId) -> [NodeId; 2] {
     group.change_now(leader, AddLearner(D));
     group.change_now(leader, AddLearner(E));
     group.until_level(leader, &[D, E]);
@@ -114,8 +111,7 @@ fn replacement(group: &mut Group<'_>, leader: NodeId) -> [NodeId; 2] {
 
 /// Checks that the joint configuration is in force, but not committed, until these nodes respond.
 fn joint_waits_for(slow: impl Fn([NodeId; 2]) -> Vec<NodeId>) {
-    let scenario = Replicated::new(&OPEN);
-    let (mut group, leader) = Group::with_leader(&scenario, 5);
+    let (mut group, leader) = Group::with_leader(&OPEN, 5);
     let old = replacement(&mut group, leader);
     let slow = slow(old);
     group.silence(&slow, leader);
@@ -147,8 +143,7 @@ fn joint_consensus_commit() {
 
 #[test]
 fn configuration_log_entry() {
-    let scenario = Replicated::new(&OPEN);
-    let (mut group, old) = Group::with_leader(&scenario, 4);
+    let (mut group, old) = Group::with_leader(&OPEN, 4);
 
     // A configuration is in force as soon as it is in the log.
     group.isolate(old);
@@ -179,8 +174,7 @@ fn configuration_log_entry() {
 
 #[test]
 fn leader_removal() {
-    let scenario = Replicated::new(&OPEN);
-    let (mut group, leader) = Group::with_leader(&scenario, 3);
+    let (mut group, leader) = Group::with_leader(&OPEN, 3);
     group.append_all(leader, [1]);
 
     // The leader completes its own removal, and then asks another node to take over.
@@ -201,8 +195,7 @@ fn leader_removal() {
 
 #[test]
 fn concurrent_reconfig_prevention() {
-    let scenario = Replicated::new(&OPEN);
-    let (mut group, leader) = Group::with_leader(&scenario, 5);
+    let (mut group, leader) = Group::with_leader(&OPEN, 5);
     let followers = followers(leader);
     group.silence(&followers, leader);
     let first = group.change(leader, AddServer(D));
@@ -226,8 +219,7 @@ fn concurrent_reconfig_prevention() {
 
 #[test]
 fn split_brain_prevention() {
-    let scenario = Replicated::new(&OPEN);
-    let (mut group, old) = Group::with_leader(&scenario, 5);
+    let (mut group, old) = Group::with_leader(&OPEN, 5);
     group.append_all(old, [1]);
     let others = followers(old);
 
@@ -261,8 +253,7 @@ fn sorted(nodes: &[NodeId]) -> Vec<NodeId> {
 
 #[test]
 fn new_member_catch_up() {
-    let scenario = Replicated::new(&SMALL);
-    let (mut group, leader) = Group::with_leader(&scenario, 4);
+    let (mut group, leader) = Group::with_leader(&SMALL, 4);
     group.append_all(leader, 1..=20);
 
     // As long as the new node does not respond, it stays a learner, and no commit waits for it.
@@ -289,8 +280,7 @@ fn new_member_catch_up() {
 #[test]
 fn self_removal_edge_case() {
     // A leader that removes itself does not count itself.
-    let scenario = Replicated::new(&OPEN);
-    let (mut group, leader) = Group::with_leader(&scenario, 3);
+    let (mut group, leader) = Group::with_leader(&OPEN, 3);
     let [one, other] = followers(leader);
     group.until_level(leader, &[one, other]);
     group.silence(&[other], leader);
@@ -306,8 +296,7 @@ fn self_removal_edge_case() {
     group.finish();
 
     // The last voter cannot be removed.
-    let plan = Replicated::new(&PLAN);
-    let (mut group, only) = Group::with_leader(&plan, 1);
+    let (mut group, only) = Group::with_leader(&PLAN, 1);
     let asked = group.change(only, RemoveServer(only));
     assert_eq!(group.answer(asked), Some(&refused(ConfigError::CannotRemoveLastNode)));
     group.append_all(only, [1]);
@@ -316,8 +305,7 @@ fn self_removal_edge_case() {
 
 #[test]
 fn multiple_sequential_reconfigs() {
-    let scenario = Replicated::new(&SMALL);
-    let (mut group, leader) = Group::with_leader(&scenario, 6);
+    let (mut group, leader) = Group::with_leader(&SMALL, 6);
     let [one, other] = followers(leader);
     let last = NodeId(5);
     let changes = [
@@ -351,8 +339,7 @@ fn multiple_sequential_reconfigs() {
 
 #[test]
 fn a_group_of_even_size_needs_more_than_half() {
-    let scenario = Replicated::new(&PLAN);
-    let (mut group, leader) = Group::with_leader(&scenario, 4);
+    let (mut group, leader) = Group::with_leader(&PLAN, 4);
     let side: Vec<NodeId> = group.ids().filter(|node| *node != leader).take(2).collect();
     group.cut(stormglass_simulator::Shape::Split(sorted(&side)));
     let asked = group.append(leader, 1);

@@ -33,14 +33,13 @@ fn refused(leader_hint: Option<NodeId>) -> Response {
 }
 
 /// True if the node considers its lease valid.
-fn leased(group: &Group<'_>, node: NodeId) -> bool {
+fn leased(group: &Group, node: NodeId) -> bool {
     group.machine(node).lease_is_valid(group.clock(node))
 }
 
 #[test]
 fn leader_lease_validation() {
-    let scenario = Replicated::new(&LEASES);
-    let (mut group, leader) = Group::with_leader(&scenario, 3);
+    let (mut group, leader) = Group::with_leader(&LEASES, 3);
     group.append_all(leader, [7]);
     assert!(leased(&group, leader));
     assert!(group.ids().filter(|node| leased(&group, *node)).eq([leader]), "nobody else");
@@ -60,8 +59,7 @@ fn leader_lease_validation() {
 
 #[test]
 fn lease_expiration() {
-    let scenario = Replicated::new(&LEASES);
-    let (mut group, leader) = Group::with_leader(&scenario, 3);
+    let (mut group, leader) = Group::with_leader(&LEASES, 3);
     group.append_all(leader, [7]);
     let ends = group.machine(leader).lease_expires_at().expect("it has a lease");
 
@@ -86,8 +84,7 @@ fn lease_expiration() {
 
 #[test]
 fn read_index_protocol() {
-    let scenario = Replicated::new(&ROUNDS);
-    let (mut group, leader) = Group::with_leader(&scenario, 3);
+    let (mut group, leader) = Group::with_leader(&ROUNDS, 3);
     group.append_all(leader, [7]);
     let one = group.other_than(&[leader]);
     let other = group.other_than(&[leader, one]);
@@ -114,8 +111,7 @@ fn read_index_protocol() {
 
 #[test]
 fn stale_read_prevention() {
-    let scenario = Replicated::new(&ROUNDS);
-    let (mut group, old) = Group::with_leader(&scenario, 3);
+    let (mut group, old) = Group::with_leader(&ROUNDS, 3);
     group.append_all(old, [1]);
 
     // The old leader does not know of the new one and its commits.
@@ -135,7 +131,7 @@ fn stale_read_prevention() {
 #[should_panic(expected = "VIOLATED: fresh-read")]
 fn stale_reads_are_found_out() {
     let scenario = Replicated::new(&ROUNDS).with_bug(Some(Bug::FollowerServesReads));
-    let (mut group, leader) = Group::with_leader(&scenario, 3);
+    let (mut group, leader) = Group::of(scenario, 3);
     let follower = group.other_than(&[leader]);
     group.hold("AppendEntries", leader, follower);
     let asked = group.append(leader, 7);
@@ -145,8 +141,7 @@ fn stale_reads_are_found_out() {
 
 #[test]
 fn read_queuing() {
-    let scenario = Replicated::new(&ROUNDS);
-    let (mut group, leader) = Group::with_leader(&scenario, 3);
+    let (mut group, leader) = Group::with_leader(&ROUNDS, 3);
     group.append_all(leader, [7]);
     let one = group.other_than(&[leader]);
     let other = group.other_than(&[leader, one]);
@@ -175,8 +170,7 @@ fn read_queuing() {
 
 #[test]
 fn linearizability_verification() {
-    let scenario = Replicated::new(&CLIENTS);
-    let (mut group, leader) = Group::with_leader(&scenario, 3);
+    let (mut group, leader) = Group::with_leader(&CLIENTS, 3);
 
     // Writes and reads, while the leader is lost and another takes over.
     group.append(leader, 1);
@@ -201,8 +195,7 @@ fn linearizability_verification() {
 
 #[test]
 fn follower_read_rejection() {
-    let scenario = Replicated::new(&ROUNDS);
-    let (mut group, leader) = Group::with_leader(&scenario, 3);
+    let (mut group, leader) = Group::with_leader(&ROUNDS, 3);
     group.append_all(leader, [7]);
     let follower = group.other_than(&[leader]);
     group.until_level(leader, &[follower]);
@@ -218,8 +211,7 @@ fn follower_read_rejection() {
 /// stale.
 #[test]
 fn a_follower_that_may_answer_catches_up_first() {
-    let scenario = Replicated::new(&FOLLOWERS);
-    let (mut group, leader) = Group::with_leader(&scenario, 3);
+    let (mut group, leader) = Group::with_leader(&FOLLOWERS, 3);
     let follower = group.other_than(&[leader]);
     group.hold("AppendEntries", leader, follower);
     group.append_all(leader, [7]);

@@ -2,7 +2,7 @@
 
 use stormglass_machine::NodeId;
 use stormglass_raft::{CorruptSnapshot, LogIndex, Options, Request, StateMachine as _};
-use stormglass_scenarios::raft::{Command, Plan, Replicated, Store};
+use stormglass_scenarios::raft::{Command, Plan, Store};
 
 use super::group::{Group, PLAN, patient, snapshot_index};
 
@@ -17,8 +17,8 @@ static SMALL: Plan = Plan {
 };
 
 /// A group of three with its leader, and a stopped node that needs a snapshot.
-fn one_behind(scenario: &Replicated) -> (Group<'_>, NodeId, NodeId) {
-    let (mut group, leader) = Group::with_leader(scenario, 3);
+fn one_behind() -> (Group, NodeId, NodeId) {
+    let (mut group, leader) = Group::with_leader(&SMALL, 3);
     let behind = group.other_than(&[leader]);
     group.crash(behind);
     group.append_all(leader, 1..=12);
@@ -27,8 +27,7 @@ fn one_behind(scenario: &Replicated) -> (Group<'_>, NodeId, NodeId) {
 
 #[test]
 fn snapshot_creation() {
-    let scenario = Replicated::new(&SMALL);
-    let (mut group, leader) = Group::with_leader(&scenario, 3);
+    let (mut group, leader) = Group::with_leader(&SMALL, 3);
     assert!(group.live().all(|(_, raft)| raft.snapshot().is_none()), "nothing to save yet");
 
     // The no-op of the term and four values are five entries.
@@ -46,8 +45,7 @@ fn snapshot_creation() {
 
 #[test]
 fn snapshot_restore() {
-    let scenario = Replicated::new(&SMALL);
-    let (mut group, leader) = Group::with_leader(&scenario, 3);
+    let (mut group, leader) = Group::with_leader(&SMALL, 3);
     let follower = group.other_than(&[leader]);
     group.append_all(leader, 1..=6);
     group.until_level(leader, &[follower]);
@@ -65,8 +63,7 @@ fn snapshot_restore() {
 
 #[test]
 fn install_snapshot_rpc() {
-    let scenario = Replicated::new(&SMALL);
-    let (mut group, leader, behind) = one_behind(&scenario);
+    let (mut group, leader, behind) = one_behind();
     let base = group.machine(leader).log().base();
     assert!(base >= 10, "what it needs is compacted away");
 
@@ -82,8 +79,7 @@ fn install_snapshot_rpc() {
 
 #[test]
 fn log_compaction() {
-    let scenario = Replicated::new(&SMALL);
-    let (mut group, leader) = Group::with_leader(&scenario, 3);
+    let (mut group, leader) = Group::with_leader(&SMALL, 3);
     let idle = group.other_than(&[leader]);
 
     // The log stays short, although one node is down for half of the time.
@@ -105,8 +101,7 @@ fn log_compaction() {
 
 #[test]
 fn catch_up_via_snapshot() {
-    let scenario = Replicated::new(&SMALL);
-    let (mut group, leader, behind) = one_behind(&scenario);
+    let (mut group, leader, behind) = one_behind();
     group.append_all(leader, 13..=30);
 
     // The time does not depend on the number of missed entries.
@@ -128,13 +123,12 @@ fn catch_up_via_snapshot() {
 
 #[test]
 fn snapshot_transfer_chunking() {
-    let scenario = Replicated::new(&SMALL);
-    let (mut group, leader, behind) = one_behind(&scenario);
+    let (mut group, leader, behind) = one_behind();
     let whole = group.machine(leader).snapshot().expect("there is one").data.len() as u64;
     assert!(whole > 3 * 32, "it takes more than three pieces: {whole}");
 
     // The first chunk is lost and sent again. Then the receiver restarts during the transfer.
-    let arrived = |node: NodeId, group: &Group<'_>| -> Option<(LogIndex, u64)> {
+    let arrived = |node: NodeId, group: &Group| -> Option<(LogIndex, u64)> {
         group.machine(node).incoming_snapshot()
     };
     group.drop_next("InstallSnapshot", leader, behind);
@@ -158,8 +152,7 @@ fn snapshot_transfer_chunking() {
 
 #[test]
 fn state_machine_serialization() {
-    let scenario = Replicated::new(&SMALL);
-    let (mut group, leader) = Group::with_leader(&scenario, 3);
+    let (mut group, leader) = Group::with_leader(&SMALL, 3);
     let behind = group.other_than(&[leader]);
     group.crash(behind);
     let commands = [

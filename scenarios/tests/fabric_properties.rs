@@ -1,36 +1,13 @@
-//! Each planted bug is found by its expected property, and its log can be shrunk.
+//! Every property of the fabric can be violated.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
-use stormglass_campaign::{Entry, Found, Options, Planted, Registry};
 use stormglass_fabric::Bug;
-use stormglass_scenarios::fabric::{self, Fabric, Gossip, PLANS};
+use stormglass_scenarios::fabric::{Fabric, Gossip, PLANS};
 use stormglass_simulator::{Scenario as _, World};
 
-use crate::support::planted;
-
-/// Maximal median of the deviations in shrunk logs.
-const MEDIAN_DEVIATIONS: usize = 8;
 /// Maximal number of seeds until a bug is found.
 const MOST_SEEDS: u64 = 2_000;
-/// Maximal number of runs for shrinking a log, which may leave it larger than necessary.
-const SHRINK_ATTEMPTS: u64 = 100;
-
-/// The first failure of the expected property.
-fn found(entry: &Entry, bug: &Planted) -> Found {
-    let scenario = entry.build(Some(bug.name)).expect("a scenario with a bug of its own list");
-    let by_expected = |seed: &u64| {
-        let signature = scenario.run(*seed, false).signature;
-        signature.is_some_and(|signature| signature.starts_with(bug.caught_by))
-    };
-    let seed = (0..MOST_SEEDS).find(by_expected);
-    let seed = seed.unwrap_or_else(|| panic!("{} is not found by {}", bug.name, bug.caught_by));
-    let out = Path::new(env!("CARGO_TARGET_TMPDIR")).join("fabric-planted");
-    let options = Options { out, shrink_attempts: SHRINK_ATTEMPTS, ..Options::new(seed..seed + 1) };
-    let report = scenario.campaign(&options);
-    report.failures.into_iter().next().expect("the same seed is the same run")
-}
 
 /// Properties that no bug violates first, each with a bug that does so if no other property is
 /// checked.
@@ -80,15 +57,4 @@ fn every_property_is_violated_by_a_bug_or_a_strategy() {
     let of_gossip = of_gossip.iter().filter(|property| property.name().contains(": "));
     let all = of_cluster.chain(of_gossip.map(|property| property.name()));
     assert_eq!(all.map(number).collect::<BTreeSet<_>>(), looked_at);
-}
-
-#[test]
-fn every_bug_is_found_by_its_property_and_shrinks() {
-    let registry = Registry::new().with_list(fabric::list());
-    let sizes = planted::sizes(&registry, found);
-    assert!(sizes[sizes.len() / 2].0 <= MEDIAN_DEVIATIONS, "{sizes:?}");
-    let planted: BTreeSet<_> = sizes.iter().map(|(_, name)| *name).collect();
-    assert_eq!(planted.len(), sizes.len(), "a bug is planted twice: {sizes:?}");
-    let all: BTreeSet<_> = Bug::ALL.iter().map(|bug| bug.name()).collect();
-    assert_eq!(planted, all);
 }

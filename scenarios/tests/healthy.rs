@@ -1,0 +1,106 @@
+//! Without a planted bug only known defects violate a property, and every expected situation is
+//! reached.
+
+use std::path::Path;
+
+use stormglass_campaign::{Options, Report};
+use stormglass_replay::RawLog;
+use stormglass_scenarios::{raft, registry};
+
+/// Runs a campaign for each of the chosen scenarios. In a strict one, known defects fail.
+fn reports(is_chosen: impl Fn(&str) -> bool, seeds: u64, strict: bool) -> Vec<Report> {
+    let out = Path::new(env!("CARGO_TARGET_TMPDIR")).join("healthy");
+    let options = Options { strict, out, shrink_attempts: 200, ..Options::new(0..seeds) };
+    let registry = registry();
+    let chosen = registry.entries().iter().filter(|entry| is_chosen(entry.name));
+    let scenarios = chosen.map(|entry| entry.build(None).expect("nothing is planted"));
+    scenarios.map(|scenario| scenario.campaign(&options)).collect()
+}
+
+/// Checks that these scenarios violate nothing and reach everything. Returns their number.
+fn sound(is_chosen: impl Fn(&str) -> bool, seeds: u64) -> usize {
+    let reports = reports(is_chosen, seeds, true);
+    for report in &reports {
+        assert!(report.passed && report.known.is_empty(), "{report}");
+        assert!(report.unreached.is_empty() && report.never_seen().next().is_none(), "{report}");
+    }
+    reports.len()
+}
+
+fn is_faithful(name: &str) -> bool {
+    name.ends_with("-faithful")
+}
+
+#[test]
+fn faction_is_sound() {
+    assert_eq!(sound(|name| name.starts_with("faction-"), 2_000), 4);
+}
+
+#[test]
+fn replica_is_sound_with_hardening_and_any_options() {
+    assert_eq!(sound(|name| name.starts_with("replica-") && !is_faithful(name), 600), 8);
+}
+
+#[test]
+fn one_raft_group_is_sound() {
+    assert_eq!(sound(|name| name.starts_with("raft-") && name != raft::Many::NAME, 300), 15);
+}
+
+/// Few seeds, since each has fifty groups.
+#[test]
+fn many_raft_groups_are_sound() {
+    assert_eq!(sound(|name| name == raft::Many::NAME, 10), 1);
+}
+
+#[test]
+fn workflows_are_sound() {
+    assert_eq!(sound(|name| name.starts_with("workflow-"), 2_000), 12);
+}
+
+/// The seeds are enough for frequent failures, but not for the rarest defects.
+#[test]
+fn the_fabric_violates_nothing_and_most_defects_of_the_original_are_detected() {
+    let mut detected = 0;
+    for report in reports(|name| name.starts_with("fabric-"), 24, true) {
+        assert!(report.failures.is_empty() && report.known.is_empty(), "{report}");
+        detected += report.reached.len();
+    }
+    assert!(detected >= 10, "{detected} defects of the original were detected");
+}
+
+#[test]
+fn without_hardening_all_violations_of_replica_are_known_defects() {
+    let reports = reports(is_faithful, 600, false);
+    assert_eq!(reports.len(), 5);
+    for report in reports {
+        assert!(report.passed && !report.known.is_empty(), "{report}");
+        assert!(report.unreached.is_empty() && report.never_seen().next().is_none(), "{report}");
+    }
+}
+
+#[test]
+fn known_defects_fail_a_strict_campaign() {
+    let report = &reports(|name| name == "replica-failover-faithful", 600, true)[0];
+    assert!(!report.passed && report.known.is_empty(), "{report}");
+    let leaderless =
+        |cause: &str| report.failures.iter().any(|found| found.signature.contains(cause));
+    assert!(leaderless("O1: ") && leaderless("O2: "), "{report}");
+}
+
+/// Each log has made an earlier version of its machine fail.
+#[test]
+fn the_logs_of_fixed_defects_pass() {
+    let registry = registry();
+    for machine in ["replica", "raft", "fabric"] {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(machine).join("regressions");
+        let files = Vec::from_iter(folder.read_dir().expect("the folder exists"));
+        assert!(!files.is_empty(), "{machine}");
+        for file in files {
+            let path = file.expect("the folder can be listed").path();
+            let log = RawLog::open(&path).expect("it is a log");
+            let scenario = registry.of(&log, false).expect("its scenario exists");
+            let replay = scenario.replay(&log).expect("it fits its scenario");
+            assert_eq!(replay.verdict, "absent", "{}", path.display());
+        }
+    }
+}
