@@ -29,8 +29,18 @@ use stormglass_simulator::{Property, Scenario};
 pub use cluster::prove::{
     Guarantee, Measured, Proof, TooManyVoters, is_of_strategy, prove, worlds,
 };
-pub use cluster::{Fabric, PLANS, Plan};
+pub use cluster::{Bounds, Fabric, PLANS, Plan};
 pub use membership::Gossip;
+
+/// The types of the ghost state and its checks. They may change in any release.
+#[doc(hidden)]
+pub mod internals {
+    pub use crate::cluster::ghost::{Ghost, InputKind, NodeState, ProcessState};
+    pub use crate::cluster::{
+        chain::Link, content::Blobs, judge::Judge, model::Model, result_cache::Fingerprint,
+    };
+    pub use crate::membership::ghost::Ghost as GossipGhost;
+}
 
 /// Describes a bug, with the property that must find it, whose name begins with the expected
 /// number.

@@ -44,6 +44,16 @@ pub use ghost::Ghost;
 pub use options::Options;
 pub use plan::Faction;
 
+/// The types of the ghost state and its checks. They may change in any release.
+#[doc(hidden)]
+pub mod internals {
+    pub use crate::ghost::Step;
+    pub use crate::oracle::{
+        cells::Cells, conclusion::Conclusions, promise::Promises, table::Table, talk::Talk,
+    };
+    pub use crate::standing::{Answer, Peers, Standing};
+}
+
 /// All scenarios of this crate, compiled with it.
 #[cfg(feature = "list")]
 pub fn list() -> Vec<stormglass_replay::Listed> {

@@ -55,6 +55,7 @@ const REMEMBERED: u64 = 8_192;
 
 /// Counters, which are reported but not checked.
 #[derive(Clone, Copy, Debug, Default)]
+#[doc(hidden)]
 pub struct Tally {
     pub elections: u64,
     pub commits: u64,

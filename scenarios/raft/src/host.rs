@@ -21,6 +21,7 @@ pub type RaftRequest = Request<Command, Query>;
 pub type RaftResponse = Response<Answer>;
 
 /// An input of a group.
+#[doc(hidden)]
 pub enum GroupInput<'a> {
     /// The process has started.
     Start,
@@ -34,6 +35,7 @@ pub enum GroupInput<'a> {
 
 /// An effect of a group.
 #[derive(Clone, Copy)]
+#[doc(hidden)]
 pub enum GroupEffect<'a> {
     /// Sends a message.
     Send { to: NodeId, message: &'a RaftMessage },

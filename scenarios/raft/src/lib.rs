@@ -61,7 +61,16 @@ pub use ghost::Ghost;
 pub use host::Node;
 pub use many::Many;
 pub use plan::{Plan, Replicated};
-pub use store::{Answer, Command, Query, Store};
+pub use store::{Answer, Command, Query, Store, Summary};
+
+/// The types of the ghost state and its checks. They may change in any release.
+#[doc(hidden)]
+pub mod internals {
+    pub use crate::findings::Judge;
+    pub use crate::group::Tally;
+    pub use crate::host::{GroupEffect, GroupInput, Host};
+    pub use crate::liveness::Judged;
+}
 
 /// Scenarios with a single group and fixed options. [`Replicated`] has constructors for three more.
 pub static PLANS: [&Plan; 12] = [

@@ -19,6 +19,8 @@ use super::plan;
 use super::properties as judges;
 
 pub use party::Party;
+#[doc(hidden)]
+pub use party::{Client, Wait, Word};
 
 /// Number of nodes.
 pub const NODES: u32 = 5;

@@ -27,7 +27,8 @@ mod facts;
 mod failover;
 mod finally;
 mod options;
-mod oracle;
+#[doc(hidden)]
+pub mod oracle;
 mod partition;
 mod plan;
 mod promised;
@@ -36,7 +37,7 @@ mod properties;
 use stormglass_replay::{Catalogue, Planted, bug_called};
 use stormglass_replica::Bug;
 
-pub use plan::{Mode, Plan, Replication};
+pub use plan::{Mode, Plan, Replication, Tuning};
 
 /// The plans that run with and without hardening.
 pub static PLANS: [&Plan; 5] =

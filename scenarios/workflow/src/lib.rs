@@ -50,6 +50,17 @@ pub use payment::Payments;
 pub use scenario::{Flow, Plant};
 use shipping::Shipping;
 
+/// The types of the ghost state and its checks. They may change in any release.
+#[doc(hidden)]
+pub mod internals {
+    pub use crate::example::{Example, Item, Meets, OwnBug};
+    pub use crate::ghost::{Ghost, Model, Seen};
+    pub use crate::oracle::retries::{Continues, Retries};
+    pub use crate::oracle::{
+        actions::Unfinished, findings::Rule, history::History, requests::Requests, trial::Trial,
+    };
+}
+
 /// All scenarios of this crate, compiled with it.
 #[cfg(feature = "list")]
 pub fn list() -> Vec<stormglass_replay::Listed> {

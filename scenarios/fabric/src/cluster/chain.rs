@@ -11,6 +11,7 @@ use super::judge::Judge;
 
 /// Summary of a block.
 #[derive(Clone, Copy, Debug)]
+#[doc(hidden)]
 pub struct Link {
     pub hash: BlockHash,
     /// The last log index that the chain accounts for.

@@ -70,6 +70,7 @@ pub struct Tally {
 
 /// The state of a node.
 #[derive(Clone, Debug, Default)]
+#[doc(hidden)]
 pub struct NodeState {
     /// Its vote in each term.
     pub granted: BTreeMap<u64, NodeId>,
@@ -88,6 +89,7 @@ pub struct NodeState {
 
 /// The state of a process.
 #[derive(Clone, Debug, Default)]
+#[doc(hidden)]
 pub struct ProcessState {
     /// Its log since the last compaction at its start.
     pub entries: BTreeMap<u64, Entry<Proposal>>,
@@ -121,6 +123,7 @@ pub struct ProcessState {
 
 /// Properties of the last input.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[doc(hidden)]
 pub struct InputKind {
     pub is_install: bool,
     pub is_about_content: bool,

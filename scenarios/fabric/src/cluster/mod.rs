@@ -7,22 +7,22 @@
 
 mod audit;
 mod bounds;
-mod chain;
+pub mod chain;
 mod compatible;
 mod consensus;
-mod content;
+pub mod content;
 mod forgeries;
-mod ghost;
-mod judge;
+pub mod ghost;
+pub mod judge;
 mod liveness;
-mod model;
+pub mod model;
 mod operators;
 mod options;
 mod planned;
 mod plans;
 #[cfg(feature = "list")]
 pub mod prove;
-mod result_cache;
+pub mod result_cache;
 mod setup;
 mod sink;
 mod strict;

@@ -12,6 +12,7 @@ use super::super::members::{name, numbers};
 
 /// The shape after an entry.
 #[derive(Clone, Debug, Default)]
+#[doc(hidden)]
 pub struct Model {
     pub roles: BTreeMap<MemberId, BTreeMap<NodeRole, FencingToken>>,
     pub workloads: BTreeMap<WorkloadId, Workload>,

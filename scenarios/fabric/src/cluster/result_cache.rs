@@ -9,6 +9,7 @@ use stormglass_raft::Role;
 
 /// The state of a node that checks depend on, except for what changes only with a write.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[doc(hidden)]
 pub struct Fingerprint {
     revision: u64,
     term: u64,

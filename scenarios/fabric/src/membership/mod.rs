@@ -1,7 +1,7 @@
 //! The membership plane alone, under all faults.
 
 mod arrivals;
-mod ghost;
+pub mod ghost;
 mod judges;
 mod options;
 mod setup;

@@ -10,6 +10,8 @@ mod judge;
 mod machine;
 mod till;
 
+#[doc(hidden)]
+pub use judge::Points;
 pub use machine::{
     Answer, Ask, Bug, Command, LoyaltyServer, Notice, Reason, Redemption, Refused, State, Tracked,
 };

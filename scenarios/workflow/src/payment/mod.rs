@@ -7,6 +7,8 @@ mod judge;
 mod machine;
 mod processor;
 
+#[doc(hidden)]
+pub use judge::Money;
 pub use machine::{
     Answer, Ask, Bug, Charge, Notice, Payment, Payments, Receipt, Refused, State, Tracked,
 };
