@@ -9,6 +9,8 @@
 //! * [`Deadline`]: a short deadline; all nodes bootstrap or time out.
 //! * [`Options`]: knobs vary every option, and two more properties check each message and timer.
 //!
+//! [`Faction`] is any of them, chosen at run time.
+//!
 //! ```no_run
 //! use stormglass_faction_scenarios::Bootstrap;
 //! use stormglass_simulator::World;
@@ -19,6 +21,7 @@
 //! ```
 
 #![forbid(unsafe_code)]
+#![warn(unnameable_types)]
 
 mod bootstrap;
 mod churn;
@@ -26,20 +29,30 @@ mod deadline;
 mod ghost;
 mod options;
 mod oracle;
+mod plan;
 mod planted;
 mod setup;
 mod standing;
 
 use stormglass_faction::Bug;
-use stormglass_replay::Catalogue;
+use stormglass_replay::{Catalogue, Planted, bug_called};
 
 pub use bootstrap::Bootstrap;
 pub use churn::Churn;
 pub use deadline::Deadline;
 pub use ghost::Ghost;
 pub use options::Options;
+pub use plan::Faction;
 
-use stormglass_replay::bug_called;
+/// The types of the ghost state and its checks. They may change in any release.
+#[doc(hidden)]
+pub mod internals {
+    pub use crate::ghost::Step;
+    pub use crate::oracle::{
+        cells::Cells, conclusion::Conclusions, promise::Promises, table::Table, talk::Talk,
+    };
+    pub use crate::standing::{Answer, Peers, Standing};
+}
 
 /// All scenarios of this crate, compiled with it.
 #[cfg(feature = "list")]
@@ -49,29 +62,15 @@ pub fn list() -> Vec<stormglass_replay::Listed> {
 
 /// Adds the scenarios of this machine.
 pub fn register<C: Catalogue>(catalogue: C) -> C {
-    catalogue
-        .with_planted(
-            Bootstrap::NAME,
-            "A cluster without a deadline bootstraps, whatever the weather.",
-            planted::listed(planted::IN_BOOTSTRAP),
-            |name| Bootstrap { planted: bug_called(name, Bug::ALL, Bug::name) },
-        )
-        .with_planted(
-            Churn::NAME,
-            "Processes come and go, operators try everything, and a stranger says it is ready.",
-            planted::listed(planted::IN_CHURN),
-            |name| Churn { planted: bug_called(name, Bug::ALL, Bug::name) },
-        )
-        .with_planted(
-            Deadline::NAME,
-            "Time is short: everybody bootstraps or times out, once and for ever.",
-            planted::listed(planted::IN_DEADLINE),
-            |name| Deadline { planted: bug_called(name, Bug::ALL, Bug::name) },
-        )
-        .with_planted(
-            Options::NAME,
-            "Members, quorum and durations vary, and each message and timer is checked.",
-            planted::listed(planted::IN_OPTIONS),
-            |name| Options { planted: bug_called(name, Bug::ALL, Bug::name) },
-        )
+    Faction::all().fold(catalogue, |catalogue, faction| {
+        let plan = faction.plan();
+        let bugs = plan.bugs.iter().map(|(bug, caught_by)| Planted {
+            name: bug.name(),
+            about: bug.description(),
+            caught_by,
+        });
+        catalogue.with_planted(plan.name, plan.about, bugs.collect(), move |name| {
+            faction.with_bug(bug_called(name, Bug::ALL, Bug::name))
+        })
+    })
 }

@@ -18,10 +18,10 @@ use super::workload::Workload;
 /// Clock drift within the bound.
 pub const PLAN: Plan = Plan {
     name: "raft-clocks",
-    about: "Clocks drift as far as leases allow, and wall clocks jump.",
+    about: "Clocks drift up to the bound that leases assume, and wall clocks jump.",
     nodes: 3..=5,
     settings,
-    ask,
+    ask: plan::operations::<7>,
     sometimes: properties,
     bugs: &[Bug::LeaseFromReceipt, Bug::LeaseByWallClock],
     ..plan::PLAN
@@ -30,7 +30,7 @@ pub const PLAN: Plan = Plan {
 /// Clock drift beyond the bound.
 pub const BEYOND: Plan = Plan {
     name: "raft-clocks-beyond",
-    about: "Clocks drift far more than leases allow: reads may be stale, and nothing else breaks.",
+    about: "Clocks drift far beyond the bound of leases; reads may be stale, all else holds.",
     nodes: 3..=3,
     settings: settings_beyond,
     configure: configure_beyond,
@@ -71,10 +71,6 @@ fn configure_beyond(options: Options, _: u32) -> Options {
     let options = Options { election_timeout, clock_drift_per_million: 10_000, ..options };
     let longest = longest_lease(&options, options.clock_drift_per_million);
     options.with_lease_duration(Some(longest))
-}
-
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
-    Workload::new(count, dice, asked, plan::REQUESTS_END).operations(7);
 }
 
 fn ask_beyond(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {

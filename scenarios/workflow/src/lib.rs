@@ -22,6 +22,7 @@
 //! ```
 
 #![forbid(unsafe_code)]
+#![warn(unnameable_types)]
 
 pub mod counter;
 pub mod dentist;
@@ -38,7 +39,7 @@ mod properties;
 mod scenario;
 mod shipping;
 
-use stormglass_replay::{Catalogue, Planted};
+use stormglass_replay::{Catalogue, Planted, bug_called};
 
 pub use counter::Counter;
 pub use dentist::Dentist;
@@ -49,7 +50,16 @@ pub use payment::Payments;
 pub use scenario::{Flow, Plant};
 use shipping::Shipping;
 
-use stormglass_replay::bug_called;
+/// The types of the ghost state and its checks. They may change in any release.
+#[doc(hidden)]
+pub mod internals {
+    pub use crate::example::{Example, Item, Meets, OwnBug};
+    pub use crate::ghost::{Ghost, Model, Seen};
+    pub use crate::oracle::retries::{Continues, Retries};
+    pub use crate::oracle::{
+        actions::Unfinished, findings::Rule, history::History, requests::Requests, trial::Trial,
+    };
+}
 
 /// All scenarios of this crate, compiled with it.
 #[cfg(feature = "list")]
@@ -75,6 +85,7 @@ fn add<E: Example, C: Catalogue>(catalogue: C) -> C {
         let planted = bug_called(name, E::PLANTED, |(plant, _)| plant.name());
         Flow::<E>::new(planted.map(|(plant, _)| plant))
     });
-    let about = "Every option varies, requests are repeated, and answers contradict each other.";
+    let about =
+        "Every option varies, clients repeat requests, and external results contradict each other.";
     catalogue.with_planted(E::WITH_OPTIONS, about, Vec::new(), |_| Flow::<E>::with_options())
 }

@@ -7,22 +7,22 @@
 
 mod audit;
 mod bounds;
-mod chain;
+pub mod chain;
 mod compatible;
 mod consensus;
-mod content;
+pub mod content;
 mod forgeries;
-mod ghost;
-mod judge;
+pub mod ghost;
+pub mod judge;
 mod liveness;
-mod model;
+pub mod model;
 mod operators;
 mod options;
 mod planned;
 mod plans;
 #[cfg(feature = "list")]
 pub mod prove;
-mod result_cache;
+pub mod result_cache;
 mod setup;
 mod sink;
 mod strict;
@@ -35,14 +35,13 @@ use stormglass_fabric::reconciliation::{Target, Topology};
 use stormglass_fabric::strategy::FabricStrategy;
 use stormglass_fabric::{Bug, Planted as Bugs};
 use stormglass_machine::{Dice, NodeId};
-use stormglass_replay::Catalogue;
+use stormglass_replay::{Catalogue, bug_called};
 use stormglass_simulator::{
     Asked, Clients, Cluster, Crash, Event, Facts, Knob, Knobs, MachineInfo, Property, Scenario,
     Settings, World,
 };
 
 use super::{has_number, listed};
-use stormglass_replay::bug_called;
 
 pub use bounds::Bounds;
 pub use ghost::Ghost;

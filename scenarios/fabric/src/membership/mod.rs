@@ -1,7 +1,7 @@
 //! The membership plane alone, under all faults.
 
 mod arrivals;
-mod ghost;
+pub mod ghost;
 mod judges;
 mod options;
 mod setup;
@@ -12,7 +12,7 @@ use std::ops::RangeInclusive;
 use stormglass_fabric::membership::{Membership, MembershipRequest};
 use stormglass_fabric::{Bug, Planted as Bugs};
 use stormglass_machine::{Dice, NodeId};
-use stormglass_replay::Catalogue;
+use stormglass_replay::{Catalogue, bug_called};
 use stormglass_simulator::{
     Asked, Cluster, Event, Facts, Faults, Knob, Knobs, MachineInfo, Property, Redundancy, Scenario,
     Settings, World,
@@ -20,7 +20,6 @@ use stormglass_simulator::{
 
 use super::{has_number, listed};
 use ghost::Ghost;
-use stormglass_replay::bug_called;
 
 /// Nodes that gossip. With four or five nodes, the last one belongs to another cluster and contacts
 /// this one.
@@ -86,19 +85,19 @@ pub fn register<C: Catalogue>(catalogue: C) -> C {
     let properties = Gossip::new(None).properties();
     let catalogue = catalogue.with_planted(
         Gossip::COMPATIBLE,
-        "Members with all the defects of the original: the defects are counted.",
+        "Gossip membership with all defects of engenho-revoada, which are counted.",
         Vec::new(),
         |_| Gossip::compatible(),
     );
     let catalogue = catalogue.with_planted(
         Gossip::NAME,
-        "Crashes, partitions and forged records; in the end all members see each other.",
+        "Gossip under crashes, partitions and forged records; all views converge.",
         BUGS.iter().map(|bug| listed(*bug, &properties)).collect(),
         |name| Gossip::new(bug_called(name, Bug::ALL, Bug::name)),
     );
     catalogue.with_planted(
         Gossip::OPTIONS,
-        "Members with small messages, short memories, few seeds and other detectors.",
+        "Gossip with varied message sizes, grace periods, seed nodes and failure detectors.",
         Vec::new(),
         |_| Gossip { varies_options: true, ..Gossip::default() },
     )

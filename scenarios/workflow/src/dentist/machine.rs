@@ -4,31 +4,28 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Kind;
-use stormglass_workflow::{
-    Action, Actions, ActionsContainer, InMemory, Input, NoRoom, StateMachine, TrackedActionTypes,
-    Workflow,
-};
+use stormglass_workflow::{Action, ActionsContainer, InMemory, Input, NoRoom};
 
 use super::flawed;
 use super::processor::Processor;
 use super::week::{Appointment, GRID, Range, Slot, is_open, overlap};
-use crate::example::bugs;
+use crate::example::{bugs, in_memory};
 use crate::print::debug_fields;
 
 bugs! {
-    /// A hold counts whatever the request has come to, so that one told twice lets its own slot go.
+    /// A duplicate confirmation of a hold is processed again, and releases the booked slot.
     NoStatusGuard "no-status-guard"
-    /// Whether a slot is free is looked at only when it is asked for.
+    /// A slot is checked when it is requested, but not when it is booked.
     NoCheckAtEnd "no-check-at-end"
-    /// Two appointments overlap only if they begin at the same time.
+    /// The check for overlapping appointments compares only their start times.
     ComparesStarts "compares-starts"
-    /// There may be no room to release a hold, and then it is not released.
+    /// A failure to add the release action is ignored, so the hold stays.
     SwallowsNoRoom "swallows-no-room"
-    /// A restart asks for the status of requests that have come to their end.
+    /// A restart queries the status of finished requests.
     RestoresFinished "restores-finished"
-    /// A result is taken for the oldest request that waits.
+    /// A result is applied to the oldest waiting request instead of its own.
     HitsOldest "hits-oldest"
-    /// A hold is released by a message that nobody waits for.
+    /// A hold is released by an untracked action, which is never retried.
     ReleasesUntracked "releases-untracked"
 }
 
@@ -180,63 +177,9 @@ pub enum Refused {
     Actions(NoRoom),
 }
 
-impl From<NoRoom> for Refused {
-    fn from(error: NoRoom) -> Self {
-        Refused::Actions(error)
-    }
-}
-
-/// The types of the processor's actions.
-pub struct Tracked;
-
-impl TrackedActionTypes for Tracked {
-    type Id = u64;
-    type Action = Command;
-    type Result = Answer;
-}
-
-pub(super) type Queue = Actions<Notice, Tracked>;
+in_memory!(Dentist, tracked: Command, untracked: Notice, external: Processor);
 
 impl InMemory for State {}
-
-impl StateMachine for Dentist {
-    type State = State;
-    type RestoreState = State;
-    type Input = Ask;
-    type TrackedAction = Tracked;
-    type UntrackedAction = Notice;
-    type Actions = Queue;
-    type TransitionError = Refused;
-    type RestoreError = NoRoom;
-
-    async fn stf(
-        state: &mut State,
-        input: Input<Tracked, Ask>,
-        actions: &mut Queue,
-    ) -> Result<(), Refused> {
-        match (state.bug, input) {
-            (Some(bug), Input::TrackedActionCompleted { id, result }) => {
-                flawed::complete(bug, state, id, result, actions)
-            }
-            (_, input) => state.apply(input, actions),
-        }
-    }
-
-    async fn restore(state: &State, actions: &mut Queue) -> Result<(), NoRoom> {
-        if state.bug == Some(Bug::RestoresFinished) {
-            return flawed::restore(state, actions);
-        }
-        for (id, request) in &state.requests {
-            let command = match request.status {
-                Status::AwaitingPreauth => Command::CheckStatus,
-                Status::SlotTaken => Command::Release,
-                Status::SlotConfirmed | Status::NoSlot => continue,
-            };
-            actions.add(Action::new_tracked(*id, command))?;
-        }
-        Ok(())
-    }
-}
 
 impl State {
     /// Creates an empty appointment book.
@@ -262,6 +205,36 @@ impl State {
         let times = times.filter(|at| range.can_fit(*at, minutes));
         let mut slots = days.iter().flat_map(|day| times.clone().map(|at| Slot { day: *day, at }));
         slots.find(|slot| self.is_free(*slot, kind))
+    }
+
+    /// Applies an input, with the planted bug if there is one.
+    fn transition(
+        &mut self,
+        input: Input<Tracked, Ask>,
+        actions: &mut Queue,
+    ) -> Result<(), Refused> {
+        match (self.bug, input) {
+            (Some(bug), Input::TrackedActionCompleted { id, result }) => {
+                flawed::complete(bug, self, id, result, actions)
+            }
+            (_, input) => self.apply(input, actions),
+        }
+    }
+
+    /// Adds the unfinished actions again after a restart.
+    fn restore(&self, actions: &mut Queue) -> Result<(), NoRoom> {
+        if self.bug == Some(Bug::RestoresFinished) {
+            return flawed::restore(self, actions);
+        }
+        for (id, request) in &self.requests {
+            let command = match request.status {
+                Status::AwaitingPreauth => Command::CheckStatus,
+                Status::SlotTaken => Command::Release,
+                Status::SlotConfirmed | Status::NoSlot => continue,
+            };
+            actions.add(Action::new_tracked(*id, command))?;
+        }
+        Ok(())
     }
 
     fn apply(&mut self, input: Input<Tracked, Ask>, actions: &mut Queue) -> Result<(), Refused> {
@@ -340,13 +313,5 @@ impl State {
             let oldest = self.requests.iter().find(ended).map(|(id, _)| *id);
             oldest.and_then(|id| self.requests.remove(&id));
         }
-    }
-}
-
-impl Workflow for Dentist {
-    type External = Processor;
-
-    fn view(committed: &State) -> &State {
-        committed
     }
 }

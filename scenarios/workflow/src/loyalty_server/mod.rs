@@ -10,7 +10,9 @@ mod judge;
 mod machine;
 mod till;
 
+#[doc(hidden)]
+pub use judge::Points;
 pub use machine::{
-    Answer, Ask, Bug, Command, LoyaltyServer, Notice, Reason, Redemption, Refused, State,
+    Answer, Ask, Bug, Command, LoyaltyServer, Notice, Reason, Redemption, Refused, State, Tracked,
 };
-pub use till::{Discount, Refusal};
+pub use till::{Discount, Refusal, Till};

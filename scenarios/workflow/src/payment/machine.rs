@@ -4,38 +4,35 @@ use std::collections::{BTreeMap, VecDeque};
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Kind;
-use stormglass_workflow::{
-    Action, Actions, ActionsContainer, InMemory, Input, NoRoom, Process, StateMachine,
-    TrackedActionTypes, Workflow,
-};
+use stormglass_workflow::{Action, ActionsContainer, InMemory, Input, NoRoom, Process};
 
 use super::flawed;
 use super::processor::Processor;
-use crate::example::bugs;
+use crate::example::{bugs, in_memory};
 use crate::print::debug_fields;
 
 bugs! {
-    /// The id of a payment is drawn by chance.
+    /// The id of a payment is random.
     RandomId "random-id"
-    /// The id of a payment is made from its user and its amount.
+    /// The id of a payment is derived from its user and amount.
     IdFromContent "id-from-content"
-    /// The id of a payment comes from a counter beside the state.
+    /// The id of a payment comes from a counter outside the state.
     GlobalCounter "global-counter"
-    /// When a payment was made is read from the clock.
+    /// The transition reads the time of a payment from the wall clock.
     ReadsClock "reads-clock"
-    /// Money is set aside before there is room for the charge.
+    /// The account is debited even if adding the charge action fails.
     MutatesFirst "mutates-first"
-    /// The account is looked at when a payment is asked for, and debited when it is charged.
+    /// The balance is checked at the request, but debited only after the charge.
     NothingSetAside "nothing-set-aside"
-    /// A payment without a receipt is taken for one that was never entered.
+    /// A duplicate result is booked again once its receipt has expired.
     ForgetsReceipts "forgets-receipts"
-    /// A card that is declined for a payment that nobody knows brings money.
+    /// A decline for an unknown payment is refunded.
     RefundsUnknown "refunds-unknown"
-    /// A payment that was declined is made after all when money comes in.
+    /// A deposit marks declined payments as charged.
     ReopensDeclined "reopens-declined"
-    /// The processor takes a cent more than it says.
+    /// The processor charges one cent more than requested.
     HiddenFee "hidden-fee"
-    /// Every receipt is kept for ever.
+    /// Receipts are never deleted.
     KeepsReceipts "keeps-receipts"
 }
 
@@ -142,52 +139,11 @@ pub enum Refused {
     Actions(NoRoom),
 }
 
-impl From<NoRoom> for Refused {
-    fn from(error: NoRoom) -> Self {
-        Refused::Actions(error)
-    }
-}
-
-/// The types of the processor's actions.
-pub struct Tracked;
-
-impl TrackedActionTypes for Tracked {
-    type Id = u64;
-    type Action = Charge;
-    type Result = Answer;
-}
-
-pub(super) type Queue = Actions<Notice, Tracked>;
+in_memory!(Payments, tracked: Charge, untracked: Notice, external: Processor);
 
 impl InMemory for State {
     fn enter(&mut self, process: &Process) {
         self.process = process.clone();
-    }
-}
-
-impl StateMachine for Payments {
-    type State = State;
-    type RestoreState = State;
-    type Input = Ask;
-    type TrackedAction = Tracked;
-    type UntrackedAction = Notice;
-    type Actions = Queue;
-    type TransitionError = Refused;
-    type RestoreError = NoRoom;
-
-    async fn stf(
-        state: &mut State,
-        input: Input<Tracked, Ask>,
-        actions: &mut Queue,
-    ) -> Result<(), Refused> {
-        match state.bug {
-            None => state.apply(input, actions),
-            Some(bug) => flawed::apply(bug, state, input, actions),
-        }
-    }
-
-    async fn restore(state: &State, actions: &mut Queue) -> Result<(), NoRoom> {
-        state.pending.iter().try_for_each(|(id, payment)| actions.add(charge(*id, payment)))
     }
 }
 
@@ -207,6 +163,23 @@ impl State {
             process: Process::default(),
             bug,
         }
+    }
+
+    /// Applies an input, with the planted bug if there is one.
+    fn transition(
+        &mut self,
+        input: Input<Tracked, Ask>,
+        actions: &mut Queue,
+    ) -> Result<(), Refused> {
+        match self.bug {
+            None => self.apply(input, actions),
+            Some(bug) => flawed::apply(bug, self, input, actions),
+        }
+    }
+
+    /// Adds the unfinished actions again after a restart.
+    fn restore(&self, actions: &mut Queue) -> Result<(), NoRoom> {
+        self.pending.iter().try_for_each(|(id, payment)| actions.add(charge(*id, payment)))
     }
 
     pub(super) fn apply(
@@ -265,13 +238,5 @@ impl State {
             self.receipts.pop_front();
         }
         Ok(())
-    }
-}
-
-impl Workflow for Payments {
-    type External = Processor;
-
-    fn view(committed: &State) -> &State {
-        committed
     }
 }
