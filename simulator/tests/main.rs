@@ -1,4 +1,4 @@
-//! Tests of worlds, scripts and clients. Those of faults and oracles are programs of their own.
+//! Tests of worlds, faults, oracles, scripts and clients.
 
 mod allocation;
 mod clients;
@@ -8,12 +8,15 @@ mod closures;
 mod connections;
 mod crowd;
 mod disk;
+mod faults;
 mod futures;
 mod gossip;
 mod large;
 mod law;
 mod menu;
 mod network;
+mod only;
+mod oracles;
 mod ping_pong;
 mod recorded;
 mod restarts;

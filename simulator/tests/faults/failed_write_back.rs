@@ -3,7 +3,7 @@
 use stormglass_machine::NodeId;
 use stormglass_simulator::{Faults, Violation};
 
-use crate::announcer::{Announcer, Habits, USUAL, announcers};
+use super::announcer::{Announcer, Habits, USUAL, announcers};
 use crate::only::only_finds;
 
 #[test]

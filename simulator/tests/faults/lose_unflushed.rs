@@ -2,7 +2,7 @@
 
 use stormglass_simulator::Faults;
 
-use crate::announcer::{Announcer, Habits, USUAL, announcers};
+use super::announcer::{Announcer, Habits, USUAL, announcers};
 use crate::only::only_finds;
 
 #[test]

@@ -3,7 +3,7 @@
 use stormglass_machine::{Env, Input, NodeId};
 use stormglass_simulator::{Property, Verdict, World, ensure};
 
-use crate::case::{Case, Tiny};
+use super::case::{Case, Tiny};
 
 const LOCK: u64 = 1;
 const THANKS: u64 = 2;

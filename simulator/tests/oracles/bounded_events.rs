@@ -5,7 +5,7 @@ use std::time::Duration;
 use stormglass_machine::{Env, Input, NodeId};
 use stormglass_simulator::{BOUNDED_EVENTS, Settings};
 
-use crate::case::{Case, Tiny};
+use super::case::{Case, Tiny};
 
 /// A ball goes to and fro; with the bug, a new one comes into the game every second.
 fn step(player: &mut Tiny, input: Input<Tiny>, env: &mut Env<'_, Tiny>) {

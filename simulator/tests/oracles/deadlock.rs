@@ -5,7 +5,7 @@ use std::time::Duration;
 use stormglass_machine::{Env, Input, NodeId};
 use stormglass_simulator::{Property, Verdict, World, ensure};
 
-use crate::case::{CUTS, Case, Tiny};
+use super::case::{CUTS, Case, Tiny};
 
 /// Asks the other until it is answered, each time after a pause twice as long; with the bug, at
 /// most twice.

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use stormglass_machine::{Env, Input, NodeId};
 use stormglass_simulator::{Property, World, ensure, first_difference};
 
-use crate::case::{Case, Tiny};
+use super::case::{Case, Tiny};
 
 const NODES: u32 = 16;
 

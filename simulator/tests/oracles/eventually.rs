@@ -5,7 +5,7 @@ use std::time::Duration;
 use stormglass_machine::{Env, Input, NodeId};
 use stormglass_simulator::{Deviation, Property, Verdict, World, ensure};
 
-use crate::case::{CUTS, Case, Tiny};
+use super::case::{CUTS, Case, Tiny};
 
 /// Tells the other what it is asked to until that is acknowledged: every 500 ms; with the bug,
 /// every seven seconds.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use stormglass_machine::{Env, Input, NodeId};
 use stormglass_simulator::{Faults, Property, ensure};
 
-use crate::case::{Case, Tiny};
+use super::case::{Case, Tiny};
 
 /// Node 0 counts requests and tells node 1 its count whenever it changes, and once a second; with
 /// the bug, only when it changes.

@@ -3,7 +3,7 @@
 use stormglass_machine::{Env, Input, NodeId};
 use stormglass_simulator::KNOWN_RECEIVER;
 
-use crate::case::{Case, Tiny};
+use super::case::{Case, Tiny};
 
 /// Each node greets its right neighbour, the last one the first; with the bug, the last greets a
 /// node that is not there.

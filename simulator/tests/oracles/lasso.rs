@@ -5,7 +5,7 @@ use std::time::Duration;
 use stormglass_machine::{Env, Input, NodeId};
 use stormglass_simulator::{Property, ensure};
 
-use crate::case::{Case, Tiny};
+use super::case::{Case, Tiny};
 
 /// A token is handed on a thousand times, and counted on its way; with the bug, it is not counted.
 fn step(holder: &mut Tiny, input: Input<Tiny>, env: &mut Env<'_, Tiny>) {

@@ -3,7 +3,7 @@
 use stormglass_machine::{Env, Input};
 use stormglass_simulator::{Deviation, Faults, NO_PANIC, World};
 
-use crate::case::{Case, Tiny};
+use super::case::{Case, Tiny};
 
 /// Counts requests up to three, and does not count any more; with the bug, it goes on, and knows
 /// that it must not.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use stormglass_machine::{Env, Input, NodeId};
 use stormglass_simulator::{Distribution, Faults, Property, World, ensure};
 
-use crate::case::{CUTS, Case, Tiny};
+use super::case::{CUTS, Case, Tiny};
 
 /// Node 0 tells node 1 the latest request until that is acknowledged: every 50 ms; with the bug,
 /// every 500 ms.

@@ -3,7 +3,7 @@
 use stormglass_machine::{Env, Input};
 use stormglass_simulator::{Property, World};
 
-use crate::case::{Case, Tiny};
+use super::case::{Case, Tiny};
 
 /// A node that has been asked twice goes into its other mode; with the bug, the second request is
 /// taken for a repetition of the first.

@@ -3,7 +3,7 @@
 use stormglass_machine::{Env, Input, Machine};
 use stormglass_simulator::{Cluster, Event, FatalStep, Faults, STEP_RETURNS, Watch, World};
 
-use crate::case::{Case, Tiny};
+use super::case::{Case, Tiny};
 
 /// Counts requests; with the bug, the third one never comes to an end.
 fn step(node: &mut Tiny, input: Input<Tiny>, env: &mut Env<'_, Tiny>) {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use stormglass_machine::{Env, Input, NodeId};
 use stormglass_simulator::{Faults, Property, World, ensure};
 
-use crate::case::{Case, Tiny};
+use super::case::{Case, Tiny};
 
 const NODES: u32 = 3;
 const TELL_ME: u64 = 0;

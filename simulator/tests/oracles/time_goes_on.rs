@@ -5,7 +5,7 @@ use std::time::Duration;
 use stormglass_machine::{Env, Input};
 use stormglass_simulator::{TIME_GOES_ON, World};
 
-use crate::case::{Case, Tiny};
+use super::case::{Case, Tiny};
 
 /// A pause between two looks that is halved each time, down to a millisecond; with the bug, down
 /// to nothing.

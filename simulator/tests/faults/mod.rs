@@ -26,7 +26,6 @@ mod late_timer;
 mod lose_unflushed;
 mod lost_flush;
 mod misdirected_write;
-mod only;
 mod pause;
 mod plane;
 mod read_error;
