@@ -18,7 +18,7 @@ struct Puppet {
 }
 
 /// What is to be answered to each attempt; the last to all others, too.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
 struct Script {
     answers: Vec<Answer>,
     /// Asking again does no harm.
@@ -35,12 +35,6 @@ enum Answer {
     Elsewhere(Option<u32>),
     Unclear(Option<u32>),
     Nothing,
-}
-
-impl Kind for Script {
-    fn kind(&self) -> &'static str {
-        "Script"
-    }
 }
 
 impl Machine for Puppet {
@@ -431,11 +425,8 @@ fn whoever_watches_is_told_what_clients_do() {
 #[test]
 fn a_history_that_is_too_hard_is_no_violation_and_counted() {
     let judged = |bounds: Bounds| {
-        let check = match bounds.steps {
-            0 => |world: &World<'_, Plain<Puppet>>| judge(world, Bounds { steps: 0, bytes: 0 }),
-            _ => |world: &World<'_, Plain<Puppet>>| judge(world, Bounds::default()),
-        };
-        let scenario = busy().property(Property::finally("clients read a register", check));
+        let scenario =
+            busy().finally_fn("clients read a register", move |world| judge(world, bounds));
         let mut world = World::new(&scenario);
         let failures = (0..20).filter(|seed| world.search(*seed).failure.is_some()).count();
         (failures, world.facts().get(UNDECIDED))

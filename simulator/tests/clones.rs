@@ -1,20 +1,21 @@
 //! Messages are moved from the sender to the receiver, and cloned only to arrive twice.
 
 use std::cell::Cell;
-use std::ops::RangeInclusive;
-use std::time::Duration;
 
-use stormglass_machine::{Env, Input, Kind, Machine, NodeId};
+use stormglass_machine::{Kind, NodeId};
+use stormglass_simulator::{Checker, Holds};
 use stormglass_simulator::{
-    Cluster, Event, Facts, Fate, Faults, Property, Scenario, Settings, World,
+    Cluster, Event, Fate, Faults, Plain, Property, Scenario, Settings, World,
 };
+
+use crate::toy::{Behaviour, Input, MS, Toy, from_fn, under};
 
 thread_local! {
     static CLONES: Cell<u64> = const { Cell::new(0) };
 }
 
 /// A message that knows how often any of its like was cloned.
-#[derive(Debug, Hash)]
+#[derive(Debug, Hash, Kind)]
 struct Counted;
 
 impl Clone for Counted {
@@ -24,42 +25,18 @@ impl Clone for Counted {
     }
 }
 
-impl Kind for Counted {
-    fn kind(&self) -> &'static str {
-        "Counted"
-    }
-}
-
-/// Writes to everybody, and makes everything durable first: so messages wait for a disk, too.
-struct Writer {
-    count: u32,
-}
-
-impl Machine for Writer {
-    type Message = Counted;
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = u64;
-
-    fn restore(&mut self, _: u64) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<Self>) {
-        if matches!(input, Input::Start | Input::Timer(())) {
+/// Writes to all five nodes, and flushes first: so messages wait for a disk, too.
+fn writer() -> impl Behaviour<Counted> {
+    from_fn(|_, input, env| {
+        if matches!(input, Input::Start | Input::Timer(_)) {
             env.persist(0);
-            (0..self.count).for_each(|to| env.send(NodeId(to), Counted));
-            env.set_timer((), Duration::from_millis(100));
+            (0..5).for_each(|to| env.send(NodeId(to), Counted));
+            env.set_timer("tick", 100 * MS);
         }
-    }
-
-    fn state(&self) -> &'static str {
-        "Writing"
-    }
+    })
 }
 
-struct Writers(Faults);
-
-/// How often a message was to arrive twice.
+/// Number of messages that were to arrive twice.
 #[derive(Default)]
 struct Doubled {
     count: u64,
@@ -67,62 +44,30 @@ struct Doubled {
     now: bool,
 }
 
-impl Scenario for Writers {
-    type Machine = Writer;
-    type Ghost = Doubled;
-
-    fn name(&self) -> &str {
-        "writers"
+impl Checker<Toy<Counted>> for Doubled {
+    fn observe(&mut self, _: &Cluster<Toy<Counted>>, event: Event<'_, Toy<Counted>>) {
+        // It was lost before it could be doubled.
+        self.count -= u64::from(self.now && matches!(event, Event::CutOff { .. }));
+        self.now = matches!(event, Event::Fated { fate: Fate::Duplicated { .. }, .. });
+        self.count += u64::from(self.now);
     }
 
-    fn nodes(&self) -> RangeInclusive<u32> {
-        5..=5
-    }
-
-    fn machine(&self, _: NodeId, count: u32) -> Writer {
-        Writer { count }
-    }
-
-    fn settings(&self) -> Settings {
-        let flush = Duration::from_millis(1);
-        Settings { faults: self.0.clone(), flush, ..Settings::default() }
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
+    fn properties<S: Scenario<Machine = Toy<Counted>, Ghost: Holds<Self>>>() -> Vec<Property<S>> {
         Vec::new()
-    }
-
-    fn observe(&self, ghost: &mut Doubled, _: &Cluster<Writer>, event: Event<'_, Writer>) {
-        match event {
-            Event::Fated { fate: Fate::Duplicated { .. }, .. } => {
-                ghost.count += 1;
-                ghost.now = true;
-            }
-            // It was lost before it could be doubled.
-            Event::CutOff { .. } if ghost.now => {
-                ghost.count -= 1;
-                ghost.now = false;
-            }
-            _ => ghost.now = false,
-        }
-    }
-
-    fn facts(&self, world: &World<'_, Self>, facts: &mut Facts) {
-        facts.add(DOUBLED, world.ghost().count);
     }
 }
 
-const DOUBLED: &str = "messages that arrive twice";
-
 /// How many messages were cloned, and how many arrived twice, in a hundred seeds.
 fn clones_and_doubles(faults: Faults) -> (u64, u64) {
-    let writers = Writers(faults);
-    let mut world = World::new(&writers);
+    let writers = Plain::<_, Doubled>::checked("writers", 5, |_| Toy::new(writer()))
+        .settings(Settings { flush: MS, ..under(faults) });
+    let (mut world, mut doubles) = (World::new(&writers), 0);
     CLONES.set(0);
     for seed in 0..100 {
         assert_eq!(world.search(seed).failure, None, "seed {seed}");
+        doubles += world.ghost().count;
     }
-    (CLONES.get(), world.facts().get(DOUBLED).total)
+    (CLONES.get(), doubles)
 }
 
 #[test]

@@ -1,55 +1,40 @@
 //! Scenarios with parameters: machines, requests and properties that capture values.
 
-use std::time::Duration;
+use stormglass_machine::NodeId;
+use stormglass_simulator::{Faults, Plain, Scenario, Verdict, World, ensure};
 
-use stormglass_machine::{Env, Input, Machine, NodeId};
-use stormglass_simulator::{Faults, Plain, Scenario, Settings, Verdict, World, ensure};
+use crate::toy::{Behaviour, Input, SECOND, Toy, Toys, from_fn, under};
 
 /// The sum of all requests.
-struct Sum(u64);
-
-impl Machine for Sum {
-    type Message = ();
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, _: &mut Env<'_, Self>) {
-        if let Input::Request { request, .. } = input {
-            self.0 += request;
-        }
-    }
-
-    fn state(&self) -> &'static str {
-        "Adding"
-    }
+fn sum(start: u64) -> impl Behaviour {
+    from_fn(move |sum, input, _| match input {
+        Input::Request { request, .. } => *sum += request,
+        _ => *sum = start,
+    })
 }
 
 /// The sum is 100, 110, 120 and 130.
-fn sums() -> Plain<Sum> {
+fn sums() -> Toys {
     let (start, step) = (100, 10);
-    Plain::from_fn("sums", 1, move |_| Sum(start))
+    Plain::from_fn("sums", 1, move |_| Toy::new(sum(start)))
         .ask_fn(3, move |_| step)
-        .settings(Settings { faults: Faults::NONE, ..Settings::default() })
+        .settings(under(Faults::NONE))
 }
 
-fn at_most(world: &World<'_, Plain<Sum>>, limit: u64) -> Verdict {
-    let sum = world.machine(NodeId(0)).0;
+fn at_most(world: &World<'_, Toys>, limit: u64) -> Verdict {
+    let sum = world.machine(NodeId(0)).number();
     ensure(sum <= limit, || sum.to_string())
 }
 
 /// The violated property with its sum.
-fn violation(scenario: &Plain<Sum>) -> Option<String> {
+fn violation(scenario: &Toys) -> Option<String> {
     let failure = World::new(scenario).search(0).failure?;
     Some(format!("{}: {}", failure.property, failure.violation.detail))
 }
 
 #[test]
 fn each_property_has_its_own_parameter() {
-    let add = |scenario: Plain<Sum>, (name, limit)| {
+    let add = |scenario: Toys, (name, limit)| {
         scenario.always_fn(name, move |world, _| at_most(world, limit))
     };
     let scenario = [("high", 130), ("low", 115), ("middle", 125)].into_iter().fold(sums(), add);
@@ -61,8 +46,7 @@ fn properties_of_the_end_capture_values() {
     for (limit, expected) in [(130, None), (129, Some("small: 130"))] {
         let finally = sums().finally_fn("small", move |world| at_most(world, limit));
         assert_eq!(violation(&finally).as_deref(), expected);
-        let second = Duration::from_secs(1);
-        let eventually = sums().eventually_fn("small", second, move |world| at_most(world, limit));
+        let eventually = sums().eventually_fn("small", SECOND, move |world| at_most(world, limit));
         let violated = violation(&eventually);
         assert_eq!(violated.as_ref().and_then(|text| text.split(';').next()), expected);
     }
@@ -70,8 +54,8 @@ fn properties_of_the_end_capture_values() {
 
 #[test]
 fn expected_states_capture_values() {
-    let add = |scenario: Plain<Sum>, (name, sum)| {
-        scenario.sometimes_fn(name, move |world, node| world.machine(node).0 == sum)
+    let add = |scenario: Toys, (name, sum)| {
+        scenario.sometimes_fn(name, move |world, node| world.machine(node).number() == sum)
     };
     let scenario = [("reached", 120), ("missed", 125)].into_iter().fold(sums(), add);
     let mut world = World::new(&scenario);

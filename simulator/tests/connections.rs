@@ -7,10 +7,12 @@ use std::time::Duration;
 use stormglass_machine::{Dice, Effect, Env, Input, Kind, Machine, NodeId};
 use stormglass_simulator::{
     Asked, Breakage, Broken, Cluster, Copies, Crash, Cut, Deviation, Event, Fate, MessageFault,
-    Pause, Property, Scenario, Shape, Watch, World,
+    Pause, Property, Recorded, Scenario, Shape, Watch, World,
 };
 
-const MS: Duration = Duration::from_millis(1);
+use crate::same_run::assert_same_run;
+use crate::toy::{MS, peer};
+
 const CALLER: NodeId = NodeId(0);
 const LISTENER: NodeId = NodeId(1);
 
@@ -61,7 +63,7 @@ impl Machine for Peer {
             _ => None,
         });
         if self.sent > 0 {
-            env.send(other(env.node()), Closed(first.unwrap_or(self.sent)));
+            env.send(peer(env.node()), Closed(first.unwrap_or(self.sent)));
             env.send(env.node(), Datagram);
             env.set_timer((), MS);
         }
@@ -74,20 +76,16 @@ impl Machine for Peer {
     fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
         if let Input::Request { request: segments, .. } = input {
             for _ in 0..segments {
-                env.send(other(env.node()), Segment(self.sent));
+                env.send(peer(env.node()), Segment(self.sent));
                 self.sent += 1;
             }
-            env.send(other(env.node()), Datagram);
+            env.send(peer(env.node()), Datagram);
         }
     }
 
     fn state(&self) -> &'static str {
         "Connected"
     }
-}
-
-fn other(node: NodeId) -> NodeId {
-    NodeId(1 - node.0)
 }
 
 struct Pair;
@@ -252,12 +250,8 @@ fn candidates_neither_duplicate_nor_corrupt_a_segment() {
 fn a_run_is_the_same_when_it_is_replayed_and_when_it_goes_on_from_a_copy() {
     let mut world = World::new(&Pair);
     for seed in 0..200 {
-        let found = world.search(seed);
-        let recorded = world.record(seed);
-        assert_eq!(recorded.outcome, found, "seed {seed}");
-        let Some((last, others)) = recorded.deviations.split_last() else { continue };
-        let replayed = world.replay(seed, &recorded.deviations, u64::MAX).outcome;
-        assert_eq!(replayed, found, "seed {seed}");
+        let Recorded { deviations, outcome: found } = assert_same_run(&mut world, seed);
+        let Some((last, others)) = deviations.split_last() else { continue };
         let copies = world.checkpoints(seed, others, u64::MAX);
         assert_eq!(world.replay_with(&copies, last, u64::MAX), found, "seed {seed}: {last:?}");
     }

@@ -10,8 +10,10 @@ use stormglass_machine::{
 use stormglass_simulator::{
     Asked, Cluster, Crash, Deviation, DiskFault, Event, FailedWriteBack, FailingFlush, FullDisk,
     LostFlush, MisdirectedWrite, Property, ReadError, Redundancy, ReplacedDisk, RottenRecord,
-    Scenario, Settings, SlowDisk, TornRecord, Violation, Watch, World,
+    Scenario, Settings, SlowDisk, TornRecord, Watch, World, ensure,
 };
+
+use crate::toy::{MS, SECOND};
 
 /// Writes each request down before it answers; a request of 100 and more is a checkpoint.
 struct Keeper {
@@ -110,10 +112,8 @@ impl Scenario for Keepers {
     fn properties(&self) -> Vec<Property<Self>> {
         vec![
             Property::finally("nobody refuses its disk", |world| {
-                match world.ids().find(|node| world.refused(*node)) {
-                    Some(node) => Err(Violation::new(format!("node {node} does"))),
-                    None => Ok(()),
-                }
+                let refuses = world.ids().find(|node| world.refused(*node));
+                ensure(refuses.is_none(), || format!("{refuses:?} does"))
             }),
             Property::sometimes("within what is tolerated", |world, _| {
                 assert!(!world.is_beyond_tolerance(), "nobody looks for it beyond");
@@ -123,8 +123,6 @@ impl Scenario for Keepers {
     }
 }
 
-const MS: Duration = Duration::from_millis(1);
-const SECOND: Duration = Duration::from_secs(1);
 const NODE: NodeId = NodeId(0);
 
 /// What was seen, and at which millisecond.

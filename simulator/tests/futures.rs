@@ -2,55 +2,38 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Env, Input, Machine, NodeId};
+use stormglass_machine::NodeId;
 use stormglass_simulator::{
-    BOUNDED_EVENTS, Deviation, Faults, KnownFailure, Plain, Settings, Signature, World, ensure,
+    BOUNDED_EVENTS, Deviation, Faults, KnownFailure, Signature, World, ensure,
 };
 
+use crate::toy::{Behaviour, Input, MS, Toys, from_fn, peer, toys, under};
+
 /// Sends the sum of all numbers to the other node each time it changes.
-struct Sum(u64);
-
-impl Machine for Sum {
-    type Message = u64;
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = u64;
-
-    fn restore(&mut self, record: u64) {
-        self.0 = record;
-    }
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        match input {
-            Input::Request { request: number, .. } => {
-                // The order of requests and random numbers matters.
-                self.0 = self.0 * 3 + number + env.rng().below(10);
-                env.persist(self.0);
-                env.send(NodeId(1 - env.node().0), self.0);
-            }
-            Input::Message { message: sum, .. } => self.0 = self.0.max(sum),
-            Input::Start | Input::Timer(()) => {}
+fn sum() -> impl Behaviour {
+    from_fn(|sum, input, env| match input {
+        Input::Request { request: number, .. } => {
+            // The order of requests and random numbers matters.
+            *sum = *sum * 3 + number + env.rng().below(10);
+            env.persist(*sum);
+            env.send(peer(env.node()), *sum);
         }
-    }
-
-    fn state(&self) -> &'static str {
-        "Adding"
-    }
+        Input::Message { message, .. } => *sum = u64::max(*sum, message),
+        Input::Start | Input::Timer(_) => {}
+    })
 }
 
 /// Two nodes with eight requests. Faults that belong to the start of a run are switched off.
-fn sums() -> Plain<Sum> {
+fn sums() -> Toys {
     let faults = Faults { clock_offset: Duration::ZERO, clock_drift_ppm: 0, ..Faults::ALL };
-    Plain::new("sums", 2, |_| Sum(0))
-        .settings(Settings { faults, ..Settings::default() })
+    toys(2, under(faults), sum)
         .ask(8, |rng| rng.below(100))
         .always("sums are below 10,000", |world, node| {
-            let sum = world.machine(node).0;
+            let sum = world.machine(node).number();
             ensure(sum < 10_000, || format!("{sum}"))
         })
         .always("sums are below 20,000", |world, node| {
-            ensure(world.machine(node).0 < 20_000, || "more")
+            ensure(world.machine(node).number() < 20_000, || "more")
         })
 }
 
@@ -84,14 +67,15 @@ fn futures_share_their_beginning_only() {
     assert_eq!(chains(events - 1), before, "they depend on their seeds only");
 }
 
+/// The `nth` large request, each 100 ms after the last.
+fn asked(nth: u32) -> Deviation<u64> {
+    Deviation::Request { client: 0, nth, at: nth * 100 * MS, node: NodeId(0), request: 5_000 }
+}
+
 #[test]
 fn a_run_continues_past_a_property_that_is_overlooked() {
     let scenario = sums();
     let mut world = World::new(&scenario);
-    let asked = |nth: u32| {
-        let at = Duration::from_millis(100 * u64::from(nth));
-        Deviation::Request { client: 0, nth, at, node: NodeId(0), request: 5_000 }
-    };
     let plan = world.plan_of(&[asked(0), asked(1)]);
     let mut property = |overlooked: &[&str]| {
         world.overlook(&overlooked.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>());
@@ -107,10 +91,6 @@ fn a_run_continues_past_a_property_that_is_overlooked() {
 fn a_run_continues_after_a_known_failure_with_the_same_cause_only() {
     let scenario = sums();
     let mut world = World::new(&scenario);
-    let asked = |nth: u32| {
-        let at = Duration::from_millis(100 * u64::from(nth));
-        Deviation::Request { client: 0, nth, at, node: NodeId(0), request: 5_000 }
-    };
     let mut end = |property: &str, cause: &str, most_events| {
         let known = KnownFailure(Signature { property: property.into(), cause: cause.into() });
         let plan = world.plan_of(&[Deviation::KnownFailure(known), asked(0), asked(1)]);

@@ -2,53 +2,35 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Effect, Env, Input, Machine, NodeId, Time};
+use stormglass_machine::{Effect, NodeId, Time};
 use stormglass_simulator::{
-    Cluster, Crash, Cut, Deviation, Event, Fate, LateTimer, MessageFault, Outcome, Pause, Plain,
+    Cluster, Crash, Cut, Deviation, Event, Fate, LateTimer, MessageFault, Outcome, Pause, Settings,
     Shape, SlowFlush, Watch, World,
 };
 
+use crate::toy::{Behaviour, Input, MS, SECOND, Toy, Toys, from_fn, toys};
+
 /// Node 0 sends the numbers from 1 to node 1, every 50 ms; every node writes a request down before
 /// it answers, and cancels a timer that is not set.
-#[derive(Default)]
-struct Stream {
-    last: u64,
-}
-
-impl Machine for Stream {
-    type Message = u64;
-    type Request = u64;
-    type Response = u64;
-    type Timer = ();
-    type Record = u64;
-
-    fn restore(&mut self, _: u64) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        match input {
-            Input::Start if env.node() != NodeId(0) => {}
-            Input::Start => env.set_timer((), 50 * MS),
-            Input::Timer(()) => {
-                self.last += 1;
-                env.send(NodeId(1), self.last);
-                env.set_timer((), 50 * MS);
-            }
-            Input::Message { message, .. } => self.last = message,
-            Input::Request { id, request } => {
-                env.persist(request);
-                env.respond(id, request);
-                env.cancel_timer(());
-            }
+fn stream() -> impl Behaviour {
+    let mut last = 0;
+    from_fn(move |_, input, env| match input {
+        Input::Start if env.node() != NodeId(0) => {}
+        Input::Start => env.set_timer("tick", 50 * MS),
+        Input::Timer(_) => {
+            last += 1;
+            env.send(NodeId(1), last);
+            env.set_timer("tick", 50 * MS);
         }
-    }
-
-    fn state(&self) -> &'static str {
-        "Streaming"
-    }
+        Input::Message { .. } => {}
+        Input::Request { id, request } => {
+            env.persist(request);
+            env.respond(id, request);
+            env.cancel_timer("tick");
+        }
+    })
 }
 
-const MS: Duration = Duration::from_millis(1);
-const SECOND: Duration = Duration::from_secs(1);
 /// When every fault is over.
 const HEAL: Duration = Duration::from_secs(10);
 
@@ -64,14 +46,14 @@ struct Tape {
     fated: Vec<u64>,
 }
 
-impl Watch<Stream> for Tape {
-    fn event(&mut self, cluster: &Cluster<Stream>, event: Event<'_, Stream>) {
+impl Watch<Toy> for Tape {
+    fn event(&mut self, cluster: &Cluster<Toy>, event: Event<'_, Toy>) {
         let now = cluster.now().as_nanos() / 1_000_000;
         match event {
             Event::Input { input: Input::Message { message, .. }, .. } => {
                 self.heard.push((now, *message));
             }
-            Event::Input { input: Input::Timer(()), .. } => self.timers.push(now),
+            Event::Input { input: Input::Timer(_), .. } => self.timers.push(now),
             Event::Effect { effect: Effect::Respond { .. }, .. } => self.answered.push(now),
             Event::Crashed { .. } => self.crashed.push(now),
             Event::Ended(position) => self.ended.push((now, position)),
@@ -81,8 +63,8 @@ impl Watch<Stream> for Tape {
     }
 }
 
-fn scenario() -> Plain<Stream> {
-    Plain::new("stream", 3, |_| Stream::default())
+fn scenario() -> Toys {
+    toys(3, Settings::default(), stream)
 }
 
 fn play(deviations: &[Deviation<u64>]) -> (Tape, Vec<bool>, Outcome) {
@@ -109,13 +91,8 @@ fn crash(node: u32, at: Duration, after_effects: Option<u32>, down: Duration) ->
 }
 
 fn fate(nth: u32, fate: Fate) -> Deviation<u64> {
-    Deviation::Message(MessageFault {
-        from: NodeId(0),
-        to: NodeId(1),
-        kind: "u64".into(),
-        nth,
-        fate,
-    })
+    let (from, to, kind) = (NodeId(0), NodeId(1), "u64".into());
+    Deviation::Message(MessageFault { from, to, kind, nth, fate })
 }
 
 #[test]
@@ -174,7 +151,12 @@ fn no_fate_strikes_what_is_sent_after_the_storm() {
     let (tape, matched, _) = play(&[
         fate(last_of_the_storm, Fate::Dropped),
         fate(last_of_the_storm + 1, Fate::Dropped),
-        Deviation::Timer(LateTimer { node: NodeId(0), kind: "()".into(), nth: 250, late: SECOND }),
+        Deviation::Timer(LateTimer {
+            node: NodeId(0),
+            kind: "tick".into(),
+            nth: 250,
+            late: SECOND,
+        }),
         request(2, HEAL),
         slow(2, SECOND),
     ]);
@@ -191,7 +173,7 @@ fn what_is_late_is_late_until_the_end_of_the_storm_only() {
     let (tape, ..) = play(&[fate(198, Fate::Delayed { by: 40 * MS })]);
     assert!(tape.heard.contains(&(10_000, 199)), "{:?}", tape.heard);
     let late =
-        Deviation::Timer(LateTimer { node: NodeId(0), kind: "()".into(), nth: 100, late: HEAL });
+        Deviation::Timer(LateTimer { node: NodeId(0), kind: "tick".into(), nth: 100, late: HEAL });
     let (tape, ..) = play(&[late]);
     assert_eq!(tape.timers[99..102], [5_000, 10_000, 10_050]);
     let (tape, ..) = play(&[request(2, 9 * SECOND), slow(2, HEAL)]);

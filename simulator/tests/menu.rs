@@ -52,8 +52,7 @@ fn all_families_that_can_strike_are_there_and_no_other() {
     ];
     let all = sorts(&menu(&Rumours::default(), &asked()));
     assert_eq!(all, BTreeSet::from(expected.map(str::to_owned)));
-    let with =
-        |faults| sorts(&menu(&Rumours { faults: Some(faults), ..Rumours::default() }, &asked()));
+    let with = |faults| sorts(&menu(&Rumours::under(faults), &asked()));
     assert_eq!(with(Faults::NONE), BTreeSet::from(["Nodes".to_owned()]));
     let drop = with(Faults { drop: true, ..Faults::NONE });
     assert_eq!(drop, BTreeSet::from(["Dropped", "Nodes"].map(str::to_owned)));
@@ -82,8 +81,7 @@ fn each_is_sound_stands_there_once_and_strikes() {
 
 #[test]
 fn what_the_list_speaks_of_is_not_there_and_what_only_happens_with_it_is() {
-    let scenario =
-        Rumours { faults: Some(Faults { drop: true, ..Faults::NONE }), ..Rumours::default() };
+    let scenario = Rumours::under(Faults { drop: true, ..Faults::NONE });
     let dropped = |list: &[Deviation<u64>]| {
         let is_message = |one: &Deviation<u64>| matches!(one, Deviation::Message(_));
         menu(&scenario, list).deviations.into_iter().filter(is_message).collect::<Vec<_>>()

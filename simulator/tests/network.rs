@@ -2,57 +2,29 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Env, Input, Kind, Machine, NodeId, Time};
+use stormglass_machine::{NodeId, Time};
 use stormglass_simulator::{
     ClockStep, Clog, Cluster, Crash, Cut, Deviation, Event, Fate, Faults, Impaired, MessageFault,
-    Pause, Plain, Plane, Settings, Shape, Throttle, Watch, World,
+    Pause, Plane, Settings, Shape, Throttle, Watch, World,
 };
 
-const MS: Duration = Duration::from_millis(1);
-const SECOND: Duration = Duration::from_secs(1);
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Number(u64);
-
-impl Kind for Number {
-    fn kind(&self) -> &'static str {
-        "Number"
-    }
-
-    fn plane(&self) -> &'static str {
-        if self.0.is_multiple_of(2) { "even" } else { "odd" }
-    }
-}
+use crate::same_run::assert_same_run;
+use crate::toy::{Behaviour, Input, MS, Named, SECOND, Toy, Toys, from_fn, toys, under};
 
 /// Nodes 0 and 1 send the numbers from 1 to node 2, every 50 ms; node 2 remembers nothing.
-#[derive(Default)]
-struct Stream {
-    last: u64,
-}
-
-impl Machine for Stream {
-    type Message = Number;
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = u64;
-
-    fn restore(&mut self, _: u64) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        if let Input::Start | Input::Timer(()) = input
+fn stream() -> impl Behaviour<Named> {
+    let mut last = 0_u64;
+    from_fn(move |_, input, env| {
+        if let Input::Start | Input::Timer(_) = input
             && env.node() != NodeId(2)
         {
-            self.last += 1;
-            env.send(NodeId(2), Number(self.last));
-            env.write(self.last);
-            env.set_timer((), 50 * MS);
+            last += 1;
+            let name = if last.is_multiple_of(2) { "even/Number" } else { "odd/Number" };
+            env.send(NodeId(2), Named(name, last));
+            env.write(last);
+            env.set_timer("tick", 50 * MS);
         }
-    }
-
-    fn state(&self) -> &'static str {
-        "Streaming"
-    }
+    })
 }
 
 /// What node 2 heard of node 0, and at which millisecond; which episodes ended; how far the wall
@@ -64,12 +36,12 @@ struct Tape {
     wall: Vec<(u64, i64)>,
 }
 
-impl Watch<Stream> for Tape {
-    fn event(&mut self, cluster: &Cluster<Stream>, event: Event<'_, Stream>) {
+impl Watch<Toy<Named>> for Tape {
+    fn event(&mut self, cluster: &Cluster<Toy<Named>>, event: Event<'_, Toy<Named>>) {
         let now = cluster.now().as_nanos() / 1_000_000;
         match event {
             Event::Input { input: Input::Message { from: NodeId(0), message }, .. } => {
-                self.heard.push((now, message.0));
+                self.heard.push((now, message.1));
             }
             Event::Ended(position) => self.ended.push((now, position)),
             _ => {}
@@ -89,11 +61,13 @@ impl Tape {
     }
 }
 
-fn scenario() -> Plain<Stream> {
-    Plain::new("stream", 3, |_| Stream::default())
+fn scenario() -> Toys<Named> {
+    toys(3, Settings::default(), stream)
         .planes(&["even", "odd"])
         .domains(|count| vec![vec![NodeId(0), NodeId(1)], vec![NodeId(count - 1)]])
-        .corrupt(|number, value| value.is_multiple_of(2).then_some(Number(number.0 + 1_000)))
+        .corrupt(|number, value| {
+            value.is_multiple_of(2).then_some(Named(number.0, number.1 + 1_000))
+        })
 }
 
 fn play(deviations: &[Deviation<u64>]) -> Tape {
@@ -220,27 +194,19 @@ fn a_wall_clock_is_set_to_and_not_by() {
     assert_eq!(play(&steps[..2]).heard, play(&[]).heard);
 }
 
-fn stormy() -> Plain<Stream> {
-    scenario().settings(Settings { faults: Faults::ALL, ..Settings::default() })
-}
-
 #[test]
 fn search_recording_and_replay_are_the_same_run() {
-    let scenario = stormy();
+    let scenario = scenario();
     let mut world = World::new(&scenario);
     for seed in 0..200 {
-        let searched = world.search(seed);
-        let recorded = world.record(seed);
-        assert_eq!(recorded.outcome, searched, "seed {seed} recorded");
-        let replayed = world.replay(seed, &recorded.deviations, u64::MAX);
-        assert_eq!(replayed.outcome, searched, "seed {seed} replayed");
+        assert_same_run(&mut world, seed);
     }
 }
 
 #[test]
 fn clocks_go_beyond_their_bounds_only_beyond_what_is_tolerated() {
     let faults = Faults { clock_drift_ppm: 100_000, clock_step: Duration::ZERO, ..Faults::ALL };
-    let scenario = scenario().settings(Settings { faults, ..Settings::default() });
+    let scenario = scenario().settings(under(faults));
     let worst = |mut world: World<'_, _>| {
         let lists = (0..100).map(|seed| world.record(seed).deviations);
         lists.flatten().fold((0, 0, 0), |(ahead, drift, step), deviation| match deviation {
@@ -266,7 +232,7 @@ fn clocks_go_beyond_their_bounds_only_beyond_what_is_tolerated() {
 
 /// All deviations of a few hundred seeds, each with the seed's number.
 fn drawn() -> Vec<(u64, Deviation<u64>)> {
-    let scenario = stormy();
+    let scenario = scenario();
     let mut world = World::new(&scenario);
     let each = (0..300).map(|seed| (seed, world.record(seed).deviations));
     each.flat_map(|(seed, all)| all.into_iter().map(move |one| (seed, one))).collect()
@@ -338,7 +304,7 @@ fn a_pause_that_is_longer_than_the_storm_ends_with_it() {
 #[test]
 fn the_storm_of_a_large_cluster_is_drawn_and_passes() {
     let settings = Settings { storm: 100 * MS, calm: 100 * MS, ..Settings::default() };
-    let scenario = Plain::new("many", 5_000, |_| Stream::default()).settings(settings);
+    let scenario = toys(5_000, settings, stream);
     let mut world = World::new(&scenario);
     for seed in 0..4 {
         assert_eq!(world.search(seed).failure, None);

@@ -4,35 +4,18 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use allocation_counter::measure;
-use stormglass_machine::{Dice, Env, Input, Machine, NodeId};
+use stormglass_machine::{Dice, NodeId};
 use stormglass_simulator::{
     Cluster, Crash, Deviation, Event, Faults, Property, Scenario, Settings, World,
 };
 
-/// Does nothing.
-struct Idle;
-
-impl Machine for Idle {
-    type Message = ();
-    type Request = ();
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, _: Input<Self>, _: &mut Env<'_, Self>) {}
-
-    fn state(&self) -> &'static str {
-        "Idle"
-    }
-}
+use crate::toy::{Toy, from_fn, under};
 
 /// One node after the other is restarted.
 struct Upgrade;
 
 impl Scenario for Upgrade {
-    type Machine = Idle;
+    type Machine = Toy;
     type Ghost = Vec<NodeId>;
 
     fn name(&self) -> &str {
@@ -43,8 +26,8 @@ impl Scenario for Upgrade {
         3..=5
     }
 
-    fn machine(&self, _: NodeId, _: u32) -> Idle {
-        Idle
+    fn machine(&self, _: NodeId, _: u32) -> Toy {
+        Toy::new(from_fn(|_, _, _| {}))
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
@@ -52,7 +35,7 @@ impl Scenario for Upgrade {
     }
 
     fn settings(&self) -> Settings {
-        Settings { faults: Faults::NONE, ..Settings::default() }
+        under(Faults::NONE)
     }
 
     fn restarts(&self, count: u32, dice: &mut Dice) -> Vec<Crash> {
@@ -67,7 +50,7 @@ impl Scenario for Upgrade {
         (0..count).map(restart).collect()
     }
 
-    fn observe(&self, crashed: &mut Vec<NodeId>, _: &Cluster<Idle>, event: Event<'_, Idle>) {
+    fn observe(&self, crashed: &mut Vec<NodeId>, _: &Cluster<Toy>, event: Event<'_, Toy>) {
         if let Event::Crashed { node, .. } = event {
             crashed.push(node);
         }
@@ -84,7 +67,7 @@ fn one_node_after_the_other_is_restarted() {
         sizes[count as usize - 3] = true;
         assert!(world.ghost().iter().copied().eq(world.ids()), "each once, in their order");
         assert!(world.ids().all(|node| world.is_up(node) && world.crashes(node) == 1));
-        let crashes = |deviation: &&Deviation<()>| matches!(deviation, Deviation::Crash(_));
+        let crashes = |deviation: &&Deviation<u64>| matches!(deviation, Deviation::Crash(_));
         assert_eq!(recorded.deviations.iter().filter(crashes).count(), count as usize);
         let replayed = world.replay(seed, &recorded.deviations, u64::MAX);
         assert_eq!(replayed.outcome, recorded.outcome);

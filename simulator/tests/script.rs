@@ -4,17 +4,15 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use stormglass_machine::{Dice, Env, Input, Machine, NodeId};
-use stormglass_simulator::{
-    Deviation, Knob, Knobs, Outcome, Plain, Scenario, Script, Settings, Shape, World, ensure,
-};
+use stormglass_machine::{Dice, NodeId};
+use stormglass_simulator::{Deviation, Knob, Knobs, Plain, Script, Settings, Shape, ensure};
 
-use crate::gossip::{Gossip, Rumours};
+use crate::gossip::Rumours;
+use crate::same_run::assert_replayable;
+use crate::toy::{Behaviour, Env, Input, MS, SECOND, Toy, Toys, from_fn, peer, toys};
 
 const A: NodeId = NodeId(0);
 const B: NodeId = NodeId(1);
-const MS: Duration = Duration::from_millis(1);
-const SECOND: Duration = Duration::from_secs(1);
 const ALONE: &str = "it is kept to oneself";
 const FLUSH: u64 = 0;
 const BELL: u64 = 1_000;
@@ -27,75 +25,60 @@ struct Mailbox {
     received: Vec<u64>,
 }
 
-impl Machine for Mailbox {
-    type Message = u64;
-    type Request = u64;
-    type Response = usize;
-    type Timer = ();
-    type Record = u64;
-
+impl Behaviour for Mailbox {
     fn restore(&mut self, record: u64) {
         self.received.push(record);
     }
 
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
+    fn step(&mut self, input: Input, env: &mut Env) {
         match input {
             Input::Request { id, request } => {
                 assert!(request != 666, "the number of the beast");
                 if request == FLUSH {
                     env.flush();
                 } else if !env.sometimes_here(ALONE) {
-                    env.send(NodeId(1 - env.node().0), request + self.post_office);
+                    env.send(peer(env.node()), request + self.post_office);
                 }
-                env.respond(id, self.received.len());
+                env.respond(id, self.received.len() as u64);
             }
             Input::Message { message, .. } => {
                 self.received.push(message);
                 env.write(message);
                 if message != BELL {
-                    env.set_timer((), 100 * MS);
+                    env.set_timer("tick", 100 * MS);
                 }
             }
-            Input::Timer(()) => env.send(NodeId(1 - env.node().0), BELL),
+            Input::Timer(_) => env.send(peer(env.node()), BELL),
             Input::Start => {}
         }
     }
-
-    fn state(&self) -> &'static str {
-        "Open"
-    }
 }
 
-fn mailboxes() -> Plain<Mailbox> {
-    let tuned =
-        |_, knobs: &Knobs| Mailbox { post_office: knobs.get("post office"), received: Vec::new() };
-    Plain::new("mailboxes", 2, |_| Mailbox::default())
+fn received(mailbox: &Toy) -> &[u64] {
+    &mailbox.inner::<Mailbox>().received
+}
+
+fn mailboxes() -> Toys {
+    let tuned = |_, knobs: &Knobs| {
+        Toy::new(Mailbox { post_office: knobs.get("post office"), received: Vec::new() })
+    };
+    Plain::new("mailboxes", 2, |_| Toy::new(Mailbox::default()))
         .tuned([Knob::within("post office", 0, 0..=100)], tuned)
         .settings(Settings { flush: 3 * MS, ..Settings::default() })
         .always("there are few letters", |world, node| {
-            let received = world.machine(node).received.len();
-            ensure(received < 20, || format!("{received} letters"))
+            let letters = received(world.machine(node)).len();
+            ensure(letters < 20, || format!("{letters} letters"))
         })
 }
 
-/// A script is the same run as the replay of its list.
-fn assert_replayable<S: Scenario>(cluster: &mut Script<'_, S>) -> Outcome {
-    let list = cluster.deviations();
-    let mut world = World::new(cluster.scenario());
-    let replayed = world.replay(Script::<S>::SEED, &list, u64::MAX);
-    assert_eq!(replayed.outcome, cluster.outcome(), "{list:?}");
-    replayed.outcome
-}
-
 /// What B has received of A after a script, without what timers send.
-fn letters(script: impl FnOnce(&mut Script<'_, Plain<Mailbox>>)) -> Vec<u64> {
+fn letters(script: impl FnOnce(&mut Script<'_, Toys>)) -> Vec<u64> {
     let scenario = mailboxes();
     let mut cluster = Script::new(&scenario, 2);
     script(&mut cluster);
     cluster.finish();
-    assert_replayable(&mut cluster);
-    let received = cluster.machine(B).received.iter().copied();
-    received.filter(|letter| *letter != BELL).collect()
+    assert_replayable(&cluster);
+    received(cluster.machine(B)).iter().copied().filter(|letter| *letter != BELL).collect()
 }
 
 #[test]
@@ -105,14 +88,14 @@ fn what_is_asked_is_done_and_answered() {
     let first = cluster.ask(A, 7);
     let second = cluster.ask(B, 8);
     assert_eq!((cluster.answer(first), cluster.answer(second)), (Some(&0), Some(&0)));
-    cluster.run_until(|world| world.machine(B).received == [7]);
+    cluster.run_until(|world| received(world.machine(B)) == [7]);
     assert_eq!(cluster.now().as_nanos(), 10_000_001);
     let third = cluster.ask(B, 9);
     assert_eq!(cluster.answer(third), Some(&1));
     cluster.run_for(SECOND);
-    assert_eq!(cluster.machine(A).received, [8, 9, BELL]);
+    assert_eq!(received(cluster.machine(A)), [8, 9, BELL]);
     cluster.finish();
-    assert_replayable(&mut cluster);
+    assert_replayable(&cluster);
 }
 
 #[test]
@@ -152,21 +135,21 @@ fn what_is_held_comes_when_it_is_released_and_in_order() {
         cluster.ask(A, 2);
         cluster.ask(A, 3);
         cluster.run_for(SECOND);
-        assert_eq!(cluster.machine(B).received, [1]);
+        assert_eq!(received(cluster.machine(B)), [1]);
         // On its way when the hold ends: as if it had never been held.
         cluster.ask(A, 4);
         cluster.release("u64", A, B);
-        assert_eq!(cluster.machine(B).received, [1, 2, 3]);
+        assert_eq!(received(cluster.machine(B)), [1, 2, 3]);
         cluster.ask(A, 5);
         cluster.run_for(9 * MS);
-        assert_eq!(cluster.machine(B).received, [1, 2, 3]);
+        assert_eq!(received(cluster.machine(B)), [1, 2, 3]);
     });
     assert_eq!(held, [1, 2, 3, 4, 5]);
     let never_released = letters(|cluster| {
         cluster.hold("u64", A, B);
         cluster.ask(A, 1);
         cluster.run_for(9 * SECOND);
-        assert!(cluster.machine(B).received.is_empty());
+        assert!(received(cluster.machine(B)).is_empty());
     });
     assert_eq!(never_released, [1]);
 }
@@ -183,7 +166,7 @@ fn a_node_is_down_from_its_crash_to_its_restart_and_loses_what_it_is_told_to() {
         cluster.run_for(SECOND);
         assert!(!cluster.is_up(B));
         cluster.restart(B);
-        assert_eq!(cluster.machine(B).received, [1]);
+        assert_eq!(received(cluster.machine(B)), [1]);
         cluster.ask(A, 5);
         cluster.run_for(SECOND);
         cluster.crash(B);
@@ -231,7 +214,7 @@ fn cuts_and_pauses_last_until_they_are_ended() {
         assert_eq!(cluster.answer(flush), None);
         cluster.resume(B);
         assert_eq!(cluster.answer(flush), Some(&1));
-        assert_eq!(cluster.machine(B).received, [1, 2]);
+        assert_eq!(received(cluster.machine(B)), [1, 2]);
     });
     assert_eq!(paused, [1, 2]);
 }
@@ -242,21 +225,21 @@ fn timers_flushes_sites_knobs_and_clocks_obey() {
     let mut cluster = Script::new(&scenario, 2).knob("post office", 50).wrong_clock(B, 5, 0);
     cluster.misbehave_next(A, ALONE);
     cluster.ask(A, 1);
-    cluster.delay_next_timer("()", B, SECOND);
+    cluster.delay_next_timer("tick", B, SECOND);
     cluster.slow_next_flush(B, SECOND);
     cluster.ask(A, 2);
     cluster.run_for(50 * MS);
-    assert_eq!(cluster.machine(B).received, [52], "the first was kept, the post office adds 50");
+    assert_eq!(received(cluster.machine(B)), [52], "the first was kept, the post office adds 50");
     let flush = cluster.ask(B, FLUSH);
     cluster.run_for(SECOND);
     assert_eq!(cluster.answer(flush), None);
-    assert!(cluster.machine(A).received.is_empty());
-    cluster.run_until(|world| world.machine(A).received == [BELL]);
+    assert!(received(cluster.machine(A)).is_empty());
+    cluster.run_until(|world| received(world.machine(A)) == [BELL]);
     assert_eq!(cluster.answer(flush), Some(&1));
     let ahead = cluster.wall_clock(B).since(cluster.wall_clock(A));
     assert_eq!(ahead, Duration::from_nanos(5));
     cluster.finish();
-    assert_replayable(&mut cluster);
+    assert_replayable(&cluster);
 }
 
 #[test]
@@ -269,15 +252,15 @@ fn a_step_is_one_event() {
         let events = cluster.events();
         cluster.step();
         assert_eq!(cluster.events(), events + 1);
-        let all: usize = cluster.live().map(|(_, mailbox)| mailbox.received.len()).sum();
+        let all: usize = cluster.live().map(|(_, mailbox)| received(mailbox).len()).sum();
         assert_eq!(all, letters.min(2), "then come timers");
     }
     cluster.finish();
-    assert_replayable(&mut cluster);
+    assert_replayable(&cluster);
 }
 
 /// Does anything at all, a few dozen times.
-fn improvise(cluster: &mut Script<'_, Plain<Gossip>>, dice: &mut Dice) {
+fn improvise(cluster: &mut Script<'_, Rumours>, dice: &mut Dice) {
     let (mut held, mut doomed) = (None, BTreeSet::new());
     for _ in 0..40 {
         let node = NodeId(dice.below(4) as u32);
@@ -341,14 +324,14 @@ fn improvise(cluster: &mut Script<'_, Plain<Gossip>>, dice: &mut Dice) {
 
 #[test]
 fn whatever_is_done_is_the_same_run_as_the_replay_of_its_list() {
-    let scenario = Plain::new("gossip", 4, |_| Gossip { count: 4, ..Gossip::default() })
-        .settings(Settings { flush: 3 * MS, storm: 60 * SECOND, ..Settings::default() });
+    let settings = Settings { flush: 3 * MS, storm: 60 * SECOND, ..Settings::default() };
+    let scenario = Rumours { nodes: 4..=4, settings, properties: Vec::new(), ..Rumours::default() };
     let (mut kinds, mut chains) = (Vec::new(), Vec::new());
     for number in 0..100 {
         let mut cluster = Script::new(&scenario, 4);
         improvise(&mut cluster, &mut Dice::new(number, "improvise", 0));
         cluster.finish();
-        chains.push(assert_replayable(&mut cluster).chain);
+        chains.push(assert_replayable(&cluster).chain);
         kinds.extend(cluster.deviations().iter().map(std::mem::discriminant));
     }
     chains.sort_unstable();
@@ -366,7 +349,7 @@ fn a_violation_can_be_waited_for_and_is_replayed() {
     }
     let failure = cluster.run_to_violation();
     assert_eq!(failure.property, "there are few letters");
-    let outcome = assert_replayable(&mut cluster);
+    let outcome = assert_replayable(&cluster);
     assert_eq!(outcome.failure, Some(failure));
 }
 
@@ -378,11 +361,11 @@ fn a_larger_cluster_is_a_deviation() {
     cluster.ask(NodeId(4), 9);
     cluster.run_until(|world| world.live().all(|(_, machine)| machine.best == 9));
     cluster.finish();
-    assert_replayable(&mut cluster);
+    assert_replayable(&cluster);
 }
 
 /// The message of the panic that this leads to.
-fn panic_of(script: impl FnOnce(&mut Script<'_, Plain<Mailbox>>)) -> String {
+fn panic_of(script: impl FnOnce(&mut Script<'_, Toys>)) -> String {
     let scenario = mailboxes();
     let mut cluster = Script::told_by(&scenario, 2, |script| {
         vec![format!("a story of {} events", script.events())]
@@ -430,7 +413,7 @@ fn what_goes_wrong_is_told() {
     assert!(nothing_held.starts_with(expected), "{nothing_held}");
 }
 
-type Act = fn(&mut Script<'_, Plain<Mailbox>>);
+type Act = fn(&mut Script<'_, Toys>);
 
 #[test]
 fn what_makes_no_sense_is_refused() {
@@ -463,33 +446,12 @@ fn what_makes_no_sense_is_refused() {
     }
 }
 
-/// Differs from run to run, as if it had read a clock.
-struct Moody;
-
-static MOOD: AtomicU64 = AtomicU64::new(0);
-
-impl Machine for Moody {
-    type Message = u64;
-    type Request = ();
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, _: Input<Self>, env: &mut Env<'_, Self>) {
-        env.send(A, MOOD.fetch_add(1, Ordering::Relaxed));
-    }
-
-    fn state(&self) -> &'static str {
-        "Moody"
-    }
-}
-
 #[test]
 #[should_panic(expected = "not deterministic: run again, the same script is another run")]
 fn a_machine_that_differs_from_run_to_run_is_found_out() {
-    let scenario = Plain::new("moody", 1, |_| Moody);
-    let mut cluster = Script::new(&scenario, 1);
-    cluster.ask(A, ());
+    // As if it had read a clock.
+    static MOOD: AtomicU64 = AtomicU64::new(0);
+    let moody = || from_fn(|_, _, env| env.send(A, MOOD.fetch_add(1, Ordering::Relaxed)));
+    let scenario = toys(1, Settings::default(), moody);
+    Script::new(&scenario, 1).ask(A, 0);
 }

@@ -1,68 +1,36 @@
 //! What must come true in the calm, in runs that are written down by hand.
 
-use std::hash::{Hash, Hasher};
-use std::time::Duration;
+use stormglass_machine::{NodeId, Time};
+use stormglass_simulator::{Breakage, Property, Script, Settings, Verdict, World, ensure};
 
-use stormglass_machine::{Env, Input, Machine, NodeId};
-use stormglass_simulator::{Breakage, Plain, Property, Script, World, ensure};
+use crate::same_run::assert_replayable;
+use crate::toy::{Behaviour, Input, SECOND, Toys, from_fn, peer, toys};
 
 const A: NodeId = NodeId(0);
 const B: NodeId = NodeId(1);
-const SECOND: Duration = Duration::from_secs(1);
 const TOLD: &str = "node 1 is told";
 
 /// Hands what it is asked to the other, ten times a second.
-#[derive(Default)]
-struct Teller {
-    known: u64,
-}
-
-impl Machine for Teller {
-    type Message = u64;
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        match input {
-            Input::Request { request: news, .. } | Input::Message { message: news, .. } => {
-                self.known = self.known.max(news);
-            }
-            Input::Start | Input::Timer(()) => {
-                env.send(NodeId(1 - env.node().0), self.known);
-                env.set_timer((), SECOND / 10);
-            }
+fn teller() -> impl Behaviour {
+    from_fn(|known, input, env| match input {
+        Input::Request { request: news, .. } | Input::Message { message: news, .. } => {
+            *known = u64::max(*known, news);
         }
-    }
-
-    fn state(&self) -> &'static str {
-        "Telling"
-    }
+        Input::Start | Input::Timer(_) => {
+            env.send(peer(env.node()), *known);
+            env.set_timer("tick", SECOND / 10);
+        }
+    })
 }
 
-fn tellers(property: Property<Plain<Teller>>) -> Plain<Teller> {
-    Plain::new("tellers", 2, |_| Teller::default()).property(property).core(1).fingerprint(
-        |teller, _| {
-            let mut hasher = std::hash::DefaultHasher::new();
-            teller.known.hash(&mut hasher);
-            hasher.finish()
-        },
-    )
+fn tellers(property: Property<Toys>) -> Toys {
+    let scenario = toys(2, Settings::default(), teller).property(property).core(1);
+    scenario.fingerprint(|teller, _| teller.number())
 }
 
-fn is_told(world: &World<'_, Plain<Teller>>) -> Result<(), stormglass_simulator::Violation> {
-    ensure(world.machine(B).known == 7, || format!("it knows {}", world.machine(B).known))
-}
-
-/// A script is the same run as the replay of its list.
-fn assert_replayable(cluster: &Script<'_, Plain<Teller>>) {
-    let mut world = World::new(cluster.scenario());
-    let list = cluster.deviations();
-    let replayed = world.replay(Script::<Plain<Teller>>::SEED, &list, u64::MAX);
-    assert_eq!(replayed.outcome, cluster.outcome(), "{list:?}");
+fn is_told(world: &World<'_, Toys>) -> Verdict {
+    let known = world.machine(B).number();
+    ensure(known == 7, || format!("it knows {known}"))
 }
 
 #[test]
@@ -84,7 +52,7 @@ fn a_loop_is_found_when_nothing_more_is_to_come() {
     assert_eq!(failure.property, TOLD);
     let detail = &failure.violation.detail;
     assert!(detail.contains("it goes round in circles"), "{detail}");
-    assert!(cluster.now() < stormglass_machine::Time::ZERO + 11 * SECOND, "{}", cluster.now());
+    assert!(cluster.now() < Time::ZERO + 11 * SECOND, "{}", cluster.now());
     assert_replayable(&cluster);
 }
 
@@ -95,7 +63,7 @@ fn a_deadline_that_has_passed_is_noticed_in_the_end() {
         let mut cluster = Script::new(&scenario, 2);
         cluster.run_for(asked_after * SECOND);
         cluster.ask(A, 7);
-        cluster.run_until(|world| world.machine(B).known == 7);
+        cluster.run_until(|world| world.machine(B).number() == 7);
         cluster.run_for(SECOND);
         if fails {
             let failure = cluster.run_to_violation();
@@ -122,7 +90,7 @@ fn a_deadline_that_has_passed_fails_the_test() {
 fn the_earlier_of_two_violations_is_told() {
     let scenario = tellers(Property::eventually(TOLD, SECOND, is_told))
         .always("nobody knows 666", |world, node| {
-            ensure(world.machine(node).known != 666, || "somebody does")
+            ensure(world.machine(node).number() != 666, || "somebody does")
         });
     let mut cluster = Script::new(&scenario, 2);
     cluster.run_for(15 * SECOND);
@@ -135,7 +103,7 @@ fn the_earlier_of_two_violations_is_told() {
 
 #[test]
 fn who_is_broken_stays_broken() {
-    let scenario = Plain::new("tellers", 2, |_| Teller::default()).core(1);
+    let scenario = toys(2, Settings::default(), teller).core(1);
     let mut cluster = Script::new(&scenario, 2).broken(vec![A], Breakage::Down);
     cluster.run_for(9 * SECOND);
     assert!(cluster.is_up(A));

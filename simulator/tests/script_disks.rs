@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{AfterFlush, AfterGap, Env, FlushError, Gap, Input, Machine, NodeId};
+use stormglass_machine::{AfterFlush, AfterGap, FlushError, Gap, NodeId};
 use stormglass_simulator::{
-    ClockStep, Clog, Cut, Deviation, FullDisk, Impaired, Plain, Plane, Script, Settings, Shape,
-    Throttle, World,
+    ClockStep, Clog, Cut, Deviation, FullDisk, Impaired, Plane, Script, Settings, Shape, Throttle,
+    World,
 };
+
+use crate::toy::{Behaviour, Env, Input, MS, SECOND, Toy, Toys, peer, toys};
 
 const A: NodeId = NodeId(0);
 const B: NodeId = NodeId(1);
-const MS: Duration = Duration::from_millis(1);
-const SECOND: Duration = Duration::from_secs(1);
 const FLUSH: u64 = 0;
 const STUBBORN: u64 = 1_000;
 
@@ -23,13 +23,7 @@ struct Notebook {
     heard: Vec<u64>,
 }
 
-impl Machine for Notebook {
-    type Message = u64;
-    type Request = u64;
-    type Response = u64;
-    type Timer = ();
-    type Record = u64;
-
+impl Behaviour for Notebook {
     fn restore(&mut self, note: u64) {
         self.notes.push(note);
     }
@@ -44,7 +38,7 @@ impl Machine for Notebook {
         if stubborn { AfterFlush::Retry } else { AfterFlush::Stop }
     }
 
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
+    fn step(&mut self, input: Input, env: &mut Env) {
         match input {
             Input::Request { id, request: FLUSH } => {
                 env.flush();
@@ -53,39 +47,38 @@ impl Machine for Notebook {
             Input::Request { request: note, .. } => {
                 self.notes.push(note);
                 env.write(note);
-                env.send(NodeId(1 - env.node().0), note);
+                env.send(peer(env.node()), note);
             }
             Input::Message { message, .. } => self.heard.push(message),
             _ => {}
         }
     }
-
-    fn state(&self) -> &'static str {
-        "Open"
-    }
 }
 
-fn notebooks() -> Plain<Notebook> {
-    Plain::new("notebooks", 2, |_| Notebook::default())
-        .settings(Settings { flush: 3 * MS, restart: SECOND, ..Settings::default() })
+fn notebook(toy: &Toy) -> &Notebook {
+    toy.inner()
+}
+
+fn notebooks() -> Toys {
+    toys(2, Settings { flush: 3 * MS, restart: SECOND, ..Settings::default() }, Notebook::default)
         .tolerates(&[A, B], 1)
         .corrupt(|message, value| Some(message + value))
         .planes(&[""])
 }
 
 /// Runs a script to its end; it is the same run as the replay of its list.
-fn run(script: impl FnOnce(&mut Script<'_, Plain<Notebook>>)) {
+fn run(script: impl FnOnce(&mut Script<'_, Toys>)) {
     let scenario = notebooks();
     let mut cluster = Script::new(&scenario, 2);
     script(&mut cluster);
     cluster.finish();
     let (mut world, list) = (World::new(&scenario), cluster.deviations());
-    let replayed = world.replay(Script::<Plain<Notebook>>::SEED, &list, u64::MAX);
+    let replayed = world.replay(Script::<Toys>::SEED, &list, u64::MAX);
     assert_eq!(replayed.outcome, cluster.outcome(), "{list:?}");
-    assert_eq!(world.machine(A).notes, cluster.machine(A).notes);
+    assert_eq!(notebook(world.machine(A)).notes, notebook(cluster.machine(A)).notes);
 }
 
-fn note(cluster: &mut Script<'_, Plain<Notebook>>, notes: &[u64]) {
+fn note(cluster: &mut Script<'_, Toys>, notes: &[u64]) {
     for note in notes {
         cluster.ask(A, *note);
     }
@@ -93,10 +86,10 @@ fn note(cluster: &mut Script<'_, Plain<Notebook>>, notes: &[u64]) {
 }
 
 /// What node 0 finds when it starts again.
-fn found(cluster: &mut Script<'_, Plain<Notebook>>) -> Vec<u64> {
+fn found(cluster: &mut Script<'_, Toys>) -> Vec<u64> {
     cluster.crash(A);
     cluster.restart(A);
-    cluster.machine(A).notes.clone()
+    notebook(cluster.machine(A)).notes.clone()
 }
 
 #[test]
@@ -158,7 +151,7 @@ fn flushes_are_slow_lie_and_fail_each_rule_the_next() {
         assert_eq!(cluster.answer(lie), Some(&FLUSH));
         cluster.crash_losing(A, 1);
         cluster.restart(A);
-        assert_eq!(cluster.machine(A).notes, [1]);
+        assert_eq!(notebook(cluster.machine(A)).notes, [1]);
     });
     run(|cluster| {
         cluster.fail_next_flush(A, 3, 0);
@@ -187,7 +180,7 @@ fn who_stops_by_itself_is_not_started_by_hand() {
         let text = panic.downcast::<String>().expect("it has a text");
         assert!(text.starts_with("node 0 has stopped by itself"), "{text}");
         cluster.run_for(2 * SECOND);
-        assert_eq!(cluster.machine(A).notes, [1]);
+        assert_eq!(notebook(cluster.machine(A)).notes, [1]);
     });
     run(|cluster| {
         cluster.fail_next_write_back(A, 2);
@@ -196,7 +189,7 @@ fn who_stops_by_itself_is_not_started_by_hand() {
         cluster.run_for(3 * SECOND / 2);
         assert!(!cluster.is_up(A), "its first start cannot flush");
         cluster.run_for(SECOND);
-        assert_eq!(cluster.machine(A).notes, [1]);
+        assert_eq!(notebook(cluster.machine(A)).notes, [1]);
     });
 }
 
@@ -208,7 +201,7 @@ fn a_disk_is_replaced_under_a_node_and_for_one_that_refuses_its_own() {
         cluster.run_for(SECOND);
         assert!(!cluster.is_up(A));
         cluster.restart(A);
-        assert!(cluster.machine(A).notes.is_empty());
+        assert!(notebook(cluster.machine(A)).notes.is_empty());
     });
     run(|cluster| {
         note(cluster, &[STUBBORN]);
@@ -218,7 +211,7 @@ fn a_disk_is_replaced_under_a_node_and_for_one_that_refuses_its_own() {
         cluster.restart(A);
         assert!(cluster.refused(A));
         cluster.replace_disk(A);
-        assert!(cluster.machine(A).notes.is_empty());
+        assert!(notebook(cluster.machine(A)).notes.is_empty());
     });
 }
 
@@ -242,19 +235,19 @@ fn whatever_is_wrong_with_links_is_healed() {
         run(|cluster| {
             cluster.act(|at| wrong(Shape::Split(vec![B]), at));
             note(cluster, &[1, 2, 3]);
-            assert_eq!(cluster.machine(B).heard, heard);
+            assert_eq!(notebook(cluster.machine(B)).heard, heard);
             cluster.heal();
             note(cluster, &[4]);
-            let healed = &cluster.machine(B).heard;
+            let healed = &notebook(cluster.machine(B)).heard;
             assert!(healed.starts_with(heard) && healed.ends_with(&[4]), "{healed:?}");
         });
     }
     run(|cluster| {
         cluster.clog(Shape::Mute(vec![A]));
         note(cluster, &[1, 2]);
-        assert!(cluster.machine(B).heard.is_empty());
+        assert!(notebook(cluster.machine(B)).heard.is_empty());
         cluster.heal();
-        assert_eq!(cluster.machine(B).heard, [1, 2]);
+        assert_eq!(notebook(cluster.machine(B)).heard, [1, 2]);
     });
 }
 
@@ -263,7 +256,7 @@ fn what_has_a_time_is_done_as_an_act_and_messages_are_corrupted() {
     run(|cluster| {
         cluster.corrupt_next("u64", A, B, 40);
         note(cluster, &[2]);
-        assert_eq!(cluster.machine(B).heard, [42]);
+        assert_eq!(notebook(cluster.machine(B)).heard, [42]);
         cluster.act(|at| Deviation::FullDisk(FullDisk { node: A, at, lasts: SECOND }));
         let flush = cluster.ask(A, FLUSH);
         cluster.run_for(SECOND / 2);

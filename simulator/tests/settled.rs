@@ -2,39 +2,28 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Env, Input, Machine, NodeId, Time};
-use stormglass_simulator::{Deviation, Outcome, Plain, World, ensure};
+use stormglass_machine::{NodeId, Time};
+use stormglass_simulator::{Deviation, Outcome, Settings, World, ensure};
+
+use crate::same_run::assert_same_run;
+use crate::toy::{Behaviour, Input, MS, Toys, from_fn, peer, toys};
 
 /// Only sends heartbeats.
-struct Beats;
-
-impl Machine for Beats {
-    type Message = ();
-    type Request = u8;
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        if matches!(input, Input::Start | Input::Timer(())) {
-            env.send(NodeId(1 - env.node().0), ());
-            env.set_timer((), Duration::from_millis(100));
+fn heart() -> impl Behaviour {
+    from_fn(|_, input, env| {
+        if matches!(input, Input::Start | Input::Timer(_)) {
+            env.send(peer(env.node()), 0);
+            env.set_timer("tick", 100 * MS);
         }
-    }
-
-    fn state(&self) -> &'static str {
-        "Beating"
-    }
+    })
 }
 
 /// Fault phase and recovery phase last ten seconds each.
-fn beats() -> Plain<Beats> {
-    Plain::new("beats", 2, |_| Beats)
+fn beats() -> Toys {
+    toys(2, Settings::default(), heart)
 }
 
-fn run(scenario: &Plain<Beats>, requests: &[Deviation<u8>]) -> Outcome {
+fn run(scenario: &Toys, requests: &[Deviation<u64>]) -> Outcome {
     World::new(scenario).replay(0, requests, u64::MAX).outcome
 }
 
@@ -65,12 +54,9 @@ fn it_goes_on_until_all_holds_and_no_request_is_to_come() {
 
 #[test]
 fn a_search_ends_where_its_replay_does() {
-    let scenario = beats().ask(3, |rng| rng.below(9) as u8).settled(|_| true);
+    let scenario = beats().ask(3, |rng| rng.below(9)).settled(|_| true);
     let mut world = World::new(&scenario);
     for seed in 0..50 {
-        let found = world.search(seed);
-        let recorded = world.record(seed);
-        assert!(found.time < Time::from_nanos(20_000_000_000) && found == recorded.outcome);
-        assert_eq!(world.replay(seed, &recorded.deviations, u64::MAX).outcome, found);
+        assert!(seconds(&assert_same_run(&mut world, seed).outcome) < 20.0);
     }
 }

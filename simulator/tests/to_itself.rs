@@ -1,52 +1,34 @@
 //! What a node sends to itself is lost if it crashes, and meets no other fault.
 
-use std::time::Duration;
-
-use stormglass_machine::{Env, Input, Machine, NodeId};
+use stormglass_machine::NodeId;
 use stormglass_simulator::{
-    Cluster, Crash, Deviation, Event, Fate, MessageFault, Plain, Watch, World,
+    Cluster, Crash, Deviation, Event, Fate, MessageFault, Settings, Watch, World,
 };
 
-const MS: Duration = Duration::from_millis(1);
+use crate::toy::{Behaviour, Input, MS, Toy, Toys, from_fn, toys};
 
 /// Reminds itself of something every 50 ms.
-struct Forgetful;
-
-impl Machine for Forgetful {
-    type Message = ();
-    type Request = ();
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        match input {
-            Input::Start => env.set_timer((), 50 * MS),
-            Input::Timer(()) => {
-                env.send(env.node(), ());
-                env.set_timer((), 50 * MS);
-            }
-            _ => {}
+fn forgetful() -> impl Behaviour {
+    from_fn(|_, input, env| match input {
+        Input::Start => env.set_timer("tick", 50 * MS),
+        Input::Timer(_) => {
+            env.send(env.node(), 0);
+            env.set_timer("tick", 50 * MS);
         }
-    }
-
-    fn state(&self) -> &'static str {
-        "Forgetful"
-    }
+        _ => {}
+    })
 }
 
-fn scenario() -> Plain<Forgetful> {
-    Plain::new("forgetful", 1, |_| Forgetful)
+fn scenario() -> Toys {
+    toys(1, Settings::default(), forgetful)
 }
 
 /// At which milliseconds a node heard from itself.
 #[derive(Default)]
 struct Heard(Vec<u64>);
 
-impl Watch<Forgetful> for Heard {
-    fn event(&mut self, cluster: &Cluster<Forgetful>, event: Event<'_, Forgetful>) {
+impl Watch<Toy> for Heard {
+    fn event(&mut self, cluster: &Cluster<Toy>, event: Event<'_, Toy>) {
         if let Event::Input { input: Input::Message { .. }, .. } = event {
             self.0.push(cluster.now().as_nanos() / 1_000_000);
         }
@@ -66,12 +48,12 @@ fn it_dies_with_the_process() {
 fn nobody_is_asked_for_its_fate() {
     let scenario = scenario();
     let mut world = World::new(&scenario);
-    let is_fated = |one: &Deviation<()>| matches!(one, Deviation::Message(_));
+    let is_fated = |one: &Deviation<u64>| matches!(one, Deviation::Message(_));
     for seed in 0..20 {
         assert!(!world.record(seed).deviations.iter().any(is_fated));
     }
     assert!(!world.menu(1, &[], u64::MAX).deviations.iter().any(is_fated));
-    let (from, to, kind) = (NodeId(0), NodeId(0), "()".to_owned());
+    let (from, to, kind) = (NodeId(0), NodeId(0), "u64".to_owned());
     let lost = Deviation::Message(MessageFault { from, to, kind, nth: 0, fate: Fate::Dropped });
     assert_eq!(world.replay(1, &[lost], u64::MAX).matched, [false]);
 }

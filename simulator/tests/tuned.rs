@@ -11,6 +11,8 @@ use stormglass_simulator::{
     SiteFires, Tuned, Watch, World,
 };
 
+use crate::same_run::assert_same_run;
+
 const EARLY: &str = "the timer is set early";
 const SILENT: &str = "a round is left out";
 const NOWHERE: &str = "nobody ever comes by";
@@ -100,12 +102,8 @@ fn search_recording_and_replay_are_the_same_run() {
         let mut batch = World::new(&scenario);
         let (mut dull, mut knobs, mut firings) = (0, BTreeSet::new(), 0);
         for seed in 0..200 {
-            let searched = batch.search(seed);
-            let mut alone = World::new(&scenario);
-            let recorded = alone.record(seed);
-            assert_eq!(recorded.outcome, searched, "seed {seed} recorded");
-            let replayed = alone.replay(seed, &recorded.deviations, u64::MAX);
-            assert_eq!(replayed.outcome, searched, "seed {seed} replayed");
+            let recorded = assert_same_run(&mut World::new(&scenario), seed);
+            assert_eq!(batch.search(seed), recorded.outcome, "seed {seed} in a batch");
             let site = |deviation: &&Deviation<()>| matches!(deviation, Deviation::Site(_));
             firings += recorded.deviations.iter().filter(site).count();
             let of_seed: Vec<_> = recorded.deviations.iter().filter(is_knob).cloned().collect();

@@ -2,14 +2,16 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Env, Input, Machine, NodeId};
+use stormglass_machine::{Input, NodeId};
 use stormglass_simulator::{
     BOUNDED_EVENTS, Cluster, Crash, Cut, Deviation, Event, Fate, Faults, KNOWN_RECEIVER, LateTimer,
-    MessageFault, NO_PANIC, Outcome, Pause, Plain, Scenario, Settings, Shape, SlowFlush,
-    TIME_GOES_ON, Watch, World, panic_stack,
+    MessageFault, NO_PANIC, Outcome, Pause, Settings, Shape, SlowFlush, TIME_GOES_ON, Watch, World,
+    panic_stack,
 };
 
 use crate::gossip::{Gossip, Rumours};
+use crate::same_run::assert_same_run;
+use crate::toy::{Env, SECOND, from_fn, toys};
 
 const SEEDS: std::ops::Range<u64> = 0..300;
 
@@ -32,11 +34,7 @@ fn search_recording_and_replay_are_the_same_run_alone_and_in_a_batch() {
     for seed in SEEDS {
         let searched = batch.search(seed);
         let mut alone = World::new(&scenario);
-        assert_eq!(alone.search(seed), searched, "seed {seed} alone");
-        let recorded = alone.record(seed);
-        assert_eq!(recorded.outcome, searched, "seed {seed} recorded");
-        let replayed = alone.replay(seed, &recorded.deviations, u64::MAX);
-        assert_eq!(replayed.outcome, searched, "seed {seed} replayed");
+        assert_eq!(assert_same_run(&mut alone, seed).outcome, searched, "seed {seed} alone");
     }
 }
 
@@ -61,8 +59,7 @@ fn a_machine_that_does_not_persist_is_caught() {
 
 #[test]
 fn a_panic_is_a_failure_with_its_place_and_the_world_goes_on() {
-    let faults = Some(Faults::NONE);
-    let scenario = Rumours { panics_at: Some(17), faults, ..Rumours::default() };
+    let scenario = Rumours { panics_at: Some(17), ..Rumours::under(Faults::NONE) };
     let mut world = World::new(&scenario);
     let (seed, failure) = (0..2_000)
         .find_map(|seed| Some((seed, world.search(seed).failure?)))
@@ -96,7 +93,7 @@ struct Tape {
 impl Watch<Gossip> for Tape {
     fn event(&mut self, cluster: &Cluster<Gossip>, event: Event<'_, Gossip>) {
         match event {
-            Event::Input { node, input: stormglass_machine::Input::Message { from, .. } } => {
+            Event::Input { node, input: Input::Message { from, .. } } => {
                 self.delivered.push((from.0, node.0, cluster.now().as_nanos() / 1_000_000));
             }
             Event::Crashed { node, .. } => self.crashed.push(node.0),
@@ -119,8 +116,6 @@ fn crash(at: Duration, after_effects: Option<u32>, lose: u32) -> Deviation<u64> 
         lose,
     })
 }
-
-const SECOND: Duration = Duration::from_secs(1);
 
 #[test]
 fn the_dull_run_has_messages_after_the_base_latency_and_nothing_else() {
@@ -201,60 +196,16 @@ fn a_run_is_cut_off_at_the_callers_bound_and_fails_at_its_own() {
     let mut world = World::new(&scenario);
     let short = world.replay(1, &[], 10).outcome;
     assert_eq!((short.events, short.failure), (10, None));
-    struct Restless;
-    impl Scenario for Restless {
-        type Machine = Gossip;
-        type Ghost = ();
-        fn name(&self) -> &str {
-            "restless"
-        }
-        fn nodes(&self) -> std::ops::RangeInclusive<u32> {
-            2..=2
-        }
-        fn machine(&self, _: NodeId, count: u32) -> Gossip {
-            Gossip { count, ..Gossip::default() }
-        }
-        fn properties(&self) -> Vec<stormglass_simulator::Property<Self>> {
-            Vec::new()
-        }
-        fn settings(&self) -> Settings {
-            Settings { max_events: 100, ..Default::default() }
-        }
-    }
-    let failure = World::new(&Restless).search(1).failure.expect("it has more than 100 events");
+    let settings = Settings { max_events: 100, ..Settings::default() };
+    let restless = Rumours { settings, ..Rumours::default() };
+    let failure = World::new(&restless).search(1).failure.expect("it has more than 100 events");
     assert_eq!((failure.property.as_str(), failure.event), (BOUNDED_EVENTS, 100));
-}
-
-/// Sets a timer of zero again and again, or sends to a node that is not there.
-struct Astray {
-    restless: bool,
-}
-
-impl Machine for Astray {
-    type Message = u64;
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, _: Input<Self>, env: &mut Env<'_, Self>) {
-        if self.restless {
-            env.set_timer((), Duration::ZERO);
-        } else {
-            env.send(NodeId(3), 7);
-        }
-    }
-
-    fn state(&self) -> &'static str {
-        "Astray"
-    }
 }
 
 #[test]
 fn a_machine_that_never_lets_time_go_on_is_stopped() {
-    let scenario = Plain::new("restless", 1, |_| Astray { restless: true });
+    let restless = || from_fn(|_, _, env: &mut Env| env.set_timer("tick", Duration::ZERO));
+    let scenario = toys(1, Settings::default(), restless);
     let failure = World::new(&scenario).search(1).failure.expect("it never ends");
     assert_eq!(failure.property, TIME_GOES_ON);
     assert!(failure.event < Settings::default().max_events, "{failure:?}");
@@ -262,7 +213,8 @@ fn a_machine_that_never_lets_time_go_on_is_stopped() {
 
 #[test]
 fn a_message_to_nobody_is_a_violation_that_names_sender_and_receiver() {
-    let scenario = Plain::new("astray", 3, |_| Astray { restless: false });
+    let scenario =
+        toys(3, Settings::default(), || from_fn(|_, _, env: &mut Env| env.send(NodeId(3), 7)));
     let failure = World::new(&scenario).search(1).failure.expect("there is no node 3");
     assert_eq!(failure.property, KNOWN_RECEIVER);
     assert_eq!(failure.violation.detail, "node 0 sent 7 to node 3; the last node is 2");
@@ -272,8 +224,7 @@ fn a_message_to_nobody_is_a_violation_that_names_sender_and_receiver() {
 #[test]
 fn what_no_log_could_hold_is_refused() {
     let refused = |settings: Settings| {
-        let scenario = Plain::new("refused", 1, |_| Gossip { count: 1, ..Gossip::default() })
-            .settings(settings);
+        let scenario = Rumours { settings, ..Rumours::default() };
         std::panic::catch_unwind(|| drop(World::new(&scenario))).is_err()
     };
     let usual = Settings::default();

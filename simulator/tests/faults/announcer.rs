@@ -1,24 +1,22 @@
 //! A node that counts and tells another what it has counted: the machine of several bugs.
 
-use std::time::Duration;
+use stormglass_machine::{AfterFlush, AfterGap, FlushError, Gap, NodeId};
+use stormglass_simulator::{Faults, Settings, Verdict, World, ensure};
 
-use stormglass_machine::{AfterFlush, AfterGap, Env, FlushError, Gap, Input, Machine, NodeId};
-use stormglass_simulator::{Faults, Plain, Settings, Violation};
+use crate::toy::{Behaviour, Env, Input, MS, Toy, Toys, toys, under};
 
-const PERIOD: Duration = Duration::from_millis(100);
-
-/// Node 0 counts on ten times a second, writes it down, and tells node 1.
-pub struct Announcer {
+/// Node 0 counts on ten times a second, writes the count down, and tells node 1.
+struct Announcer {
     habits: Habits,
-    /// This life has written something.
+    /// This process has written a record.
     has_written: bool,
-    /// How many records node 0 has written.
+    /// Number of records that node 0 has written.
     counted: u64,
     /// The highest number that node 1 has been told.
     told: u64,
 }
 
-/// What one announcer does and another does not.
+/// The differences between announcers.
 #[derive(Clone, Copy)]
 pub struct Habits {
     /// Tells before it flushes.
@@ -39,19 +37,7 @@ pub const USUAL: Habits = Habits {
     passes_over: [false, true],
 };
 
-impl Announcer {
-    pub fn new(habits: Habits) -> Self {
-        Announcer { habits, has_written: false, counted: 0, told: 0 }
-    }
-}
-
-impl Machine for Announcer {
-    type Message = u64;
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = u64;
-
+impl Behaviour for Announcer {
     fn restore(&mut self, _: u64) {
         self.counted += 1;
     }
@@ -71,11 +57,11 @@ impl Machine for Announcer {
         }
     }
 
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
+    fn step(&mut self, input: Input, env: &mut Env) {
         match input {
             Input::Message { message, .. } => self.told = self.told.max(message),
-            Input::Start => env.set_timer((), PERIOD),
-            Input::Timer(()) if env.node() == NodeId(0) => {
+            Input::Start => env.set_timer("tick", 100 * MS),
+            Input::Timer(_) if env.node() == NodeId(0) => {
                 self.counted += 1;
                 self.has_written = true;
                 env.write(self.counted);
@@ -86,28 +72,33 @@ impl Machine for Announcer {
                     env.flush();
                     env.send(NodeId(1), self.counted);
                 }
-                env.set_timer((), PERIOD);
+                env.set_timer("tick", 100 * MS);
             }
             _ => {}
         }
     }
-
-    fn state(&self) -> &'static str {
-        "Counting"
-    }
 }
 
 /// Two announcers whose disks take a while.
-pub fn announcers(faults: Faults, announcer: fn(NodeId) -> Announcer) -> Plain<Announcer> {
-    let flush = Duration::from_millis(20);
-    Plain::new("announcers", 2, announcer)
-        .settings(Settings { faults, flush, ..Settings::default() })
-        .always("nobody is told what is forgotten", |world, _| {
-            let counted = world.get(NodeId(0)).map_or(u64::MAX, |node| node.counted);
-            let told = world.get(NodeId(1)).map_or(0, |node| node.told);
-            match told <= counted {
-                true => Ok(()),
-                false => Err(Violation::new(format!("{told} was told, {counted} is known"))),
-            }
-        })
+pub fn announcers(faults: Faults, habits: Habits) -> Toys {
+    let announcer = move || Announcer { habits, has_written: false, counted: 0, told: 0 };
+    toys(2, Settings { flush: 20 * MS, ..under(faults) }, announcer).always(
+        "nobody is told what is forgotten",
+        |world, _| {
+            let get = |node| world.get(NodeId(node)).map(Toy::inner::<Announcer>);
+            is_known(get(1).map(|node| node.told), get(0).map(|node| node.counted))
+        },
+    )
+}
+
+/// Checks that the count that one node was told is known to the other, if both are up.
+pub fn is_known(told: Option<u64>, known: Option<u64>) -> Verdict {
+    let (Some(told), Some(known)) = (told, known) else { return Ok(()) };
+    ensure(told <= known, || format!("{told} was told, {known} is known"))
+}
+
+/// Checks that no node refuses its disk.
+pub fn all_start_again(world: &World<'_, Toys>) -> Verdict {
+    let refuses = world.ids().find(|node| world.refused(*node));
+    ensure(refuses.is_none(), || format!("{refuses:?} refuses its disk"))
 }

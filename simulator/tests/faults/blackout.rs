@@ -1,146 +1,48 @@
 //! Blackouts: a fact that only lives in the memory of all.
 
-use std::ops::RangeInclusive;
-use std::time::Duration;
-
-use stormglass_machine::{Dice, Effect, Env, Input, Kind, Machine, NodeId, RequestId};
-use stormglass_simulator::{
-    Asked, Cluster, Event, Faults, Property, Scenario, Settings, Violation,
-};
+use stormglass_history::Outcome;
+use stormglass_machine::NodeId;
+use stormglass_simulator::{Clients, Faults, Reply, ensure};
 
 use crate::only::{only_finds, without_other_crashes};
+use crate::toy::{Behaviour, Env, Input, MS, Named, SECOND, from_fn, toys, under};
 
-/// Each of three nodes can be told the fact. It tells the others until they know, and then answers.
-/// Who knows the fact goes on telling. It is written down; with the bug, it is only remembered.
-#[derive(Default)]
-struct Member {
-    planted: bool,
-    knows: bool,
-    /// Who else is known to know.
-    known_by: [bool; 3],
-    asked: Option<RequestId>,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-enum Message {
-    Fact,
-    Known,
-}
-
-impl Kind for Message {
-    fn kind(&self) -> &'static str {
-        match self {
-            Message::Fact => "Fact",
-            Message::Known => "Known",
-        }
-    }
-}
-
-impl Member {
-    fn learn(&mut self, env: &mut Env<'_, Self>) {
-        if !self.knows {
-            self.knows = true;
-            if !self.planted {
-                env.persist(());
+/// Each of three nodes can be told a fact. It tells the others until they know, and then answers.
+/// All that know the fact repeat it. It is written down; with the bug, it is only remembered.
+fn member(planted: bool) -> impl Behaviour<Named> {
+    let (mut known_by, mut asked) = ([false; 3], None);
+    from_fn(move |fact, input, env| {
+        let own = env.node();
+        let mut others = (0..3).map(NodeId).filter(|node| *node != own);
+        let mut learn = |env: &mut Env<Named>| {
+            if *fact == 0 && !planted {
+                env.persist(1);
             }
-        }
-    }
-
-    fn others(env: &Env<'_, Self>) -> impl Iterator<Item = NodeId> + use<> {
-        let this = env.node();
-        (0..3).map(NodeId).filter(move |node| *node != this)
-    }
-}
-
-impl Machine for Member {
-    type Message = Message;
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {
-        self.knows = true;
-    }
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
+            *fact = 1;
+        };
         match input {
             Input::Request { id, .. } => {
-                self.learn(env);
-                self.asked = Some(id);
+                learn(env);
+                asked = Some(id);
             }
-            Input::Message { from, message: Message::Fact } => {
-                self.learn(env);
-                env.send(from, Message::Known);
+            Input::Message { from, message: Named("Fact", _) } => {
+                learn(env);
+                env.send(from, Named("Known", 1));
             }
-            Input::Message { from, message: Message::Known } => {
-                self.known_by[from.index()] = true;
-                if Self::others(env).all(|node| self.known_by[node.index()])
-                    && let Some(id) = self.asked.take()
-                {
-                    env.respond(id, ());
+            Input::Message { from, .. } => {
+                known_by[from.index()] = true;
+                if let Some(id) = asked.take_if(|_| others.all(|node| known_by[node.index()])) {
+                    env.respond(id, 0);
                 }
             }
-            Input::Start | Input::Timer(()) => {
-                if self.knows {
-                    Self::others(env).for_each(|node| env.send(node, Message::Fact));
+            Input::Start | Input::Timer(_) => {
+                if *fact == 1 {
+                    others.for_each(|node| env.send(node, Named("Fact", 1)));
                 }
-                env.set_timer((), Duration::from_millis(100));
+                env.set_timer("tick", 100 * MS);
             }
         }
-    }
-
-    fn state(&self) -> &'static str {
-        if self.knows { "Knowing" } else { "Ignorant" }
-    }
-}
-
-struct Members {
-    faults: Faults,
-    planted: bool,
-}
-
-impl Scenario for Members {
-    type Machine = Member;
-    /// Somebody has been answered.
-    type Ghost = bool;
-
-    fn name(&self) -> &str {
-        "members"
-    }
-
-    fn nodes(&self) -> RangeInclusive<u32> {
-        3..=3
-    }
-
-    fn machine(&self, _: NodeId, _: u32) -> Member {
-        Member { planted: self.planted, ..Member::default() }
-    }
-
-    fn settings(&self) -> Settings {
-        Settings { faults: self.faults.clone(), ..Settings::default() }
-    }
-
-    fn requests(&self, _: u32, dice: &mut Dice, asked: &mut Vec<Asked<u64>>) {
-        let node = NodeId(dice.below(3) as u32);
-        asked.push(Asked { client: 0, at: Duration::from_secs(1), node, request: 0 });
-    }
-
-    fn observe(&self, answered: &mut bool, _: &Cluster<Member>, event: Event<'_, Member>) {
-        if let Event::Effect { effect: Effect::Respond { .. }, .. } = event {
-            *answered = true;
-        }
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        let known = "what was answered is known";
-        vec![Property::finally(known, |world| {
-            match !world.ghost() || world.live().any(|(_, member)| member.knows) {
-                true => Ok(()),
-                false => Err(Violation::new("nobody knows it")),
-            }
-        })]
-    }
+    })
 }
 
 #[test]
@@ -149,6 +51,14 @@ fn only_blackout_finds_a_fact_that_only_lives_in_the_memory_of_all() {
         // Crashes of some can take down all, one after the other.
         let blackout = faults.blackout;
         let faults = Faults { crash: false, blackout, ..without_other_crashes(faults) };
-        Members { faults, planted }
+        toys(3, under(faults), move || member(planted))
+            .ask(3, |_| 0)
+            .clients(3, Clients::new(|_, _| Reply::Done).timeout(20 * SECOND))
+            .finally("what was answered is known", |world| {
+                let mut outcomes = world.history().calls().iter().map(|call| &call.outcome);
+                let answered = outcomes.any(|outcome| matches!(outcome, Outcome::Completed { .. }));
+                let known = world.live().any(|(_, member)| member.number() == 1);
+                ensure(known || !answered, || "no node knows it")
+            })
     });
 }

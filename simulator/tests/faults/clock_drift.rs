@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Env, Input, Machine, NodeId, Time};
-use stormglass_simulator::{Plain, Settings, ensure};
+use stormglass_machine::{NodeId, Time};
+use stormglass_simulator::{Settings, ensure};
 
 use crate::only::only_finds;
+use crate::toy::{Behaviour, Env, Input, MS, SECOND, Toy, toys, under};
 
 const LEASE: Duration = Duration::from_secs(8);
 /// By so much sooner a careful tenant leaves.
@@ -24,16 +25,8 @@ struct Party {
     owns: bool,
 }
 
-impl Machine for Party {
-    type Message = u64;
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
+impl Behaviour for Party {
+    fn step(&mut self, input: Input, env: &mut Env) {
         let tenant = env.node() == NodeId(0);
         match input {
             Input::Message { message: number, .. } if tenant => {
@@ -45,47 +38,38 @@ impl Machine for Party {
             }
             Input::Message { from, message: number } if !self.owns => {
                 env.send(from, number);
-                env.set_timer((), LEASE);
+                env.set_timer("tick", LEASE);
             }
-            Input::Start | Input::Timer(()) if tenant => {
+            Input::Start | Input::Timer(_) if tenant => {
                 if env.now() >= self.until {
-                    let number = env.dice().next_u64();
+                    let number = env.rng().next_u64();
                     self.asked = Some((number, env.now()));
                     env.send(NodeId(1), number);
                 }
-                env.set_timer((), Duration::from_millis(500));
+                env.set_timer("tick", 500 * MS);
             }
             // It may have given a lease before it crashed.
-            Input::Start => env.set_timer((), LEASE),
-            Input::Timer(()) => {
+            Input::Start => env.set_timer("tick", LEASE),
+            Input::Timer(_) => {
                 self.owns = !self.owns;
-                env.set_timer((), if self.owns { Duration::from_secs(1) } else { LEASE });
+                env.set_timer("tick", if self.owns { SECOND } else { LEASE });
             }
             _ => {}
         }
-    }
-
-    fn state(&self) -> &'static str {
-        "Dealing"
     }
 }
 
 #[test]
 fn only_clock_drift_finds_a_lease_without_a_margin_for_drift() {
     only_finds("clock drift", 0..200, |faults, planted| {
-        let party = match planted {
-            true => |_| Party { planted: true, ..Party::default() },
-            false => |_| Party::default(),
-        };
         // In eight seconds, clocks drift apart by more than a message takes.
-        let latency = Duration::from_millis(1);
-        Plain::new("lease", 2, party)
-            .settings(Settings { faults, latency, ..Settings::default() })
-            .always("the place has one owner", |world, node| {
-                let owner = node == NodeId(1) && world.machine(node).owns;
-                let tenant = world.get(NodeId(0)).filter(|_| owner);
-                let still = tenant.is_some_and(|tenant| world.clock(NodeId(0)) < tenant.until);
-                ensure(!still, || format!("two at {}", world.now()))
-            })
+        let settings = Settings { latency: MS, ..under(faults) };
+        let parties = toys(2, settings, move || Party { planted, ..Party::default() });
+        parties.always("the place has one owner", |world, node| {
+            let owner = node == NodeId(1) && world.machine(node).inner::<Party>().owns;
+            let tenant = world.get(NodeId(0)).filter(|_| owner).map(Toy::inner::<Party>);
+            let still = tenant.is_some_and(|tenant| world.clock(NodeId(0)) < tenant.until);
+            ensure(!still, || format!("two at {}", world.now()))
+        })
     });
 }

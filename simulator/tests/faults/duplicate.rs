@@ -2,65 +2,30 @@
 
 use std::collections::BTreeSet;
 
-use stormglass_machine::{Env, Input, Machine, NodeId};
-use stormglass_simulator::{Plain, Settings, ensure};
-
 use crate::only::only_finds;
+use crate::toy::{Behaviour, Input, from_fn, peer, toys, under};
 
-/// Two nodes. Who is asked tells the other, who counts; with the bug, whatever the number.
-#[derive(Default)]
-struct Counter {
-    planted: bool,
-    /// How many messages it has sent, which is durable before they are.
-    sent: u64,
-    heard: BTreeSet<u64>,
-    counted: u64,
-}
-
-impl Machine for Counter {
-    type Message = u64;
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = u64;
-
-    fn restore(&mut self, sent: u64) {
-        self.sent = sent;
-    }
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        match input {
-            Input::Request { .. } => {
-                self.sent += 1;
-                env.persist(self.sent);
-                env.send(NodeId(1 - env.node().0), self.sent);
-            }
-            Input::Message { message, .. } if self.heard.insert(message) || self.planted => {
-                self.counted += 1;
-            }
-            _ => {}
+/// Two nodes. Each numbers its requests durably, and sends the numbers to the other. That one
+/// counts the new numbers; with the bug, all.
+fn counter(planted: bool) -> impl Behaviour {
+    let (mut heard, mut counted) = (BTreeSet::new(), 0);
+    from_fn(move |sent, input, env| match input {
+        Input::Request { .. } => {
+            *sent += 1;
+            env.persist(*sent);
+            env.send(peer(env.node()), *sent);
         }
-    }
-
-    fn state(&self) -> &'static str {
-        "Counting"
-    }
+        Input::Message { message, .. } if heard.insert(message) || planted => {
+            counted += 1;
+            assert_eq!(counted, heard.len(), "nothing is counted that was not sent");
+        }
+        _ => {}
+    })
 }
 
 #[test]
 fn only_duplicate_finds_a_counter_that_counts_a_message_twice() {
     only_finds("duplicate", 0..200, |faults, planted| {
-        let counter = match planted {
-            true => |_| Counter { planted: true, ..Counter::default() },
-            false => |_| Counter::default(),
-        };
-        Plain::new("counter", 2, counter)
-            .settings(Settings { faults, ..Settings::default() })
-            .ask(5, |_| 1)
-            .always("nothing is counted that was not sent", |world, node| {
-                let counted = world.machine(node).counted;
-                let other = world.get(NodeId(1 - node.0));
-                ensure(other.is_none_or(|other| counted <= other.sent), || format!("{counted}"))
-            })
+        toys(2, under(faults), move || counter(planted)).ask(5, |_| 1)
     });
 }

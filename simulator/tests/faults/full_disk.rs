@@ -1,11 +1,10 @@
 //! Full disks: a node that takes no writes for lack of room, and none when there is room again.
 
-use std::time::Duration;
-
-use stormglass_machine::{AfterFlush, Env, FlushError, Input, Machine, NodeId};
-use stormglass_simulator::{Plain, Settings, Violation};
+use stormglass_machine::{AfterFlush, FlushError, NodeId};
+use stormglass_simulator::ensure;
 
 use crate::only::only_finds;
+use crate::toy::{Behaviour, Env, Input, MS, toys, under};
 
 /// Writes something down ten times a second, unless the disk was full the last time. It waits for
 /// room, and writes again once there is; with the bug, it never writes again.
@@ -14,46 +13,28 @@ struct Scribe {
     read_only: bool,
 }
 
-impl Machine for Scribe {
-    type Message = ();
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
+impl Behaviour for Scribe {
     fn flush_failed(&mut self, error: FlushError) -> AfterFlush {
         self.read_only = error == FlushError::Full;
         if self.read_only { AfterFlush::Retry } else { AfterFlush::Stop }
     }
 
-    fn step(&mut self, _: Input<Self>, env: &mut Env<'_, Self>) {
+    fn step(&mut self, _: Input, env: &mut Env) {
         // It is not asked before what it waits for is written.
         self.read_only &= self.planted;
         if !self.read_only {
-            env.persist(());
+            env.persist(0);
         }
-        env.set_timer((), Duration::from_millis(100));
-    }
-
-    fn state(&self) -> &'static str {
-        if self.read_only { "ReadOnly" } else { "Writing" }
+        env.set_timer("tick", 100 * MS);
     }
 }
 
 #[test]
 fn only_full_disk_finds_a_node_that_takes_no_writes_when_there_is_room_again() {
     only_finds("full disk", 0..200, |faults, planted| {
-        let scribe: fn(NodeId) -> Scribe = match planted {
-            true => |_| Scribe { planted: true, read_only: false },
-            false => |_| Scribe { planted: false, read_only: false },
-        };
-        Plain::new("scribe", 1, scribe)
-            .settings(Settings { faults, ..Settings::default() })
-            .finally("it writes", |world| match world.machine(NodeId(0)).read_only {
-                true => Err(Violation::new("it takes no writes")),
-                false => Ok(()),
-            })
+        let scribes = toys(1, under(faults), move || Scribe { planted, read_only: false });
+        scribes.finally("it writes", |world| {
+            ensure(!world.machine(NodeId(0)).inner::<Scribe>().read_only, || "it takes no writes")
+        })
     });
 }

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Env, Input, Kind, Machine, NodeId, Time};
+use stormglass_machine::{Kind, NodeId, Time};
 use stormglass_simulator::{
-    Degraded, Deviation, Faults, GrayFailure, Plain, Property, Script, Settings, World, ensure,
+    Degraded, Deviation, Faults, GrayFailure, Property, Script, Settings, World, ensure,
 };
 
 use crate::only::only_finds;
+use crate::toy::{Behaviour, Env, Input, MS, SECOND, Toys, from_fn, toys, under};
 
 const NODES: usize = 4;
 /// A node that was not heard for so long is gone.
@@ -16,18 +17,12 @@ const SILENCE: Duration = Duration::from_millis(300);
 const MAJORITY: usize = NODES / 2;
 
 /// What a node says of itself to all others.
-#[derive(Clone, Copy, Debug, Hash)]
+#[derive(Clone, Copy, Debug, Hash, Kind)]
 struct Beat {
     /// The nodes that it hears, as bits.
     hears: u8,
     fit: bool,
     follows: NodeId,
-}
-
-impl Kind for Beat {
-    fn kind(&self) -> &'static str {
-        "Beat"
-    }
 }
 
 /// Follows the lowest node that it hears and that is fit to lead; with the bug, the lowest one that
@@ -40,15 +35,11 @@ struct Follower {
 }
 
 impl Follower {
-    fn new(planted: bool) -> Self {
-        Follower { planted, heard: [None; NODES], follows: NodeId(0), followers: 0 }
-    }
-
     fn leads(&self, node: NodeId) -> bool {
         self.follows == node && self.followers >= MAJORITY
     }
 
-    fn beat(&mut self, env: &mut Env<'_, Self>) {
+    fn beat(&mut self, env: &mut Env<Beat>) {
         let (own, now) = (env.node(), env.now());
         for heard in &mut self.heard {
             heard.take_if(|(at, _)| now >= *at + SILENCE);
@@ -64,59 +55,39 @@ impl Follower {
         self.follows = follows;
         let others = (0..NODES as u32).map(NodeId).filter(|node| *node != own);
         others.for_each(|node| env.send(node, Beat { hears, fit, follows }));
-        env.set_timer((), Duration::from_millis(50));
+        env.set_timer("tick", 50 * MS);
     }
 }
 
-impl Machine for Follower {
-    type Message = Beat;
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
+impl Behaviour<Beat> for Follower {
+    fn step(&mut self, input: Input<Beat>, env: &mut Env<Beat>) {
         match input {
             Input::Message { from, message } => {
                 self.heard[from.index()] = Some((env.now(), message));
             }
-            Input::Start | Input::Timer(()) => self.beat(env),
+            Input::Start | Input::Timer(_) => self.beat(env),
             Input::Request { .. } => {}
         }
     }
-
-    fn state(&self) -> &'static str {
-        "Following"
-    }
 }
 
-fn followers(planted: bool, settings: Settings) -> Plain<Follower> {
-    let machine = match planted {
-        true => |_| Follower::new(true),
-        false => |_| Follower::new(false),
-    };
-    let a_node_leads = |world: &World<'_, Plain<Follower>>| {
-        let leads = world.live().any(|(node, follower)| follower.leads(node));
-        ensure(leads, || {
-            let follows = world.live().map(|(_, follower)| follower.follows.0);
+fn followers(planted: bool, settings: Settings) -> Toys<Beat> {
+    let follower =
+        move || Follower { planted, heard: [None; NODES], follows: NodeId(0), followers: 0 };
+    let a_node_leads = Property::<Toys<Beat>>::eventually("a node leads", 5 * SECOND, |world| {
+        let live = || world.live().map(|(node, toy)| (node, toy.inner::<Follower>()));
+        ensure(live().any(|(node, follower)| follower.leads(node)), || {
+            let follows = live().map(|(_, follower)| follower.follows.0);
             format!("they follow {:?}", follows.collect::<Vec<_>>())
         })
-    };
-    Plain::new("followers", NODES as u32, machine)
-        .core(NODES as u32 - 1)
-        .settings(settings)
-        .property(
-            Property::eventually("a node leads", Duration::from_secs(5), a_node_leads).stays(),
-        )
+    });
+    toys(NODES as u32, settings, follower).core(NODES as u32 - 1).property(a_node_leads.stays())
 }
 
 #[test]
 fn only_a_gray_failure_finds_a_leader_that_one_node_hears() {
     only_finds("gray failure", 0..200, |faults, planted| {
-        let storm = Duration::from_millis(500);
-        followers(planted, Settings { faults, storm, ..Settings::default() })
+        followers(planted, Settings { storm: 500 * MS, ..under(faults) })
     });
 }
 
@@ -128,7 +99,7 @@ fn one_link() -> Degraded {
 
 #[test]
 fn a_node_that_reaches_one_other_only_stops_an_election() {
-    let settings = Settings { faults: Faults::NONE, ..Settings::default() };
+    let settings = under(Faults::NONE);
     let scenario = followers(true, settings.clone());
     let mut cluster = Script::new(&scenario, 4).gray_failure(NodeId(0), one_link());
     let failure = cluster.run_to_violation();
@@ -139,10 +110,10 @@ fn a_node_that_reaches_one_other_only_stops_an_election() {
 
 #[test]
 fn a_list_breaks_no_more_nodes_than_the_core_can_do_without() {
-    let scenario = followers(false, Settings { faults: Faults::NONE, ..Settings::default() });
+    let scenario = followers(false, under(Faults::NONE));
     let gray =
         |node, degraded| Deviation::GrayFailure(GrayFailure { node: NodeId(node), degraded });
-    let slow = Degraded::SlowDisk { by: Duration::from_millis(1) };
+    let slow = Degraded::SlowDisk { by: MS };
     let list = [gray(0, one_link()), gray(3, Degraded::FullDisk), gray(0, slow)];
     let mut world = World::new(&scenario);
     let replayed = world.replay(0, &list, u64::MAX);
@@ -152,9 +123,9 @@ fn a_list_breaks_no_more_nodes_than_the_core_can_do_without() {
 
 #[test]
 fn a_slow_link_is_told_from_a_cut_one_and_from_a_whole_one() {
-    let scenario = followers(false, Settings { faults: Faults::NONE, ..Settings::default() });
+    let scenario = followers(false, under(Faults::NONE));
     let links = vec![(NodeId(0), NodeId(1))];
-    let slow = Degraded::SlowLinks { links, by: Duration::from_millis(20) };
+    let slow = Degraded::SlowLinks { links, by: 20 * MS };
     let cut = Degraded::CutLinks(vec![(NodeId(0), NodeId(2))]);
     let list = [slow, cut]
         .map(|degraded| Deviation::GrayFailure(GrayFailure { node: NodeId(0), degraded }));
@@ -175,34 +146,15 @@ fn a_log_cannot_cut_links_between_nodes_of_the_core() {
     assert!(nonsense.0.starts_with("1→2 is no link of node 0"), "{nonsense}");
 }
 
-/// Writes a record every 100 ms.
-struct Writer;
-
-impl Machine for Writer {
-    type Message = ();
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, _: Input<Self>, env: &mut Env<'_, Self>) {
-        env.persist(());
-        env.set_timer((), Duration::from_millis(100));
-    }
-
-    fn state(&self) -> &'static str {
-        "Writing"
-    }
-}
-
 /// How many records two nodes have in the end, and how often the second has stopped, if its disk is
 /// degraded for the last ten of eleven seconds.
 fn written(degraded: Degraded) -> ([usize; 2], u32) {
-    let settings =
-        Settings { faults: Faults::NONE, storm: Duration::from_secs(1), ..Settings::default() };
-    let scenario = Plain::new("writers", 2, |_| Writer).core(1).settings(settings);
+    let write = |_: &mut u64, _, env: &mut Env| {
+        env.persist(0);
+        env.set_timer("tick", 100 * MS);
+    };
+    let settings = Settings { storm: SECOND, ..under(Faults::NONE) };
+    let scenario = toys(2, settings, move || from_fn(write)).core(1);
     let mut world = World::new(&scenario);
     let gray = GrayFailure { node: NodeId(1), degraded };
     let replayed = world.replay(0, &[Deviation::GrayFailure(gray)], u64::MAX);
@@ -212,7 +164,7 @@ fn written(degraded: Degraded) -> ([usize; 2], u32) {
 
 #[test]
 fn a_disk_stays_slow_or_full_after_the_faults() {
-    let slow = Degraded::SlowDisk { by: Duration::from_millis(100) };
+    let slow = Degraded::SlowDisk { by: 100 * MS };
     assert_eq!(written(slow), ([110, 60], 0));
     // A process that stops starts again a second later.
     assert_eq!(written(Degraded::FullDisk), ([110, 10], 10));

@@ -2,7 +2,7 @@
 
 use stormglass_simulator::Faults;
 
-use super::announcer::{Announcer, Habits, USUAL, announcers};
+use super::announcer::{Habits, USUAL, announcers};
 use crate::only::only_finds;
 
 #[test]
@@ -16,12 +16,6 @@ fn only_lose_unflushed_finds_a_record_that_is_announced_before_it_is_flushed() {
             full_disk: false,
             ..faults
         };
-        announcers(
-            faults,
-            match planted {
-                true => |_| Announcer::new(Habits { tells_early: true, ..USUAL }),
-                false => |_| Announcer::new(USUAL),
-            },
-        )
+        announcers(faults, Habits { tells_early: planted, ..USUAL })
     });
 }

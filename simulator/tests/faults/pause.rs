@@ -1,60 +1,29 @@
 //! Nodes that stand still: a lease that is not looked at again after waking.
 
-use std::time::Duration;
-
-use stormglass_machine::{Env, Input, Machine, Time};
-use stormglass_simulator::{Plain, Settings, ensure};
+use stormglass_machine::Time;
 
 use crate::only::only_finds;
+use crate::toy::{Behaviour, Input, MS, SECOND, from_fn, toys, under};
 
-/// A request gives it a lease of two seconds, and half a second later it makes use of that, far
-/// earlier than it must even if the timer is late; with the bug, without looking at the clock.
-#[derive(Default)]
-struct Tenant {
-    planted: bool,
-    until: Time,
-    trespassed: bool,
-}
-
-impl Machine for Tenant {
-    type Message = ();
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        match input {
-            Input::Request { .. } => {
-                self.until = env.now() + Duration::from_secs(2);
-                env.set_timer((), Duration::from_millis(500));
-            }
-            Input::Timer(()) if self.planted || env.now() < self.until => {
-                self.trespassed = env.now() >= self.until;
-            }
-            _ => {}
+/// A request gives it a lease of two seconds. It uses the lease half a second later, far earlier
+/// than it must even if the timer is late; with the bug, without looking at the clock.
+fn tenant(planted: bool) -> impl Behaviour {
+    let mut until = Time::ZERO;
+    from_fn(move |_, input, env| match input {
+        Input::Request { .. } => {
+            until = env.now() + 2 * SECOND;
+            env.set_timer("use", 500 * MS);
         }
-    }
-
-    fn state(&self) -> &'static str {
-        "Living"
-    }
+        Input::Timer(_) if planted || env.now() < until => {
+            assert!(env.now() < until, "a lease is not used after its end");
+        }
+        _ => {}
+    })
 }
 
 #[test]
 fn only_pause_finds_a_lease_that_is_not_looked_at_again_after_waking() {
     only_finds("pause", 0..200, |faults, planted| {
-        let tenant = match planted {
-            true => |_| Tenant { planted: true, ..Tenant::default() },
-            false => |_| Tenant::default(),
-        };
-        Plain::new("tenant", 1, tenant)
-            .settings(Settings { faults, ..Settings::default() })
-            .ask(8, |_| 1)
-            .always("a lease is not used after its end", |world, node| {
-                ensure(!world.machine(node).trespassed, || format!("used at {}", world.now()))
-            })
+        toys(1, under(faults), move || tenant(planted)).ask(8, |_| 1)
     });
 }

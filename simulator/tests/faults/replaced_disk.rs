@@ -1,11 +1,11 @@
 //! Replaced disks: an empty one that is taken for a first start.
 
-use std::time::Duration;
+use stormglass_machine::{Kind, NodeId};
+use stormglass_simulator::Faults;
 
-use stormglass_machine::{Env, Input, Kind, Machine, NodeId};
-use stormglass_simulator::{Faults, Plain, Settings, Violation};
-
+use super::announcer::is_known;
 use crate::only::only_finds;
+use crate::toy::{Behaviour, Env, Input, MS, toys, under};
 
 /// Node 0 counts on ten times a second, has node 1 keep a copy, and tells node 2 what both have.
 /// If its disk is empty it asks node 1 first; with the bug, it begins at zero.
@@ -18,7 +18,7 @@ struct Counter {
     question: Option<u64>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, Copy, Hash, Debug, Kind)]
 enum Message {
     Ask(u64),
     Answer(u64, u64),
@@ -27,20 +27,8 @@ enum Message {
     Tell(u64),
 }
 
-impl Kind for Message {
-    fn kind(&self) -> &'static str {
-        match self {
-            Message::Ask(_) => "Ask",
-            Message::Answer(..) => "Answer",
-            Message::Copy(_) => "Copy",
-            Message::Copied(_) => "Copied",
-            Message::Tell(_) => "Tell",
-        }
-    }
-}
-
 impl Counter {
-    fn count_on(&mut self, env: &mut Env<'_, Self>) {
+    fn count_on(&mut self, env: &mut Env<Message>) {
         if let Some(question) = self.question {
             env.send(NodeId(1), Message::Ask(question));
         } else {
@@ -48,10 +36,10 @@ impl Counter {
             env.persist(self.count);
             env.send(NodeId(1), Message::Copy(self.count));
         }
-        env.set_timer((), Duration::from_millis(100));
+        env.set_timer("tick", 100 * MS);
     }
 
-    fn hear(&mut self, from: NodeId, message: Message, env: &mut Env<'_, Self>) {
+    fn hear(&mut self, from: NodeId, message: Message, env: &mut Env<Message>) {
         match message {
             Message::Ask(question) => env.send(from, Message::Answer(question, self.count)),
             Message::Answer(question, count) if self.question == Some(question) => {
@@ -75,33 +63,23 @@ impl Counter {
     }
 }
 
-impl Machine for Counter {
-    type Message = Message;
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = u64;
-
+impl Behaviour<Message> for Counter {
     fn restore(&mut self, record: u64) {
         self.count = record;
     }
 
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
+    fn step(&mut self, input: Input<Message>, env: &mut Env<Message>) {
         match input {
             Input::Message { from, message } => self.hear(from, message, env),
             Input::Start if env.node() == NodeId(0) => {
                 if self.count == 0 && !self.planted {
-                    self.question = Some(env.dice().next_u64());
+                    self.question = Some(env.rng().next_u64());
                 }
                 self.count_on(env);
             }
-            Input::Timer(()) => self.count_on(env),
+            Input::Timer(_) => self.count_on(env),
             _ => {}
         }
-    }
-
-    fn state(&self) -> &'static str {
-        if self.question.is_some() { "Asking" } else { "Counting" }
     }
 }
 
@@ -111,21 +89,14 @@ fn only_replaced_disk_finds_an_empty_disk_that_is_taken_for_a_first_start() {
         // Other ways to lose what was durable.
         let faults =
             Faults { lost_flush: false, rotten_record: false, misdirected_write: false, ..faults };
-        let counter: fn(NodeId) -> Counter = match planted {
-            true => |_| Counter { planted: true, ..Counter::default() },
-            false => |_| Counter::default(),
-        };
-        Plain::new("counter", 3, counter)
-            .settings(Settings { faults, ..Settings::default() })
+        toys(3, under(faults), move || Counter { planted, ..Counter::default() })
             .tolerates(&[NodeId(0), NodeId(1)], 1)
             .always("nobody is told what is forgotten", |world, _| {
-                let counts = |node| world.get(NodeId(node)).filter(|node| node.question.is_none());
-                let counted = counts(0).map_or(u64::MAX, |node| node.count);
-                let told = counts(2).map_or(0, |node| node.count);
-                match told <= counted {
-                    true => Ok(()),
-                    false => Err(Violation::new(format!("{told} was told, {counted} is known"))),
-                }
+                let count = |node| {
+                    let counter = world.get(NodeId(node))?.inner::<Counter>();
+                    counter.question.is_none().then_some(counter.count)
+                };
+                is_known(count(2), count(0))
             })
     });
 }

@@ -3,7 +3,7 @@
 use stormglass_machine::NodeId;
 use stormglass_simulator::Faults;
 
-use super::announcer::{Announcer, Habits, USUAL, announcers};
+use super::announcer::{Habits, USUAL, announcers};
 use crate::only::only_finds;
 
 #[test]
@@ -19,13 +19,7 @@ fn only_rotten_record_finds_a_gap_that_is_passed_over() {
             ..faults
         };
         // A machine that cannot do without its last record refuses torn ones, too.
-        announcers(
-            faults,
-            match planted {
-                true => |_| Announcer::new(Habits { passes_over: [true, false], ..USUAL }),
-                false => |_| Announcer::new(Habits { passes_over: [false, false], ..USUAL }),
-            },
-        )
-        .tolerates(&[NodeId(0)], 1)
+        let habits = Habits { passes_over: [planted, false], ..USUAL };
+        announcers(faults, habits).tolerates(&[NodeId(0)], 1)
     });
 }

@@ -2,79 +2,38 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Env, Input, Kind, Machine, NodeId, Time};
-use stormglass_simulator::{Plain, Settings, Violation};
+use stormglass_machine::{NodeId, Time};
+use stormglass_simulator::ensure;
 
 use crate::only::only_finds;
+use crate::toy::{Behaviour, Input, MS, from_fn, toys, under};
 
-/// Writes something down every 50 ms and sees how long it takes. After six slow flushes in a row
-/// it takes its disk to be broken, until one is fast; with the bug, for good.
-struct Gauge {
-    planted: bool,
-    begun: Time,
-    slow_in_a_row: u32,
-    broken: bool,
-}
+/// After so many slow flushes in a row, the disk counts as broken.
+const BROKEN: u64 = 6;
 
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-enum Timer {
-    Write,
-    Written,
-}
-
-impl Kind for Timer {
-    fn kind(&self) -> &'static str {
-        match self {
-            Timer::Write => "Write",
-            Timer::Written => "Written",
-        }
-    }
-}
-
-impl Machine for Gauge {
-    type Message = ();
-    type Request = u64;
-    type Response = ();
-    type Timer = Timer;
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        if let Input::Timer(Timer::Written) = input {
-            let slow = env.now().since(self.begun) > Duration::from_millis(250);
-            self.slow_in_a_row = if slow { self.slow_in_a_row + 1 } else { 0 };
-            let broken = self.slow_in_a_row >= 6;
-            self.broken = broken || self.broken && self.planted;
-            env.set_timer(Timer::Write, Duration::from_millis(50));
+/// Writes a record every 50 ms, and counts the slow flushes in a row. A fast one makes it trust a
+/// broken disk again; with the bug, it does not.
+fn gauge(planted: bool) -> impl Behaviour {
+    let mut begun = Time::ZERO;
+    from_fn(move |slow_in_a_row, input, env| {
+        if let Input::Timer("written") = input {
+            let is_slow = env.now().since(begun) > 250 * MS;
+            let is_given_up = planted && *slow_in_a_row >= BROKEN;
+            *slow_in_a_row = if is_slow || is_given_up { *slow_in_a_row + 1 } else { 0 };
+            env.set_timer("write", 50 * MS);
         } else {
-            self.begun = env.now();
-            env.persist(());
-            env.set_timer(Timer::Written, Duration::ZERO);
+            begun = env.now();
+            env.persist(0);
+            env.set_timer("written", Duration::ZERO);
         }
-    }
-
-    fn state(&self) -> &'static str {
-        if self.broken { "Broken" } else { "Writing" }
-    }
+    })
 }
 
 #[test]
 fn only_slow_disk_finds_a_disk_that_is_given_up_for_good() {
     only_finds("slow disk", 0..600, |faults, planted| {
-        const fn gauge(planted: bool) -> Gauge {
-            Gauge { planted, begun: Time::ZERO, slow_in_a_row: 0, broken: false }
-        }
-        let gauge: fn(NodeId) -> Gauge = match planted {
-            true => |_| gauge(true),
-            false => |_| gauge(false),
-        };
-        Plain::new("gauge", 1, gauge).settings(Settings { faults, ..Settings::default() }).finally(
-            "the disk is trusted",
-            |world| match world.machine(NodeId(0)).broken {
-                true => Err(Violation::new("it is taken to be broken")),
-                false => Ok(()),
-            },
-        )
+        toys(1, under(faults), move || gauge(planted)).finally("the disk is trusted", |world| {
+            ensure(world.machine(NodeId(0)).number() < BROKEN, || "it is taken to be broken")
+        })
     });
 }

@@ -3,10 +3,10 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use stormglass_machine::{Env, Input, Machine, NodeId, Time};
-use stormglass_simulator::{Plain, Settings, ensure};
+use stormglass_machine::{NodeId, Time};
 
 use crate::only::only_finds;
+use crate::toy::{Behaviour, Input, from_fn, toys, under};
 
 /// Time between two questions.
 const EVERY: Duration = Duration::from_millis(50);
@@ -17,59 +17,29 @@ const REGULARLY: RangeInclusive<Duration> = Duration::from_millis(45)..=Duration
 
 /// Node 1 asks node 0 again and again, with the time of its own clock, and gets that back. With the
 /// bug, it gives up a peer that answers each question late.
-#[derive(Default)]
-struct Watcher {
-    planted: bool,
-    last: Time,
-    /// Number of late answers in a row.
-    late: u32,
-    has_given_up: bool,
-}
-
-impl Machine for Watcher {
-    type Message = u64;
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        let now = env.now();
-        match input {
-            Input::Message { from, message } if env.node() == NodeId(0) => env.send(from, message),
-            Input::Message { message, .. } => {
-                let is_late = now.since(Time::from_nanos(message)) > LATE;
-                let is_regular = REGULARLY.contains(&now.since(self.last));
-                self.late = if is_late && is_regular { self.late + 1 } else { 0 };
-                self.has_given_up |= self.planted && self.late == 20;
-                self.last = now;
-            }
-            Input::Start | Input::Timer(()) if env.node() == NodeId(1) => {
-                env.send(NodeId(0), now.as_nanos());
-                env.set_timer((), EVERY);
-            }
-            _ => {}
+fn watcher(planted: bool) -> impl Behaviour {
+    let mut last = Time::ZERO;
+    from_fn(move |late_in_a_row, input, env| match input {
+        Input::Message { from, message } if env.node() == NodeId(0) => env.send(from, message),
+        Input::Message { message, .. } => {
+            let is_late = env.now().since(Time::from_nanos(message)) > LATE;
+            let is_regular = REGULARLY.contains(&env.now().since(last));
+            *late_in_a_row = if is_late && is_regular { *late_in_a_row + 1 } else { 0 };
+            let gives_up = planted && *late_in_a_row == 20;
+            assert!(!gives_up, "a peer that answers is not given up");
+            last = env.now();
         }
-    }
-
-    fn state(&self) -> &'static str {
-        "Watching"
-    }
+        Input::Start | Input::Timer(_) if env.node() == NodeId(1) => {
+            env.send(NodeId(0), env.now().as_nanos());
+            env.set_timer("tick", EVERY);
+        }
+        _ => {}
+    })
 }
 
 #[test]
 fn only_a_slow_link_finds_a_peer_that_is_given_up_because_all_its_answers_are_late() {
     only_finds("slow link", 0..150, |faults, planted| {
-        let watcher = match planted {
-            true => |_| Watcher { planted: true, ..Watcher::default() },
-            false => |_| Watcher::default(),
-        };
-        Plain::new("watcher", 2, watcher)
-            .settings(Settings { faults, ..Settings::default() })
-            .always("a peer that answers is not given up", |world, node| {
-                ensure(!world.machine(node).has_given_up, || "it is".to_owned())
-            })
+        toys(2, under(faults), move || watcher(planted))
     });
 }

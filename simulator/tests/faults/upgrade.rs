@@ -2,76 +2,52 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Env, Input, Machine, NodeId};
-use stormglass_simulator::{Deviation, Faults, Plain, Script, Settings, Upgrade, World, ensure};
+use stormglass_machine::NodeId;
+use stormglass_simulator::{Deviation, Plain, Script, Upgrade, World, ensure};
 
 use crate::only::only_finds;
+use crate::toy::{Behaviour, Env, Input, MS, SECOND, Toy, Toys, peer, under};
 
 const SPAN: Duration = Duration::from_secs(5);
 
 /// Tells the other node ten times a second how long a lease lasts.
 struct Lease {
-    /// Sends and reads spans in milliseconds, not in seconds.
-    in_millis: bool,
-    span: Duration,
+    /// The unit of the spans that it sends and reads.
+    unit: Duration,
+    heard: Duration,
 }
 
-impl Lease {
-    fn new(in_millis: bool) -> Lease {
-        Lease { in_millis, span: SPAN }
-    }
+fn lease(unit: Duration) -> Toy {
+    Toy::new(Lease { unit, heard: SPAN })
 }
 
-impl Machine for Lease {
-    type Message = u64;
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        match input {
-            Input::Message { message, .. } if self.in_millis => {
-                self.span = Duration::from_millis(message);
-            }
-            Input::Message { message, .. } => self.span = Duration::from_secs(message),
-            Input::Start | Input::Timer(()) => {
-                let span = if self.in_millis { SPAN.as_millis() as u64 } else { SPAN.as_secs() };
-                env.send(NodeId(1 - env.node().0), span);
-                env.set_timer((), Duration::from_millis(100));
-            }
-            Input::Request { .. } => {}
+impl Behaviour for Lease {
+    fn step(&mut self, input: Input, env: &mut Env) {
+        if let Input::Message { message, .. } = input {
+            self.heard = self.unit * message as u32;
+        } else {
+            env.send(peer(env.node()), (SPAN.as_millis() / self.unit.as_millis()) as u64);
+            env.set_timer("tick", 100 * MS);
         }
     }
-
-    fn state(&self) -> &'static str {
-        if self.in_millis { "New" } else { "Old" }
-    }
 }
 
-/// Both releases, of which the newer one may count in milliseconds.
-fn releases(planted: bool) -> Plain<Lease> {
-    let newer: fn(NodeId) -> Lease =
-        if planted { |_| Lease::new(true) } else { |_| Lease::new(false) };
-    Plain::new("leases", 2, |_| Lease::new(false))
-        .versions(&["1.0", "1.1"], &[|_| Lease::new(false), newer])
-}
-
-fn leases(faults: Faults, planted: bool) -> Plain<Lease> {
-    releases(planted).settings(Settings { faults, ..Settings::default() }).always(
-        "a lease lasts five seconds",
-        |world, node| {
-            let span = world.machine(node).span;
-            ensure(span == SPAN, || format!("that of node {node} lasts {span:?}"))
-        },
-    )
+/// Both releases. With the bug, the newer one counts in milliseconds.
+fn releases(planted: bool) -> Toys {
+    let older = |_| lease(SECOND);
+    let newer = if planted { |_| lease(MS) } else { older };
+    Plain::new("leases", 2, older).versions(&["1.0", "1.1"], &[older, newer])
 }
 
 #[test]
 fn only_an_upgrade_finds_a_unit_that_two_releases_understand_differently() {
-    only_finds("upgrade", 0..200, leases);
+    only_finds("upgrade", 0..200, |faults, planted| {
+        let scenario = releases(planted).settings(under(faults));
+        scenario.always("a lease lasts five seconds", |world, node| {
+            let heard = world.machine(node).inner::<Lease>().heard;
+            ensure(heard == SPAN, || format!("that of node {node} lasts {heard:?}"))
+        })
+    });
 }
 
 #[test]
@@ -81,10 +57,10 @@ fn nodes_change_to_newer_and_older_versions_in_a_script() {
     let node = NodeId(1);
     cluster.upgrade(node, "1.1");
     cluster.step();
-    assert!(cluster.machine(node).in_millis);
+    assert_eq!(cluster.machine(node).inner::<Lease>().unit, MS);
     cluster.upgrade(node, "1.0");
     cluster.step();
-    assert!(!cluster.machine(node).in_millis);
+    assert_eq!(cluster.machine(node).inner::<Lease>().unit, SECOND);
     assert_eq!(cluster.crashes(node), 2);
     // It runs this version already.
     cluster.upgrade(node, "1.0");
@@ -101,7 +77,7 @@ fn a_node_that_is_down_starts_with_the_new_version() {
     assert!(!cluster.is_up(node));
     cluster.restart(node);
     cluster.step();
-    assert!(cluster.machine(node).in_millis);
+    assert_eq!(cluster.machine(node).inner::<Lease>().unit, MS);
 }
 
 #[test]

@@ -5,9 +5,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use stormglass_machine::{Dice, Effect, Env, Input, Machine, NodeId};
-use stormglass_simulator::{
-    Asked, Cluster, Event, Faults, Property, Scenario, Settings, World, ensure,
-};
+use stormglass_simulator::{Asked, Cluster, Event, Faults, Property, Scenario, Settings, ensure};
 
 #[derive(Clone, Debug, Default)]
 pub struct Gossip {
@@ -63,11 +61,32 @@ impl Machine for Gossip {
     }
 }
 
-#[derive(Default)]
 pub struct Rumours {
+    pub nodes: RangeInclusive<u32>,
+    pub settings: Settings,
+    pub properties: Vec<Property<Rumours>>,
     pub forgets: bool,
     pub panics_at: Option<u64>,
-    pub faults: Option<Faults>,
+}
+
+impl Rumours {
+    /// Two to five correct nodes under these faults.
+    pub fn under(faults: Faults) -> Self {
+        let settings = Settings { faults, ..Settings::default() };
+        Rumours {
+            nodes: 2..=5,
+            settings,
+            properties: properties(),
+            forgets: false,
+            panics_at: None,
+        }
+    }
+}
+
+impl Default for Rumours {
+    fn default() -> Self {
+        Rumours::under(Faults::ALL)
+    }
 }
 
 /// The largest number each node ever told anybody.
@@ -83,7 +102,7 @@ impl Scenario for Rumours {
     }
 
     fn nodes(&self) -> RangeInclusive<u32> {
-        2..=5
+        self.nodes.clone()
     }
 
     fn machine(&self, _: NodeId, count: u32) -> Gossip {
@@ -91,8 +110,7 @@ impl Scenario for Rumours {
     }
 
     fn settings(&self) -> Settings {
-        let faults = self.faults.clone().unwrap_or(Faults::ALL);
-        Settings { faults, ..Settings::default() }
+        self.settings.clone()
     }
 
     fn requests(&self, count: u32, dice: &mut Dice, asked: &mut Vec<Asked<u64>>) {
@@ -115,18 +133,22 @@ impl Scenario for Rumours {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![
-            Property::always("nobody forgets what it told", |world, node| {
-                let (best, told) = (world.machine(node).best, world.ghost().0[node.index()]);
-                ensure(best >= told, || format!("node {node} told {told} and now knows {best}"))
-            }),
-            Property::finally("all know the same", |world: &World<'_, Self>| {
-                let best: Vec<_> = world.live().map(|(_, machine)| machine.best).collect();
-                ensure(best.windows(2).all(|pair| pair[0] == pair[1]), || format!("{best:?}"))
-            }),
-            Property::sometimes("a node starts again with what it knew", |world, node| {
-                world.crashes(node) > 0 && world.machine(node).best > 0
-            }),
-        ]
+        self.properties.clone()
     }
+}
+
+fn properties() -> Vec<Property<Rumours>> {
+    vec![
+        Property::<Rumours>::always("nobody forgets what it told", |world, node| {
+            let (best, told) = (world.machine(node).best, world.ghost().0[node.index()]);
+            ensure(best >= told, || format!("node {node} told {told} and now knows {best}"))
+        }),
+        Property::<Rumours>::finally("all know the same", |world| {
+            let best: Vec<_> = world.live().map(|(_, machine)| machine.best).collect();
+            ensure(best.windows(2).all(|pair| pair[0] == pair[1]), || format!("{best:?}"))
+        }),
+        Property::<Rumours>::sometimes("a node starts again with what it knew", |world, node| {
+            world.crashes(node) > 0 && world.machine(node).best > 0
+        }),
+    ]
 }

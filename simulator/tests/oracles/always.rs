@@ -1,41 +1,42 @@
 //! Two holders of one lock for a moment, long before the end.
 
-use stormglass_machine::{Env, Input, NodeId};
-use stormglass_simulator::{Property, Verdict, World, ensure};
+use stormglass_machine::NodeId;
+use stormglass_simulator::{Faults, Verdict, World, ensure};
 
-use super::case::{Case, Tiny};
+use crate::same_run::violated;
+use crate::toy::{Behaviour, Input, Toys, from_fn, peer, toys, under};
 
 const LOCK: u64 = 1;
 const THANKS: u64 = 2;
 
-/// Whoever holds the lock and is asked to gives it to the other; with the bug, it keeps it until
+/// On a request, the holder of the lock gives it to the other node; with the bug, it keeps it until
 /// that one thanks.
-fn step(lock: &mut Tiny, input: Input<Tiny>, env: &mut Env<'_, Tiny>) {
-    match input {
-        Input::Start => lock.number = u64::from(env.node() == NodeId(0)),
-        Input::Request { .. } if lock.number == 1 => {
-            lock.number = u64::from(lock.planted);
-            env.send(NodeId(1 - env.node().0), LOCK);
+fn lock(planted: bool) -> impl Behaviour {
+    from_fn(move |held, input, env| match input {
+        Input::Start => *held = u64::from(env.node() == NodeId(0)),
+        Input::Request { .. } if *held == 1 => {
+            *held = u64::from(planted);
+            env.send(peer(env.node()), LOCK);
         }
         Input::Message { from, message: LOCK } => {
-            lock.number = 1;
+            *held = 1;
             env.send(from, THANKS);
         }
-        Input::Message { .. } => lock.number = 0,
+        Input::Message { .. } => *held = 0,
         _ => {}
-    }
+    })
 }
 
-fn one_holder(world: &World<'_, Case>) -> Verdict {
-    let holders = world.live().filter(|(_, lock)| lock.number == 1).count();
+fn one_holder(world: &World<'_, Toys>) -> Verdict {
+    let holders = world.live().filter(|(_, lock)| lock.number() == 1).count();
     ensure(holders <= 1, || format!("{holders} nodes hold the lock"))
 }
 
 #[test]
 fn always_finds_what_is_over_before_the_end() {
-    let lock = |planted| Case { asked: 3, ..Case::of(step, planted) };
-    let always = || Property::always("one holder", |world, _| one_holder(world));
-    assert_eq!(lock(true).with(always()).violated().as_deref(), Some("one holder"));
-    assert_eq!(lock(true).with(Property::finally("one holder", one_holder)).violated(), None);
-    assert_eq!(lock(false).with(always()).violated(), None);
+    let locks = |planted| toys(2, under(Faults::NONE), move || lock(planted)).ask(3, |_| 1);
+    let always = |planted| locks(planted).always("one holder", |world, _| one_holder(world));
+    assert_eq!(violated(always(true)).as_deref(), Some("one holder"));
+    assert_eq!(violated(locks(true).finally("one holder", one_holder)), None);
+    assert_eq!(violated(always(false)), None);
 }

@@ -2,69 +2,67 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Env, Input, NodeId};
-use stormglass_simulator::{Property, Verdict, World, ensure};
+use stormglass_simulator::{Faults, Property, Settings, Verdict, World, ensure};
 
-use super::case::{CUTS, Case, Tiny};
+use super::CUTS;
+use crate::same_run::{first_failure, violated};
+use crate::toy::{Behaviour, Input, SECOND, Toys, from_fn, peer, toys, under};
 
 /// Asks the other until it is answered, each time after a pause twice as long; with the bug, at
 /// most twice.
-fn step(asker: &mut Tiny, input: Input<Tiny>, env: &mut Env<'_, Tiny>) {
-    match input {
-        Input::Request { .. } => {
-            (asker.number, asker.other) = (1, 0);
-            ask(asker, env);
+fn asker(planted: bool) -> impl Behaviour {
+    let mut tries = 0;
+    from_fn(move |waits, input, env| {
+        match input {
+            Input::Request { .. } => (*waits, tries) = (1, 0),
+            Input::Message { from, message: 1 } => return env.send(from, 2),
+            Input::Message { .. } => *waits = 0,
+            Input::Start | Input::Timer(_) => {}
         }
-        Input::Timer(()) if asker.number == 1 => ask(asker, env),
-        Input::Message { from, message: 1 } => env.send(from, 2),
-        Input::Message { .. } => asker.number = 0,
-        _ => {}
-    }
-}
-
-fn ask(asker: &mut Tiny, env: &mut Env<'_, Tiny>) {
-    if !asker.planted || asker.other < 2 {
-        env.send(NodeId(1 - env.node().0), 1);
-        env.set_timer((), Duration::from_secs(1 << asker.other));
-        asker.other += 1;
-    }
+        if *waits == 1 && (!planted || tries < 2) {
+            env.send(peer(env.node()), 1);
+            env.set_timer("tick", (1 << tries) * SECOND);
+            tries += 1;
+        }
+    })
 }
 
 const NAME: &str = "it is answered";
 
-fn answered(world: &World<'_, Case>) -> Verdict {
-    ensure(world.live().all(|(_, asker)| asker.number == 0), || "it is not")
+fn answered(world: &World<'_, Toys>) -> Verdict {
+    ensure(world.live().all(|(_, asker)| asker.number() == 0), || "it is not")
 }
 
 #[test]
 fn a_deadlock_is_told_from_what_is_only_slow() {
-    let asker = |planted| {
-        let mut case = Case { asked: 5, ..Case::of(step, planted) }.under(CUTS);
-        case.settings.calm = Duration::from_secs(1);
-        case
+    let askers = |planted| {
+        toys(2, Settings { calm: SECOND, ..under(CUTS) }, move || asker(planted)).ask(5, |_| 1)
     };
     let inevitable = || Property::inevitable(NAME, answered);
-    let failure = asker(true).with(inevitable()).failure().expect("it is found");
+    let failure = first_failure(askers(true).property(inevitable())).expect("it is found");
     assert_eq!(failure.property, NAME);
     assert!(failure.violation.detail.contains("nothing is scheduled any more"), "{failure:?}");
-    assert_eq!(asker(false).with(inevitable()).violated(), None);
+    assert_eq!(violated(askers(false).property(inevitable())), None);
     // Without the proof there is either no alarm, or a false one.
-    assert_eq!(asker(true).violated(), None);
-    let slow = asker(false).with(Property::finally(NAME, answered)).failure();
+    assert_eq!(violated(askers(true)), None);
+    let slow = first_failure(askers(false).finally(NAME, answered));
     assert!(!slow.expect("it is slow").violation.detail.contains("scheduled"));
 }
 
 /// Sets a timer for much later and cancels it at once.
-fn cancels(node: &mut Tiny, input: Input<Tiny>, env: &mut Env<'_, Tiny>) {
-    if let Input::Start = input {
-        node.number = 1;
-        env.set_timer((), Duration::from_secs(3_600));
-        env.cancel_timer(());
-    }
+fn cancels() -> impl Behaviour {
+    from_fn(|waits, input, env| {
+        if let Input::Start = input {
+            *waits = 1;
+            env.set_timer("tick", Duration::from_secs(3_600));
+            env.cancel_timer("tick");
+        }
+    })
 }
 
 #[test]
 fn a_timer_that_was_cancelled_is_not_to_come() {
-    let case = Case::of(cancels, false).with(Property::inevitable(NAME, answered));
-    assert_eq!(case.violated().as_deref(), Some(NAME));
+    let scenario =
+        toys(2, under(Faults::NONE), cancels).property(Property::inevitable(NAME, answered));
+    assert_eq!(violated(scenario).as_deref(), Some(NAME));
 }

@@ -1,42 +1,44 @@
 //! A machine that goes through a map in the order of its hashes.
 
-#[expect(clippy::disallowed_types, reason = "the planted bug is a map of the standard library")]
-type Unordered = std::collections::HashMap<u32, u64>;
-
 use std::collections::BTreeMap;
 
-use stormglass_machine::{Env, Input, NodeId};
-use stormglass_simulator::{Property, World, ensure, first_difference};
+use stormglass_machine::NodeId;
+use stormglass_simulator::{Faults, World, ensure, first_difference};
 
-use super::case::{Case, Tiny};
+use crate::toy::{Behaviour, Input, Toys, from_fn, toys, under};
+
+#[expect(clippy::disallowed_types, reason = "the planted bug is a map of the standard library")]
+type Unordered = std::collections::HashMap<u32, u64>;
 
 const NODES: u32 = 16;
 
 /// Node 0 greets all others, in the order of their ids; with the bug, in that of a hash map.
-fn step(node: &mut Tiny, input: Input<Tiny>, env: &mut Env<'_, Tiny>) {
-    let Input::Request { request, .. } = input else { return };
-    if node.planted {
-        let known: Unordered = (0..NODES).map(|id| (id, request)).collect();
-        known.iter().for_each(|(to, greeting)| env.send(NodeId(*to), *greeting));
-    } else {
-        let known: BTreeMap<u32, u64> = (0..NODES).map(|id| (id, request)).collect();
-        known.iter().for_each(|(to, greeting)| env.send(NodeId(*to), *greeting));
-    }
+fn greeter(planted: bool) -> impl Behaviour {
+    from_fn(move |_, input, env| {
+        let Input::Request { request, .. } = input else { return };
+        if planted {
+            let known: Unordered = (0..NODES).map(|id| (id, request)).collect();
+            known.iter().for_each(|(to, greeting)| env.send(NodeId(*to), *greeting));
+        } else {
+            let known: BTreeMap<u32, u64> = (0..NODES).map(|id| (id, request)).collect();
+            known.iter().for_each(|(to, greeting)| env.send(NodeId(*to), *greeting));
+        }
+    })
 }
 
-fn greeters(planted: bool) -> Case {
-    let silent = Property::<Case>::finally("nobody is harmed", |world| {
-        ensure(world.live().all(|(_, node)| node.number == 0), || "somebody is")
-    });
-    Case { nodes: NODES, asked: 3, ..Case::of(step, planted) }.with(silent)
+fn greeters(planted: bool) -> Toys {
+    let scenario = toys(NODES, under(Faults::NONE), move || greeter(planted));
+    scenario.ask_numbered(3, |nth, _| nth).finally("no node is harmed", |world| {
+        ensure(world.live().all(|(_, node)| node.number() == 0), || "one is")
+    })
 }
 
 #[test]
 fn a_second_run_finds_a_hash_map_and_tells_the_step() {
-    let case = greeters(true);
-    let mut world = World::new(&case);
+    let scenario = greeters(true);
+    let mut world = World::new(&scenario);
     assert!((0..100).all(|seed| world.search(seed).failure.is_none()), "one run finds nothing");
-    let difference = first_difference(|| World::new(&case), 1, 2).expect("two runs do");
+    let difference = first_difference(|| World::new(&scenario), 1, 2).expect("two runs do");
     // The starts of all nodes are alike, the first request is not.
     assert_eq!(difference.steps, NODES as usize);
     let (one, other) =

@@ -7,6 +7,8 @@ use stormglass_history::models::register::{Register, RegisterOperation, Register
 use stormglass_machine::{Env, Input, Kind, Machine, NodeId};
 use stormglass_simulator::{Clients, Faults, Plain, Property, Reply, Settings, ensure};
 
+use crate::same_run::first_failure;
+
 /// A register on each node. Node 0 has the original; it passes each write on, and repeats it every
 /// second, since messages are lost. A copy sends everybody on to node 0; with the bug, it answers
 /// reads itself.
@@ -16,19 +18,10 @@ struct Registers {
     answers: bool,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, serde::Serialize, serde::Deserialize)]
 enum Request {
     Read,
     Write(i64),
-}
-
-impl Kind for Request {
-    fn kind(&self) -> &'static str {
-        match self {
-            Request::Read => "Read",
-            Request::Write(_) => "Write",
-        }
-    }
 }
 
 #[derive(Clone, Debug, Hash)]
@@ -38,16 +31,10 @@ enum Response {
     AskTheOriginal,
 }
 
-#[derive(Clone, Debug, Hash)]
+#[derive(Clone, Debug, Hash, Kind)]
 struct Copy {
     version: u64,
     value: Option<i64>,
-}
-
-impl Kind for Copy {
-    fn kind(&self) -> &'static str {
-        "Copy"
-    }
 }
 
 const ORIGINAL: NodeId = NodeId(0);
@@ -164,24 +151,12 @@ fn planted(_: NodeId) -> Registers {
     Registers { answers: true, ..healthy(ORIGINAL) }
 }
 
-/// The first violation in a hundred seeds, each with its recording and its replay.
-fn violated(scenario: &Plain<Registers>) -> Option<stormglass_simulator::Failure> {
-    let mut world = stormglass_simulator::World::new(scenario);
-    (0..100).find_map(|seed| {
-        let outcome = world.search(seed);
-        let recorded = world.record(seed);
-        assert_eq!(recorded.outcome, outcome, "recorded, seed {seed} is another run");
-        let replayed = world.replay(seed, &recorded.deviations, u64::MAX);
-        assert_eq!(replayed.outcome, outcome, "replayed, seed {seed} is another run");
-        outcome.failure
-    })
-}
-
 #[test]
 fn only_linearizability_finds_a_stale_read() {
-    assert_eq!(violated(&registers(planted)), None);
-    assert_eq!(violated(&registers(healthy).property(linearizable())), None);
-    let failure = violated(&registers(planted).property(linearizable())).expect("reads are stale");
+    assert_eq!(first_failure(registers(planted)), None);
+    assert_eq!(first_failure(registers(healthy).property(linearizable())), None);
+    let failure =
+        first_failure(registers(planted).property(linearizable())).expect("reads are stale");
     assert_eq!(failure.property, "clients see one register");
     let detail = &failure.violation.detail;
     for part in

@@ -2,7 +2,6 @@
 
 mod always;
 mod bounded_events;
-mod case;
 mod deadlock;
 mod determinism;
 mod documented;
@@ -17,3 +16,8 @@ mod sometimes;
 mod step_returns;
 mod stuck_by_design;
 mod time_goes_on;
+
+use stormglass_simulator::Faults;
+
+/// Only links are cut.
+const CUTS: Faults = Faults { cut: true, ..Faults::NONE };

@@ -1,22 +1,26 @@
 //! An assertion of the machine's own.
 
-use stormglass_machine::{Env, Input};
 use stormglass_simulator::{Deviation, Faults, NO_PANIC, World};
 
-use super::case::{Case, Tiny};
+use crate::same_run::first_failure;
+use crate::toy::{Behaviour, Input, from_fn, toys, under};
 
 /// Counts requests up to three, and does not count any more; with the bug, it goes on, and knows
 /// that it must not.
-fn step(node: &mut Tiny, input: Input<Tiny>, _: &mut Env<'_, Tiny>) {
-    if let Input::Request { .. } = input {
-        node.number += u64::from(node.planted || node.number < 3);
-        assert!(node.number <= 3, "counted to {}", node.number);
-    }
+fn counter(planted: bool) -> impl Behaviour {
+    from_fn(move |count, input, _| {
+        if let Input::Request { .. } = input {
+            *count += u64::from(planted || *count < 3);
+            assert!(*count <= 3, "counted to {count}");
+        }
+    })
 }
 
 #[test]
 fn a_panic_is_a_violation_with_its_place() {
-    let violated = |planted, asked| Case { asked, ..Case::of(step, planted) }.failure();
+    let violated = |planted, asked| {
+        first_failure(toys(2, under(Faults::NONE), move || counter(planted)).ask(asked, |_| 1))
+    };
     let failure = violated(true, 20).expect("it is found");
     assert_eq!((&*failure.property, &*failure.violation.detail), (NO_PANIC, "counted to 4"));
     assert!(failure.violation.cause.starts_with("oracles/no_panic.rs:"), "{failure:?}");
@@ -25,23 +29,21 @@ fn a_panic_is_a_violation_with_its_place() {
 }
 
 /// Sends something, and panics before it can leave.
-fn half_a_step(node: &mut Tiny, input: Input<Tiny>, env: &mut Env<'_, Tiny>) {
-    match input {
-        Input::Request { request, .. } => {
-            node.number += 1;
+fn half_a_step() -> impl Behaviour {
+    from_fn(|count, input, env| {
+        if let Input::Request { request, .. } = input {
+            *count += 1;
             env.send(env.node(), request);
-            assert!(node.number <= 3, "counted to {}", node.number);
+            assert!(*count <= 3, "counted to {count}");
         }
-        Input::Message { message, .. } => node.other += message,
-        _ => {}
-    }
+    })
 }
 
 #[test]
 fn what_a_panic_leaves_behind_is_not_in_the_next_run() {
-    let case = Case { asked: 7, ..Case::of(half_a_step, true) };
-    let mut used = World::new(&case);
-    let alone = |seed| World::new(&case).search(seed);
+    let scenario = toys(2, under(Faults::NONE), half_a_step).ask_numbered(7, |nth, _| nth);
+    let mut used = World::new(&scenario);
+    let alone = |seed| World::new(&scenario).search(seed);
     let failures = (0..20).filter(|seed| {
         let outcome = used.search(*seed);
         assert_eq!(outcome, alone(*seed), "seed {seed}");
@@ -51,16 +53,18 @@ fn what_a_panic_leaves_behind_is_not_in_the_next_run() {
 }
 
 /// Panics in the step in which the second of its buggify points fires.
-fn rare_path(_: &mut Tiny, _: Input<Tiny>, env: &mut Env<'_, Tiny>) {
-    env.sometimes_here("a harmless path");
-    assert!(!env.sometimes_here("a rare path"), "the rare path has a bug");
+fn rare_path() -> impl Behaviour {
+    from_fn(|_, _, env| {
+        env.sometimes_here("a harmless path");
+        assert!(!env.sometimes_here("a rare path"), "the rare path has a bug");
+    })
 }
 
 #[test]
 fn the_buggify_points_of_a_step_that_panics_are_recorded() {
     let faults = Faults { sites: true, ..Faults::NONE };
-    let case = Case { asked: 9, ..Case::of(rare_path, true) }.under(faults);
-    let mut world = World::new(&case);
+    let scenario = toys(2, under(faults), rare_path).ask(9, |_| 1);
+    let mut world = World::new(&scenario);
     let mut failures = 0;
     for seed in 0..100 {
         let recorded = world.record_plan(seed);

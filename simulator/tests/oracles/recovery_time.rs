@@ -2,40 +2,39 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Env, Input, NodeId};
-use stormglass_simulator::{Distribution, Faults, Property, World, ensure};
+use stormglass_machine::NodeId;
+use stormglass_simulator::{Distribution, Faults, Settings, World, ensure};
 
-use super::case::{CUTS, Case, Tiny};
+use super::CUTS;
+use crate::toy::{Behaviour, Input, MS, SECOND, from_fn, toys, under};
 
 /// Node 0 tells node 1 the latest request until that is acknowledged: every 50 ms; with the bug,
 /// every 500 ms.
-fn step(teller: &mut Tiny, input: Input<Tiny>, env: &mut Env<'_, Tiny>) {
-    let every = Duration::from_millis(if teller.planted { 500 } else { 50 });
-    match input {
-        Input::Request { request, .. } if env.node() == NodeId(0) => {
-            teller.number = request;
-            env.send(NodeId(1), request);
-            env.set_timer((), every);
+fn teller(planted: bool) -> impl Behaviour {
+    let every = if planted { 500 * MS } else { 50 * MS };
+    from_fn(move |unacknowledged, input, env| {
+        match input {
+            Input::Request { request, .. } if env.node() == NodeId(0) => *unacknowledged = request,
+            Input::Message { from, message } if env.node() == NodeId(1) => env.send(from, message),
+            Input::Message { message, .. } if message == *unacknowledged => *unacknowledged = 0,
+            Input::Timer(_) => {}
+            _ => return,
         }
-        Input::Timer(()) if teller.number != teller.other => {
-            env.send(NodeId(1), teller.number);
-            env.set_timer((), every);
+        if *unacknowledged != 0 {
+            env.send(NodeId(1), *unacknowledged);
+            env.set_timer("tick", every);
         }
-        Input::Message { from, message } if env.node() == NodeId(1) => env.send(from, message),
-        Input::Message { message, .. } => teller.other = message,
-        _ => {}
-    }
+    })
 }
 
 fn recovery(planted: bool, faults: Faults) -> Distribution {
-    let acknowledged =
-        Property::<Case>::eventually("all is acknowledged", Duration::from_secs(2), |world| {
-            let teller = world.machine(NodeId(0));
-            ensure(teller.number == teller.other, || "it is not")
-        });
-    let mut case = Case { asked: 20, ..Case::of(step, planted) }.under(faults).with(acknowledged);
-    case.settings.storm = Duration::from_secs(2);
-    let mut world = World::new(&case);
+    let scenario =
+        toys(2, Settings { storm: 2 * SECOND, ..under(faults) }, move || teller(planted))
+            .ask_numbered(20, |nth, _| nth)
+            .eventually("all is acknowledged", 2 * SECOND, |world| {
+                ensure(world.machine(NodeId(0)).number() == 0, || "it is not")
+            });
+    let mut world = World::new(&scenario);
     // Nothing is violated, with the bug or without it.
     assert!((0..400).all(|seed| world.search(seed).failure.is_none()));
     let (_, spans) = world.recoveries().next().expect("something must come true");

@@ -1,21 +1,22 @@
 //! A machine that loops for ever.
 
-use stormglass_machine::{Env, Input, Machine};
 use stormglass_simulator::{Cluster, Event, FatalStep, Faults, STEP_RETURNS, Watch, World};
 
-use super::case::{Case, Tiny};
+use crate::toy::{Behaviour, Input, Toy, from_fn, toys, under};
 
 /// Counts requests; with the bug, the third one never comes to an end.
-fn step(node: &mut Tiny, input: Input<Tiny>, env: &mut Env<'_, Tiny>) {
-    if let Input::Request { .. } = input {
-        node.number += 1;
-        if node.planted && node.number == 3 {
-            loop {
-                std::hint::spin_loop();
+fn counter(planted: bool) -> impl Behaviour {
+    from_fn(move |count, input, env| {
+        if let Input::Request { .. } = input {
+            *count += 1;
+            if planted && *count == 3 {
+                loop {
+                    std::hint::spin_loop();
+                }
             }
+            env.persist(*count);
         }
-        env.persist(node.number);
-    }
+    })
 }
 
 /// Counts events up to the third request of a node, as a process does that observes the run.
@@ -26,8 +27,8 @@ struct Observer {
     last: Option<u64>,
 }
 
-impl<M: Machine> Watch<M> for Observer {
-    fn event(&mut self, _: &Cluster<M>, event: Event<'_, M>) {
+impl Watch<Toy> for Observer {
+    fn event(&mut self, _: &Cluster<Toy>, event: Event<'_, Toy>) {
         self.events += 1;
         if let Event::Input { node, input: Input::Request { .. } } = event {
             self.asked[node.index()] += 1;
@@ -40,8 +41,8 @@ impl<M: Machine> Watch<M> for Observer {
 
 #[test]
 fn a_run_is_repeated_up_to_a_step_that_never_returns() {
-    let case = |planted| Case { asked: 9, ..Case::of(step, planted) }.under(Faults::ALL);
-    let (healthy, planted) = (case(false), case(true));
+    let counters = |planted| toys(2, under(Faults::ALL), move || counter(planted)).ask(9, |_| 1);
+    let (healthy, planted) = (counters(false), counters(true));
     let (mut observed, mut world) = (World::new(&healthy), World::new(&planted));
     let mut met = 0;
     for seed in 0..100 {

@@ -2,28 +2,25 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Env, Input};
-use stormglass_simulator::{TIME_GOES_ON, World};
+use stormglass_simulator::{Faults, Settings, TIME_GOES_ON, World};
 
-use super::case::{Case, Tiny};
+use crate::toy::{Behaviour, Input, from_fn, toys, under};
 
 /// A pause between two looks that is halved each time, down to a millisecond; with the bug, down
 /// to nothing.
-fn step(node: &mut Tiny, input: Input<Tiny>, env: &mut Env<'_, Tiny>) {
-    match input {
-        Input::Start => node.number = 1_024,
-        Input::Timer(()) => node.number = (node.number / 2).max(u64::from(!node.planted)),
-        _ => {}
-    }
-    env.set_timer((), Duration::from_millis(node.number));
+fn poller(planted: bool) -> impl Behaviour {
+    from_fn(move |pause, input, env| {
+        let halved = (*pause / 2).max(u64::from(!planted));
+        *pause = if let Input::Start = input { 1_024 } else { halved };
+        env.set_timer("tick", Duration::from_millis(*pause));
+    })
 }
 
 #[test]
 fn only_this_ends_a_moment_that_has_no_end() {
     let violated = |planted| {
-        let mut case = Case::of(step, planted);
-        case.settings.max_events = u64::MAX;
-        let outcome = World::new(&case).search(1);
+        let settings = Settings { max_events: u64::MAX, ..under(Faults::NONE) };
+        let outcome = World::new(&toys(2, settings, move || poller(planted))).search(1);
         outcome.failure.map(|failure| failure.property)
     };
     assert_eq!(violated(true).as_deref(), Some(TIME_GOES_ON));
