@@ -97,13 +97,7 @@ impl<M: LockHolder> Checker<M> for Lock {
 
     fn properties<S: Scenario<Machine = M, Ghost: Holds<Self>>>() -> Vec<Property<S>> {
         let mut all = always!(Lock: EXCLUSIVE, FENCED);
-        all.push(
-            Property::<S>::eventually(Lock::PROGRESS, M::RECOVERY, |world| {
-                let lock: &Lock = world.ghost().checker();
-                lock.operations.verdict(world, M::RECOVERY)
-            })
-            .stays(),
-        );
+        all.push(progress!(Lock));
         all
     }
 }

@@ -193,11 +193,7 @@ impl<M: ReplicatedLog> Checker<M> for Log {
                 let log: &Log = world.ghost().checker();
                 log.is_acknowledged_truly()
             }),
-            Property::<S>::eventually(Log::PROGRESS, M::RECOVERY, |world| {
-                let log: &Log = world.ghost().checker();
-                log.operations.verdict(world, M::RECOVERY)
-            })
-            .stays(),
+            progress!(Log),
             Property::<S>::eventually(Log::CAUGHT_UP, M::RECOVERY, |world| {
                 let log: &Log = world.ghost().checker();
                 let all = log.decided.len() as u64;

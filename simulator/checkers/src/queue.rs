@@ -186,11 +186,7 @@ impl<M: MessageQueue> Checker<M> for Queue {
                 })
             })
             .stays(),
-            Property::<S>::eventually(Queue::PROGRESS, M::RECOVERY, |world| {
-                let queue: &Queue = world.ghost().checker();
-                queue.operations.verdict(world, M::RECOVERY)
-            })
-            .stays(),
+            progress!(Queue),
         ]);
         all
     }

@@ -1,5 +1,7 @@
+use std::collections::BTreeMap;
 use std::time::Duration;
 
+use stormglass_history::{Call, CallId};
 use stormglass_machine::{Machine, NodeId};
 use stormglass_simulator::{
     Checker, Cluster, Event, Holds, LoggedRequest, Plain, Property, Reply, Scenario, Verdict,
@@ -65,28 +67,41 @@ impl Set {
     }
 }
 
+/// A call with its id, and the number that it adds or the numbers that it has read.
+type With<'h, M, T> = (CallId, &'h Call<<M as Machine>::Request, <M as Machine>::Response>, T);
+
+/// All adds, in the order of their invocations.
+fn adds<M: SetStore>(cluster: &Cluster<M>) -> impl Iterator<Item = With<'_, M, u64>> {
+    cluster.history().numbered().filter_map(|(id, add)| Some((id, add, M::added(&add.operation)?)))
+}
+
+/// The completed reads.
+fn reads<M: SetStore>(cluster: &Cluster<M>) -> impl Iterator<Item = With<'_, M, Vec<u64>>> {
+    let reads = cluster.history().numbered().filter(|(_, call)| call.operation == M::read());
+    reads.filter_map(|(id, read)| Some((id, read, M::numbers(read.result()?))))
+}
+
 fn kept<M: SetStore>(cluster: &Cluster<M>) -> Verdict {
-    let history = cluster.history();
-    for (id, read) in history.numbered().filter(|(_, call)| call.operation == M::read()) {
-        let Some(numbers) = read.result().map(M::numbers) else { continue };
-        for (earlier, add) in history.numbered().filter(|(_, call)| call.precedes(read)) {
-            if let Some(lost) = M::added(&add.operation).filter(|it| !numbers.contains(it)) {
-                let detail = format!("{} has not read {lost}, which was acknowledged", read.client);
-                return Err(Violation::new(detail).shown_by([id, earlier]));
-            }
+    let adds: Vec<_> = adds(cluster).collect();
+    for (id, read, mut numbers) in reads(cluster) {
+        numbers.sort_unstable();
+        let mut earlier = adds.iter().filter(|(_, add, _)| add.precedes(read));
+        if let Some((add, _, lost)) = earlier.find(|(.., it)| numbers.binary_search(it).is_err()) {
+            let detail = format!("{} has not read {lost}, which was acknowledged", read.client);
+            return Err(Violation::new(detail).shown_by([id, *add]));
         }
     }
     Ok(())
 }
 
 fn added<M: SetStore>(cluster: &Cluster<M>) -> Verdict {
-    let history = cluster.history();
-    for (id, read) in history.numbered().filter(|(_, call)| call.operation == M::read()) {
-        let adds = history.calls().iter().filter(|it| it.may_have_happened() && !read.precedes(it));
-        let added: Vec<u64> = adds.filter_map(|call| M::added(&call.operation)).collect();
-        if let Some(number) =
-            read.result().into_iter().flat_map(M::numbers).find(|it| !added.contains(it))
-        {
+    let mut first_adds = BTreeMap::new();
+    for (_, add, number) in adds(cluster).filter(|(_, add, _)| add.may_have_happened()) {
+        first_adds.entry(number).or_insert(add);
+    }
+    for (id, read, numbers) in reads(cluster) {
+        let is_early = |number: &u64| first_adds.get(number).is_none_or(|add| read.precedes(add));
+        if let Some(number) = numbers.into_iter().find(is_early) {
             let detail =
                 format!("{} has read {number}, which was refused or not added", read.client);
             return Err(Violation::new(detail).shown_by([id]));

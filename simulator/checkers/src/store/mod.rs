@@ -165,14 +165,7 @@ impl<M: ReplicatedStore> Checker<M> for Store {
     }
 
     fn properties<S: Scenario<Machine = M, Ghost: Holds<Self>>>() -> Vec<Property<S>> {
-        vec![
-            Property::finally(Store::CONSISTENT, Store::verdict::<M, S>),
-            Property::<S>::eventually(Store::PROGRESS, M::RECOVERY, |world| {
-                let store: &Store = world.ghost().checker();
-                store.operations.verdict(world, M::RECOVERY)
-            })
-            .stays(),
-        ]
+        vec![Property::finally(Store::CONSISTENT, Store::verdict::<M, S>), progress!(Store)]
     }
 }
 
