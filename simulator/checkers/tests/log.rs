@@ -1,4 +1,4 @@
-//! A log that node 0 writes, and that the others copy.
+//! A log that node 0 writes, and that the others copy. It is also the machine of the queue.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use stormglass_simulator::{Plain, Reply};
 use crate::{assert_healthy, assert_only_finds};
 
 #[derive(Clone, Copy, PartialEq)]
-enum Bug {
+pub enum Bug {
     None,
     /// A follower that hears nothing for a second believes that it leads.
     SecondLeader,
@@ -26,66 +26,67 @@ enum Bug {
     Refusing,
     /// The leader sends each number once.
     SentOnce,
+    /// The leader does not recognise a number that is sent again.
+    Repeated,
 }
 
-struct Server {
+pub struct Server {
     bug: Bug,
-    node: NodeId,
-    log: Vec<u64>,
+    pub node: NodeId,
+    pub log: Vec<u64>,
     /// The length of the log of each follower, as far as node 0 knows.
     copied: [usize; 3],
     leads: bool,
     restarted: bool,
 }
 
-const LEADER: NodeId = NodeId(0);
+pub const LEADER: NodeId = NodeId(0);
 
 #[derive(Clone, Hash, Debug, Kind)]
-enum Message {
+pub enum Message {
     Copy { from: usize, numbers: Vec<u64> },
     Copied(usize),
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Kind, Serialize, Deserialize)]
-struct Append(u64);
+pub struct Append(pub u64);
 
 #[derive(Clone, Hash, Debug)]
-enum Response {
+pub enum Response {
     Appended,
     NotLeader,
 }
 
 #[derive(Clone, Hash, Debug)]
-enum Record {
-    Push(u64),
+pub enum Record {
+    Extend(Vec<u64>),
     Truncate(usize),
 }
 
 impl Server {
-    fn new(bug: Bug, node: NodeId) -> Self {
+    pub fn new(bug: Bug, node: NodeId) -> Self {
         let (log, leads) = (Vec::new(), node == LEADER);
         Server { bug, node, log, copied: [0; 3], leads, restarted: false }
     }
 
-    fn push(&mut self, number: u64, env: &mut Env<'_, Self>) {
-        self.log.push(number);
-        env.write(Record::Push(number));
+    fn extend(&mut self, numbers: Vec<u64>, env: &mut Env<'_, Self>) {
+        self.log.extend(&numbers);
+        env.persist(Record::Extend(numbers));
     }
 
     fn copy(&mut self, from: usize, mut numbers: Vec<u64>, env: &mut Env<'_, Self>) {
         if self.bug == Bug::Truncated && from + numbers.len() < self.log.len() {
             self.log.truncate(from);
-            env.write(Record::Truncate(from));
+            env.persist(Record::Truncate(from));
         }
         let known = self.log.len().saturating_sub(from);
         let mut new = numbers.split_off(known.min(numbers.len()));
         if self.bug == Bug::Reversed {
             new.reverse();
         }
-        if from <= self.log.len() {
-            new.into_iter().for_each(|number| self.push(number, env));
+        if from <= self.log.len() && !new.is_empty() {
+            self.extend(new, env);
         }
-        env.flush();
         env.send(LEADER, Message::Copied(self.log.len()));
     }
 }
@@ -100,7 +101,7 @@ impl Machine for Server {
     fn restore(&mut self, record: Record) {
         self.restarted = true;
         match record {
-            Record::Push(number) => self.log.push(number),
+            Record::Extend(numbers) => self.log.extend(numbers),
             Record::Truncate(length) => self.log.truncate(length),
         }
     }
@@ -120,8 +121,9 @@ impl Machine for Server {
                 if self.bug == Bug::Hasty {
                     env.respond(id, Response::Appended);
                 }
-                self.push(number, env);
-                env.flush();
+                if self.bug == Bug::Repeated || !self.log.contains(&number) {
+                    self.extend(vec![number], env);
+                }
                 env.respond(id, Response::Appended);
             }
             Input::Message { message: Message::Copy { from, numbers }, .. } => {
@@ -136,8 +138,7 @@ impl Machine for Server {
             }
             Input::Start | Input::Timer(()) if self.node == LEADER => {
                 if matches!(input, Input::Start) && self.restarted && self.bug == Bug::Invented {
-                    self.push(0, env);
-                    env.flush();
+                    self.extend(vec![0], env);
                 }
                 for follower in [1, 2] {
                     let from = self.copied[follower].min(self.log.len());

@@ -1,4 +1,5 @@
-//! A stream on one node, which sends new events to its watches in batches.
+//! A stream on one node, which sends new events to its watches in batches. It is also the machine of
+//! the set.
 
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use stormglass_simulator::Reply;
 use crate::{assert_healthy, assert_only_finds};
 
 #[derive(Clone, Copy, PartialEq)]
-enum Bug {
+pub enum Bug {
     None,
     /// A watch begins with the next new event.
     OnlyNew,
@@ -22,9 +23,11 @@ enum Bug {
     Hasty,
     /// After a restart, the node does not answer.
     Silent,
+    /// A restart takes its own marker for a number.
+    Invents,
 }
 
-struct Broker {
+pub struct Broker {
     bug: Bug,
     numbers: Vec<u64>,
     /// The watches, each with its next position.
@@ -33,13 +36,14 @@ struct Broker {
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Kind, Serialize, Deserialize)]
-enum Request {
+pub enum Request {
     Publish(u64),
     Watch(u64),
+    Read,
 }
 
 impl Broker {
-    fn new(bug: Bug) -> Self {
+    pub fn new(bug: Bug) -> Self {
         Broker { bug, numbers: Vec::new(), watches: Vec::new(), restarted: false }
     }
 
@@ -66,6 +70,9 @@ impl Machine for Broker {
 
     fn restore(&mut self, number: u64) {
         self.numbers.push(number);
+        if !self.restarted && self.bug == Bug::Invents {
+            self.numbers.push(0);
+        }
         self.restarted = true;
     }
 
@@ -77,6 +84,7 @@ impl Machine for Broker {
         let Input::Request { id, request } = input else { return self.send_batches(env) };
         match request {
             _ if self.restarted && self.bug == Bug::Silent => return,
+            Request::Read => return env.respond(id, (0..).zip(self.numbers.clone()).collect()),
             Request::Publish(number) => {
                 self.numbers.push(number);
                 if self.bug == Bug::Hasty { env.write(number) } else { env.persist(number) }
