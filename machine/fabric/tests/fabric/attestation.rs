@@ -165,15 +165,11 @@ fn the_verifier_finds_what_the_original_accepts() {
         chain.push(Block::sign(head, last.assignment, 500, (1, 51), &signer(1)));
         chain.blocks()[..2].iter().cloned().chain(chain.blocks()[4..].to_vec()).collect::<Chain>()
     };
-    let stranger = forged(&whole, 0, |_| {});
-    let stranger: Chain = {
-        let mut chain = Chain::default();
-        for block in stranger.blocks() {
-            let place = (block.raft_term, block.raft_log_index);
-            chain.append(block.assignment.clone(), block.committed_at_ms, place, &signer(8));
-        }
-        chain
-    };
+    let mut stranger = Chain::default();
+    for block in whole.blocks() {
+        let place = (block.raft_term, block.raft_log_index);
+        stranger.append(block.assignment.clone(), block.committed_at_ms, place, &signer(8));
+    }
     let mut own_witness = whole.clone();
     own_witness.witness(3, &signer(1));
     let mut double_witness = whole.clone();

@@ -222,8 +222,7 @@ fn an_unreferenced_blob_is_collected_after_its_retention() {
     assert!(has(&nodes, 0, "image"), "not before it was kept long enough");
     nodes.run(3 * SYNC);
     assert!(!has(&nodes, 0, "image"));
-    nodes.crash(0);
-    nodes.boot(0);
+    nodes.restart(0);
     assert!(!has(&nodes, 0, "image"), "and it stays away");
 }
 
@@ -245,8 +244,7 @@ fn storing_a_blob_again_restarts_its_retention_without_a_write() {
     nodes.run(3 * SYNC);
     assert!(!has(&nodes, 0, "image"));
     put(&mut nodes, 0, "image");
-    nodes.crash(0);
-    nodes.boot(0);
+    nodes.restart(0);
     assert!(has(&nodes, 0, "image"), "what was thrown away is written anew");
 }
 
@@ -271,8 +269,7 @@ fn a_restart_restarts_the_retention() {
     put(&mut nodes, 0, "image");
     refer(&mut nodes, 0, &[]);
     nodes.run(RETENTION - 2 * SYNC);
-    nodes.crash(0);
-    nodes.boot(0);
+    nodes.restart(0);
     // Any blob may be referenced as long as the references are unknown.
     nodes.run(2 * SYNC);
     refer(&mut nodes, 0, &[]);

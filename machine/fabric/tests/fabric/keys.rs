@@ -1,7 +1,9 @@
-//! Members and keys for tests.
+//! Members, keys and records for tests.
 
 use stormglass_fabric::MemberId;
 use stormglass_fabric::attestation::Signer;
+use stormglass_fabric::membership::{Capacity, NodeRecord};
+use stormglass_machine::NodeId;
 
 /// The member with this number, for which no key is known.
 pub fn member(n: u8) -> MemberId {
@@ -15,6 +17,31 @@ pub fn members(all: impl IntoIterator<Item = u8>) -> Vec<MemberId> {
 /// The key with this number.
 pub fn signer(n: u8) -> Signer {
     Signer::from_seed([n; 32])
+}
+
+/// The key of a node.
+pub fn key(node: u32) -> Signer {
+    signer(node as u8 + 1)
+}
+
+/// The member on a node.
+pub fn id(node: u32) -> MemberId {
+    key(node).id()
+}
+
+/// The record of a node without roles, zone or consensus.
+pub fn record(node: u32) -> NodeRecord {
+    NodeRecord {
+        node_id: id(node),
+        gossip_addr: NodeId(node),
+        raft_addr: None,
+        roles: Default::default(),
+        capacity: Capacity { pods: 8, ..Capacity::default() },
+        k8s_version: "1.34".into(),
+        zone: None,
+        rack: None,
+        p99_ms: None,
+    }
 }
 
 /// Parses hex digits.

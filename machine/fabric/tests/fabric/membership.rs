@@ -5,43 +5,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_fabric::attestation::{Signature, Signer};
+use stormglass_fabric::attestation::Signature;
 use stormglass_fabric::membership::{
-    Capacity, DeltaEntry, DetectorOptions, MEMBERS_MAX, Membership, MembershipMessage,
-    MembershipOptions, MembershipRecord, MembershipRequest, MembershipResponse, NodeRecord,
-    SignedRecord, Standing,
+    DeltaEntry, DetectorOptions, MEMBERS_MAX, Membership, MembershipMessage, MembershipOptions,
+    MembershipRecord, MembershipRequest, MembershipResponse, NodeRecord, SignedRecord, Standing,
 };
 use stormglass_fabric::roles::NodeRole;
 use stormglass_fabric::strategy::FabricStrategy;
 use stormglass_fabric::{Bug, MemberId, Planted};
 use stormglass_machine::{AfterGap, Dice, Env, Gap, Input, Machine as _, NodeId, Time};
 
-use super::keys::signer;
+use super::keys::{id, key, record};
 use super::nodes::Nodes;
 
 const CLUSTER: &str = "test";
-
-fn key(node: u32) -> Signer {
-    signer(node as u8 + 1)
-}
-
-fn id(node: u32) -> MemberId {
-    key(node).id()
-}
-
-fn record(node: u32) -> NodeRecord {
-    NodeRecord {
-        node_id: id(node),
-        gossip_addr: NodeId(node),
-        raft_addr: None,
-        roles: BTreeSet::new(),
-        capacity: Capacity { pods: 8, ..Capacity::default() },
-        k8s_version: "1.34".into(),
-        zone: None,
-        rack: None,
-        p99_ms: None,
-    }
-}
 
 fn options(node: u32, planted: Planted) -> MembershipOptions {
     let config = FabricStrategy::homelab().membership;
@@ -76,9 +53,9 @@ fn sees(nodes: &Nodes<Membership>, node: u32) -> BTreeSet<u32> {
     each
 }
 
-fn all_see(nodes: &Nodes<Membership>, count: u32, expected: &[u32]) -> bool {
+fn all_see(nodes: &Nodes<Membership>, expected: &[u32]) -> bool {
     let expected: BTreeSet<_> = expected.iter().copied().collect();
-    (0..count).filter(|node| nodes.is_running(*node)).all(|node| sees(nodes, node) == expected)
+    nodes.running().all(|node| sees(nodes, node) == expected)
 }
 
 /// Runs until a condition holds, and returns the time that took, in steps of a millisecond.
@@ -105,7 +82,7 @@ fn all_members_see_each_other_and_keep_doing_so() {
     for count in [1, 2, 3, 5, 9] {
         let mut nodes = cluster(count, Planted::default());
         let all: Vec<_> = (0..count).collect();
-        until(&mut nodes, 3_000, |nodes| all_see(nodes, count, &all));
+        until(&mut nodes, 3_000, |nodes| all_see(nodes, &all));
         let before: Vec<_> = (0..count).map(|node| nodes.node(node).revision()).collect();
         seconds(&mut nodes, 60);
         let after: Vec<_> = (0..count).map(|node| nodes.node(node).revision()).collect();
@@ -120,7 +97,7 @@ fn a_crash_is_noticed_within_the_failsafe_and_two_rounds() {
         seconds(&mut nodes, 5);
         nodes.crash(count - 1);
         let rest: Vec<_> = (0..count - 1).collect();
-        let took = until(&mut nodes, 1_000, |nodes| all_see(nodes, count, &rest));
+        let took = until(&mut nodes, 1_000, |nodes| all_see(nodes, &rest));
         assert!(took <= 300 + 2 * 100 + 5 + 200, "{took} ms among {count}");
         let identity = nodes.node(0).table().peers().keys().find(|one| one.member == id(count - 1));
         let peer = &nodes.node(0).table().peers()[identity.expect("it is remembered")];
@@ -156,8 +133,7 @@ fn a_restarted_member_is_seen_with_its_new_record_despite_a_wrong_clock() {
 fn an_incarnation_from_the_clock_hides_a_quick_restart() {
     let mut nodes = cluster(3, Planted::new(Bug::IncarnationFromClock));
     nodes.ahead = vec![Duration::from_secs(1_000); 3];
-    nodes.crash(2);
-    nodes.boot(2);
+    nodes.restart(2);
     seconds(&mut nodes, 20);
     let incarnation = nodes.node(2).incarnation();
     nodes.crash(2);
@@ -177,8 +153,7 @@ fn a_node_with_an_empty_disk_starts_a_later_life_than_any_known_one() {
     let mut nodes = cluster(3, Planted::default());
     for _ in 0..4 {
         seconds(&mut nodes, 2);
-        nodes.crash(2);
-        nodes.boot(2);
+        nodes.restart(2);
     }
     seconds(&mut nodes, 2);
     nodes.crash(2);
@@ -186,7 +161,7 @@ fn a_node_with_an_empty_disk_starts_a_later_life_than_any_known_one() {
     nodes.boot(2);
     assert_eq!(nodes.node(2).incarnation(), 1);
     until(&mut nodes, 2_000, |nodes| nodes.node(2).incarnation() == 6);
-    until(&mut nodes, 2_000, |nodes| all_see(nodes, 3, &[0, 1, 2]));
+    until(&mut nodes, 2_000, |nodes| all_see(nodes, &[0, 1, 2]));
 }
 
 /// Two lives with the same number would look like one.
@@ -216,9 +191,9 @@ fn a_node_that_loses_its_disk_in_its_first_life_returns_soon() {
         nodes.wipe(3);
         seconds(&mut nodes, away);
         nodes.boot(3);
-        until(&mut nodes, 2_000, |nodes| all_see(nodes, 4, &[0, 1, 2, 3]));
+        until(&mut nodes, 2_000, |nodes| all_see(nodes, &[0, 1, 2, 3]));
         nodes.run(Duration::from_millis(500));
-        assert!(all_see(&nodes, 4, &[0, 1, 2, 3]));
+        assert!(all_see(&nodes, &[0, 1, 2, 3]));
         assert_eq!(nodes.node(3).incarnation(), 2, "after {away} s");
     }
 }
@@ -228,8 +203,7 @@ fn a_restarted_member_is_in_the_view_twice_with_the_bug() {
     let duplicates = |planted| {
         let mut nodes = cluster(3, planted);
         seconds(&mut nodes, 5);
-        nodes.crash(2);
-        nodes.boot(2);
+        nodes.restart(2);
         (0..300).any(|_| {
             nodes.run(Duration::from_millis(1));
             view(&nodes, 0).iter().filter(|node| **node == 2).count() > 1
@@ -248,7 +222,7 @@ fn the_halves_of_a_partition_find_each_other_again() {
     assert_eq!(sees(&nodes, 0), BTreeSet::from([0, 1]));
     assert_eq!(sees(&nodes, 4), BTreeSet::from([2, 3, 4]));
     nodes.is_up = Box::new(|_, _, _| true);
-    until(&mut nodes, 5_000, |nodes| all_see(nodes, 5, &[0, 1, 2, 3, 4]));
+    until(&mut nodes, 5_000, |nodes| all_see(nodes, &[0, 1, 2, 3, 4]));
 }
 
 /// Nodes that forget the dead after two seconds.
@@ -290,12 +264,12 @@ fn a_forgotten_member_can_return() {
     nodes.crash(3);
     seconds(&mut nodes, 10);
     nodes.boot(3);
-    until(&mut nodes, 2_000, |nodes| all_see(nodes, 4, &[0, 1, 2, 3]));
+    until(&mut nodes, 2_000, |nodes| all_see(nodes, &[0, 1, 2, 3]));
     // The member also returns after a partition, in the same life.
     nodes.is_up = Box::new(|from, to, _| (from == 3) == (to == 3));
     seconds(&mut nodes, 10);
     nodes.is_up = Box::new(|_, _, _| true);
-    until(&mut nodes, 5_000, |nodes| all_see(nodes, 4, &[0, 1, 2, 3]));
+    until(&mut nodes, 5_000, |nodes| all_see(nodes, &[0, 1, 2, 3]));
 }
 
 #[test]
@@ -391,7 +365,7 @@ fn keeping_the_window_delays_the_detection_of_the_next_crash() {
         nodes.is_up = Box::new(|_, _, _| false);
         seconds(&mut nodes, 2);
         nodes.is_up = Box::new(|_, _, _| true);
-        until(&mut nodes, 3_000, |nodes| all_see(nodes, 2, &[0, 1]));
+        until(&mut nodes, 3_000, |nodes| all_see(nodes, &[0, 1]));
         nodes.node(0).table().peers().values().map(|peer| peer.detector().intervals()).max()
     };
     assert!(kept(Planted::default()).is_some_and(|intervals| intervals <= 3));

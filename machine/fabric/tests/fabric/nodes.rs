@@ -16,7 +16,6 @@ pub struct Nodes<M: Machine> {
     disks: Vec<Vec<M::Record>>,
     dice: Vec<Dice>,
     queue: BTreeMap<(Time, u64), Due<M>>,
-    timers: BTreeMap<(u32, u64), u64>,
     now: Time,
     sequence: u64,
     /// Time by which a node's wall clock is ahead.
@@ -33,25 +32,7 @@ pub struct Nodes<M: Machine> {
 
 enum Due<M: Machine> {
     Message { from: u32, to: u32, message: M::Message },
-    Timer { node: u32, timer: M::Timer, set: u64 },
-}
-
-/// Identifies a timer by its hash.
-fn number<T: std::hash::Hash>(timer: &T) -> u64 {
-    struct Fnv(u64);
-    impl std::hash::Hasher for Fnv {
-        fn finish(&self) -> u64 {
-            self.0
-        }
-        fn write(&mut self, bytes: &[u8]) {
-            for byte in bytes {
-                self.0 = (self.0 ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3);
-            }
-        }
-    }
-    let mut hasher = Fnv(0xcbf2_9ce4_8422_2325);
-    timer.hash(&mut hasher);
-    std::hash::Hasher::finish(&hasher)
+    Timer { node: u32, timer: M::Timer },
 }
 
 impl<M: Machine> Nodes<M> {
@@ -62,7 +43,6 @@ impl<M: Machine> Nodes<M> {
             disks: (0..count).map(|_| Vec::new()).collect(),
             dice: (0..count).map(|node| Dice::new(1, "node", node.into())).collect(),
             queue: BTreeMap::new(),
-            timers: BTreeMap::new(),
             now: Time::ZERO,
             sequence: 0,
             ahead: vec![Duration::ZERO; count as usize],
@@ -79,8 +59,9 @@ impl<M: Machine> Nodes<M> {
         self.machines[node as usize].as_ref().expect("the node is up")
     }
 
-    pub fn is_running(&self, node: u32) -> bool {
-        self.machines[node as usize].is_some()
+    /// The nodes that are up.
+    pub fn running(&self) -> impl Iterator<Item = u32> {
+        (0..self.machines.len() as u32).filter(|node| self.machines[*node as usize].is_some())
     }
 
     pub fn boot(&mut self, node: u32) {
@@ -92,7 +73,12 @@ impl<M: Machine> Nodes<M> {
 
     pub fn crash(&mut self, node: u32) {
         self.machines[node as usize] = None;
-        self.timers.retain(|(owner, _), _| *owner != node);
+        self.cancel(node, |_| true);
+    }
+
+    pub fn restart(&mut self, node: u32) {
+        self.crash(node);
+        self.boot(node);
     }
 
     /// The records on disk, oldest first.
@@ -115,7 +101,9 @@ impl<M: Machine> Nodes<M> {
 
     /// Sends a message in the name of a node.
     pub fn inject(&mut self, from: u32, to: u32, message: M::Message) {
-        self.post(from, to, message);
+        self.sent.push((from, to, message.clone()));
+        let message = (self.tamper)(message);
+        self.schedule(DELAY, Due::Message { from, to, message });
     }
 
     pub fn run(&mut self, span: Duration) {
@@ -127,12 +115,7 @@ impl<M: Machine> Nodes<M> {
                     self.step(to, Input::Message { from: NodeId(from), message });
                 }
                 Due::Message { .. } => {}
-                Due::Timer { node, timer, set } => {
-                    if self.timers.get(&(node, number(&timer))) == Some(&set) {
-                        self.timers.remove(&(node, number(&timer)));
-                        self.step(node, Input::Timer(timer));
-                    }
-                }
+                Due::Timer { node, timer } => self.step(node, Input::Timer(timer)),
             }
         }
         self.now = end;
@@ -147,17 +130,12 @@ impl<M: Machine> Nodes<M> {
         machine.step(input, &mut env);
         for effect in effects {
             match effect {
-                Effect::Send { to, message } => self.post(node, to.0, message),
+                Effect::Send { to, message } => self.inject(node, to.0, message),
                 Effect::SetTimer { timer, after } => {
-                    self.sequence += 1;
-                    let set = self.sequence;
-                    self.timers.insert((node, number(&timer)), set);
-                    let due = Due::Timer { node, timer, set };
-                    self.queue.insert((self.now + after, self.sequence), due);
+                    self.cancel(node, |set| set == timer);
+                    self.schedule(after, Due::Timer { node, timer });
                 }
-                Effect::CancelTimer { timer } => {
-                    self.timers.remove(&(node, number(&timer)));
-                }
+                Effect::CancelTimer { timer } => self.cancel(node, |set| set == timer),
                 Effect::Write(record) => self.disks[at].push(record),
                 Effect::Checkpoint(record) => self.disks[at] = vec![record],
                 Effect::Flush => {}
@@ -166,11 +144,15 @@ impl<M: Machine> Nodes<M> {
         }
     }
 
-    fn post(&mut self, from: u32, to: u32, message: M::Message) {
+    fn cancel(&mut self, owner: u32, is_meant: impl Fn(M::Timer) -> bool) {
+        self.queue.retain(|_, due| match *due {
+            Due::Timer { node, timer } => node != owner || !is_meant(timer),
+            Due::Message { .. } => true,
+        });
+    }
+
+    fn schedule(&mut self, after: Duration, due: Due<M>) {
         self.sequence += 1;
-        self.sent.push((from, to, message.clone()));
-        let message = (self.tamper)(message);
-        let due = Due::Message { from, to, message };
-        self.queue.insert((self.now + DELAY, self.sequence), due);
+        self.queue.insert((self.now + after, self.sequence), due);
     }
 }
