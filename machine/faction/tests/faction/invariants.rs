@@ -154,6 +154,6 @@ fn first_broken(rules: &[(bool, &'static str)]) -> Result<(), &'static str> {
     rules.iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, name)| Err(name))
 }
 
-fn is_distinct(list: &[PeerId]) -> bool {
+pub fn is_distinct(list: &[PeerId]) -> bool {
     list.iter().enumerate().all(|(position, id)| !list[..position].contains(id))
 }

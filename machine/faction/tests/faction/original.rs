@@ -8,9 +8,10 @@ use faction::cluster_view::ClusterView as OriginalView;
 use faction::command::Command as Original;
 use faction::process_result::ProcessResult as OriginalResult;
 use proptest::prelude::*;
+use stormglass_faction::PeerState::{Bootstrapped, Collecting, Fresh, Pinging, TimedOut};
 use stormglass_faction::{ClusterView, Command, PeerState, ProcessResult};
 
-use crate::checked::Checked;
+use crate::checked::{COMPLETION, Checked, DEADLINE, PROBE, participation, ready};
 use crate::properties::{Cluster, any_cluster, any_commands};
 
 /// Both machines, and the calls of the original's observer.
@@ -101,11 +102,8 @@ proptest! {
 /// All sequences of four commands about three members and strangers.
 #[test]
 fn all_short_sequences_have_the_same_results() {
-    let peers = (0..5).flat_map(|peer_id| {
-        [Command::ParticipationObserved { peer_id }, Command::ReadyObserved { peer_id }]
-    });
-    let rest = [Command::LocalParticipationCompleted, Command::DeadlineExpired, Command::Probe];
-    let alphabet: Vec<Command> = peers.chain(rest).collect();
+    let signals = (0..5).flat_map(|peer_id| [participation(peer_id), ready(peer_id)]);
+    let alphabet: Vec<Command> = signals.chain([COMPLETION, DEADLINE, PROBE]).collect();
     let mut ends = BTreeSet::new();
     for (peer_id, quorum) in [(0, 1), (0, 2), (3, 3)] {
         let cluster = Cluster { peer_id, members: vec![0, 1, 2], quorum };
@@ -117,12 +115,6 @@ fn all_short_sequences_have_the_same_results() {
             ends.insert(pair.ours.view().peer_state().name());
         }
     }
-    let every_state = [
-        PeerState::Fresh,
-        PeerState::Pinging,
-        PeerState::Collecting,
-        PeerState::Bootstrapped,
-        PeerState::TimedOut,
-    ];
+    let every_state = [Fresh, Pinging, Collecting, Bootstrapped, TimedOut];
     assert_eq!(ends, every_state.map(PeerState::name).into_iter().collect());
 }

@@ -6,6 +6,7 @@ use stormglass_faction::{
 };
 
 use crate::checked::{COMPLETION, Checked, DEADLINE, PROBE, participation, ready};
+use crate::invariants::is_distinct;
 use crate::reference::{Reference, admissible};
 
 #[derive(Clone, Debug)]
@@ -82,10 +83,6 @@ fn steps(cluster: &Cluster, commands: &[Command]) -> Vec<Step> {
         Step { before, command, result, after: machine.view().clone() }
     };
     commands.iter().map(step).collect()
-}
-
-fn is_distinct(list: &[PeerId]) -> bool {
-    list.iter().enumerate().all(|(position, id)| !list[..position].contains(id))
 }
 
 /// Declares tests of properties that hold for every step.

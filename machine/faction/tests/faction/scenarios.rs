@@ -3,331 +3,192 @@
 use std::collections::VecDeque;
 
 use proptest::prelude::*;
+use stormglass_faction::PeerState::{Bootstrapped, Collecting, Fresh, Pinging, TimedOut};
 use stormglass_faction::{
     ClusterView, Command, Conclusion, Outcome, PeerId, PeerState, ProcessResult,
 };
 
 use crate::checked::{COMPLETION, Checked, DEADLINE, participation, ready};
 
-/// Machines that receive only the commands of the test.
-struct Harness {
-    machines: Vec<Checked>,
-}
+/// Five machines that receive only the commands of the test.
+struct Cluster([Checked; 5]);
 
-impl Harness {
-    fn new() -> Harness {
-        let members: Vec<PeerId> = (0..5).collect();
-        Harness { machines: (0..5).map(|id| Checked::new(id, &members, 4)).collect() }
-    }
-
-    fn apply_participation(&mut self, node: usize, peer_id: PeerId) -> Vec<Outcome> {
-        self.apply(node, participation(peer_id))
-    }
-
-    fn apply_ready(&mut self, node: usize, peer_id: PeerId) -> Vec<Outcome> {
-        self.apply(node, ready(peer_id))
-    }
-
-    fn complete_local_participation(&mut self, node: usize) -> Vec<Outcome> {
-        self.apply(node, COMPLETION)
-    }
-
-    fn expire_deadline(&mut self, node: usize) -> Vec<Outcome> {
-        self.apply(node, DEADLINE)
+impl Cluster {
+    fn new() -> Cluster {
+        Cluster([0, 1, 2, 3, 4].map(|id| Checked::new(id, &[0, 1, 2, 3, 4], 4)))
     }
 
     /// The outcomes. Empty if the command is rejected.
     fn apply(&mut self, node: usize, command: Command) -> Vec<Outcome> {
-        self.machines[node].process(command).outcomes().to_vec()
+        self.0[node].process(command).outcomes().to_vec()
+    }
+
+    /// Gives one node a command, and delivers each broadcast that follows to all others.
+    fn stimulate(&mut self, node: usize, command: Command) {
+        let mut queue = VecDeque::from([(node, command)]);
+        while let Some((node, command)) = queue.pop_front() {
+            if self.apply(node, command).contains(&Outcome::BroadcastLocalReady) {
+                let others = (0..5).filter(|&other| other != node);
+                queue.extend(others.map(|other| (other, ready(node as PeerId))));
+            }
+        }
+    }
+
+    /// Gives each node a command.
+    fn inject(&mut self, command: Command) {
+        (0..5).for_each(|node| self.stimulate(node, command));
     }
 
     fn is_rejected(&mut self, node: usize, command: Command) -> bool {
-        matches!(self.machines[node].process(command), ProcessResult::Rejected { .. })
+        matches!(self.0[node].process(command), ProcessResult::Rejected { .. })
     }
 
     fn view(&self, node: usize) -> &ClusterView {
-        self.machines[node].view()
+        self.0[node].view()
     }
 
+    #[track_caller]
     fn assert_node(&self, node: usize, state: PeerState, collecting: &[PeerId]) {
         assert_eq!(self.view(node).peer_state(), state, "node {node}");
         assert_eq!(self.view(node).collecting_peers(), collecting, "node {node}");
     }
 
-    /// Node 0 has completed its local participation and has counted these peers.
-    fn with_node_0_collecting(peers: &[PeerId]) -> Harness {
-        let mut harness = Harness::new();
-        harness.apply_participation(0, 1);
-        harness.complete_local_participation(0);
-        for &peer_id in peers {
-            harness.apply_ready(0, peer_id);
-        }
-        harness
-    }
-}
-
-/// The same machines with a message queue, which delivers each broadcast to all others.
-struct Simulation {
-    harness: Harness,
-    queue: VecDeque<(usize, Command)>,
-}
-
-impl Simulation {
-    fn new() -> Simulation {
-        Simulation { harness: Harness::new(), queue: VecDeque::new() }
-    }
-
-    fn inject(&mut self, command: Command) {
-        for node in 0..5 {
-            self.stimulate(node, command);
-        }
-    }
-
-    /// Gives one node a command and delivers everything that follows from it.
-    fn stimulate(&mut self, node: usize, command: Command) {
-        self.queue.push_back((node, command));
-        while let Some((node, command)) = self.queue.pop_front() {
-            let outcomes = self.harness.apply(node, command);
-            if outcomes.contains(&Outcome::BroadcastLocalReady) {
-                let others = (0..5).filter(|&other| other != node);
-                self.queue.extend(others.map(|other| (other, ready(node as PeerId))));
-            }
-        }
-    }
-
     fn all_exited_with(&self, mode: Conclusion) -> bool {
-        (0..5).all(|node| self.harness.view(node).conclusion() == Some(mode))
+        (0..5).all(|node| self.view(node).conclusion() == Some(mode))
     }
 }
-
-const BOOTSTRAPPED: Outcome = Outcome::Concluded { mode: Conclusion::Bootstrapped };
-const TIMED_OUT: Outcome = Outcome::Concluded { mode: Conclusion::TimedOut };
 
 #[test]
 fn new_creates_one_coordinator_per_peer() {
-    let harness = Harness::new();
-    assert_eq!(harness.machines.len(), 5);
-    for (node, machine) in harness.machines.iter().enumerate() {
+    let cluster = Cluster::new();
+    for (node, machine) in cluster.0.iter().enumerate() {
         assert_eq!(machine.config().peer_id(), node as PeerId);
-        harness.assert_node(node, PeerState::Fresh, &[]);
+        cluster.assert_node(node, Fresh, &[]);
     }
-}
-
-fn assert_converged_in_order(simulation: &Simulation) {
-    assert!(simulation.all_exited_with(Conclusion::Bootstrapped));
-    for node in 0..4 {
-        simulation.harness.assert_node(node, PeerState::Bootstrapped, &[0, 1, 2, 3]);
-    }
-    simulation.harness.assert_node(4, PeerState::Bootstrapped, &[0, 1, 2, 3, 4]);
 }
 
 #[test]
-fn five_nodes_converge_on_quorum() {
-    let mut simulation = Simulation::new();
-    for peer_id in 1..5 {
-        simulation.inject(participation(peer_id));
+fn five_nodes_converge_on_quorum_also_with_duplicate_signals() {
+    for peers in [&[1, 2, 3, 4][..], &[1, 1, 2, 2, 3, 3, 4, 4]] {
+        let mut cluster = Cluster::new();
+        peers.iter().for_each(|peer_id| cluster.inject(participation(*peer_id)));
+        cluster.inject(COMPLETION);
+        assert!(cluster.all_exited_with(Conclusion::Bootstrapped));
+        (0..4).for_each(|node| cluster.assert_node(node, Bootstrapped, &[0, 1, 2, 3]));
+        cluster.assert_node(4, Bootstrapped, &[0, 1, 2, 3, 4]);
+        assert_eq!(cluster.view(0).pinging_peers(), [1, 2, 3, 4]);
     }
-    for node in 0..5 {
-        simulation.stimulate(node, COMPLETION);
-    }
-    assert_converged_in_order(&simulation);
 }
 
 #[test]
 fn not_enough_signals_triggers_deadline() {
-    let mut simulation = Simulation::new();
-    simulation.inject(participation(1));
-    simulation.stimulate(0, COMPLETION);
-    simulation.inject(ready(1));
-    simulation.inject(DEADLINE);
-    assert!(simulation.all_exited_with(Conclusion::TimedOut));
-    for node in 0..5 {
-        simulation.harness.assert_node(node, PeerState::TimedOut, &[0, 1]);
+    let mut cluster = Cluster::new();
+    cluster.inject(participation(1));
+    cluster.stimulate(0, COMPLETION);
+    cluster.inject(ready(1));
+    cluster.inject(DEADLINE);
+    assert!(cluster.all_exited_with(Conclusion::TimedOut));
+    (0..5).for_each(|node| cluster.assert_node(node, TimedOut, &[0, 1]));
+}
+
+/// Gives node 0 a script and a last command, and checks the outcomes of that one (`None` if it is
+/// rejected), the state and the ready peers.
+#[track_caller]
+fn check(
+    (script, last): (&[Command], Command),
+    outcomes: Option<&[Outcome]>,
+    (state, collecting): (PeerState, &[PeerId]),
+) -> Cluster {
+    let mut cluster = Cluster::new();
+    cluster.0[0].process_all(script);
+    match outcomes {
+        Some(outcomes) => assert_eq!(cluster.apply(0, last), outcomes),
+        None => assert!(cluster.is_rejected(0, last)),
     }
+    cluster.assert_node(0, state, collecting);
+    cluster
+}
+
+/// The script after which node 0 has completed its local participation and has counted these peers.
+fn counted(peers: &[PeerId]) -> Vec<Command> {
+    [participation(1), COMPLETION].into_iter().chain(peers.iter().copied().map(ready)).collect()
+}
+
+const BOOTSTRAPPED: Outcome = Outcome::Concluded { mode: Conclusion::Bootstrapped };
+const TIMED_OUT: Outcome = Outcome::Concluded { mode: Conclusion::TimedOut };
+const COMPLETED: [Outcome; 2] =
+    [Outcome::LocalParticipationCompleted, Outcome::BroadcastLocalReady];
+
+#[test]
+fn a_node_counts_each_member_once_up_to_its_quorum() {
+    let accepted = |peer_id| Outcome::ReadyAccepted { peer_id };
+    let participates = [Outcome::ParticipationAccepted { peer_id: 1 }];
+    check((&[], participation(1)), Some(&participates), (Pinging, &[]));
+    check((&[participation(1)], COMPLETION), Some(&COMPLETED), (Collecting, &[0]));
+    check((&counted(&[]), ready(1)), Some(&[accepted(1)]), (Collecting, &[0, 1]));
+    let duplicate = [Outcome::DuplicateReadyIgnored { peer_id: 1 }];
+    check((&counted(&[1]), ready(1)), Some(&duplicate), (Collecting, &[0, 1]));
+    let stranger = [Outcome::NonMemberIgnored { peer_id: 99 }];
+    check((&counted(&[1]), ready(99)), Some(&stranger), (Collecting, &[0, 1]));
+    let quorum = [accepted(3), BOOTSTRAPPED];
+    check((&counted(&[1, 2]), ready(3)), Some(&quorum), (Bootstrapped, &[0, 1, 2, 3]));
 }
 
 #[test]
-fn duplicate_signals_dont_disrupt_convergence() {
-    let mut simulation = Simulation::new();
-    for peer_id in [1, 1, 2, 2, 3, 3, 4, 4] {
-        simulation.inject(participation(peer_id));
-    }
-    for node in 0..5 {
-        simulation.stimulate(node, COMPLETION);
-    }
-    assert_converged_in_order(&simulation);
-    assert_eq!(simulation.harness.view(0).pinging_peers(), [1, 2, 3, 4]);
+fn early_ready_signals_accumulate_before_local_participation_completion() {
+    let (early, third) = ([1, 2, 3].map(ready), [Outcome::ReadyAccepted { peer_id: 3 }]);
+    check((&early[..2], early[2]), Some(&third), (Pinging, &[1, 2, 3]));
+    let outcomes = [&COMPLETED[..], &[BOOTSTRAPPED]].concat();
+    check((&early, COMPLETION), Some(&outcomes), (Bootstrapped, &[1, 2, 3, 0]));
 }
 
 #[test]
-fn slow_member_does_not_block_quorum_exit() {
-    let mut harness = Harness::with_node_0_collecting(&[1, 2]);
-    let outcomes = harness.apply_ready(0, 3);
-    assert_eq!(outcomes, [Outcome::ReadyAccepted { peer_id: 3 }, BOOTSTRAPPED]);
+fn a_deadline_ends_the_wait_for_a_quorum() {
+    let pinging = check((&[participation(1)], DEADLINE), Some(&[TIMED_OUT]), (TimedOut, &[]));
+    assert!(!pinging.view(0).is_pinging_completed());
+    assert_eq!(pinging.view(0).pinging_peers(), [1]);
+    check((&counted(&[]), DEADLINE), Some(&[TIMED_OUT]), (TimedOut, &[0]));
+    let mut late = check((&counted(&[1, 2]), DEADLINE), Some(&[TIMED_OUT]), (TimedOut, &[0, 1, 2]));
+    assert!((1..5).all(|node| late.is_rejected(node, COMPLETION)));
 }
 
 #[test]
-fn expire_deadline_exits_by_deadline() {
-    let mut harness = Harness::with_node_0_collecting(&[]);
-    assert_eq!(harness.expire_deadline(0), [TIMED_OUT]);
-    harness.assert_node(0, PeerState::TimedOut, &[0]);
-}
-
-mod exit {
-    use super::*;
-
-    #[test]
-    fn post_exit_ready_is_ignored() {
-        let mut harness = Harness::with_node_0_collecting(&[1, 2, 3]);
-        assert!(harness.is_rejected(0, ready(4)));
-        harness.assert_node(0, PeerState::Bootstrapped, &[0, 1, 2, 3]);
+fn a_concluded_node_rejects_signals_and_deadlines() {
+    check((&[participation(1), COMPLETION, DEADLINE], DEADLINE), None, (TimedOut, &[0]));
+    for command in [ready(4), DEADLINE] {
+        check((&counted(&[1, 2, 3]), command), None, (Bootstrapped, &[0, 1, 2, 3]));
     }
-}
-
-#[test]
-fn repeated_deadline_expiry_remains_idempotent() {
-    let mut harness = Harness::with_node_0_collecting(&[]);
-    harness.expire_deadline(0);
-    assert!(harness.is_rejected(0, DEADLINE));
-    harness.assert_node(0, PeerState::TimedOut, &[0]);
-}
-
-#[test]
-fn deadline_fallback_preserves_progress_when_quorum_never_forms() {
-    let mut harness = Harness::with_node_0_collecting(&[]);
-    for node in 1..5 {
-        assert!(harness.is_rejected(node, COMPLETION));
+    let (mut script, unchanged) = (counted(&[3, 2, 1]), [0, 3, 2, 1]);
+    for command in [4, 4, 1, 0].map(ready) {
+        check((&script, command), None, (Bootstrapped, &unchanged));
+        script.push(command);
     }
-    harness.apply_ready(0, 1);
-    harness.apply_ready(0, 2);
-    assert_eq!(harness.expire_deadline(0), [TIMED_OUT]);
-    harness.assert_node(0, PeerState::TimedOut, &[0, 1, 2]);
 }
 
 #[test]
 fn post_exit_ready_signals_are_harmless_across_multiple_nodes() {
-    let mut harness = Harness::new();
+    let mut cluster = Cluster::new();
     for node in 0..3 {
-        harness.apply_participation(node, 3);
-        harness.complete_local_participation(node);
-        for peer_id in 0..4 {
-            harness.apply_ready(node, peer_id);
-        }
-    }
-    for node in 0..3 {
-        let before = harness.view(node).clone();
+        cluster.0[node].process_all(&[participation(3), COMPLETION]);
+        cluster.0[node].process_all(&[0, 1, 2, 3].map(ready));
+        let before = cluster.view(node).clone();
         assert_eq!(before.conclusion(), Some(Conclusion::Bootstrapped));
-        assert!(harness.is_rejected(node, ready(4)));
-        assert_eq!(harness.view(node), &before);
-    }
-}
-
-#[test]
-fn deadline_from_pinging() {
-    let mut harness = Harness::new();
-    harness.apply_participation(0, 1);
-    assert_eq!(harness.expire_deadline(0), [TIMED_OUT]);
-    harness.assert_node(0, PeerState::TimedOut, &[]);
-    assert!(!harness.view(0).is_pinging_completed());
-    assert_eq!(harness.view(0).pinging_peers(), [1]);
-}
-
-#[test]
-fn deadline_from_bootstrapped_is_noop() {
-    let mut harness = Harness::with_node_0_collecting(&[1, 2, 3]);
-    assert!(harness.is_rejected(0, DEADLINE));
-    harness.assert_node(0, PeerState::Bootstrapped, &[0, 1, 2, 3]);
-}
-
-#[test]
-fn complete_local_participation_updates_snapshot_and_outputs() {
-    let mut harness = Harness::new();
-    harness.apply_participation(0, 1);
-    let outcomes = harness.complete_local_participation(0);
-    assert_eq!(outcomes, [Outcome::LocalParticipationCompleted, Outcome::BroadcastLocalReady]);
-    harness.assert_node(0, PeerState::Collecting, &[0]);
-}
-
-#[test]
-fn apply_participation_accepts_timely_member_observation() {
-    let mut harness = Harness::new();
-    let outcomes = harness.apply_participation(0, 1);
-    assert_eq!(outcomes, [Outcome::ParticipationAccepted { peer_id: 1 }]);
-    harness.assert_node(0, PeerState::Pinging, &[]);
-}
-
-#[test]
-fn apply_ready_accepts_timely_member_observation_after_local_completion() {
-    let mut harness = Harness::with_node_0_collecting(&[]);
-    assert_eq!(harness.apply_ready(0, 1), [Outcome::ReadyAccepted { peer_id: 1 }]);
-    harness.assert_node(0, PeerState::Collecting, &[0, 1]);
-}
-
-#[test]
-fn apply_ready_reaches_quorum_exit_in_asymmetric_startup_sequence() {
-    let harness = Harness::with_node_0_collecting(&[1, 2, 3]);
-    harness.assert_node(0, PeerState::Bootstrapped, &[0, 1, 2, 3]);
-}
-
-mod ready_suite {
-    use super::*;
-
-    #[test]
-    fn post_exit_ready_is_ignored() {
-        let mut harness = Harness::with_node_0_collecting(&[3, 2, 1]);
-        for peer_id in [4, 4, 1, 0] {
-            assert!(harness.is_rejected(0, ready(peer_id)));
-        }
-        harness.assert_node(0, PeerState::Bootstrapped, &[0, 3, 2, 1]);
+        assert!(cluster.is_rejected(node, ready(4)));
+        assert_eq!(cluster.view(node), &before);
     }
 }
 
 #[test]
 fn five_node_asymmetric_startup_reaches_quorum_exit() {
-    let mut harness = Harness::new();
+    let mut cluster = Cluster::new();
     for node in [2, 3, 1, 4, 0] {
-        harness.apply_participation(node, (node as PeerId + 1) % 5);
-        harness.complete_local_participation(node);
+        cluster.0[node].process_all(&[participation((node as PeerId + 1) % 5), COMPLETION]);
     }
-    for (node, peers) in [(0, [1, 2, 3]), (1, [0, 2, 3])] {
-        for peer_id in peers {
-            harness.apply_ready(node, peer_id);
-        }
-    }
-    harness.assert_node(0, PeerState::Bootstrapped, &[0, 1, 2, 3]);
-    harness.assert_node(1, PeerState::Bootstrapped, &[1, 0, 2, 3]);
-    for node in 2..5 {
-        harness.assert_node(node, PeerState::Collecting, &[node as PeerId]);
-    }
-}
-
-#[test]
-fn early_ready_signals_accumulate_before_local_participation_completion() {
-    let mut harness = Harness::new();
-    for peer_id in 1..4 {
-        harness.apply_ready(0, peer_id);
-    }
-    harness.assert_node(0, PeerState::Pinging, &[1, 2, 3]);
-    let outcomes = harness.complete_local_participation(0);
-    assert_eq!(
-        outcomes,
-        [Outcome::LocalParticipationCompleted, Outcome::BroadcastLocalReady, BOOTSTRAPPED]
-    );
-    harness.assert_node(0, PeerState::Bootstrapped, &[1, 2, 3, 0]);
-}
-
-#[test]
-fn duplicate_signals_across_nodes_remain_idempotent() {
-    let mut harness = Harness::with_node_0_collecting(&[1]);
-    assert_eq!(harness.apply_ready(0, 1), [Outcome::DuplicateReadyIgnored { peer_id: 1 }]);
-    harness.assert_node(0, PeerState::Collecting, &[0, 1]);
-}
-
-#[test]
-fn non_member_signal_does_not_perturb_multi_peer_state() {
-    let mut harness = Harness::with_node_0_collecting(&[1]);
-    assert_eq!(harness.apply_ready(0, 99), [Outcome::NonMemberIgnored { peer_id: 99 }]);
-    harness.assert_node(0, PeerState::Collecting, &[0, 1]);
+    cluster.0[0].process_all(&[1, 2, 3].map(ready));
+    cluster.0[1].process_all(&[0, 2, 3].map(ready));
+    cluster.assert_node(0, Bootstrapped, &[0, 1, 2, 3]);
+    cluster.assert_node(1, Bootstrapped, &[1, 0, 2, 3]);
+    (2..5).for_each(|node| cluster.assert_node(node, Collecting, &[node as PeerId]));
 }
 
 /// Any command to any node, the ids of strangers included.
@@ -346,15 +207,15 @@ proptest! {
     fn duplicate_signals_across_nodes_never_increase_counts_after_first_accept(
         script in any_script()
     ) {
-        let mut harness = Harness::new();
+        let mut cluster = Cluster::new();
         for (node, command) in script {
-            let before = harness.view(node).clone();
-            let is_duplicate = harness.apply(node, command).iter().any(|outcome| matches!(
+            let before = cluster.view(node).clone();
+            let is_duplicate = cluster.apply(node, command).iter().any(|outcome| matches!(
                 outcome,
                 Outcome::DuplicateParticipationIgnored { .. }
                     | Outcome::DuplicateReadyIgnored { .. }
             ));
-            prop_assert!(!is_duplicate || harness.view(node) == &before);
+            prop_assert!(!is_duplicate || cluster.view(node) == &before);
         }
     }
 
@@ -362,12 +223,12 @@ proptest! {
     fn once_a_coordinator_exits_it_never_reopens_under_any_later_signal_sequence(
         script in any_script()
     ) {
-        let mut harness = Harness::new();
+        let mut cluster = Cluster::new();
         for (node, command) in script {
-            let before: Vec<_> = (0..5).map(|node| harness.view(node).clone()).collect();
-            harness.apply(node, command);
+            let before: Vec<_> = (0..5).map(|node| cluster.view(node).clone()).collect();
+            cluster.apply(node, command);
             for (node, before) in before.iter().enumerate() {
-                prop_assert!(!before.is_concluded() || harness.view(node) == before);
+                prop_assert!(!before.is_concluded() || cluster.view(node) == before);
             }
         }
     }

@@ -2,8 +2,7 @@
 //! clocks that run fast or slow. A crash in the middle of a step keeps the flushed records and a
 //! random prefix of the others. Flushes take no time.
 
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BinaryHeap};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use stormglass_machine::{Dice, Effect, Env, Input, Kind, Machine, NodeId, RequestId, Time};
@@ -47,8 +46,7 @@ type Build<M> = Box<dyn Fn(usize) -> M>;
 pub struct Cluster<M: Machine> {
     build: Build<M>,
     pub processes: Vec<Process<M>>,
-    queue: BinaryHeap<Reverse<(u64, u64)>>,
-    events: BTreeMap<u64, Event<M>>,
+    queue: BTreeMap<(u64, u64), Event<M>>,
     sequence: u64,
     pub now: u64,
     pub chance: Dice,
@@ -82,8 +80,7 @@ impl<M: Machine> Cluster<M> {
         let mut cluster = Cluster {
             build: Box::new(build),
             processes: (0..nodes).map(process).collect(),
-            queue: BinaryHeap::new(),
-            events: BTreeMap::new(),
+            queue: BTreeMap::new(),
             sequence: 0,
             now: 1_000 * MILLISECOND,
             chance: Dice::new(seed, "chance", 0),
@@ -223,14 +220,12 @@ impl<M: Machine> Cluster<M> {
     }
 
     fn step(&mut self, node: usize, input: Input<M>) -> Vec<Output<M>> {
-        let (clock, seed) = (self.clock(node), self.seed);
+        let clock = self.clock(node);
         let process = &mut self.processes[node];
         let wall = clock + Duration::from_nanos(process.wall_ahead);
         let mut effects = Vec::new();
-        let mut dice = std::mem::replace(&mut process.dice, Dice::new(seed, "unused", 0));
-        let mut env = Env::new(NodeId(node as u32), clock, wall, &mut dice, &mut effects);
+        let mut env = Env::new(NodeId(node as u32), clock, wall, &mut process.dice, &mut effects);
         process.machine.as_mut().expect("the node is up").step(input, &mut env);
-        process.dice = dice;
         let cut_at = process.crash_after.take().filter(|after| *after < effects.len());
         let mut outputs = Vec::new();
         for effect in effects.drain(..cut_at.unwrap_or(effects.len())) {
@@ -299,23 +294,28 @@ impl<M: Machine> Cluster<M> {
     }
 
     fn schedule(&mut self, at: u64, event: Event<M>) {
-        self.queue.push(Reverse((at, self.sequence)));
-        self.events.insert(self.sequence, event);
+        self.queue.insert((at, self.sequence), event);
         self.sequence += 1;
+    }
+
+    /// Runs for this time, and ignores the effects.
+    pub fn run(&mut self, milliseconds: u64) {
+        let until = self.now + milliseconds * MILLISECOND;
+        while self.advance(until).is_some() {}
     }
 
     /// Processes the next event that is due before `until`. Returns the node and the effects, or
     /// `None` if there is no such event.
     pub fn advance(&mut self, until: u64) -> Option<(usize, Vec<Output<M>>)> {
         loop {
-            let Reverse((at, sequence)) = *self.queue.peek()?;
+            let next = self.queue.first_entry()?;
+            let (at, _) = *next.key();
             if at > until {
                 self.now = until;
                 return None;
             }
-            self.queue.pop();
             self.now = self.now.max(at);
-            match self.events.remove(&sequence).expect("it was scheduled") {
+            match next.remove() {
                 Event::Message { from, to, message } => {
                     if to < self.len() && self.is_up(to) && !self.cut.contains(&(from, to)) {
                         return Some((to, self.deliver(from, to, message)));

@@ -39,9 +39,7 @@ fn a_single_node_is_a_quorum() {
 
 #[test]
 fn an_isolated_leader_is_replaced_and_loses_its_uncommitted_entries() {
-    let mut group = Group::of(3);
-    let old = group.elect();
-    group.run(100);
+    let (mut group, old) = Group::of(3).led(100);
     group.cluster.cut_off(old);
     let lost = group.append(old);
     let leads = |group: &Group| group.leader().is_some_and(|leader| leader != old);
@@ -91,9 +89,7 @@ fn a_reconnected_node_does_not_depose_the_leader() {
 
 #[test]
 fn a_follower_refuses_commands_and_names_the_leader() {
-    let mut group = Group::of(3);
-    let leader = group.elect();
-    group.run(100);
+    let (mut group, leader) = Group::of(3).led(100);
     let id = group.append((leader + 1) % 3);
     let leader_hint = Some(NodeId(leader as u32));
     let refusal = ClientError::NotLeader { leader_hint };
@@ -104,9 +100,8 @@ fn a_follower_refuses_commands_and_names_the_leader() {
 #[test]
 fn batched_proposals_share_one_write() {
     let batch_delay = Duration::from_millis(20);
-    let mut group = Group::new(3, 3, 1, move |options| Options { batch_delay, ..options });
-    let leader = group.elect();
-    group.run(200);
+    let (mut group, leader) =
+        Group::new(3, 3, 1, move |options| Options { batch_delay, ..options }).led(200);
     let (flushes, appends) = (group.cluster.flushes, group.cluster.sent["AppendEntries"]);
     let ids: Vec<u64> = (0..30).map(|_| group.append(leader)).collect();
     for (offset, id) in (0..).zip(&ids) {
@@ -121,9 +116,8 @@ fn batched_proposals_share_one_write() {
 
 #[test]
 fn messages_are_pipelined_within_the_window() {
-    let mut group = Group::new(3, 3, 1, |options| Options { in_flight_messages: 4, ..options });
-    let leader = group.elect();
-    group.run(200);
+    let (mut group, leader) =
+        Group::new(3, 3, 1, |options| Options { in_flight_messages: 4, ..options }).led(200);
     let before = group.cluster.sent["AppendEntries"];
     let ids: Vec<u64> = (0..20).map(|_| group.append(leader)).collect();
     assert_eq!(group.cluster.sent["AppendEntries"] - before, 2 * 4, "the window is full");
@@ -135,9 +129,7 @@ fn messages_are_pipelined_within_the_window() {
 
 #[test]
 fn a_lost_message_in_a_pipeline_is_sent_again() {
-    let mut group = Group::of(3);
-    let leader = group.elect();
-    group.run(200);
+    let (mut group, leader) = Group::of(3).led(200);
     let ids: Vec<u64> = (0..6)
         .map(|number| {
             if number == 2 {
@@ -155,9 +147,8 @@ fn a_lost_message_in_a_pipeline_is_sent_again() {
 
 #[test]
 fn uncommitted_entries_are_limited() {
-    let mut group = Group::new(3, 3, 1, |options| Options { uncommitted_limit: 3, ..options });
-    let leader = group.elect();
-    group.run(100);
+    let (mut group, leader) =
+        Group::new(3, 3, 1, |options| Options { uncommitted_limit: 3, ..options }).led(100);
     group.cluster.cut_off(leader);
     let ids: Vec<u64> = (0..4).map(|_| group.append(leader)).collect();
     let overloaded = Response::CommandRefused(ClientError::Overloaded);
@@ -167,9 +158,8 @@ fn uncommitted_entries_are_limited() {
 
 #[test]
 fn conflicts_are_skipped_by_whole_terms() {
-    let mut group = Group::new(3, 3, 1, |options| Options { snapshot_threshold: 500, ..options });
-    let old = group.elect();
-    group.run(100);
+    let (mut group, old) =
+        Group::new(3, 3, 1, |options| Options { snapshot_threshold: 500, ..options }).led(100);
     group.cluster.cut_off(old);
     group.append_many(old, 100);
     group.until("another leads", |group| group.leader().is_some_and(|leader| leader != old));

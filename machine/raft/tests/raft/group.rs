@@ -44,6 +44,14 @@ impl Group {
         Group::new(voters as usize, voters, 1, |options| options)
     }
 
+    /// The same group once it has a leader, a while later. Returns the leader, too.
+    #[track_caller]
+    pub fn led(mut self, milliseconds: u64) -> (Group, usize) {
+        let leader = self.elect();
+        self.run(milliseconds);
+        (self, leader)
+    }
+
     pub fn node(&self, node: usize) -> &Node {
         self.cluster.node(node)
     }

@@ -13,10 +13,7 @@ fn change(group: &mut Group, leader: usize, change: ConfigurationChange) -> u64 
 }
 
 fn group_of(nodes: usize, voters: u32) -> (Group, usize) {
-    let mut group = Group::new(nodes, voters, 1, |options| options);
-    let leader = group.elect();
-    group.run(200);
-    (group, leader)
+    Group::new(nodes, voters, 1, |options| options).led(200)
 }
 
 fn node(number: usize) -> NodeId {

@@ -8,7 +8,7 @@ use stormglass_raft::{
     Payload, Raft, Request, Response, Role, StateMachine, UnknownGroup,
 };
 
-use super::cluster::{Cluster, MILLISECOND};
+use super::cluster::Cluster;
 use super::group::options;
 use super::list::List;
 
@@ -22,11 +22,6 @@ fn cluster(adjust: fn(Options) -> Options) -> Cluster<Node> {
         let part = |group| (GroupId(group), adjust(options(node as u32, 3)), List::default());
         MultiRaft::new((0..GROUPS).map(part))
     })
-}
-
-fn run(cluster: &mut Cluster<Node>, milliseconds: u64) {
-    let until = cluster.now + milliseconds * MILLISECOND;
-    while cluster.advance(until).is_some() {}
 }
 
 fn part(cluster: &Cluster<Node>, node: usize, group: u64) -> &Raft<List> {
@@ -53,15 +48,15 @@ fn gather(cluster: &mut Cluster<Node>, leader_of_all: usize) {
             cluster.ask(node, MultiRequest { group: GroupId(group), request });
         }
     }
-    run(cluster, 200);
+    cluster.run(200);
 }
 
 #[test]
 fn each_group_has_its_own_leader_and_its_own_state() {
     let mut cluster = cluster(|options| options);
-    run(&mut cluster, 1_500);
+    cluster.run(1_500);
     let ids: Vec<u64> = (0..GROUPS).map(|group| append(&mut cluster, group, group)).collect();
-    run(&mut cluster, 300);
+    cluster.run(300);
     for (group, id) in (0..).zip(ids) {
         assert!(matches!(cluster.responses[&id], Ok(Response::Applied { .. })));
         for node in 0..3 {
@@ -76,11 +71,11 @@ fn each_group_has_its_own_leader_and_its_own_state() {
 #[test]
 fn heartbeats_of_all_groups_share_messages() {
     let mut cluster = cluster(|options| options);
-    run(&mut cluster, 1_500);
+    cluster.run(1_500);
     gather(&mut cluster, 0);
-    run(&mut cluster, 100);
+    cluster.run(100);
     let before: u64 = cluster.sent.values().sum();
-    run(&mut cluster, 1_000);
+    cluster.run(1_000);
     let sent = cluster.sent.values().sum::<u64>() - before;
     // Twenty rounds per second to two peers, and the responses.
     assert!(sent <= 21 * 2 * 2, "{sent} messages");
@@ -126,13 +121,13 @@ fn two_messages_to_a_group_in_one_step_are_written_in_order() {
 #[test]
 fn groups_share_one_disk_that_is_compacted() {
     let mut cluster = cluster(|options| options);
-    run(&mut cluster, 1_500);
+    cluster.run(1_500);
     gather(&mut cluster, 0);
     for command in 0..100 {
         for group in 0..GROUPS {
             append(&mut cluster, group, command);
         }
-        run(&mut cluster, 20);
+        cluster.run(20);
     }
     for node in 0..3 {
         let records = cluster.records_on_disk(node);
@@ -140,7 +135,7 @@ fn groups_share_one_disk_that_is_compacted() {
     }
     cluster.crash(1);
     cluster.boot(1);
-    run(&mut cluster, 300);
+    cluster.run(300);
     let all: Vec<u64> = (0..100).collect();
     for group in 0..GROUPS {
         assert_eq!(part(&cluster, 1, group).state_machine().elements, all);
@@ -159,7 +154,7 @@ fn answered_commands_of_all_groups_survive_crashes() {
         });
         let mut asked = Vec::new();
         for command in 0..300 {
-            run(&mut cluster, chance.within(1..=30));
+            cluster.run(chance.within(1..=30));
             let (node, group) = (chance.below(3) as usize, chance.below(4));
             if !cluster.is_up(node) {
                 cluster.boot(node);
@@ -175,7 +170,7 @@ fn answered_commands_of_all_groups_survive_crashes() {
                 cluster.boot(node);
             }
         }
-        run(&mut cluster, 2_000);
+        cluster.run(2_000);
         let elements = |node, group| &part(&cluster, node, group).state_machine().elements;
         let mut applied = 0;
         for (command, (id, group)) in (0..).zip(asked) {

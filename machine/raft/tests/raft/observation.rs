@@ -10,7 +10,7 @@ use stormglass_raft::{
     Role, StateMachine,
 };
 
-use super::cluster::{Cluster, MILLISECOND};
+use super::cluster::Cluster;
 use super::group::options;
 use super::list::List;
 
@@ -84,21 +84,17 @@ fn eventful_life(level: Level) -> Counts {
         let options = Options { snapshot_threshold: 10, ..options(node as u32, 3) };
         Raft::new(options, Observed::default()).with_observer(counter.clone())
     });
-    let run = |cluster: &mut Cluster<Raft<Observed>>| {
-        let until = cluster.now + 1_000 * MILLISECOND;
-        while cluster.advance(until).is_some() {}
-    };
-    run(&mut cluster);
+    cluster.run(1_000);
     let old = leader(&cluster);
     cluster.cut_off(old);
     cluster.ask(old, Request::ClientCommand { command: 1, session: None });
-    run(&mut cluster);
+    cluster.run(1_000);
     let new = leader(&cluster);
     for command in 0..3 {
         cluster.ask(new, Request::ClientCommand { command, session: None });
     }
     cluster.cut.clear();
-    run(&mut cluster);
+    cluster.run(1_000);
     cluster.cut_off(old);
     let change = ConfigurationChange::AddLearner(NodeId(7));
     cluster.ask(new, Request::ConfigChange(change));
@@ -106,9 +102,9 @@ fn eventful_life(level: Level) -> Counts {
         cluster.ask(new, Request::ClientCommand { command, session: None });
     }
     cluster.ask(new, Request::Read(()));
-    run(&mut cluster);
+    cluster.run(1_000);
     cluster.cut.clear();
-    run(&mut cluster);
+    cluster.run(1_000);
     drop(cluster);
     Rc::try_unwrap(counts).expect("all observers are gone").into_inner()
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use stormglass_machine::{Dice, NodeId};
-use stormglass_raft::{ClientId, ConfigurationChange, Options, Request, Response, Stamp};
+use stormglass_raft::{ClientId, ConfigurationChange, Options, Request, Response};
 
 use super::cluster::MILLISECOND;
 use super::group::{Group, ids};
@@ -87,10 +87,6 @@ impl RandomFaults {
         self.group.cluster.processes[node].boot
     }
 
-    fn remember(&mut self, id: u64, node: usize, boot: u32) {
-        self.asked.push((id, node, boot));
-    }
-
     fn ask(&mut self) {
         let node = self.server();
         if !self.group.cluster.is_up(node) {
@@ -102,7 +98,7 @@ impl RandomFaults {
             1 => self.ask_with_session(node),
             _ => self.group.append(node),
         };
-        self.remember(id, node, boot);
+        self.asked.push((id, node, boot));
     }
 
     /// Sends a new command of a client, or repeats the last one.
@@ -113,18 +109,12 @@ impl RandomFaults {
             return self.group.ask(node, Request::Register { client: ClientId(client) });
         }
         if self.chance.per_million(400_000) && sequence > 0 {
-            return self.again(node, client, sequence, command);
+            return self.group.append_once(node, client, sequence, command);
         }
         // Unique for the client and its sequence number.
         let command = 1_000_000_000 * (client + 1) + 1_000_000 * (sequence + 1);
         self.clients[client as usize] = (sequence + 1, command);
-        self.again(node, client, sequence + 1, command)
-    }
-
-    fn again(&mut self, node: usize, client: u64, sequence: u64, command: u64) -> u64 {
-        let acknowledged = 0;
-        let session = Some(Stamp { client: ClientId(client), sequence, acknowledged });
-        self.group.ask(node, Request::ClientCommand { command, session })
+        self.group.append_once(node, client, sequence + 1, command)
     }
 
     fn go_down(&mut self) {
@@ -186,12 +176,12 @@ impl RandomFaults {
             _ => {
                 let to = Some(other).filter(|_| self.chance.per_million(500_000));
                 let id = self.group.ask(node, Request::TransferLeadership { to });
-                self.remember(id, node, boot);
+                self.asked.push((id, node, boot));
                 return;
             }
         };
         let id = self.group.ask(node, Request::ConfigChange(change));
-        self.remember(id, node, boot);
+        self.asked.push((id, node, boot));
     }
 
     /// Ends all faults and checks that the group works again.

@@ -17,10 +17,7 @@ fn leased(options: Options) -> Options {
 }
 
 fn leader_of(adjust: fn(Options) -> Options) -> (Group, usize) {
-    let mut group = Group::new(3, 3, 1, adjust);
-    let leader = group.elect();
-    group.run(200);
-    (group, leader)
+    Group::new(3, 3, 1, adjust).led(200)
 }
 
 #[test]

@@ -240,9 +240,7 @@ fn deaf_leader_steps_down(adjust: Adjust) -> bool {
 }
 
 fn failed_transfer_ends(adjust: Adjust) -> bool {
-    let mut group = Group::new(3, 3, 1, adjust);
-    let leader = group.elect();
-    group.run(100);
+    let (mut group, leader) = Group::new(3, 3, 1, adjust).led(100);
     group.cluster.lose.push(("TimeoutNow", usize::MAX));
     let to = Some(NodeId((leader as u32 + 1) % 3));
     group.ask(leader, Request::TransferLeadership { to });

@@ -1,11 +1,10 @@
 //! A small simulated cluster: random delays and losses, cut links, and crashes that keep all
 //! flushed records and a random part of the rest. Disks are instant.
 
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BinaryHeap};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use stormglass_machine::{Dice, Effect, Env, Input, Machine, NodeId, RequestId, Time};
+use stormglass_machine::{Dice, Effect, Env, Input, Kind, Machine, NodeId, RequestId, Time};
 use stormglass_replica::{Config, Message, Record, Replica, Request, Response, Role, Timer};
 
 pub const MILLISECOND: u64 = 1_000_000;
@@ -15,6 +14,7 @@ enum Event {
     Timer { node: usize, boot: u32, timer: Timer, set: u64 },
 }
 
+#[derive(Default)]
 struct Process {
     replica: Option<Replica>,
     boot: u32,
@@ -27,8 +27,7 @@ struct Process {
 pub struct Cluster {
     pub configs: Vec<Config>,
     processes: Vec<Process>,
-    queue: BinaryHeap<Reverse<(u64, u64)>>,
-    events: BTreeMap<u64, Event>,
+    queue: BTreeMap<(u64, u64), Event>,
     sequence: u64,
     pub now: u64,
     pub chance: Dice,
@@ -44,19 +43,10 @@ pub struct Cluster {
 
 impl Cluster {
     pub fn start(configs: Vec<Config>, seed: u64) -> Cluster {
-        let one = |_: &Config| Process {
-            replica: None,
-            boot: 0,
-            timers: BTreeMap::new(),
-            disk: Vec::new(),
-            flushed: 0,
-            started_at: 0,
-        };
         let mut cluster = Cluster {
-            processes: configs.iter().map(one).collect(),
+            processes: configs.iter().map(|_| Process::default()).collect(),
             configs,
-            queue: BinaryHeap::new(),
-            events: BTreeMap::new(),
+            queue: BTreeMap::new(),
             sequence: 0,
             now: 0,
             chance: Dice::new(seed, "chance", 0),
@@ -122,11 +112,9 @@ impl Cluster {
 
     pub fn run_for(&mut self, milliseconds: u64) {
         let end = self.now + milliseconds * MILLISECOND;
-        while let Some(&Reverse((at, sequence))) = self.queue.peek().filter(|next| next.0.0 <= end)
-        {
-            self.queue.pop();
-            self.now = at;
-            match self.events.remove(&sequence).expect("it is in the queue") {
+        while let Some(next) = self.queue.first_entry().filter(|next| next.key().0 <= end) {
+            self.now = next.key().0;
+            match next.remove() {
                 Event::Message { from, to, message } if self.is_up(to.index()) => {
                     self.step(to.index(), Input::Message { from, message });
                 }
@@ -141,7 +129,7 @@ impl Cluster {
 
     fn is_due(&self, node: usize, boot: u32, timer: Timer, set: u64) -> bool {
         let process = &self.processes[node];
-        let name = stormglass_machine::Kind::kind(&timer);
+        let name = timer.kind();
         process.replica.is_some() && process.boot == boot && process.timers.get(name) == Some(&set)
     }
 
@@ -167,12 +155,12 @@ impl Cluster {
             Effect::Send { to, message } => self.send(NodeId(node as u32), to, message),
             Effect::SetTimer { timer, after } => {
                 let set = self.sequence;
-                process.timers.insert(stormglass_machine::Kind::kind(&timer), set);
+                process.timers.insert(timer.kind(), set);
                 let boot = process.boot;
                 self.plan(after, Event::Timer { node, boot, timer, set });
             }
             Effect::CancelTimer { timer } => {
-                process.timers.remove(stormglass_machine::Kind::kind(&timer));
+                process.timers.remove(timer.kind());
             }
             Effect::Write(record) => process.disk.push(record),
             Effect::Checkpoint(_) => unreachable!("a replica writes no checkpoints"),
@@ -191,8 +179,7 @@ impl Cluster {
 
     fn plan(&mut self, after: Duration, event: Event) {
         let at = self.now + after.as_nanos() as u64;
-        self.queue.push(Reverse((at, self.sequence)));
-        self.events.insert(self.sequence, event);
+        self.queue.insert((at, self.sequence), event);
         self.sequence += 1;
     }
 }

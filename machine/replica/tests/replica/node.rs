@@ -20,6 +20,14 @@ pub struct Happened {
     pub sync: Vec<SyncAction>,
 }
 
+/// Selects among the sent messages, each with its receiver, by a pattern.
+macro_rules! sent {
+    ($happened:ident, $pattern:pat => $selected:expr) => {{
+        let sent = $happened.sent().into_iter();
+        sent.filter_map(|one| if let $pattern = one { Some($selected) } else { None }).collect()
+    }};
+}
+
 impl Happened {
     pub fn sent(&self) -> Vec<(u32, &Message)> {
         let of = |effect| match effect {
@@ -30,43 +38,19 @@ impl Happened {
     }
 
     pub fn heartbeats(&self) -> Vec<(u32, &Heartbeat)> {
-        self.sent()
-            .into_iter()
-            .filter_map(|(to, message)| match message {
-                Message::Heartbeat(heartbeat) => Some((to, heartbeat)),
-                _ => None,
-            })
-            .collect()
+        sent!(self, (to, Message::Heartbeat(heartbeat)) => (to, heartbeat))
     }
 
     pub fn requests(&self) -> Vec<(u32, &SyncRequest)> {
-        self.sent()
-            .into_iter()
-            .filter_map(|(to, message)| match message {
-                Message::SyncRequest(request) => Some((to, request)),
-                _ => None,
-            })
-            .collect()
+        sent!(self, (to, Message::SyncRequest(request)) => (to, request))
     }
 
     pub fn responses(&self) -> Vec<&SyncResponse> {
-        self.sent()
-            .into_iter()
-            .filter_map(|(_, message)| match message {
-                Message::SyncResponse(response) => Some(response),
-                _ => None,
-            })
-            .collect()
+        sent!(self, (_, Message::SyncResponse(response)) => response)
     }
 
     pub fn nacks(&self) -> Vec<NackCode> {
-        self.sent()
-            .into_iter()
-            .filter_map(|(_, message)| match message {
-                Message::SyncNack(nack) => Some(nack.code),
-                _ => None,
-            })
-            .collect()
+        sent!(self, (_, Message::SyncNack(nack)) => nack.code)
     }
 
     pub fn disk(&self) -> Vec<&Effect<Replica>> {

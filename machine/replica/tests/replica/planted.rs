@@ -17,58 +17,16 @@ use super::oversized;
 
 type Plant<'a> = &'a dyn Fn(Config) -> Config;
 
-/// True if a node goes wrong in the way of this bug.
+/// True if a node goes wrong in the way of this bug. Each group is `None` for the bugs of others.
 fn goes_wrong(bug: Bug, plant: Plant) -> bool {
-    match bug {
-        Bug::WaitsForBeliefForever
-        | Bug::BelievesDemotedLeader
-        | Bug::WinsInSilence
-        | Bug::RanksByLiveTail
-        | Bug::ElectsByDistance
-        | Bug::SplicesHistories
-        | Bug::AppendsInAnyRole
-        | Bug::StaysCandidate => weakness_of_roles(bug, plant),
-        Bug::PersistentNeverSkips
-        | Bug::EmptyLogBeginsAtZero
-        | Bug::ForgetsTailOfEmptyLog
-        | Bug::TagNeverRefreshed
-        | Bug::RegistryUnbounded
-        | Bug::CheckpointLacksNewest
-        | Bug::ShutdownLeavesTag => weakness_of_storage(bug, plant),
-        Bug::NoConcession
-        | Bug::BelievesLatestLeader
-        | Bug::BelievesLowestId
-        | Bug::BothConcedeTie
-        | Bug::KeepsBeliefOnTagFailure
-        | Bug::SilenceByWallClock
-        | Bug::NoDistanceNoVote => wrong_leader(bug, plant),
-        Bug::IgnoresNotLeader
-        | Bug::SkipsOneByOne
-        | Bug::AcceptsUnaskedAnswers
-        | Bug::ReusesRequests
-        | Bug::TrustsFormerLeader
-        | Bug::AdvertisesBeforeFsync
-        | Bug::RenumbersChunks
-        | Bug::WithdrawsAsLeader => wrong_catch_up(bug, plant),
-        Bug::AnswersInAnyRole | Bug::ChargesRefusedRequests | Bug::BackgroundUsesWholeBudget => {
-            wrong_answer(bug, plant)
-        }
-        Bug::TagKeptOnRelinquish
-        | Bug::StepDownWithoutEvent
-        | Bug::TalksToItself
-        | Bug::DuplicateHeartbeats
-        | Bug::IdleHeartbeats
-        | Bug::AcceptsStrangers
-        | Bug::SingleLaneInbox => wrong_message(bug, plant),
-        Bug::TakesOversizedEntries
-        | Bug::StarvesOversizedResponses
-        | Bug::ForgetsSecondShutdown
-        | Bug::RestoresAtTimeZero => never_served(bug, plant),
-    }
+    let weaknesses = [weakness_of_roles, weakness_of_storage, never_served];
+    let errors = [wrong_leader, wrong_catch_up, wrong_answer, wrong_message];
+    let mut groups = weaknesses.into_iter().chain(errors);
+    groups.find_map(|group| group(bug, plant)).expect("each bug has a test")
 }
 
-fn never_served(bug: Bug, plant: Plant) -> bool {
-    match bug {
+fn never_served(bug: Bug, plant: Plant) -> Option<bool> {
+    Some(match bug {
         Bug::TakesOversizedEntries => {
             let mut leader = Node::leader(plant(Config { response_bytes_max: 30, ..hardened() }));
             leader.ask(Request::Append(vec![0; 19])) == Response::Appended { seq: 0 }
@@ -84,13 +42,14 @@ fn never_served(bug: Bug, plant: Plant) -> bool {
             let mut node = Node::replica(plant(config()));
             oversized::answers_to_shutdowns(&mut node, 2).len() != 2
         }
-        _ => oversized::swept_after_restart(plant(persistent())) > 0,
-    }
+        Bug::RestoresAtTimeZero => oversized::swept_after_restart(plant(persistent())) > 0,
+        _ => return None,
+    })
 }
 
-fn weakness_of_roles(bug: Bug, plant: Plant) -> bool {
+fn weakness_of_roles(bug: Bug, plant: Plant) -> Option<bool> {
     let mut node = Node::replica(plant(hardened()));
-    match bug {
+    Some(match bug {
         Bug::WaitsForBeliefForever => {
             node.pass(300);
             node.tick().transitions.is_empty()
@@ -128,7 +87,7 @@ fn weakness_of_roles(bug: Bug, plant: Plant) -> bool {
         Bug::AppendsInAnyRole => {
             matches!(node.ask(Request::Append(vec![])), Response::Appended { .. })
         }
-        _ => {
+        Bug::StaysCandidate => {
             let set = [0, 2].map(NodeId).to_vec();
             let mut node = Node::replica(plant(Config { replica_set: set, ..hardened() }));
             node.pass(300);
@@ -137,14 +96,15 @@ fn weakness_of_roles(bug: Bug, plant: Plant) -> bool {
             node.next_tick();
             node.replica.role() == Role::Candidate
         }
-    }
+        _ => return None,
+    })
 }
 
-fn weakness_of_storage(bug: Bug, plant: Plant) -> bool {
+fn weakness_of_storage(bug: Bug, plant: Plant) -> Option<bool> {
     let on_disk = Config { storage: Storage::Persistent, ..hardened() };
     let records: Vec<Record> = entries(0..4).into_iter().map(Record::Append).collect();
     let mut node = Node::replica(plant(on_disk.clone()));
-    match bug {
+    Some(match bug {
         Bug::PersistentNeverSkips => {
             let id = node.lag_behind(0, 9);
             node.hear(0, nack(id, NackCode::BadRange, 0, 5));
@@ -156,7 +116,7 @@ fn weakness_of_storage(bug: Bug, plant: Plant) -> bool {
             leader.append(3);
             leader.ask(Request::SweepRetention);
             let happened = leader.hear(0, Message::SyncRequest(request(1)));
-            let [(_, Message::SyncNack(nack))] = happened.sent()[..] else { return true };
+            let [(_, Message::SyncNack(nack))] = happened.sent()[..] else { return Some(true) };
             nack.floor != 3
         }
         Bug::ForgetsTailOfEmptyLog => {
@@ -190,7 +150,7 @@ fn weakness_of_storage(bug: Bug, plant: Plant) -> bool {
             }
             node.replica.outstanding().tokens().len() > 256
         }
-        _ => {
+        Bug::ShutdownLeavesTag => {
             for _ in 0..128 {
                 let message = nack(1, NackCode::Backpressure, 0, 0);
                 node.step(Input::Message { from: NodeId(0), message });
@@ -198,13 +158,14 @@ fn weakness_of_storage(bug: Bug, plant: Plant) -> bool {
             node.ask(Request::Shutdown);
             node.replica.tag().announced().is_some()
         }
-    }
+        _ => return None,
+    })
 }
 
-fn wrong_leader(bug: Bug, plant: Plant) -> bool {
+fn wrong_leader(bug: Bug, plant: Plant) -> Option<bool> {
     let mut node = Node::replica(plant(config()));
     let mut leader = Node::leader(plant(config()));
-    match bug {
+    Some(match bug {
         Bug::NoConcession => {
             leader.heartbeat(2, Role::Leader, 9);
             leader.replica.role() == Role::Leader
@@ -235,20 +196,21 @@ fn wrong_leader(bug: Bug, plant: Plant) -> bool {
             node.wall = node.wall + std::time::Duration::from_secs(9);
             !node.next_tick().transitions.is_empty()
         }
-        _ => {
+        Bug::NoDistanceNoVote => {
             node.heartbeat(0, Role::Leader, 0);
             node.pass(300);
             node.tick();
             node.replica.role() != Role::Leader
         }
-    }
+        _ => return None,
+    })
 }
 
-fn wrong_catch_up(bug: Bug, plant: Plant) -> bool {
+fn wrong_catch_up(bug: Bug, plant: Plant) -> Option<bool> {
     let mut node = Node::replica(plant(config()));
     let id = node.lag_behind(0, 9);
     let chunk = |id, range| Message::SyncResponse(response(id, range));
-    match bug {
+    Some(match bug {
         Bug::IgnoresNotLeader => {
             node.hear(0, nack(id, NackCode::NotLeader, 0, 0));
             node.replica.belief().is_some()
@@ -283,22 +245,23 @@ fn wrong_catch_up(bug: Bug, plant: Plant) -> bool {
             node.hear(0, chunk(id, 0..3));
             node.replica.role() != Role::Idle
         }
-        _ => {
+        Bug::AdvertisesBeforeFsync => {
             let mut node = Node::replica(plant(persistent()));
             let id = node.lag_behind(0, 9);
             let happened = node.hear(0, chunk(id, 0..3));
             !matches!(happened.disk().last(), Some(Effect::Flush))
         }
-    }
+        _ => return None,
+    })
 }
 
-fn wrong_answer(bug: Bug, plant: Plant) -> bool {
+fn wrong_answer(bug: Bug, plant: Plant) -> Option<bool> {
     let small = Config { network_bytes_per_second: 400, ..config() };
     let asked = |node: &mut Node, class| {
         let request = SyncRequest { class, ..request(0) };
         node.hear(0, Message::SyncRequest(request)).responses().len()
     };
-    match bug {
+    Some(match bug {
         Bug::AnswersInAnyRole => {
             asked(&mut Node::replica(plant(config())), BandwidthClass::Foreground) > 0
         }
@@ -308,19 +271,20 @@ fn wrong_answer(bug: Bug, plant: Plant) -> bool {
             while asked(&mut leader, BandwidthClass::Foreground) > 0 {}
             !leader.replica.budget().balances()
         }
-        _ => {
+        Bug::BackgroundUsesWholeBudget => {
             let mut leader = Node::leader(plant(small));
             leader.append(2);
             asked(&mut leader, BandwidthClass::Background) > 0
         }
-    }
+        _ => return None,
+    })
 }
 
-fn wrong_message(bug: Bug, plant: Plant) -> bool {
+fn wrong_message(bug: Bug, plant: Plant) -> Option<bool> {
     let mut leader = Node::leader(plant(config()));
     let relinquish =
         Input::Request { id: stormglass_machine::RequestId(99), request: Request::relinquish() };
-    match bug {
+    Some(match bug {
         Bug::TagKeptOnRelinquish => {
             leader.run(relinquish);
             leader.replica.tag().announced().is_some()
@@ -333,7 +297,7 @@ fn wrong_message(bug: Bug, plant: Plant) -> bool {
             leader.heartbeat(9, Role::Leader, 99);
             leader.replica.role() != Role::Leader
         }
-        _ => {
+        Bug::SingleLaneInbox => {
             let mut node = Node::replica(plant(Config { low_lane_capacity: 2, ..config() }));
             let from = NodeId(0);
             for _ in 0..2 {
@@ -344,7 +308,8 @@ fn wrong_message(bug: Bug, plant: Plant) -> bool {
             node.step(Input::Message { from, message });
             node.replica.inbox().dropped_high() > 0
         }
-    }
+        _ => return None,
+    })
 }
 
 #[test]
