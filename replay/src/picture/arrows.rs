@@ -2,9 +2,9 @@
 
 use std::fmt::Write as _;
 
-use super::escaped;
+use super::drawing::escaped;
 use super::layout::Layout;
-use crate::trace::{Delivery, EntryKind, Message};
+use crate::trace::entries::{Delivery, EntryKind, Message};
 
 /// Maximum height of the arrow of a lost message.
 const LOST: i32 = 64;

@@ -9,9 +9,9 @@ use std::ops::Range;
 
 use stormglass_machine::Time;
 
-use crate::causes::Chain;
-use crate::repetition::listed;
-use crate::trace::{Lasting, Place, Span, Trace};
+use crate::story::causal_chain::Chain;
+use crate::story::repetition::listed;
+use crate::trace::entries::{Lasting, Place, Span, Trace};
 
 /// Width of the column of times.
 pub(super) const TIMES: i32 = 92;

@@ -9,13 +9,14 @@ use std::fmt::Write as _;
 
 use serde::Serialize;
 
+use super::arrows;
+use super::drawing::escaped;
 use super::layout::{Content, Layout};
 use super::svg::{self, HEAD, STYLE};
-use super::{arrows, escaped};
-use crate::log::{Expected, Log};
-use crate::story::{Form, caption, leads_to, omitted, sentence};
-use crate::summary::Summary;
-use crate::trace::{Place, Snapshot};
+use crate::log::format::{Expected, Log};
+use crate::story::lines::{Form, caption, leads_to, omitted, sentence};
+use crate::story::summary::Summary;
+use crate::trace::entries::{Place, Snapshot};
 
 const TEMPLATE: &str = include_str!("page.html");
 const STORY_TEMPLATE: &str = include_str!("story.html");
@@ -80,8 +81,8 @@ pub(super) fn html(
 /// A page with the story of a log. It has no script.
 pub(crate) fn story_page(log: &Log<()>) -> String {
     let Expected { detail, event, .. } = &log.expected;
-    let title = super::title(log);
-    let count = super::counted(log.deviations.len());
+    let title = super::drawing::title(log);
+    let count = super::drawing::counted(log.deviations.len());
     filled(STORY_TEMPLATE, |name| match name {
         "title" => escaped(&title),
         "verdict" => violated(&log.signature().to_string(), detail.lines()),

@@ -5,11 +5,13 @@ use std::fmt::Write as _;
 
 use stormglass_machine::Time;
 
+use super::arrows;
+use super::drawing::escaped;
 use super::layout::{Content, Layout, TIMES, column_x, of_network};
-use super::{arrows, escaped};
-use crate::story::{Form, caption, counted, sentence};
-use crate::trace::{Entry, EntryKind, Lasting, Place, Span, Trace, clock};
-use crate::wrap::wrap;
+use crate::story::lines::{Form, caption, counted, sentence};
+use crate::text::wrap::wrap;
+use crate::trace::entries::{Entry, EntryKind, Lasting, Place, Span, Trace};
+use crate::trace::words::clock;
 
 /// Number of colours for states. Further states share them.
 const COLOURS: usize = 8;

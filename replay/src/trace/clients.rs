@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_simulator::{Attempt, ClientEvent, Deviation, Fate, Way};
 
-use super::recorder::{Recorder, entry};
-use super::words::{briefly, in_full, span};
-use super::{
+use super::entries::{
     Cause, Delivery, Entry, EntryKind, Lasting, Message, Operation, Place, Relation, Span, Trace,
     Weight,
 };
-use crate::untyped::Untyped;
+use super::recorder::{Recorder, entry};
+use super::words::{briefly, in_full, span};
+use crate::trace::untyped::Untyped;
 
 /// The requests and answers in flight, each with its attempt.
 #[derive(Default)]

@@ -3,7 +3,7 @@
 use stormglass_machine::{AfterFlush, AfterGap, FlushError, Gap};
 use stormglass_simulator::{Deviation, DiskFault, Impact};
 
-use super::{Lasting, Place};
+use super::entries::{Lasting, Place};
 
 /// The place of an episode, and the state that it causes there, if it lasts.
 pub(super) fn of(deviation: &Deviation<()>) -> (Place, Option<Lasting>) {

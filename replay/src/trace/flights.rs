@@ -10,9 +10,9 @@ use std::time::Duration;
 use stormglass_machine::{Kind as _, NodeId, Time};
 use stormglass_simulator::Fate;
 
+use super::entries::{Delivery, Message, Place};
 use super::words::as_it_is;
-use super::{Delivery, Message, Place};
-use crate::untyped::Value;
+use crate::trace::untyped::Value;
 
 #[derive(Default)]
 pub(super) struct Flights {

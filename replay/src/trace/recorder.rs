@@ -6,14 +6,15 @@ use stormglass_machine::{Effect, Input, Kind as _, NodeId, RequestId, Time};
 use stormglass_simulator::{Deviation, Event, Failure, Fate, Scenario, Settings, bounds_events};
 
 use super::clients::Conversations;
+use super::entries::{
+    Cause, Delivery, Entry, EntryKind, Lasting, Message, Place, Relation, Snapshot, Span, Trace,
+    Weight,
+};
+use super::faults;
 use super::flights::{Crash, Flights};
 use super::timers::{TimerName, Timers};
 use super::words::{as_it_is, briefly, effect_in_full, in_full, kinds, span, summary};
-use super::{
-    Cause, Delivery, Entry, EntryKind, Lasting, Message, Place, Relation, Snapshot, Span, Trace,
-    Weight, faults,
-};
-use crate::untyped::{Moment, Observer, Untyped, Value};
+use crate::trace::untyped::{Moment, Observer, Untyped, Value};
 
 /// Records a trace.
 pub struct Recorder {

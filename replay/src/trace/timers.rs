@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Kind as _;
 
-use crate::untyped::Value;
+use crate::trace::untyped::Value;
 
 /// The kind and number by which deviations name a timer of a node.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use stormglass_machine::{Effect, Kind as _, Time};
 
-use crate::name::{EffectName, Sort};
-use crate::shown::shown;
-use crate::steps::name_of;
-use crate::untyped::Untyped;
+use crate::log::name::{EffectName, Sort};
+use crate::text::escape::shown;
+use crate::trace::steps::name_of;
+use crate::trace::untyped::Untyped;
 
 /// Maximum number of characters for a value.
 pub(super) const LONGEST: usize = 2_000;

@@ -1,0 +1,43 @@
+use stormglass_machine::NodeId;
+use stormglass_simulator::FatalStep;
+
+use crate::dynamic::runs::Reported;
+
+/// The latest step of a run whose events are reported. If the run goes no further, that step never
+/// returns.
+#[derive(Debug, Default)]
+pub struct LatestStep {
+    /// Number of events so far.
+    events: u64,
+    /// Node, kind of the input, and input.
+    step: Option<(NodeId, String, String)>,
+    has_returned: bool,
+}
+
+impl LatestStep {
+    /// Follows the run to its next event.
+    pub fn follow(&mut self, event: Reported<'_>) {
+        self.events += 1;
+        match event {
+            Reported::Input { node, kind, input } => {
+                self.step = Some((node, kind.to_owned(), format!("{input:?}")));
+                self.has_returned = false;
+            }
+            Reported::Stepped => self.has_returned = true,
+            Reported::Other => {}
+        }
+    }
+
+    /// The fatal step of a run that went no further, with the symptom of that.
+    pub fn fatal(self, symptom: &str) -> FatalStep {
+        let what = match self.has_returned {
+            true => "has returned, but not a check or a restart after",
+            false => "does not return from",
+        };
+        let (cause, place) = match self.step {
+            Some((node, kind, input)) => (kind, format!("node {node} {what} {input}")),
+            None => ("start".to_owned(), "it does not come to a first step".to_owned()),
+        };
+        FatalStep { events: self.events, cause, detail: format!("{place}: {symptom}") }
+    }
+}

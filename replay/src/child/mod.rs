@@ -1,0 +1,3 @@
+//! Child processes that make runs.
+
+pub(crate) mod events;

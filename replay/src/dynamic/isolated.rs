@@ -1,0 +1,380 @@
+//! Worlds whose runs take place in processes of their own: see [`Scenario::isolation`].
+//!
+//! The world in this process has the requests and the totals. For each run, a new process creates
+//! its own world, and sends back the result. A request goes from one to the other as JSON, since its
+//! number is valid in one world only.
+//!
+//! If a machine ends the process, by an abort for example, this is a failure of the run like any
+//! other. The run is repeated up to that step.
+//!
+//! [`Scenario::isolation`]: stormglass_simulator::Scenario::isolation
+
+use std::cell::RefCell;
+use std::io::{BufReader, Cursor, Read, Write};
+use std::process::ExitStatus;
+use std::rc::Rc;
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use stormglass_machine::{NodeId, Time};
+use stormglass_simulator::any::AnyScenario;
+use stormglass_simulator::{
+    Deviation, Failure, FatalStep, Isolation, Menu, Outcome, Recorded, Replayed, RequestNumber,
+    STEP_RETURNS, Signature, Transcript, Violation,
+};
+
+use crate::child::events::LatestStep;
+use crate::dynamic::future::{Future, Orders};
+use crate::dynamic::runs::{Reported, Run, RunOf, Traced, Until};
+use crate::dynamic::totals::Totals;
+use crate::dynamic::world::{AnyWorld, Simulate};
+use crate::log::compact::{receive, send};
+use crate::matching::adapter::fitting;
+
+/// A new world for a scenario.
+pub(crate) fn world(scenario: &dyn Simulate, beyond: bool) -> Box<dyn AnyWorld + '_> {
+    let world = scenario.world_here(beyond);
+    match scenario.isolation() {
+        None => world,
+        Some(isolation) => Box::new(Isolated::new(scenario, isolation, beyond, world.into())),
+    }
+}
+
+/// A world with the requests of another one.
+pub(crate) fn around<'s>(
+    scenario: &'s dyn Simulate,
+    world: Rc<dyn AnyWorld + 's>,
+) -> Rc<dyn AnyWorld + 's> {
+    match scenario.isolation() {
+        None => world,
+        Some(isolation) => Rc::new(Isolated::new(scenario, isolation, false, world)),
+    }
+}
+
+/// A world that starts a process for each run.
+struct Isolated<'s> {
+    scenario: &'s dyn Simulate,
+    isolation: &'s dyn Isolation,
+    beyond: bool,
+    /// The failures after which the runs of seeds continue.
+    known: RefCell<Vec<Signature>>,
+    /// Has the requests, and never runs.
+    here: Rc<dyn AnyWorld + 's>,
+    /// The results of all runs.
+    totals: RefCell<Totals>,
+    /// The run for [`AnyWorld::replay_with`].
+    kept: RefCell<Option<(u64, Vec<Deviation>)>>,
+}
+
+/// A plan that is valid in each world, with its requests as JSON.
+type Portable = Vec<Deviation<String>>;
+
+/// A part of what a process sends back. The result comes last.
+#[derive(Serialize, Deserialize)]
+enum Answer<T> {
+    Input { node: NodeId, kind: String, input: String },
+    Stepped,
+    Other,
+    Result(T, Totals),
+}
+
+/// Work for a process: makes a run in a world, and may report its events.
+type Work<'w, T> = dyn Fn(&dyn AnyWorld, &mut dyn FnMut(Reported<'_>)) -> T + Sync + 'w;
+
+/// The same for a plan, up to a fatal step if there is one.
+type PlanWork<'w, T> = dyn Fn(&dyn AnyWorld, &[Deviation], Option<&FatalStep>) -> T + Sync + 'w;
+
+impl<'s> Isolated<'s> {
+    fn new(
+        scenario: &'s dyn Simulate,
+        isolation: &'s dyn Isolation,
+        beyond: bool,
+        here: Rc<dyn AnyWorld + 's>,
+    ) -> Self {
+        let totals = here.totals().into();
+        Isolated {
+            scenario,
+            isolation,
+            beyond,
+            known: RefCell::default(),
+            here,
+            totals,
+            kept: None.into(),
+        }
+    }
+
+    /// Lets a new process do some work. If that ends the process, returns its exit status.
+    fn call<T: Serialize + DeserializeOwned>(
+        &self,
+        work: &Work<'_, T>,
+        each: &mut dyn FnMut(Reported<'_>),
+    ) -> Result<T, ExitStatus> {
+        let (scenario, beyond, known) = (self.scenario, self.beyond, &*self.known.borrow());
+        let mut child = |to: &mut dyn Write| {
+            // Never dropped: the process ends now, and machines may run long destructors.
+            let world: &dyn AnyWorld = Box::leak(scenario.world_here(beyond));
+            world.continue_after(known);
+            let result = work(world, &mut |event| send(&Answer::<T>::of(event), to));
+            send(&Answer::Result(result, world.totals()), to);
+        };
+        let mut result = None;
+        let mut parent = |from: &mut dyn Read| {
+            let mut from = BufReader::new(from);
+            while let Some(answer) = receive(&mut from) {
+                match answer {
+                    Answer::Input { node, kind, input } => {
+                        each(Reported::Input {
+                            node,
+                            kind: &kind,
+                            input: &format_args!("{input}"),
+                        });
+                    }
+                    Answer::Stepped => each(Reported::Stepped),
+                    Answer::Other => each(Reported::Other),
+                    Answer::Result(done, totals) => result = Some((done, totals)),
+                }
+            }
+        };
+        let ended = self.isolation.run(&mut child, &mut parent);
+        let status = ended.unwrap_or_else(|error| panic!("no process for a run: {error}"));
+        let (result, totals) = result.ok_or(status)?;
+        self.totals.borrow_mut().add(totals);
+        Ok(result)
+    }
+
+    /// Makes a run and reports its events. If a step ends the process, returns that step.
+    fn follow(
+        &self,
+        run: RunOf<'_>,
+        each: &mut dyn FnMut(Reported<'_>),
+    ) -> Result<Outcome, FatalStep> {
+        let (seed, plan) = match run {
+            RunOf::Seed(seed) => (seed, None),
+            RunOf::Plan(seed, plan) => (seed, Some(portable(&*self.here, plan))),
+            RunOf::Log(log) => {
+                let plan = fitting(self.scenario(), &log.deviations);
+                (log.seed, Some(portable(&*self.here, &plan)))
+            }
+        };
+        let mut latest = LatestStep::default();
+        let work: &Work<'_, _> = &|world, each| match &plan {
+            Some(plan) => world.report(RunOf::Plan(seed, &numbered(world, plan)), each),
+            None => world.report(RunOf::Seed(seed), each),
+        };
+        let ended = self.call(work, &mut |event| {
+            latest.follow(event);
+            each(event);
+        });
+        ended.map_err(|status| latest.fatal(&status.to_string()))
+    }
+
+    /// Makes a run. If that ends its process, makes the run up to the fatal step.
+    fn make<T: Serialize + DeserializeOwned>(
+        &self,
+        run: RunOf<'_>,
+        work: &(dyn Fn(&dyn AnyWorld, Option<&FatalStep>) -> T + Sync),
+    ) -> T {
+        let call =
+            |fatal: Option<&FatalStep>| self.call(&|world, _| work(world, fatal), &mut |_| {});
+        call(None).unwrap_or_else(|status| {
+            let unknown = || LatestStep::default().fatal(&status.to_string());
+            let fatal = self.follow(run, &mut |_| {}).err().unwrap_or_else(unknown);
+            // If the machine is not deterministic, it may end the process earlier than before.
+            let ended =
+                call(Some(&fatal)).or_else(|_| call(Some(&FatalStep { events: 0, ..fatal })));
+            ended.unwrap_or_else(|status| panic!("the process ends without a run: {status}"))
+        })
+    }
+
+    /// Makes the run of a plan, or up to the fatal step.
+    fn make_plan<T: Serialize + DeserializeOwned>(
+        &self,
+        seed: u64,
+        plan: &[Deviation],
+        work: &PlanWork<'_, T>,
+    ) -> T {
+        let portable = portable(&*self.here, plan);
+        self.make(RunOf::Plan(seed, plan), &|world, fatal| {
+            work(world, &numbered(world, &portable), fatal)
+        })
+    }
+}
+
+impl<T> Answer<T> {
+    fn of(event: Reported<'_>) -> Self {
+        match event {
+            Reported::Input { node, kind, input } => {
+                Answer::Input { node, kind: kind.to_owned(), input: format!("{input:?}") }
+            }
+            Reported::Stepped => Answer::Stepped,
+            Reported::Other => Answer::Other,
+        }
+    }
+}
+
+/// A plan for other worlds.
+fn portable(world: &dyn AnyWorld, plan: &[Deviation]) -> Portable {
+    let json = |request| world.request_json(&request, false).expect("a request can be written");
+    plan.iter().cloned().map(|deviation| deviation.with_request(json)).collect()
+}
+
+/// A plan from another world.
+fn numbered(world: &dyn AnyWorld, plan: &Portable) -> Vec<Deviation> {
+    let number =
+        |json: String| world.read_json(&json).expect("a request is read as it was written");
+    plan.iter().cloned().map(|deviation| deviation.with_request(number)).collect()
+}
+
+impl AnyWorld for Isolated<'_> {
+    fn scenario(&self) -> &dyn AnyScenario {
+        self.here.scenario()
+    }
+
+    fn continue_after(&self, known: &[Signature]) {
+        self.known.replace(known.to_vec());
+    }
+
+    fn search(&self, seed: u64) -> Outcome {
+        self.make(RunOf::Seed(seed), &|world, fatal| match fatal {
+            Some(_) => world.record(seed, fatal).outcome,
+            None => world.search(seed),
+        })
+    }
+
+    fn record(&self, seed: u64, known: Option<&FatalStep>) -> Recorded {
+        let (outcome, plan) = self.make(RunOf::Seed(seed), &|world, fatal| {
+            let Recorded { outcome, deviations } = world.record(seed, fatal.or(known));
+            (outcome, portable(world, &deviations))
+        });
+        Recorded { outcome, deviations: numbered(&*self.here, &plan) }
+    }
+
+    fn replay(&self, seed: u64, plan: &[Deviation], most_events: u64) -> Replayed {
+        self.make_plan(seed, plan, &|world, plan, fatal| match fatal {
+            Some(fatal) => world.replay_up_to(seed, plan, fatal),
+            None => world.replay(seed, plan, most_events),
+        })
+    }
+
+    fn replay_up_to(&self, seed: u64, plan: &[Deviation], known: &FatalStep) -> Replayed {
+        self.make_plan(seed, plan, &|world, plan, fatal| {
+            world.replay_up_to(seed, plan, fatal.unwrap_or(known))
+        })
+    }
+
+    /// Empty if a step of the run ends its process.
+    fn menu(&self, seed: u64, plan: &[Deviation], most_events: u64) -> Menu {
+        let (plan, moments) = self.make_plan(seed, plan, &|world, plan, fatal| {
+            if fatal.is_some() {
+                return (Vec::new(), Vec::new());
+            }
+            let Menu { deviations, moments } = world.menu(seed, plan, most_events);
+            (portable(world, &deviations), moments)
+        });
+        Menu { deviations: numbered(&*self.here, &plan), moments }
+    }
+
+    /// Keeps the plan only: there is no process with a copy of its run.
+    fn keep_checkpoints(&self, seed: u64, plan: &[Deviation], _: u64) {
+        self.kept.replace(Some((seed, plan.to_vec())));
+    }
+
+    fn replay_with(&self, deviation: &Deviation, most_events: u64) -> Outcome {
+        let (seed, mut plan) = self.kept.borrow().clone().expect("a plan is kept first");
+        plan.push(deviation.clone());
+        self.replay(seed, &plan, most_events).outcome
+    }
+
+    fn future(&self, future: &Future<'_>, orders: bool) -> (Outcome, Orders) {
+        let plan = portable(&*self.here, future.plan);
+        let work: &Work<'_, _> =
+            &|world, _| world.future(&Future { plan: &numbered(world, &plan), ..*future }, orders);
+        // Its last step is no step of the plan, so the run up to there cannot be repeated.
+        self.call(work, &mut |_| {}).unwrap_or_else(|status| {
+            let violation = Violation::new(status.to_string());
+            let (property, event) = (STEP_RETURNS.to_owned(), future.after);
+            let failure = Some(Failure { property, violation, event });
+            (Outcome { failure, chain: 0, events: event, time: Time::ZERO }, Orders::new())
+        })
+    }
+
+    fn replay_past(
+        &self,
+        seed: u64,
+        plan: &[Deviation],
+        overlooked: &[String],
+        most_events: u64,
+    ) -> Outcome {
+        self.make_plan(seed, plan, &|world, plan, fatal| match fatal {
+            Some(fatal) => world.replay_up_to(seed, plan, fatal).outcome,
+            None => world.replay_past(seed, plan, overlooked, most_events),
+        })
+    }
+
+    fn report(&self, run: RunOf<'_>, each: &mut dyn FnMut(Reported<'_>)) -> Outcome {
+        self.follow(run, each).unwrap_or_else(|fatal| match run {
+            RunOf::Seed(seed) => self.record(seed, Some(&fatal)).outcome,
+            RunOf::Plan(seed, plan) => self.replay_up_to(seed, plan, &fatal).outcome,
+            RunOf::Log(log) => {
+                let plan = fitting(self.scenario(), &log.deviations);
+                self.replay_up_to(log.seed, &plan, &fatal).outcome
+            }
+        })
+    }
+
+    fn transcript(&self, beyond: bool, seed: u64, known: Option<&FatalStep>) -> Transcript {
+        self.make(RunOf::Seed(seed), &|world, fatal| {
+            world.transcript(beyond, seed, fatal.or(known))
+        })
+    }
+
+    fn run(&self, seed: u64, plan: &[Deviation], until: Until<'_>) -> Run {
+        self.make_plan(seed, plan, &|world, plan, fatal| {
+            world.run(seed, plan, fatal.map_or(until, Until::Fatal))
+        })
+    }
+
+    fn trace(
+        &self,
+        seed: u64,
+        plan: &[Deviation],
+        until: Until<'_>,
+        digests: Option<&str>,
+    ) -> Traced {
+        self.make_plan(seed, plan, &|world, plan, fatal| {
+            world.trace(seed, plan, fatal.map_or(until, Until::Fatal), digests)
+        })
+    }
+
+    fn simpler(&self, request: &RequestNumber) -> Vec<RequestNumber> {
+        self.here.simpler(request)
+    }
+
+    fn debug_request(&self, request: &RequestNumber) -> String {
+        self.here.debug_request(request)
+    }
+
+    fn request_json(
+        &self,
+        request: &RequestNumber,
+        for_people: bool,
+    ) -> Result<String, serde_json::Error> {
+        self.here.request_json(request, for_people)
+    }
+
+    fn read_json(&self, request: &str) -> Result<RequestNumber, serde_json::Error> {
+        self.here.read_json(request)
+    }
+
+    fn request_compact(&self, request: &RequestNumber, bytes: &mut Vec<u8>) -> Result<(), String> {
+        self.here.request_compact(request, bytes)
+    }
+
+    fn read_compact(&self, from: &mut Cursor<&[u8]>) -> Result<RequestNumber, String> {
+        self.here.read_compact(from)
+    }
+
+    fn totals(&self) -> Totals {
+        self.totals.borrow().clone()
+    }
+}

@@ -1,0 +1,5 @@
+//! Files of users: bounded reads, atomic writes, and their errors.
+
+pub(crate) mod error;
+pub(crate) mod numbered;
+pub(crate) mod read;

@@ -1,0 +1,8 @@
+//! The content of a log, and its two forms in files.
+
+pub(crate) mod compact;
+pub(crate) mod context;
+pub(crate) mod file;
+pub(crate) mod format;
+pub(crate) mod name;
+pub(crate) mod requests;

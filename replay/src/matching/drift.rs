@@ -1,0 +1,131 @@
+//! Differences between a run and its log: the first different step, and the deviations that were
+//! moved or had no effect.
+
+use serde::{Deserialize, Serialize};
+use stormglass_simulator::Deviation;
+
+use crate::dynamic::world::AnyWorld;
+use crate::log::context::about;
+use crate::log::format::Log;
+use crate::log::name::Sort;
+use crate::story::deviations::{in_words, ordinal};
+use crate::trace::steps::{Done, Steps};
+
+/// The differences between the run of a log and the current run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct Drift {
+    /// The first step that differs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub step: Option<StepNow>,
+    /// Deviations that were moved to their places in the current run.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub moved: Vec<Moved>,
+    /// Deviations that had no effect.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unmatched: Vec<Unmatched>,
+}
+
+/// The first step of the current run that differs from the log's run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StepNow {
+    /// Number of equal steps before it.
+    pub alike: usize,
+    /// Its time and node. `None` if the current run has no further step.
+    pub step: Option<String>,
+    /// Its input.
+    pub input: Option<String>,
+    /// Its effects.
+    pub effects: Vec<String>,
+}
+
+/// A deviation that was moved or changed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Moved {
+    /// The deviation in the log.
+    pub then: String,
+    /// The deviation in the current run.
+    pub now: String,
+}
+
+/// A deviation that had no effect.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Unmatched {
+    /// Description of the deviation.
+    pub deviation: String,
+    /// The presumed reason.
+    pub hint: String,
+}
+
+impl Drift {
+    /// Compares the run of these deviations with that of the log.
+    pub(crate) fn of(
+        world: &dyn AnyWorld,
+        log: &Log,
+        seed: u64,
+        deviations: &[Deviation],
+        unmatched: &[usize],
+        steps: Steps,
+    ) -> Drift {
+        let in_words = |deviation: &Deviation| in_words(deviation, world);
+        let is_size = |one: &&Deviation| matches!(one, Deviation::Nodes { .. });
+        let then = log.deviations.iter().filter(|one| !is_size(one));
+        let pairs = then.zip(deviations.iter().filter(|one| !is_size(one)));
+        let mut moved: Vec<_> = pairs
+            .filter(|(then, now)| then != now)
+            .map(|(then, now)| Moved { then: in_words(then), now: in_words(now) })
+            .collect();
+        let sizes = [&log.deviations[..], deviations].map(Deviation::cluster_size);
+        if sizes[0] != sizes[1] {
+            let size = |size: Option<u32>| match size {
+                Some(count) => format!("there are {count} nodes"),
+                None => "there are as many nodes as in the smallest cluster".to_owned(),
+            };
+            moved.insert(0, Moved { then: size(sizes[0]), now: size(sizes[1]) });
+        }
+        if seed != log.seed {
+            let seeded = |seed| format!("the nodes' random numbers have the seed {seed}");
+            moved.push(Moved { then: seeded(log.seed), now: seeded(seed) });
+        }
+        let unmatched = unmatched.iter().map(|position| Unmatched {
+            deviation: in_words(&deviations[*position]),
+            hint: hint(&deviations[*position], &steps),
+        });
+        let unmatched = unmatched.collect();
+        Drift { step: steps.difference(), moved, unmatched }
+    }
+}
+
+/// The reason why a deviation had no effect, as far as the run shows it.
+fn hint(deviation: &Deviation, steps: &Steps) -> String {
+    let Some((node, sort, kind, to, _)) = about(deviation) else {
+        return match (deviation.at(), steps.all.last()) {
+            (Some(at), Some(last)) if at > last.time.since(stormglass_machine::Time::ZERO) => {
+                "the run ends before".to_owned()
+            }
+            (Some(_), _) => {
+                "its node is down then, or the step that it waits for never comes".to_owned()
+            }
+            (None, _) => "the run never reaches the point that it names".to_owned(),
+        };
+    };
+    let mine = |done: &&Done| done.name.sort == sort && done.name.to == to && done.nth.is_some();
+    let steps = steps.all.iter().filter(|step| step.name.node == node);
+    let done: Vec<_> = steps.flat_map(|step| &step.effects).filter(mine).collect();
+    let where_to = to.map(|to| format!(" to {to}")).unwrap_or_default();
+    let named = done.iter().filter(|done| kind.is_none_or(|kind| done.name.kind == kind));
+    let latest = named.filter_map(|done| done.nth).max();
+    let noun = match sort {
+        Sort::Message | Sort::Timer => kind.unwrap_or_default().to_owned(),
+        other => other.to_string(),
+    };
+    if let Some(latest) = latest {
+        return format!("the last {noun} of node {node}{where_to} is the {} now", ordinal(latest));
+    }
+    let mut others: Vec<_> = done.iter().map(|done| done.name.kind.as_str()).collect();
+    others.sort_unstable();
+    others.dedup();
+    match others.join(", ") {
+        none if none.is_empty() => format!("there is no {noun} of node {node}{where_to} now"),
+        others => format!("there is no {noun} of node {node}{where_to} now, but {others}"),
+    }
+}

@@ -1,0 +1,9 @@
+//! Matches a log with the current code: replays it, adapts it, and repairs it.
+
+pub(crate) mod adapter;
+pub(crate) mod align;
+pub(crate) mod divergence;
+pub(crate) mod drift;
+pub(crate) mod repair;
+pub(crate) mod replay;
+pub(crate) mod typed;

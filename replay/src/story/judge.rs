@@ -1,0 +1,106 @@
+//! Judges the deviations and steps of a failing run by runs without them.
+
+use stormglass_machine::NodeId;
+use stormglass_simulator::{Deviation, Fate, LateTimer, MessageFault, Outcome, Signature};
+
+use crate::dynamic::world::AnyWorld;
+use crate::log::format::Log;
+use crate::matching::replay::most_events;
+use crate::text::escape::shown;
+use crate::trace::entries::{Place, Trace};
+use crate::trace::timers::TimerName;
+
+/// Limit of the events of all runs: less than a second, if a run is not very long.
+const MOST_EVENTS: u64 = 200_000;
+
+/// Makes runs that differ a little from the failing one.
+pub(crate) struct Judge<'w> {
+    world: &'w (dyn AnyWorld + 'w),
+    log: &'w Log,
+    signature: Signature,
+    /// Maximum number of events of each run that must fail in the same way.
+    most: u64,
+    /// The events that all runs may still have.
+    left: u64,
+    /// Called before each run. There are no more once it returns false.
+    keep_going: &'w dyn Fn() -> bool,
+}
+
+impl<'w> Judge<'w> {
+    /// A judge for a log whose run has this outcome. `None` if the run passes.
+    pub(crate) fn new(world: &'w dyn AnyWorld, log: &'w Log, outcome: &Outcome) -> Option<Self> {
+        let signature = outcome.failure.as_ref()?.signature();
+        let most = most_events(outcome.events);
+        Some(Judge { world, log, signature, most, left: MOST_EVENTS, keep_going: &|| true })
+    }
+
+    /// The same judge, which makes runs only while `keep_going` returns true. Without runs it has no verdicts.
+    pub(crate) fn keep_going(self, keep_going: &'w dyn Fn() -> bool) -> Self {
+        Judge { keep_going, ..self }
+    }
+
+    /// Describes the outcome without the deviation at this position. `None` if no more runs are allowed.
+    pub(crate) fn without(&mut self, position: usize) -> Option<String> {
+        let mut fewer = self.log.deviations.clone();
+        fewer.remove(position);
+        Some(match self.run(&fewer, u64::MAX)?.failure {
+            None => "passes".to_owned(),
+            Some(failure) if failure.signature() == self.signature => "fails as well".to_owned(),
+            Some(failure) => shown(&format!("violates {}", failure.signature())),
+        })
+    }
+
+    /// True if the run fails in the same way when the message of this entry is lost, or its timer waits for the
+    /// end of the faults. False if that cannot be tried.
+    pub(crate) fn is_irrelevant(&mut self, trace: &Trace, number: usize) -> bool {
+        let Some(fault) = lost_message(trace, number).or_else(|| self.late_timer(trace, number))
+        else {
+            return false;
+        };
+        let mut plan = self.log.deviations.clone();
+        plan.retain(|other| !has_same_subject(other, &fault));
+        plan.push(fault);
+        let failure = self.run(&plan, self.most).and_then(|outcome| outcome.failure);
+        failure.is_some_and(|failure| failure.signature() == self.signature)
+    }
+
+    /// The deviation that holds back the timer of an entry until the faults end.
+    fn late_timer(&self, trace: &Trace, number: usize) -> Option<Deviation> {
+        let entry = trace.entry(number);
+        let Place::Node(node) = entry.place else { return None };
+        let TimerName { kind, nth } = entry.timer.clone()?;
+        let late = self.world.scenario().settings().storm;
+        Some(Deviation::Timer(LateTimer { node: NodeId(node), kind, nth, late }))
+    }
+
+    /// The outcome of a plan; `None` if the limit of all events cuts it off.
+    fn run(&mut self, plan: &[Deviation], most: u64) -> Option<Outcome> {
+        if self.left == 0 || !(self.keep_going)() {
+            return None;
+        }
+        let outcome = self.world.replay(self.log.seed, plan, most.min(self.left)).outcome;
+        self.left = self.left.saturating_sub(outcome.events);
+        (self.left > 0).then_some(outcome)
+    }
+}
+
+/// The deviation that drops the message of an entry.
+fn lost_message(trace: &Trace, number: usize) -> Option<Deviation> {
+    let message = trace.messages.iter().find(|message| message.received == Some(number))?;
+    let (Place::Node(from), Place::Node(to)) = (message.from, message.to) else { return None };
+    let (from, to, kind, nth) = (NodeId(from), NodeId(to), message.kind.clone(), message.nth?);
+    Some(Deviation::Message(MessageFault { from, to, kind, nth, fate: Fate::Dropped }))
+}
+
+/// True if both deviations affect the same message or timer.
+fn has_same_subject(one: &Deviation, other: &Deviation) -> bool {
+    match (one, other) {
+        (Deviation::Message(one), Deviation::Message(other)) => {
+            MessageFault { fate: other.fate, ..one.clone() } == *other
+        }
+        (Deviation::Timer(one), Deviation::Timer(other)) => {
+            LateTimer { late: other.late, ..one.clone() } == *other
+        }
+        _ => false,
+    }
+}

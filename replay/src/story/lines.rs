@@ -1,0 +1,522 @@
+//! A run as text.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use stormglass_machine::Time;
+use stormglass_simulator::{Cluster, Deviation, Event, Failure, RequestOf, Scenario, Watch};
+
+use crate::story::causal_chain::{Chain, Hop, LeadsTo, Path};
+use crate::story::decisive::describe;
+use crate::story::repetition::{by_importance, listed, without_node};
+use crate::story::timeline::Timeline;
+use crate::text::escape::shown_line;
+use crate::text::wrap::{ending, shortened, wrap};
+use crate::trace::entries::{Delivery, Entry, EntryKind, Lasting, Place, Snapshot, Trace, Weight};
+use crate::trace::recorder::Recorder;
+use crate::trace::untyped::Observed;
+use crate::trace::words::clock;
+
+/// Width of the stories in logs.
+const WIDTH: usize = 112;
+/// Minimum width of a column that is wrapped.
+const NARROWEST: usize = 40;
+/// Maximum number of characters for the text of an entry and for its effects, in lines of the usual
+/// width.
+const LONGEST_TEXT: usize = 100;
+const LONGEST_EFFECTS: usize = 200;
+/// Beside a picture, longer texts lose the names of their fields.
+const LONGEST_NAMED: usize = 48;
+/// Maximum number of kinds in a summary of omitted entries.
+const MOST_KINDS: usize = 4;
+/// Maximum number of nodes and of causal paths at the end of a story.
+const MOST_NODES: usize = 32;
+const MOST_PATHS: usize = 12;
+/// Maximum number of lines of a story, unless it is printed in full.
+const MOST_LINES: usize = 40;
+/// The same limits if there would be more lines, and that of further lines about the violation.
+const MOST_BRIEF_NODES: usize = 7;
+const MOST_BRIEF_PATHS: usize = 3;
+const MOST_DETAIL: usize = 10;
+
+/// Width and detail of a story. The default is the form of the stories in logs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Form {
+    /// Width at which lines are wrapped, except for descriptions of violations. The rest of a line
+    /// is indented by up to four columns more.
+    pub width: usize,
+    /// Prints long values in full.
+    pub full: bool,
+}
+
+impl Default for Form {
+    fn default() -> Form {
+        Form { width: WIDTH, full: false }
+    }
+}
+
+impl Form {
+    /// The space to the right of a margin.
+    fn room(self, margin: usize) -> usize {
+        self.width.saturating_sub(margin).max(NARROWEST)
+    }
+
+    /// Cuts a text after a word if it is too long for this form. `most` is the limit at the usual
+    /// width; wider lines have room for more.
+    fn shortened(self, text: &str, most: usize) -> String {
+        match self.full {
+            true => text.to_owned(),
+            false => shortened(text, most * self.width.max(WIDTH) / WIDTH),
+        }
+    }
+}
+
+/// Describes a run as text: the inputs, state changes and effects of each node, the final state of
+/// all nodes, and the causal chain of the violation.
+///
+/// Entries are numbered, and each names its cause. Deviations, requests, state changes and the
+/// causal chain are listed. Other entries and repetitions are only counted, so that a run of
+/// hundreds of steps takes a few lines.
+pub struct Story<'s, S: Scenario> {
+    scenario: &'s S,
+    recorder: Recorder,
+}
+
+impl<'s, S: Scenario> Story<'s, S> {
+    /// Starts the story of the run that these deviations make. Watch that run with it.
+    pub fn new(scenario: &'s S, deviations: &[Deviation<RequestOf<S>>]) -> Self {
+        let deviations = deviations.iter().map(Deviation::without_request).collect();
+        Story { scenario, recorder: Recorder::new(scenario, deviations) }
+    }
+
+    /// Starts the story of events outside of the simulator, where messages take any time. See
+    /// [`World::follow`](stormglass_simulator::World::follow).
+    pub fn of_recording(scenario: &'s S) -> Self {
+        let mut story = Story::new(scenario, &[]);
+        story.recorder.expect_any_latency();
+        story
+    }
+
+    /// The steps of a run that has ended.
+    pub fn timeline(self, failure: Option<&Failure>, time: Time) -> Timeline {
+        Timeline::new(self.recorder.end(failure, time))
+    }
+
+    /// The story of a run that has not ended, up to this time.
+    pub fn so_far(self, time: Time) -> Vec<String> {
+        let trace = self.recorder.end(None, time);
+        let mut lines = Lines::new(&trace, Form::default());
+        lines.entries(&listed(&trace, &Chain::of(&trace)));
+        lines.nodes("states so far");
+        lines.finish()
+    }
+
+    /// The lines of the story of a run that has ended.
+    pub fn render(self, failure: Option<&Failure>, time: Time) -> Vec<String> {
+        self.render_in(failure, time, Form::default())
+    }
+
+    /// The same in another form, such as in full.
+    pub fn render_in(self, failure: Option<&Failure>, time: Time, form: Form) -> Vec<String> {
+        render(&self.recorder.end(failure, time), form)
+    }
+
+    /// See [`render`](Story::render).
+    #[doc(hidden)]
+    pub fn tell(self, failure: Option<&Failure>, time: Time) -> Vec<String> {
+        self.render(failure, time)
+    }
+}
+
+impl<S: Scenario> Watch<S::Machine> for Story<'_, S> {
+    fn event(&mut self, cluster: &Cluster<S::Machine>, event: Event<'_, S::Machine>) {
+        let Story { scenario, recorder } = self;
+        Observed { scenario: *scenario, observer: recorder }.event(cluster, event);
+    }
+}
+
+/// The lines of the story of a run that has ended. If there would be too many, lists only the most important
+/// entries, each on one line.
+pub(crate) fn render(trace: &Trace, form: Form) -> Vec<String> {
+    render_with(trace, &Chain::of(trace), form)
+}
+
+/// The lines of a story with this causal chain.
+pub(crate) fn render_with(trace: &Trace, chain: &Chain, form: Form) -> Vec<String> {
+    let all = listed(trace, chain);
+    let whole = written(Lines::new(trace, form), chain, &all);
+    if form.full || whole.len() <= MOST_LINES {
+        return whole;
+    }
+    let order = by_importance(trace, chain, all);
+    let with = |count: usize| {
+        let lines = Lines { is_brief: true, ..Lines::new(trace, form) };
+        written(lines, chain, &order[..count].iter().copied().collect())
+    };
+    // Each takes a line.
+    let counts: Vec<_> = (0..=order.len().min(MOST_LINES)).collect();
+    let most = counts.partition_point(|count| with(*count).len() <= MOST_LINES);
+    with(most.saturating_sub(1))
+}
+
+/// Writes a story that lists these entries.
+fn written(mut lines: Lines<'_>, chain: &Chain, listed: &BTreeSet<usize>) -> Vec<String> {
+    let trace = lines.trace;
+    lines.entries(listed);
+    let Some(violation) = &trace.violation else {
+        lines.put(trace.end, None, "the run ends; all properties held");
+        return lines.finish();
+    };
+    let [first, others @ ..] = &violation.detail[..] else { unreachable!("there is a line") };
+    let is_brief = std::mem::take(&mut lines.is_brief);
+    lines.put(trace.end, None, &format!("VIOLATED: {}: {first}", violation.signature));
+    lines.is_brief = is_brief;
+    if let Some(answer) = violation.at
+        && let Some(operation) = trace.operation(answer)
+    {
+        let (asked, answered) = (operation.begins + 1, answer + 1);
+        lines.below(&format!("{answered} is the wrong answer; {asked} is the request"));
+    }
+    // These lines may be a drawing, and are not wrapped.
+    let margin = lines.margin();
+    let most = if lines.is_brief { MOST_DETAIL } else { usize::MAX };
+    let others = others.iter().take(most);
+    lines.all.extend(others.map(|line| format!("{:margin$}{line}", "").trim_end().to_owned()));
+    lines.nodes("final states");
+    lines.chain(chain);
+    lines.finish()
+}
+
+/// The lines of a story, while they are written.
+struct Lines<'t> {
+    trace: &'t Trace,
+    form: Form,
+    /// Each entry takes one line, and quiet entries are left out silently: the numbers show it.
+    is_brief: bool,
+    /// Width of entry numbers.
+    digits: usize,
+    all: Vec<String>,
+}
+
+impl<'t> Lines<'t> {
+    fn new(trace: &'t Trace, form: Form) -> Self {
+        let digits = trace.numbers().end.to_string().len().max(2);
+        Lines { trace, form, is_brief: false, digits, all: Vec::new() }
+    }
+
+    /// The lines, safe to print: states, kinds and the names of properties are texts of the user.
+    fn finish(self) -> Vec<String> {
+        self.all.iter().map(|line| shown_line(line)).collect()
+    }
+
+    /// The column in which texts begin.
+    fn margin(&self) -> usize {
+        15 + self.digits + 2
+    }
+
+    fn put(&mut self, time: Time, number: Option<usize>, text: &str) {
+        let number = number.map(|number| (number + 1).to_string()).unwrap_or_default();
+        let head = format!("{}  {number:>digits$}  ", clock(time), digits = self.digits);
+        self.wrapped(&head, text);
+    }
+
+    /// Adds a line without time and number.
+    fn below(&mut self, text: &str) {
+        self.wrapped(&" ".repeat(self.margin()), text);
+    }
+
+    fn wrapped(&mut self, head: &str, text: &str) {
+        let margin = self.margin();
+        for (nth, line) in self.wrap(text, margin).into_iter().enumerate() {
+            let line = match nth {
+                0 => format!("{head}{line}"),
+                _ => format!("{:>margin$}    {line}", ""),
+            };
+            self.all.push(line.trim_end().to_owned());
+        }
+    }
+
+    /// Breaks a text into lines, or cuts it off if it may have only one.
+    fn wrap(&self, text: &str, margin: usize) -> Vec<String> {
+        let room = self.form.room(margin);
+        match self.is_brief && text.chars().count() > room {
+            true => vec![shortened(text, room.saturating_sub(2))],
+            false => wrap(text, room),
+        }
+    }
+
+    fn entries(&mut self, listed: &BTreeSet<usize>) {
+        let trace = self.trace;
+        if trace.forgotten > 0 {
+            self.below(&format!("(the first {} entries are not listed)", trace.forgotten));
+        }
+        let mut omitted = Vec::new();
+        for number in trace.numbers() {
+            let entry = trace.entry(number);
+            if listed.contains(&number) {
+                self.omitted(&mut omitted);
+                let text = match self.is_brief && entry.is_step() {
+                    true => describe(entry),
+                    false => sentence(entry, self.form),
+                };
+                self.put(entry.time, Some(number), &text);
+            } else {
+                omitted.push(entry);
+            }
+        }
+        self.omitted(&mut omitted);
+    }
+
+    fn omitted(&mut self, entries: &mut Vec<&Entry>) {
+        // Changes of state and faults are counted, but no retries and answers.
+        let counts = |entry: &&Entry| entry.becomes().is_some() || entry.weight == Weight::Deviates;
+        if self.is_brief && !entries.iter().any(counts) {
+            entries.clear();
+        }
+        if !entries.is_empty() {
+            self.below(&format!("({})", omitted(entries)));
+            entries.clear();
+        }
+    }
+
+    /// The state of every node.
+    fn nodes(&mut self, when: &str) {
+        let last = &self.trace.last;
+        if last.is_empty() {
+            return;
+        }
+        self.all.push(String::new());
+        self.all.push(format!("  {when}:"));
+        let widest = last.iter().map(|node| state(node).chars().count()).max().unwrap_or_default();
+        let digits = (last.len() - 1).to_string().len();
+        let most = if self.is_brief { MOST_BRIEF_NODES } else { MOST_NODES };
+        for (node, snapshot) in last.iter().enumerate().take(most) {
+            let description = snapshot.as_ref().map_or("", |snapshot| &snapshot.description);
+            let head = format!("    node {node:>digits$}  {:widest$}  ", state(snapshot));
+            for (nth, line) in self.wrap(description, head.chars().count()).into_iter().enumerate()
+            {
+                let head = if nth == 0 { head.clone() } else { " ".repeat(head.chars().count()) };
+                self.all.push(format!("{head}{line}").trim_end().to_owned());
+            }
+        }
+        if last.len() > most {
+            self.all.push(format!("    and {} more nodes", last.len() - most));
+        }
+    }
+
+    /// The causal chain of the violation.
+    fn chain(&mut self, chain: &Chain) {
+        if chain.paths.is_empty() {
+            return;
+        }
+        self.all.push(String::new());
+        self.all.push("  causal chain:".to_owned());
+        let most = if self.is_brief { MOST_BRIEF_PATHS } else { MOST_PATHS };
+        for path in chain.paths.iter().take(most) {
+            let mut text = path_text(self.trace, path) + &leads_to(self.trace, path.leads_to);
+            if self.is_brief {
+                text = ending(&text, self.form.room(8));
+            }
+            for (nth, line) in wrap(&text, self.form.room(8)).into_iter().enumerate() {
+                let indent = if nth == 0 { 4 } else { 8 };
+                self.all.push(format!("{:indent$}{line}", ""));
+            }
+        }
+        let more = chain.paths.len().saturating_sub(most);
+        if more > 0 || chain.cut_short {
+            self.all.push("    (earlier causes are not listed)".to_owned());
+        }
+    }
+}
+
+fn state(node: &Option<Snapshot>) -> &str {
+    node.as_ref().map_or("down", |node| &node.state)
+}
+
+/// An entry with its cause, the new state of its node, and its effects.
+pub(crate) fn sentence(entry: &Entry, form: Form) -> String {
+    let mut text = match entry.kind {
+        EntryKind::Note => format!("    {}", form.shortened(&entry.text, LONGEST_TEXT)),
+        _ => form.shortened(&entry.text, LONGEST_TEXT),
+    };
+    if let Some(cause) = entry.cause.filter(|_| entry.kind != EntryKind::Note) {
+        text.push_str(&format!(" ({} {})", cause.relation.text(), cause.number + 1));
+    }
+    text + &outcome(entry, form)
+}
+
+/// A shorter sentence for the narrow column beside a picture, which shows the cause.
+pub(crate) fn caption(entry: &Entry) -> String {
+    let text = match entry.brief.chars().nth(LONGEST_NAMED) {
+        Some(_) => &without_names(&entry.brief),
+        None => &entry.brief,
+    };
+    shortened(text, LONGEST_TEXT) + &outcome(entry, Form::default())
+}
+
+/// Removes the names of fields.
+fn without_names(text: &str) -> String {
+    let Some((before, fields)) = text.split_once("{ ") else { return text.to_owned() };
+    let is_name = |word: &&str| {
+        let name = word.strip_suffix(':').unwrap_or_default();
+        name.starts_with(|letter: char| letter.is_ascii_lowercase())
+            && name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_')
+    };
+    let values: Vec<_> = fields.split(' ').filter(|word| !is_name(word)).collect();
+    format!("{before}{{ {}", values.join(" "))
+}
+
+/// The new state of the node, and the effects.
+fn outcome(entry: &Entry, form: Form) -> String {
+    let mut text = String::new();
+    if let Some(state) = entry.becomes() {
+        text.push_str(&format!(" — becomes {state}"));
+    }
+    if let Some(printed) = entry.printed() {
+        text.push_str(&format!(" {}", form.shortened(printed, LONGEST_EFFECTS)));
+    }
+    let effects = if form.full { &entry.effects } else { &entry.summary };
+    if !effects.is_empty() {
+        let effects = form.shortened(&effects.join("; "), LONGEST_EFFECTS);
+        text.push_str(&format!(" → {effects}"));
+    }
+    text
+}
+
+/// The end of a causal path.
+pub(crate) fn leads_to(trace: &Trace, end: LeadsTo) -> String {
+    match end {
+        LeadsTo::Violation => " → VIOLATED".to_owned(),
+        LeadsTo::State(number) => match trace.entry(number).place {
+            Place::Node(node) => format!(" → state of node {node} in {}", number + 1),
+            Place::Client(_) | Place::Network => String::new(),
+        },
+        LeadsTo::Contradiction(answer) => format!(" → contradicts {}", answer + 1),
+        LeadsTo::Nothing => String::new(),
+    }
+}
+
+/// The entries of a causal path by number and name.
+fn path_text(trace: &Trace, path: &Path) -> String {
+    let name = |number: &usize| trace.entry(*number).name.as_str();
+    let mut parts: Vec<String> = Vec::new();
+    let mut before = None;
+    for hop in &path.hops {
+        match hop {
+            // Equal names in a row are printed once.
+            Hop::Entry(number) if before == Some(name(number)) => {
+                let last = parts.last_mut().expect("there is one before");
+                let end = last.len() - name(number).len() - 1;
+                last.insert_str(end, &format!(", {}", number + 1));
+            }
+            Hop::Entry(number) => parts.push(format!("{} {}", number + 1, name(number))),
+            Hop::Rounds { since, last, .. }
+                if last.iter().all(|only| name(only) == name(since)) =>
+            {
+                let only = last.last().expect("a round has entries");
+                parts.push(format!("{} … {} {}", since + 1, only + 1, name(only)));
+            }
+            Hop::Rounds { count, since, last } => {
+                let last = last.iter().map(|number| format!("{} {}", number + 1, name(number)));
+                let last = last.collect::<Vec<_>>().join(" → ");
+                parts.push(format!(
+                    "[{last}] (the last of {count} such rounds, since {})",
+                    since + 1
+                ));
+            }
+            Hop::LeftOut(count) => parts.push(format!("({count} more)")),
+        }
+        before = match hop {
+            Hop::Entry(number) => Some(name(number)),
+            Hop::Rounds { .. } | Hop::LeftOut(_) => None,
+        };
+    }
+    let mut text = parts.join(" → ");
+    if let [only] = path.entries[..] {
+        text.push_str(&messages_cut_off(trace, only));
+    }
+    text
+}
+
+/// The messages that were lost if this entry is a cut.
+fn messages_cut_off(trace: &Trace, number: usize) -> String {
+    let is_it =
+        |span: &&crate::trace::entries::Span| span.from == number && span.state == Lasting::Cut;
+    let Some(span) = trace.spans.iter().find(is_it) else { return String::new() };
+    let during = number..=span.to.unwrap_or(usize::MAX);
+    let lost = trace.messages.iter().filter(|message| message.delivery == Delivery::CutOff);
+    let lost: Vec<_> =
+        lost.map(|message| message.sent).filter(|sent| during.contains(sent)).collect();
+    match &lost[..] {
+        [] => String::new(),
+        [one] => format!(" → a message of {} is cut off", one + 1),
+        [first, .., last] => {
+            format!(" → {} messages of {} to {} are cut off", lost.len(), first + 1, last + 1)
+        }
+    }
+}
+
+/// Summary of entries that are not listed: repetitions of relevant ones, and quiet ones.
+pub(crate) fn omitted(entries: &[&Entry]) -> String {
+    let (repeated, quiet): (Vec<_>, Vec<_>) =
+        entries.iter().copied().partition(|entry| entry.weight > Weight::Quiet);
+    let kinds = [("repeated", repeated), ("quiet", quiet)].into_iter();
+    let kinds = kinds.filter(|(_, entries)| !entries.is_empty());
+    kinds
+        .map(|(kind, entries)| format!("{kind}: {}", counted(&entries)))
+        .collect::<Vec<_>>()
+        .join("; ")
+}
+
+/// Counts entries by kind, the most frequent first.
+pub(crate) fn counted(entries: &[&Entry]) -> String {
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    for entry in entries {
+        *counts.entry(kind(entry)).or_default() += 1;
+    }
+    let mut counts: Vec<_> = counts.into_iter().collect();
+    counts.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
+    let others: usize = counts.iter().skip(MOST_KINDS).map(|(_, count)| count).sum();
+    counts.truncate(MOST_KINDS);
+    if others > 0 {
+        counts.push(("others".to_owned(), others));
+    }
+    let counts = counts.into_iter().map(|(kind, count)| match count {
+        1 => kind,
+        _ => format!("{count} × {kind}"),
+    });
+    counts.collect::<Vec<_>>().join("; ")
+}
+
+/// Kind of an entry in a summary: its name without the node or client.
+fn kind(entry: &Entry) -> String {
+    if let Some(state) = entry.becomes() {
+        return format!("becomes {state}");
+    }
+    let name = entry.name.as_str();
+    match entry.kind {
+        EntryKind::Message => {
+            name.rsplit_once(" receives ").map_or(name, |(_, kind)| kind).to_owned()
+        }
+        EntryKind::Note if name.ends_with("is cut off") => "cut off".to_owned(),
+        EntryKind::Note => "held up".to_owned(),
+        EntryKind::Continue => "flushed".to_owned(),
+        EntryKind::Client => {
+            let name = without_node(name);
+            name.split([',', ':']).next().unwrap_or(name).to_owned()
+        }
+        _ => without_node(name).to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_of_fields_are_removed() {
+        let asked =
+            "node 1 is asked: Command { command: Add { key: 3, at_most: 23 }, session: None }";
+        assert_eq!(without_names(asked), "node 1 is asked: Command { Add { 3, 23 }, None }");
+        assert_eq!(without_names("node 1 is asked: Get"), "node 1 is asked: Get");
+    }
+}

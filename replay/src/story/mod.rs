@@ -1,0 +1,13 @@
+//! Runs in words: stories, timelines and summaries.
+
+pub(crate) mod causal_chain;
+pub(crate) mod changes;
+pub(crate) mod decisive;
+pub(crate) mod deviations;
+pub(crate) mod ending;
+pub(crate) mod judge;
+pub(crate) mod lines;
+pub(crate) mod repetition;
+pub(crate) mod script;
+pub(crate) mod summary;
+pub(crate) mod timeline;

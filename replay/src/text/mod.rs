@@ -1,0 +1,5 @@
+//! Texts for people: escaped, shortened and wrapped.
+
+pub(crate) mod abridge;
+pub(crate) mod escape;
+pub(crate) mod wrap;

@@ -1,0 +1,440 @@
+//! The events of a run as text, from which stories and pictures are made.
+//!
+//! A trace is a list of entries in order of time. Each entry names its cause, so that every entry
+//! can be followed back to where it began.
+
+use std::borrow::Cow;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use stormglass_machine::Time;
+use stormglass_simulator::{Failure, bounds_events};
+
+use super::timers::{self, TimerName};
+use super::words;
+use crate::log::name::Sort;
+
+/// Minimum number of latest entries that the trace of a long run keeps.
+pub(crate) const KEPT: usize = 20_000;
+
+/// A run.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Trace {
+    /// Number of nodes.
+    pub(crate) nodes: u32,
+    /// Base latency of messages.
+    pub(crate) latency: Duration,
+    /// The entries that are kept. The number of the first is `forgotten`.
+    entries: Vec<Entry>,
+    /// Number of earlier entries, which are not kept.
+    pub(crate) forgotten: usize,
+    /// All messages, in the order in which they were sent.
+    pub(crate) messages: Vec<Message>,
+    pub(crate) spans: Vec<Span>,
+    /// The operations of clients, by their numbers in the history.
+    pub(super) operations: Vec<Operation>,
+    /// The final state of each node; `None` if it is down.
+    pub(crate) last: Vec<Option<Snapshot>>,
+    /// The kinds of timers that nodes have given up.
+    pub(crate) stopped: Vec<timers::StoppedTimer>,
+    pub(crate) end: Time,
+    pub(crate) violation: Option<Violated>,
+}
+
+/// A violation as text.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Violated {
+    /// Property and cause.
+    pub(crate) signature: String,
+    /// The lines of its description, at least one.
+    pub(crate) detail: Vec<String>,
+    /// The entry that violated the property: the last one, or the wrong answer to a client. `None`
+    /// if a liveness property did not hold in time.
+    pub(crate) at: Option<usize>,
+    /// The entries of other operations that a wrong answer contradicts: their answers, or their
+    /// requests if they have no answer.
+    pub(crate) contradicts: Vec<usize>,
+    /// The nodes that the first line of its description names.
+    pub(crate) nodes: Vec<Place>,
+    /// True if it is a bound of events, which ends a run at any point.
+    pub(crate) cuts_short: bool,
+}
+
+/// The nodes of a cluster that a text names as `node 3`, in order.
+fn named_nodes(text: &str, count: u32) -> Vec<Place> {
+    let words = Vec::from_iter(text.split(|letter: char| !letter.is_alphanumeric()));
+    let numbers =
+        words.windows(2).filter(|pair| pair[0] == "node").flat_map(|pair| pair[1].parse());
+    numbers.filter(|node| *node < count).map(Place::Node).collect()
+}
+
+/// An operation of a client, by its entries.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Operation {
+    pub(super) client: u32,
+    pub(crate) begins: usize,
+    /// `None` while the client waits.
+    pub(crate) ends: Option<usize>,
+}
+
+/// One event of a run.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Entry {
+    pub(crate) time: Time,
+    pub(crate) place: Place,
+    pub(crate) kind: EntryKind,
+    /// A few words, for lists of many entries.
+    pub(crate) name: String,
+    /// A sentence, without the effects.
+    pub(crate) text: String,
+    /// A shorter sentence for the narrow column beside a picture, which shows the rest.
+    pub(crate) brief: String,
+    /// The effects of a step in full.
+    pub(crate) effects: Vec<String>,
+    /// The effects in few words.
+    pub(crate) summary: Vec<String>,
+    /// The kinds of these effects. Equal neighbours are listed once.
+    pub(crate) effect_kinds: Vec<(Sort, String)>,
+    /// The node before and after it.
+    pub(crate) before: Option<Snapshot>,
+    pub(crate) after: Option<Snapshot>,
+    pub(crate) cause: Option<Cause>,
+    /// If a client retries: the entry in which its operation began.
+    pub(crate) retries: Option<usize>,
+    /// If a crash interrupts a step: its latest entry, and the number of its effects that have happened.
+    pub(crate) interrupts: Option<(usize, usize)>,
+    /// The timer that fires, if faults can delay it.
+    pub(crate) timer: Option<TimerName>,
+    pub(crate) weight: Weight,
+}
+
+/// The place of an event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Place {
+    Client(u32),
+    Node(u32),
+    /// Between the nodes, or everywhere.
+    Network,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum EntryKind {
+    /// A step of a machine, by its input.
+    Start,
+    Message,
+    Timer,
+    Request,
+    /// The effects of a step continue after a flush.
+    Continue,
+    /// A fault affects a step.
+    Note,
+    /// An episode begins.
+    Begin,
+    /// An episode ends.
+    End,
+    Crash,
+    /// A client sends a request, gets an answer or gives up.
+    Client,
+    /// All faults end.
+    Heal,
+}
+
+impl EntryKind {
+    /// Name of the kind in JSON.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            EntryKind::Start => "start",
+            EntryKind::Message => "message",
+            EntryKind::Timer => "timer",
+            EntryKind::Request => "request",
+            EntryKind::Continue => "flushed",
+            EntryKind::Note => "fault",
+            EntryKind::Begin => "fault-begins",
+            EntryKind::End => "fault-ends",
+            EntryKind::Crash => "crash",
+            EntryKind::Client => "client",
+            EntryKind::Heal => "recovery",
+        }
+    }
+}
+
+/// Importance of an entry for the reader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Weight {
+    /// Routine, such as a heartbeat.
+    Quiet,
+    Matters,
+    /// It is a deviation.
+    Deviates,
+}
+
+/// State of a machine.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Snapshot {
+    pub(crate) state: Cow<'static, str>,
+    /// The scenario's description; may be empty.
+    pub(crate) description: String,
+}
+
+/// The earlier entry that caused an entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Cause {
+    pub(crate) number: usize,
+    pub(crate) relation: Relation,
+}
+
+/// Relation of an entry to its cause.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Relation {
+    Sent,
+    Set,
+    Asked,
+    Answered,
+    /// It follows the cause on the same node or client.
+    Follows,
+}
+
+impl Relation {
+    /// Precedes the number of the cause.
+    pub(crate) fn text(self) -> &'static str {
+        match self {
+            Relation::Sent => "sent in",
+            Relation::Set => "set in",
+            Relation::Asked => "asked in",
+            Relation::Answered => "answered in",
+            Relation::Follows => "after",
+        }
+    }
+}
+
+/// A message between nodes, a request or an answer.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Message {
+    pub(crate) from: Place,
+    pub(crate) to: Place,
+    pub(crate) kind: String,
+    /// The number by which deviations name it, if it is between nodes and faults can affect it.
+    pub(crate) nth: Option<u32>,
+    /// The entry that sent it.
+    pub(crate) sent: usize,
+    /// The entry that received it, if any did.
+    pub(crate) received: Option<usize>,
+    /// The entry that describes its fault, if it had one.
+    pub(crate) noted: Option<usize>,
+    /// Time of arrival, even if it is lost.
+    pub(crate) due: Time,
+    pub(crate) delivery: Delivery,
+}
+
+/// Outcome of a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Delivery {
+    OnTime,
+    Late,
+    /// One of two copies.
+    Duplicated,
+    Corrupted,
+    Lost,
+    /// Lost because the link is cut.
+    CutOff,
+    /// Arrived while its receiver was down or no longer waiting.
+    Missed,
+    /// The run ended before it arrived.
+    InFlight,
+}
+
+/// A condition that lasts for some time.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Span {
+    pub(crate) state: Lasting,
+    pub(crate) place: Place,
+    /// The entry in which it began.
+    pub(crate) from: usize,
+    /// The entry in which it ended; `None` if it lasted to the end.
+    pub(crate) to: Option<usize>,
+    pub(crate) text: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Lasting {
+    Down,
+    Paused,
+    Flushing,
+    BadDisk,
+    WrongClock,
+    Cut,
+    Clogged,
+}
+
+impl Entry {
+    /// True if it changed the state or description of its node.
+    pub(crate) fn changes(&self) -> bool {
+        self.before != self.after
+    }
+
+    /// The new state of its node, if the state changed.
+    pub(crate) fn becomes(&self) -> Option<&str> {
+        let (before, after) = (self.before.as_ref()?, self.after.as_ref()?);
+        (before.state != after.state).then_some(&*after.state)
+    }
+
+    /// The lines that a program has printed in this step. They are the description of its node.
+    pub(crate) fn printed(&self) -> Option<&str> {
+        let description = &self.after.as_ref()?.description;
+        (description.starts_with("[log: ") && self.changes()).then_some(description)
+    }
+
+    /// True if it is a step of a machine.
+    pub(crate) fn is_step(&self) -> bool {
+        use EntryKind::{Message, Request, Start, Timer};
+        matches!(self.kind, Start | Message | Timer | Request)
+    }
+}
+
+impl Trace {
+    pub(super) fn new(latency: Duration) -> Trace {
+        Trace {
+            nodes: 0,
+            latency,
+            entries: Vec::new(),
+            forgotten: 0,
+            messages: Vec::new(),
+            spans: Vec::new(),
+            operations: Vec::new(),
+            last: Vec::new(),
+            stopped: Vec::new(),
+            end: Time::ZERO,
+            violation: None,
+        }
+    }
+
+    /// The numbers of the entries that are kept.
+    pub(crate) fn numbers(&self) -> std::ops::Range<usize> {
+        self.forgotten..self.forgotten + self.entries.len()
+    }
+
+    /// The entry with this number, if it is kept.
+    pub(crate) fn get(&self, number: usize) -> Option<&Entry> {
+        self.entries.get(number.checked_sub(self.forgotten)?)
+    }
+
+    /// The entry with this number.
+    ///
+    /// # Panics
+    ///
+    /// If it is not kept.
+    pub(crate) fn entry(&self, number: usize) -> &Entry {
+        self.get(number).expect("a number from `numbers`")
+    }
+
+    /// The number of the first entry after this time.
+    pub(crate) fn after(&self, time: Time) -> usize {
+        self.forgotten + self.entries.partition_point(|entry| entry.time <= time)
+    }
+
+    pub(super) fn get_mut(&mut self, number: usize) -> Option<&mut Entry> {
+        self.entries.get_mut(number.checked_sub(self.forgotten)?)
+    }
+
+    /// The cause of an entry, if it is kept.
+    pub(crate) fn cause(&self, number: usize) -> Option<usize> {
+        let cause = self.get(number)?.cause?;
+        self.get(cause.number).map(|_| cause.number)
+    }
+
+    /// The step whose effects continue in an entry; otherwise that entry.
+    pub(crate) fn step_of(&self, mut number: usize) -> usize {
+        while let Some(cause) = self.cause(number)
+            && self.entry(number).kind == EntryKind::Continue
+        {
+            number = cause;
+        }
+        number
+    }
+
+    /// True if the run has violated a liveness property, and so has no violating step.
+    pub(crate) fn is_stuck(&self) -> bool {
+        self.violation.as_ref().is_some_and(|violation| violation.at.is_none())
+    }
+
+    /// The first node that the violation of a liveness property names.
+    pub(crate) fn stuck_node(&self) -> Option<Place> {
+        self.violation.as_ref().filter(|_| self.is_stuck())?.nodes.first().copied()
+    }
+
+    pub(super) fn push(&mut self, entry: Entry) -> usize {
+        if self.entries.len() == 2 * KEPT {
+            self.forget(KEPT);
+        }
+        self.entries.push(entry);
+        self.forgotten + self.entries.len() - 1
+    }
+
+    fn forget(&mut self, count: usize) {
+        self.entries.drain(..count);
+        self.forgotten += count;
+        let first = self.forgotten;
+        self.messages.retain(|message| message.received.unwrap_or(message.sent) >= first);
+        // These spans have ended. The recorder holds the open ones.
+        self.spans.retain(|span| span.to.is_some_and(|to| to >= first));
+    }
+
+    /// Sets the end of the run and its violation. `at_an_event` is true if the last event violated
+    /// the property.
+    pub(super) fn ends(&mut self, failure: Option<&Failure>, at_an_event: bool, end: Time) {
+        self.end = end;
+        self.messages.sort_by_key(|message| (message.sent, message.due));
+        self.violation = failure.map(|failure| {
+            let detail: Vec<_> = failure.violation.detail.lines().map(words::as_it_is).collect();
+            let calls = failure.violation.calls.iter().map(|call| self.outcome(call.index()));
+            let calls: Vec<_> = calls.collect();
+            let wrong = calls.first().copied().flatten();
+            Violated {
+                nodes: named_nodes(detail.first().map_or("", |line| line), self.nodes),
+                cuts_short: bounds_events(&failure.property),
+                signature: words::as_it_is(&failure.signature().to_string()),
+                detail: if detail.is_empty() { vec![String::new()] } else { detail },
+                at: wrong.or_else(|| self.last_checked().filter(|_| at_an_event)),
+                contradicts: calls.into_iter().skip(1).flatten().collect(),
+            }
+        });
+    }
+
+    /// The entry in which a client learned the outcome of an operation, or else the one in which it
+    /// began. `None` if that entry is no longer kept.
+    fn outcome(&self, operation: usize) -> Option<usize> {
+        let operation = self.operations.get(operation)?;
+        let number = operation.ends.unwrap_or(operation.begins);
+        self.get(number).map(|_| number)
+    }
+
+    /// The entries in which clients learned the outcomes of their operations.
+    pub(crate) fn outcomes(&self) -> impl Iterator<Item = usize> {
+        self.operations.iter().filter_map(|operation| operation.ends)
+    }
+
+    /// The operation that ended in this entry.
+    pub(crate) fn operation(&self, ends: usize) -> Option<Operation> {
+        self.operations.iter().copied().find(|operation| operation.ends == Some(ends))
+    }
+
+    /// The last entry after which properties are checked, if it happened at the end of the run.
+    fn last_checked(&self) -> Option<usize> {
+        let last = self.numbers().rev().find(|number| {
+            let entry = self.entry(*number);
+            entry.is_step() || matches!(entry.kind, EntryKind::Continue | EntryKind::Crash)
+        })?;
+        (self.entry(last).time == self.end).then_some(last)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_whole_words_name_nodes_of_the_cluster() {
+        let text = "inode 1 of node 2 (node 0), node 7, node 1x, node -1, node";
+        assert_eq!(named_nodes(text, 3), [Place::Node(2), Place::Node(0)]);
+    }
+}
