@@ -56,6 +56,7 @@
 //!   cause. Adapting or repairing a log only selects the runs to try.
 
 #![forbid(unsafe_code)]
+#![warn(unnameable_types)]
 
 mod child;
 mod dynamic;
@@ -67,30 +68,40 @@ mod story;
 mod text;
 mod trace;
 
-pub use child::events::LatestStep;
+pub use child::events::Reported;
 pub use dynamic::catalogue::{Build, Catalogue, Listed, Planted, bug_called};
 pub use dynamic::future::{Future, Orders};
-pub use dynamic::runs::{Reported, RunOf};
+pub use dynamic::runs::{RunOf, most_events};
 pub use dynamic::totals::Totals;
-pub use dynamic::world::{AnyWorld, Simulate, TypedWorld};
+pub use dynamic::typed::TypedWorld;
+pub use dynamic::world::{AnyWorld, Simulate};
 pub use files::error::LogError;
-pub use files::numbered::{free_name, numbered, without_copy, write_new};
-pub use files::read::{EMPTY_FILE, HISTORY, LOG, REPORT, YAML, check_kind, read_text};
 pub use log::context::{Context, Known, Place};
-pub use log::file::{Head, RawLog, probe, target, write, write_whole};
-pub use log::format::{Expected, FORMAT, Log, LogOf, is_same_panic};
+pub use log::format::{Expected, FORMAT, Head, Log, LogOf, is_same_panic};
 pub use log::name::{Distance, EffectName, Sort, StepName};
+pub use log::read::RawLog;
+pub use log::write::write;
 pub use matching::divergence::Divergence;
 pub use matching::drift::{Drift, Moved, StepNow, Unmatched};
 pub use matching::repair::RepairedLog;
-pub use matching::replay::{Comparison, Verdict, most_events};
+pub use matching::replay::Comparison;
 pub use matching::typed::{Repaired, log_of, repair, replay};
-pub use picture::drawing::{Picture, escaped};
+pub use matching::verdict::Verdict;
+pub use picture::drawing::Picture;
 pub use picture::stored::StoredStory;
 pub use story::decisive::DecisiveSteps;
-pub use story::deviations::in_words as words_of;
-pub use story::lines::{Form, Story};
-pub use story::script::script;
+pub use story::lines::Form;
 pub use story::summary::{Need, Summary};
 pub use story::timeline::{NodeState, Step, Timeline};
-pub use text::escape::{misleads, shown, shown_line, shown_lines};
+pub use story::watch::{Story, script};
+// For the other crates of Stormglass.
+#[doc(hidden)]
+pub use {
+    child::events::LatestStep,
+    dynamic::runs::{Run, Traced, Until},
+    files::numbered::{free_name, numbered, without_copy, write_new},
+    files::read::{EMPTY_FILE, HISTORY, LOG, REPORT, YAML, check_kind, read_text},
+    files::write::{probe, target, write_whole},
+    story::deviations::in_words as words_of,
+    text::escape::{escaped, misleads, shown, shown_line, shown_lines},
+};

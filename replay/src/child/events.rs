@@ -1,7 +1,25 @@
+use std::fmt;
+
 use stormglass_machine::NodeId;
 use stormglass_simulator::FatalStep;
 
-use crate::dynamic::runs::Reported;
+/// An event of a run, as it is reported to another process.
+#[derive(Clone, Copy, Debug)]
+pub enum Reported<'a> {
+    /// A machine is about to handle an input.
+    Input {
+        /// The node.
+        node: NodeId,
+        /// Kind of the input.
+        kind: &'a str,
+        /// `Debug` form of the input.
+        input: &'a dyn fmt::Debug,
+    },
+    /// A machine has handled its input.
+    Stepped,
+    /// Any other event.
+    Other,
+}
 
 /// The latest step of a run whose events are reported. If the run goes no further, that step never
 /// returns.

@@ -23,13 +23,12 @@ use stormglass_simulator::{
     STEP_RETURNS, Signature, Transcript, Violation,
 };
 
-use crate::child::events::LatestStep;
+use crate::child::events::{LatestStep, Reported};
 use crate::dynamic::future::{Future, Orders};
-use crate::dynamic::runs::{Reported, Run, RunOf, Traced, Until};
+use crate::dynamic::runs::{Run, RunOf, Traced, Until};
 use crate::dynamic::totals::Totals;
 use crate::dynamic::world::{AnyWorld, Simulate};
 use crate::log::compact::{receive, send};
-use crate::matching::adapter::fitting;
 
 /// A new world for a scenario.
 pub(crate) fn world(scenario: &dyn Simulate, beyond: bool) -> Box<dyn AnyWorld + '_> {
@@ -148,14 +147,8 @@ impl<'s> Isolated<'s> {
         run: RunOf<'_>,
         each: &mut dyn FnMut(Reported<'_>),
     ) -> Result<Outcome, FatalStep> {
-        let (seed, plan) = match run {
-            RunOf::Seed(seed) => (seed, None),
-            RunOf::Plan(seed, plan) => (seed, Some(portable(&*self.here, plan))),
-            RunOf::Log(log) => {
-                let plan = fitting(self.scenario(), &log.deviations);
-                (log.seed, Some(portable(&*self.here, &plan)))
-            }
-        };
+        let (seed, plan) = run.seed_and_plan(self.scenario());
+        let plan = plan.map(|plan| portable(&*self.here, &plan));
         let mut latest = LatestStep::default();
         let work: &Work<'_, _> = &|world, each| match &plan {
             Some(plan) => world.report(RunOf::Plan(seed, &numbered(world, plan)), each),
@@ -312,13 +305,9 @@ impl AnyWorld for Isolated<'_> {
     }
 
     fn report(&self, run: RunOf<'_>, each: &mut dyn FnMut(Reported<'_>)) -> Outcome {
-        self.follow(run, each).unwrap_or_else(|fatal| match run {
-            RunOf::Seed(seed) => self.record(seed, Some(&fatal)).outcome,
-            RunOf::Plan(seed, plan) => self.replay_up_to(seed, plan, &fatal).outcome,
-            RunOf::Log(log) => {
-                let plan = fitting(self.scenario(), &log.deviations);
-                self.replay_up_to(log.seed, &plan, &fatal).outcome
-            }
+        self.follow(run, each).unwrap_or_else(|fatal| match run.seed_and_plan(self.scenario()) {
+            (seed, None) => self.record(seed, Some(&fatal)).outcome,
+            (seed, Some(plan)) => self.replay_up_to(seed, &plan, &fatal).outcome,
         })
     }
 

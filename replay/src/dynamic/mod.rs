@@ -4,8 +4,10 @@
 //! for each machine.
 
 pub(crate) mod catalogue;
+mod encoding;
 pub(crate) mod future;
 pub(crate) mod isolated;
 pub(crate) mod runs;
 pub(crate) mod totals;
+pub(crate) mod typed;
 pub(crate) mod world;

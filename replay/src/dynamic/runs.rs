@@ -1,33 +1,21 @@
 //! Runs whose events are observed: as steps, as a trace, or one by one.
 
 use std::cell::RefCell;
-use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::{Kind as _, NodeId};
+use stormglass_machine::Kind as _;
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::{Deviation, Event, FatalStep, Outcome, Replayed, with_announcements};
 
+use crate::child::events::Reported;
 use crate::log::format::Log;
-use crate::matching::adapter::fitting;
 use crate::trace::entries::Trace;
 use crate::trace::recorder::Recorder;
 use crate::trace::steps::Steps;
 use crate::trace::untyped::{Moment, Observer, Untyped};
 
-/// A world whose runs take place in this process.
-pub(crate) trait Observable {
-    fn scenario(&self) -> &dyn AnyScenario;
-    fn recorder(&self, plan: &[Deviation]) -> Recorder;
-    fn observe_seed(&self, seed: u64, observer: &mut dyn Observer) -> Outcome;
-    fn observe_plan(
-        &self,
-        seed: u64,
-        plan: &[Deviation],
-        until: Until<'_>,
-        observer: &mut dyn Observer,
-    ) -> Replayed;
-}
+/// Makes a run with an observer.
+type Observe<'f> = &'f dyn Fn(&mut dyn Observer) -> Replayed;
 
 /// The run of a seed or of a plan.
 #[derive(Clone, Copy, Debug)]
@@ -40,22 +28,15 @@ pub enum RunOf<'a> {
     Log(&'a Log),
 }
 
-/// An event of a run, as it is reported to another process.
-#[derive(Clone, Copy, Debug)]
-pub enum Reported<'a> {
-    /// A machine is about to handle an input.
-    Input {
-        /// The node.
-        node: NodeId,
-        /// Kind of the input.
-        kind: &'a str,
-        /// `Debug` form of the input.
-        input: &'a dyn fmt::Debug,
-    },
-    /// A machine has handled its input.
-    Stepped,
-    /// Any other event.
-    Other,
+impl RunOf<'_> {
+    /// The seed, and the plan unless the seed draws it.
+    pub(crate) fn seed_and_plan(self, scenario: &dyn AnyScenario) -> (u64, Option<Vec<Deviation>>) {
+        match self {
+            RunOf::Seed(seed) => (seed, None),
+            RunOf::Plan(seed, plan) => (seed, Some(plan.to_vec())),
+            RunOf::Log(log) => (log.seed, Some(log.plan_for(scenario))),
+        }
+    }
 }
 
 /// The end of a run that has not failed before.
@@ -70,9 +51,14 @@ pub enum Until<'a> {
     Fatal(&'a FatalStep),
 }
 
-impl Until<'_> {
+impl<'a> Until<'a> {
     /// The run comes to its end.
     pub const END: Until<'static> = Until::Events(u64::MAX);
+
+    /// At the fatal step if there is one, otherwise at the end.
+    pub(crate) fn of(fatal: Option<&'a FatalStep>) -> Self {
+        fatal.map_or(Until::END, Until::Fatal)
+    }
 }
 
 /// A run and its steps.
@@ -92,48 +78,29 @@ pub struct Traced {
     pub(crate) steps: Steps,
 }
 
-/// Runs a plan and keeps its steps.
-pub(crate) fn run(world: &dyn Observable, seed: u64, plan: &[Deviation], until: Until<'_>) -> Run {
-    let mut steps = Steps::names_only();
-    let replayed = world.observe_plan(seed, plan, until, &mut steps);
-    Run { replayed, steps }
+impl Run {
+    pub(crate) fn of(observe: Observe<'_>) -> Run {
+        let mut steps = Steps::names_only();
+        Run { replayed: observe(&mut steps), steps }
+    }
 }
 
-/// Runs a plan, and keeps its trace and its steps. These are
-/// compared with the digests of another run if there are any.
-pub(crate) fn trace(
-    world: &dyn Observable,
-    seed: u64,
-    plan: &[Deviation],
-    until: Until<'_>,
-    digests: Option<&str>,
-) -> Traced {
-    let steps = digests.map_or_else(Steps::default, Steps::compared_with);
-    let mut observers = (world.recorder(plan), steps);
-    let replayed = world.observe_plan(seed, plan, until, &mut observers);
-    let (recorder, steps) = observers;
-    let outcome = &replayed.outcome;
-    let trace = recorder.end(outcome.failure.as_ref(), outcome.time);
-    Traced { replayed, trace, steps }
+impl Traced {
+    /// Makes a run. Its steps are compared with the digests of another run if there are any.
+    pub(crate) fn of(recorder: Recorder, digests: Option<&str>, observe: Observe<'_>) -> Traced {
+        let mut observers = (recorder, digests.map_or_else(Steps::default, Steps::compared_with));
+        let replayed = observe(&mut observers);
+        let (recorder, steps) = observers;
+        let trace = recorder.end(replayed.outcome.failure.as_ref(), replayed.outcome.time);
+        Traced { replayed, trace, steps }
+    }
 }
 
 /// Makes a run and reports each event before the next.
-pub(crate) fn report(
-    world: &dyn Observable,
-    run: RunOf<'_>,
-    each: &mut dyn FnMut(Reported<'_>),
-) -> Outcome {
+pub(crate) fn report(each: &mut dyn FnMut(Reported<'_>), observe: Observe<'_>) -> Outcome {
     let each = RefCell::new(each);
     let report = |event: Reported<'_>| each.borrow_mut()(event);
-    let (reporter, until) = (&mut Reporter(&report), Until::END);
-    with_announcements(&|| report(Reported::Other), || match run {
-        RunOf::Seed(seed) => world.observe_seed(seed, reporter),
-        RunOf::Plan(seed, plan) => world.observe_plan(seed, plan, until, reporter).outcome,
-        RunOf::Log(log) => {
-            let plan = fitting(world.scenario(), &log.deviations);
-            world.observe_plan(log.seed, &plan, until, reporter).outcome
-        }
-    })
+    with_announcements(&|| report(Reported::Other), || observe(&mut Reporter(&report)).outcome)
 }
 
 /// Reports each event to a function, unless it was announced.
@@ -148,4 +115,13 @@ impl Observer for Reporter<'_> {
             _ => Reported::Other,
         });
     }
+}
+
+/// Factor and constant by which a run may be longer than the one it should reproduce.
+const LONGER: u64 = 4;
+const AND_THEN_SOME: u64 = 1_000;
+
+/// Maximum number of events for a run that should fail like one with this many.
+pub fn most_events(events: u64) -> u64 {
+    events.saturating_mul(LONGER).saturating_add(AND_THEN_SOME)
 }

@@ -1,6 +1,9 @@
 use std::io;
 use std::path::PathBuf;
 
+use crate::files::limits::{LARGEST, MOST_DEVIATIONS};
+use crate::text::escape::shown;
+
 /// An error in reading, writing or using a log. Its message names the file, the place and what to
 /// do.
 #[derive(Debug, thiserror::Error)]
@@ -35,7 +38,7 @@ pub enum LogError {
     /// The log exceeds the maximum size.
     #[error(
         "{path}: no log is that large: {bytes} bytes and {deviations} deviations are the most",
-        path = path.display(), bytes = crate::log::file::LARGEST, deviations = crate::log::format::MOST_DEVIATIONS
+        path = path.display(), bytes = LARGEST, deviations = MOST_DEVIATIONS
     )]
     TooLarge {
         /// Its path.
@@ -110,7 +113,7 @@ pub enum LogError {
     /// With today's code, the log's run comes to a step that never returns.
     #[error(
         "{path}: its replay did not finish, so its violation may still be there; mend this first: {detail}",
-        path = path.display(), detail = crate::text::escape::shown(detail)
+        path = path.display(), detail = shown(detail)
     )]
     Unfinished {
         /// Its path.

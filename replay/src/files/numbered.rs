@@ -5,7 +5,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use crate::files::error::LogError;
-use crate::log::file::{temporary, without_path};
+use crate::files::write::{temporary, without_path};
 
 /// The path itself, then the path with 2, 3 and so on before its extension.
 pub fn numbered(path: &Path) -> impl Iterator<Item = PathBuf> {

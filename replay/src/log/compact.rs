@@ -11,7 +11,10 @@ use bincode::error::DecodeError;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::log::file::LARGEST;
+use crate::files::limits::LARGEST;
+
+/// First bytes of a compact log.
+pub(crate) const MAGIC: &[u8; 8] = b"STORMGLS";
 
 const LIMIT: usize = LARGEST as usize;
 

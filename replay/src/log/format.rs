@@ -7,15 +7,13 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::{Deviation, Failure, NO_PANIC, RequestNumber, RequestOf, Signature};
 
+use crate::files::limits::MOST_DEVIATIONS;
 use crate::log::context::{Context, Place};
-use crate::log::file::Head;
 
 /// The version of the format that this program writes. It reads this one and all before it.
 pub const FORMAT: u32 = 2;
 
-/// The most deviations a log may have.
-pub(crate) const MOST_DEVIATIONS: usize = 100_000;
-/// The most episodes among them: crashes, cuts, pauses, bad and replaced disks. A replay compares
+/// The most episodes among the deviations: crashes, cuts, pauses, bad and replaced disks. A replay compares
 /// each message with all impaired links, each flush with all bad disks and each crash with all torn
 /// records, so that their number bounds its duration.
 const MOST_EPISODES: usize = 1_000;
@@ -52,6 +50,19 @@ pub struct Log<R = RequestNumber> {
     /// The run in words. Replays compare it, but the verdict ignores its wording, so that it can
     /// be improved.
     pub story: Vec<String>,
+}
+
+/// The part of a log that identifies its scenario.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(expecting = "a log")]
+pub struct Head {
+    /// Version of the format.
+    pub format: u32,
+    /// Name of the scenario.
+    pub scenario: String,
+    /// The planted bug, if there is one.
+    #[serde(default)]
+    pub planted: Option<String>,
 }
 
 /// The failure that a replay is compared with.
@@ -165,22 +176,29 @@ impl<R> Log<R> {
         self.context.as_ref().filter(|context| context.places.len() == self.deviations.len())
     }
 
-    /// The same log with other deviations.
-    pub(crate) fn with_deviations<Q>(
-        self,
-        other: impl FnOnce(Vec<Deviation<R>>) -> Vec<Deviation<Q>>,
-    ) -> Log<Q> {
-        let Log { format, scenario, planted, seed, made_by, expected, .. } = self;
-        let Log { deviations, context, story, .. } = self;
-        let deviations = other(deviations);
-        Log { format, scenario, planted, seed, made_by, expected, deviations, context, story }
-    }
-
     /// The format, the scenario and the planted bug.
     pub(crate) fn head(&self) -> Head {
         let Log { format, scenario, planted, .. } = self;
         Head { format: *format, scenario: scenario.clone(), planted: planted.clone() }
     }
+}
+
+impl Log {
+    /// The deviations, with the nearest size of the cluster that the scenario allows.
+    pub(crate) fn plan_for(&self, scenario: &dyn AnyScenario) -> Vec<Deviation> {
+        let (fewest, most) = scenario.nodes().into_inner();
+        match Deviation::cluster_size(&self.deviations).unwrap_or(fewest) {
+            count if (fewest..=most).contains(&count) => self.deviations.clone(),
+            count => resized(&self.deviations, fewest, count.clamp(fewest, most)),
+        }
+    }
+}
+
+/// Changes the size of the cluster to `count`.
+pub(crate) fn resized(all: &[Deviation], fewest: u32, count: u32) -> Vec<Deviation> {
+    let size = (count > fewest).then_some(Deviation::Nodes { count });
+    let others = all.iter().filter(|one| !matches!(one, Deviation::Nodes { .. }));
+    size.into_iter().chain(others.cloned()).collect()
 }
 
 impl Log<()> {

@@ -2,7 +2,8 @@
 
 pub(crate) mod compact;
 pub(crate) mod context;
-pub(crate) mod file;
 pub(crate) mod format;
 pub(crate) mod name;
+pub(crate) mod read;
 pub(crate) mod requests;
+pub(crate) mod write;

@@ -4,31 +4,68 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use stormglass_simulator::Deviation;
-use stormglass_simulator::any::AnyScenario;
 
-use crate::dynamic::runs::Until;
+use crate::dynamic::runs::{Until, most_events};
 use crate::dynamic::world::AnyWorld;
 use crate::log::context::Context;
-use crate::log::format::Log;
-use crate::matching::align::{Reading, Seeker, renamed};
-use crate::matching::replay::{Verdict, most_events, verdict};
+use crate::log::format::{Log, resized};
+use crate::matching::align::{self, Adaptation, Seeker, renamed};
+use crate::matching::verdict::{Verdict, verdict};
 use crate::trace::steps::Steps;
 
 /// Maximum number of times that deviations are placed again. Moving one may move the places of
 /// later ones.
 const ROUNDS: usize = 40;
-/// Number of latest runs that are remembered. Most readings begin with the same run.
+/// Number of latest runs that are remembered. Most adaptations begin with the same run.
 const REMEMBERED: usize = 8;
 
-/// Reads a log in several ways.
-pub(crate) struct Reader<'r> {
+/// Maximum number of runs after which no further adaptation of a log is tried.
+const MOST_RUNS: u64 = 1_000;
+/// Maximum total number of deviations in these runs. Limits the runs of long lists.
+const MOST_WORK: u64 = 1_000_000;
+/// Maximum total number of events in these runs, which take some seconds. Limits the number of long
+/// runs.
+const MOST_EVENTS: u64 = 50_000_000;
+/// Number of runs that are allowed despite these limits.
+const LEAST_RUNS: u64 = 8;
+
+/// A seed for the nodes' random numbers, and a plan.
+pub(crate) type Reproduction = Option<(u64, Vec<Deviation>)>;
+
+/// Adapts a log to the current code by its context. Returns the first plan that fails like the log,
+/// if there is one, and the number of runs. `keep_going` gets the number of runs so far before each
+/// run.
+pub(crate) fn adapt(
+    world: &dyn AnyWorld,
+    log: &Log,
+    keep_going: &dyn Fn(u64) -> bool,
+) -> (Reproduction, u64) {
+    let Some(context) = log.places() else { return (None, 0) };
+    let most_runs = (MOST_WORK / (1 + log.deviations.len() as u64))
+        .min(MOST_EVENTS / most_events(log.expected.event))
+        .clamp(LEAST_RUNS, MOST_RUNS);
+    let mut adapter = Adapter::new(world, log, context, keep_going);
+    for adaptation in align::adaptations(context, *world.scenario().nodes().start()) {
+        let adapted = adapter.apply(adaptation);
+        if adapted.fails {
+            return (Some((adapted.seed, adapted.deviations)), adapter.runs);
+        }
+        if adapter.runs > most_runs || !keep_going(adapter.runs) {
+            break;
+        }
+    }
+    (None, adapter.runs)
+}
+
+/// Adapts a log in several ways.
+pub(crate) struct Adapter<'r> {
     world: &'r (dyn AnyWorld + 'r),
     log: &'r Log,
     context: &'r Context,
     remembered: VecDeque<Remembered>,
     /// Number of runs so far.
     pub(crate) runs: u64,
-    /// Gets this number before each run. Reading ends if it returns false.
+    /// Gets this number before each run. The adapter stops if it returns false.
     keep_going: &'r dyn Fn(u64) -> bool,
 }
 
@@ -40,7 +77,7 @@ struct Remembered {
 }
 
 /// A log that is adapted to the current code.
-pub(crate) struct Read {
+pub(crate) struct Adapted {
     /// Seed of the nodes' random numbers.
     pub(crate) seed: u64,
     pub(crate) deviations: Vec<Deviation>,
@@ -48,49 +85,49 @@ pub(crate) struct Read {
     pub(crate) fails: bool,
 }
 
-impl<'r> Reader<'r> {
+impl<'r> Adapter<'r> {
     pub(crate) fn new(
         world: &'r (dyn AnyWorld + 'r),
         log: &'r Log,
         context: &'r Context,
         keep_going: &'r dyn Fn(u64) -> bool,
     ) -> Self {
-        Reader { world, log, context, remembered: VecDeque::new(), runs: 0, keep_going }
+        Adapter { world, log, context, remembered: VecDeque::new(), runs: 0, keep_going }
     }
 
     /// Moves the deviations to their places and runs them, until they no longer move. Ends early if
     /// a run reproduces the violation.
-    pub(crate) fn read(&mut self, reading: Reading) -> Read {
+    pub(crate) fn apply(&mut self, adaptation: Adaptation) -> Adapted {
         let nodes = self.world.scenario().nodes();
         let (log, fewest) = (self.log, *nodes.start());
         let then = Deviation::cluster_size(&log.deviations).unwrap_or(self.context.fewest);
         let relative = then.saturating_add(fewest).saturating_sub(self.context.fewest);
-        let wanted = if reading.relative { relative } else { then };
+        let wanted = if adaptation.relative { relative } else { then };
         let count = wanted.clamp(fewest, *nodes.end());
-        let seed = log.seed.wrapping_add(reading.seed_offset);
+        let seed = log.seed.wrapping_add(adaptation.seed_offset);
         let mut deviations = resized(&log.deviations, fewest, count);
         for _ in 0..ROUNDS {
             if !(self.keep_going)(self.runs) {
                 break;
             }
             let Some(steps) = self.run(seed, &deviations) else {
-                return Read { seed, deviations, fails: true };
+                return Adapted { seed, deviations, fails: true };
             };
-            let placed = self.placed(reading, &steps);
+            let placed = self.placed(adaptation, &steps);
             let next = resized(&placed, fewest, count);
             if next == deviations {
                 break;
             }
             deviations = next;
         }
-        Read { seed, deviations, fails: false }
+        Adapted { seed, deviations, fails: false }
     }
 
-    fn placed(&self, reading: Reading, steps: &Steps) -> Vec<Deviation> {
+    fn placed(&self, adaptation: Adaptation, steps: &Steps) -> Vec<Deviation> {
         let renamed = renamed(self.context, steps);
         let places = self.log.deviations.iter().zip(&self.context.places).enumerate();
         let placed = places.map(|(position, (deviation, place))| {
-            let choice = reading.choice_of(position);
+            let choice = adaptation.choice_of(position);
             Seeker { steps, renamed: &renamed, choice }.placed(deviation, place)
         });
         placed.collect()
@@ -123,20 +160,4 @@ impl<'r> Reader<'r> {
         }
         Some(steps)
     }
-}
-
-/// Changes the size of the cluster to the nearest that the scenario allows.
-pub(crate) fn fitting(scenario: &dyn AnyScenario, all: &[Deviation]) -> Vec<Deviation> {
-    let (fewest, most) = scenario.nodes().into_inner();
-    match Deviation::cluster_size(all).unwrap_or(fewest) {
-        count if (fewest..=most).contains(&count) => all.to_vec(),
-        count => resized(all, fewest, count.clamp(fewest, most)),
-    }
-}
-
-/// Changes the size of the cluster to `count`.
-fn resized(all: &[Deviation], fewest: u32, count: u32) -> Vec<Deviation> {
-    let size = (count > fewest).then_some(Deviation::Nodes { count });
-    let others = all.iter().filter(|one| !matches!(one, Deviation::Nodes { .. }));
-    size.into_iter().chain(others.cloned()).collect()
 }

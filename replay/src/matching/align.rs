@@ -8,13 +8,14 @@ use std::time::Duration;
 use stormglass_machine::Time;
 use stormglass_simulator::{Crash, Deviation, LONGEST_SPAN};
 
-use crate::log::context::{Context, Known, Place, kind_mut, nth_mut};
+use crate::log::context::{Context, Known, Place};
 use crate::log::name::{Distance, EffectName, Sort, StepName};
-use crate::trace::steps::Steps;
+use crate::matching::places::kind_mut;
+use crate::trace::steps::{Step, Steps};
 
 /// A way to adapt a log that does not reproduce its violation as written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Reading {
+pub(crate) struct Adaptation {
     /// Keeps the difference between the size of the cluster and the scenario's minimum, instead of
     /// the size.
     pub(crate) relative: bool,
@@ -27,7 +28,7 @@ pub(crate) struct Reading {
     pub(crate) seed_offset: u64,
 }
 
-impl Reading {
+impl Adaptation {
     /// The distances that place the deviation at this position.
     pub(crate) fn choice_of(self, position: usize) -> Choice {
         let except = self.except.filter(|(excepted, _)| *excepted == position);
@@ -43,37 +44,38 @@ pub(crate) struct Choice {
     end: usize,
 }
 
-/// Maximum number of readings with the log's own seed.
-const MOST_READINGS: usize = 200;
+/// Maximum number of adaptations with the log's own seed.
+const MOST_ADAPTATIONS: usize = 200;
 /// Number of other seeds, and number of those for which farther steps are tried as well.
 const OTHER_SEEDS: u64 = 64;
 const OTHER_SEEDS_FARTHER: u64 = 8;
 
-/// The readings that treat all deviations alike, the most plausible first.
-pub(crate) fn plain_readings(context: &Context, fewest: u32) -> Vec<Reading> {
+/// The adaptations that treat all deviations alike, the most plausible first.
+pub(crate) fn plain_adaptations(context: &Context, fewest: u32) -> Vec<Adaptation> {
     let sizes = if context.fewest == fewest { &[false][..] } else { &[true, false] };
     let most = |known: fn(&Place) -> usize| context.places.iter().map(known).max().unwrap_or(0);
     let (begins, ends) = (most(|place| place.begins.len()), most(|place| place.ends.len()));
-    let reading = |relative, choice| Reading { relative, choice, except: None, seed_offset: 0 };
-    let of_size = |relative| choices(begins, ends).map(move |choice| reading(relative, choice));
-    sizes.iter().flat_map(|relative| of_size(*relative)).take(MOST_READINGS).collect()
+    let adaptation =
+        |relative, choice| Adaptation { relative, choice, except: None, seed_offset: 0 };
+    let of_size = |relative| choices(begins, ends).map(move |choice| adaptation(relative, choice));
+    sizes.iter().flat_map(|relative| of_size(*relative)).take(MOST_ADAPTATIONS).collect()
 }
 
-/// All readings of a log, the most plausible first.
-pub(crate) fn readings(context: &Context, fewest: u32) -> Vec<Reading> {
-    let mut all = plain_readings(context, fewest);
+/// All adaptations of a log, the most plausible first.
+pub(crate) fn adaptations(context: &Context, fewest: u32) -> Vec<Adaptation> {
+    let mut all = plain_adaptations(context, fewest);
     let first = all[0];
     for (position, place) in context.places.iter().enumerate() {
-        let others = choices(place.begins.len(), place.ends.len()).skip(1).take(MOST_READINGS);
-        all.extend(others.map(|choice| Reading { except: Some((position, choice)), ..first }));
-        if all.len() > MOST_READINGS {
+        let others = choices(place.begins.len(), place.ends.len()).skip(1).take(MOST_ADAPTATIONS);
+        all.extend(others.map(|choice| Adaptation { except: Some((position, choice)), ..first }));
+        if all.len() > MOST_ADAPTATIONS {
             break;
         }
     }
-    all.truncate(MOST_READINGS);
-    all.extend((1..=OTHER_SEEDS).map(|seed_offset| Reading { seed_offset, ..first }));
+    all.truncate(MOST_ADAPTATIONS);
+    all.extend((1..=OTHER_SEEDS).map(|seed_offset| Adaptation { seed_offset, ..first }));
     for seed_offset in 1..=OTHER_SEEDS_FARTHER {
-        all.extend(choices(2, 2).skip(1).map(|choice| Reading { choice, seed_offset, ..first }));
+        all.extend(choices(2, 2).skip(1).map(|choice| Adaptation { choice, seed_offset, ..first }));
     }
     all
 }
@@ -137,7 +139,7 @@ impl Seeker<'_> {
         match &mut placed {
             Deviation::Crash(crash) if place.step.is_some() => self.cut(crash, place),
             _ => {
-                if let Some(nth) = nth_mut(&mut placed) {
+                if let Some(nth) = placed.nth_mut() {
                     *nth = self.number(place).unwrap_or(*nth);
                 }
                 self.retime(&mut placed, place);
@@ -152,7 +154,7 @@ impl Seeker<'_> {
         pair.map_or(kind, |(_, _, now)| now)
     }
 
-    fn step(&self, name: &StepName) -> Option<&crate::trace::steps::Step> {
+    fn step(&self, name: &StepName) -> Option<&Step> {
         let sort = if name.from.is_some() { Sort::Message } else { Sort::Timer };
         let kind = self.kind(sort, &name.kind).to_owned();
         self.steps.find(&StepName { kind, ..name.clone() })

@@ -30,7 +30,7 @@ impl dyn AnyWorld + '_ {
     ) -> Option<Divergence> {
         let digests = log.context.as_ref().map(|context| &*context.steps);
         let other = self.trace(log.seed, other, Until::Events(most_events), digests);
-        let alike = other.steps.difference()?.alike;
+        let alike = other.steps.difference()?.steps;
         let here = self.trace(log.seed, &log.deviations, Until::END, None).trace;
         let over = || "the run is over".to_owned();
         let [here, there] =

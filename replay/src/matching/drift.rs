@@ -2,14 +2,14 @@
 //! moved or had no effect.
 
 use serde::{Deserialize, Serialize};
-use stormglass_simulator::Deviation;
+use stormglass_simulator::{Deviation, Difference, Step, ordinal};
 
 use crate::dynamic::world::AnyWorld;
-use crate::log::context::about;
 use crate::log::format::Log;
 use crate::log::name::Sort;
-use crate::story::deviations::{in_words, ordinal};
-use crate::trace::steps::{Done, Steps};
+use crate::matching::places::about;
+use crate::story::deviations::in_words;
+use crate::trace::steps::{StepEffect, Steps};
 
 /// The differences between the run of a log and the current run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -36,6 +36,15 @@ pub struct StepNow {
     pub input: Option<String>,
     /// Its effects.
     pub effects: Vec<String>,
+}
+
+impl StepNow {
+    fn of(Difference { steps: alike, other, .. }: Difference) -> StepNow {
+        let Some(Step { time, node, input, effects }) = other else {
+            return StepNow { alike, ..StepNow::default() };
+        };
+        StepNow { alike, step: Some(format!("{time}  node {node}")), input: Some(input), effects }
+    }
 }
 
 /// A deviation that was moved or changed.
@@ -91,7 +100,7 @@ impl Drift {
             hint: hint(&deviations[*position], &steps),
         });
         let unmatched = unmatched.collect();
-        Drift { step: steps.difference(), moved, unmatched }
+        Drift { step: steps.difference().map(StepNow::of), moved, unmatched }
     }
 }
 
@@ -108,7 +117,8 @@ fn hint(deviation: &Deviation, steps: &Steps) -> String {
             (None, _) => "the run never reaches the point that it names".to_owned(),
         };
     };
-    let mine = |done: &&Done| done.name.sort == sort && done.name.to == to && done.nth.is_some();
+    let mine =
+        |done: &&StepEffect| done.name.sort == sort && done.name.to == to && done.nth.is_some();
     let steps = steps.all.iter().filter(|step| step.name.node == node);
     let done: Vec<_> = steps.flat_map(|step| &step.effects).filter(mine).collect();
     let where_to = to.map(|to| format!(" to {to}")).unwrap_or_default();

@@ -4,6 +4,8 @@ pub(crate) mod adapter;
 pub(crate) mod align;
 pub(crate) mod divergence;
 pub(crate) mod drift;
+mod places;
 pub(crate) mod repair;
 pub(crate) mod replay;
 pub(crate) mod typed;
+pub(crate) mod verdict;

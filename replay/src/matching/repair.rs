@@ -1,7 +1,7 @@
 //! Looks for a log near one that no longer reproduces. Either the bug is gone, or the run has only
 //! shifted a little.
 //!
-//! The search starts from the log as it is written and from each way to read it. It replaces one
+//! The search starts from the log as it is written and from each way to adapt it. It replaces one
 //! deviation after the other by a similar one, then two at a time, the most similar ones first.
 //! Nothing is drawn at random, so that the same log and the same code give the same answer.
 
@@ -12,13 +12,13 @@ use std::time::Duration;
 use stormglass_machine::{NodeId, Time};
 use stormglass_simulator::{Crash, Deviation, LONGEST_SPAN};
 
-use crate::dynamic::runs::Until;
+use crate::dynamic::runs::{Until, most_events};
 use crate::dynamic::world::AnyWorld;
-use crate::log::context::{kind_mut, nth_mut};
 use crate::log::format::Log;
-use crate::matching::adapter::{Reader, fitting};
+use crate::matching::adapter::{Adapter, Reproduction, adapt};
 use crate::matching::align;
-use crate::matching::replay::{Found, Verdict, most_events, verdict};
+use crate::matching::places::kind_mut;
+use crate::matching::verdict::{Verdict, verdict};
 use crate::trace::steps::Steps;
 
 /// The largest distance. Numbers and times are varied by at most this many steps to each side.
@@ -40,13 +40,13 @@ pub struct RepairedLog {
 
 /// The most lists from which the search starts.
 const MOST_BASES: usize = 6;
-/// The most readings that are considered for them.
+/// The most adaptations that are considered for them.
 const MOST_LOOKED_AT: usize = 16;
 /// The most deviations of a list that are replaced.
 const MOST_REPLACED: usize = 2_000;
 
 /// A small change of a list.
-struct Step {
+struct Edit {
     /// The deviation that is changed. The seed counts as the one after the last.
     position: usize,
     change: Change,
@@ -78,7 +78,7 @@ enum Change {
 /// A list from which the search starts, and its small changes, by distance from 1.
 struct Base {
     deviations: Vec<Deviation>,
-    near: [Vec<Step>; FARTHEST as usize],
+    near: [Vec<Edit>; FARTHEST as usize],
 }
 
 impl dyn AnyWorld + '_ {
@@ -112,8 +112,8 @@ struct Search<'s> {
 }
 
 impl Search<'_> {
-    fn search(&mut self) -> Result<Found, Stopped> {
-        let as_written = fitting(self.world.scenario(), &self.log.deviations);
+    fn search(&mut self) -> Result<Reproduction, Stopped> {
+        let as_written = self.log.plan_for(self.world.scenario());
         self.verdict = self.run(self.log.seed, &as_written)?;
         match self.verdict {
             Verdict::Exact => return Ok(None),
@@ -122,20 +122,20 @@ impl Search<'_> {
         }
         let (before, keep_going) = (self.tried, self.keep_going);
         let go_on = |runs| keep_going(before + runs);
-        let (read, runs) = self.world.read_by_meaning(self.log, &go_on);
+        let (adapted, runs) = adapt(self.world, self.log, &go_on);
         self.tried += runs;
-        if read.is_some() {
+        if adapted.is_some() {
             self.verdict = Verdict::Drifted;
-            return Ok(read);
+            return Ok(adapted);
         }
-        let lists = self.readings(as_written);
+        let lists = self.adaptations(as_written);
         let bases = lists.into_iter().map(|list| self.base(list));
         let bases = bases.collect::<Result<Vec<_>, Stopped>>()?;
         let farthest = FARTHEST as usize;
         for distance in 0..farthest {
             for base in &bases {
-                for step in &base.near[distance] {
-                    if let Some(found) = self.attempt(base, &[step])? {
+                for edit in &base.near[distance] {
+                    if let Some(found) = self.attempt(base, &[edit])? {
                         return Ok(Some(found));
                     }
                 }
@@ -152,7 +152,7 @@ impl Search<'_> {
         Ok(None)
     }
 
-    fn pairs(&mut self, base: &Base, sum: usize) -> Result<Found, Stopped> {
+    fn pairs(&mut self, base: &Base, sum: usize) -> Result<Reproduction, Stopped> {
         for distance in 0..=sum {
             let (Some(ones), Some(others)) =
                 (base.near.get(distance), base.near.get(sum - distance))
@@ -170,21 +170,21 @@ impl Search<'_> {
         Ok(None)
     }
 
-    /// The log as it is written, and as it can be read in a run of today, without duplicates.
-    fn readings(&mut self, as_written: Vec<Deviation>) -> Vec<Vec<Deviation>> {
+    /// The log as it is written, and as it can be adapted to the current code, without duplicates.
+    fn adaptations(&mut self, as_written: Vec<Deviation>) -> Vec<Vec<Deviation>> {
         let mut lists = vec![as_written];
         let Some(context) = self.log.places() else { return lists };
         let (before, keep_going) = (self.tried, self.keep_going);
         let go_on = |runs| keep_going(before + runs);
-        let mut reader = Reader::new(self.world, self.log, context, &go_on);
-        let readings = align::plain_readings(context, *self.world.scenario().nodes().start());
-        for reading in readings.into_iter().take(MOST_LOOKED_AT) {
-            let list = reader.read(reading).deviations;
+        let mut adapter = Adapter::new(self.world, self.log, context, &go_on);
+        let adaptations = align::plain_adaptations(context, *self.world.scenario().nodes().start());
+        for adaptation in adaptations.into_iter().take(MOST_LOOKED_AT) {
+            let list = adapter.apply(adaptation).deviations;
             if lists.len() < MOST_BASES && !lists.contains(&list) {
                 lists.push(list);
             }
         }
-        self.tried += reader.runs;
+        self.tried += adapter.runs;
         lists
     }
 
@@ -198,7 +198,7 @@ impl Search<'_> {
         let surroundings = Surroundings::of(&steps, count, least..=most);
         let mut near = [const { Vec::new() }; FARTHEST as usize];
         let mut put = |distance: u32, position: usize, change: Change| {
-            near[distance.clamp(1, FARTHEST) as usize - 1].push(Step { position, change });
+            near[distance.clamp(1, FARTHEST) as usize - 1].push(Edit { position, change });
         };
         for (position, deviation) in deviations.iter().enumerate().take(MOST_REPLACED) {
             put(1, position, Change::LeftOut);
@@ -213,10 +213,10 @@ impl Search<'_> {
         Ok(Base { deviations, near })
     }
 
-    fn attempt(&mut self, base: &Base, steps: &[&Step]) -> Result<Found, Stopped> {
+    fn attempt(&mut self, base: &Base, edits: &[&Edit]) -> Result<Reproduction, Stopped> {
         let (mut seed, mut list) = (self.log.seed, base.deviations.clone());
         // From the back, so that removing one does not move those that are still to be changed.
-        for Step { position, change } in steps.iter().rev() {
+        for Edit { position, change } in edits.iter().rev() {
             match change {
                 Change::LeftOut => drop(list.remove(*position)),
                 Change::Seed(other) => seed = *other,
@@ -253,12 +253,12 @@ impl Change {
                 crash.after_effects = *effects;
             }
             (Change::Loses(records), Deviation::Crash(crash)) => crash.lose = *records,
-            (Change::Nth(number), _) => set(nth_mut(deviation), *number),
+            (Change::Nth(number), _) => set(deviation.nth_mut(), *number),
             (Change::Kind(name, first), _) => {
                 let Some((_, kind)) = kind_mut(deviation) else { return };
                 name.as_ref().clone_into(kind);
                 if let Some(first) = first {
-                    set(nth_mut(deviation), *first);
+                    set(deviation.nth_mut(), *first);
                 }
             }
             (Change::Begins(at), _) => set(deviation.at_mut(), *at),
@@ -350,7 +350,7 @@ impl<'t> Surroundings<'t> {
     }
 
     fn numbers(&self, deviation: &Deviation, near: &mut Near) {
-        let Some(nth) = nth_mut(&mut deviation.clone()).copied() else { return };
+        let Some(nth) = deviation.clone().nth_mut().copied() else { return };
         for far in 1..=FARTHEST {
             let moved = [nth.checked_add(far), nth.checked_sub(far)];
             near.extend(moved.into_iter().flatten().map(|nth| (far, Change::Nth(nth))));

@@ -4,11 +4,11 @@ use std::rc::Rc;
 
 use stormglass_simulator::{Deviation, RequestOf, Scenario};
 
-use crate::dynamic::world::TypedWorld;
+use crate::dynamic::typed::TypedWorld;
 use crate::log::format::LogOf;
 use crate::matching::repair::RepairedLog;
-use crate::matching::replay::{Comparison, Verdict};
-use crate::picture::drawing::Picture;
+use crate::matching::replay::Comparison;
+use crate::matching::verdict::Verdict;
 
 /// Result of [`repair`].
 pub struct Repaired<S: Scenario> {
@@ -29,28 +29,17 @@ pub struct Repaired<S: Scenario> {
 /// [drifted](Verdict::Drifted).
 pub fn replay<S: Scenario>(scenario: &S, log: &LogOf<S>) -> Comparison<RequestOf<S>> {
     let world = Rc::new(TypedWorld::new(scenario));
-    let Comparison {
-        verdict,
-        outcome,
-        story,
-        timeline,
-        first_difference,
-        unmatched,
-        drift,
-        seed,
-        deviations,
-    } = world.any().replay_log(&world.numbered(log));
-    let deviations = world.deviations(deviations);
+    let numbered = world.any().replay_log(&world.numbered(log));
     Comparison {
-        verdict,
-        outcome,
-        story,
-        timeline,
-        first_difference,
-        unmatched,
-        drift,
-        seed,
-        deviations,
+        verdict: numbered.verdict,
+        outcome: numbered.outcome,
+        story: numbered.story,
+        timeline: numbered.timeline,
+        first_difference: numbered.first_difference,
+        unmatched: numbered.unmatched,
+        drift: numbered.drift,
+        seed: numbered.seed,
+        deviations: world.deviations(numbered.deviations),
     }
 }
 
@@ -76,12 +65,4 @@ pub fn repair<S: Scenario>(
     let RepairedLog { verdict, tried, log, exhausted } =
         world.any().repair(&world.numbered(log), keep_going);
     Repaired { verdict, tried, log: log.map(|log| world.typed(log)), exhausted }
-}
-
-impl Picture {
-    /// Replays a log and draws the run.
-    pub fn of<S: Scenario>(scenario: &S, log: &LogOf<S>) -> Picture {
-        let world = Rc::new(TypedWorld::new(scenario));
-        Picture::of_log(&*world.any(), &world.numbered(log))
-    }
 }

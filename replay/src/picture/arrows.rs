@@ -2,8 +2,8 @@
 
 use std::fmt::Write as _;
 
-use super::drawing::escaped;
 use super::layout::Layout;
+use crate::text::escape::escaped;
 use crate::trace::entries::{Delivery, EntryKind, Message};
 
 /// Maximum height of the arrow of a lost message.
@@ -139,10 +139,10 @@ fn threads(svg: &mut String, layout: &Layout<'_>) {
                 | EntryKind::Crash
                 | EntryKind::Client
         );
-        if !follows || layout.trace.entry(cause).place != entry.place || !layout.is_drawn(number) {
+        if !follows || layout.trace.entry(cause).actor != entry.actor || !layout.is_drawn(number) {
             continue;
         }
-        let Some(x) = layout.x(entry.place) else { continue };
+        let Some(x) = layout.x(entry.actor) else { continue };
         let (from, to) = (layout.y(cause), layout.y(number));
         let side = x - 10 - ((to - from) / 12).min(16);
         let chain = match layout.chain.has(cause) && layout.chain.has(number) {

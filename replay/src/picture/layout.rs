@@ -9,9 +9,9 @@ use std::ops::Range;
 
 use stormglass_machine::Time;
 
-use crate::story::causal_chain::Chain;
+use crate::story::causal_chain::CausalChain;
 use crate::story::repetition::listed;
-use crate::trace::entries::{Lasting, Place, Span, Trace};
+use crate::trace::entries::{Actor, Lasting, Span, Trace};
 
 /// Width of the column of times.
 pub(super) const TIMES: i32 = 92;
@@ -68,9 +68,9 @@ pub(super) struct Pause {
 
 pub(super) struct Layout<'t> {
     pub(super) trace: &'t Trace,
-    pub(super) chain: &'t Chain,
+    pub(super) chain: &'t CausalChain,
     pub(super) lanes: Vec<Lane>,
-    places: BTreeMap<Place, usize>,
+    actors: BTreeMap<Actor, usize>,
     pub(super) rows: Vec<Row>,
     pub(super) pauses: Vec<Pause>,
     /// The row position of each kept entry.
@@ -84,13 +84,13 @@ pub(super) struct Layout<'t> {
 }
 
 impl<'t> Layout<'t> {
-    pub(super) fn of(trace: &'t Trace, chain: &'t Chain) -> Self {
-        let (lanes, places, lane_width, width) = lanes(trace);
+    pub(super) fn of(trace: &'t Trace, chain: &'t CausalChain) -> Self {
+        let (lanes, actors, lane_width, width) = lanes(trace);
         let mut layout = Layout {
             trace,
             chain,
             lanes,
-            places,
+            actors,
             rows: Vec::new(),
             pauses: Vec::new(),
             ys: Vec::new(),
@@ -175,14 +175,14 @@ impl<'t> Layout<'t> {
         }
     }
 
-    /// The middle of a place's lane, if it has one.
-    pub(super) fn x(&self, place: Place) -> Option<i32> {
-        self.places.get(&place).map(|lane| self.lanes[*lane].x)
+    /// The middle of an actor's lane, if it has one.
+    pub(super) fn x(&self, actor: Actor) -> Option<i32> {
+        self.actors.get(&actor).map(|lane| self.lanes[*lane].x)
     }
 
-    /// Left edge and width of the area in which entries of a place can be clicked.
-    pub(super) fn room(&self, place: Place) -> (i32, i32) {
-        match self.places.get(&place).map(|lane| &self.lanes[*lane]) {
+    /// Left edge and width of the area in which entries of an actor can be clicked.
+    pub(super) fn room(&self, actor: Actor) -> (i32, i32) {
+        match self.actors.get(&actor).map(|lane| &self.lanes[*lane]) {
             Some(lane) => (lane.x - lane.width / 2 + 4, lane.width - 8),
             None => (4, TIMES - 4),
         }
@@ -207,7 +207,7 @@ impl<'t> Layout<'t> {
 
 /// The contents of all rows: the entries that the story lists, and quiet ones as far as there is
 /// room.
-fn contents(trace: &Trace, chain: &Chain) -> Vec<Content> {
+fn contents(trace: &Trace, chain: &CausalChain) -> Vec<Content> {
     let mut listed = listed(trace, chain);
     if listed.len() > MOST_ROWS {
         let all: Vec<_> = listed.iter().copied().collect();
@@ -247,8 +247,8 @@ fn put_quiet(rows: &mut Vec<Content>, numbers: Range<usize>, left: &mut usize) {
     rows.extend((middle.end..numbers.end).map(entry));
 }
 
-/// The lanes, the lane of each place, the width of a node's lane, and the total width.
-fn lanes(trace: &Trace) -> (Vec<Lane>, BTreeMap<Place, usize>, i32, i32) {
+/// The lanes, the lane of each actor, the width of a node's lane, and the total width.
+fn lanes(trace: &Trace) -> (Vec<Lane>, BTreeMap<Actor, usize>, i32, i32) {
     let width = match trace.nodes {
         0..=4 => 116,
         5..=6 => 96,
@@ -257,11 +257,11 @@ fn lanes(trace: &Trace) -> (Vec<Lane>, BTreeMap<Place, usize>, i32, i32) {
         _ => 44,
     };
     let ends = trace.messages.iter().flat_map(|message| [message.from, message.to]);
-    let mut clients: Vec<_> = ends.filter(|place| matches!(place, Place::Client(_))).collect();
+    let mut clients: Vec<_> = ends.filter(|actor| matches!(actor, Actor::Client(_))).collect();
     clients.sort();
     clients.dedup();
     let mut lanes = Vec::new();
-    let mut places = BTreeMap::new();
+    let mut actors = BTreeMap::new();
     let mut left = TIMES + columns(trace) as i32 * NETWORK;
     let mut lane = |name, width, is_client| {
         lanes.push(Lane { name, x: left + width / 2, width, is_client });
@@ -270,24 +270,24 @@ fn lanes(trace: &Trace) -> (Vec<Lane>, BTreeMap<Place, usize>, i32, i32) {
     };
     if clients.len() > MOST_CLIENTS {
         let shared = lane("clients".to_owned(), 76, true);
-        places.extend(clients.iter().map(|client| (*client, shared)));
+        actors.extend(clients.iter().map(|client| (*client, shared)));
     } else {
         for client in clients {
-            let Place::Client(number) = client else { continue };
-            places.insert(client, lane(format!("client {number}"), 76, true));
+            let Actor::Client(number) = client else { continue };
+            actors.insert(client, lane(format!("client {number}"), 76, true));
         }
     }
     for node in 0..trace.nodes {
-        places.insert(Place::Node(node), lane(format!("node {node}"), width, false));
+        actors.insert(Actor::Node(node), lane(format!("node {node}"), width, false));
     }
-    (lanes, places, width, left + RIGHT)
+    (lanes, actors, width, left + RIGHT)
 }
 
 /// Cuts and clogs of the network, each with its column.
 pub(super) fn of_network(trace: &Trace) -> Vec<(usize, &Span)> {
     let mut free: Vec<usize> = Vec::new();
     let network = trace.spans.iter().filter(|span| {
-        span.place == Place::Network && matches!(span.state, Lasting::Cut | Lasting::Clogged)
+        span.actor == Actor::Network && matches!(span.state, Lasting::Cut | Lasting::Clogged)
     });
     let placed = network.map(|span| {
         let column = free.iter().position(|until| *until <= span.from).unwrap_or(free.len());

@@ -10,13 +10,14 @@ use std::fmt::Write as _;
 use serde::Serialize;
 
 use super::arrows;
-use super::drawing::escaped;
 use super::layout::{Content, Layout};
 use super::svg::{self, HEAD, STYLE};
 use crate::log::format::{Expected, Log};
 use crate::story::lines::{Form, caption, leads_to, omitted, sentence};
 use crate::story::summary::Summary;
-use crate::trace::entries::{Place, Snapshot};
+use crate::text::escape::{escaped, shown};
+use crate::text::plural::counted;
+use crate::trace::entries::{Actor, Snapshot};
 
 const TEMPLATE: &str = include_str!("page.html");
 const STORY_TEMPLATE: &str = include_str!("story.html");
@@ -30,7 +31,7 @@ const LONGEST_NAME: usize = 60;
 
 /// The details of an entry, which the script shows when it is selected.
 #[derive(Serialize)]
-struct Step<'t> {
+struct Details<'t> {
     number: usize,
     time: String,
     place: String,
@@ -81,8 +82,8 @@ pub(super) fn html(
 /// A page with the story of a log. It has no script.
 pub(crate) fn story_page(log: &Log<()>) -> String {
     let Expected { detail, event, .. } = &log.expected;
-    let title = super::drawing::title(log);
-    let count = super::drawing::counted(log.deviations.len());
+    let title = title(log);
+    let count = counted(log.deviations.len(), "deviation");
     filled(STORY_TEMPLATE, |name| match name {
         "title" => escaped(&title),
         "verdict" => violated(&log.signature().to_string(), detail.lines()),
@@ -92,6 +93,14 @@ pub(crate) fn story_page(log: &Log<()>) -> String {
         "style" => format!("{STYLE}{PAGE_STYLE}"),
         "story" => log.story.iter().map(|line| escaped(line) + "\n").collect(),
         other => unreachable!("unknown placeholder {other:?}"),
+    })
+}
+
+/// The scenario of a log, with the planted bug.
+pub(super) fn title<R>(log: &Log<R>) -> String {
+    shown(&match &log.planted {
+        Some(bug) => format!("{}, with {bug} planted", log.scenario),
+        None => log.scenario.clone(),
     })
 }
 
@@ -230,7 +239,7 @@ fn chain(layout: &Layout<'_>) -> String {
         // Of a sequence that recurs, only the last round is listed.
         let listed = path.entries.iter().filter(|number| chain.lists(**number));
         let hops = listed.map(|number| {
-            let name = escaped(&svg::shortened(&trace.entry(*number).name, LONGEST_NAME));
+            let name = escaped(&svg::truncated(&trace.entry(*number).name, LONGEST_NAME));
             format!(
                 "<button type=\"button\" data-entry=\"{0}\"><b>{0}</b> {name}</button>",
                 number + 1
@@ -246,7 +255,7 @@ fn chain(layout: &Layout<'_>) -> String {
     list
 }
 
-fn steps<'t>(layout: &Layout<'t>) -> Vec<Step<'t>> {
+fn steps<'t>(layout: &Layout<'t>) -> Vec<Details<'t>> {
     let drawn = layout.rows.iter().filter_map(|row| match row.content {
         Content::Entry { number, .. } => Some(number),
         Content::LeftOut(_) => None,
@@ -257,13 +266,13 @@ fn steps<'t>(layout: &Layout<'t>) -> Vec<Step<'t>> {
     drawn
         .map(|number| {
             let entry = layout.trace.entry(number);
-            Step {
+            Details {
                 number: number + 1,
                 time: entry.time.to_string(),
-                place: match entry.place {
-                    Place::Client(client) => format!("client {client}"),
-                    Place::Node(node) => format!("node {node}"),
-                    Place::Network => "the network".to_owned(),
+                place: match entry.actor {
+                    Actor::Client(client) => format!("client {client}"),
+                    Actor::Node(node) => format!("node {node}"),
+                    Actor::Network => "the network".to_owned(),
                 },
                 name: &entry.name,
                 sentence: sentence(entry, Form::default()).trim_start().to_owned(),
@@ -285,7 +294,7 @@ fn hidden<'t>(layout: &Layout<'t>) -> Vec<(usize, String, Option<[&'t str; 2]>)>
         let mut latest = BTreeMap::new();
         for number in numbers.clone() {
             let entry = layout.trace.entry(number);
-            if let (Place::Node(node), true) = (entry.place, entry.changes()) {
+            if let (Actor::Node(node), true) = (entry.actor, entry.changes()) {
                 let after = entry.after.as_ref();
                 let after = after.map(|node| [&*node.state, node.description.as_str()]);
                 latest.insert(node, (number + 1, format!("node {node}"), after));

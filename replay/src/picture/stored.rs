@@ -1,11 +1,11 @@
 //! The story in a log of an unknown scenario.
 
+use std::cell::Cell;
 use std::io::Cursor;
 
 use crate::files::error::LogError;
-use crate::log::file::RawLog;
 use crate::log::format::Log;
-use crate::log::requests::ReadRequests;
+use crate::log::read::RawLog;
 use crate::picture::page::story_page;
 
 /// The story in a log, read without the log's scenario.
@@ -23,9 +23,14 @@ impl StoredStory {
     ///
     /// If the log is malformed, or if it is compact and has requests.
     pub fn read(log: &RawLog) -> Result<StoredStory, LogError> {
-        let mut requests = SkipRequests { failed: false };
-        match log.read_unchecked(&mut requests) {
-            Err(_) if requests.failed => {
+        // In the compact form, the length of a request depends on its type.
+        let has_compact_request = Cell::new(false);
+        let refuse = |_: &mut Cursor<&[u8]>| {
+            has_compact_request.set(true);
+            Err(String::new())
+        };
+        match log.read_unchecked(&|_| Ok(()), &refuse) {
+            Err(_) if has_compact_request.get() => {
                 Err(LogError::NeedsScenario { path: log.path().to_owned() })
             }
             read => Ok(StoredStory { log: read? }),
@@ -40,22 +45,5 @@ impl StoredStory {
     /// A page with the violation and the story.
     pub fn html(&self) -> String {
         story_page(&self.log)
-    }
-}
-
-/// Skips requests in JSON. In the compact form, their length depends on their type.
-struct SkipRequests {
-    /// True after a compact request.
-    failed: bool,
-}
-
-impl ReadRequests for SkipRequests {
-    fn json(&mut self, _: &str) -> Result<(), serde_json::Error> {
-        Ok(())
-    }
-
-    fn compact(&mut self, _: &mut Cursor<&[u8]>) -> Result<(), String> {
-        self.failed = true;
-        Err(String::new())
     }
 }

@@ -6,11 +6,11 @@ use std::fmt::Write as _;
 use stormglass_machine::Time;
 
 use super::arrows;
-use super::drawing::escaped;
 use super::layout::{Content, Layout, TIMES, column_x, of_network};
-use crate::story::lines::{Form, caption, counted, sentence};
+use crate::story::lines::{Form, caption, counts_by_kind, sentence};
+use crate::text::escape::escaped;
 use crate::text::wrap::wrap;
-use crate::trace::entries::{Entry, EntryKind, Lasting, Place, Span, Trace};
+use crate::trace::entries::{Actor, Entry, EntryKind, Lasting, Span, Trace};
 use crate::trace::words::clock;
 
 /// Number of colours for states. Further states share them.
@@ -64,9 +64,9 @@ pub(super) fn alone(layout: &Layout<'_>, title: &str, about: &str) -> String {
             }
             Content::LeftOut(numbers) => ("quiet", left_out(layout.trace, numbers.clone())),
         };
-        sentence_at(&mut svg, layout, row.y, class, &shortened(&text, LETTERS));
+        sentence_at(&mut svg, layout, row.y, class, &truncated(&text, LETTERS));
     }
-    let ending = shortened(&ending(layout.trace), BOLD_LETTERS);
+    let ending = truncated(&ending(layout.trace), BOLD_LETTERS);
     sentence_at(&mut svg, layout, layout.end, "violated", &ending);
     svg.push_str("</g>\n</svg>\n");
     svg
@@ -94,7 +94,7 @@ fn sentence_at(svg: &mut String, layout: &Layout<'_>, y: i32, class: &str, text:
     );
 }
 
-pub(super) fn shortened(text: &str, most: usize) -> String {
+pub(super) fn truncated(text: &str, most: usize) -> String {
     let mut shown: String = text.chars().take(most).collect();
     if shown.len() < text.len() {
         shown.push('…');
@@ -113,7 +113,7 @@ pub(super) fn ending(trace: &Trace) -> String {
 /// Summary of entries that are not drawn.
 pub(super) fn left_out(trace: &Trace, numbers: std::ops::Range<usize>) -> String {
     let entries: Vec<_> = numbers.map(|number| trace.entry(number)).collect();
-    format!("{} not drawn: {}", entries.len(), counted(&entries))
+    format!("{} not drawn: {}", entries.len(), counts_by_kind(&entries))
 }
 
 /// The CSS class of entries that are in the causal chain.
@@ -244,14 +244,14 @@ fn lanes(svg: &mut String, layout: &Layout<'_>) {
 fn bars(svg: &mut String, layout: &Layout<'_>) {
     let trace = layout.trace;
     let mut colours: BTreeMap<&str, usize> = BTreeMap::new();
-    let mut now: BTreeMap<Place, (&str, i32)> = BTreeMap::new();
+    let mut now: BTreeMap<Actor, (&str, i32)> = BTreeMap::new();
     for number in trace.numbers() {
         let entry = trace.entry(number);
-        if !matches!(entry.place, Place::Node(_)) || entry.kind == EntryKind::Note {
+        if !matches!(entry.actor, Actor::Node(_)) || entry.kind == EntryKind::Note {
             continue;
         }
         let state = entry.after.as_ref().map(|node| &*node.state);
-        let before = now.get(&entry.place).copied();
+        let before = now.get(&entry.actor).copied();
         if before.map(|(state, _)| state) == state
             || matches!(entry.kind, EntryKind::Begin | EntryKind::End)
         {
@@ -259,16 +259,16 @@ fn bars(svg: &mut String, layout: &Layout<'_>) {
         }
         let y = layout.y(number);
         if let Some((state, from)) = before {
-            bar(svg, layout, entry.place, state, (from, y), &mut colours);
+            bar(svg, layout, entry.actor, state, (from, y), &mut colours);
         }
         match state {
-            Some(state) => now.insert(entry.place, (state, y)),
-            None => now.remove(&entry.place),
+            Some(state) => now.insert(entry.actor, (state, y)),
+            None => now.remove(&entry.actor),
         };
     }
-    for (place, (state, from)) in now {
-        bar(svg, layout, place, state, (from, layout.end), &mut colours);
-        let Some(x) = layout.x(place) else { continue };
+    for (actor, (state, from)) in now {
+        bar(svg, layout, actor, state, (from, layout.end), &mut colours);
+        let Some(x) = layout.x(actor) else { continue };
         if layout.lane_width > 60 {
             let y = layout.end + 16;
             let _ =
@@ -280,12 +280,12 @@ fn bars(svg: &mut String, layout: &Layout<'_>) {
 fn bar<'t>(
     svg: &mut String,
     layout: &Layout<'_>,
-    place: Place,
+    actor: Actor,
     state: &'t str,
     (from, to): (i32, i32),
     colours: &mut BTreeMap<&'t str, usize>,
 ) {
-    let Some(x) = layout.x(place) else { return };
+    let Some(x) = layout.x(actor) else { return };
     let next = colours.len();
     let colour = *colours.entry(state).or_insert(next) % COLOURS;
     let _ = writeln!(
@@ -307,7 +307,7 @@ fn extent(layout: &Layout<'_>, span: &Span) -> (i32, i32) {
 /// The spans of nodes.
 fn spans(svg: &mut String, layout: &Layout<'_>) {
     for span in &layout.trace.spans {
-        let Some(x) = layout.x(span.place) else { continue };
+        let Some(x) = layout.x(span.actor) else { continue };
         let (from, to) = extent(layout, span);
         let height = (to - from).max(2);
         let (class, left, width) = match span.state {
@@ -337,7 +337,7 @@ fn violation(svg: &mut String, layout: &Layout<'_>) {
         escaped(&violation.signature)
     );
     if let Some(at) = violation.at
-        && let Some(x) = layout.x(layout.trace.entry(at).place)
+        && let Some(x) = layout.x(layout.trace.entry(at).actor)
     {
         let _ = writeln!(svg, "<circle cx=\"{x}\" cy=\"{}\" r=\"11\"/>", layout.y(at));
         let _ = writeln!(svg, "<path class=\"drop\" d=\"M{x} {}V{y}\"/>", layout.y(at) + 11);
@@ -348,9 +348,9 @@ fn violation(svg: &mut String, layout: &Layout<'_>) {
 /// Draws the sign of an entry on its lane, with a label.
 fn entry(svg: &mut String, layout: &Layout<'_>, number: usize, listed: bool, y: i32) {
     let entry = layout.trace.entry(number);
-    let x = layout.x(entry.place).unwrap_or(TIMES);
+    let x = layout.x(entry.actor).unwrap_or(TIMES);
     let (sort, sign) = sign(entry, listed, x, y);
-    let (left, width) = layout.room(entry.place);
+    let (left, width) = layout.room(entry.actor);
     let (kind, shown) = if listed { (" told", 24) } else { (" quiet", 10) };
     let chain = if layout.chain.has(number) { " chain" } else { "" };
     let at = layout.trace.violation.as_ref().and_then(|violation| violation.at);

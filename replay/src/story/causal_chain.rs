@@ -7,8 +7,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use crate::story::repetition::{rounds, without_node};
-use crate::trace::entries::{EntryKind, Place, Trace, Weight};
+use crate::story::rounds::rounds;
+use crate::trace::entries::{Actor, EntryKind, Trace, Weight, without_node};
 
 /// Maximum number of listed entries, after which no new path begins.
 const MOST_ENTRIES: usize = 40;
@@ -19,7 +19,7 @@ const MOST_DEVIATING: usize = 24;
 const LONGEST_END: usize = 12;
 
 /// The causes of a violation.
-pub(crate) struct Chain {
+pub(crate) struct CausalChain {
     /// The first ends in the violation.
     pub(crate) paths: Vec<Path>,
     /// The entries of all paths.
@@ -64,15 +64,15 @@ pub(crate) enum LeadsTo {
     Nothing,
 }
 
-impl Chain {
+impl CausalChain {
     /// The chain of a run; empty if no property was violated.
-    pub(crate) fn of(trace: &Trace) -> Chain {
-        Chain::without(trace, &[])
+    pub(crate) fn of(trace: &Trace) -> CausalChain {
+        CausalChain::without(trace, &[])
     }
 
     /// The chain of a run without the changes that the steps with these numbers made to their nodes.
-    pub(crate) fn without(trace: &Trace, irrelevant: &[usize]) -> Chain {
-        let mut chain = Chain {
+    pub(crate) fn without(trace: &Trace, irrelevant: &[usize]) -> CausalChain {
+        let mut chain = CausalChain {
             paths: Vec::new(),
             members: BTreeSet::new(),
             listed: BTreeSet::new(),
@@ -80,13 +80,13 @@ impl Chain {
         };
         let Some(violation) = &trace.violation else { return chain };
         let mut changes = changes(trace);
-        for of_place in changes.values_mut() {
-            of_place.retain(|number| !irrelevant.contains(&(number + 1)));
+        for of_actor in changes.values_mut() {
+            of_actor.retain(|number| !irrelevant.contains(&(number + 1)));
         }
-        let latest = |place: Place, before: usize| -> Option<usize> {
-            let of_place = changes.get(&place)?;
-            let end = of_place.partition_point(|number| *number < before);
-            end.checked_sub(1).map(|last| of_place[last])
+        let latest = |actor: Actor, before: usize| -> Option<usize> {
+            let of_actor = changes.get(&actor)?;
+            let end = of_actor.partition_point(|number| *number < before);
+            end.checked_sub(1).map(|last| of_actor[last])
         };
         let mut open = VecDeque::new();
         let end = trace.numbers().end;
@@ -99,7 +99,7 @@ impl Chain {
             // A liveness property was violated by the final states of the nodes.
             None => open
                 .extend((0..trace.nodes).filter_map(|node| {
-                    Some((latest(Place::Node(node), end)?, LeadsTo::Violation))
+                    Some((latest(Actor::Node(node), end)?, LeadsTo::Violation))
                 })),
         }
         chain.follow(trace, &mut open, &latest, MOST_ENTRIES);
@@ -132,7 +132,7 @@ impl Chain {
         &mut self,
         trace: &Trace,
         open: &mut VecDeque<(usize, LeadsTo)>,
-        latest: &impl Fn(Place, usize) -> Option<usize>,
+        latest: &impl Fn(Actor, usize) -> Option<usize>,
         most: usize,
     ) {
         while let Some((number, leads_to)) = open.pop_front() {
@@ -152,9 +152,9 @@ impl Chain {
             });
             for number in listed.rev() {
                 self.listed.insert(*number);
-                let place = trace.entry(*number).place;
+                let actor = trace.entry(*number).actor;
                 if let Some(before) =
-                    latest(place, *number).filter(|_| depends_on_state(trace, *number))
+                    latest(actor, *number).filter(|_| depends_on_state(trace, *number))
                 {
                     open.push_back((before, LeadsTo::State(*number)));
                 }
@@ -222,12 +222,12 @@ fn depends_on_state(trace: &Trace, number: usize) -> bool {
 }
 
 /// For each node, the entries that changed it.
-fn changes(trace: &Trace) -> BTreeMap<Place, Vec<usize>> {
+fn changes(trace: &Trace) -> BTreeMap<Actor, Vec<usize>> {
     let mut changes: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for number in trace.numbers() {
         let entry = trace.entry(number);
         if entry.changes() {
-            changes.entry(entry.place).or_default().push(number);
+            changes.entry(entry.actor).or_default().push(number);
         }
     }
     changes

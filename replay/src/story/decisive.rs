@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::dynamic::runs::Until;
 use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
-use crate::story::causal_chain::Chain;
+use crate::story::causal_chain::CausalChain;
 use crate::story::changes::changed;
 use crate::story::judge::Judge;
 use crate::text::abridge::abridged;
@@ -74,9 +74,9 @@ impl DecisiveSteps {
 /// The violating step, and the requests, crashes, restarts and changes of nodes in its chain: those of a stuck node
 /// first, each from the end.
 fn candidates(trace: &Trace, last: [Option<usize>; 2]) -> impl Iterator<Item = usize> {
-    let (chain, mut seen) = (Chain::of(trace), BTreeSet::new());
+    let (chain, mut seen) = (CausalChain::of(trace), BTreeSet::new());
     let stuck = trace.stuck_node();
-    let is_of_stuck = move |number: &usize| Some(trace.entry(*number).place) == stuck;
+    let is_of_stuck = move |number: &usize| Some(trace.entry(*number).actor) == stuck;
     let others =
         trace.numbers().rev().filter(move |number| chain.has(*number) && !is_of_stuck(number));
     trace.numbers().rev().filter(is_of_stuck).chain(others).filter(move |number| {

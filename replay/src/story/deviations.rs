@@ -2,8 +2,6 @@
 
 use stormglass_simulator::{Deviation, span_in_words};
 
-pub(crate) use stormglass_simulator::ordinal;
-
 use crate::dynamic::world::AnyWorld;
 use crate::text::abridge::abridged;
 

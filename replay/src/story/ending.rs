@@ -4,10 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::story::decisive::{describe, describe_in_full};
-use crate::story::repetition::without_node;
 use crate::text::escape::shown;
 use crate::text::wrap::shortened;
-use crate::trace::entries::{Delivery, Entry, EntryKind, Message, Place, Trace};
+use crate::trace::entries::{Actor, Delivery, Entry, EntryKind, Message, Trace, without_node};
 
 /// Number of final steps in which repetitions are looked for.
 const LAST_STEPS: usize = 400;
@@ -32,8 +31,8 @@ pub(crate) fn stops(trace: &Trace) -> Vec<String> {
 }
 
 /// True unless another node is known to be stuck.
-fn may_be_stuck(trace: &Trace, place: Place) -> bool {
-    trace.stuck_node().is_none_or(|stuck| stuck == place)
+fn may_be_stuck(trace: &Trace, actor: Actor) -> bool {
+    trace.stuck_node().is_none_or(|stuck| stuck == actor)
 }
 
 /// The latest timer that a node has not set again, although it has stayed in its state. Those of a stuck node come
@@ -42,9 +41,9 @@ fn stopped_timer(trace: &Trace) -> Option<(usize, String)> {
     let is_idle = |entry: &Entry| entry.effects.is_empty() && !entry.changes();
     let suspects = trace.stopped.iter().filter_map(|timer| {
         let entry = trace.get(timer.entry)?;
-        let Place::Node(node) = entry.place else { return None };
+        let Actor::Node(node) = entry.actor else { return None };
         let has_stayed = entry.before.as_ref()?.state == trace.last[node as usize].as_ref()?.state;
-        let is_own = may_be_stuck(trace, entry.place);
+        let is_own = may_be_stuck(trace, entry.actor);
         (has_stayed && (is_own || is_idle(entry))).then_some((is_own, timer.entry))
     });
     let (_, number) = suspects.max()?;
@@ -69,7 +68,7 @@ fn unrepeated_message(
 ) -> Option<(usize, String)> {
     let mut later = BTreeSet::new();
     trace.messages.iter().rev().filter(|message| is_chosen(message)).find_map(|message| {
-        let Message { from: Place::Node(from), to: Place::Node(to), ref kind, .. } = *message
+        let Message { from: Actor::Node(from), to: Actor::Node(to), ref kind, .. } = *message
         else {
             return None;
         };
@@ -91,7 +90,7 @@ pub(crate) fn repeats(trace: &Trace) -> Vec<String> {
     if !trace.is_stuck() {
         return Vec::new();
     }
-    let is_own = |number: usize| may_be_stuck(trace, trace.entry(number).place);
+    let is_own = |number: usize| may_be_stuck(trace, trace.entry(number).actor);
     let matters = |number: &usize| is_own(*number) || trace.cause(*number).is_some_and(is_own);
     let mut kinds = BTreeMap::<_, Vec<usize>>::new();
     for number in trace.numbers().filter(|number| trace.entry(*number).is_step()).filter(matters) {
@@ -128,10 +127,10 @@ pub(crate) fn states(trace: &Trace) -> Vec<String> {
     }
     let subjects = Vec::from_iter(trace.violation.iter().flat_map(|violation| {
         let violating = violation.at.and_then(|number| trace.get(number));
-        violating.map(|entry| entry.place).into_iter().chain(violation.nodes.iter().copied())
+        violating.map(|entry| entry.actor).into_iter().chain(violation.nodes.iter().copied())
     }));
     states.sort_by_key(|(_, nodes)| {
-        let is_among = |subject: &Place| nodes.iter().any(|node| Place::Node(*node) == *subject);
+        let is_among = |subject: &Actor| nodes.iter().any(|node| Actor::Node(*node) == *subject);
         (subjects.iter().position(is_among).unwrap_or(usize::MAX), nodes.len(), nodes[0])
     });
     let describe = |([state, description], nodes): ([&str; 2], Vec<u32>)| {

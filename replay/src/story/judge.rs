@@ -3,11 +3,11 @@
 use stormglass_machine::NodeId;
 use stormglass_simulator::{Deviation, Fate, LateTimer, MessageFault, Outcome, Signature};
 
+use crate::dynamic::runs::most_events;
 use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
-use crate::matching::replay::most_events;
 use crate::text::escape::shown;
-use crate::trace::entries::{Place, Trace};
+use crate::trace::entries::{Actor, Trace};
 use crate::trace::timers::TimerName;
 
 /// Limit of the events of all runs: less than a second, if a run is not very long.
@@ -67,7 +67,7 @@ impl<'w> Judge<'w> {
     /// The deviation that holds back the timer of an entry until the faults end.
     fn late_timer(&self, trace: &Trace, number: usize) -> Option<Deviation> {
         let entry = trace.entry(number);
-        let Place::Node(node) = entry.place else { return None };
+        let Actor::Node(node) = entry.actor else { return None };
         let TimerName { kind, nth } = entry.timer.clone()?;
         let late = self.world.scenario().settings().storm;
         Some(Deviation::Timer(LateTimer { node: NodeId(node), kind, nth, late }))
@@ -87,7 +87,7 @@ impl<'w> Judge<'w> {
 /// The deviation that drops the message of an entry.
 fn lost_message(trace: &Trace, number: usize) -> Option<Deviation> {
     let message = trace.messages.iter().find(|message| message.received == Some(number))?;
-    let (Place::Node(from), Place::Node(to)) = (message.from, message.to) else { return None };
+    let (Actor::Node(from), Actor::Node(to)) = (message.from, message.to) else { return None };
     let (from, to, kind, nth) = (NodeId(from), NodeId(to), message.kind.clone(), message.nth?);
     Some(Deviation::Message(MessageFault { from, to, kind, nth, fate: Fate::Dropped }))
 }

@@ -3,17 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use stormglass_machine::Time;
-use stormglass_simulator::{Cluster, Deviation, Event, Failure, RequestOf, Scenario, Watch};
 
-use crate::story::causal_chain::{Chain, Hop, LeadsTo, Path};
+use crate::story::causal_chain::{CausalChain, Hop, LeadsTo, Path};
 use crate::story::decisive::describe;
-use crate::story::repetition::{by_importance, listed, without_node};
-use crate::story::timeline::Timeline;
+use crate::story::repetition::{by_importance, listed};
 use crate::text::escape::shown_line;
 use crate::text::wrap::{ending, shortened, wrap};
-use crate::trace::entries::{Delivery, Entry, EntryKind, Lasting, Place, Snapshot, Trace, Weight};
-use crate::trace::recorder::Recorder;
-use crate::trace::untyped::Observed;
+use crate::trace::entries::{
+    Actor, Delivery, Entry, EntryKind, Lasting, Snapshot, Span, Trace, Weight, without_node,
+};
 use crate::trace::words::clock;
 
 /// Width of the stories in logs.
@@ -70,78 +68,22 @@ impl Form {
     }
 }
 
-/// Describes a run as text: the inputs, state changes and effects of each node, the final state of
-/// all nodes, and the causal chain of the violation.
-///
-/// Entries are numbered, and each names its cause. Deviations, requests, state changes and the
-/// causal chain are listed. Other entries and repetitions are only counted, so that a run of
-/// hundreds of steps takes a few lines.
-pub struct Story<'s, S: Scenario> {
-    scenario: &'s S,
-    recorder: Recorder,
-}
-
-impl<'s, S: Scenario> Story<'s, S> {
-    /// Starts the story of the run that these deviations make. Watch that run with it.
-    pub fn new(scenario: &'s S, deviations: &[Deviation<RequestOf<S>>]) -> Self {
-        let deviations = deviations.iter().map(Deviation::without_request).collect();
-        Story { scenario, recorder: Recorder::new(scenario, deviations) }
-    }
-
-    /// Starts the story of events outside of the simulator, where messages take any time. See
-    /// [`World::follow`](stormglass_simulator::World::follow).
-    pub fn of_recording(scenario: &'s S) -> Self {
-        let mut story = Story::new(scenario, &[]);
-        story.recorder.expect_any_latency();
-        story
-    }
-
-    /// The steps of a run that has ended.
-    pub fn timeline(self, failure: Option<&Failure>, time: Time) -> Timeline {
-        Timeline::new(self.recorder.end(failure, time))
-    }
-
-    /// The story of a run that has not ended, up to this time.
-    pub fn so_far(self, time: Time) -> Vec<String> {
-        let trace = self.recorder.end(None, time);
-        let mut lines = Lines::new(&trace, Form::default());
-        lines.entries(&listed(&trace, &Chain::of(&trace)));
-        lines.nodes("states so far");
-        lines.finish()
-    }
-
-    /// The lines of the story of a run that has ended.
-    pub fn render(self, failure: Option<&Failure>, time: Time) -> Vec<String> {
-        self.render_in(failure, time, Form::default())
-    }
-
-    /// The same in another form, such as in full.
-    pub fn render_in(self, failure: Option<&Failure>, time: Time, form: Form) -> Vec<String> {
-        render(&self.recorder.end(failure, time), form)
-    }
-
-    /// See [`render`](Story::render).
-    #[doc(hidden)]
-    pub fn tell(self, failure: Option<&Failure>, time: Time) -> Vec<String> {
-        self.render(failure, time)
-    }
-}
-
-impl<S: Scenario> Watch<S::Machine> for Story<'_, S> {
-    fn event(&mut self, cluster: &Cluster<S::Machine>, event: Event<'_, S::Machine>) {
-        let Story { scenario, recorder } = self;
-        Observed { scenario: *scenario, observer: recorder }.event(cluster, event);
-    }
+/// The lines of the story of a run that has not ended.
+pub(crate) fn so_far(trace: &Trace) -> Vec<String> {
+    let mut lines = Lines::new(trace, Form::default());
+    lines.entries(&listed(trace, &CausalChain::of(trace)));
+    lines.nodes("states so far");
+    lines.finish()
 }
 
 /// The lines of the story of a run that has ended. If there would be too many, lists only the most important
 /// entries, each on one line.
 pub(crate) fn render(trace: &Trace, form: Form) -> Vec<String> {
-    render_with(trace, &Chain::of(trace), form)
+    render_with(trace, &CausalChain::of(trace), form)
 }
 
 /// The lines of a story with this causal chain.
-pub(crate) fn render_with(trace: &Trace, chain: &Chain, form: Form) -> Vec<String> {
+pub(crate) fn render_with(trace: &Trace, chain: &CausalChain, form: Form) -> Vec<String> {
     let all = listed(trace, chain);
     let whole = written(Lines::new(trace, form), chain, &all);
     if form.full || whole.len() <= MOST_LINES {
@@ -159,7 +101,7 @@ pub(crate) fn render_with(trace: &Trace, chain: &Chain, form: Form) -> Vec<Strin
 }
 
 /// Writes a story that lists these entries.
-fn written(mut lines: Lines<'_>, chain: &Chain, listed: &BTreeSet<usize>) -> Vec<String> {
+fn written(mut lines: Lines<'_>, chain: &CausalChain, listed: &BTreeSet<usize>) -> Vec<String> {
     let trace = lines.trace;
     lines.entries(listed);
     let Some(violation) = &trace.violation else {
@@ -304,7 +246,7 @@ impl<'t> Lines<'t> {
     }
 
     /// The causal chain of the violation.
-    fn chain(&mut self, chain: &Chain) {
+    fn chain(&mut self, chain: &CausalChain) {
         if chain.paths.is_empty() {
             return;
         }
@@ -386,9 +328,9 @@ fn outcome(entry: &Entry, form: Form) -> String {
 pub(crate) fn leads_to(trace: &Trace, end: LeadsTo) -> String {
     match end {
         LeadsTo::Violation => " → VIOLATED".to_owned(),
-        LeadsTo::State(number) => match trace.entry(number).place {
-            Place::Node(node) => format!(" → state of node {node} in {}", number + 1),
-            Place::Client(_) | Place::Network => String::new(),
+        LeadsTo::State(number) => match trace.entry(number).actor {
+            Actor::Node(node) => format!(" → state of node {node} in {}", number + 1),
+            Actor::Client(_) | Actor::Network => String::new(),
         },
         LeadsTo::Contradiction(answer) => format!(" → contradicts {}", answer + 1),
         LeadsTo::Nothing => String::new(),
@@ -439,8 +381,7 @@ fn path_text(trace: &Trace, path: &Path) -> String {
 
 /// The messages that were lost if this entry is a cut.
 fn messages_cut_off(trace: &Trace, number: usize) -> String {
-    let is_it =
-        |span: &&crate::trace::entries::Span| span.from == number && span.state == Lasting::Cut;
+    let is_it = |span: &&Span| span.from == number && span.state == Lasting::Cut;
     let Some(span) = trace.spans.iter().find(is_it) else { return String::new() };
     let during = number..=span.to.unwrap_or(usize::MAX);
     let lost = trace.messages.iter().filter(|message| message.delivery == Delivery::CutOff);
@@ -462,13 +403,13 @@ pub(crate) fn omitted(entries: &[&Entry]) -> String {
     let kinds = [("repeated", repeated), ("quiet", quiet)].into_iter();
     let kinds = kinds.filter(|(_, entries)| !entries.is_empty());
     kinds
-        .map(|(kind, entries)| format!("{kind}: {}", counted(&entries)))
+        .map(|(kind, entries)| format!("{kind}: {}", counts_by_kind(&entries)))
         .collect::<Vec<_>>()
         .join("; ")
 }
 
 /// Counts entries by kind, the most frequent first.
-pub(crate) fn counted(entries: &[&Entry]) -> String {
+pub(crate) fn counts_by_kind(entries: &[&Entry]) -> String {
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
     for entry in entries {
         *counts.entry(kind(entry)).or_default() += 1;

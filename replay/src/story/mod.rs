@@ -8,6 +8,7 @@ pub(crate) mod ending;
 pub(crate) mod judge;
 pub(crate) mod lines;
 pub(crate) mod repetition;
-pub(crate) mod script;
+mod rounds;
 pub(crate) mod summary;
 pub(crate) mod timeline;
+pub(crate) mod watch;

@@ -15,6 +15,7 @@ use crate::story::judge::Judge;
 use crate::story::lines::Form;
 use crate::text::abridge::abridged;
 use crate::text::escape::{shown, shown_line};
+use crate::text::plural::counted;
 use crate::text::wrap::{shortened, wrap};
 
 /// Maximum number of lines.
@@ -201,7 +202,7 @@ impl dyn AnyWorld + '_ {
 
     /// The deviations of a list. Of long lists, requests are only counted.
     fn needs(&self, plan: &[Deviation], judge: &mut Judge<'_>) -> Vec<Need> {
-        let is_request = |place: &usize| matches!(plan[*place], Deviation::Request { .. });
+        let is_request = |position: &usize| matches!(plan[*position], Deviation::Request { .. });
         let mut order: Vec<_> = (0..plan.len()).collect();
         order.sort_by_key(is_request);
         let rest = match order.len() > MOST_NEEDS {
@@ -211,18 +212,14 @@ impl dyn AnyWorld + '_ {
         order.sort_unstable();
         let mut needs: Vec<_> = order
             .into_iter()
-            .map(|place| {
-                let without = judge.without(place);
-                Need { deviation: shown(&in_words(&plan[place], self)), without }
+            .map(|position| {
+                let without = judge.without(position);
+                Need { deviation: shown(&in_words(&plan[position], self)), without }
             })
             .collect();
         if !rest.is_empty() {
-            let requests = rest.iter().filter(|place| is_request(place)).count();
-            let counted = |count: usize, noun: &str| match count {
-                1 => format!("1 more {noun}"),
-                _ => format!("{count} more {noun}s"),
-            };
-            let parts = [(rest.len() - requests, "fault"), (requests, "request")];
+            let requests = rest.iter().filter(|position| is_request(position)).count();
+            let parts = [(rest.len() - requests, "more fault"), (requests, "more request")];
             let parts = parts.iter().filter(|(count, _)| *count > 0);
             let parts: Vec<_> = parts.map(|(count, noun)| counted(*count, noun)).collect();
             needs.push(Need { deviation: format!("and {}", parts.join(" and ")), without: None });

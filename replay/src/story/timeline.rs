@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use crate::story::causal_chain::Chain;
+use crate::story::causal_chain::CausalChain;
 use crate::story::changes::changed;
 use crate::story::lines::{self, Form};
-use crate::story::repetition::without_node;
-use crate::trace::entries::{Entry, EntryKind, Place, Trace, Weight};
+use crate::trace::entries::{Actor, Entry, EntryKind, Trace, Weight, without_node};
 
 /// The steps of a run in order of time.
 ///
@@ -62,7 +61,7 @@ impl Timeline {
     /// The story with a causal chain that leaves out the [irrelevant](crate::Summary::irrelevant) steps, unless one
     /// sent the message or set the timer of another step in it.
     pub fn story_without(&self, irrelevant: &[usize], form: Form) -> Vec<String> {
-        lines::render_with(&self.trace, &Chain::without(&self.trace, irrelevant), form)
+        lines::render_with(&self.trace, &CausalChain::without(&self.trace, irrelevant), form)
     }
 
     /// The number of the step that violated a property: the last one if a liveness property did not hold in time.
@@ -94,7 +93,7 @@ impl Timeline {
 
     /// All steps, including those that the story leaves out.
     pub fn steps(&self) -> Vec<Step<'_>> {
-        let chain = Chain::of(&self.trace);
+        let chain = CausalChain::of(&self.trace);
         let numbered = self.trace.numbers().map(|number| (number, self.trace.entry(number)));
         numbered.map(|(number, entry)| step(number, entry, chain.has(number))).collect()
     }
@@ -119,7 +118,7 @@ impl Timeline {
         let mut latest = BTreeMap::new();
         for nth in self.trace.numbers().take_while(|nth| *nth < number) {
             let entry = self.trace.entry(nth);
-            if let Place::Node(node) = entry.place
+            if let Actor::Node(node) = entry.actor
                 && (entry.changes() || entry.after.is_some())
             {
                 latest.insert(node, (nth, entry));
@@ -141,10 +140,10 @@ impl Timeline {
 }
 
 fn step(number: usize, entry: &Entry, in_chain: bool) -> Step<'_> {
-    let (node, client) = match entry.place {
-        Place::Node(node) => (Some(node), None),
-        Place::Client(client) => (None, Some(client)),
-        Place::Network => (None, None),
+    let (node, client) = match entry.actor {
+        Actor::Node(node) => (Some(node), None),
+        Actor::Client(client) => (None, Some(client)),
+        Actor::Network => (None, None),
     };
     let begun =
         entry.retries.filter(|begun| entry.cause.is_none_or(|cause| cause.number != *begun));

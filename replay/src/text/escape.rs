@@ -39,6 +39,7 @@ pub fn shown_lines(text: &str) -> String {
 }
 
 /// Like `writeln!`, but always writes a single line: see [`shown_line`].
+#[doc(hidden)]
 #[macro_export]
 macro_rules! write_line {
     ($out:expr, $($format:tt)+) => {
@@ -60,6 +61,24 @@ pub fn misleads(letter: char) -> bool {
             | '\u{e0000}'..='\u{e0fff}' | '\u{f0000}'..)
 }
 
+/// Escapes text for markup, between tags or in the value of an attribute.
+pub fn escaped(text: &str) -> String {
+    let mut safe = String::with_capacity(text.len());
+    for letter in shown(text).chars() {
+        match letter {
+            '&' => safe.push_str("&amp;"),
+            '<' => safe.push_str("&lt;"),
+            '>' => safe.push_str("&gt;"),
+            '"' => safe.push_str("&quot;"),
+            '\'' => safe.push_str("&#39;"),
+            // XML has no way to write these.
+            '\u{fffe}' | '\u{ffff}' => safe.push('\u{fffd}'),
+            letter => safe.push(letter),
+        }
+    }
+    safe
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -70,6 +89,12 @@ mod tests {
         for words in ["Grüße, e\u{301}, 日本語, עברית", "→ ✂ ≈ “x” \\ \" '"] {
             assert_eq!(shown(words), words);
         }
+    }
+
+    #[test]
+    fn text_cannot_become_markup() {
+        let text = "</script><b a=\"'\">&\u{202e}";
+        assert_eq!(escaped(text), "&lt;/script&gt;&lt;b a=&quot;&#39;&quot;&gt;&amp;\\u{202e}");
     }
 
     #[test]

@@ -2,4 +2,5 @@
 
 pub(crate) mod abridge;
 pub(crate) mod escape;
+pub(crate) mod plural;
 pub(crate) mod wrap;

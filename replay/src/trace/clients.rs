@@ -6,10 +6,9 @@ use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_simulator::{Attempt, ClientEvent, Deviation, Fate, Way};
 
 use super::entries::{
-    Cause, Delivery, Entry, EntryKind, Lasting, Message, Operation, Place, Relation, Span, Trace,
+    Actor, Cause, Delivery, Entry, EntryKind, Lasting, Message, Operation, Relation, Span, Trace,
     Weight,
 };
-use super::recorder::{Recorder, entry};
 use super::words::{briefly, in_full, span};
 use crate::trace::untyped::Untyped;
 
@@ -35,8 +34,8 @@ impl Conversations {
     /// A client sends a request, to this node if that is known.
     fn asks(&mut self, attempt: Attempt, number: usize, node: Option<NodeId>, kind: String) {
         self.clients.insert(attempt.client, Client { latest: number, attempt, is_done: false });
-        let to = node.map_or(Place::Network, |node| Place::Node(node.0));
-        let from = Place::Client(attempt.client);
+        let to = node.map_or(Actor::Network, |node| Actor::Node(node.0));
+        let from = Actor::Client(attempt.client);
         self.requests.push((attempt, sent(from, to, kind, number)));
     }
 
@@ -45,7 +44,7 @@ impl Conversations {
         let attempt = Attempt::of(id);
         let position = self.requests.iter().position(|(of, _)| *of == attempt)?;
         let (_, message) = self.requests.swap_remove(position);
-        Some(Message { to: Place::Node(node.0), received: Some(number), ..message })
+        Some(Message { to: Actor::Node(node.0), received: Some(number), ..message })
     }
 
     /// A node answers. Only the first answer to an attempt is sent.
@@ -57,8 +56,8 @@ impl Conversations {
         kind: String,
     ) {
         let attempt = Attempt::of(id);
-        let to = Place::Client(attempt.client);
-        let message = sent(Place::Node(node.0), to, kind, number);
+        let to = Actor::Client(attempt.client);
+        let message = sent(Actor::Node(node.0), to, kind, number);
         let is_first = !self.answers.iter().any(|(of, _)| *of == attempt);
         let delivery = match is_first && self.awaits(attempt) {
             true => Delivery::OnTime,
@@ -116,9 +115,9 @@ impl Conversations {
     /// Ends the run and returns the remaining messages. A node that was down after a request was
     /// sent has missed it.
     pub(super) fn end(self, spans: &[Span]) -> impl Iterator<Item = Message> {
-        let was_down = |node: Place, since: usize| {
+        let was_down = |node: Actor, since: usize| {
             let mut down = spans.iter().filter(|span| span.state == Lasting::Down);
-            down.any(|span| span.place == node && span.to.is_none_or(|to| to > since))
+            down.any(|span| span.actor == node && span.to.is_none_or(|to| to > since))
         };
         let all = self.requests.into_iter().chain(self.answers);
         all.map(move |(_, message)| {
@@ -132,7 +131,7 @@ impl Conversations {
     }
 }
 
-fn sent(from: Place, to: Place, kind: String, number: usize) -> Message {
+fn sent(from: Actor, to: Actor, kind: String, number: usize) -> Message {
     Message {
         from,
         to,
@@ -159,38 +158,38 @@ impl Trace {
     }
 }
 
-impl Recorder {
+impl Conversations {
     /// A client sends a request, gets an answer or gives up.
-    pub(super) fn client(
+    pub(super) fn event(
         &mut self,
+        trace: &mut Trace,
+        deviations: &[Deviation<()>],
         now: Time,
         (client, nth): (u32, u32),
         event: ClientEvent<'_, Untyped<'_>>,
     ) {
-        let Some(conversations) = &mut self.conversations else { return };
-        let asking = conversations.clients.get(&client);
+        let asking = self.clients.get(&client);
         let latest = asking.map(|client| (client.latest, client.attempt.attempt));
         let follows = latest.map(|(number, _)| Cause { number, relation: Relation::Follows });
-        let number = self.trace.numbers().end;
+        let number = trace.numbers().end;
         let mut retries = None;
         let (text, weight, cause) = match event {
             ClientEvent::Invoked { request } => {
-                self.trace.operations.push(Operation { client, begins: number, ends: None });
+                trace.operations.push(Operation { client, begins: number, ends: None });
                 let attempt = Attempt { client, nth, attempt: 0 };
-                let node = self.first_node(client, nth);
-                let Some(conversations) = &mut self.conversations else { return };
-                conversations.asks(attempt, number, node, briefly(request, "request"));
+                let node = first_node(deviations, client, nth);
+                self.asks(attempt, number, node, briefly(request, "request"));
                 (format!("requests {}", in_full(request)), Weight::Deviates, None)
             }
             ClientEvent::AskedAgain { node } => {
                 let attempt = latest.map_or(0, |(_, attempt)| attempt) + 1;
                 let attempt = Attempt { client, nth, attempt };
-                conversations.asks(attempt, number, Some(node), "again".to_owned());
-                retries = self.trace.latest_operation(client).map(|operation| operation.begins);
+                self.asks(attempt, number, Some(node), "again".to_owned());
+                retries = trace.latest_operation(client).map(|operation| operation.begins);
                 (format!("retries on node {node}"), Weight::Quiet, follows)
             }
             ClientEvent::Fated { way, fate } => {
-                conversations.set_fate(client, way, fate, number);
+                self.set_fate(client, way, fate, number);
                 let message = match way {
                     Way::Request => "sends a request, which",
                     Way::Answer => "is sent an answer, which",
@@ -203,52 +202,51 @@ impl Recorder {
             }
             ClientEvent::Answered { attempt, response } => {
                 let attempt = Attempt { client, nth, attempt };
-                let answer = conversations.answered(attempt, number);
+                let answer = self.answered(attempt, number);
                 let relation = Relation::Answered;
                 let cause = answer.as_ref().map(|answer| Cause { number: answer.sent, relation });
-                self.trace.messages.extend(answer);
+                trace.messages.extend(answer);
                 (format!("is answered: {}", in_full(response)), Weight::Matters, cause)
             }
             ClientEvent::Completed { .. } => {
-                conversations.done(client);
+                self.done(client);
                 // The entry of the answer comes just before.
                 if let Some((number, _)) = latest {
-                    self.trace.ended(client, number);
-                    if let Some(entry) = self.trace.get_mut(number) {
+                    trace.ended(client, number);
+                    if let Some(entry) = trace.get_mut(number) {
                         entry.text.push_str(", and is done");
                     }
                 }
                 return;
             }
             ClientEvent::Failed => {
-                conversations.done(client);
-                self.trace.ended(client, number);
+                self.done(client);
+                trace.ended(client, number);
                 ("learns that its request has failed".to_owned(), Weight::Matters, follows)
             }
             ClientEvent::GaveUp => {
-                conversations.done(client);
-                self.trace.ended(client, number);
+                self.done(client);
+                trace.ended(client, number);
                 ("gives up, with an unknown outcome".to_owned(), Weight::Matters, follows)
             }
         };
         let text = format!("client {client} {text}");
-        let entry = entry(now, Place::Client(client), EntryKind::Client, text);
-        self.trace.push(Entry { cause, retries, weight, ..entry });
-        if let Some(conversations) = &mut self.conversations
-            && let Some(client) = conversations.clients.get_mut(&client)
+        let entry = Entry::new(now, Actor::Client(client), EntryKind::Client, text);
+        trace.push(Entry { cause, retries, weight, ..entry });
+        if let Some(client) = self.clients.get_mut(&client)
             && !matches!(event, ClientEvent::Fated { .. })
         {
             client.latest = number;
         }
     }
+}
 
-    /// The node that gets the first attempt of an operation, by the list of deviations.
-    fn first_node(&self, client: u32, nth: u32) -> Option<NodeId> {
-        self.deviations.iter().find_map(|deviation| match deviation {
-            Deviation::Request { client: of, nth: number, node, .. } => {
-                (*of == client && *number == nth).then_some(*node)
-            }
-            _ => None,
-        })
-    }
+/// The node that gets the first attempt of an operation, by the list of deviations.
+fn first_node(deviations: &[Deviation<()>], client: u32, nth: u32) -> Option<NodeId> {
+    deviations.iter().find_map(|deviation| match deviation {
+        Deviation::Request { client: of, nth: number, node, .. } => {
+            (*of == client && *number == nth).then_some(*node)
+        }
+        _ => None,
+    })
 }

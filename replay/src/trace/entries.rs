@@ -55,17 +55,17 @@ pub(crate) struct Violated {
     /// requests if they have no answer.
     pub(crate) contradicts: Vec<usize>,
     /// The nodes that the first line of its description names.
-    pub(crate) nodes: Vec<Place>,
+    pub(crate) nodes: Vec<Actor>,
     /// True if it is a bound of events, which ends a run at any point.
     pub(crate) cuts_short: bool,
 }
 
 /// The nodes of a cluster that a text names as `node 3`, in order.
-fn named_nodes(text: &str, count: u32) -> Vec<Place> {
+fn named_nodes(text: &str, count: u32) -> Vec<Actor> {
     let words = Vec::from_iter(text.split(|letter: char| !letter.is_alphanumeric()));
     let numbers =
         words.windows(2).filter(|pair| pair[0] == "node").flat_map(|pair| pair[1].parse());
-    numbers.filter(|node| *node < count).map(Place::Node).collect()
+    numbers.filter(|node| *node < count).map(Actor::Node).collect()
 }
 
 /// An operation of a client, by its entries.
@@ -81,7 +81,7 @@ pub(crate) struct Operation {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Entry {
     pub(crate) time: Time,
-    pub(crate) place: Place,
+    pub(crate) actor: Actor,
     pub(crate) kind: EntryKind,
     /// A few words, for lists of many entries.
     pub(crate) name: String,
@@ -108,9 +108,9 @@ pub(crate) struct Entry {
     pub(crate) weight: Weight,
 }
 
-/// The place of an event.
+/// The client or node at which an event happens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) enum Place {
+pub(crate) enum Actor {
     Client(u32),
     Node(u32),
     /// Between the nodes, or everywhere.
@@ -210,8 +210,8 @@ impl Relation {
 /// A message between nodes, a request or an answer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Message {
-    pub(crate) from: Place,
-    pub(crate) to: Place,
+    pub(crate) from: Actor,
+    pub(crate) to: Actor,
     pub(crate) kind: String,
     /// The number by which deviations name it, if it is between nodes and faults can affect it.
     pub(crate) nth: Option<u32>,
@@ -247,7 +247,7 @@ pub(crate) enum Delivery {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Span {
     pub(crate) state: Lasting,
-    pub(crate) place: Place,
+    pub(crate) actor: Actor,
     /// The entry in which it began.
     pub(crate) from: usize,
     /// The entry in which it ended; `None` if it lasted to the end.
@@ -267,6 +267,28 @@ pub(crate) enum Lasting {
 }
 
 impl Entry {
+    /// An entry of which only these parts are known.
+    pub(super) fn new(time: Time, actor: Actor, kind: EntryKind, text: String) -> Entry {
+        Entry {
+            time,
+            actor,
+            kind,
+            name: text.clone(),
+            brief: text.clone(),
+            text,
+            effects: Vec::new(),
+            summary: Vec::new(),
+            effect_kinds: Vec::new(),
+            timer: None,
+            before: None,
+            after: None,
+            cause: None,
+            retries: None,
+            interrupts: None,
+            weight: Weight::Matters,
+        }
+    }
+
     /// True if it changed the state or description of its node.
     pub(crate) fn changes(&self) -> bool {
         self.before != self.after
@@ -358,7 +380,7 @@ impl Trace {
     }
 
     /// The first node that the violation of a liveness property names.
-    pub(crate) fn stuck_node(&self) -> Option<Place> {
+    pub(crate) fn stuck_node(&self) -> Option<Actor> {
         self.violation.as_ref().filter(|_| self.is_stuck())?.nodes.first().copied()
     }
 
@@ -428,6 +450,11 @@ impl Trace {
     }
 }
 
+/// The name of an entry without its first two words, which are the node or client.
+pub(crate) fn without_node(name: &str) -> &str {
+    name.splitn(3, ' ').nth(2).unwrap_or(name)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -435,6 +462,6 @@ mod tests {
     #[test]
     fn only_whole_words_name_nodes_of_the_cluster() {
         let text = "inode 1 of node 2 (node 0), node 7, node 1x, node -1, node";
-        assert_eq!(named_nodes(text, 3), [Place::Node(2), Place::Node(0)]);
+        assert_eq!(named_nodes(text, 3), [Actor::Node(2), Actor::Node(0)]);
     }
 }

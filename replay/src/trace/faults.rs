@@ -1,20 +1,21 @@
-//! The places of faults in a trace, and faults of disks in words.
+//! The actors of faults in a trace, and faults of disks in words.
 
 use stormglass_machine::{AfterFlush, AfterGap, FlushError, Gap};
 use stormglass_simulator::{Deviation, DiskFault, Impact};
 
-use super::entries::{Lasting, Place};
+use super::entries::{Actor, Lasting};
+use crate::text::plural::counted;
 
-/// The place of an episode, and the state that it causes there, if it lasts.
-pub(super) fn of(deviation: &Deviation<()>) -> (Place, Option<Lasting>) {
+/// The actor that an episode affects, and the state that it causes, if it lasts.
+pub(super) fn of(deviation: &Deviation<()>) -> (Actor, Option<Lasting>) {
     match deviation.impact() {
-        Some(Impact::LinksCut) => (Place::Network, Some(Lasting::Cut)),
-        Some(Impact::LinksSlow) => (Place::Network, Some(Lasting::Clogged)),
-        Some(Impact::Paused(node)) => (Place::Node(node.0), Some(Lasting::Paused)),
-        Some(Impact::BadDisk(node)) => (Place::Node(node.0), Some(Lasting::BadDisk)),
-        Some(Impact::WrongClock(node)) => (Place::Node(node.0), Some(Lasting::WrongClock)),
-        Some(Impact::EmptyDisk(node) | Impact::OtherVersion(node)) => (Place::Node(node.0), None),
-        None => (Place::Network, None),
+        Some(Impact::LinksCut) => (Actor::Network, Some(Lasting::Cut)),
+        Some(Impact::LinksSlow) => (Actor::Network, Some(Lasting::Clogged)),
+        Some(Impact::Paused(node)) => (Actor::Node(node.0), Some(Lasting::Paused)),
+        Some(Impact::BadDisk(node)) => (Actor::Node(node.0), Some(Lasting::BadDisk)),
+        Some(Impact::WrongClock(node)) => (Actor::Node(node.0), Some(Lasting::WrongClock)),
+        Some(Impact::EmptyDisk(node) | Impact::OtherVersion(node)) => (Actor::Node(node.0), None),
+        None => (Actor::Network, None),
     }
 }
 
@@ -33,8 +34,7 @@ pub(super) fn of_a_disk(fault: DiskFault) -> String {
             format!("{error}; {after}")
         }
         DiskFault::Forgotten { records } => {
-            let noun = if records == 1 { "record" } else { "records" };
-            format!("forgets {records} {noun} that it has not written")
+            format!("forgets {} that it has not written", counted(records as usize, "record"))
         }
         DiskFault::FlushLost => "says it has flushed, and has not".to_owned(),
         DiskFault::Rotten { nth } => format!("spoils record {nth}"),
@@ -48,11 +48,11 @@ pub(super) fn of_a_disk(fault: DiskFault) -> String {
 /// Unreadable records that a restart finds, in words after "node 1".
 pub(super) fn gap_in_words(gap: Gap, after: AfterGap) -> String {
     let Gap { records, at_end } = gap;
-    let noun = if records == 1 { "record" } else { "records" };
-    let place = if at_end { "at the end" } else { "in between" };
+    let records = counted(records as usize, "record");
+    let position = if at_end { "at the end" } else { "in between" };
     let after = match after {
         AfterGap::Continue => "goes on without",
         AfterGap::Refuse => "refuses to start",
     };
-    format!("cannot read {records} {noun} {place}: {after}")
+    format!("cannot read {records} {position}: {after}")
 }

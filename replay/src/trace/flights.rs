@@ -10,7 +10,7 @@ use std::time::Duration;
 use stormglass_machine::{Kind as _, NodeId, Time};
 use stormglass_simulator::Fate;
 
-use super::entries::{Delivery, Message, Place};
+use super::entries::{Actor, Delivery, Message};
 use super::words::as_it_is;
 use crate::trace::untyped::Value;
 
@@ -75,8 +75,8 @@ impl Flights {
             *next - 1
         });
         let message = Message {
-            from: Place::Node(from.0),
-            to: Place::Node(to.0),
+            from: Actor::Node(from.0),
+            to: Actor::Node(to.0),
             kind,
             nth,
             sent,

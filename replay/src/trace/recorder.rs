@@ -7,26 +7,27 @@ use stormglass_simulator::{Deviation, Event, Failure, Fate, Scenario, Settings, 
 
 use super::clients::Conversations;
 use super::entries::{
-    Cause, Delivery, Entry, EntryKind, Lasting, Message, Place, Relation, Snapshot, Span, Trace,
+    Actor, Cause, Delivery, Entry, EntryKind, Lasting, Message, Relation, Snapshot, Span, Trace,
     Weight,
 };
 use super::faults;
 use super::flights::{Crash, Flights};
 use super::timers::{TimerName, Timers};
 use super::words::{as_it_is, briefly, effect_in_full, in_full, kinds, span, summary};
+use crate::text::plural::counted;
 use crate::trace::untyped::{Moment, Observer, Untyped, Value};
 
 /// Records a trace.
-pub struct Recorder {
-    pub(super) deviations: Vec<Deviation<()>>,
+pub(crate) struct Recorder {
+    deviations: Vec<Deviation<()>>,
     /// The properties that are not checked after every event.
     late: Vec<&'static str>,
     /// End of the fault phase.
     heal: Time,
-    pub(super) trace: Trace,
+    trace: Trace,
     nodes: Vec<Node>,
     flights: Flights,
-    pub(super) conversations: Option<Conversations>,
+    conversations: Option<Conversations>,
     /// The spans that have not ended, each with the position of its episode in the list of
     /// deviations. That a node is down has none.
     open: Vec<(Option<usize>, Span)>,
@@ -53,28 +54,6 @@ struct Node {
     records: usize,
 }
 
-/// An entry of which only these parts are known.
-pub(super) fn entry(time: Time, place: Place, kind: EntryKind, text: String) -> Entry {
-    Entry {
-        time,
-        place,
-        kind,
-        name: text.clone(),
-        brief: text.clone(),
-        text,
-        effects: Vec::new(),
-        summary: Vec::new(),
-        effect_kinds: Vec::new(),
-        timer: None,
-        before: None,
-        after: None,
-        cause: None,
-        retries: None,
-        interrupts: None,
-        weight: Weight::Matters,
-    }
-}
-
 /// The input of a step. The texts lack the node.
 struct Given {
     kind: EntryKind,
@@ -93,7 +72,8 @@ impl Given {
 
 impl Recorder {
     /// Records the run of these deviations.
-    pub(crate) fn new<S: Scenario>(scenario: &S, deviations: Vec<Deviation<()>>) -> Recorder {
+    pub(crate) fn new<S: Scenario, R>(scenario: &S, deviations: &[Deviation<R>]) -> Recorder {
+        let deviations = deviations.iter().map(Deviation::without_request).collect();
         let mut late = Vec::new();
         for property in scenario.properties() {
             if !property.is_always() {
@@ -137,7 +117,7 @@ impl Recorder {
         if let Some(conversations) = self.conversations {
             self.trace.messages.extend(conversations.end(&self.trace.spans));
         }
-        self.trace.spans.sort_by_key(|span| (span.from, span.state, span.place));
+        self.trace.spans.sort_by_key(|span| (span.from, span.state, span.actor));
         // Effects that wait for a flush may still set a timer.
         let idle = self.nodes.iter().filter(|node| node.happened >= node.effects);
         self.trace.stopped = idle.flat_map(|node| node.timers.stopped()).collect();
@@ -172,16 +152,16 @@ impl Recorder {
         };
         let text = format!("node {node} [{state}] {text}");
         let [name, brief] = [name, brief].map(|text| format!("node {node} {text}"));
-        let place = Place::Node(node.0);
+        let actor = Actor::Node(node.0);
         // The machine may panic in this step: then the node stays as it was.
         let after = before.clone();
-        let entry = entry(now, place, kind, text);
+        let entry = Entry::new(now, actor, kind, text);
         let entry = Entry { name, brief, before, after, cause, timer, weight, ..entry };
         let number = self.trace.push(entry);
         let node = self.node(node);
         (node.step, node.effects, node.happened, node.since) = (number, 0, 0, now);
         if kind == EntryKind::Start {
-            self.close(number, |_, span| span.state == Lasting::Down && span.place == place);
+            self.close(number, |_, span| span.state == Lasting::Down && span.actor == actor);
         }
     }
 
@@ -196,9 +176,7 @@ impl Recorder {
             return Given::new(EntryKind::Start, "starts".to_owned(), "starts".to_owned(), None);
         };
         self.flights.started(node, crash, now);
-        let records = self.node(node).records;
-        let noun = if records == 1 { "record" } else { "records" };
-        let text = format!("starts again with {records} {noun}");
+        let text = format!("starts again with {}", counted(self.node(node).records, "record"));
         let cause = Some(Cause { number, relation: Relation::Follows });
         Given::new(EntryKind::Start, "starts again".to_owned(), text, cause)
     }
@@ -239,8 +217,8 @@ impl Recorder {
         }
         // Without simulated clients a request arrives at once, and nothing waits for the answer.
         self.trace.messages.push(Message {
-            from: Place::Client((id.0 >> 32) as u32),
-            to: Place::Node(node.0),
+            from: Actor::Client((id.0 >> 32) as u32),
+            to: Actor::Node(node.0),
             kind: as_it_is(request.kind()),
             nth: None,
             sent: number,
@@ -303,14 +281,14 @@ impl Recorder {
         let text = format!("the system of node {node} {}", effect_in_full(effect));
         let crash = self.node(node).crash.map(|(number, _)| number);
         let cause = crash.map(|number| Cause { number, relation: Relation::Follows });
-        let entry = entry(now, Place::Node(node.0), EntryKind::Note, text);
+        let entry = Entry::new(now, Actor::Node(node.0), EntryKind::Note, text);
         self.node(node).step = self.trace.push(Entry { cause, weight: Weight::Quiet, ..entry });
     }
 
     /// The effects of a step continue after a flush.
     fn continues(&mut self, node: NodeId, now: Time) {
         let text = format!("node {node} has flushed, and continues");
-        let place = Place::Node(node.0);
+        let actor = Actor::Node(node.0);
         let slot = &self.nodes[node.index()];
         let (step, snapshot) = (slot.step, slot.snapshot.clone());
         let number = self.trace.push(Entry {
@@ -318,11 +296,11 @@ impl Recorder {
             weight: Weight::Quiet,
             before: snapshot.clone(),
             after: snapshot,
-            ..entry(now, place, EntryKind::Continue, text)
+            ..Entry::new(now, actor, EntryKind::Continue, text)
         });
         self.trace.spans.push(Span {
             state: Lasting::Flushing,
-            place,
+            actor,
             from: step,
             to: Some(number),
             text: "waits for its disk".to_owned(),
@@ -336,8 +314,8 @@ impl Recorder {
         let step = self.nodes[node.index()].step;
         let relation = Relation::Follows;
         let cause = self.trace.get(step).map(|_| Cause { number: step, relation });
-        let place = Place::Node(node.0);
-        self.trace.push(Entry { cause, weight, ..entry(now, place, EntryKind::Note, text) })
+        let actor = Actor::Node(node.0);
+        self.trace.push(Entry { cause, weight, ..Entry::new(now, actor, EntryKind::Note, text) })
     }
 
     /// Notes a fault of the message that a node is sending.
@@ -349,31 +327,31 @@ impl Recorder {
     fn begins(&mut self, now: Time, position: usize) {
         let deviation = &self.deviations[position];
         let Some(text) = deviation.begins() else { return };
-        let (place, lasting) = faults::of(deviation);
+        let (actor, lasting) = faults::of(deviation);
         let text = as_it_is(&text);
-        let entry = entry(now, place, EntryKind::Begin, text.clone());
+        let entry = Entry::new(now, actor, EntryKind::Begin, text.clone());
         let from = self.trace.push(Entry { weight: Weight::Deviates, ..entry });
         if let Some(state) = lasting {
             // A clock step replaces the earlier error of the clock.
             let clock = Lasting::WrongClock;
             self.close(from, |_, other| {
-                state == clock && other.state == clock && other.place == place
+                state == clock && other.state == clock && other.actor == actor
             });
-            self.open.push((Some(position), Span { state, place, from, to: None, text }));
+            self.open.push((Some(position), Span { state, actor, from, to: None, text }));
         }
     }
 
     fn ended(&mut self, now: Time, position: usize) {
         let deviation = &self.deviations[position];
         let Some(text) = deviation.ends() else { return };
-        let (place, _) = faults::of(deviation);
-        let number = self.trace.push(entry(now, place, EntryKind::End, as_it_is(&text)));
+        let (actor, _) = faults::of(deviation);
+        let number = self.trace.push(Entry::new(now, actor, EntryKind::End, as_it_is(&text)));
         self.close(number, |episode, _| episode == Some(position));
     }
 
     fn healed(&mut self, now: Time) {
         let text = "every fault is over".to_owned();
-        let number = self.trace.push(entry(now, Place::Network, EntryKind::Heal, text));
+        let number = self.trace.push(Entry::new(now, Actor::Network, EntryKind::Heal, text));
         // Faults that outlast the fault phase begin only now. Clocks stay wrong, and pauses report
         // their own end.
         self.close(number, |episode, span| {
@@ -394,20 +372,19 @@ impl Recorder {
             cause = cause.or(Some(Cause { number: slot.step, relation }));
         }
         if lost > 0 {
-            let noun = if lost == 1 { "record" } else { "records" };
-            text.push_str(&format!(", losing {lost} unflushed {noun}"));
+            text.push_str(&format!(", losing {}", counted(lost, "unflushed record")));
         }
-        let place = Place::Node(node.0);
+        let actor = Actor::Node(node.0);
         let name = format!("node {node} crashes");
         let before = slot.snapshot.clone();
-        let entry = entry(now, place, EntryKind::Crash, text);
+        let entry = Entry::new(now, actor, EntryKind::Crash, text);
         let weight = Weight::Deviates;
         let number = self.trace.push(Entry { name, before, cause, interrupts, weight, ..entry });
         let crash = self.flights.crashed(node, now, (moment.has_power)(node));
         // A crash ends a pause.
-        self.close(number, |_, span| span.state == Lasting::Paused && span.place == place);
+        self.close(number, |_, span| span.state == Lasting::Paused && span.actor == actor);
         let (state, text) = (Lasting::Down, "is down".to_owned());
-        self.open.push((None, Span { state, place, from: number, to: None, text }));
+        self.open.push((None, Span { state, actor, from: number, to: None, text }));
         let slot = self.node(node);
         (slot.snapshot, slot.disk_fault, slot.effects, slot.happened) = (None, None, 0, 0);
         slot.crash = Some((number, crash));
@@ -516,7 +493,17 @@ impl Observer for Recorder {
             Event::Struck(position) => self.begins(now, position),
             Event::Ended(position) => self.ended(now, position),
             Event::Crashed { node, lost } => self.crashed(moment, node, lost),
-            Event::Client { client, nth, what } => self.client(now, (client, nth), what),
+            Event::Client { client, nth, what } => {
+                if let Some(conversations) = &mut self.conversations {
+                    conversations.event(
+                        &mut self.trace,
+                        &self.deviations,
+                        now,
+                        (client, nth),
+                        what,
+                    );
+                }
+            }
             Event::Healed => self.healed(now),
         }
     }

@@ -6,10 +6,9 @@ use std::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{Effect, Input, Kind as _, NodeId, Time};
-use stormglass_simulator::Event;
+use stormglass_simulator::{Difference, Event, Step as StepInWords};
 
 use crate::log::name::{EffectName, Sort, StepName};
-use crate::matching::drift::StepNow;
 use crate::trace::untyped::{Moment, Observer, Untyped};
 
 /// The steps of a run, to be compared with those of another. Fields that only a run needs are not
@@ -39,19 +38,19 @@ pub(crate) struct Steps {
     /// True after `MOST_STEPS` steps: later ones are not kept.
     is_full: bool,
     /// The comparison with another run, if one was asked for.
-    comparison: Option<Comparison>,
+    check: Option<DigestCheck>,
     /// True if steps get no digests.
     names_only: bool,
 }
 
 /// Compares a run with the digests of another.
 #[derive(Default, Serialize, Deserialize)]
-struct Comparison {
+struct DigestCheck {
     digests: String,
     /// Input of the latest step.
     input: String,
-    /// The first step that differs.
-    difference: Option<StepNow>,
+    /// The first step that differs, and its position.
+    difference: Option<(usize, StepInWords)>,
 }
 
 /// Maximum number of steps that are kept.
@@ -64,13 +63,13 @@ pub(crate) struct Step {
     pub(crate) name: StepName,
     /// True if its input is a request.
     pub(crate) is_asked: bool,
-    pub(crate) effects: Vec<Done>,
+    pub(crate) effects: Vec<StepEffect>,
     pub(crate) digest: u16,
 }
 
 /// An effect of a step.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Done {
+pub(crate) struct StepEffect {
     /// Its name within the step.
     pub(crate) name: EffectName,
     /// The number by which deviations name it. `None` before it has happened, and if faults cannot
@@ -93,8 +92,8 @@ impl Steps {
 
     /// Compares each new step with these digests of another run.
     pub(crate) fn compared_with(digests: &str) -> Steps {
-        let comparison = Comparison { digests: digests.to_owned(), ..Comparison::default() };
-        Steps { comparison: Some(comparison), ..Steps::default() }
+        let check = DigestCheck { digests: digests.to_owned(), ..DigestCheck::default() };
+        Steps { check: Some(check), ..Steps::default() }
     }
 
     /// The digests of all steps, four hexadecimal digits each.
@@ -102,12 +101,14 @@ impl Steps {
         self.all.iter().map(|step| format!("{:04x}", step.digest)).collect()
     }
 
-    /// The first step that differs from the run it was compared with.
-    pub(crate) fn difference(self) -> Option<StepNow> {
-        let Comparison { digests, difference, .. } = self.comparison?;
-        let alike = self.all.len();
-        let ended = alike < digests.len() / DIGITS;
-        difference.or(ended.then_some(StepNow { alike, ..StepNow::default() }))
+    /// The first difference from the run it was compared with. Digests do not tell the step of that
+    /// run, so only `other` has one.
+    pub(crate) fn difference(self) -> Option<Difference> {
+        let DigestCheck { digests, difference, .. } = self.check?;
+        let has_ended = self.all.len() < digests.len() / DIGITS;
+        let (steps, other) = difference.unzip();
+        let steps = steps.or(has_ended.then_some(self.all.len()))?;
+        Some(Difference { steps, one: None, other })
     }
 
     pub(crate) fn find(&self, name: &StepName) -> Option<&Step> {
@@ -132,8 +133,8 @@ impl Steps {
         self.by_name.insert(name.clone(), self.all.len());
         self.latest.insert(node, (self.all.len(), 0));
         let digest = if self.names_only { 0 } else { digest((now, node, input)) };
-        if let Some(comparison) = self.comparison.as_mut().filter(|one| one.difference.is_none()) {
-            comparison.input = format!("{input:?}");
+        if let Some(check) = self.check.as_mut().filter(|one| one.difference.is_none()) {
+            check.input = format!("{input:?}");
         }
         let is_asked = matches!(input, Input::Request { .. });
         self.all.push(Step { time: now, name, is_asked, effects: Vec::new(), digest });
@@ -147,22 +148,19 @@ impl Steps {
         }
         for effect in effects {
             let mut name = name_of(effect);
-            let alike = |Done { name: other, .. }: &&Done| {
+            let alike = |StepEffect { name: other, .. }: &&StepEffect| {
                 (other.sort, other.to) == (name.sort, name.to) && other.kind == name.kind
             };
             name.nth = step.effects.iter().filter(alike).count() as u32;
-            step.effects.push(Done { name, nth: None });
+            step.effects.push(StepEffect { name, nth: None });
         }
-        let Some(comparison) = &mut self.comparison else { return };
-        let known = comparison.digests.get(position * DIGITS..(position + 1) * DIGITS);
-        if comparison.difference.is_none() && known != Some(format!("{:04x}", step.digest).as_str())
-        {
-            comparison.difference = Some(StepNow {
-                alike: position,
-                step: Some(format!("{}  node {}", step.time, step.name.node)),
-                input: Some(std::mem::take(&mut comparison.input)),
-                effects: effects.iter().map(|effect| format!("{effect:?}")).collect(),
-            });
+        let Some(check) = &mut self.check else { return };
+        let known = check.digests.get(position * DIGITS..(position + 1) * DIGITS);
+        if check.difference.is_none() && known != Some(format!("{:04x}", step.digest).as_str()) {
+            let (time, node) = (step.time.to_string(), step.name.node.0);
+            let input = std::mem::take(&mut check.input);
+            let effects = effects.iter().map(|effect| format!("{effect:?}")).collect();
+            check.difference = Some((position, StepInWords { time, node, input, effects }));
         }
     }
 

@@ -14,7 +14,7 @@ use stormglass_simulator::{ClientEvent, Cluster, Event, Fate, Scenario, Watch};
 
 /// Machine type whose messages, requests, responses, timers and records are [`Value`]s. No such
 /// machine exists.
-pub struct Untyped<'v>(Infallible, PhantomData<&'v ()>);
+pub(crate) struct Untyped<'v>(Infallible, PhantomData<&'v ()>);
 
 impl<'v> Machine for Untyped<'v> {
     type Message = Value<'v>;
@@ -38,7 +38,7 @@ impl<'v> Machine for Untyped<'v> {
 
 /// A value of unknown type.
 #[derive(Clone, Copy)]
-pub struct Value<'v> {
+pub(crate) struct Value<'v> {
     /// Empty for responses and records, which have none.
     kind: &'static str,
     is_retransmitted: bool,
@@ -105,7 +105,7 @@ impl PartialEq for Value<'_> {
 impl Eq for Value<'_> {}
 
 /// The cluster at the time of an event.
-pub struct Moment<'a> {
+pub(crate) struct Moment<'a> {
     pub(crate) now: Time,
     /// Number of nodes, up or down.
     pub(crate) nodes: u32,
@@ -124,7 +124,7 @@ pub struct Moment<'a> {
 }
 
 /// Gets every event of a run, in order.
-pub trait Observer {
+pub(crate) trait Observer {
     /// Handles one event.
     fn event(&mut self, moment: &Moment<'_>, event: Event<'_, Untyped<'_>>);
 }

@@ -1,43 +1,33 @@
-use std::io::{self, Cursor, Write as _};
+//! Reads logs, as JSON or in the compact form.
+
+use std::cell::RefCell;
+use std::io::Cursor;
 use std::path::{Path, PathBuf};
 
+use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::{Deviation, Scenario};
 
 use crate::files::error::LogError;
+use crate::files::limits::{LARGEST, MOST_DEVIATIONS};
 use crate::files::read::{LOG, check_kind, decode, read_bounded};
-use crate::log::compact;
-use crate::log::format::{FORMAT, Log, LogOf, MOST_DEVIATIONS, Misfit};
-use crate::log::requests::{ReadRequests, WriteRequests, in_json};
+use crate::log::compact::{self, MAGIC};
+use crate::log::format::{FORMAT, Head, Log, LogOf, Misfit};
+use crate::log::requests::try_map_requests;
 use crate::text::escape::misleads;
 
-/// Maximum size of a log in bytes. A log with 10,000 deviations has about 2 MB.
-pub(crate) const LARGEST: u64 = 32 << 20;
+/// Reads a request from JSON.
+type FromJson<'f, R = ()> = &'f dyn Fn(&str) -> serde_json::Result<R>;
+/// Reads a request from its compact form.
+type FromCompact<'f, R = ()> = &'f dyn Fn(&mut Cursor<&[u8]>) -> Result<R, String>;
 
 /// Maximum length of the name of a scenario or bug, in bytes.
 const LONGEST_NAME: usize = 200;
 
 /// Maximum length of an error's description, in characters.
 const LONGEST_PROBLEM: usize = 300;
-
-/// First bytes of a compact log.
-const MAGIC: &[u8; 8] = b"STORMGLS";
-
-/// The part of a log that identifies its scenario.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "a log")]
-pub struct Head {
-    /// Version of the format.
-    pub format: u32,
-    /// Name of the scenario.
-    pub scenario: String,
-    /// The planted bug, if there is one.
-    #[serde(default)]
-    pub planted: Option<String>,
-}
 
 /// A log of which only the head has been parsed. The rest depends on the scenario, which defines
 /// the type of requests.
@@ -122,32 +112,35 @@ impl RawLog {
     ///
     /// If the log is invalid.
     pub fn read<S: Scenario>(&self, scenario: &S) -> Result<LogOf<S>, LogError> {
-        let mut requests = Vec::new();
-        Ok(self.read_apart(scenario, &mut requests)?.with_requests(requests))
+        self.read_with(scenario, &|text| serde_json::from_str(text), &compact::take)
     }
 
-    /// Reads the whole log, passes its requests to `requests`, and checks the rest.
-    pub(crate) fn read_apart(
+    /// Reads the whole log and checks it. The functions read its requests.
+    pub(crate) fn read_with<R>(
         &self,
         scenario: &dyn AnyScenario,
-        requests: &mut dyn ReadRequests,
-    ) -> Result<Log<()>, LogError> {
-        let mut log = self.read_unchecked(requests)?;
+        json: FromJson<'_, R>,
+        compact: FromCompact<'_, R>,
+    ) -> Result<Log<R>, LogError> {
+        let requests = RefCell::new(Vec::new());
+        let keep = |request| requests.borrow_mut().push(request);
+        let log =
+            self.read_unchecked(&|text| json(text).map(keep), &|from| compact(from).map(keep))?;
         log.check(scenario)
             .map_err(|Misfit { place, problem }| self.malformed(&place, &problem))?;
         // All formats have the same meaning, except that older ones lack some fields.
-        log.format = FORMAT;
-        Ok(log)
+        Ok(Log { format: FORMAT, ..log }.with_requests(requests.into_inner()))
     }
 
-    /// Reads the whole log without its scenario, and passes its requests to `requests`.
+    /// Reads the whole log without its scenario, and passes its requests to the functions.
     pub(crate) fn read_unchecked(
         &self,
-        requests: &mut dyn ReadRequests,
+        json: FromJson<'_>,
+        compact: FromCompact<'_>,
     ) -> Result<Log<()>, LogError> {
         let log = match self.is_compact() {
-            true => self.compact_body(requests)?,
-            false => self.json_body(requests)?,
+            true => self.compact_body(compact)?,
+            false => self.json_body(json)?,
         };
         if log.head() != self.head {
             let problem = "the head and the log itself speak of different scenarios or bugs";
@@ -194,21 +187,13 @@ impl RawLog {
         }
     }
 
-    fn json_body(&self, requests: &mut dyn ReadRequests) -> Result<Log<()>, LogError> {
-        let log: Log<&RawValue> = self.json()?;
-        let mut failed = None;
-        let mut read = |raw: &RawValue| {
-            if failed.is_none()
-                && let Err(error) = requests.json(raw.get())
-            {
-                let begins = raw.get().as_ptr().addr() - self.bytes.as_ptr().addr();
-                failed = Some(self.no_json(&error, begins));
-            }
-        };
-        let log = log.with_deviations(|deviations| {
-            deviations.into_iter().map(|one| one.with_request(&mut read)).collect()
-        });
-        failed.map_or(Ok(log), Err)
+    fn json_body(&self, request: FromJson<'_>) -> Result<Log<()>, LogError> {
+        let mut log: Log<&RawValue> = self.json()?;
+        let deviations = try_map_requests(std::mem::take(&mut log.deviations), |raw| {
+            let begins = raw.get().as_ptr().addr() - self.bytes.as_ptr().addr();
+            request(raw.get()).map_err(|error| self.no_json(&error, begins))
+        })?;
+        Ok(log.with_deviations(deviations))
     }
 
     fn take<T: DeserializeOwned>(&self, cursor: &mut Cursor<&[u8]>) -> Result<T, LogError> {
@@ -223,7 +208,7 @@ impl RawLog {
     }
 
     /// Reads a compact log field by field.
-    fn compact_body(&self, requests: &mut dyn ReadRequests) -> Result<Log<()>, LogError> {
+    fn compact_body(&self, request: FromCompact<'_>) -> Result<Log<()>, LogError> {
         let mut cursor = Cursor::new(&self.bytes[..]);
         cursor.set_position(self.body as u64);
         let from = &mut cursor;
@@ -237,8 +222,7 @@ impl RawLog {
         for _ in 0..count {
             let deviation = self.take(from)?;
             if let Deviation::Request { .. } = deviation {
-                let read = requests.compact(from);
-                read.map_err(|problem| self.damaged(from.position(), &problem))?;
+                request(from).map_err(|problem| self.damaged(from.position(), &problem))?;
             }
             deviations.push(deviation);
         }
@@ -257,148 +241,11 @@ impl RawLog {
     }
 }
 
-/// Writes a log as JSON or in the compact form, depending on the name of the file: `.json` or
-/// `.bin`. Creates missing folders.
-///
-/// # Errors
-///
-/// If the name has another extension, if the log is too large to be read again, or if the file
-/// cannot be written. Never leaves a partial file.
-pub fn write<R: Serialize>(path: &Path, log: &Log<R>) -> Result<(), LogError> {
-    write_whole(path, &encoded(path, log)?)
-}
-
-/// The content of a log file with this name.
-pub(crate) fn encoded<R: Serialize>(path: &Path, log: &Log<R>) -> Result<Vec<u8>, LogError> {
-    let (log, requests) = log.apart();
-    encode(path, log, &requests)
-}
-
-/// [`encoded`] for separate requests.
-pub(crate) fn encode(
-    path: &Path,
-    log: Log<()>,
-    requests: &dyn WriteRequests,
-) -> Result<Vec<u8>, LogError> {
-    let count = log.deviations.len();
-    let bytes = match path.extension().and_then(|extension| extension.to_str()) {
-        Some("json") => json(log, requests).map_err(|error| error.to_string()),
-        Some("bin") => compact(&log, requests),
-        _ => return Err(LogError::UnknownForm { path: path.to_owned() }),
-    };
-    let bytes = bytes.map_err(|problem| LogError::Malformed {
-        path: path.to_owned(),
-        place: "while writing".to_owned(),
-        problem,
-    })?;
-    if bytes.len() as u64 > LARGEST || count > MOST_DEVIATIONS {
-        return Err(LogError::TooLarge { path: path.to_owned() });
-    }
-    Ok(bytes)
-}
-
-/// Writes a file completely or not at all. Creates missing folders. Follows links, because renaming
-/// the temporary file would replace them.
-///
-/// # Errors
-///
-/// If the path leads to something other than a file, if it is a dangling link, or if the file
-/// cannot be written.
-pub fn write_whole(path: &Path, bytes: &[u8]) -> Result<(), LogError> {
-    let target = target(path)?;
-    let written = temporary(&target, bytes)
-        .and_then(|file| file.persist(&target).map_err(|error| error.error).map(drop));
-    written.map_err(|source| LogError::File { path: path.to_owned(), source: without_path(source) })
-}
-
-/// Writes a temporary file to the folder of its target.
-pub(crate) fn temporary(target: &Path, bytes: &[u8]) -> io::Result<tempfile::NamedTempFile> {
-    let folder = target.parent().filter(|folder| !folder.as_os_str().is_empty());
-    let folder = folder.unwrap_or(Path::new("."));
-    std::fs::create_dir_all(folder)?;
-    let mut file = readable_by_all().tempfile_in(folder)?;
-    file.write_all(bytes)?;
-    file.as_file().sync_all()?;
-    Ok(file)
-}
-
-/// The path itself, or the target of a link.
-///
-/// # Errors
-///
-/// If the path leads to something other than a file, or if it is a dangling link.
-pub fn target(path: &Path) -> Result<PathBuf, LogError> {
-    if std::fs::metadata(path).is_ok_and(|found| !found.is_file()) {
-        return Err(LogError::NoFile { path: path.to_owned() });
-    }
-    match std::fs::canonicalize(path) {
-        Ok(target) => Ok(target),
-        Err(_) if path.is_symlink() => Err(LogError::LostLink { path: path.to_owned() }),
-        Err(_) => Ok(path.to_owned()),
-    }
-}
-
-/// Tests whether files can be created in a folder, which need not exist yet. Leaves no file.
-///
-/// # Errors
-///
-/// The error of the file system.
-pub fn probe(folder: &Path) -> io::Result<()> {
-    let is_missing = |folder: &&Path| {
-        let looked_up = folder.symlink_metadata();
-        looked_up.is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
-    };
-    let there = folder.ancestors().find(|folder| !is_missing(folder));
-    tempfile::NamedTempFile::new_in(there.unwrap_or(Path::new("."))).map(drop).map_err(without_path)
-}
-
-/// Removes the name of a temporary file from an error. The message will name the requested file
-/// instead.
-pub(crate) fn without_path(error: io::Error) -> io::Error {
-    // The name is in the inner error, if there is one.
-    match error.get_ref() {
-        Some(_) => error.kind().into(),
-        None => error,
-    }
-}
-
-/// Gives temporary files the usual permissions. By default, only their owner can read them.
-fn readable_by_all() -> tempfile::Builder<'static, 'static> {
-    let mut builder = tempfile::Builder::new();
-    #[cfg(unix)]
-    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o666));
-    builder
-}
-
-fn json(log: Log<()>, requests: &dyn WriteRequests) -> Result<Vec<u8>, serde_json::Error> {
-    let deviations = in_json(log.deviations.clone(), requests, true)?;
-    let mut bytes = serde_json::to_vec_pretty(&log.with_deviations(|_| deviations))?;
-    bytes.push(b'\n');
-    Ok(bytes)
-}
-
-fn compact(log: &Log<()>, requests: &dyn WriteRequests) -> Result<Vec<u8>, String> {
-    let mut bytes = MAGIC.to_vec();
-    compact::put(&log.head(), &mut bytes)?;
-    let Log { format, scenario, planted, seed, made_by, expected, .. } = log;
-    compact::put(&(format, scenario, planted, seed, made_by, expected), &mut bytes)?;
-    compact::put(&(log.deviations.len() as u64), &mut bytes)?;
-    let mut nth = 0;
-    for deviation in &log.deviations {
-        compact::put(deviation, &mut bytes)?;
-        if let Deviation::Request { .. } = deviation {
-            requests.compact(nth, &mut bytes)?;
-            nth += 1;
-        }
-    }
-    compact::put(&(&log.context, &log.story), &mut bytes)?;
-    Ok(bytes)
-}
-
 #[cfg(test)]
 mod tests {
     use std::time::Duration;
 
+    use serde::Serialize;
     use stormglass_machine::NodeId;
     use stormglass_simulator::Plain;
     use stormglass_simulator::shared::Idle;
