@@ -58,7 +58,8 @@
 #![forbid(unsafe_code)]
 #![warn(unnameable_types)]
 
-mod child;
+#[doc(hidden)]
+pub mod child;
 mod dynamic;
 mod files;
 mod log;

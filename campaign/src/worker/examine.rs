@@ -1,7 +1,5 @@
 use std::time::Duration;
 
-use stormglass_machine::NodeId;
-use stormglass_replay::{LatestStep, Reported};
 use stormglass_simulator::FatalStep;
 
 use super::launch::{Launch, Task};
@@ -31,27 +29,15 @@ pub(crate) fn examine(
         return Examined::Unknown;
     };
     worker.order(&Order::Trace(subject));
-    let mut latest = LatestStep::default();
-    let symptom = loop {
+    loop {
         match worker.poll() {
             Polled::Answer(Answer::Ended(ended)) => {
                 return ended.into_iter().next().map_or(Examined::Unknown, Examined::Ended);
             }
-            Polled::Answer(Answer::Input { node, kind, input }) => {
-                let node = NodeId(node);
-                let input = &format_args!("{input}");
-                latest.follow(Reported::Input { node, kind: &kind, input });
-            }
-            Polled::Answer(Answer::Stepped) => latest.follow(Reported::Stepped),
-            Polled::Answer(Answer::Event) => latest.follow(Reported::Other),
             Polled::Answer(_) => return Examined::Unknown,
             Polled::Nothing if !keep_going() => return Examined::Unknown,
-            Polled::Nothing if worker.is_silent(limit) => {
-                break format!("no end after {}", humantime::format_duration(limit));
-            }
-            Polled::Nothing => {}
-            Polled::End => break worker.end(),
+            Polled::Nothing if !worker.is_silent(limit) => {}
+            Polled::Nothing | Polled::End => return Examined::Fatal(worker.fatal_step(limit)),
         }
-    };
-    Examined::Fatal(latest.fatal(&symptom))
+    }
 }

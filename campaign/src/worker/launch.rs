@@ -1,7 +1,7 @@
 use std::cell::Cell;
 use std::ffi::OsString;
 use std::io;
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -107,15 +107,11 @@ impl Launch {
         CHECKS.replace(CHECKS.get() + 1)
     }
 
-    pub(super) fn start(&self, task: &Task) -> io::Result<Child> {
+    pub(super) fn command(&self, task: &Task) -> io::Result<Command> {
         let task = Task { nth_check: self.nth_check, ..task.clone() };
-        Command::new(this_program()?)
-            .args(&self.arguments)
-            .env(TASK, serde_json::to_string(&task)?)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .spawn()
+        let mut command = Command::new(this_program()?);
+        command.args(&self.arguments).env(TASK, serde_json::to_string(&task)?);
+        Ok(command)
     }
 }
 

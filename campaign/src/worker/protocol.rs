@@ -1,4 +1,4 @@
-//! Orders and answers, each a line of JSON.
+//! The orders and answers of workers. [`stormglass_replay::child`] carries them.
 
 use std::ops::Range;
 
@@ -11,9 +11,6 @@ use crate::report::ShrunkSize;
 use crate::runs::Effort;
 use crate::share::Share;
 use crate::witness::Witness;
-
-/// The prefix of an answer. Other lines are the output of the machine under test.
-pub(super) const MARK: &str = "stormglass-worker ";
 
 /// An order to a worker.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -77,12 +74,6 @@ pub(crate) enum Answer {
     /// The order is carried out, or cannot be. Now and then with the counters of all seeds since the last
     /// ones.
     Done(Option<Box<Share>>),
-    /// A machine takes an input. This and the next two are answers to [`Order::Trace`].
-    Input { node: u32, kind: String, input: String },
-    /// The machine has returned.
-    Stepped,
-    /// Any other event.
-    Event,
     /// The summary of a check, or the message of its failure.
     Checked(Result<String, String>),
     /// Number of attempts so far, with the one that is about to be made. This and the next three are answers

@@ -197,15 +197,10 @@ impl<'s> Runner<'s> {
 
     /// Replaces a worker that was lost: finds the seed that ended it, and continues after that.
     fn replace(&mut self, over: &dyn Fn() -> bool) {
-        let (Some(launch), Some(worker)) = (self.launch, self.worker.take()) else { return };
+        let (Some(launch), Some(mut worker)) = (self.launch, self.worker.take()) else { return };
         let block = self.seeds.clone();
-        let symptom = match worker.is_silent(self.limit) {
-            true => {
-                drop(worker);
-                None
-            }
-            false => Some(worker.end()),
-        };
+        let symptom = (!worker.is_silent(self.limit)).then(|| worker.end());
+        drop(worker);
         let (mut fatal, mut tries) = (None, 0);
         while fatal.is_none() && !self.seeds.is_empty() && !over() {
             let seed = self.seeds.start;

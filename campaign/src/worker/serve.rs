@@ -1,7 +1,7 @@
 //! Carries out the orders of the parent, in a worker.
 
 use std::cell::Cell;
-use std::io::{BufRead, Write as _};
+use std::io::stdout;
 use std::ops::Range;
 use std::panic::resume_unwind;
 use std::path::PathBuf;
@@ -9,13 +9,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
 
-use stormglass_replay::{AnyWorld, RawLog, Reported, RunOf};
+use stormglass_replay::child::{GRACE, receive_orders, send_answer, send_event};
+use stormglass_replay::{AnyWorld, RawLog, RunOf};
 use stormglass_shrinker::Budget;
 use stormglass_simulator::{Deviation, Outcome};
 
 use super::launch::Task;
-use super::process::GRACE;
-use super::protocol::{Answer, Encoded, Ended, MARK, Order, Subject};
+use super::protocol::{Answer, Encoded, Ended, Order, Subject};
 use crate::check;
 use crate::clock::Stopwatch;
 use crate::explain::{Content, Failing, Part};
@@ -37,11 +37,10 @@ static STOP: AtomicBool = AtomicBool::new(false);
 pub(crate) fn serve(scenario: Tested<'_>, task: &Task) {
     let (sender, orders) = mpsc::channel();
     std::thread::spawn(move || {
-        for line in std::io::stdin().lock().lines().map_while(Result::ok) {
-            match serde_json::from_str(&line) {
-                Ok(Order::Stop) => STOP.store(true, Ordering::Relaxed),
-                Ok(order) => drop(sender.send(order)),
-                Err(_) => break,
+        for order in receive_orders() {
+            match order {
+                Order::Stop => STOP.store(true, Ordering::Relaxed),
+                order => drop(sender.send(order)),
             }
         }
         STOP.store(true, Ordering::Relaxed);
@@ -156,7 +155,7 @@ fn trace(scenario: Tested<'_>, task: &Task, subject: &Subject) -> Option<(u64, O
             (log.seed, RunOf::Log(&log))
         }
     };
-    Some((seed, world.report(run, &mut report)))
+    Some((seed, world.report(run, &mut |event| send_event(event, &mut stdout().lock()))))
 }
 
 /// A part of the explanation of a log; none if the log makes no sense.
@@ -224,23 +223,6 @@ impl Observer for Attempts<'_> {
     }
 }
 
-/// Reports an event at once, since there may be no next one.
-fn report(event: Reported<'_>) {
-    answer(&match event {
-        Reported::Input { node, kind, input } => {
-            let kind = kind.to_owned();
-            Answer::Input { node: node.0, kind, input: format!("{input:?}") }
-        }
-        Reported::Stepped => Answer::Stepped,
-        Reported::Other => Answer::Event,
-    });
-}
-
 fn answer(answer: &Answer) {
-    let line = serde_json::to_string(answer).expect("an answer is JSON");
-    // On a line of its own, since the machine may have printed a part of one, and written at once.
-    let line = format!("\n{MARK}{line}\n");
-    let mut out = std::io::stdout().lock();
-    // The parent may have ended.
-    let _ = out.write_all(line.as_bytes()).and_then(|()| out.flush());
+    send_answer(answer, &mut stdout().lock());
 }

@@ -1,5 +1,8 @@
+//! The events of a run that another process follows.
+
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
 use stormglass_machine::NodeId;
 use stormglass_simulator::FatalStep;
 
@@ -19,6 +22,36 @@ pub enum Reported<'a> {
     Stepped,
     /// Any other event.
     Other,
+}
+
+/// A [`Reported`] event in a message.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum SentEvent {
+    Input { node: NodeId, kind: String, input: String },
+    Stepped,
+    Other,
+}
+
+impl SentEvent {
+    pub(crate) fn of(event: Reported<'_>) -> SentEvent {
+        match event {
+            Reported::Input { node, kind, input } => {
+                SentEvent::Input { node, kind: kind.to_owned(), input: format!("{input:?}") }
+            }
+            Reported::Stepped => SentEvent::Stepped,
+            Reported::Other => SentEvent::Other,
+        }
+    }
+
+    pub(crate) fn report(self, to: &mut dyn FnMut(Reported<'_>)) {
+        match self {
+            SentEvent::Input { node, kind, input } => {
+                to(Reported::Input { node, kind: &kind, input: &format_args!("{input}") });
+            }
+            SentEvent::Stepped => to(Reported::Stepped),
+            SentEvent::Other => to(Reported::Other),
+        }
+    }
 }
 
 /// The latest step of a run whose events are reported. If the run goes no further, that step never

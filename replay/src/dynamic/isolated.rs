@@ -1,8 +1,8 @@
 //! Worlds whose runs take place in processes of their own: see [`Scenario::isolation`].
 //!
 //! The world in this process has the requests and the totals. For each run, a new process creates
-//! its own world, and sends back the result. A request goes from one to the other as JSON, since its
-//! number is valid in one world only.
+//! its own world, and sends back the result. Plans go from one to the other as JSON, since the
+//! number of a request is valid in one world only.
 //!
 //! If a machine ends the process, by an abort for example, this is a failure of the run like any
 //! other. The run is repeated up to that step.
@@ -10,13 +10,13 @@
 //! [`Scenario::isolation`]: stormglass_simulator::Scenario::isolation
 
 use std::cell::RefCell;
-use std::io::{BufReader, Cursor, Read, Write};
+use std::io::{Cursor, Read, Write};
 use std::process::ExitStatus;
 use std::rc::Rc;
 
+use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
-use stormglass_machine::{NodeId, Time};
+use stormglass_machine::Time;
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::{
     Deviation, Failure, FatalStep, Isolation, Menu, Outcome, Recorded, Replayed, RequestNumber,
@@ -24,11 +24,11 @@ use stormglass_simulator::{
 };
 
 use crate::child::events::{LatestStep, Reported};
+use crate::child::wire::{FromChild, receive, send_answer, send_event};
 use crate::dynamic::future::{Future, Orders};
 use crate::dynamic::runs::{Run, RunOf, Traced, Until};
 use crate::dynamic::totals::Totals;
 use crate::dynamic::world::{AnyWorld, Simulate};
-use crate::log::compact::{receive, send};
 
 /// A new world for a scenario.
 pub(crate) fn world(scenario: &dyn Simulate, beyond: bool) -> Box<dyn AnyWorld + '_> {
@@ -63,18 +63,6 @@ struct Isolated<'s> {
     totals: RefCell<Totals>,
     /// The run for [`AnyWorld::replay_with`].
     kept: RefCell<Option<(u64, Vec<Deviation>)>>,
-}
-
-/// A plan that is valid in each world, with its requests as JSON.
-type Portable = Vec<Deviation<String>>;
-
-/// A part of what a process sends back. The result comes last.
-#[derive(Serialize, Deserialize)]
-enum Answer<T> {
-    Input { node: NodeId, kind: String, input: String },
-    Stepped,
-    Other,
-    Result(T, Totals),
 }
 
 /// Work for a process: makes a run in a world, and may report its events.
@@ -113,24 +101,15 @@ impl<'s> Isolated<'s> {
             // Never dropped: the process ends now, and machines may run long destructors.
             let world: &dyn AnyWorld = Box::leak(scenario.world_here(beyond));
             world.continue_after(known);
-            let result = work(world, &mut |event| send(&Answer::<T>::of(event), to));
-            send(&Answer::Result(result, world.totals()), to);
+            let result = work(world, &mut |event| send_event(event, to));
+            send_answer(&(result, world.totals()), to);
         };
-        let mut result = None;
+        let mut result: Option<(T, Totals)> = None;
         let mut parent = |from: &mut dyn Read| {
-            let mut from = BufReader::new(from);
-            while let Some(answer) = receive(&mut from) {
-                match answer {
-                    Answer::Input { node, kind, input } => {
-                        each(Reported::Input {
-                            node,
-                            kind: &kind,
-                            input: &format_args!("{input}"),
-                        });
-                    }
-                    Answer::Stepped => each(Reported::Stepped),
-                    Answer::Other => each(Reported::Other),
-                    Answer::Result(done, totals) => result = Some((done, totals)),
+            for message in receive(from, |_| {}) {
+                match message {
+                    FromChild::Event(event) => event.report(each),
+                    FromChild::Answer(answer) => result = Some(answer),
                 }
             }
         };
@@ -193,29 +172,14 @@ impl<'s> Isolated<'s> {
     }
 }
 
-impl<T> Answer<T> {
-    fn of(event: Reported<'_>) -> Self {
-        match event {
-            Reported::Input { node, kind, input } => {
-                Answer::Input { node, kind: kind.to_owned(), input: format!("{input:?}") }
-            }
-            Reported::Stepped => Answer::Stepped,
-            Reported::Other => Answer::Other,
-        }
-    }
-}
-
 /// A plan for other worlds.
-fn portable(world: &dyn AnyWorld, plan: &[Deviation]) -> Portable {
-    let json = |request| world.request_json(&request, false).expect("a request can be written");
-    plan.iter().cloned().map(|deviation| deviation.with_request(json)).collect()
+fn portable(world: &dyn AnyWorld, plan: &[Deviation]) -> String {
+    world.to_json(plan).expect("a request can be written")
 }
 
 /// A plan from another world.
-fn numbered(world: &dyn AnyWorld, plan: &Portable) -> Vec<Deviation> {
-    let number =
-        |json: String| world.read_json(&json).expect("a request is read as it was written");
-    plan.iter().cloned().map(|deviation| deviation.with_request(number)).collect()
+fn numbered(world: &dyn AnyWorld, plan: &str) -> Vec<Deviation> {
+    world.of_json(plan).expect("a plan is read as it was written")
 }
 
 impl AnyWorld for Isolated<'_> {
@@ -259,7 +223,7 @@ impl AnyWorld for Isolated<'_> {
     fn menu(&self, seed: u64, plan: &[Deviation], most_events: u64) -> Menu {
         let (plan, moments) = self.make_plan(seed, plan, &|world, plan, fatal| {
             if fatal.is_some() {
-                return (Vec::new(), Vec::new());
+                return (portable(world, &[]), Vec::new());
             }
             let Menu { deviations, moments } = world.menu(seed, plan, most_events);
             (portable(world, &deviations), moments)

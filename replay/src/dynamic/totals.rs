@@ -12,10 +12,13 @@ pub struct Totals {
     /// See [`World::sometimes`].
     pub sometimes: Vec<(String, u64)>,
     /// See [`World::pairs`].
+    #[serde(with = "as_list")]
     pub pairs: BTreeMap<(String, String), u64>,
     /// See [`World::pair_runs`].
+    #[serde(with = "as_list")]
     pub pair_runs: BTreeMap<(String, String), u64>,
     /// See [`World::orders`].
+    #[serde(with = "as_list")]
     pub orders: BTreeMap<[String; 3], Seeds>,
     /// See [`World::sites`].
     pub sites: BTreeMap<String, SiteTally>,
@@ -72,6 +75,29 @@ impl Totals {
             spans.merge(&more);
         }
         self.stuck_by_design += more.stuck_by_design;
+    }
+}
+
+/// Serializes a map as a list of pairs, since JSON has no tuples as keys.
+mod as_list {
+    use std::collections::BTreeMap;
+
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    pub(super) fn serialize<S: Serializer>(
+        map: &BTreeMap<impl Serialize, impl Serialize>,
+        to: S,
+    ) -> Result<S::Ok, S::Error> {
+        to.collect_seq(map)
+    }
+
+    pub(super) fn deserialize<'de, D, K, V>(from: D) -> Result<BTreeMap<K, V>, D::Error>
+    where
+        D: Deserializer<'de>,
+        K: Deserialize<'de> + Ord,
+        V: Deserialize<'de>,
+    {
+        Vec::<(K, V)>::deserialize(from).map(BTreeMap::from_iter)
     }
 }
 

@@ -1,10 +1,10 @@
-//! The compact form of values, in logs and between processes. Only this file uses bincode.
+//! The compact form of values in logs. Only this file uses bincode.
 //!
 //! bincode is pinned to 2.0.1, its last working release, and is no longer maintained
 //! (RUSTSEC-2025-0141). The risk is small: the values are few and simple, and every read is
 //! bounded. A new format number can replace the form without changes elsewhere.
 
-use std::io::{Cursor, Read, Write};
+use std::io::Cursor;
 
 use bincode::config::{Configuration, Limit, LittleEndian, Varint};
 use bincode::error::DecodeError;
@@ -39,16 +39,4 @@ pub(crate) fn take<T: DeserializeOwned>(from: &mut Cursor<&[u8]>) -> Result<T, S
         DecodeError::OtherString(problem) => problem,
         _ => "what stands here makes no sense; the file is damaged".to_owned(),
     })
-}
-
-/// Writes a value for another process of this program, at once.
-pub(crate) fn send(value: &impl Serialize, to: &mut dyn Write) {
-    let bytes = bincode::serde::encode_to_vec(value, bincode::config::standard());
-    // If the other process has ended, this one ends soon.
-    let _ = to.write_all(&bytes.expect("a value can be written")).and_then(|()| to.flush());
-}
-
-/// Reads a value from another process of this program, if that has not ended before.
-pub(crate) fn receive<T: DeserializeOwned>(mut from: impl Read) -> Option<T> {
-    bincode::serde::decode_from_std_read(&mut from, bincode::config::standard()).ok()
 }

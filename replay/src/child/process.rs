@@ -1,0 +1,149 @@
+//! Starts a child, and detects that it has died or hangs.
+
+use std::cell::Cell;
+use std::io;
+use std::marker::PhantomData;
+use std::process::{self, Command, Stdio};
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use stormglass_simulator::FatalStep;
+
+use crate::child::events::LatestStep;
+use crate::child::wire::{FromChild, lines, receive, send};
+
+/// Longest time that one poll waits for a message.
+const POLL_EVERY: Duration = Duration::from_millis(100);
+
+/// Time in which a child can end by itself.
+pub const GRACE: Duration = Duration::from_secs(1);
+
+/// A process that takes orders of type `O` and gives answers of type `A`. Ends when it is dropped.
+pub struct Child<O, A> {
+    process: process::Child,
+    orders: PhantomData<fn(O)>,
+    messages: Receiver<FromChild<A>>,
+    /// Returns its last line on standard error.
+    last_line: Option<JoinHandle<Option<String>>>,
+    latest_step: LatestStep,
+    /// Number of polls since its last message. They are counted, not measured: a computer that
+    /// sleeps or is too busy to run this process does not run the child either.
+    polls: Cell<u32>,
+    is_debugged: fn() -> bool,
+}
+
+/// The result of a poll.
+pub enum Polled<A> {
+    /// The next answer.
+    Answer(A),
+    /// The child has sent no message for a short time.
+    Nothing,
+    /// The child has ended.
+    End,
+}
+
+impl<O: Serialize, A: DeserializeOwned + Send + 'static> Child<O, A> {
+    /// Starts a command. `output` and `errors` get the lines that it prints. It does not count as
+    /// silent while `is_debugged` returns true.
+    ///
+    /// # Errors
+    ///
+    /// If the command cannot be started.
+    pub fn start(
+        mut command: Command,
+        output: fn(&str),
+        errors: fn(&str),
+        is_debugged: fn() -> bool,
+    ) -> io::Result<Self> {
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let mut process = command.spawn()?;
+        let (stdout, stderr) =
+            process.stdout.take().zip(process.stderr.take()).expect("they are piped");
+        let (sender, messages) = mpsc::channel();
+        thread::spawn(move || receive(stdout, output).all(|message| sender.send(message).is_ok()));
+        let last_line = thread::spawn(move || lines(stderr).inspect(|line| errors(line)).last());
+        Ok(Child {
+            process,
+            orders: PhantomData,
+            messages,
+            last_line: Some(last_line),
+            latest_step: LatestStep::default(),
+            polls: Cell::new(0),
+            is_debugged,
+        })
+    }
+
+    /// Gives an order. If the child has ended, the next poll shows it.
+    pub fn order(&mut self, order: &O) {
+        if let Some(stdin) = &mut self.process.stdin {
+            send(order, stdin);
+        }
+    }
+}
+
+impl<O, A> Child<O, A> {
+    /// Follows the events that the child reports, up to an answer or a short pause.
+    pub fn poll(&mut self) -> Polled<A> {
+        loop {
+            let polls = self.polls.take();
+            match self.messages.recv_timeout(POLL_EVERY) {
+                Ok(FromChild::Event(sent)) => {
+                    sent.report(&mut |event| self.latest_step.follow(event))
+                }
+                Ok(FromChild::Answer(answer)) => return Polled::Answer(answer),
+                Err(RecvTimeoutError::Timeout) => {
+                    self.polls.set(polls + 1);
+                    return Polled::Nothing;
+                }
+                Err(RecvTimeoutError::Disconnected) => return Polled::End,
+            }
+        }
+    }
+
+    /// True if there has been no message for this long. Under a debugger, the time begins anew.
+    pub fn is_silent(&self, limit: Duration) -> bool {
+        if self.silence() >= limit && (self.is_debugged)() {
+            self.polls.set(0);
+        }
+        self.silence() >= limit
+    }
+
+    fn silence(&self) -> Duration {
+        POLL_EVERY * self.polls.get()
+    }
+
+    /// Waits for a child that has [ended](Polled::End). Returns the exit status, with the last line
+    /// on standard error.
+    pub fn end(&mut self) -> String {
+        let status = self.process.wait();
+        let status = status.map_or_else(|error| error.to_string(), |status| status.to_string());
+        match self.last_line.take().and_then(|thread| thread.join().ok()?) {
+            Some(line) => format!("{status}, {line}"),
+            None => status,
+        }
+    }
+
+    /// The step in which a child has [ended](Polled::End), or has been [silent](Child::is_silent)
+    /// for `limit`.
+    pub fn fatal_step(&mut self, limit: Duration) -> FatalStep {
+        let symptom = match self.silence() >= limit {
+            true => format!("no end after {}", humantime::format_duration(limit)),
+            false => self.end(),
+        };
+        std::mem::take(&mut self.latest_step).fatal(&symptom)
+    }
+}
+
+impl<O, A> Drop for Child<O, A> {
+    fn drop(&mut self) {
+        // Without orders it ends by itself, and a test in it removes its temporary files.
+        self.process.stdin = None;
+        while self.silence() < GRACE && !matches!(self.poll(), Polled::End) {}
+        // It may have ended already.
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
+}
