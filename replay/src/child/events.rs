@@ -87,7 +87,7 @@ impl LatestStep {
         };
         let (cause, place) = match self.step {
             Some((node, kind, input)) => (kind, format!("node {node} {what} {input}")),
-            None => ("start".to_owned(), "it does not come to a first step".to_owned()),
+            None => ("start".to_owned(), "the run does not reach its first step".to_owned()),
         };
         FatalStep { events: self.events, cause, detail: format!("{place}: {symptom}") }
     }

@@ -114,7 +114,8 @@ impl<'s> Isolated<'s> {
             }
         };
         let ended = self.isolation.run(&mut child, &mut parent);
-        let status = ended.unwrap_or_else(|error| panic!("no process for a run: {error}"));
+        let status =
+            ended.unwrap_or_else(|error| panic!("cannot start a process for a run: {error}"));
         let (result, totals) = result.ok_or(status)?;
         self.totals.borrow_mut().add(totals);
         Ok(result)
@@ -154,7 +155,9 @@ impl<'s> Isolated<'s> {
             // If the machine is not deterministic, it may end the process earlier than before.
             let ended =
                 call(Some(&fatal)).or_else(|_| call(Some(&FatalStep { events: 0, ..fatal })));
-            ended.unwrap_or_else(|status| panic!("the process ends without a run: {status}"))
+            ended.unwrap_or_else(|status| {
+                panic!("the process of a run ends before its first event: {status}")
+            })
         })
     }
 

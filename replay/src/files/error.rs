@@ -37,7 +37,7 @@ pub enum LogError {
     },
     /// The log exceeds the maximum size.
     #[error(
-        "{path}: no log is that large: {bytes} bytes and {deviations} deviations are the most",
+        "{path}: the log is too large: the limits are {bytes} bytes and {deviations} deviations",
         path = path.display(), bytes = LARGEST, deviations = MOST_DEVIATIONS
     )]
     TooLarge {
@@ -112,7 +112,7 @@ pub enum LogError {
     },
     /// With today's code, the log's run comes to a step that never returns.
     #[error(
-        "{path}: its replay did not finish, so its violation may still be there; mend this first: {detail}",
+        "{path}: its replay did not finish, so its violation may still be there; fix this first: {detail}",
         path = path.display(), detail = shown(detail)
     )]
     Unfinished {

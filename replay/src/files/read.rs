@@ -146,7 +146,7 @@ fn kind(text: &str) -> Option<&'static str> {
     } else if ["{:", "[{:", "({:", "#jepsen", "[#jepsen"].iter().any(|begin| begins(begin)) {
         Some(HISTORY)
     } else if text.lines().nth(1).is_some_and(|line| line.contains(" simulated in ")) {
-        Some("a report of a campaign for people, which lacks --json")
+        Some("a report of a campaign in text (written without --json)")
     } else if is_markdown(text) {
         Some("a Markdown file")
     } else if is_entry(first) {

@@ -37,6 +37,6 @@ pub(crate) fn take<T: DeserializeOwned>(from: &mut Cursor<&[u8]>) -> Result<T, S
             "the file ends too early".to_owned()
         }
         DecodeError::OtherString(problem) => problem,
-        _ => "what stands here makes no sense; the file is damaged".to_owned(),
+        _ => "invalid value; the file is damaged".to_owned(),
     })
 }

@@ -153,7 +153,9 @@ fn read_chain<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
     let right = text.len() == 16 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
     match u64::from_str_radix(&text, 16) {
         Ok(chain) if right => Ok(chain),
-        _ => Err(D::Error::custom(format_args!("a chain has 16 hexadecimal digits, not {text:?}"))),
+        _ => Err(D::Error::custom(format_args!(
+            "a run hash has 16 hexadecimal digits, not {text:?}"
+        ))),
     }
 }
 
@@ -206,12 +208,13 @@ impl Log<()> {
     pub(crate) fn check(&self, scenario: &dyn AnyScenario) -> Result<(), Misfit> {
         let misfit = |place: String, problem: String| Err(Misfit { place, problem });
         if self.scenario != scenario.name() {
-            let problem = format!("it is of {:?}, not of {:?}", self.scenario, scenario.name());
+            let problem =
+                format!("the log is for {:?}, not for {:?}", self.scenario, scenario.name());
             return misfit("scenario".into(), problem);
         }
         if let Some(context) = &self.context {
             if context.fewest == 0 {
-                let problem = "the smallest cluster has a node".to_owned();
+                let problem = "a cluster needs at least one node".to_owned();
                 return misfit("context: fewest".into(), problem);
             }
             if context.kinds.len() > MOST_KINDS {
@@ -232,7 +235,7 @@ impl Log<()> {
         let fewest = self.context.as_ref().map_or(least, |context| context.fewest);
         let count = counts.next().unwrap_or(fewest);
         if counts.next().is_some() {
-            return misfit("deviations".into(), "it says twice how many nodes there are".into());
+            return misfit("deviations".into(), "the number of nodes is given twice".into());
         }
         // A log that knows the smallest cluster of its time is converted to today's sizes.
         let too_many = count.max(fewest) > MOST_NODES.max(most);
@@ -248,7 +251,7 @@ impl Log<()> {
             _ => None,
         });
         if let Some((client, nth)) = again.next() {
-            let problem = format!("two are request {nth} of client {client}: number them anew");
+            let problem = format!("request {nth} of client {client} occurs twice: renumber one");
             return misfit("deviations".into(), problem);
         }
         if let Some(problem) = self.excess() {

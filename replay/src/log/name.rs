@@ -132,7 +132,7 @@ impl FromStr for StepName {
             let (node, nth) = (NodeId(node.parse().ok()?), nth.parse().ok()?);
             Some(StepName { node, kind: kind.to_owned(), nth, from })
         };
-        parse().ok_or_else(|| format!("{text:?} is no name of a step like \"2: Ready 0 from 1\""))
+        parse().ok_or_else(|| format!("{text:?} is not a step like \"2: Ready 0 from 1\""))
     }
 }
 
@@ -147,7 +147,7 @@ impl FromStr for EffectName {
             let (kind, nth) = rest.rsplit_once(' ')?;
             Some(EffectName { sort: *sort, kind: kind.to_owned(), nth: nth.parse().ok()?, to })
         };
-        parse().ok_or_else(|| format!("{text:?} is no effect like \"message Ready 0 to 2\""))
+        parse().ok_or_else(|| format!("{text:?} is not an effect like \"message Ready 0 to 2\""))
     }
 }
 
@@ -165,7 +165,7 @@ impl FromStr for Distance {
             let by = humantime::parse_duration(by).ok().filter(|by| *by <= LONGEST_SPAN)?;
             Some(Distance { step: step.parse().ok()?, after: is_after, by })
         };
-        parse().ok_or_else(|| format!("{text:?} is no time like \"2: Ready 0 from 1 + 3ms\""))
+        parse().ok_or_else(|| format!("{text:?} is not a time like \"2: Ready 0 from 1 + 3ms\""))
     }
 }
 

@@ -91,7 +91,7 @@ impl RawLog {
         }
         match log.head.format {
             1..=FORMAT => Ok(log),
-            0 => Err(log.malformed("format", "a format is a number from 1")),
+            0 => Err(log.malformed("format", "formats are numbered from 1")),
             format => Err(LogError::Newer { path: log.path, format, known: FORMAT }),
         }
     }
@@ -143,7 +143,7 @@ impl RawLog {
             false => self.json_body(json)?,
         };
         if log.head() != self.head {
-            let problem = "the head and the log itself speak of different scenarios or bugs";
+            let problem = "the head and the body of the log name different scenarios or bugs";
             return Err(self.malformed("head", problem));
         }
         Ok(log)
@@ -231,7 +231,7 @@ impl RawLog {
         let story = self.take(from)?;
         let end = from.position();
         if end < self.bytes.len() as u64 {
-            return Err(self.damaged(end, "something follows the log"));
+            return Err(self.damaged(end, "more bytes follow the end of the log"));
         }
         Ok(Log { format, scenario, planted, seed, made_by, expected, deviations, context, story })
     }

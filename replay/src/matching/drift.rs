@@ -109,7 +109,7 @@ fn hint(deviation: &Deviation, steps: &Steps) -> String {
     let Some((node, sort, kind, to, _)) = about(deviation) else {
         return match (deviation.at(), steps.all.last()) {
             (Some(at), Some(last)) if at > last.time.since(stormglass_machine::Time::ZERO) => {
-                "the run ends before".to_owned()
+                "the run ends before its time".to_owned()
             }
             (Some(_), _) => {
                 "its node is down then, or the step that it waits for never comes".to_owned()
