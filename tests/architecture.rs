@@ -147,7 +147,6 @@ const ARROWS: &[(&str, &[&str])] = &[
     // Hold tests only.
     ("stormglass-corpus", &[]),
     ("stormglass-fabric-tests", &[]),
-    ("stormglass-replay-tests", &[]),
     ("stormglass-generated", &[]),
     // Re-exports only.
     (

@@ -3,31 +3,15 @@
 
 use std::os::unix::fs::PermissionsExt;
 
-use stormglass_replay::{Expected, FORMAT, Log, LogError, write, write_whole};
+use stormglass_replay::{LogError, write, write_whole};
+
+use crate::common::empty_log;
 
 #[test]
 fn a_log_has_the_usual_permissions() {
     let folder = tempfile::tempdir().expect("there is room for a folder");
     let (path, other) = (folder.path().join("log.json"), folder.path().join("other"));
-    let expected = Expected {
-        property: "all is well".into(),
-        cause: String::new(),
-        detail: String::new(),
-        event: 1,
-        chain: 0,
-    };
-    let log = Log::<u64> {
-        format: FORMAT,
-        scenario: "any".into(),
-        planted: None,
-        seed: 0,
-        made_by: "a test".into(),
-        expected,
-        deviations: Vec::new(),
-        context: None,
-        story: Vec::new(),
-    };
-    write(&path, &log).expect("it can be written");
+    write(&path, &empty_log::<u64>()).expect("it can be written");
     std::fs::write(&other, "").expect("it can be written");
     let mode = |path| std::fs::metadata(path).expect("it is there").permissions().mode();
     assert_eq!(mode(&path), mode(&other));

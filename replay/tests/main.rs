@@ -1,5 +1,6 @@
 //! Tests of logs, stories and pictures.
 
+mod common;
 mod connections;
 mod files;
 mod isolation;

@@ -12,30 +12,16 @@ use stormglass_simulator::{
     MessageFault, Pause, Plain, Reply, Settings, Shape, SlowFlush, Way, World, WrongClock, ensure,
 };
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+use crate::common::Stateless;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
 struct Said(String);
 
-impl Kind for Said {
-    fn kind(&self) -> &'static str {
-        "Said"
-    }
-}
-
-#[derive(Clone, Debug, Hash)]
+#[derive(Clone, Debug, Hash, Kind)]
 enum Message {
     Say(String),
     Heard,
     Beat(u64),
-}
-
-impl Kind for Message {
-    fn kind(&self) -> &'static str {
-        match self {
-            Message::Say(_) => "Say",
-            Message::Heard => "Heard",
-            Message::Beat(_) => "Beat",
-        }
-    }
 }
 
 /// Repeats requests to all nodes.
@@ -274,16 +260,16 @@ fn an_answer_in_flight_at_the_end_is_not_a_missed_one() {
     assert_eq!(fates, expected);
 }
 
+/// Parrots whose run fails at its end.
+fn ending_after(storm: Duration, latency: Duration) -> Plain<Parrot> {
+    Plain::new("parrots", NODES, |_| Parrot::default())
+        .settings(Settings { latency, storm, calm: Duration::ZERO, ..Settings::default() })
+        .finally("it ends", |world| ensure(world.now() < Time::ZERO, || "it has ended"))
+}
+
 /// The page of a run of `storm` milliseconds.
 fn page(storm: u64, latency: u64, deviations: Vec<Deviation<Said>>) -> String {
-    let scenario = Plain::new("parrots", NODES, |_| Parrot::default())
-        .settings(Settings {
-            latency: millis(latency),
-            storm: millis(storm),
-            calm: Duration::ZERO,
-            ..Settings::default()
-        })
-        .finally("it ends", |world| ensure(world.now() < Time::ZERO, || "it has ended"));
+    let scenario = ending_after(millis(storm), millis(latency));
     let log = log_of(&scenario, 0, deviations).expect("it fails");
     Picture::of(&scenario, &log).html()
 }
@@ -420,13 +406,7 @@ fn a_log_with_another_wording_of_its_story_is_exact() {
 
 #[test]
 fn stories_and_pages_of_long_runs_are_shortened() {
-    let scenario = Plain::new("parrots", NODES, |_| Parrot::default())
-        .settings(Settings {
-            storm: Duration::from_secs(2_000),
-            calm: Duration::ZERO,
-            ..Settings::default()
-        })
-        .finally("it ends", |world| ensure(world.now() < Time::ZERO, || "it has ended"));
+    let scenario = ending_after(Duration::from_secs(2_000), Settings::default().latency);
     let log = log_of(&scenario, 0, Vec::new()).expect("it fails");
     assert!(log.expected.event > 100_000);
     assert!(log.story.len() < 3_000, "{} lines", log.story.len());
@@ -435,32 +415,12 @@ fn stories_and_pages_of_long_runs_are_shortened() {
     assert!(html.len() < 4_000_000, "{} bytes", html.len());
 }
 
-/// Sends a message to a missing node.
-struct Lost;
-
-impl Machine for Lost {
-    type Message = ();
-    type Request = ();
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, _: Input<Self>, env: &mut Env<'_, Self>) {
-        env.send(NodeId(7), ());
-    }
-
-    fn state(&self) -> &'static str {
-        "Lost"
-    }
-}
-
 #[test]
 fn a_message_to_a_missing_node_is_described_and_drawn_at_any_latency() {
     for latency in [Duration::ZERO, millis(10)] {
-        let scenario = Plain::new("lost", NODES, |_| Lost)
-            .settings(Settings { latency, ..Settings::default() });
+        let scenario =
+            Plain::new("lost", NODES, |_| Stateless::<()>(|env| env.send(NodeId(7), ())))
+                .settings(Settings { latency, ..Settings::default() });
         let log = log_of(&scenario, 0, Vec::new()).expect("it fails");
         assert!(log.story.iter().any(|line| line.contains("to node 7")), "{:?}", log.story);
         assert!(Picture::of(&scenario, &log).svg().contains("() is still in flight"));

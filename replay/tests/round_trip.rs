@@ -7,7 +7,7 @@ use std::time::Duration;
 use proptest::collection::{btree_set, vec};
 use proptest::prelude::*;
 use serde::{Deserialize, Serialize};
-use stormglass_machine::{Env, Input, Kind, Machine, NodeId};
+use stormglass_machine::{Kind, NodeId};
 use stormglass_replay::{Expected, FORMAT, Log, LogError, RawLog, write};
 use stormglass_simulator::{
     Breakage, Broken, ClientLink, ClockStep, Clog, Crash, Cut, Degraded, Deviation,
@@ -17,38 +17,15 @@ use stormglass_simulator::{
     SlowLink, Throttle, TornRecord, Tuned, Upgrade, Way, WrongClock,
 };
 
+use crate::common::{Stateless, empty_log};
+
 /// Requests of all shapes that serde supports.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
 enum Request {
     Nothing,
     Number(u64),
     Pair(i64, Option<char>),
     Fields { text: String, bytes: Vec<u8>, nested: Box<Option<Request>> },
-}
-
-impl Kind for Request {
-    fn kind(&self) -> &'static str {
-        "Request"
-    }
-}
-
-/// Does nothing. Only its request type is used.
-struct Idle;
-
-impl Machine for Idle {
-    type Message = ();
-    type Request = Request;
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, _: Input<Self>, _: &mut Env<'_, Self>) {}
-
-    fn state(&self) -> &'static str {
-        "Idle"
-    }
 }
 
 struct Idles;
@@ -57,7 +34,7 @@ const FEWEST: u32 = 2;
 const MOST: u32 = 9;
 
 impl Scenario for Idles {
-    type Machine = Idle;
+    type Machine = Stateless<Request>;
     type Ghost = ();
 
     fn name(&self) -> &str {
@@ -68,8 +45,8 @@ impl Scenario for Idles {
         FEWEST..=MOST
     }
 
-    fn machine(&self, _: NodeId, _: u32) -> Idle {
-        Idle
+    fn machine(&self, _: NodeId, _: u32) -> Self::Machine {
+        Stateless(|_| {})
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
@@ -349,19 +326,7 @@ proptest! {
 fn compact(planted: &str) -> Vec<u8> {
     let folder = tempfile::tempdir().expect("there is room for a folder");
     let path = folder.path().join("a.bin");
-    let texts = ["property", "cause", "detail"].map(str::to_owned);
-    let [property, cause, detail] = texts;
-    let log = Log::<Request> {
-        format: FORMAT,
-        scenario: "idles".to_owned(),
-        planted: Some(planted.to_owned()),
-        seed: 7,
-        made_by: "a test".to_owned(),
-        expected: Expected { property, cause, detail, event: 1, chain: 2 },
-        deviations: Vec::new(),
-        context: None,
-        story: Vec::new(),
-    };
+    let log = Log::<Request> { planted: Some(planted.to_owned()), ..empty_log() };
     write(&path, &log).expect("it can be written");
     bytes(&path)
 }

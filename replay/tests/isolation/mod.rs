@@ -26,19 +26,10 @@ struct Sender {
     counts: bool,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
 enum Request {
     Send { number: u64 },
     Abort,
-}
-
-impl Kind for Request {
-    fn kind(&self) -> &'static str {
-        match self {
-            Request::Send { .. } => "Send",
-            Request::Abort => "Abort",
-        }
-    }
 }
 
 impl Machine for Sender {
@@ -75,11 +66,7 @@ impl Machine for Sender {
 }
 
 fn senders(counts: bool) -> Plain<Sender> {
-    let machine: fn(NodeId) -> Sender = match counts {
-        true => |_| Sender { known: 0, counts: true },
-        false => |_| Sender { known: 0, counts: false },
-    };
-    Plain::new("senders", 2, machine)
+    Plain::from_fn("senders", 2, move |_| Sender { known: 0, counts })
         .ask(6, |rng| Request::Send { number: 1 + rng.below(50) })
         .describe(|node| format!("knows {}", node.known))
         .sometimes("a node is full", |world, node| world.machine(node).known > 0)
