@@ -10,7 +10,7 @@ use crate::text::escape::shown;
 #[non_exhaustive]
 pub enum LogError {
     /// The file system returned an error.
-    #[error("{path}: {source}", path = path.display())]
+    #[error("{path}: {source}")]
     File {
         /// Its path.
         path: PathBuf,
@@ -18,34 +18,33 @@ pub enum LogError {
         source: io::Error,
     },
     /// The path leads to a folder, a pipe or a device.
-    #[error("{path}: is not a regular file", path = path.display())]
+    #[error("{path}: is not a regular file")]
     NoFile {
         /// Its path.
         path: PathBuf,
     },
     /// The path is a dangling link.
-    #[error("{path}: is a link that leads nowhere", path = path.display())]
+    #[error("{path}: is a link that leads nowhere")]
     LostLink {
         /// Its path.
         path: PathBuf,
     },
     /// The file is empty.
-    #[error("{path}: the file is empty; a log begins with '{{' or with the bytes STORMGLS", path = path.display())]
+    #[error("{path}: the file is empty; a log begins with '{{' or with the bytes STORMGLS")]
     Empty {
         /// Its path.
         path: PathBuf,
     },
     /// The log exceeds the maximum size.
     #[error(
-        "{path}: the log is too large: the limits are {bytes} bytes and {deviations} deviations",
-        path = path.display(), bytes = LARGEST, deviations = MOST_DEVIATIONS
+        "{path}: the log is too large: the limits are {bytes} bytes and {deviations} deviations", bytes = LARGEST, deviations = MOST_DEVIATIONS
     )]
     TooLarge {
         /// Its path.
         path: PathBuf,
     },
     /// The file is too long for its kind.
-    #[error("{path}: longer than {most} bytes, which is too long for {wanted}", path = path.display())]
+    #[error("{path}: longer than {most} bytes, which is too long for {wanted}")]
     TooLong {
         /// Its path.
         path: PathBuf,
@@ -55,7 +54,7 @@ pub enum LogError {
         most: u64,
     },
     /// The file is of another kind.
-    #[error("{path}: this is {found}, not {wanted}", path = path.display())]
+    #[error("{path}: this is {found}, not {wanted}")]
     Foreign {
         /// Its path.
         path: PathBuf,
@@ -65,7 +64,7 @@ pub enum LogError {
         wanted: &'static str,
     },
     /// A newer program wrote the log.
-    #[error("{path}: format {format}, and this program reads up to {known}; use a newer one", path = path.display())]
+    #[error("{path}: format {format}, and this program reads up to {known}; use a newer one")]
     Newer {
         /// Its path.
         path: PathBuf,
@@ -75,7 +74,7 @@ pub enum LogError {
         known: u32,
     },
     /// The content is invalid.
-    #[error("{path}: {place}: {problem}", path = path.display())]
+    #[error("{path}: {place}: {problem}")]
     Malformed {
         /// Its path.
         path: PathBuf,
@@ -85,7 +84,7 @@ pub enum LogError {
         problem: String,
     },
     /// The name of the file selects no known form.
-    #[error("{path}: name it .json (for people) or .bin (compact)", path = path.display())]
+    #[error("{path}: name it .json (for people) or .bin (compact)")]
     UnknownForm {
         /// Its path.
         path: PathBuf,
@@ -93,8 +92,7 @@ pub enum LogError {
     /// The log is compact, and only its own scenario can read its requests.
     #[error(
         "{path}: a compact log with requests, which only the program of its scenario can read; use that \
-         program, or let it convert the log to .json",
-        path = path.display()
+         program, or let it convert the log to .json"
     )]
     NeedsScenario {
         /// Its path.
@@ -103,8 +101,7 @@ pub enum LogError {
     /// The last step of the log's run never returns, so that it cannot be replayed in this process.
     #[error(
         "{path}: its last step never returns; replay it by the command or by its test, which do that \
-         in another process",
-        path = path.display()
+         in another process"
     )]
     NeverReturns {
         /// Its path.
@@ -112,8 +109,7 @@ pub enum LogError {
     },
     /// With today's code, the log's run comes to a step that never returns.
     #[error(
-        "{path}: its replay did not finish, so its violation may still be there; fix this first: {detail}",
-        path = path.display(), detail = shown(detail)
+        "{path}: its replay did not finish, so its violation may still be there; fix this first: {detail}", detail = shown(detail)
     )]
     Unfinished {
         /// Its path.

@@ -217,15 +217,10 @@ fn quiet_ones(list: &mut String, layout: &Layout<'_>, quiet: &mut Vec<usize>) {
 fn nodes(layout: &Layout<'_>) -> String {
     let mut table = String::new();
     for (node, snapshot) in layout.trace.last.iter().enumerate() {
-        let (state, description) = match snapshot {
-            Some(Snapshot { state, description }) => (&**state, description.as_str()),
-            None => ("down", ""),
-        };
+        let [state, description] = Snapshot::texts_or_down(snapshot).map(escaped);
         let _ = writeln!(
             table,
-            "<tr><th scope=\"row\">node {node}</th><td>{}</td><td>{}</td></tr>",
-            escaped(state),
-            escaped(description)
+            "<tr><th scope=\"row\">node {node}</th><td>{state}</td><td>{description}</td></tr>"
         );
     }
     table
@@ -260,9 +255,6 @@ fn steps<'t>(layout: &Layout<'t>) -> Vec<Details<'t>> {
         Content::Entry { number, .. } => Some(number),
         Content::LeftOut(_) => None,
     });
-    let node = |node: &'t Option<Snapshot>| {
-        node.as_ref().map(|node| [&*node.state, node.description.as_str()])
-    };
     drawn
         .map(|number| {
             let entry = layout.trace.entry(number);
@@ -278,8 +270,8 @@ fn steps<'t>(layout: &Layout<'t>) -> Vec<Details<'t>> {
                 sentence: sentence(entry, Form::default()).trim_start().to_owned(),
                 given: &entry.text,
                 effects: &entry.effects,
-                before: node(&entry.before),
-                after: node(&entry.after),
+                before: entry.before.as_ref().map(Snapshot::texts),
+                after: entry.after.as_ref().map(Snapshot::texts),
                 cause: entry.cause.map(|cause| (cause.number + 1, cause.relation.text())),
             }
         })
@@ -295,8 +287,7 @@ fn hidden<'t>(layout: &Layout<'t>) -> Vec<(usize, String, Option<[&'t str; 2]>)>
         for number in numbers.clone() {
             let entry = layout.trace.entry(number);
             if let (Actor::Node(node), true) = (entry.actor, entry.changes()) {
-                let after = entry.after.as_ref();
-                let after = after.map(|node| [&*node.state, node.description.as_str()]);
+                let after = entry.after.as_ref().map(Snapshot::texts);
                 latest.insert(node, (number + 1, format!("node {node}"), after));
             }
         }
@@ -308,16 +299,7 @@ fn hidden<'t>(layout: &Layout<'t>) -> Vec<(usize, String, Option<[&'t str; 2]>)>
 /// JSON for a script element. No text in it can end the element.
 fn json(value: &impl Serialize) -> String {
     let text = serde_json::to_string(value).expect("texts and numbers");
-    let mut safe = String::with_capacity(text.len());
-    for letter in text.chars() {
-        match letter {
-            '<' | '>' | '&' => {
-                let _ = write!(safe, "\\u{:04x}", u32::from(letter));
-            }
-            letter => safe.push(letter),
-        }
-    }
-    safe
+    text.replace('<', r"\u003c").replace('>', r"\u003e").replace('&', r"\u0026")
 }
 
 #[cfg(test)]

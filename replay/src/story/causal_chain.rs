@@ -18,7 +18,7 @@ const MOST_DEVIATING: usize = 24;
 /// deviations are listed.
 const LONGEST_END: usize = 12;
 
-/// The causes of a violation.
+/// The entries that caused a violation.
 pub(crate) struct CausalChain {
     /// The first ends in the violation.
     pub(crate) paths: Vec<Path>,

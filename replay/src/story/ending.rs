@@ -6,7 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::story::decisive::{describe, describe_in_full};
 use crate::text::escape::shown;
 use crate::text::wrap::shortened;
-use crate::trace::entries::{Actor, Delivery, Entry, EntryKind, Message, Trace, without_node};
+use crate::trace::entries::{
+    Actor, Delivery, Entry, EntryKind, Message, Snapshot, Trace, without_node,
+};
 
 /// Number of final steps in which repetitions are looked for.
 const LAST_STEPS: usize = 400;
@@ -118,8 +120,7 @@ fn shape(entry: &Entry) -> String {
 pub(crate) fn states(trace: &Trace) -> Vec<String> {
     let mut states = BTreeMap::<_, Vec<u32>>::new();
     for (node, last) in (0..).zip(&trace.last) {
-        let state = last.as_ref().map_or(["down", ""], |last| [&last.state, &last.description]);
-        states.entry(state).or_default().push(node);
+        states.entry(Snapshot::texts_or_down(last)).or_default().push(node);
     }
     let mut states = Vec::from_iter(states);
     if let [([_, ""], _)] = states[..] {

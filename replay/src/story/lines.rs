@@ -228,12 +228,13 @@ impl<'t> Lines<'t> {
         }
         self.all.push(String::new());
         self.all.push(format!("  {when}:"));
-        let widest = last.iter().map(|node| state(node).chars().count()).max().unwrap_or_default();
+        let width = |node| Snapshot::texts_or_down(node)[0].chars().count();
+        let widest = last.iter().map(width).max().unwrap_or_default();
         let digits = (last.len() - 1).to_string().len();
         let most = if self.is_brief { MOST_BRIEF_NODES } else { MOST_NODES };
         for (node, snapshot) in last.iter().enumerate().take(most) {
-            let description = snapshot.as_ref().map_or("", |snapshot| &snapshot.description);
-            let head = format!("    node {node:>digits$}  {:widest$}  ", state(snapshot));
+            let [state, description] = Snapshot::texts_or_down(snapshot);
+            let head = format!("    node {node:>digits$}  {state:widest$}  ");
             for (nth, line) in self.wrap(description, head.chars().count()).into_iter().enumerate()
             {
                 let head = if nth == 0 { head.clone() } else { " ".repeat(head.chars().count()) };
@@ -268,10 +269,6 @@ impl<'t> Lines<'t> {
             self.all.push("    (earlier causes are not listed)".to_owned());
         }
     }
-}
-
-fn state(node: &Option<Snapshot>) -> &str {
-    node.as_ref().map_or("down", |node| &node.state)
 }
 
 /// An entry with its cause, the new state of its node, and its effects.

@@ -176,6 +176,18 @@ pub(crate) struct Snapshot {
     pub(crate) description: String,
 }
 
+impl Snapshot {
+    /// The state and the description.
+    pub(crate) fn texts(&self) -> [&str; 2] {
+        [&self.state, &self.description]
+    }
+
+    /// The same of a node that may be down.
+    pub(crate) fn texts_or_down(node: &Option<Snapshot>) -> [&str; 2] {
+        node.as_ref().map_or(["down", ""], Snapshot::texts)
+    }
+}
+
 /// The earlier entry that caused an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Cause {
