@@ -149,7 +149,6 @@ const ARROWS: &[(&str, &[&str])] = &[
     ),
     // Hold tests only.
     ("stormglass-corpus", &[]),
-    ("stormglass-replay-tests", &[]),
     ("stormglass-generated", &[]),
     // Re-exports only.
     (

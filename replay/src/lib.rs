@@ -56,74 +56,53 @@
 //!   cause. Adapting or repairing a log only selects the runs to try.
 
 #![forbid(unsafe_code)]
+#![warn(unnameable_types)]
 
-mod abridge;
-mod align;
-mod any;
-mod catalogue;
-mod causes;
-mod changed;
-mod compact;
-mod context;
-mod decisive;
-mod divergence;
-mod drift;
-mod ending;
-mod error;
-mod file;
-mod future;
-mod isolated;
-mod judge;
-mod latest_step;
+#[doc(hidden)]
+pub mod child;
+mod dynamic;
+mod files;
 mod log;
-mod name;
-mod numbered;
+mod matching;
 mod picture;
-mod reader;
-mod repair;
-mod repetition;
-mod replay;
-mod requests;
-mod runs;
-mod script;
-mod shown;
-mod steps;
-mod stored;
 mod story;
-mod summary;
 mod text;
-mod timeline;
-mod totals;
 mod trace;
-mod typed;
-mod untyped;
-mod words;
-mod wrap;
 
-pub use any::{AnyWorld, Simulate, TypedWorld};
-pub use catalogue::{Build, Catalogue, Listed, Planted, bug_called};
-pub use context::{Context, Known, Place};
-pub use decisive::DecisiveSteps;
-pub use divergence::Divergence;
-pub use drift::{Drift, Moved, StepNow, Unmatched};
-pub use error::LogError;
-pub use file::{Head, RawLog, probe, target, write, write_whole};
-pub use future::{Future, Orders};
-pub use latest_step::LatestStep;
-pub use log::{Expected, FORMAT, Log, LogOf, is_same_panic};
-pub use name::{Distance, EffectName, Sort, StepName};
-pub use numbered::{free_name, numbered, without_copy, write_new};
-pub use picture::{Picture, escaped};
-pub use repair::RepairedLog;
-pub use replay::{Comparison, Verdict, most_events};
-pub use runs::{Reported, RunOf};
-pub use script::script;
-pub use shown::{misleads, shown, shown_line, shown_lines};
-pub use stored::StoredStory;
-pub use story::{Form, Story};
-pub use summary::{Need, Summary};
-pub use text::{EMPTY_FILE, HISTORY, LOG, REPORT, YAML, check_kind, read_text};
-pub use timeline::{NodeState, Step, Timeline};
-pub use totals::Totals;
-pub use typed::{Repaired, log_of, repair, replay};
-pub use words::in_words as words_of;
+pub use child::events::Reported;
+pub use dynamic::catalogue::{Build, Catalogue, Listed, Planted, bug_called};
+pub use dynamic::future::{Future, Orders};
+pub use dynamic::runs::{RunOf, most_events};
+pub use dynamic::totals::Totals;
+pub use dynamic::typed::TypedWorld;
+pub use dynamic::world::{AnyWorld, Simulate};
+pub use files::error::LogError;
+pub use log::context::{Context, Known, Place};
+pub use log::format::{Expected, FORMAT, Head, Log, LogOf, is_same_panic};
+pub use log::name::{Distance, EffectName, Sort, StepName};
+pub use log::read::RawLog;
+pub use log::write::write;
+pub use matching::divergence::Divergence;
+pub use matching::drift::{Drift, Moved, StepNow, Unmatched};
+pub use matching::repair::RepairedLog;
+pub use matching::replay::Comparison;
+pub use matching::typed::{Repaired, log_of, repair, replay};
+pub use matching::verdict::Verdict;
+pub use picture::drawing::Picture;
+pub use picture::stored::StoredStory;
+pub use story::decisive::DecisiveSteps;
+pub use story::lines::Form;
+pub use story::summary::{Need, Summary};
+pub use story::timeline::{NodeState, Step, Timeline};
+pub use story::watch::{Story, script};
+// For the other crates of Stormglass.
+#[doc(hidden)]
+pub use {
+    child::events::LatestStep,
+    dynamic::runs::{Run, Traced, Until},
+    files::numbered::{free_name, numbered, without_copy, write_new},
+    files::read::{EMPTY_FILE, HISTORY, LOG, REPORT, YAML, check_kind, read_text},
+    files::write::{probe, target, write_whole},
+    story::deviations::in_words as words_of,
+    text::escape::{escaped, misleads, shown, shown_line, shown_lines},
+};

@@ -9,13 +9,15 @@ use std::fmt::Write as _;
 
 use serde::Serialize;
 
+use super::arrows;
 use super::layout::{Content, Layout};
 use super::svg::{self, HEAD, STYLE};
-use super::{arrows, escaped};
-use crate::log::{Expected, Log};
-use crate::story::{Form, caption, leads_to, omitted, sentence};
-use crate::summary::Summary;
-use crate::trace::{Place, Snapshot};
+use crate::log::format::{Expected, Log};
+use crate::story::lines::{Form, caption, leads_to, omitted, sentence};
+use crate::story::summary::Summary;
+use crate::text::escape::{escaped, shown};
+use crate::text::plural::counted;
+use crate::trace::entries::{Actor, Snapshot};
 
 const TEMPLATE: &str = include_str!("page.html");
 const STORY_TEMPLATE: &str = include_str!("story.html");
@@ -29,7 +31,7 @@ const LONGEST_NAME: usize = 60;
 
 /// The details of an entry, which the script shows when it is selected.
 #[derive(Serialize)]
-struct Step<'t> {
+struct Details<'t> {
     number: usize,
     time: String,
     place: String,
@@ -80,8 +82,8 @@ pub(super) fn html(
 /// A page with the story of a log. It has no script.
 pub(crate) fn story_page(log: &Log<()>) -> String {
     let Expected { detail, event, .. } = &log.expected;
-    let title = super::title(log);
-    let count = super::counted(log.deviations.len());
+    let title = title(log);
+    let count = counted(log.deviations.len(), "deviation");
     filled(STORY_TEMPLATE, |name| match name {
         "title" => escaped(&title),
         "verdict" => violated(&log.signature().to_string(), detail.lines()),
@@ -91,6 +93,14 @@ pub(crate) fn story_page(log: &Log<()>) -> String {
         "style" => format!("{STYLE}{PAGE_STYLE}"),
         "story" => log.story.iter().map(|line| escaped(line) + "\n").collect(),
         other => unreachable!("unknown placeholder {other:?}"),
+    })
+}
+
+/// The scenario of a log, with the planted bug.
+pub(super) fn title<R>(log: &Log<R>) -> String {
+    shown(&match &log.planted {
+        Some(bug) => format!("{}, with {bug} planted", log.scenario),
+        None => log.scenario.clone(),
     })
 }
 
@@ -207,15 +217,10 @@ fn quiet_ones(list: &mut String, layout: &Layout<'_>, quiet: &mut Vec<usize>) {
 fn nodes(layout: &Layout<'_>) -> String {
     let mut table = String::new();
     for (node, snapshot) in layout.trace.last.iter().enumerate() {
-        let (state, description) = match snapshot {
-            Some(Snapshot { state, description }) => (&**state, description.as_str()),
-            None => ("down", ""),
-        };
+        let [state, description] = Snapshot::texts_or_down(snapshot).map(escaped);
         let _ = writeln!(
             table,
-            "<tr><th scope=\"row\">node {node}</th><td>{}</td><td>{}</td></tr>",
-            escaped(state),
-            escaped(description)
+            "<tr><th scope=\"row\">node {node}</th><td>{state}</td><td>{description}</td></tr>"
         );
     }
     table
@@ -229,7 +234,7 @@ fn chain(layout: &Layout<'_>) -> String {
         // Of a sequence that recurs, only the last round is listed.
         let listed = path.entries.iter().filter(|number| chain.lists(**number));
         let hops = listed.map(|number| {
-            let name = escaped(&svg::shortened(&trace.entry(*number).name, LONGEST_NAME));
+            let name = escaped(&svg::truncated(&trace.entry(*number).name, LONGEST_NAME));
             format!(
                 "<button type=\"button\" data-entry=\"{0}\"><b>{0}</b> {name}</button>",
                 number + 1
@@ -245,31 +250,28 @@ fn chain(layout: &Layout<'_>) -> String {
     list
 }
 
-fn steps<'t>(layout: &Layout<'t>) -> Vec<Step<'t>> {
+fn steps<'t>(layout: &Layout<'t>) -> Vec<Details<'t>> {
     let drawn = layout.rows.iter().filter_map(|row| match row.content {
         Content::Entry { number, .. } => Some(number),
         Content::LeftOut(_) => None,
     });
-    let node = |node: &'t Option<Snapshot>| {
-        node.as_ref().map(|node| [&*node.state, node.description.as_str()])
-    };
     drawn
         .map(|number| {
             let entry = layout.trace.entry(number);
-            Step {
+            Details {
                 number: number + 1,
                 time: entry.time.to_string(),
-                place: match entry.place {
-                    Place::Client(client) => format!("client {client}"),
-                    Place::Node(node) => format!("node {node}"),
-                    Place::Network => "the network".to_owned(),
+                place: match entry.actor {
+                    Actor::Client(client) => format!("client {client}"),
+                    Actor::Node(node) => format!("node {node}"),
+                    Actor::Network => "the network".to_owned(),
                 },
                 name: &entry.name,
                 sentence: sentence(entry, Form::default()).trim_start().to_owned(),
                 given: &entry.text,
                 effects: &entry.effects,
-                before: node(&entry.before),
-                after: node(&entry.after),
+                before: entry.before.as_ref().map(Snapshot::texts),
+                after: entry.after.as_ref().map(Snapshot::texts),
                 cause: entry.cause.map(|cause| (cause.number + 1, cause.relation.text())),
             }
         })
@@ -284,9 +286,8 @@ fn hidden<'t>(layout: &Layout<'t>) -> Vec<(usize, String, Option<[&'t str; 2]>)>
         let mut latest = BTreeMap::new();
         for number in numbers.clone() {
             let entry = layout.trace.entry(number);
-            if let (Place::Node(node), true) = (entry.place, entry.changes()) {
-                let after = entry.after.as_ref();
-                let after = after.map(|node| [&*node.state, node.description.as_str()]);
+            if let (Actor::Node(node), true) = (entry.actor, entry.changes()) {
+                let after = entry.after.as_ref().map(Snapshot::texts);
                 latest.insert(node, (number + 1, format!("node {node}"), after));
             }
         }
@@ -298,16 +299,7 @@ fn hidden<'t>(layout: &Layout<'t>) -> Vec<(usize, String, Option<[&'t str; 2]>)>
 /// JSON for a script element. No text in it can end the element.
 fn json(value: &impl Serialize) -> String {
     let text = serde_json::to_string(value).expect("texts and numbers");
-    let mut safe = String::with_capacity(text.len());
-    for letter in text.chars() {
-        match letter {
-            '<' | '>' | '&' => {
-                let _ = write!(safe, "\\u{:04x}", u32::from(letter));
-            }
-            letter => safe.push(letter),
-        }
-    }
-    safe
+    text.replace('<', r"\u003c").replace('>', r"\u003e").replace('&', r"\u0026")
 }
 
 #[cfg(test)]

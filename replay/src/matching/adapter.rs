@@ -1,0 +1,163 @@
+//! Adapts logs to changed code by their context, and runs the results.
+
+use std::collections::VecDeque;
+use std::rc::Rc;
+
+use stormglass_simulator::Deviation;
+
+use crate::dynamic::runs::{Until, most_events};
+use crate::dynamic::world::AnyWorld;
+use crate::log::context::Context;
+use crate::log::format::{Log, resized};
+use crate::matching::align::{self, Adaptation, Seeker, renamed};
+use crate::matching::verdict::{Verdict, verdict};
+use crate::trace::steps::Steps;
+
+/// Maximum number of times that deviations are placed again. Moving one may move the places of
+/// later ones.
+const ROUNDS: usize = 40;
+/// Number of latest runs that are remembered. Most adaptations begin with the same run.
+const REMEMBERED: usize = 8;
+
+/// Maximum number of runs after which no further adaptation of a log is tried.
+const MOST_RUNS: u64 = 1_000;
+/// Maximum total number of deviations in these runs. Limits the runs of long lists.
+const MOST_WORK: u64 = 1_000_000;
+/// Maximum total number of events in these runs, which take some seconds. Limits the number of long
+/// runs.
+const MOST_EVENTS: u64 = 50_000_000;
+/// Number of runs that are allowed despite these limits.
+const LEAST_RUNS: u64 = 8;
+
+/// A seed for the nodes' random numbers, and a plan.
+pub(crate) type Reproduction = Option<(u64, Vec<Deviation>)>;
+
+/// Adapts a log to the current code by its context. Returns the first plan that fails like the log,
+/// if there is one, and the number of runs. `keep_going` gets the number of runs so far before each
+/// run.
+pub(crate) fn adapt(
+    world: &dyn AnyWorld,
+    log: &Log,
+    keep_going: &dyn Fn(u64) -> bool,
+) -> (Reproduction, u64) {
+    let Some(context) = log.places() else { return (None, 0) };
+    let most_runs = (MOST_WORK / (1 + log.deviations.len() as u64))
+        .min(MOST_EVENTS / most_events(log.expected.event))
+        .clamp(LEAST_RUNS, MOST_RUNS);
+    let mut adapter = Adapter::new(world, log, context, keep_going);
+    for adaptation in align::adaptations(context, *world.scenario().nodes().start()) {
+        let adapted = adapter.apply(adaptation);
+        if adapted.fails {
+            return (Some((adapted.seed, adapted.deviations)), adapter.runs);
+        }
+        if adapter.runs > most_runs || !keep_going(adapter.runs) {
+            break;
+        }
+    }
+    (None, adapter.runs)
+}
+
+/// Adapts a log in several ways.
+pub(crate) struct Adapter<'r> {
+    world: &'r (dyn AnyWorld + 'r),
+    log: &'r Log,
+    context: &'r Context,
+    remembered: VecDeque<Remembered>,
+    /// Number of runs so far.
+    pub(crate) runs: u64,
+    /// Gets this number before each run. The adapter stops if it returns false.
+    keep_going: &'r dyn Fn(u64) -> bool,
+}
+
+/// A run that did not reproduce the violation.
+struct Remembered {
+    seed: u64,
+    deviations: Vec<Deviation>,
+    steps: Rc<Steps>,
+}
+
+/// A log that is adapted to the current code.
+pub(crate) struct Adapted {
+    /// Seed of the nodes' random numbers.
+    pub(crate) seed: u64,
+    pub(crate) deviations: Vec<Deviation>,
+    /// True if its run reproduces the violation.
+    pub(crate) fails: bool,
+}
+
+impl<'r> Adapter<'r> {
+    pub(crate) fn new(
+        world: &'r (dyn AnyWorld + 'r),
+        log: &'r Log,
+        context: &'r Context,
+        keep_going: &'r dyn Fn(u64) -> bool,
+    ) -> Self {
+        Adapter { world, log, context, remembered: VecDeque::new(), runs: 0, keep_going }
+    }
+
+    /// Moves the deviations to their places and runs them, until they no longer move. Ends early if
+    /// a run reproduces the violation.
+    pub(crate) fn apply(&mut self, adaptation: Adaptation) -> Adapted {
+        let nodes = self.world.scenario().nodes();
+        let (log, fewest) = (self.log, *nodes.start());
+        let then = Deviation::cluster_size(&log.deviations).unwrap_or(self.context.fewest);
+        let relative = then.saturating_add(fewest).saturating_sub(self.context.fewest);
+        let wanted = if adaptation.relative { relative } else { then };
+        let count = wanted.clamp(fewest, *nodes.end());
+        let seed = log.seed.wrapping_add(adaptation.seed_offset);
+        let mut deviations = resized(&log.deviations, fewest, count);
+        for _ in 0..ROUNDS {
+            if !(self.keep_going)(self.runs) {
+                break;
+            }
+            let Some(steps) = self.run(seed, &deviations) else {
+                return Adapted { seed, deviations, fails: true };
+            };
+            let placed = self.placed(adaptation, &steps);
+            let next = resized(&placed, fewest, count);
+            if next == deviations {
+                break;
+            }
+            deviations = next;
+        }
+        Adapted { seed, deviations, fails: false }
+    }
+
+    fn placed(&self, adaptation: Adaptation, steps: &Steps) -> Vec<Deviation> {
+        let renamed = renamed(self.context, steps);
+        let places = self.log.deviations.iter().zip(&self.context.places).enumerate();
+        let placed = places.map(|(position, (deviation, place))| {
+            let choice = adaptation.choice_of(position);
+            Seeker { steps, renamed: &renamed, choice }.placed(deviation, place)
+        });
+        placed.collect()
+    }
+
+    /// The steps of a list's run. `None` if the run reproduces the violation.
+    fn run(&mut self, seed: u64, deviations: &[Deviation]) -> Option<Rc<Steps>> {
+        let known = self
+            .remembered
+            .iter()
+            .position(|one| one.seed == seed && one.deviations.as_slice() == deviations);
+        let remembered = match known.and_then(|known| self.remembered.remove(known)) {
+            Some(remembered) => remembered,
+            None => {
+                self.runs += 1;
+                let expected = &self.log.expected;
+                let until = Until::Events(most_events(expected.event));
+                let made = self.world.run(seed, deviations, until);
+                if verdict(expected, &made.replayed.outcome) != Verdict::Absent {
+                    return None;
+                }
+                let (deviations, steps) = (deviations.to_vec(), Rc::new(made.steps));
+                Remembered { seed, deviations, steps }
+            }
+        };
+        let steps = Rc::clone(&remembered.steps);
+        self.remembered.push_back(remembered);
+        if self.remembered.len() > REMEMBERED {
+            self.remembered.pop_front();
+        }
+        Some(steps)
+    }
+}

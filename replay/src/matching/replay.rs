@@ -1,0 +1,160 @@
+use stormglass_simulator::{Deviation, Failure, FatalStep, Outcome, RequestNumber};
+
+use crate::dynamic::runs::{Traced, Until};
+use crate::dynamic::world::AnyWorld;
+use crate::log::context::Context;
+use crate::log::format::{Expected, FORMAT, Log};
+use crate::matching::adapter::adapt;
+use crate::matching::drift::Drift;
+use crate::matching::verdict::{Verdict, verdict};
+use crate::story::lines::{self, Form};
+use crate::story::timeline::Timeline;
+
+/// A replay, compared with its log.
+#[derive(Clone, Debug)]
+pub struct Comparison<R = RequestNumber> {
+    /// The verdict on the log.
+    pub verdict: Verdict,
+    /// Outcome of the run.
+    pub outcome: Outcome,
+    /// The story of the run.
+    pub story: Vec<String>,
+    /// The steps of the run.
+    pub timeline: Timeline,
+    /// The first line that differs from the story in the log: the line in the log, and the one now.
+    pub first_difference: Option<(String, String)>,
+    /// Positions of the deviations that had no effect.
+    pub unmatched: Vec<usize>,
+    /// The differences from the run of the log.
+    pub drift: Drift,
+    /// Seed of the nodes' random numbers. Differs from that of the log if the log had to be adapted
+    /// to changed code.
+    pub seed: u64,
+    /// The deviations that were replayed. They differ from those of the log for the same reason.
+    pub deviations: Vec<Deviation<R>>,
+}
+
+impl dyn AnyWorld + '_ {
+    /// Replays a log and compares the run.
+    ///
+    /// If the log does not reproduce its violation as written, its deviations are moved to the
+    /// steps and effects that they originally affected. Then the verdict is at best *drifted*.
+    pub fn replay_log(&self, log: &Log) -> Comparison {
+        let as_written = self.compare(log, log.seed, log.plan_for(self.scenario()), None);
+        if as_written.verdict != Verdict::Absent {
+            return as_written;
+        }
+        match adapt(self, log, &|_| true) {
+            (Some((seed, plan)), _) => self.compare(log, seed, plan, None),
+            (None, _) => as_written,
+        }
+    }
+
+    /// Replays a log as written, up to a fatal step that another process has found in its run.
+    pub fn replay_log_up_to(&self, log: &Log, fatal: &FatalStep) -> Comparison {
+        self.compare(log, log.seed, log.plan_for(self.scenario()), Some(fatal))
+    }
+
+    /// Runs the plan of a log, or one adapted from it, and compares the run with the log.
+    fn compare(
+        &self,
+        log: &Log,
+        seed: u64,
+        plan: Vec<Deviation>,
+        fatal: Option<&FatalStep>,
+    ) -> Comparison {
+        let digests = log.context.as_ref().map(|context| &*context.steps);
+        let Traced { replayed, trace, steps } = self.trace(seed, &plan, Until::of(fatal), digests);
+        let (outcome, story) = (replayed.outcome, lines::render(&trace, Form::default()));
+        let mut verdict = verdict(&log.expected, &outcome);
+        if verdict == Verdict::Exact && (seed, &plan) != (log.seed, &log.deviations) {
+            verdict = Verdict::Drifted;
+        }
+        let matched = replayed.matched.iter().enumerate();
+        let unmatched = matched.filter(|(_, matched)| !**matched).map(|(position, _)| position);
+        let unmatched: Vec<_> = unmatched.collect();
+        let drift = Drift::of(self, log, seed, &plan, &unmatched, steps);
+        let first_difference = match verdict {
+            Verdict::Exact => None,
+            _ => first_different_line(&log.story, &story),
+        };
+        Comparison {
+            verdict,
+            outcome,
+            story,
+            timeline: Timeline::new(trace),
+            first_difference,
+            unmatched,
+            drift,
+            seed,
+            deviations: plan,
+        }
+    }
+
+    /// The story of a plan's run, up to a fatal step if there is one.
+    pub fn story_of(
+        &self,
+        seed: u64,
+        plan: &[Deviation],
+        fatal: Option<&FatalStep>,
+    ) -> Vec<String> {
+        self.timeline_of(seed, plan, fatal).story(Form::default())
+    }
+
+    /// The steps of a plan's run, up to a fatal step if there is one.
+    pub fn timeline_of(
+        &self,
+        seed: u64,
+        plan: &[Deviation],
+        fatal: Option<&FatalStep>,
+    ) -> Timeline {
+        Timeline::new(self.trace(seed, plan, Until::of(fatal), None).trace)
+    }
+
+    /// The log of a plan's run, up to a fatal step if there is one. `None` if the run does not
+    /// fail.
+    pub fn log_of(
+        &self,
+        seed: u64,
+        mut plan: Vec<Deviation>,
+        fatal: Option<&FatalStep>,
+    ) -> Option<Log> {
+        // The world ignores deviations of missing nodes, but a log with them would be refused.
+        let scenario = self.scenario();
+        let fewest = *scenario.nodes().start();
+        let count = Deviation::cluster_size(&plan).unwrap_or(fewest);
+        plan.retain(|one| one.last_node().is_none_or(|node| node.0 < count));
+        let Traced { replayed, trace, steps } = self.trace(seed, &plan, Until::of(fatal), None);
+        let outcome = replayed.outcome;
+        let context = Context::of(fewest, &plan, &steps);
+        let Failure { property, violation, event } = outcome.failure?;
+        let expected = Expected {
+            property,
+            cause: violation.cause,
+            detail: violation.detail,
+            event,
+            chain: outcome.chain,
+        };
+        Some(Log {
+            format: FORMAT,
+            scenario: scenario.name().to_owned(),
+            planted: scenario.planted().map(str::to_owned),
+            seed,
+            made_by: concat!("stormglass ", env!("CARGO_PKG_VERSION")).to_owned(),
+            expected,
+            deviations: plan,
+            context: Some(context),
+            story: lines::render(&trace, Form::default()),
+        })
+    }
+}
+
+fn first_different_line(then: &[String], now: &[String]) -> Option<(String, String)> {
+    let end = "(nothing more)".to_owned();
+    (0..then.len().max(now.len())).find_map(|line| {
+        let (then, now) = (then.get(line).unwrap_or(&end), now.get(line).unwrap_or(&end));
+        // The widths of columns depend on other lines.
+        let differ = !then.split_whitespace().eq(now.split_whitespace());
+        differ.then(|| (then.clone(), now.clone()))
+    })
+}

@@ -1,0 +1,73 @@
+use std::rc::Rc;
+
+use stormglass_simulator::Scenario;
+
+use super::layout::Layout;
+use super::{page, svg};
+use crate::dynamic::runs::{Traced, Until};
+use crate::dynamic::typed::TypedWorld;
+use crate::dynamic::world::AnyWorld;
+use crate::log::format::{Log, LogOf};
+use crate::matching::replay::Comparison;
+use crate::matching::verdict::Verdict;
+use crate::story::causal_chain::CausalChain;
+use crate::story::summary::Summary;
+use crate::text::plural::counted;
+use crate::trace::entries::Trace;
+
+/// The run of a log, to be drawn.
+pub struct Picture {
+    verdict: Verdict,
+    trace: Trace,
+    chain: CausalChain,
+    title: String,
+    about: String,
+    summary: Option<Summary>,
+}
+
+impl Picture {
+    /// Replays a log and draws the run.
+    pub fn of<S: Scenario>(scenario: &S, log: &LogOf<S>) -> Picture {
+        let world = Rc::new(TypedWorld::new(scenario));
+        Picture::of_log(&*world.any(), &world.numbered(log))
+    }
+
+    /// The same in a world without types.
+    pub fn of_log(world: &dyn AnyWorld, log: &Log) -> Picture {
+        let Comparison { verdict, seed, deviations, .. } = world.replay_log(log);
+        let Traced { replayed, trace, .. } = world.trace(seed, &deviations, Until::END, None);
+        let outcome = replayed.outcome;
+        let chain = CausalChain::of(&trace);
+        let compared = match verdict {
+            Verdict::Exact => "exact: the same run as in the log",
+            Verdict::Drifted => "drifted: the same violation, but the run has changed since",
+            Verdict::Absent => "absent: the violation no longer happens",
+        };
+        let count = counted(deviations.len(), "deviation");
+        let about = format!("{count}, {} events, {}; {compared}", outcome.events, trace.end);
+        Picture { verdict, trace, chain, title: page::title(log), about, summary: None }
+    }
+
+    /// Adds the summary of the run, for the page. Its irrelevant steps leave the causal chain.
+    #[must_use]
+    pub fn with_summary(self, summary: Option<Summary>) -> Picture {
+        let irrelevant = summary.as_ref().map_or(&[][..], |summary| &summary.irrelevant);
+        Picture { chain: CausalChain::without(&self.trace, irrelevant), summary, ..self }
+    }
+
+    /// The verdict on the log.
+    pub fn verdict(&self) -> Verdict {
+        self.verdict
+    }
+
+    /// The diagram with the story beside it.
+    pub fn svg(&self) -> String {
+        svg::alone(&Layout::of(&self.trace, &self.chain), &self.title, &self.about)
+    }
+
+    /// A page with the diagram, where the steps can be inspected by mouse or keyboard.
+    pub fn html(&self) -> String {
+        let layout = Layout::of(&self.trace, &self.chain);
+        page::html(&layout, &self.title, &self.about, self.summary.as_ref())
+    }
+}

@@ -1,0 +1,125 @@
+//! Repetitions in a run. A story lists the first occurrence and counts the others.
+
+use std::collections::BTreeSet;
+
+use crate::log::name::Sort;
+use crate::story::causal_chain::CausalChain;
+use crate::trace::entries::{Actor, Entry, EntryKind, Trace, Weight, without_node};
+
+/// Stories of up to this many entries also list quiet entries that are new.
+const WHOLE: usize = 48;
+/// Number of last entries for which longer stories do so.
+const ENDING: usize = 12;
+/// Maximum number of listed entries. Beyond it, those in the middle are left out.
+const MOST_LISTED: usize = 2_000;
+
+/// The numbers of the entries that a story lists, in order.
+///
+/// These are all deviations, the outcomes of operations, the entries of the causal chain, and the
+/// first of each kind of relevant entry. Quiet entries are listed if they are new and the run is
+/// short or about to end.
+pub(crate) fn listed(trace: &Trace, chain: &CausalChain) -> BTreeSet<usize> {
+    let numbers = trace.numbers();
+    let ending = match numbers.len() <= WHOLE {
+        true => numbers.start,
+        false => numbers.end - ENDING,
+    };
+    let outcomes: BTreeSet<_> = trace.outcomes().collect();
+    let mut seen = BTreeSet::new();
+    let mut listed: Vec<_> = numbers
+        .filter(|number| {
+            let entry = trace.entry(*number);
+            let is_new =
+                outcomes.contains(number) || gist(entry).is_none_or(|gist| seen.insert(gist));
+            let matters = entry.weight > Weight::Quiet || *number >= ending && !is_idle(entry);
+            matters && is_new || chain.lists(*number)
+        })
+        .collect();
+    if listed.len() > MOST_LISTED {
+        let half = MOST_LISTED / 2;
+        let middle = half..listed.len() - half;
+        let kept = listed.drain(middle).filter(|number| chain.lists(*number)).collect::<Vec<_>>();
+        listed.extend(kept);
+    }
+    listed.into_iter().collect()
+}
+
+/// Orders entries for a story with too many: faults and the violation first, then the causal chain from its
+/// end, requests, changes of state, and the rest.
+pub(crate) fn by_importance(
+    trace: &Trace,
+    chain: &CausalChain,
+    numbers: BTreeSet<usize>,
+) -> Vec<usize> {
+    let violation = trace.violation.as_ref();
+    let ends = violation.and_then(|violation| violation.at);
+    let begins = ends.and_then(|answer| Some(trace.operation(answer)?.begins));
+    let contradicts = violation.map_or(&[][..], |violation| &violation.contradicts);
+    let rank = |number: &usize| {
+        let entry = trace.entry(*number);
+        let is_fault = entry.weight == Weight::Deviates && entry.kind != EntryKind::Request;
+        let rank = match entry.kind {
+            _ if is_fault || [ends, begins].contains(&Some(*number)) => 0,
+            _ if contradicts.contains(number) => 0,
+            _ if chain.lists(*number) => 1,
+            EntryKind::Request => 2,
+            _ if entry.becomes().is_some() => 3,
+            _ => 4,
+        };
+        (rank, std::cmp::Reverse(*number))
+    };
+    let mut order: Vec<_> = numbers.into_iter().collect();
+    order.sort_by_key(rank);
+    order
+}
+
+/// The features that an entry shares with its repetitions.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Gist<'t> {
+    /// An input of this kind changes the node's state in this way.
+    Change(Actor, &'t str, [Option<&'t str>; 2]),
+    /// An input of this kind has effects of these kinds on a node in this state.
+    Step(Actor, &'t str, Option<&'t str>, &'t [(Sort, String)]),
+    /// Any node answers a request of this kind like this, without other effects.
+    Answer(&'t str, &'t [String]),
+    /// Any client does or receives this.
+    Client(&'t str),
+    /// This fault affects a message of a node.
+    Note(&'t str),
+}
+
+/// The gist of an entry; `None` if it is listed every time.
+fn gist(entry: &Entry) -> Option<Gist<'_>> {
+    if entry.weight == Weight::Deviates || entry.printed().is_some() {
+        return None;
+    }
+    let [before, after] =
+        [&entry.before, &entry.after].map(|node| node.as_ref().map(|node| &*node.state));
+    match entry.kind {
+        EntryKind::Request if entry.effects.len() == 1 && !entry.changes() => {
+            Some(Gist::Answer(without_node(&entry.name), &entry.effects))
+        }
+        EntryKind::Start if entry.cause.is_some() => None,
+        EntryKind::Start | EntryKind::Message | EntryKind::Timer | EntryKind::Continue => {
+            Some(match before == after {
+                true => Gist::Step(entry.actor, &entry.name, before, &entry.effect_kinds),
+                false => Gist::Change(entry.actor, &entry.name, [before, after]),
+            })
+        }
+        EntryKind::Client => Some(Gist::Client(without_node(&entry.text))),
+        EntryKind::Note if entry.weight == Weight::Quiet => Some(Gist::Note(&entry.text)),
+        EntryKind::Request
+        | EntryKind::Note
+        | EntryKind::Begin
+        | EntryKind::End
+        | EntryKind::Crash
+        | EntryKind::Heal => None,
+    }
+}
+
+/// True if an input had no effect.
+fn is_idle(entry: &Entry) -> bool {
+    matches!(entry.kind, EntryKind::Message | EntryKind::Timer | EntryKind::Continue)
+        && entry.effects.is_empty()
+        && !entry.changes()
+}

@@ -1,0 +1,6 @@
+//! Texts for people: escaped, shortened and wrapped.
+
+pub(crate) mod abridge;
+pub(crate) mod escape;
+pub(crate) mod plural;
+pub(crate) mod wrap;
