@@ -9,11 +9,12 @@ use stormglass_replay::{AnyWorld, LogError, Summary, without_copy, write_new};
 use stormglass_shrinker::{Bound, Budget, Exhausted, Run, Space};
 use stormglass_simulator::{Deviation, Outcome};
 
-use crate::item::DeviationItem;
-use crate::journal::file_name;
+use crate::clock::Stopwatch;
 use crate::progress::Counting;
+use crate::registry::Runnable;
+use crate::shrink::DeviationItem;
 use crate::tested::Tested;
-use crate::{Runnable, Stopwatch};
+use crate::words::file_name;
 
 /// The runs that [`SmallWorld::exhaust`] tries, in the smallest cluster of a scenario.
 #[derive(Clone, Debug)]

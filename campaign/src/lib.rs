@@ -55,85 +55,61 @@
 //!   failure of its own: the machine is not deterministic.
 
 #![forbid(unsafe_code)]
+#![warn(unnameable_types)]
 
-mod answers;
-mod bug_table;
+// Each group of modules uses only the groups before it.
 mod build;
-mod candidates;
-mod chance;
-mod check;
-mod checkpoint;
 mod clock;
-mod compare;
-mod deadline;
 mod debugger;
-mod exhaustive;
-mod explain;
-mod folder;
-mod incident;
-mod interim;
-mod item;
-mod journal;
-mod measure;
-mod merge;
-mod novelty;
 mod options;
-mod parts;
 mod progress;
-mod prove;
-mod rank;
-mod reasons;
-mod recovery;
-mod reducer;
-mod registry;
-mod report;
-mod runnable;
-mod running;
-mod runs;
-mod search;
-mod second;
-mod share;
-mod shrink;
-mod stalls;
-mod symptoms;
 mod tested;
-mod traced;
-mod triage;
-mod witness;
 mod words;
+
+mod results;
+mod shrink;
+
+mod explain;
+
+mod report;
 mod worker;
 
-pub use answers::{Repair, Replay, Run, Shrink};
-pub use bug_table::{BugRow, replace_columns};
+mod search;
+
+mod check;
+
+mod registry;
+
+mod exhaustive;
+mod parts;
+
 pub use build::build_digest;
-pub use chance::{explains as chance_explains, rarest_failure};
 pub use check::check;
-pub use checkpoint::ResumeError;
 pub use clock::Stopwatch;
-pub use compare::{Change, Changes, Earlier, EarlierFailure, EarlierReports, Trend, compare};
 pub use exhaustive::{Certificate, Counterexample, ExhaustError, SmallWorld};
-pub use explain::{Closest, Explanation, Likelihood, Margin, Order, TurningPoint};
-pub use incident::{Incident, IncidentReplay, OtherPath, RecordedNode, Recordings};
-pub use measure::Measured;
-pub use novelty::Novelty;
+pub use explain::{Closest, Explanation, Likelihood, Margin, Order, Symptoms, TurningPoint};
 pub use options::{Options, SHRINK_ATTEMPTS, SeedsError, parse_seeds};
-pub use parts::{
-    Job, JobResult, MergeError, Merged, Part, PartError, PartFile, Reporter, SeedSet,
-    WORKER_SURVIVES,
+pub use parts::{JobResult, MergeError, Merged, PartError, PartFile, Reporter, WORKER_SURVIVES};
+pub use registry::{
+    Entry, Incident, IncidentReplay, OtherPath, RecordedNode, Recordings, Registry, Repair, Replay,
+    Run, Runnable, Shrink, UnknownName, serve,
 };
-pub use progress::{Countdown, say};
-pub use prove::{Proof, Proving, prove};
-pub use rank::{Rank, rank};
-pub use recovery::{Between, Recovery};
-pub use registry::{Entry, Registry, UnknownName, serve};
-pub use report::{Coverage, Found, Report, ShrunkSize, Size, with_chain};
-pub use runnable::Runnable;
-pub use search::campaign;
-pub use shrink::{Shrunk, shrink};
+pub use report::{
+    Between, BugRow, Change, Changes, Earlier, EarlierFailure, EarlierReports, Found, Novelty,
+    Recovery, Report, Trend, compare, explains as chance_explains, rarest_failure, replace_columns,
+};
+pub use results::{Coverage, Job, Part, SeedSet, with_chain};
+pub use search::{ResumeError, campaign};
+pub use shrink::{Measured, Proof, Proving, Rank, Shrunk, ShrunkSize, Size, prove, rank, shrink};
 pub use stormglass_replay::{Catalogue, Planted};
 pub use stormglass_simulator::{NOT_DETERMINISTIC, STEP_RETURNS, Signature};
-pub use symptoms::Symptoms;
-#[doc(hidden)]
-pub use tested::Tested;
-pub use words::{counted, quoted, title};
 pub use worker::{is_worker, step_limit};
+
+// For the other crates of Stormglass.
+#[doc(hidden)]
+pub use {
+    progress::{Countdown, say},
+    report::junit,
+    tested::Tested,
+    words::{counted, quoted, title},
+};

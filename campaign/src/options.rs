@@ -7,9 +7,7 @@ use std::time::Duration;
 use stormglass_replay::AnyWorld;
 use stormglass_simulator::Signature;
 
-use crate::share::Hit;
 use crate::tested::Tested;
-use crate::worker::Task;
 
 /// Default limit of the runs that shrink one failure.
 pub const SHRINK_ATTEMPTS: u64 = 100_000;
@@ -80,12 +78,7 @@ impl Options {
 
     /// The world in which the seeds are run.
     pub(crate) fn world<'s>(&self, scenario: Tested<'s>) -> Box<dyn AnyWorld + 's> {
-        Task::of_campaign(scenario, self).world(scenario)
-    }
-
-    /// True if a failure is known, and so does not fail the campaign.
-    pub(crate) fn tolerates(&self, signature: &Signature, hit: &Hit) -> bool {
-        hit.known && !self.strict || self.known.contains(signature)
+        scenario.world_for_seeds(self.beyond, &self.known)
     }
 
     pub(crate) fn stopped(&self) -> bool {

@@ -1,7 +1,7 @@
 use std::ops::Deref;
 
 use stormglass_replay::{AnyWorld, Log, Simulate};
-use stormglass_simulator::{Deviation, FatalStep};
+use stormglass_simulator::{Deviation, FatalStep, Signature};
 
 /// A scenario that is tested, with the names under which a registry has built it. The scenario itself may
 /// not know them, and a worker has to build the same one.
@@ -36,6 +36,17 @@ impl<'s> Tested<'s> {
     /// The scenario itself, for as long as it lives.
     pub(crate) fn scenario(self) -> &'s dyn Simulate {
         self.scenario
+    }
+
+    /// The world for seeds within or beyond tolerance, whose runs continue after these failures.
+    pub(crate) fn world_for_seeds(
+        self,
+        beyond: bool,
+        known: &[Signature],
+    ) -> Box<dyn AnyWorld + 's> {
+        let world = self.scenario.world(beyond);
+        world.continue_after(known);
+        world
     }
 
     /// The log of the run that a plan makes: see [`AnyWorld::log_of`].

@@ -36,6 +36,23 @@ pub(crate) fn rounded(seconds: f64) -> String {
     }
 }
 
+/// The longest name of a log before its seed, in bytes; file systems take 255.
+const LONGEST_NAME: usize = 160;
+
+/// A file name without extension, of lower-case words in any script: the scenario, its planted bug and more.
+/// It never begins with a dash, which commands would take for an option.
+pub(crate) fn file_name(scenario: &str, planted: Option<&str>, more: &str) -> String {
+    let planted = planted.map(|bug| format!("{bug}-")).unwrap_or_default();
+    let text = format!("{scenario}-{planted}{more}");
+    let words =
+        text.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty());
+    let name = words.collect::<Vec<_>>().join("-").to_lowercase();
+    match name[..name.floor_char_boundary(LONGEST_NAME)].trim_end_matches('-') {
+        "" => "scenario".to_owned(),
+        name => name.to_owned(),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

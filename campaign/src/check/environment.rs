@@ -6,6 +6,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use super::folder::of_tests;
 use crate::options::{parse_seed, parse_seeds};
 use crate::worker::time_variable;
 
@@ -48,7 +49,7 @@ pub(super) fn is_skipped(scenario: &str) -> bool {
 
 /// The folder for new logs and pages.
 pub(super) fn out() -> PathBuf {
-    let out = variable("STORMGLASS_OUT").map_or_else(crate::folder::of_tests, PathBuf::from);
+    let out = variable("STORMGLASS_OUT").map_or_else(of_tests, PathBuf::from);
     // Tests run in the folder of their package, and the user may paste the path elsewhere.
     std::path::absolute(&out).unwrap_or(out)
 }

@@ -5,11 +5,12 @@ use std::path::{Path, PathBuf};
 use stormglass_replay::{Form, LogError, Picture, RawLog, Summary, shown, without_copy, write_new};
 use stormglass_simulator::STEP_RETURNS;
 
-use super::{Check, environment};
-use crate::reducer::OUT_OF_TIME;
-use crate::traced::read_repeatable;
+use super::context::Check;
+use super::environment;
+use crate::report::{Found, Report};
+use crate::search::OUT_OF_TIME;
 use crate::words::{counted, quoted};
-use crate::{Found, Report};
+use crate::worker::read_repeatable;
 
 impl Check<'_> {
     /// The message for a failure that a search of so many seeds has found.

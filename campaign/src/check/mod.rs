@@ -1,32 +1,36 @@
 //! [`check`], the campaign of a `cargo test`.
 
 use std::ops::Range;
-use std::path::PathBuf;
-use std::time::Duration;
 
 use stormglass_replay::{shown, shown_lines};
 use stormglass_simulator::{STEP_RETURNS, Scenario, UNDECIDED};
 
-use crate::deadline::{Deadline, USUAL_LIMIT};
-use crate::journal::Journal;
+use crate::debugger;
+use crate::options::Options;
 use crate::progress::note;
-use crate::running::Running;
-use crate::search::{Processes, campaign_in};
-use crate::second::SecondRun;
+use crate::report::Report;
+use crate::results::Searched;
+use crate::search::{Deadline, USUAL_LIMIT, search, triage};
 use crate::tested::Tested;
 use crate::words::counted;
 use crate::worker::{
-    Answer, Launch, Order, Polled, SeedLimit, Shown, Task, Worker, serve_check, step_limit, task,
+    Answer, Launch, Order, Polled, Shown, Task, Worker, serve_check, step_limit, task,
 };
-use crate::{Options, Report, debugger};
 
+mod context;
 mod environment;
+mod folder;
 mod message;
 mod replay;
+mod running;
+mod second_run;
 mod shrink;
 mod stuck;
 
+use context::Check;
 use environment::Chosen;
+use running::Running;
+use second_run::SecondRun;
 
 /// Runs a range of seeds in a `cargo test`, after the logs that are committed with the package.
 ///
@@ -70,20 +74,20 @@ pub fn check<S: Scenario>(scenario: &S, seeds: Range<u64>) {
 fn check_seeds(scenario: Tested<'_>, seeds: Range<u64>) {
     let nth = Launch::next_check();
     if let Some(task) = task() {
-        return serve_check(scenario, &task, nth);
+        return serve_check(scenario, &task, nth, run_check);
     }
     // A debugger that follows the first child then comes to the run.
     let is_debugged =
         matches!(environment::chosen(), Ok(Some(Chosen::Log(_)))) && debugger::is_attached();
     let isolation = scenario.isolation().filter(|_| !is_debugged);
     let elsewhere = isolation.and_then(|_| run_elsewhere(scenario, &seeds, nth));
-    match elsewhere.unwrap_or_else(|| run(scenario, seeds, nth)) {
+    match elsewhere.unwrap_or_else(|| run_check(scenario, seeds, nth)) {
         Ok(summary) => println!("\n{}", shown_lines(summary.trim_end())),
         Err(message) => panic!("{}", shown_lines(&message)),
     }
 }
 
-/// [`run`] in another process, if one can be started. For scenarios that start a process for each run: here
+/// [`run_check`] in another process, if one can be started. For scenarios that start a process for each run: here
 /// it might wait for ever for a lock that another test held when this process was copied.
 fn run_elsewhere(
     scenario: Tested<'_>,
@@ -104,7 +108,11 @@ fn run_elsewhere(
 
 /// Runs the seeds of the test, or what the environment chooses. Returns a summary, or the message of the
 /// failure.
-pub(crate) fn run(scenario: Tested<'_>, seeds: Range<u64>, nth: u64) -> Result<String, String> {
+pub(crate) fn run_check(
+    scenario: Tested<'_>,
+    seeds: Range<u64>,
+    nth: u64,
+) -> Result<String, String> {
     let (chosen, shrink_for) = (environment::chosen()?, environment::shrink_for()?);
     let mut check = Check {
         scenario,
@@ -127,11 +135,21 @@ pub(crate) fn run(scenario: Tested<'_>, seeds: Range<u64>, nth: u64) -> Result<S
         Some(Chosen::Seeds(seeds)) => (seeds, check.replay_committed()?),
         _ => (seeds, check.replay_committed()?),
     };
-    let mut report = check.campaign(seeds.clone())?;
-    while let Some((more, reason)) = more_seeds(&report).filter(|_| has_own_seeds) {
-        note(&format!("{}: runs the seeds {more:?}, since {reason}", scenario.name()));
-        report = check.campaign(more.clone())?;
-        seeds = more;
+    if seeds.is_empty() {
+        return Err(format!("a check of the seeds {seeds:?} would run none"));
+    }
+    let mut searched = Searched { next: seeds.start, ..Searched::default() };
+    let mut report = check.run_seeds(seeds.clone(), &mut searched);
+    while let Some((end, reason)) =
+        more_seeds(&report).filter(|(end, _)| has_own_seeds && *end > seeds.end)
+    {
+        note(&format!(
+            "{}: also runs the seeds {}..{end}, since {reason}",
+            scenario.name(),
+            seeds.end
+        ));
+        seeds.end = end;
+        report = check.run_seeds(seeds.clone(), &mut searched);
     }
     check.judge(&report, seeds.end - seeds.start)?;
     let replayed = match logs {
@@ -141,8 +159,9 @@ pub(crate) fn run(scenario: Tested<'_>, seeds: Range<u64>, nth: u64) -> Result<S
     Ok(format!("{}{replayed}", report.summary()))
 }
 
-/// Up to four times the seeds of a report, if it has passed and they were too few for a verdict. With the reason.
-fn more_seeds(report: &Report) -> Option<(Range<u64>, String)> {
+/// A later end for the seeds of a report, if it has passed and they were too few for a verdict. With the reason.
+/// There are at most four times as many seeds then.
+fn more_seeds(report: &Report) -> Option<(u64, String)> {
     let (start, run) = (report.first_seed, report.seeds_run);
     let undecided = report.facts.get(UNDECIDED).map_or(0, |tally| tally.runs);
     let (enough, reason) = match report.inconclusive().min_by_key(|(_, seeds)| *seeds) {
@@ -154,7 +173,7 @@ fn more_seeds(report: &Report) -> Option<(Range<u64>, String)> {
         }
         None => return None,
     };
-    Some((start..start.checked_add(enough.min(4 * run))?, reason))
+    Some((start.checked_add(enough.min(4 * run))?, reason))
 }
 
 /// The arguments of `cargo test` that run this test and no other. `NAME` stands for a test on the main
@@ -165,51 +184,26 @@ fn this_test() -> String {
     format!("{name} -- --exact")
 }
 
-/// A call of [`check`].
-struct Check<'s> {
-    scenario: Tested<'s>,
-    /// The number of calls before it in the same test.
-    nth: u64,
-    /// The arguments of `cargo test` that run only this test.
-    test: String,
-    /// Starts worker processes, if that is possible.
-    launch: Option<Launch>,
-    /// The folder for logs and pages.
-    out: PathBuf,
-    /// Limit of the real time of a step.
-    limit: Duration,
-    deadline: Deadline,
-    /// Tells the next run of the test if this one ends its process.
-    running: Option<Running>,
-}
-
 impl Check<'_> {
-    /// True if the last run of this test has ended its process.
-    fn has_died(&self) -> bool {
-        self.running.as_ref().is_some_and(|running| running.has_died)
-    }
-
-    /// Runs the seeds in this process, where a debugger and captured state work. If that has died in the
-    /// last run, workers run them first. If each run has a process of its own, workers start these.
-    fn campaign(&self, seeds: Range<u64>) -> Result<Report, String> {
-        let Range { start, end } = seeds;
-        if seeds.is_empty() {
-            return Err(format!("a check of the seeds {start}..{end} would run none"));
-        }
+    /// Runs the seeds that `searched` does not have yet, adds them to it, and returns the report of all.
+    ///
+    /// They are run in this process, where a debugger and captured state work. If that has died in the last run,
+    /// workers run them first. If each run has a process of its own, workers start these.
+    fn run_seeds(&self, seeds: Range<u64>, searched: &mut Searched) -> Report {
         let options = self.options(seeds);
         if self.has_died() {
-            let report = self.search(&options, self.launch.as_ref(), None);
+            let report = self.search(&options, self.launch.as_ref(), None, &mut searched.clone());
             // Otherwise the process was not ended by a step, but by Ctrl-C for example.
             if report.failures.iter().any(|found| found.property == STEP_RETURNS) {
                 self.running.iter().for_each(Running::keep);
-                return Ok(report);
+                return report;
             }
         }
         // Another process for each of many checks would take too long.
         let elsewhere = self.launch.as_ref().filter(|_| self.nth == 0);
-        let second = SecondRun::new(options.seeds.clone(), elsewhere, self.limit);
+        let second = SecondRun::new(searched.next..options.seeds.end, elsewhere, self.limit);
         let workers = self.launch.as_ref().filter(|_| self.scenario.isolation().is_some());
-        Ok(self.search(&options, workers, Some(second)))
+        self.search(&options, workers, Some(second), searched)
     }
 
     fn search(
@@ -217,34 +211,18 @@ impl Check<'_> {
         options: &Options,
         workers: Option<&Launch>,
         second: Option<SecondRun<'_>>,
+        searched: &mut Searched,
     ) -> Report {
-        self.with_processes(options, workers, |processes| {
-            campaign_in(self.scenario, options, processes, second)
-        })
-    }
-
-    fn options(&self, seeds: Range<u64>) -> Options {
-        Options { out: self.out.clone(), ..Options::new(seeds) }
-    }
-
-    /// Does some work with the processes of this test.
-    fn with_processes<T>(
-        &self,
-        options: &Options,
-        workers: Option<&Launch>,
-        work: impl FnOnce(&Processes<'_>) -> T,
-    ) -> T {
-        let stuck = |seed, journal: &Journal| self.end_if_seed_is_stuck(options, journal, seed);
-        work(&Processes {
-            task: Task::of(self.scenario, false),
-            workers,
-            shrinker: self.launch.as_ref(),
-            to_first_fatal: true,
-            deadline: Some(&self.deadline),
-            limit: self.limit,
-            seed_limit: &SeedLimit::new(self.limit),
-            stuck: &stuck,
-        })
+        let campaign = self.campaign(options, workers);
+        campaign.journal.advance(Searched { end: None, ..searched.clone() });
+        let compared = second.as_ref().map_or(0..0, |second| second.seeds.clone());
+        *searched =
+            search(&campaign, &compared, &|seed| self.end_if_seed_is_stuck(&campaign, seed));
+        if let Some(second) = second {
+            second.compare(&campaign, &mut searched.part.share);
+        }
+        let (failures, known) = triage(&campaign, &searched.part.share.hits);
+        Report::new(self.scenario, options, searched.clone(), failures, known)
     }
 
     /// Returns the message if the report for so many seeds does not pass.
@@ -268,7 +246,7 @@ impl Check<'_> {
             None => Ok(()),
             Some(undecided) => Err(format!(
                 "{scenario}: in {undecided} of {seeds} seeds the history of the clients could not be \
-                 judged within the bounds\nGive the check larger ones, or let the clients ask for less."
+                 judged within the bounds\nRaise the bounds, or let the clients send fewer requests."
             )),
         }
     }

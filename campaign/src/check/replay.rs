@@ -6,13 +6,14 @@ use std::path::{Path, PathBuf};
 use stormglass_replay::{AnyWorld, Comparison, Log, LogError, RawLog, Verdict, shown};
 use stormglass_simulator::{Failure, STEP_RETURNS};
 
-use super::{Check, environment};
+use super::context::Check;
+use super::environment;
+use super::running::Running;
 use crate::debugger;
 use crate::progress::note;
-use crate::running::Running;
-use crate::traced::{Replayed, replay_log, stack_of};
-use crate::witness::Witness;
+use crate::shrink::FailingRun;
 use crate::words::quoted;
+use crate::worker::{Replayed, replay_log, stack_of};
 
 impl Check<'_> {
     /// Replays a log of `STORMGLASS_LOG`. Returns its story if it finishes without a violation. With `shrinks`, a
@@ -34,7 +35,7 @@ impl Check<'_> {
         let story = comparison.story.join("\n");
         if not_deterministic {
             return Err(format!(
-                "\n{story}\n\nIn another process it is another run: the machine is not deterministic.\n"
+                "\n{story}\n\nThe run differs in another process: the machine is not deterministic.\n"
             ));
         }
         let is_absent = comparison.verdict == Verdict::Absent;
@@ -48,7 +49,7 @@ impl Check<'_> {
         };
         let is_fatal = failure.property == STEP_RETURNS;
         if shrinks && !is_absent && !is_fatal {
-            let run = Witness { seed: comparison.seed, plan: comparison.deviations.clone() };
+            let run = FailingRun { seed: comparison.seed, plan: comparison.deviations.clone() };
             return Err(self.shrink_further(world, path, run, failure));
         }
         let compared = compared(&comparison, path);
@@ -91,7 +92,7 @@ impl Check<'_> {
         let folder = environment::committed();
         let in_every_test = |error: LogError| {
             format!(
-                "{error}\nEvery `cargo test` replays the logs in {}: mend this one, or remove it.",
+                "{error}\nEvery `cargo test` replays the logs in {}: fix this one, or remove it.",
                 folder.display()
             )
         };

@@ -5,11 +5,10 @@ use std::path::Path;
 use stormglass_replay::AnyWorld;
 use stormglass_simulator::Failure;
 
-use super::Check;
-use crate::Found;
-use crate::journal::Journal;
-use crate::reducer::Reducer;
-use crate::witness::Witness;
+use super::context::Check;
+use crate::report::Found;
+use crate::search::Reducer;
+use crate::shrink::FailingRun;
 
 impl Check<'_> {
     /// Shrinks the failing run of a log, and returns the message of the test. A log in the folder of new logs is
@@ -18,22 +17,19 @@ impl Check<'_> {
         &self,
         world: &dyn AnyWorld,
         path: &Path,
-        run: Witness,
+        run: FailingRun,
         failure: &Failure,
     ) -> String {
         // No seed is run.
         let options = self.options(0..1);
-        let journal = Journal::of_parts(self.scenario, &options);
+        let campaign = self.campaign(&options, None);
         let signature = failure.signature();
         let mut found = Found::new(&signature, failure.violation.detail.clone(), run.seed, 1);
         let folder = path.parent().and_then(|folder| folder.canonicalize().ok());
         if folder.is_some() && folder == self.out.canonicalize().ok() {
-            journal.adopt(&signature, run.seed, path.to_owned());
+            campaign.journal.adopt(&signature, run.seed, path.to_owned());
         }
-        self.with_processes(&options, None, |processes| {
-            let mut reducer = Reducer::new(self.scenario, &options, &journal, processes);
-            reducer.reduce(world, &signature, (run, failure.event), &[], &mut found);
-        });
+        Reducer::new(&campaign).reduce(world, &signature, (run, failure.event), &[], &mut found);
         let log = found.log.as_deref().unwrap_or(path);
         format!("{}\nAgain:\n{}{}", self.story(&found), self.replays(log), self.uses(&found, log))
     }

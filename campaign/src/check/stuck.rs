@@ -9,31 +9,30 @@ use humantime::format_duration;
 use stormglass_replay::{AnyWorld, Comparison, LatestStep, Log, RunOf, shown};
 use stormglass_simulator::FatalStep;
 
-use super::Check;
-use crate::journal::Journal;
-use crate::running::Running;
-use crate::search::POLL_EVERY;
-use crate::share::Hit;
-use crate::stalls::Stalls;
-use crate::traced::trace;
-use crate::triage::keep_fatal;
-use crate::worker::{Examined, Subject};
-use crate::{Found, Options, debugger, say};
+use super::context::Check;
+use super::running::Running;
+use crate::debugger;
+use crate::progress::say;
+use crate::report::Found;
+use crate::results::Hit;
+use crate::search::{Campaign, POLL_EVERY, Stalls};
+use crate::worker::{Examined, Subject, trace};
 
 /// The exit code of tests that have failed.
 const FAILED: i32 = 101;
 
 impl Check<'_> {
     /// Ends the process if a step of this seed never returns. Is called if the seed takes very long.
-    pub(super) fn end_if_seed_is_stuck(&self, options: &Options, journal: &Journal, seed: u64) {
+    pub(super) fn end_if_seed_is_stuck(&self, campaign: &Campaign<'_>, seed: u64) {
         match trace(self.scenario, Subject::Seed(seed), self.launch.as_ref()) {
             Examined::Fatal(fatal) => {
-                let outcome = options.world(self.scenario).record(seed, Some(&fatal)).outcome;
+                let outcome =
+                    campaign.options.world(self.scenario).record(seed, Some(&fatal)).outcome;
                 let detail = fatal.detail.clone();
                 let signature = fatal.failure(0).signature();
                 let mut found = Found::new(&signature, detail.clone(), seed, 1);
                 let hit = Hit { fatal: Some(fatal), ..Hit::new(seed, outcome.chain, detail) };
-                keep_fatal(self.scenario, journal, &signature, &hit, &mut found);
+                campaign.journal.finish_fatal(&signature, &hit, &mut found);
                 self.end(
                     &format!("{}\nIn seed {seed}.", self.story(&found)),
                     &self.next_steps(&found),

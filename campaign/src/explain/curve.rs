@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_replay::{Future, Orders};
 use stormglass_simulator::Signature;
 
-use super::Failing;
+use super::failing::FailingLog;
 use crate::tested::Tested;
 
 /// Number of moments, at equal distances.
@@ -84,8 +84,10 @@ impl Likelihood {
 
 /// Draws the curve. Also returns the event of its steepest rise, and the orders of inputs by which the futures
 /// from before that event differ.
-pub(super) fn draw(failing: &Failing<'_>) -> (Vec<Likelihood>, Option<TurningPoint>, Vec<Order>) {
-    let Failing { scenario, log, .. } = *failing;
+pub(super) fn draw_curve(
+    failing: &FailingLog<'_>,
+) -> (Vec<Likelihood>, Option<TurningPoint>, Vec<Order>) {
+    let FailingLog { scenario, log, .. } = *failing;
     let Ok(plan) = failing.world.to_json(&log.deviations) else { return Default::default() };
     let most = failing.most.min(failing.world.scenario().settings().max_events);
     if most.saturating_mul(FEWEST * ALL_MOMENTS) > 10 * MOST_EVENTS {
@@ -135,7 +137,7 @@ pub(super) fn draw(failing: &Failing<'_>) -> (Vec<Likelihood>, Option<TurningPoi
 /// Draws futures of the failing run.
 struct Futures<'f> {
     scenario: Tested<'f>,
-    failing: &'f Failing<'f>,
+    failing: &'f FailingLog<'f>,
     /// The deviations, for the worlds of other threads.
     plan: String,
     /// Number of futures of each moment.

@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_replay::words_of;
+use stormglass_replay::{Divergence, words_of};
 use stormglass_simulator::{Deviation, Fate, MessageFault, span_in_words};
 
-use super::{Closest, Failing};
+use super::failing::FailingLog;
 
 /// Number of runs that look for one end of an interval.
 const HALVINGS: u32 = 12;
@@ -30,6 +30,15 @@ pub struct Margin {
     pub from_s: f64,
     /// The longest one; `None` if there is no limit within the fault phase.
     pub to_s: Option<f64>,
+}
+
+/// A run that passes, and differs little from one that fails.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Closest {
+    /// The difference of its deviations.
+    pub change: String,
+    /// The first step that differs.
+    pub divergence: Divergence,
 }
 
 /// A time or duration of a deviation.
@@ -71,7 +80,7 @@ impl Field {
 }
 
 /// The intervals of all deviations, and the closest run that passes.
-pub(super) fn find(failing: &Failing<'_>) -> (Vec<Margin>, Option<Closest>) {
+pub(super) fn find_margins(failing: &FailingLog<'_>) -> (Vec<Margin>, Option<Closest>) {
     let plan = &failing.log.deviations;
     let mut order: Vec<_> = (0..plan.len()).collect();
     order.sort_by_key(|place| matches!(plan[*place], Deviation::Request { .. }));
@@ -105,7 +114,7 @@ pub(super) fn find(failing: &Failing<'_>) -> (Vec<Margin>, Option<Closest>) {
 }
 
 struct Search<'f> {
-    failing: &'f Failing<'f>,
+    failing: &'f FailingLog<'f>,
     /// Number of events that the next runs may have.
     left: u64,
     /// Lists that pass, with their differences in words.
@@ -118,7 +127,7 @@ impl Search<'_> {
         if self.left == 0 || !(self.failing.keep_going)() {
             return None;
         }
-        let Failing { world, log, most, .. } = *self.failing;
+        let FailingLog { world, log, most, .. } = *self.failing;
         let outcome = world.replay(log.seed, plan, most).outcome;
         self.left = self.left.saturating_sub(outcome.events);
         Some(outcome.failure.is_none_or(|failure| failure.signature() != log.signature()))

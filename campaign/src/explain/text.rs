@@ -6,7 +6,9 @@ use std::time::Duration;
 use stormglass_replay::{DecisiveSteps, Form, shown, shown_lines, write_line};
 use stormglass_simulator::span_in_words;
 
-use super::{Closest, Explanation, Likelihood, Margin, Order, TurningPoint};
+use super::curve::{Likelihood, Order, TurningPoint};
+use super::explanation::Explanation;
+use super::margins::{Closest, Margin};
 
 /// Heights of the bars of the curve.
 const BARS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];

@@ -5,8 +5,10 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 use stormglass_replay::{LogError, read_text, write_new};
 
-use super::{Job, JobResult, MergeError, Merged, Part, SeedSet};
-use crate::build_digest;
+use super::merged::{MergeError, Merged};
+use super::reporter::JobResult;
+use crate::build::build_digest;
+use crate::results::{Job, Part, SeedSet};
 
 const FORMAT: u32 = 1;
 /// Limit of the size of a file, in bytes. A job takes about 100 KB.

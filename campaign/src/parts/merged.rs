@@ -1,6 +1,6 @@
 use std::collections::BTreeMap;
 
-use super::{Part, SeedSet};
+use crate::results::{Part, SeedSet};
 
 /// Limit of a merged counter. A hundred times as much still fits into 64 bits, for percentiles.
 const MOST: u64 = 1 << 56;
@@ -23,7 +23,9 @@ pub enum MergeError {
     #[error("the seeds {0} are in another part, too")]
     Overlap(SeedSet),
     /// Another part has the same seeds with other run hashes.
-    #[error("the seeds {0} were other runs in another part, so the scenario is not deterministic")]
+    #[error(
+        "the seeds {0} have other run hashes in another part, so the scenario is not deterministic"
+    )]
     OtherRuns(SeedSet),
     /// No search has these results.
     #[error("its figures contradict each other")]

@@ -4,11 +4,11 @@ use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 /// A progress bar on standard error. Dropping it clears it.
 #[derive(Debug)]
-pub(super) struct Bar(ProgressBar);
+pub(crate) struct Bar(ProgressBar);
 
 impl Bar {
     /// Returns nothing if standard error is not a terminal. Without a length it is a spinner.
-    pub(super) fn new(prefix: &str, length: Option<u64>, style: &str) -> Option<Bar> {
+    pub(crate) fn new(prefix: &str, length: Option<u64>, style: &str) -> Option<Bar> {
         stderr().is_terminal().then(|| {
             let bar = length.map_or_else(ProgressBar::new_spinner, ProgressBar::new);
             bar.set_draw_target(ProgressDrawTarget::stderr());
@@ -18,21 +18,21 @@ impl Bar {
         })
     }
 
-    pub(super) fn set_position(&self, position: u64) {
+    pub(crate) fn set_position(&self, position: u64) {
         self.0.set_position(position);
     }
 
-    pub(super) fn set_message(&self, message: String) {
+    pub(crate) fn set_message(&self, message: String) {
         self.0.set_message(message);
         self.0.tick();
     }
 
     /// Hides the bar while lines are printed above it.
-    pub(super) fn suspend(&self, print: impl FnOnce()) {
+    pub(crate) fn suspend(&self, print: impl FnOnce()) {
         self.0.suspend(print);
     }
 
-    pub(super) fn clear(&self) {
+    pub(crate) fn clear(&self) {
         self.0.finish_and_clear();
     }
 }

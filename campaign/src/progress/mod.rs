@@ -1,185 +1,15 @@
-//! The progress of a campaign on standard error: a bar on a terminal, a line now and then elsewhere.
+//! Lines and progress bars on standard error.
 
-use std::collections::BTreeSet;
 use std::io::Write as _;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
 
 use stormglass_replay::{shown, shown_line};
-use stormglass_simulator::Signature;
 
-use crate::Options;
-use crate::clock::Stopwatch;
-use crate::journal::Searched;
 use crate::words::counted;
 
 #[cfg_attr(not(feature = "progress"), path = "no_bar.rs")]
 mod bar;
 
-use bar::Bar;
-
-/// Time between two lines if there is no bar.
-const LINE_EVERY: Duration = Duration::from_secs(60);
-
-/// The counters of all threads together. Numbers are written once for each block of seeds, the lists
-/// only when a thread meets an entry for the first time.
-pub(crate) struct Done<'o> {
-    scenario: &'o str,
-    options: &'o Options,
-    pub(crate) seeds: AtomicU64,
-    pub(crate) events: AtomicU64,
-    pub(crate) failures: AtomicU64,
-    /// A step did not return.
-    pub(crate) fatal: AtomicBool,
-    /// Number of seeds that did not end.
-    runaways: AtomicU64,
-    signatures: Mutex<BTreeSet<Signature>>,
-    pairs: Mutex<BTreeSet<String>>,
-    bar: Option<Bar>,
-}
-
-/// A search ends early once so many seeds did not end …
-const MOST_RUNAWAYS: u64 = 4;
-/// … and that was at least one of so many. Each takes as long as thousands of others, so that the
-/// search would seem to hang.
-const RARE: u64 = 16;
-
-/// True if so many seeds did not end that a search ends early.
-pub(crate) fn runs_away(runaways: u64, seeds: u64) -> bool {
-    runaways >= MOST_RUNAWAYS && runaways.saturating_mul(RARE) >= seeds
-}
-
-impl<'o> Done<'o> {
-    /// Continues the counters of an earlier search.
-    pub(crate) fn new(scenario: &'o str, options: &'o Options, searched: &Searched) -> Self {
-        let share = &searched.share;
-        let failing =
-            || share.hits.iter().filter(|(signature, hit)| !options.tolerates(signature, hit));
-        let length = options.time_limit.map_or(options.seeds.end - options.seeds.start, millis);
-        // The figures have a line of their own, cut off where the terminal ends.
-        let style = "{prefix} {wide_bar} {percent}%, {eta} left\n  {wide_msg}";
-        let bar = || Bar::new(&shown(scenario), Some(length), style);
-        Done {
-            scenario,
-            options,
-            seeds: share.seeds.into(),
-            events: share.events.into(),
-            failures: failing().map(|(_, hit)| hit.count).sum::<u64>().into(),
-            fatal: AtomicBool::new(false),
-            runaways: share.runaways.into(),
-            signatures: Mutex::new(failing().map(|(signature, _)| signature.clone()).collect()),
-            pairs: Mutex::new(share.coverage.pairs.keys().cloned().collect()),
-            bar: options.progress.then(bar).flatten(),
-        }
-    }
-
-    /// Prints a line if progress is wanted. On a terminal it stands above the bar.
-    pub(crate) fn say(&self, line: &str) {
-        match &self.bar {
-            Some(bar) => bar.suspend(|| note(line)),
-            None if self.options.progress => note(line),
-            None => {}
-        }
-    }
-
-    /// Counts a seed that does not end, and prints the detail.
-    pub(crate) fn runaway(&self, seed: u64, detail: &str) {
-        self.runaways.fetch_add(1, Ordering::Relaxed);
-        self.say(&format!("{}: seed {seed}: {detail}", self.scenario));
-    }
-
-    /// True if most of the time goes into seeds that do not end.
-    pub(crate) fn runs_away(&self) -> bool {
-        runs_away(self.runaways.load(Ordering::Relaxed), self.seeds.load(Ordering::Relaxed))
-    }
-
-    /// True after the first failure, if the campaign is to end there.
-    pub(crate) fn fails_fast(&self) -> bool {
-        self.options.fail_fast && !lock(&self.signatures).is_empty()
-    }
-
-    /// Adds a failure that is new to a thread. Returns true if it is new to all.
-    pub(crate) fn distinct(&self, signature: &Signature) -> bool {
-        lock(&self.signatures).insert(signature.clone())
-    }
-
-    /// Adds pairs of state and input kind, some of them new to a thread.
-    pub(crate) fn reached(&self, pairs: Vec<String>) {
-        lock(&self.pairs).extend(pairs);
-    }
-}
-
-/// Locks a set. One that a panicking thread has left is still valid.
-fn lock<T>(set: &Mutex<T>) -> MutexGuard<'_, T> {
-    set.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// Shows how far a search is.
-pub(crate) struct Progress<'d> {
-    done: &'d Done<'d>,
-    watch: Stopwatch,
-    last_line: Duration,
-    /// Time, seeds and events of the process that is continued.
-    earlier: (Duration, u64, u64),
-}
-
-impl<'d> Progress<'d> {
-    pub(crate) fn new(done: &'d Done<'d>, earlier: Duration) -> Self {
-        let (seeds, events) =
-            (done.seeds.load(Ordering::Relaxed), done.events.load(Ordering::Relaxed));
-        let scenario = done.scenario;
-        if seeds > 0 {
-            done.say(&format!("{scenario}: continues after {}", counted(seeds, "seed")));
-        } else if done.bar.is_none() {
-            let threads = counted(done.options.jobs.get() as u64, "thread");
-            done.say(&format!("{scenario}: begins on {threads}; Ctrl-C ends it"));
-        }
-        let (watch, earlier) = (Stopwatch::start(), (earlier, seeds, events));
-        Progress { done, watch, last_line: Duration::ZERO, earlier }
-    }
-
-    pub(crate) fn show(&mut self) {
-        let Progress { done, earlier: (time, ..), .. } = *self;
-        if !done.options.progress {
-            return;
-        }
-        let elapsed = self.watch.elapsed();
-        match &done.bar {
-            Some(bar) => {
-                let seeds = done.seeds.load(Ordering::Relaxed);
-                let limit = done.options.time_limit;
-                bar.set_position(limit.map_or(seeds, |_| millis(time + elapsed)));
-                bar.set_message(self.figures(elapsed));
-            }
-            None if elapsed >= self.last_line + LINE_EVERY => {
-                self.last_line = elapsed;
-                note(&format!("{}: {}", done.scenario, self.figures(elapsed)));
-            }
-            None => {}
-        }
-    }
-
-    /// The counters in words, after so much time in this process.
-    fn figures(&self, elapsed: Duration) -> String {
-        let Progress { done, earlier: (_, seeds_before, events_before), .. } = *self;
-        let per_second = |count: u64| count as f64 / elapsed.as_secs_f64().max(1e-9);
-        let seeds = done.seeds.load(Ordering::Relaxed);
-        let events = per_second(done.events.load(Ordering::Relaxed) - events_before) / 1e6;
-        let failing = done.failures.load(Ordering::Relaxed);
-        let (distinct, pairs) = (lock(&done.signatures).len(), lock(&done.pairs).len());
-        format!(
-            "{}, {:.0} seeds/s, {events:.1} M events/s, {failing} failing in {distinct} \
-             ways, {pairs} pairs reached",
-            counted(seeds, "seed"),
-            per_second(seeds - seeds_before),
-        )
-    }
-
-    pub(crate) fn finish(self) {
-        self.done.bar.iter().for_each(Bar::clear);
-    }
-}
+pub(crate) use bar::Bar;
 
 /// The number of candidates that a search has tried, on a terminal.
 #[derive(Debug)]
@@ -226,10 +56,6 @@ impl Countdown {
             bar.set_position(tried);
         }
     }
-}
-
-fn millis(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// Prints a line on standard error. Ignores errors: the reader may be gone.

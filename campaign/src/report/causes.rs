@@ -6,7 +6,7 @@
 
 use stormglass_simulator::{BOUNDED_EVENTS, NO_PANIC, STEP_RETURNS};
 
-use super::{Found, Report};
+use super::data::{Found, Report};
 
 /// Points if the run of one failure violates the property of the other next, and more if it does so soon.
 const FOLLOWS: u32 = 1;

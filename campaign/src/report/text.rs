@@ -6,11 +6,12 @@ use stormglass_machine::SiteTally;
 use stormglass_replay::{Form, Summary, write_line};
 use stormglass_simulator::{Tally, UNDECIDED};
 
-use super::{Found, Report, ShrunkSize};
-use crate::chance::rarest_failure;
-use crate::novelty::Novelty;
-use crate::recovery::Recovery;
-use crate::words::{counted, quoted, rounded};
+use super::chance::rarest_failure;
+use super::data::{Found, Report};
+use super::novelty::Novelty;
+use super::recovery::Recovery;
+use crate::shrink::ShrunkSize;
+use crate::words::{counted, quoted, rounded, title};
 
 /// The report for people, as the command `stormglass` prints it.
 impl fmt::Display for Report {
@@ -110,7 +111,7 @@ impl Report {
     }
 
     fn write_verdict(&self, out: &mut Formatter<'_>) -> fmt::Result {
-        let title = crate::title(&self.scenario, self.planted.as_deref());
+        let title = title(&self.scenario, self.planted.as_deref());
         let beyond = if self.beyond { " beyond tolerance" } else { "" };
         write_line!(out, "{title}{beyond}: {}", self.conclusion())
     }
@@ -118,11 +119,11 @@ impl Report {
     fn write_size(&self, out: &mut Formatter<'_>) -> fmt::Result {
         writeln!(
             out,
-            "  {}{}, {} events, {:.0} events/s, {} simulated in {}, chains {}",
+            "  {}{}, {} events, {:.0} events/s, {} simulated in {}, run hashes {}",
             counted(self.seeds_run, "seed"),
             match (self.interrupted, self.ended_early) {
                 (true, _) => " (interrupted)",
-                (_, true) => " (ended early: too many do not end)",
+                (_, true) => " (ended early: too many runs do not end)",
                 _ => "",
             },
             self.events,
@@ -265,9 +266,9 @@ impl Report {
         for (site, SiteTally { reached, fired }) in &self.coverage.sites {
             let times = counted(*reached, "time");
             match (reached, fired) {
-                (0, _) => write_line!(out, "  site NEVER REACHED: {site}")?,
-                (_, 0) => write_line!(out, "  site reached {times}, NEVER FIRED: {site}")?,
-                _ => write_line!(out, "  site reached {times}, fired {fired}: {site}")?,
+                (0, _) => write_line!(out, "  buggify point NEVER REACHED: {site}")?,
+                (_, 0) => write_line!(out, "  buggify point reached {times}, NEVER FIRED: {site}")?,
+                _ => write_line!(out, "  buggify point reached {times}, fired {fired}: {site}")?,
             }
         }
         Ok(())

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use stormglass_replay::AnyWorld;
 use stormglass_simulator::Signature;
 
-use crate::Options;
 use crate::build::this_program;
+use crate::options::Options;
 use crate::tested::Tested;
 
 /// The variable with the task of a worker. No other process has it.
@@ -45,9 +45,7 @@ impl Task {
 
     /// The world in which its seeds are run.
     pub(crate) fn world<'s>(&self, scenario: Tested<'s>) -> Box<dyn AnyWorld + 's> {
-        let world = scenario.scenario().world(self.beyond);
-        world.continue_after(&self.known);
-        world
+        scenario.world_for_seeds(self.beyond, &self.known)
     }
 }
 

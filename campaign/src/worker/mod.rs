@@ -20,20 +20,25 @@
 //! failures, and for the seeds of a test whose process has died before.
 
 mod examine;
+mod explainer;
 mod launch;
 mod limit;
 mod process;
 mod protocol;
 mod runner;
 mod serve;
+mod setup;
 mod shrinker;
+mod traced;
 
-pub(crate) use examine::{Examined, examine};
+pub(crate) use examine::Examined;
+pub(crate) use explainer::Explainer;
 pub(crate) use launch::{Launch, Task, task, time_variable};
 pub use launch::{is_worker, step_limit};
-pub(crate) use limit::SeedLimit;
 pub(crate) use process::{Polled, Shown, Worker};
 pub(crate) use protocol::{Answer, Ended, Order, Subject};
 pub(crate) use runner::Runner;
 pub(crate) use serve::{serve, serve_check};
+pub(crate) use setup::Processes;
 pub(crate) use shrinker::{Reduced, ShrinkEnd, Shrinker};
+pub(crate) use traced::{Replayed, read_finishing, read_repeatable, replay_log, stack_of, trace};

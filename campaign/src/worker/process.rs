@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use super::launch::{Launch, Task};
 use super::protocol::{Answer, MARK, Order};
-use crate::{debugger, say};
+use crate::debugger;
+use crate::progress::say;
 
 /// Longest time that one poll waits for an answer.
 const POLL_EVERY: Duration = Duration::from_millis(100);

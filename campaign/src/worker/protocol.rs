@@ -6,11 +6,9 @@ use serde::{Deserialize, Serialize};
 use stormglass_replay::AnyWorld;
 use stormglass_simulator::{Deviation, FatalStep, Outcome};
 
-use crate::explain::{Content, Part};
-use crate::report::ShrunkSize;
-use crate::runs::Effort;
-use crate::share::Share;
-use crate::witness::Witness;
+use crate::explain::{Content, Section};
+use crate::results::Share;
+use crate::shrink::{Effort, FailingRun, ShrunkSize};
 
 /// The prefix of an answer. Other lines are the output of the machine under test.
 pub(super) const MARK: &str = "stormglass-worker ";
@@ -40,7 +38,7 @@ pub(crate) enum Order {
         reported_from: u64,
     },
     /// Find a part of the explanation of a log, in JSON.
-    Explain(Part, String),
+    Explain(Section, String),
 }
 
 /// A run.
@@ -62,8 +60,8 @@ impl Encoded {
     }
 
     /// Returns nothing if the requests could not be written, or cannot be read.
-    pub(crate) fn read(&self, world: &dyn AnyWorld) -> Option<Witness> {
-        Some(Witness { seed: self.0, plan: world.of_json(&self.1).ok()? })
+    pub(crate) fn read(&self, world: &dyn AnyWorld) -> Option<FailingRun> {
+        Some(FailingRun { seed: self.0, plan: world.of_json(&self.1).ok()? })
     }
 }
 

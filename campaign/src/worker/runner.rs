@@ -11,11 +11,10 @@ use super::launch::{Launch, Task};
 use super::limit::SeedLimit;
 use super::process::{Polled, Shown, Worker};
 use super::protocol::{Answer, Ended, Order, Subject};
-use crate::Options;
+use super::setup::Processes;
+use crate::options::Options;
 use crate::progress::note;
-use crate::report::pair_name;
-use crate::search::Processes;
-use crate::share::Share;
+use crate::results::{Share, pair_name};
 use crate::tested::Tested;
 
 /// Number of attempts to start another process, and the pause between them: memory may be short for a
@@ -53,7 +52,7 @@ impl<'s> Runner<'s> {
     pub(crate) fn new(
         scenario: Tested<'s>,
         options: &Options,
-        processes: &Processes<'s>,
+        processes: &'s Processes<'s>,
         under_way: &'s AtomicU64,
         again: bool,
     ) -> Self {
@@ -62,7 +61,7 @@ impl<'s> Runner<'s> {
             launch: processes.workers,
             task: Task { again, ..processes.task.clone() },
             step_limit: processes.limit,
-            shared_limit: processes.seed_limit,
+            shared_limit: &processes.seed_limit,
             limit: processes.seed_limit.get(),
             shown: if options.progress { Shown::All } else { Shown::Nothing },
             world: options.world(scenario),
@@ -239,7 +238,7 @@ impl<'s> Runner<'s> {
             _ if fatal.is_some() || over() => {}
             Some(symptom) => note(&format!(
                 "{}: a process has ended ({symptom}) while it ran the seeds {}..{}; run one by one, \
-                 they do not do that",
+                 none of them ends it",
                 self.task.scenario, block.start, block.end
             )),
             // The seed takes longer than the limit, and comes to an end.

@@ -16,25 +16,24 @@ use stormglass_simulator::{Deviation, Outcome};
 use super::launch::Task;
 use super::process::GRACE;
 use super::protocol::{Answer, Encoded, Ended, MARK, Order, Subject};
-use crate::check;
 use crate::clock::Stopwatch;
-use crate::explain::{Content, Failing, Part};
-use crate::report::ShrunkSize;
-use crate::runs::{Effort, Runs};
-use crate::share::Share;
-use crate::shrink::{Observer, ShrunkLog};
+use crate::explain::{Content, FailingLog, Section};
+use crate::results::Share;
+use crate::shrink::{Effort, Observer, Runs, ShrunkLog, ShrunkSize, smallest_run};
 use crate::tested::Tested;
-use crate::witness::smallest_witness;
 
 /// Answers for quick seeds are collected for this long.
 const COLLECTED: Duration = Duration::from_millis(10);
 /// Counters are sent once in this time. If the worker is lost, the seeds since are run again.
 const COUNTED: Duration = Duration::from_secs(1);
 
+/// Runs the nth check of a test with these seeds. Returns its summary, or the message of its failure.
+type RunCheck = fn(Tested<'_>, Range<u64>, u64) -> Result<String, String>;
+
 static STOP: AtomicBool = AtomicBool::new(false);
 
 /// Carries out orders until the parent closes the standard input, or has ended.
-pub(crate) fn serve(scenario: Tested<'_>, task: &Task) {
+pub(crate) fn serve(scenario: Tested<'_>, task: &Task, check: RunCheck) {
     let (sender, orders) = mpsc::channel();
     std::thread::spawn(move || {
         for line in std::io::stdin().lock().lines().map_while(Result::ok) {
@@ -54,13 +53,13 @@ pub(crate) fn serve(scenario: Tested<'_>, task: &Task) {
     let name = std::thread::current().name().unwrap_or_default().to_owned();
     std::thread::scope(|scope| {
         let thread = std::thread::Builder::new().name(name);
-        let started = thread.spawn_scoped(scope, move || carry_out(scenario, task, orders));
+        let started = thread.spawn_scoped(scope, move || carry_out(scenario, task, orders, check));
         started.expect("a thread can be started");
     });
 }
 
 /// Serves in a test, if this is the call of `check` that the parent has come to.
-pub(crate) fn serve_check(scenario: Tested<'_>, task: &Task, nth_check: u64) {
+pub(crate) fn serve_check(scenario: Tested<'_>, task: &Task, nth_check: u64, check: RunCheck) {
     // The parent is past the earlier ones.
     if nth_check < task.nth_check {
         return;
@@ -70,13 +69,13 @@ pub(crate) fn serve_check(scenario: Tested<'_>, task: &Task, nth_check: u64) {
         std::process::exit(0);
     }
     if task.scenario == scenario.name() {
-        serve(scenario, task);
+        serve(scenario, task, check);
     }
     // Ends the test so that its destructors run, and prints nothing.
     resume_unwind(Box::new(()));
 }
 
-fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>) {
+fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: RunCheck) {
     let (mut world, mut counted) = (task.world(scenario), Stopwatch::start());
     let mut is_second = task.again;
     answer(&Answer::Ready);
@@ -106,9 +105,7 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>) {
                 answer(&Answer::Shrunk(shrunk));
             }
             Order::Explain(part, log) => answer(&Answer::Explained(explain(scenario, part, log))),
-            Order::Check { seeds, nth } => {
-                answer(&Answer::Checked(check::run(scenario, seeds, nth)))
-            }
+            Order::Check { seeds, nth } => answer(&Answer::Checked(check(scenario, seeds, nth))),
             Order::Count => count = true,
             Order::Stop => unreachable!("the thread that reads orders has taken it"),
         }
@@ -160,14 +157,14 @@ fn trace(scenario: Tested<'_>, task: &Task, subject: &Subject) -> Option<(u64, O
 }
 
 /// A part of the explanation of a log; none if the log makes no sense.
-fn explain(scenario: Tested<'_>, part: Part, log: String) -> Option<Box<Content>> {
+fn explain(scenario: Tested<'_>, part: Section, log: String) -> Option<Box<Content>> {
     let world = &*scenario.scenario().world(false);
     let log = world.read(&RawLog::parse(PathBuf::new(), log.into_bytes()).ok()?).ok()?;
     let keep_going = || {
         answer(&Answer::Explaining);
         !STOP.load(Ordering::Relaxed)
     };
-    Some(Box::new(part.find(&Failing::new(scenario, world, &log, &keep_going))))
+    Some(Box::new(part.find(&FailingLog::new(scenario, world, &log, &keep_going))))
 }
 
 /// Shrinks a failing run.
@@ -185,7 +182,7 @@ fn shrunk(
     };
     let (budget, first) = (Budget::new(attempts).keep_going(&keep_going), run.read(world)?);
     let ShrunkLog { log, size } = Runs::with((scenario, world), effort, |runs| {
-        smallest_witness((scenario, runs), first, others, budget, observer)
+        smallest_run((scenario, runs), first, others, budget, observer)
     })?;
     Some((Encoded::new(world, log.seed, &log.deviations), size))
 }

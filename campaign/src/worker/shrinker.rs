@@ -4,18 +4,14 @@ use stormglass_replay::{AnyWorld, Log};
 use stormglass_simulator::FatalStep;
 
 use super::examine::{Examined, examine};
+use super::explainer::Explainer;
 use super::launch::{Launch, Task};
 use super::process::{Polled, Shown, Worker};
 use super::protocol::{Answer, Encoded, Order, Subject};
-use crate::explain::{Explainer, Failing};
-use crate::interim::Interim;
-use crate::reasons::Reasons;
-use crate::report::ShrunkSize;
-use crate::runs::Effort;
-use crate::search::Processes;
-use crate::shrink::Observer as _;
+use super::setup::Processes;
+use crate::explain::{FailingLog, Reasons};
+use crate::shrink::{Effort, FailingRun, Interim, Observer as _, ShrunkSize};
 use crate::tested::Tested;
-use crate::witness::Witness;
 
 /// Shrinks failing runs in a worker: a machine may loop or abort with one of the many lists of
 /// deviations that are tried.
@@ -30,7 +26,7 @@ pub(crate) struct Shrinker<'p> {
 
 /// The result of a worker.
 pub(crate) struct Reduced {
-    pub(crate) best: Witness,
+    pub(crate) best: FailingRun,
     /// Number of lists that were tried.
     pub(crate) attempts: u64,
     pub(crate) end: ShrinkEnd,
@@ -40,7 +36,7 @@ pub(crate) struct Reduced {
 pub(crate) enum ShrinkEnd {
     Whole(ShrunkSize),
     /// A step never returns in this run.
-    Fatal(Witness, FatalStep),
+    Fatal(FailingRun, FatalStep),
     /// The worker was lost for another reason.
     Lost(String),
 }
@@ -56,7 +52,7 @@ impl<'p> Shrinker<'p> {
     pub(crate) fn shrink(
         &mut self,
         world: &dyn AnyWorld,
-        (first, others): (&Witness, &[u64]),
+        (first, others): (&FailingRun, &[u64]),
         (attempts, mut effort): (u64, Effort),
         keep_going: &dyn Fn() -> bool,
         interim: &Interim<'_>,
@@ -112,8 +108,7 @@ impl<'p> Shrinker<'p> {
     ) -> Reasons {
         let (task, worker) = (self.task.clone(), self.worker.take());
         let mut explainer = Explainer { launch: self.launch, task, limit: self.step_limit, worker };
-        let reasons =
-            Reasons::find(&mut explainer, &Failing::new(scenario, world, log, keep_going));
+        let reasons = explainer.reasons(&FailingLog::new(scenario, world, log, keep_going));
         self.worker = explainer.worker;
         reasons
     }
@@ -138,7 +133,7 @@ impl<'p> Shrinker<'p> {
                 Polled::Answer(Answer::Attempts(so_far)) => count = so_far,
                 Polled::Answer(Answer::Attempt(so_far, run)) => (count, last) = (so_far, Some(run)),
                 Polled::Answer(Answer::Better(run)) => {
-                    if let Some(Witness { seed, plan }) = run.read(world) {
+                    if let Some(FailingRun { seed, plan }) = run.read(world) {
                         interim.better(seed, &plan);
                     }
                     best = Some(run);

@@ -1,0 +1,378 @@
+use std::path::Path;
+use std::thread::available_parallelism;
+
+use stormglass_replay::{
+    AnyWorld, Comparison, Form, Log, LogError, Picture, RawLog, RepairedLog, Summary, Timeline,
+    Verdict, write_whole,
+};
+use stormglass_shrinker::Budget;
+use stormglass_simulator::{Deviation, STEP_RETURNS, Scenario, Signature};
+
+use super::answers::{Repair, Replay, Run, Shrink};
+use crate::check::run_check;
+use crate::explain::{Explanation, FailingLog};
+use crate::options::Options;
+use crate::report::Report;
+use crate::search::{Journal, ResumeError, search_all};
+use crate::shrink::{
+    Effort, Interim, Measured, Proving, Runs, ShrunkLog, measure, prove_plan, shrink_plan,
+};
+use crate::tested::Tested;
+use crate::worker::{
+    Examined, Explainer, Launch, Replayed, Subject, read_finishing, read_repeatable, replay_log,
+    serve, stack_of, task, trace,
+};
+
+/// A scenario without its types, with the operations of the command.
+pub trait Runnable {
+    /// The scenario, with the names under which it was built.
+    #[doc(hidden)]
+    fn tested(&self) -> Tested<'_>;
+
+    /// The name of the scenario in its logs.
+    fn scenario_name(&self) -> &str {
+        self.tested().scenario().name()
+    }
+
+    /// Runs seeds for the process that started this one.
+    #[doc(hidden)]
+    fn serve(&self) {
+        if let Some(task) = task() {
+            serve(self.tested(), &task, run_check);
+        }
+    }
+
+    /// Runs many seeds.
+    fn campaign(&self, options: &Options) -> Report {
+        search_all(self.tested(), options)
+    }
+
+    /// Returns true if there is a checkpoint from which this campaign would continue.
+    ///
+    /// # Errors
+    ///
+    /// If there are only checkpoints of other campaigns of the scenario, or of other builds.
+    fn can_resume(&self, options: &Options) -> Result<bool, ResumeError> {
+        let options = Options { resume: true, ..options.clone() };
+        Journal::open(self.tested(), &options).map(|journal| journal.is_resumed())
+    }
+
+    /// Removes the checkpoint of this campaign, if there is one.
+    fn discard_checkpoint(&self, options: &Options) {
+        if let Ok(journal) = Journal::open(self.tested(), options) {
+            journal.discard();
+        }
+    }
+
+    /// Runs one seed.
+    fn run(&self, seed: u64, story: bool) -> Run {
+        let tested = self.tested();
+        let world = &*tested.scenario().world(false);
+        let fatal = match trace(tested, Subject::Seed(seed), Launch::of_command()) {
+            Examined::Fatal(fatal) => Some(fatal),
+            _ => None,
+        };
+        let recorded = world.record(seed, fatal.as_ref());
+        let timeline = story.then(|| world.timeline_of(seed, &recorded.deviations, fatal.as_ref()));
+        let outcome = recorded.outcome;
+        let failure = outcome.failure.as_ref();
+        Run {
+            scenario: tested.name().to_owned(),
+            seed,
+            passed: failure.is_none(),
+            signature: failure.map(|failure| failure.signature().to_string()),
+            detail: failure.map(|failure| failure.violation.detail.clone()),
+            known: failure.is_some_and(|failure| failure.violation.known),
+            events: outcome.events,
+            simulated_s: outcome.time.as_nanos() as f64 / 1e9,
+            chain: format!("{:016x}", outcome.chain),
+            deviations: recorded.deviations.len(),
+            story: timeline.as_ref().map(usual_story).unwrap_or_default(),
+            timeline,
+        }
+    }
+
+    /// The property and the cause that a log expects.
+    ///
+    /// # Errors
+    ///
+    /// If the log makes no sense.
+    fn expected(&self, log: &RawLog) -> Result<Signature, LogError> {
+        Ok(self.tested().scenario().world(false).read(log)?.signature())
+    }
+
+    /// The known failures after which the run of a log continues.
+    ///
+    /// # Errors
+    ///
+    /// If the log makes no sense.
+    fn known_failures(&self, log: &RawLog) -> Result<Vec<Signature>, LogError> {
+        let deviations = self.tested().scenario().world(false).read(log)?.deviations;
+        let known = deviations.into_iter().filter_map(|deviation| match deviation {
+            Deviation::KnownFailure(known) => Some(known.0),
+            _ => None,
+        });
+        Ok(known.collect())
+    }
+
+    /// Replays a log.
+    ///
+    /// # Errors
+    ///
+    /// If the log makes no sense.
+    fn replay(&self, log: &RawLog) -> Result<Replay, LogError> {
+        let tested = self.tested();
+        let world = &*tested.scenario().world(false);
+        let read = world.read(log)?;
+        let expected = read.signature().to_string();
+        let Replayed { comparison, not_deterministic } =
+            replay_log(tested, world, log.path(), &read, Launch::of_command())?;
+        let Comparison {
+            verdict,
+            outcome,
+            story,
+            timeline,
+            first_difference,
+            drift,
+            seed,
+            deviations,
+            ..
+        } = comparison;
+        let failure = outcome.failure.as_ref();
+        Ok(Replay {
+            verdict: verdict.name(),
+            expected,
+            property: failure.map(|failure| failure.property.clone()),
+            signature: failure.map(|failure| failure.signature().to_string()),
+            events: outcome.events,
+            chain: format!("{:016x}", outcome.chain),
+            first_difference,
+            deviations: deviations.len(),
+            drift,
+            not_deterministic,
+            stack: stack_of(world, failure, (seed, &deviations)),
+            story,
+            timeline,
+        })
+    }
+
+    /// Shrinks a log on all cores and writes the result, meanwhile the best log so far. With `prove`, tries all
+    /// smaller logs as well, and writes one that fails. Returns nothing, and writes nothing, if the log no longer
+    /// fails as it says.
+    ///
+    /// # Errors
+    ///
+    /// If the log makes no sense, its replay does not finish, or the new one cannot be written.
+    fn shrink(
+        &self,
+        log: &RawLog,
+        budget: Budget<'_>,
+        prove: Option<Proving<'_>>,
+        out: &Path,
+    ) -> Result<Option<Shrink>, LogError> {
+        self.shrink_with_progress(log, budget, prove, out, false)
+    }
+
+    /// [`shrink`](Runnable::shrink), with lines of progress on standard error if they are wanted.
+    ///
+    /// # Errors
+    ///
+    /// The same.
+    fn shrink_with_progress(
+        &self,
+        log: &RawLog,
+        budget: Budget<'_>,
+        prove: Option<Proving<'_>>,
+        out: &Path,
+        progress: bool,
+    ) -> Result<Option<Shrink>, LogError> {
+        let tested = self.tested();
+        let world = &*tested.scenario().world(false);
+        // The deviations that make the run of the log with the code of today.
+        let Comparison { verdict, seed, deviations, .. } =
+            world.replay_log(&read_finishing(tested, world, log, Launch::of_command())?);
+        if verdict == Verdict::Absent {
+            return Ok(None);
+        }
+        let save = |log: &Log| write(world, out, log).ok().map(|()| out.to_owned());
+        let interim = Interim::new((tested, world), deviations.len(), progress, &save);
+        let effort =
+            Effort { cost: u64::MAX, threads: available_parallelism().map_or(1, usize::from) };
+        let shrunk = Runs::with((tested, world), effort, |runs| {
+            shrink_plan(tested, runs, seed, deviations, budget, &interim)
+        });
+        let Some(mut shrunk) = shrunk else { return Ok(None) };
+        // First, since a proof may take hours.
+        write(world, out, &shrunk.log)?;
+        let mut proof = None;
+        if let Some(proving) = prove {
+            let (known, smaller) = prove_plan(tested, world, &shrunk, budget, proving);
+            proof = Some(known);
+            if let Some(smaller) = smaller {
+                write(world, out, &smaller.log)?;
+                shrunk = smaller;
+            }
+        }
+        let ShrunkLog { log, size } = shrunk;
+        Ok(Some(Shrink { size, proof, story: log.story }))
+    }
+
+    /// The summary of a log's run with the code of today. Returns nothing if it no longer fails as it says.
+    ///
+    /// # Errors
+    ///
+    /// If the log makes no sense.
+    fn summary(&self, log: &RawLog) -> Result<Option<Summary>, LogError> {
+        let tested = self.tested();
+        let world = &*tested.scenario().world(false);
+        let read = read_repeatable(tested, world, log, Launch::of_command());
+        let log = match read.map(|log| failing(world, &log)) {
+            Ok(Some(log)) => log,
+            Ok(None) | Err(LogError::NeverReturns { .. }) => return Ok(None),
+            Err(error) => return Err(error),
+        };
+        Ok(Explainer::of_command(tested).summary(&FailingLog::new(tested, world, &log, &|| true)))
+    }
+
+    /// Explains the run of a log with the code of today. Returns nothing if it no longer fails as it says. If
+    /// `keep_going` returns false, the explanation has only what is known by then.
+    ///
+    /// # Errors
+    ///
+    /// If the log makes no sense, or its last step never returns.
+    fn explain(
+        &self,
+        log: &RawLog,
+        keep_going: &(dyn Fn() -> bool + Sync),
+    ) -> Result<Option<Explanation>, LogError> {
+        let tested = self.tested();
+        let world = &*tested.scenario().world(false);
+        let log = failing(world, &read_finishing(tested, world, log, Launch::of_command())?);
+        let mut explainer = Explainer::of_command(tested);
+        Ok(log.and_then(|log| explainer.explain(&FailingLog::new(tested, world, &log, keep_going))))
+    }
+
+    /// Shrinks a seed, and tries all lists that are smaller than the shrunk one. Returns nothing if the seed
+    /// does not violate this property.
+    fn measure(
+        &self,
+        seed: u64,
+        property: &str,
+        budget: Budget<'_>,
+        proving: Proving<'_>,
+    ) -> Option<Measured> {
+        measure(self.tested(), seed, property, budget, proving)
+    }
+
+    /// Searches near a log for one that fails today in the same way, and writes it. Before each run,
+    /// `keep_going` is called with the number of runs so far; if it returns false, the search ends.
+    ///
+    /// # Errors
+    ///
+    /// If the log makes no sense, its replay does not finish, or the new one cannot be written.
+    fn repair(
+        &self,
+        log: &RawLog,
+        keep_going: &dyn Fn(u64) -> bool,
+        out: &Path,
+    ) -> Result<Repair, LogError> {
+        let tested = self.tested();
+        let world = &*tested.scenario().world(false);
+        let log = read_finishing(tested, world, log, Launch::of_command())?;
+        let RepairedLog { verdict, tried, exhausted, log: mut found } =
+            world.repair(&log, keep_going);
+        if let Some(found) = &mut found {
+            found.planted = tested.planted.map(str::to_owned);
+            write(world, out, found)?;
+        }
+        Ok(Repair {
+            verdict: verdict.name(),
+            repaired: found.is_some(),
+            tried,
+            exhausted,
+            deviations: found.as_ref().map(|found| found.deviations.len()),
+            story: found.map(|found| found.story).unwrap_or_default(),
+        })
+    }
+
+    /// The position of the first deviation without which the log still fails in the same way, if there is
+    /// one.
+    ///
+    /// # Errors
+    ///
+    /// If the log makes no sense.
+    fn superfluous(&self, log: &RawLog) -> Result<Option<usize>, LogError> {
+        let tested = self.tested();
+        let world = &*tested.scenario().world(false);
+        let log = read_repeatable(tested, world, log, Launch::of_command())?;
+        let still_fails = |left_out: usize| {
+            let mut fewer = log.deviations.clone();
+            fewer.remove(left_out);
+            let outcome = world.replay(log.seed, &fewer, u64::MAX).outcome;
+            outcome.failure.is_some_and(|failure| log.expected.is_of(&failure))
+        };
+        Ok((0..log.deviations.len()).find(|left_out| still_fails(*left_out)))
+    }
+
+    /// Writes a log in the format that the file name asks for. If it still replays exactly, its story is
+    /// rendered anew.
+    ///
+    /// # Errors
+    ///
+    /// If the log makes no sense, or cannot be written.
+    fn convert(&self, log: &RawLog, out: &Path) -> Result<(), LogError> {
+        let world = &*self.tested().scenario().world(false);
+        let mut log = world.read(log)?;
+        // Today's code adds the context that old logs lack, and renders the story in today's words.
+        if log.expected.property != STEP_RETURNS
+            && world.replay_log(&log).verdict == Verdict::Exact
+            && let Some(again) = world.log_of(log.seed, log.deviations.clone(), None)
+        {
+            (log.deviations, log.context, log.story) =
+                (again.deviations, again.context, again.story);
+        }
+        write(world, out, &log)
+    }
+
+    /// The story in a log.
+    ///
+    /// # Errors
+    ///
+    /// If the log makes no sense.
+    fn story(&self, log: &RawLog) -> Result<Vec<String>, LogError> {
+        Ok(self.tested().scenario().world(false).read(log)?.story)
+    }
+
+    /// The picture of a log, run with the code of today.
+    ///
+    /// # Errors
+    ///
+    /// If the log makes no sense, or its replay does not finish.
+    fn picture(&self, log: &RawLog) -> Result<Picture, LogError> {
+        let tested = self.tested();
+        let world = &*tested.scenario().world(false);
+        let read = read_finishing(tested, world, log, Launch::of_command())?;
+        Ok(Picture::of_log(world, &read).with_summary(self.summary(log)?))
+    }
+}
+
+impl<S: Scenario> Runnable for S {
+    fn tested(&self) -> Tested<'_> {
+        Tested::new(self)
+    }
+}
+
+/// The log of today's run of a log; nothing if it no longer fails as it says.
+fn failing(world: &dyn AnyWorld, log: &Log) -> Option<Log> {
+    let Comparison { verdict, seed, deviations, .. } = world.replay_log(log);
+    (verdict != Verdict::Absent).then(|| world.log_of(seed, deviations, None)).flatten()
+}
+
+/// The story of a run in the form of the stories in logs.
+fn usual_story(timeline: &Timeline) -> Vec<String> {
+    timeline.story(Form::default())
+}
+
+fn write(world: &dyn AnyWorld, out: &Path, log: &Log) -> Result<(), LogError> {
+    write_whole(out, &world.encode(out, log)?)
+}

@@ -1,0 +1,229 @@
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+
+use serde::{Deserialize, Serialize};
+use stormglass_replay::Totals;
+use stormglass_simulator::{Distribution, Facts, FatalStep, Outcome, Seeds, Signature};
+
+use super::coverage::Coverage;
+use super::seed_set::SeedSet;
+use crate::options::Options;
+
+/// The results of a search: of one thread, or of several together.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Share {
+    pub(crate) seeds: u64,
+    /// The seeds that were run.
+    pub(crate) covered: SeedSet,
+    pub(crate) events: u64,
+    pub(crate) simulated_ns: u128,
+    /// The digest of all run hashes: see [`with_chain`].
+    pub(crate) chains: u64,
+    #[serde(with = "entries")]
+    pub(crate) hits: BTreeMap<Signature, Hit>,
+    pub(crate) sometimes: BTreeMap<String, u64>,
+    pub(crate) coverage: Coverage,
+    /// The seeds that showed each order of inputs. Older checkpoints have none.
+    #[serde(default, with = "entries")]
+    pub(crate) orders: BTreeMap<[String; 3], Seeds>,
+    pub(crate) facts: Facts,
+    pub(crate) recoveries: BTreeMap<String, Distribution>,
+    pub(crate) stuck_by_design: u64,
+    /// Number of seeds that reached the limit of events.
+    pub(crate) runaways: u64,
+    /// The seeds that are compared with a second run.
+    #[serde(skip)]
+    pub(crate) compared: Vec<(u64, Outcome)>,
+}
+
+/// A distinct failure, with the details of its lowest seed. Seeds that meet no known failure before come first.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Hit {
+    pub(crate) seed: u64,
+    pub(crate) chain: u64,
+    pub(crate) count: u64,
+    /// It is a known defect in every seed that shows it.
+    pub(crate) known: bool,
+    /// Each seed that shows it has met a known failure before.
+    pub(crate) follows_known: bool,
+    pub(crate) detail: String,
+    /// The step that never returned, if that is the failure.
+    pub(crate) fatal: Option<FatalStep>,
+    /// The next lowest seeds, among those that meet no known failure before.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) others: Vec<u64>,
+}
+
+/// Number of further seeds that are kept of a failure.
+const MOST_OTHERS: usize = 7;
+
+impl Hit {
+    /// The failure of one seed.
+    pub(crate) fn new(seed: u64, chain: u64, detail: String) -> Hit {
+        let (known, follows_known) = (false, false);
+        Hit { seed, chain, count: 1, known, follows_known, detail, fatal: None, others: Vec::new() }
+    }
+
+    /// True if the failure is only counted, and does not fail a campaign with these options.
+    ///
+    /// A signature is known since the scenario marks it as a known defect, and then the run ends; or since the
+    /// options list it, and then the run continues.
+    pub(crate) fn is_known(&self, signature: &Signature, options: &Options) -> bool {
+        self.known && !options.strict || options.known.contains(signature)
+    }
+
+    /// Adds further seeds of the same failure.
+    fn merge(&mut self, mut other: Hit) {
+        if (other.follows_known, other.seed) < (self.follows_known, self.seed) {
+            std::mem::swap(self, &mut other);
+        }
+        self.count += other.count;
+        self.known &= other.known;
+        self.others.extend((!other.follows_known).then_some(other.seed));
+        self.others.extend(other.others);
+        self.others.sort_unstable();
+        self.others.truncate(MOST_OTHERS);
+    }
+}
+
+impl Share {
+    /// The results of a world's searches, without their failures.
+    pub(crate) fn of(totals: Totals, beyond: bool) -> Share {
+        let coverage = Coverage::of(&totals);
+        let Totals { counters, sometimes, recoveries, stuck_by_design, orders, .. } = totals;
+        // Beyond tolerance, no `sometimes` property has to hold.
+        let sometimes = sometimes.into_iter().filter(|_| !beyond);
+        Share {
+            sometimes: sometimes.collect(),
+            coverage,
+            orders,
+            facts: counters,
+            recoveries: recoveries.into_iter().collect(),
+            stuck_by_design,
+            ..Share::default()
+        }
+    }
+
+    /// Adds the figures of a seed.
+    pub(crate) fn count(&mut self, seed: u64, outcome: &Outcome) {
+        self.seeds += 1;
+        self.covered.insert(seed);
+        self.events += outcome.events;
+        self.simulated_ns += u128::from(outcome.time.as_nanos());
+        self.chains = with_chain(self.chains, seed, outcome.chain);
+    }
+
+    /// Adds a failure.
+    pub(crate) fn hit(&mut self, signature: Signature, hit: Hit) {
+        match self.hits.entry(signature) {
+            Entry::Vacant(place) => {
+                place.insert(hit);
+            }
+            Entry::Occupied(mut place) => place.get_mut().merge(hit),
+        }
+    }
+
+    /// True if its figures agree with each other. Those from a damaged file may not.
+    pub(crate) fn is_consistent(&self) -> bool {
+        let was_run = |seed| self.covered.ranges().iter().any(|range| range.contains(&seed));
+        self.seeds == self.covered.len()
+            && self.simulated_ns <= u128::from(self.seeds) * u128::from(u64::MAX)
+            && self
+                .hits
+                .values()
+                .all(|hit| was_run(hit.seed) && (1..=self.seeds).contains(&hit.count))
+            && self.hits.values().flat_map(|hit| &hit.others).copied().all(was_run)
+            && self.recoveries.values().all(Distribution::is_consistent)
+    }
+
+    /// The largest of the counters that a merge adds.
+    pub(crate) fn largest_counter(&self) -> u64 {
+        [self.seeds, self.events, self.stuck_by_design, self.runaways]
+            .into_iter()
+            .chain(self.sometimes.values().copied())
+            .chain(self.coverage.counters())
+            .chain(self.orders.values().map(|seeds| seeds.count))
+            .chain(self.facts.iter().map(|(_, tally)| tally.runs))
+            .chain(self.recoveries.values().map(Distribution::count))
+            .fold(0, u64::max)
+    }
+
+    pub(crate) fn merge(&mut self, other: Share) {
+        // All fields by name, so that the compiler finds one that is forgotten.
+        let Share {
+            seeds,
+            covered,
+            events,
+            simulated_ns,
+            chains,
+            hits,
+            sometimes,
+            coverage,
+            orders,
+            facts,
+            recoveries,
+            stuck_by_design,
+            runaways,
+            compared,
+        } = other;
+        self.seeds += seeds;
+        self.covered = self.covered.union(&covered);
+        self.events += events;
+        self.simulated_ns += simulated_ns;
+        self.chains = self.chains.wrapping_add(chains);
+        hits.into_iter().for_each(|(signature, hit)| self.hit(signature, hit));
+        for (name, count) in sometimes {
+            *self.sometimes.entry(name).or_default() += count;
+        }
+        self.coverage.merge(coverage);
+        for (order, seeds) in orders {
+            self.orders.entry(order).or_default().add(seeds);
+        }
+        self.facts.merge(&facts);
+        for (name, spans) in recoveries {
+            self.recoveries.entry(name).or_default().merge(&spans);
+        }
+        self.stuck_by_design += stuck_by_design;
+        self.runaways += runaways;
+        self.compared.extend(compared);
+    }
+}
+
+/// Serializes maps as lists of entries, for keys that are no strings: JSON objects have only those.
+pub(crate) mod entries {
+    use std::collections::BTreeMap;
+
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    pub(crate) fn serialize<K: Serialize, V: Serialize, S: Serializer>(
+        map: &BTreeMap<K, V>,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(map)
+    }
+
+    pub(crate) fn deserialize<'de, K, V, D>(deserializer: D) -> Result<BTreeMap<K, V>, D::Error>
+    where
+        K: Deserialize<'de> + Ord,
+        V: Deserialize<'de>,
+        D: Deserializer<'de>,
+    {
+        Ok(Vec::deserialize(deserializer)?.into_iter().collect())
+    }
+}
+
+/// Adds the run hash of a seed to a digest of others. The order of seeds does not matter.
+pub fn with_chain(digest: u64, seed: u64, chain: u64) -> u64 {
+    digest.wrapping_add(chain.wrapping_mul(seed.wrapping_mul(2) | 1))
+}
+
+/// A search ends early once so many seeds did not end …
+const MOST_RUNAWAYS: u64 = 4;
+/// … and that was at least one of so many. Each takes as long as thousands of others, so that the
+/// search would seem to hang.
+const RARE: u64 = 16;
+
+/// True if so many seeds did not end that a search ends early.
+pub(crate) fn runs_away(runaways: u64, seeds: u64) -> bool {
+    runaways >= MOST_RUNAWAYS && runaways.saturating_mul(RARE) >= seeds
+}

@@ -1,0 +1,44 @@
+use super::deadline::Deadline;
+use super::journal::Journal;
+use crate::options::Options;
+use crate::progress::note;
+use crate::tested::Tested;
+use crate::worker::{Launch, Processes, Task, step_limit};
+
+/// A running campaign: all that its search and the shrinking of its failures share.
+pub(crate) struct Campaign<'c> {
+    pub(crate) scenario: Tested<'c>,
+    pub(crate) options: &'c Options,
+    pub(crate) journal: Journal<'c>,
+    pub(crate) processes: Processes<'c>,
+    /// Only a test has one. It limits the time after the first failure, and from there on the test shows its progress.
+    pub(crate) deadline: Option<&'c Deadline>,
+}
+
+impl<'c> Campaign<'c> {
+    /// A campaign of a program. It has workers if that is a command.
+    pub(crate) fn new(scenario: Tested<'c>, options: &'c Options, journal: Journal<'c>) -> Self {
+        let limit = step_limit().unwrap_or_else(|error| panic!("{error}"));
+        let (task, launch) = (Task::of_campaign(scenario, options), Launch::of_command());
+        let processes = Processes::new(task, launch, launch, limit);
+        Campaign { scenario, options, journal, processes, deadline: None }
+    }
+
+    /// [`new`](Campaign::new) at the first seed, or at the checkpoint that is resumed. Panics if that is not its own.
+    pub(crate) fn open(scenario: Tested<'c>, options: &'c Options) -> Self {
+        let journal = Journal::open(scenario, options).unwrap_or_else(|error| panic!("{error}"));
+        journal.keep_earlier();
+        Campaign::new(scenario, options, journal)
+    }
+
+    /// True if the time for seeds is over, since one has failed.
+    pub(crate) fn ends_search(&self) -> bool {
+        self.deadline.is_some_and(Deadline::ends_search)
+    }
+
+    /// Prints that a seed has been running in this process for longer than the limit of a step.
+    pub(crate) fn note_stall(&self, seed: u64) {
+        let name = self.scenario.name();
+        note(&format!("{name}: seed {seed} takes very long; a step may never return"));
+    }
+}

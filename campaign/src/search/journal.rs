@@ -1,0 +1,355 @@
+//! The files of a running campaign: a log for each distinct failure as soon as it is found, and a
+//! checkpoint.
+//!
+//! The thread that finds a failure writes its log before anything is shrunk, so that no way to end
+//! the process loses it. A checkpoint covers a whole number of seeds: all threads finish their
+//! blocks before it is written, so that a resumed campaign runs each seed exactly once.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use serde::{Deserialize, Serialize};
+use stormglass_replay::{AnyWorld, Log, LogError, without_copy, write_new, write_whole};
+use stormglass_simulator::{Deviation, FatalStep, NOT_DETERMINISTIC, Signature};
+
+use super::checkpoint::{Checkpoint, ResumeError};
+use crate::explain::Reasons;
+use crate::options::Options;
+use crate::progress::note;
+use crate::report::Found;
+use crate::results::{Hit, Searched, entries};
+use crate::shrink::{ShrunkLog, ShrunkSize, Size};
+use crate::tested::Tested;
+use crate::words::file_name;
+
+/// Only so many distinct failures are shrunk, those of the lowest seeds; the others are only listed.
+/// Causes that contain times or numbers make a new failure of every seed.
+pub(crate) const MOST_SHRUNK: usize = 50;
+
+/// The files of a running campaign.
+pub(crate) struct Journal<'o> {
+    scenario: Tested<'o>,
+    options: &'o Options,
+    state: Mutex<State>,
+    is_resumed: bool,
+    checkpoint: Option<Checkpoint>,
+    /// Number of failures that may still get a log before they are shrunk.
+    left: AtomicUsize,
+}
+
+/// The progress of a campaign, as checkpoints keep it.
+#[derive(Default, Serialize, Deserialize)]
+struct State {
+    search: Searched,
+    /// The logs that this campaign has written, and may therefore replace.
+    #[serde(with = "entries")]
+    logs: BTreeMap<Signature, Written>,
+    /// The failures that are shrunk.
+    #[serde(with = "entries")]
+    shrunk: BTreeMap<Signature, Finished>,
+    /// The failures whose first log this process has tried to write.
+    #[serde(skip)]
+    tried: BTreeSet<Signature>,
+}
+
+impl State {
+    /// Returns true at the first call for a failure without a log.
+    fn is_new(&mut self, signature: &Signature) -> bool {
+        !self.logs.contains_key(signature) && self.tried.insert(signature.clone())
+    }
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+struct Written {
+    seed: u64,
+    path: PathBuf,
+}
+
+/// A failure whose final log is written.
+#[derive(Clone, Serialize, Deserialize)]
+struct Finished {
+    path: Option<PathBuf>,
+    size: ShrunkSize,
+    story: Vec<String>,
+    reasons: Reasons,
+    trouble: Option<String>,
+}
+
+impl Finished {
+    fn complete(self, found: &mut Found) {
+        let Finished { path, size, story, reasons, trouble } = self;
+        Reasons { summary: found.summary, next: found.next, symptoms: found.symptoms } = reasons;
+        (found.deviations, found.events) = (Some(size.after.deviations), Some(size.after.events));
+        (found.log, found.shrunk, found.story, found.trouble) = (path, Some(size), story, trouble);
+    }
+}
+
+/// Leaves out the deviations after a fatal step: they are no part of its log.
+fn retain_reached(
+    world: &dyn AnyWorld,
+    seed: u64,
+    deviations: &mut Vec<Deviation>,
+    fatal: &FatalStep,
+) {
+    let matched = world.replay_up_to(seed, deviations, fatal).matched;
+    let mut matched = matched.into_iter();
+    deviations.retain(|_| matched.next() == Some(true));
+}
+
+impl<'o> Journal<'o> {
+    /// Begins at the first seed, or where the checkpoint of this campaign is.
+    pub(crate) fn open(scenario: Tested<'o>, options: &'o Options) -> Result<Self, ResumeError> {
+        if !options.resume && options.checkpoint.is_none() {
+            return Ok(Journal::new(scenario, options, None, None));
+        }
+        let (checkpoint, earlier) = Checkpoint::find(scenario, options, options.resume)?;
+        Ok(Journal::new(scenario, options, Some(checkpoint), earlier.filter(|_| options.resume)))
+    }
+
+    /// The journal of a campaign that resumes no search. Its checkpoint, if it has one, only lists the logs.
+    pub(crate) fn of_logs(scenario: Tested<'o>, options: &'o Options) -> Self {
+        let find = |_| Checkpoint::find(scenario, options, false).ok();
+        let (checkpoint, earlier) = options.checkpoint.and_then(find).unzip();
+        Journal::new(scenario, options, checkpoint, earlier.flatten())
+    }
+
+    fn new(
+        scenario: Tested<'o>,
+        options: &'o Options,
+        checkpoint: Option<Checkpoint>,
+        earlier: Option<State>,
+    ) -> Self {
+        let fresh = State {
+            search: Searched { next: options.seeds.start, ..Searched::default() },
+            ..State::default()
+        };
+        let is_resumed = earlier.is_some();
+        let state = earlier.unwrap_or(fresh);
+        let left = AtomicUsize::new(MOST_SHRUNK.saturating_sub(state.logs.len()));
+        let state = Mutex::new(state);
+        Journal { scenario, options, state, is_resumed, checkpoint, left }
+    }
+
+    /// Writes no logs from now on.
+    pub(crate) fn write_no_logs(&self) {
+        self.left.store(0, Ordering::Relaxed);
+    }
+
+    /// Renames the checkpoint of an earlier campaign that is not resumed: hours of work may be in it.
+    pub(crate) fn keep_earlier(&self) {
+        let Some(checkpoint) = self.checkpoint.as_ref().filter(|_| !self.is_resumed) else {
+            return;
+        };
+        if let Some(kept) = checkpoint.keep_earlier()
+            && self.options.progress
+        {
+            let (kept, path) = (kept.display(), checkpoint.path().display());
+            note(&format!(
+                "{kept}: is the checkpoint of an earlier campaign; to resume that, rename it to {path}"
+            ));
+        }
+    }
+
+    /// Returns true if it continues the campaign of another process.
+    pub(crate) fn is_resumed(&self) -> bool {
+        self.is_resumed
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The search at the last checkpoint.
+    pub(crate) fn searched(&self) -> Searched {
+        self.state().search.clone()
+    }
+
+    /// Writes a checkpoint of the search.
+    pub(crate) fn advance(&self, search: Searched) {
+        let mut state = self.state();
+        state.search = search;
+        self.save(&state);
+    }
+
+    fn save(&self, state: &State) {
+        let Some(checkpoint) = &self.checkpoint else { return };
+        if let Err(error) = checkpoint.write(state)
+            && self.options.progress
+        {
+            note(&format!("no checkpoint: {error}"));
+        }
+    }
+
+    /// Removes the checkpoint.
+    pub(crate) fn discard(self) {
+        if let Some(checkpoint) = self.checkpoint {
+            // A short campaign has none.
+            let _ = std::fs::remove_file(checkpoint.path());
+        }
+    }
+
+    /// Writes the log of a new failure before it is shrunk, and returns a line about it.
+    pub(crate) fn found(&self, signature: &Signature, hit: &Hit) -> Option<String> {
+        if !self.state().is_new(signature) {
+            return None;
+        }
+        let one_less = |left: usize| left.checked_sub(1);
+        self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, one_less).ok()?;
+        let (name, seed) = (self.scenario.name(), hit.seed);
+        let world = self.options.world(self.scenario);
+        let log = match self.unshrunk(&*world, signature, hit) {
+            None => "there is no log, since the runs of this seed differ".to_owned(),
+            Some(log) => match self.write_new(&*world, &log) {
+                Err(error) => format!("the log could not be written: {error}"),
+                Ok(path) => {
+                    let line = format!("{}, not yet shrunk", path.display());
+                    let mut state = self.state();
+                    state.logs.insert(signature.clone(), Written { seed, path });
+                    self.save(&state);
+                    line
+                }
+            },
+        };
+        Some(format!("{name}: VIOLATED in seed {seed}: {signature}: {log}"))
+    }
+
+    /// The log of a failure before it is shrunk; nothing if it is not the same run each time.
+    fn unshrunk(&self, world: &dyn AnyWorld, signature: &Signature, hit: &Hit) -> Option<Log> {
+        if signature.property == NOT_DETERMINISTIC {
+            return None;
+        }
+        let fatal = hit.fatal.as_ref();
+        let mut recorded = world.record(hit.seed, fatal);
+        if let Some(fatal) = fatal {
+            // The recording has deviations after the step.
+            retain_reached(world, hit.seed, &mut recorded.deviations, fatal);
+        }
+        let again = recorded.outcome.failure.as_ref()?.signature();
+        let same = again == *signature && recorded.outcome.chain == hit.chain;
+        same.then(|| self.scenario.log_of(world, hit.seed, recorded.deviations, fatal))?
+    }
+
+    /// Writes a log that has no file yet.
+    fn write_new(&self, world: &dyn AnyWorld, log: &Log) -> Result<PathBuf, LogError> {
+        let path = self.path(&log.signature(), log.seed);
+        write_new(&path, &world.encode(&path, log)?)
+    }
+
+    /// Writes the log of a fatal step that was met with these deviations.
+    pub(crate) fn fatal(
+        &self,
+        world: &dyn AnyWorld,
+        seed: u64,
+        mut deviations: Vec<Deviation>,
+        fatal: &FatalStep,
+    ) -> Option<PathBuf> {
+        retain_reached(world, seed, &mut deviations, fatal);
+        let log = self.scenario.log_of(world, seed, deviations, Some(fatal))?;
+        let written = self.write_new(world, &log).ok()?;
+        Some(without_copy(&self.path(&log.signature(), seed), written))
+    }
+
+    /// Takes over the log of a failure from an earlier process, to replace it by a smaller one.
+    pub(crate) fn adopt(&self, signature: &Signature, seed: u64, path: PathBuf) {
+        self.state().logs.insert(signature.clone(), Written { seed, path });
+    }
+
+    /// Replaces the log of a failure by a smaller one, which is named after the lowest seed.
+    pub(crate) fn improve(
+        &self,
+        world: &dyn AnyWorld,
+        signature: &Signature,
+        seed: u64,
+        log: &Log,
+    ) -> Result<PathBuf, LogError> {
+        let first = self.state().logs.get(signature).cloned();
+        if let Some(Written { path, .. }) = first.as_ref().filter(|first| first.seed == seed) {
+            write_whole(path, &world.encode(path, log)?)?;
+            return Ok(path.clone());
+        }
+        let wanted = self.path(signature, seed);
+        let path = write_new(&wanted, &world.encode(&wanted, log)?)?;
+        if let Some(first) = first.filter(|first| first.path != path) {
+            // The user may have moved it.
+            let _ = std::fs::remove_file(first.path);
+        }
+        let mut state = self.state();
+        state.logs.insert(signature.clone(), Written { seed, path: path.clone() });
+        self.save(&state);
+        Ok(path)
+    }
+
+    /// Replaces the log of a failure by its final one, and completes `found`.
+    pub(crate) fn finish(
+        &self,
+        world: &dyn AnyWorld,
+        signature: &Signature,
+        (ShrunkLog { log, size }, reasons): (ShrunkLog, Reasons),
+        found: &mut Found,
+    ) {
+        let (path, trouble) = match self.replace(world, signature, found.seed, &log) {
+            Ok(path) => (Some(path), found.trouble.take()),
+            Err(error) => (None, Some(format!("the log could not be written: {error}"))),
+        };
+        let finished = Finished { path, size, story: log.story, reasons, trouble };
+        let mut state = self.state();
+        // A failure that Ctrl-C has left half shrunk is shrunk again when the campaign is resumed.
+        if finished.path.is_some() && !self.options.stopped() {
+            state.shrunk.insert(signature.clone(), finished.clone());
+        }
+        self.save(&state);
+        finished.complete(found);
+    }
+
+    /// [`finish`](Journal::finish) for a step that never returns. No run of it can be repeated here.
+    pub(crate) fn finish_fatal(&self, signature: &Signature, hit: &Hit, found: &mut Found) {
+        let world = &*self.options.world(self.scenario);
+        let Some(log) = self.unshrunk(world, signature, hit) else {
+            return found.trouble = Some("its recording does not fail again".to_owned());
+        };
+        let size = Size::of(&log);
+        let size =
+            ShrunkSize { before: size, after: size, attempts: 0, elapsed_s: 0.0, minimal: false };
+        self.finish(world, signature, (ShrunkLog { log, size }, Reasons::default()), found);
+        found.shrunk = None;
+        found.trouble.get_or_insert("not shrunk: each attempt would end a process".to_owned());
+    }
+
+    /// [`improve`](Journal::improve) for the last time.
+    fn replace(
+        &self,
+        world: &dyn AnyWorld,
+        signature: &Signature,
+        seed: u64,
+        log: &Log,
+    ) -> Result<PathBuf, LogError> {
+        let written = self.improve(world, signature, seed, log)?;
+        // An earlier run of the same campaign may have written the same log.
+        let path = without_copy(&self.path(signature, seed), written.clone());
+        let mut state = self.state();
+        match path == written {
+            true => state.logs.insert(signature.clone(), Written { seed, path: written }),
+            false => state.logs.remove(signature),
+        };
+        Ok(path)
+    }
+
+    /// The log of a failure, if this campaign has written one.
+    pub(crate) fn log(&self, signature: &Signature) -> Option<PathBuf> {
+        self.state().logs.get(signature).map(|written| written.path.clone())
+    }
+
+    /// Completes a failure that was shrunk before the campaign was resumed.
+    pub(crate) fn restore(&self, signature: &Signature, found: &mut Found) -> bool {
+        let finished = self.state().shrunk.get(signature).cloned();
+        finished.map(|finished| finished.complete(found)).is_some()
+    }
+
+    /// The path of a log, named after scenario, bug, failure and seed.
+    fn path(&self, signature: &Signature, seed: u64) -> PathBuf {
+        let words = file_name(self.scenario.name(), self.scenario.planted, &signature.to_string());
+        self.options.out.join(format!("{words}-{seed}.json"))
+    }
+}

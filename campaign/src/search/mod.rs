@@ -1,0 +1,28 @@
+//! Runs a campaign. A failing seed passes through these files in order:
+//!
+//! 1. [`seeds`] runs it, and counts it under its signature. The [`journal`] writes the first log at once.
+//! 2. After the search, [`triage`] records the lowest seed of each failure, and checks that the recording replays.
+//! 3. The [`reducer`] shrinks the recording and finds its reasons, in a worker if there is one.
+//! 4. The [`journal`] replaces the first log by the shrunk one.
+
+mod checkpoint;
+mod context;
+mod deadline;
+mod journal;
+mod progress;
+mod reducer;
+mod seeds;
+mod stalls;
+mod triage;
+mod whole;
+
+pub use checkpoint::ResumeError;
+pub(crate) use context::Campaign;
+pub(crate) use deadline::{Deadline, USUAL_LIMIT};
+pub(crate) use journal::Journal;
+pub(crate) use reducer::{OUT_OF_TIME, Reducer};
+pub(crate) use seeds::{judge, search};
+pub(crate) use stalls::{POLL_EVERY, Stalls};
+pub(crate) use triage::triage;
+pub use whole::campaign;
+pub(crate) use whole::search_all;

@@ -1,0 +1,226 @@
+//! Runs the seeds of a campaign on all threads, and counts their failures.
+
+use std::ops::Range;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::Duration;
+
+use stormglass_replay::shown;
+use stormglass_simulator::{NOT_DETERMINISTIC, Outcome, Signature, Violation, bounds_events};
+
+use super::context::Campaign;
+use super::progress::{Done, Progress};
+use super::stalls::{NONE, POLL_EVERY, Stalls};
+use crate::clock::Stopwatch;
+use crate::progress::say;
+use crate::results::{End, Hit, Searched, Share};
+use crate::worker::{Ended, Runner};
+
+/// Most seeds that a thread takes at a time: enough that threads rarely meet. Towards the end of a
+/// campaign it takes fewer, so that all threads end together.
+const BLOCK: u64 = 16;
+
+/// A search that took less than this is not worth a checkpoint when it ends.
+const SHORT: Duration = Duration::from_secs(1);
+
+/// Runs the seeds that the journal does not have yet. Keeps the outcomes of the `compared` ones for a second run.
+/// Calls `stalled` with a seed that has been running in this process for longer than the limit of a step.
+pub(crate) fn search(
+    campaign: &Campaign<'_>,
+    compared: &Range<u64>,
+    stalled: &dyn Fn(u64),
+) -> Searched {
+    let Campaign { scenario, options, ref journal, deadline, .. } = *campaign;
+    let mut searched = journal.searched();
+    if searched.end.is_some() {
+        return searched;
+    }
+    let (watch, earlier) = (Stopwatch::start(), searched.part.elapsed);
+    let next = AtomicU64::new(searched.next);
+    let done = Done::new(scenario.name(), options, &searched);
+    let mut progress = Progress::new(&done, earlier);
+    // Once a thread has left a block unfinished, all have to end.
+    let ended = AtomicBool::new(false);
+    let over = || {
+        let late = |limit| earlier + watch.elapsed() >= limit;
+        // A test ends at the first step that never returns: each may take twice the limit.
+        let fatal = deadline.is_some() && done.fatal.load(Ordering::Relaxed);
+        let ends_early = options.stopped() || done.runs_away() || done.fails_fast();
+        if fatal || ends_early || campaign.ends_search() || options.time_limit.is_some_and(late) {
+            ended.store(true, Ordering::Relaxed);
+        }
+        ended.load(Ordering::Relaxed)
+    };
+    loop {
+        let (done, next, over) = (&done, &next, &over);
+        let stage = Stage { campaign, compared, done, next, over };
+        searched.part.share.merge(stage.run(&mut progress, stalled));
+        searched.next = next.load(Ordering::Relaxed);
+        searched.part.elapsed = earlier + watch.elapsed();
+        if over() || searched.next >= options.seeds.end {
+            break;
+        }
+        journal.advance(searched.clone());
+    }
+    progress.finish();
+    let wanted = options.seeds.end - options.seeds.start;
+    let end = match searched.part.share.seeds < wanted {
+        true if options.stopped() || done.fails_fast() => End::Interrupted,
+        true if done.runs_away() => End::Early,
+        _ => End::Whole,
+    };
+    searched.end = Some(end);
+    if end != End::Interrupted && searched.part.elapsed >= SHORT {
+        journal.advance(searched.clone());
+    }
+    searched
+}
+
+/// The part of a search between two checkpoints.
+struct Stage<'a> {
+    campaign: &'a Campaign<'a>,
+    /// Seeds that are compared with a second run.
+    compared: &'a Range<u64>,
+    done: &'a Done<'a>,
+    /// The first seed that no thread has taken.
+    next: &'a AtomicU64,
+    /// Returns true if the search has to end, be it in the middle of a block of seeds.
+    over: &'a (dyn Fn() -> bool + Sync),
+}
+
+impl Stage<'_> {
+    fn run(&self, progress: &mut Progress, stalled: &dyn Fn(u64)) -> Share {
+        let Campaign { options, processes, .. } = self.campaign;
+        let (watch, pause) = (Stopwatch::start(), AtomicBool::new(false));
+        let rest = || {
+            let due = options.checkpoint.is_some_and(|every| watch.elapsed() >= every);
+            pause.store(due, Ordering::Relaxed);
+        };
+        let mut all = Share::default();
+        let (sender, shares) = mpsc::channel();
+        let under_way: Vec<_> = (0..options.jobs.get()).map(|_| AtomicU64::new(NONE)).collect();
+        let mut stalls = Stalls::new(&under_way);
+        std::thread::scope(|scope| {
+            for under_way in &under_way {
+                let (sender, pause) = (sender.clone(), &pause);
+                scope.spawn(move || {
+                    let share = self.work(pause, under_way);
+                    under_way.store(NONE, Ordering::Relaxed);
+                    sender.send(share).unwrap_or_else(|_| unreachable!("this scope receives it"));
+                });
+            }
+            drop(sender);
+            loop {
+                rest();
+                match shares.recv_timeout(POLL_EVERY) {
+                    Ok(share) => all.merge(share),
+                    Err(RecvTimeoutError::Timeout) => {
+                        progress.show();
+                        if let Some(seed) = stalls.poll(POLL_EVERY, processes.limit) {
+                            stalled(seed);
+                        }
+                    }
+                    Err(RecvTimeoutError::Disconnected) => break,
+                }
+            }
+        });
+        all
+    }
+
+    /// Runs blocks of seeds until none is left or a checkpoint is due, at least one.
+    fn work(&self, pause: &AtomicBool, under_way: &AtomicU64) -> Share {
+        let Stage { campaign, done, over, .. } = *self;
+        let Campaign { scenario, options, ref processes, .. } = *campaign;
+        let runner = |again| Runner::new(scenario, options, processes, under_way, again);
+        let mut runs = runner(false);
+        let mut twin = options.twice.then(|| runner(true));
+        let (mut share, mut pairs) = (Share::default(), 0);
+        while !over()
+            && let Some(block) = self.claim()
+        {
+            let (seeds, events, mut failures) = (share.seeds, share.events, 0);
+            runs.begin(block);
+            while let Some(ended) = runs.next(over) {
+                // A second run of a step that never returns would not return either.
+                let twin = twin.as_mut().filter(|_| ended.fatal.is_none());
+                let again = twin.and_then(|twin| twin.run(ended.seed));
+                failures += u64::from(self.add(&mut share, ended, again));
+            }
+            done.seeds.fetch_add(share.seeds - seeds, Ordering::Relaxed);
+            done.events.fetch_add(share.events - events, Ordering::Relaxed);
+            done.failures.fetch_add(failures, Ordering::Relaxed);
+            if let Some(reached) = runs.reached(&mut pairs) {
+                done.reached(reached);
+            }
+            if pause.load(Ordering::Relaxed) {
+                break;
+            }
+        }
+        share.merge(runs.finish());
+        share
+    }
+
+    /// Claims the next block of seeds for a thread.
+    fn claim(&self) -> Option<Range<u64>> {
+        let options = self.campaign.options;
+        let (end, jobs) = (options.seeds.end, options.jobs.get() as u64);
+        let after = |start: u64| start + ((end - start) / jobs.saturating_mul(4)).clamp(1, BLOCK);
+        let claim = |start: u64| (start < end).then(|| after(start));
+        let start = self.next.fetch_update(Ordering::Relaxed, Ordering::Relaxed, claim).ok()?;
+        Some(start..after(start))
+    }
+
+    /// Adds a seed to the results of a thread; `again` is the outcome of its second run. Returns true if
+    /// it failed, and the failure is not known.
+    fn add(&self, share: &mut Share, ended: Ended, again: Option<Outcome>) -> bool {
+        let Stage { campaign: &Campaign { scenario, options, .. }, done, .. } = *self;
+        let (seed, outcome) = (ended.seed, &ended.outcome);
+        share.count(seed, outcome);
+        if self.compared.contains(&seed) {
+            share.compared.push((seed, outcome.clone()));
+        }
+        let Some((signature, hit)) = judge(ended, again) else { return false };
+        if let Some(fatal) = &hit.fatal {
+            done.fatal.store(true, Ordering::Relaxed);
+            done.say(&format!("{}: seed {seed}: {}", scenario.name(), fatal.detail));
+        } else if bounds_events(&signature.property) {
+            share.runaways += 1;
+            let events = share.events;
+            done.runaway(seed, &format!("does not end, {events} events so far"));
+        }
+        let counts = !hit.is_known(&signature, options);
+        if counts && !share.hits.contains_key(&signature) && done.distinct(&signature) {
+            self.announce(&signature, &hit);
+        }
+        share.hit(signature, hit);
+        counts
+    }
+
+    /// Writes the log of a new failure, and prints it.
+    fn announce(&self, signature: &Signature, hit: &Hit) {
+        let deadline = self.campaign.deadline.inspect(|deadline| deadline.start());
+        let Some(line) = self.campaign.journal.found(signature, hit) else { return };
+        match deadline {
+            None => self.done.say(&line),
+            Some(_) => {
+                let detail = hit.detail.lines().next().unwrap_or_default();
+                say(format!("{}\n  {}", shown(&line), shown(detail)).trim_end());
+            }
+        }
+    }
+}
+
+/// The failure of a seed, if there is one; `again` is the outcome of its second run.
+pub(crate) fn judge(ended: Ended, again: Option<Outcome>) -> Option<(Signature, Hit)> {
+    let Ended { seed, outcome, fatal } = ended;
+    if again.is_some_and(|again| !again.is_same_run(&outcome)) {
+        let property = NOT_DETERMINISTIC.to_owned();
+        let detail = "two runs of this seed differ".to_owned();
+        let hit = Hit::new(seed, outcome.chain, detail);
+        return Some((Signature { property, cause: String::new() }, hit));
+    }
+    let failure = outcome.failure?;
+    let (signature, violation) = (failure.signature(), failure.violation);
+    let Violation { known, follows_known, detail, .. } = violation;
+    Some((signature, Hit { known, follows_known, fatal, ..Hit::new(seed, outcome.chain, detail) }))
+}

@@ -1,0 +1,38 @@
+//! A whole campaign: the search, and then the report with its shrunk failures.
+
+use std::ops::Range;
+
+use stormglass_simulator::Scenario;
+
+use super::context::Campaign;
+use super::seeds::search;
+use super::triage::triage;
+use crate::options::Options;
+use crate::report::Report;
+use crate::tested::Tested;
+
+/// Runs every seed of a scenario. The log of each distinct failure is written when it is found, and
+/// replaced by a shrunk one at the end.
+///
+/// With [`Options::checkpoint`], the checkpoint is still there when this returns, for a program that
+/// runs several campaigns: see [`Runnable::discard_checkpoint`](crate::Runnable::discard_checkpoint).
+///
+/// # Panics
+///
+/// If there are no seeds: that would be a pass without a run. If it is to be resumed from a checkpoint
+/// that is not its own: see [`Runnable::can_resume`](crate::Runnable::can_resume).
+#[track_caller]
+pub fn campaign<S: Scenario>(scenario: &S, options: &Options) -> Report {
+    search_all(Tested::new(scenario), options)
+}
+
+/// [`campaign`] without types.
+#[track_caller]
+pub(crate) fn search_all(scenario: Tested<'_>, options: &Options) -> Report {
+    let Range { start, end } = options.seeds;
+    assert!(start < end, "a campaign over the seeds {start}..{end} would run none");
+    let campaign = Campaign::open(scenario, options);
+    let searched = search(&campaign, &(0..0), &|seed| campaign.note_stall(seed));
+    let (failures, known) = triage(&campaign, &searched.part.share.hits);
+    Report::new(scenario, options, searched, failures, known)
+}

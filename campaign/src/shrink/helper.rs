@@ -1,0 +1,96 @@
+//! A thread that makes runs ahead, in a world of its own.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::mpsc::{self, Receiver, Sender};
+use std::thread::{Builder, Scope};
+
+use stormglass_replay::AnyWorld;
+use stormglass_simulator::{Deviation, Replayed, RequestNumber};
+
+use crate::tested::Tested;
+
+/// The input of a run.
+#[derive(Debug)]
+pub(super) struct Attempt<R = RequestNumber> {
+    pub(super) seed: u64,
+    pub(super) plan: Vec<Deviation<R>>,
+    pub(super) most_events: u64,
+    /// The run continues from snapshots of the plan without its last deviation.
+    pub(super) extends: bool,
+}
+
+/// The thread ends when this is dropped.
+pub(super) struct Helper {
+    /// With requests in JSON, since their numbers are valid in one world only.
+    attempts: Sender<Attempt<String>>,
+    results: Receiver<Option<Replayed>>,
+}
+
+impl Helper {
+    /// Returns nothing if no thread can be started.
+    pub(super) fn start<'s>(scope: &'s Scope<'s, '_>, scenario: Tested<'s>) -> Option<Helper> {
+        let ((attempts, orders), (answers, results)) = (mpsc::channel(), mpsc::channel());
+        // If the shrinker asks for a run that has panicked here, it panics there as well.
+        let work =
+            move || drop(catch_unwind(AssertUnwindSafe(|| serve(scenario, orders, answers))));
+        Builder::new().spawn_scoped(scope, work).ok()?;
+        Some(Helper { attempts, results })
+    }
+
+    /// Begins the run of a plan of this world.
+    pub(super) fn begin(&self, world: &dyn AnyWorld, attempt: &Attempt) {
+        let json = |request| world.request_json(&request, false).unwrap_or_default();
+        let plan = attempt.plan.iter().map(|one| one.clone().with_request(json)).collect();
+        let Attempt { seed, most_events, extends, .. } = *attempt;
+        // If the thread has ended, there is no result.
+        let _ = self.attempts.send(Attempt { seed, plan, most_events, extends });
+    }
+
+    /// Waits for the end of the run. Returns nothing if it could not be made.
+    pub(super) fn end(&self) -> Option<Replayed> {
+        self.results.recv().ok()?
+    }
+}
+
+fn serve(
+    scenario: Tested<'_>,
+    attempts: Receiver<Attempt<String>>,
+    results: Sender<Option<Replayed>>,
+) {
+    let (mut world, mut kept) = (None, None);
+    for Attempt { seed, plan, most_events, extends } in attempts {
+        let world = &**world.get_or_insert_with(|| scenario.scenario().world(false));
+        let plan: Option<Vec<_>> = plan.into_iter().map(|one| numbered(world, one)).collect();
+        let replayed = plan.map(|plan| {
+            if !extends {
+                return world.replay(seed, &plan, most_events);
+            }
+            let stem = (seed, plan[..plan.len() - 1].to_vec(), most_events);
+            if kept.as_ref() != Some(&stem) {
+                world.keep_checkpoints(seed, &stem.1, most_events);
+                kept = Some(stem);
+            }
+            extended(world, &plan, most_events)
+        });
+        if results.send(replayed).is_err() {
+            return;
+        }
+    }
+}
+
+/// A deviation of this world. Returns nothing if its request is not read as it was written.
+fn numbered(world: &dyn AnyWorld, deviation: Deviation<String>) -> Option<Deviation> {
+    let mut number = None;
+    if let Deviation::Request { request, .. } = &deviation {
+        let read = world.read_json(request).ok()?;
+        (world.request_json(&read, false).ok()? == *request).then_some(())?;
+        number = Some(read);
+    }
+    Some(deviation.with_request(|_| number.expect("it is a request")))
+}
+
+/// Continues from the snapshots of a world with the last deviation of a plan.
+pub(super) fn extended(world: &dyn AnyWorld, plan: &[Deviation], most_events: u64) -> Replayed {
+    let last = plan.last().expect("the plan extends another one");
+    Replayed { outcome: world.replay_with(last, most_events), matched: Vec::new() }
+}

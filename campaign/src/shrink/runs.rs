@@ -1,0 +1,142 @@
+//! Makes the runs of the shrinker: counts their cost, and makes slow ones ahead on other threads.
+//!
+//! The shrinker asks for one run after the other, and names those that it probably asks for next. A run is a
+//! function of its plan, and only the runs that are asked for count. So the result and the cost do not depend on the
+//! number of threads.
+
+use std::cell::{Cell, RefCell};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use stormglass_replay::AnyWorld;
+use stormglass_simulator::{Deviation, Outcome, Replayed};
+
+use super::helper::{Attempt, Helper, extended};
+use crate::clock::Stopwatch;
+use crate::tested::Tested;
+
+/// The cost of a process for a run, and of each event in it. An event of a state machine costs 1.
+const PROCESS_COST: u64 = 20_000;
+const ISOLATED_EVENT_COST: u64 = 50;
+
+/// Quicker runs take no longer than handing them to another thread.
+const SLOW: Duration = Duration::from_micros(500);
+
+/// The cost of a run of so many events: an estimate of its time that is the same on every computer.
+pub(crate) fn cost(world: &dyn AnyWorld, events: u64) -> u64 {
+    match world.scenario().isolation() {
+        None => events.max(1),
+        Some(_) => events.saturating_mul(ISOLATED_EVENT_COST).saturating_add(PROCESS_COST),
+    }
+}
+
+/// The resources for shrinking one failure.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Effort {
+    /// Limit of the [`cost`] of all runs.
+    pub(crate) cost: u64,
+    pub(crate) threads: usize,
+}
+
+/// The plans that are probably run next, each with its limit of events.
+pub(crate) type Ahead<'a> = &'a mut dyn Iterator<Item = (Vec<Deviation>, u64)>;
+
+/// The runs for one failure.
+pub(crate) struct Runs<'w> {
+    world: &'w (dyn AnyWorld + 'w),
+    limit: u64,
+    spent: Cell<u64>,
+    helpers: Vec<Helper>,
+    /// The latest run of this thread took long enough to use the helpers.
+    is_slow: Cell<bool>,
+    /// The latest runs of the helpers.
+    ready: RefCell<Vec<(Attempt, Replayed)>>,
+}
+
+impl<'w> Runs<'w> {
+    /// Runs on this thread, at any cost.
+    pub(crate) fn unlimited(world: &'w dyn AnyWorld) -> Self {
+        let (spent, helpers, is_slow, ready) = Default::default();
+        Runs { world, limit: u64::MAX, spent, helpers, is_slow, ready }
+    }
+
+    /// Does some work with these resources. The world must be within the tolerance of the scenario.
+    pub(crate) fn with<T>(
+        (scenario, world): (Tested<'_>, &'w dyn AnyWorld),
+        effort: Effort,
+        work: impl FnOnce(&Runs<'w>) -> T,
+    ) -> T {
+        std::thread::scope(|scope| {
+            let helpers = (1..effort.threads).map_while(|_| Helper::start(scope, scenario));
+            work(&Runs { limit: effort.cost, helpers: helpers.collect(), ..Runs::unlimited(world) })
+        })
+    }
+
+    pub(crate) fn world(&self) -> &'w (dyn AnyWorld + 'w) {
+        self.world
+    }
+
+    /// True if the runs so far have cost less than this percentage of the limit.
+    pub(crate) fn is_below(&self, percent: u64) -> bool {
+        self.spent.get() < self.limit / 100 * percent
+    }
+
+    /// The number of runs of so many events that the whole limit allows.
+    pub(crate) fn affordable(&self, events: u64) -> u64 {
+        self.limit / cost(self.world, events)
+    }
+
+    /// Counts a run of so many events.
+    pub(crate) fn count(&self, events: u64) {
+        self.spent.update(|spent| spent.saturating_add(cost(self.world, events)));
+    }
+
+    /// See [`AnyWorld::replay`].
+    pub(crate) fn replay(
+        &self,
+        seed: u64,
+        plan: &[Deviation],
+        most: u64,
+        ahead: Ahead,
+    ) -> Replayed {
+        self.make((seed, plan, most, false), ahead, &|| self.world.replay(seed, plan, most))
+    }
+
+    /// The outcome of a plan, if the world has snapshots of it without its last deviation. The plans ahead differ
+    /// from it in their last deviation only.
+    pub(crate) fn extend(&self, seed: u64, plan: &[Deviation], most: u64, ahead: Ahead) -> Outcome {
+        self.make((seed, plan, most, true), ahead, &|| extended(self.world, plan, most)).outcome
+    }
+
+    fn make(
+        &self,
+        wanted @ (seed, _, _, extends): (u64, &[Deviation], u64, bool),
+        ahead: Ahead,
+        run: &dyn Fn() -> Replayed,
+    ) -> Replayed {
+        let mut ready = self.ready.borrow_mut();
+        let is_wanted = |(one, _): &(Attempt, Replayed)| {
+            (one.seed, &one.plan[..], one.most_events, one.extends) == wanted
+        };
+        let replayed = match ready.iter().position(is_wanted) {
+            Some(place) => ready.swap_remove(place).1,
+            None if self.helpers.is_empty() => run(),
+            None => {
+                let helpers = self.helpers.iter().filter(|_| self.is_slow.get());
+                let attempts =
+                    ahead.map(|(plan, most_events)| Attempt { seed, plan, most_events, extends });
+                let busy = Vec::from_iter(helpers.zip(attempts));
+                busy.iter().for_each(|(helper, attempt)| helper.begin(self.world, attempt));
+                let watch = Stopwatch::start();
+                let replayed = run();
+                self.is_slow.set(watch.elapsed() >= SLOW);
+                // No helper runs while the shrinker works: a new process would copy the locks that it holds.
+                let ended = |(helper, attempt): (&Helper, _)| Some((attempt, helper.end()?));
+                *ready = busy.into_iter().filter_map(ended).collect();
+                replayed
+            }
+        };
+        self.count(replayed.outcome.events);
+        replayed
+    }
+}

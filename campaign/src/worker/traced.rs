@@ -1,0 +1,135 @@
+//! Replays that may never return, or differ from process to process: a worker traces them first.
+
+use std::path::Path;
+
+use stormglass_replay::{AnyWorld, Comparison, Log, LogError, RawLog, RunOf};
+use stormglass_simulator::{Deviation, Failure, NO_PANIC, STEP_RETURNS, panic_stack};
+
+use super::examine::{Examined, examine};
+use super::launch::{Launch, Task, step_limit};
+use super::protocol::Subject;
+use crate::debugger;
+use crate::progress::say;
+use crate::tested::Tested;
+
+/// A replay in this process, compared with the same run in another one.
+pub(crate) struct Replayed {
+    pub(crate) comparison: Comparison,
+    /// The other process made another run of it.
+    pub(crate) not_deterministic: bool,
+}
+
+/// Replays a log after it has been traced in another process, if one can be started. Under a debugger, only this
+/// process replays it, without a limit.
+///
+/// # Errors
+///
+/// If the log says that its last step never returns, and there is no other process.
+pub(crate) fn replay_log(
+    scenario: Tested<'_>,
+    world: &dyn AnyWorld,
+    path: &Path,
+    log: &Log,
+    launch: Option<&Launch>,
+) -> Result<Replayed, LogError> {
+    if debugger::is_attached() {
+        return Ok(Replayed { comparison: world.replay_log(log), not_deterministic: false });
+    }
+    // By its content: there may be another log at the path by now.
+    let subject = Subject::Log(world.log_to_json(log).unwrap_or_default());
+    let comparison = match trace(scenario, subject, launch) {
+        Examined::Fatal(fatal) => world.replay_log_up_to(log, &fatal),
+        Examined::Ended(ended) => {
+            let comparison = world.replay_log(log);
+            // Otherwise the log was read by its context, and the run is not the one that was traced.
+            let is_as_written =
+                (comparison.seed, &comparison.deviations) == (log.seed, &log.deviations);
+            let is_same = ended.outcome.is_same_run(&comparison.outcome);
+            let not_deterministic = is_as_written && !is_same;
+            if let Some(isolation) = scenario.isolation().filter(|_| not_deterministic)
+                && let Some(reason) = isolation.why_processes_differ()
+            {
+                say(&format!("{}: runs may differ since {reason}", scenario.name()));
+            }
+            return Ok(Replayed { comparison, not_deterministic });
+        }
+        Examined::Unknown if log.expected.property == STEP_RETURNS => {
+            return Err(LogError::NeverReturns { path: path.to_owned() });
+        }
+        Examined::Unknown => world.replay_log(log),
+    };
+    Ok(Replayed { comparison, not_deterministic: false })
+}
+
+/// Reads a log whose run is about to be repeated by this process.
+///
+/// # Errors
+///
+/// If the log makes no sense. If its last step never returns, unless that ends a process of the run's own.
+pub(crate) fn read_repeatable(
+    scenario: Tested<'_>,
+    world: &dyn AnyWorld,
+    raw: &RawLog,
+    launch: Option<&Launch>,
+) -> Result<Log, LogError> {
+    let log = world.read(raw)?;
+    let is_survived = || {
+        let subject = Subject::Log(world.log_to_json(&log).unwrap_or_default());
+        scenario.isolation().is_some()
+            && matches!(trace(scenario, subject, launch), Examined::Ended(_))
+    };
+    match log.expected.property != STEP_RETURNS || is_survived() {
+        true => Ok(log),
+        false => Err(LogError::NeverReturns { path: raw.path().to_owned() }),
+    }
+}
+
+/// [`read_repeatable`] for a log whose run is not known to finish with today's code.
+///
+/// # Errors
+///
+/// Also if the run now comes to a step that never returns. Then it does not show if the violation is gone.
+pub(crate) fn read_finishing(
+    scenario: Tested<'_>,
+    world: &dyn AnyWorld,
+    raw: &RawLog,
+    launch: Option<&Launch>,
+) -> Result<Log, LogError> {
+    let log = read_repeatable(scenario, world, raw, launch)?;
+    if log.expected.property == STEP_RETURNS {
+        return Ok(log);
+    }
+    let subject = Subject::Log(world.log_to_json(&log).unwrap_or_default());
+    let failure = match trace(scenario, subject, launch) {
+        Examined::Fatal(fatal) => Some(fatal.failure(0)),
+        Examined::Ended(ended) => ended.outcome.failure,
+        // The run has a process of its own.
+        Examined::Unknown if scenario.isolation().is_some() => {
+            world.report(RunOf::Log(&log), &mut |_| {}).failure
+        }
+        Examined::Unknown => None,
+    };
+    match failure.filter(|failure| failure.property == STEP_RETURNS) {
+        None => Ok(log),
+        Some(Failure { violation, .. }) => {
+            Err(LogError::Unfinished { path: raw.path().to_owned(), detail: violation.detail })
+        }
+    }
+}
+
+/// Traces a run in another process, if one can be started.
+pub(crate) fn trace(scenario: Tested<'_>, subject: Subject, launch: Option<&Launch>) -> Examined {
+    let (Some(launch), Ok(limit)) = (launch, step_limit()) else { return Examined::Unknown };
+    examine(launch, &Task::of(scenario, false), subject, limit, &|| true)
+}
+
+/// The stack of the panic that ended a run, if there was one and `RUST_BACKTRACE` asks for it.
+pub(crate) fn stack_of(
+    world: &dyn AnyWorld,
+    failure: Option<&Failure>,
+    (seed, plan): (u64, &[Deviation]),
+) -> Option<String> {
+    let is_wanted = || std::env::var_os("RUST_BACKTRACE").is_some_and(|value| value != "0");
+    failure.filter(|failure| failure.property == NO_PANIC && is_wanted())?;
+    panic_stack(|| drop(world.replay(seed, plan, u64::MAX)))
+}
