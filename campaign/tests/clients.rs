@@ -1,17 +1,20 @@
 //! Campaigns over a scenario with clients that wait for answers: histories that are not linearizable are
 //! shrunk and printed.
 
-use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use serde::{Deserialize, Serialize};
-use stormglass_campaign::{Options, Report, campaign};
+use stormglass_campaign::{Report, check};
 use stormglass_history::models::register::{Register, RegisterOperation, RegisterResult};
 use stormglass_history::{Bounds, Object};
 use stormglass_machine::{Env, Input, Kind, Machine};
-use stormglass_replay::{RawLog, Verdict, replay};
+use stormglass_replay::{Verdict, replay};
 use stormglass_simulator::{
-    self as simulator, Clients, Deviation, Faults, Plain, Reply, Settings, Way, World,
+    self as simulator, Clients, Deviation, Faults, Plain, Reply, Way, World,
+};
+
+use crate::support::{
+    Node, assert_has, exact_log, message_of, nodes, only, only_failure, options, run, run_with,
 };
 
 /// Answers with the last value that was written to it, and does not replicate it.
@@ -20,16 +23,10 @@ struct Forgetful {
     value: Option<i64>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
 enum Request {
     Read,
     Write(i64),
-}
-
-impl Kind for Request {
-    fn kind(&self) -> &'static str {
-        "Request"
-    }
 }
 
 impl Machine for Forgetful {
@@ -90,16 +87,9 @@ fn judge(world: &World<'_, Plain<Forgetful>>, bounds: Bounds) -> simulator::Verd
     )
 }
 
-fn run(scenario: &Plain<Forgetful>, jobs: usize) -> (Report, tempfile::TempDir) {
-    let out = tempfile::tempdir().expect("there is room for a folder");
-    let jobs = NonZeroUsize::new(jobs).expect("some");
-    let options = Options { jobs, out: out.path().to_owned(), ..Options::new(0..300) };
-    (campaign(scenario, &options), out)
-}
-
 #[test]
 fn one_register_is_one_register_under_all_faults() {
-    let (report, _out) = run(&registers(1, Bounds::default()), 2);
+    let (report, _out) = run(&registers(1, Bounds::default()), 0..300);
     assert!(report.passed, "{report}");
     let counted = |name: &str| report.facts.get(name).map_or(0, |tally| tally.total);
     assert!(counted("operations of clients: completed") > 3_000, "{report}");
@@ -109,20 +99,17 @@ fn one_register_is_one_register_under_all_faults() {
 #[test]
 fn a_write_and_a_read_show_that_two_registers_are_not_one() {
     let scenario = registers(2, Bounds::default());
-    let (report, _out) = run(&scenario, 2);
-    let [found] = &report.failures[..] else { panic!("{report}") };
+    let (report, _out) = run(&scenario, 0..300);
+    let found = only_failure(&report);
     let size = found.shrunk.expect("it was shrunk");
     assert!(size.minimal && size.after.deviations == 2, "{size:?}");
-    let log = RawLog::open(found.log.as_ref().expect("it was written")).expect("it can be read");
-    let log = log.read(&scenario).expect("it is of this scenario");
-    assert_eq!(replay(&scenario, &log).verdict, Verdict::Exact);
+    let log = exact_log(&scenario, found);
     assert_eq!(replay(&registers(1, Bounds::default()), &log).verdict, Verdict::Absent);
     let story = log.story.join("\n");
-    for part in
-        ["client", "requests Write(", "is answered: ", "fits nowhere", "|-- read -> ", "^^^"]
-    {
-        assert!(story.contains(part), "{part:?} is not in:\n{story}");
-    }
+    assert_has(
+        &story,
+        &["client", "requests Write(", "is answered: ", "fits nowhere", "|-- read -> ", "^^^"],
+    );
     assert!(log.story.iter().all(|line| !line.contains('\n')), "{story}");
     assert!(report.to_string().contains("\n      client"), "{report}");
 }
@@ -130,7 +117,7 @@ fn a_write_and_a_read_show_that_two_registers_are_not_one() {
 #[test]
 fn the_wrong_answer_ends_the_causal_chain_with_its_number_and_time() {
     let scenario = registers(2, Bounds::default());
-    let (report, _out) = run(&scenario, 2);
+    let (report, _out) = run(&scenario, 0..300);
     let story = &report.failures[0].story;
     let all = story.join("\n");
     let (before, _) = all.split_once(" is the wrong answer; ").expect("it is named");
@@ -157,7 +144,7 @@ fn the_wrong_answer_ends_the_causal_chain_with_its_number_and_time() {
 #[test]
 fn each_number_of_threads_finds_the_same() {
     let scenario = registers(2, Bounds::default());
-    let ((one, _), (two, _)) = (run(&scenario, 1), run(&scenario, 2));
+    let [one, two] = [1, 2].map(|jobs| run_with(&scenario, options(0..300, jobs)).0);
     let facts = |report: &Report| format!("{:?}", report.facts);
     assert_eq!((&one.chains, facts(&one)), (&two.chains, facts(&two)));
     assert_eq!(one.failures[0].seed, two.failures[0].seed);
@@ -166,7 +153,7 @@ fn each_number_of_threads_finds_the_same() {
 
 #[test]
 fn histories_that_are_too_hard_are_reported_and_do_not_pass() {
-    let (report, _out) = run(&registers(2, Bounds { steps: 0, bytes: 0 }), 2);
+    let (report, _out) = run(&registers(2, Bounds { steps: 0, bytes: 0 }), 0..300);
     assert!(report.failures.is_empty() && !report.passed, "{report}");
     assert!(report.to_string().contains("in 300 seeds the history of the clients"), "{report}");
     let line = "counted: histories too hard to judge within the bounds: 300 in 300 seeds";
@@ -205,7 +192,7 @@ static STEPS: AtomicU64 = AtomicU64::new(0);
 fn a_seed_whose_check_reaches_the_default_bounds_is_cheap_counted_and_passes() {
     // The journal has 40 kB at the end, and the search keeps each of its states.
     let scenario = Plain::new("journal", 1, |_| Forgetful::default())
-        .settings(Settings { faults: Faults::NONE, ..Settings::default() })
+        .settings(only(Faults::NONE))
         .ask_numbered(4_000, |value, _| Request::Write(value as i64))
         .clients(4, Clients::<Forgetful>::new(|_, _| Reply::Done))
         .finally("clients see one journal", |world| {
@@ -215,68 +202,38 @@ fn a_seed_whose_check_reaches_the_default_bounds_is_cheap_counted_and_passes() {
             };
             world.linearizable(&Journal, Bounds::default(), operation, |_, _| ())
         });
-    let out = tempfile::tempdir().expect("there is room for a folder");
-    let report = campaign(&scenario, &Options { out: out.path().to_owned(), ..Options::new(7..8) });
+    let (report, _out) = run(&scenario, 7..8);
     let line = "counted: histories too hard to judge within the bounds: 1 in 1 seed";
     assert!(report.passed && report.to_string().contains(line), "{report}");
     assert!(STEPS.load(Ordering::Relaxed) < 10_000, "{STEPS:?}");
 
     // A test adds seeds, and so does not pass if none of its histories can be judged.
-    let panic = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
-        stormglass_campaign::check(&scenario, 7..10)
-    }));
-    let message = panic.expect_err("it fails").downcast::<String>().expect("with a message");
-    assert!(message.contains("judged"), "{message}");
+    assert_has(&message_of(|| check(&scenario, 7..10)), &["judged"]);
 }
 
 /// A counter that is off by one if an answer is lost: the client asks again for what has happened.
 #[test]
 fn a_lost_answer_is_in_the_log_and_in_its_story() {
-    let faults = Faults { client_link: true, ..Faults::NONE };
-    let counts_twice = Plain::new("counts twice", 1, |_| Counter::default())
-        .settings(Settings { faults, ..Settings::default() })
-        .ask(5, |_| Request::Read)
-        .clients(1, Clients::<Counter>::new(|_, _| Reply::Done).repeat(|_| true))
+    let counts_twice = nodes("counts twice", 1, |node, input, env| {
+        if let Input::Request { id, .. } = input {
+            node.count += 1;
+            env.respond(id, node.count);
+        }
+    });
+    let counts_twice = counts_twice
+        .settings(only(Faults { client_link: true, ..Faults::NONE }))
+        .ask(5, |_| 0)
+        .clients(1, Clients::<Node>::new(|_, _| Reply::Done).repeat(|_| true))
         .always("at most five are counted", |world, node| {
             let count = world.machine(node).count;
             simulator::ensure(count <= 5, || format!("{count}"))
         });
-    let out = tempfile::tempdir().expect("there is room for a folder");
-    let options = Options { out: out.path().to_owned(), ..Options::new(0..200) };
-    let report = campaign(&counts_twice, &options);
-    let [found] = &report.failures[..] else { panic!("{report}") };
-    let log = RawLog::open(found.log.as_ref().expect("it was written")).expect("it can be read");
-    let log = log.read(&counts_twice).expect("it is of this scenario");
-    let lost = |one: &Deviation<Request>| match one {
+    let (report, _out) = run(&counts_twice, 0..200);
+    let log = exact_log(&counts_twice, only_failure(&report));
+    let lost = |one: &Deviation<u64>| match one {
         Deviation::ClientLink(link) => link.way == Way::Answer,
         _ => false,
     };
     assert!(log.deviations.iter().any(lost), "{:?}", log.deviations);
     assert!(log.story.iter().any(|line| line.contains("is sent an answer, which is lost")));
-}
-
-#[derive(Default)]
-struct Counter {
-    count: u64,
-}
-
-impl Machine for Counter {
-    type Message = ();
-    type Request = Request;
-    type Response = u64;
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        if let Input::Request { id, .. } = input {
-            self.count += 1;
-            env.respond(id, self.count);
-        }
-    }
-
-    fn state(&self) -> &'static str {
-        "Counting"
-    }
 }

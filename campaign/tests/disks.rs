@@ -3,38 +3,24 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use stormglass_campaign::{Options, Report, campaign};
-use stormglass_machine::{Env, Input, Machine, NodeId};
-use stormglass_replay::{LogOf, RawLog, Verdict, log_of, replay};
+use stormglass_campaign::{Options, Report};
+use stormglass_machine::{Env, Input, NodeId};
+use stormglass_replay::{LogOf, log_of};
 use stormglass_simulator::{
-    Cluster, Crash, Deviation, Event, FailedWriteBack, Faults, Plain, Property, ReadError,
-    Redundancy, Scenario, Settings, Violation,
+    Cluster, Crash, Deviation, Event, FailedWriteBack, Faults, Property, ReadError, Redundancy,
+    Scenario, Settings, Violation,
 };
 
-/// Writes a record ten times a second.
-struct Scribe;
+use crate::support::{Node, TICK, exact_log, nodes, run_with};
 
 const PERIOD: Duration = Duration::from_millis(100);
 
-impl Machine for Scribe {
-    type Message = ();
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        if let Input::Timer(()) = input {
-            env.persist(());
-        }
-        env.set_timer((), PERIOD);
+/// Writes a record ten times a second.
+fn writes(_: &mut Node, input: Input<Node>, env: &mut Env<'_, Node>) {
+    if let Input::Timer(_) = input {
+        env.persist(0);
     }
-
-    fn state(&self) -> &'static str {
-        "Writing"
-    }
+    env.set_timer(TICK, PERIOD);
 }
 
 /// Two scribes whose disks must do what they are asked.
@@ -44,7 +30,7 @@ struct Scribes {
 }
 
 impl Scenario for Scribes {
-    type Machine = Scribe;
+    type Machine = Node;
     /// A disk did something else.
     type Ghost = bool;
 
@@ -56,8 +42,8 @@ impl Scenario for Scribes {
         2..=3
     }
 
-    fn machine(&self, _: NodeId, _: u32) -> Scribe {
-        Scribe
+    fn machine(&self, _: NodeId, _: u32) -> Node {
+        Node::new(writes)
     }
 
     fn settings(&self) -> Settings {
@@ -70,7 +56,7 @@ impl Scenario for Scribes {
         vec![Redundancy { holders, losable: self.losable }]
     }
 
-    fn observe(&self, odd: &mut bool, _: &Cluster<Scribe>, event: Event<'_, Scribe>) {
+    fn observe(&self, odd: &mut bool, _: &Cluster<Node>, event: Event<'_, Node>) {
         *odd |= matches!(event, Event::Slow { .. } | Event::Disk { .. } | Event::Replaced { .. });
     }
 
@@ -94,15 +80,11 @@ fn family(name: &str) -> Faults {
 
 /// Runs a campaign and reads the log of the failure of this property.
 fn find(scenario: &Scribes, property: &str, beyond: bool) -> (Report, LogOf<Scribes>) {
-    let out = tempfile::tempdir().expect("there is room for a folder");
-    let options = Options { out: out.path().to_owned(), beyond, ..Options::new(0..100) };
-    let report = campaign(scenario, &options);
+    let (report, _out) = run_with(scenario, Options { beyond, ..Options::new(0..100) });
     let found = report.failures.iter().find(|found| found.property == property);
     let found = found.unwrap_or_else(|| panic!("{report}"));
     assert!(found.shrunk.expect("it was shrunk").minimal);
-    let log = RawLog::open(found.log.as_ref().expect("it was written")).expect("it can be read");
-    let log = log.read(scenario).expect("it is of this scenario");
-    assert_eq!(replay(scenario, &log).verdict, Verdict::Exact);
+    let log = exact_log(scenario, found);
     (report, log)
 }
 
@@ -130,7 +112,7 @@ fn each_disk_fault_is_found_shrunk_described_and_replayed() {
 #[test]
 fn a_story_describes_the_records_that_a_start_cannot_read() {
     let node = NodeId(0);
-    let scribe = Plain::new("scribe", 1, |_| Scribe)
+    let scribe = nodes("scribe", 1, writes)
         .tolerates(&[node], 1)
         .finally("there is no end", |_| Err(Violation::new("there is one")));
     let crash =

@@ -1,49 +1,39 @@
-//! Counters that a scenario expects, and that no seed raises.
+//! `sometimes` properties and counters that a scenario expects, and that no seed reaches.
 
-use std::num::NonZeroUsize;
 use std::ops::RangeInclusive;
-use std::panic::catch_unwind;
 use std::sync::atomic::AtomicBool;
 
-use stormglass_campaign::{Options, Report, Trend, campaign, check, compare};
-use stormglass_machine::{Env, Input, Machine, NodeId};
-use stormglass_simulator::{Facts, Faults, Plain, Property, Scenario, Settings, World};
-use tempfile::{TempDir, tempdir};
+use stormglass_campaign::{Options, Report, Trend, check};
+use stormglass_machine::NodeId;
+use stormglass_simulator::{Facts, Faults, Property, Scenario, World};
 
-/// Is lucky in 1 start of 100.
-#[derive(Default)]
-struct Gambler {
-    is_lucky: bool,
-}
+use crate::support::rumours::{repeats, rumours};
+use crate::support::{
+    Node, adds, assert_has, compared, message_of, nodes, only, options, run, run_with,
+};
 
-impl Machine for Gambler {
-    type Message = ();
-    type Request = ();
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, _: Input<Self>, env: &mut Env<Self>) {
-        self.is_lucky = env.rng().below(100) == 0;
-    }
-
-    fn state(&self) -> &'static str {
-        "Idle"
-    }
-}
-
-fn options(jobs: usize, out: &TempDir) -> Options {
-    let jobs = NonZeroUsize::new(jobs).expect("some");
-    Options { jobs, out: out.path().to_owned(), ..Options::new(0..200) }
+#[test]
+fn a_sometimes_property_that_no_seed_shows_fails_the_campaign() {
+    let scenario = rumours(repeats)
+        .sometimes("a node is asked", |world, node| world.machine(node).value > 0)
+        .sometimes("a node knows more than anybody said", |world, node| {
+            world.machine(node).value > 1_000
+        });
+    let (few, _out) = run(&scenario, 0..200);
+    assert!(few.passed, "{few}");
+    let (report, _out) = run(&scenario, 0..1_000);
+    assert!(!report.passed);
+    assert_eq!(report.never_seen().collect::<Vec<_>>(), ["a node knows more than anybody said"]);
+    assert!(report.sometimes["a node is asked"] > 100);
+    let text = report.to_string();
+    let first = "rumours: FAILED: nothing is violated, but never seen in 1000 seeds: a node knows \
+                 more than anybody said";
+    assert_eq!(text.lines().next(), Some(first));
 }
 
 #[test]
 fn an_expected_counter_that_no_seed_raises_fails_the_campaign() {
-    let out = tempdir().expect("a folder");
-    let run =
-        |seeds, scenario: &Expecting| campaign(scenario, &Options { seeds, ..options(2, &out) });
+    let run = |seeds, scenario: &Expecting| run(scenario, seeds).0;
     let report = run(0..500, &Expecting::these(&["a crash", "a start"]));
     assert!(report.passed && report.unreached.is_empty(), "{report}");
 
@@ -52,9 +42,7 @@ fn an_expected_counter_that_no_seed_raises_fails_the_campaign() {
     assert!(!failed.passed, "{failed}");
     assert_eq!(failed.missed().collect::<Vec<_>>(), ["a miracle"]);
     assert!(failed.to_string().contains("NEVER REACHED: a miracle"), "{failed}");
-    let panicked = catch_unwind(|| check(&more, 0..2_500)).expect_err("it fails");
-    let text = panicked.downcast_ref::<String>().expect("a panic has a message");
-    assert!(text.contains("never seen in 10000 seeds: a miracle"), "{text}");
+    assert_has(&message_of(|| check(&more, 0..2_500)), &["never seen in 10000 seeds: a miracle"]);
 
     // These need not show everything.
     assert_eq!(run(7..8, &more).inconclusive().count(), 0, "a single seed");
@@ -63,19 +51,16 @@ fn an_expected_counter_that_no_seed_raises_fails_the_campaign() {
     let planted = Expecting { planted: Some("bug"), ..Expecting::these(&["a miracle"]) };
     assert_eq!(run(0..100, &planted).inconclusive().count(), 0, "a planted bug may prevent it");
     static STOP: AtomicBool = AtomicBool::new(true);
-    let interrupted = campaign(&more, &Options { stop: &STOP, ..options(2, &out) });
+    let (interrupted, _) = run_with(&more, Options { stop: &STOP, ..options(0..200, 2) });
     assert_eq!(interrupted.missed().count(), 0);
 }
 
 #[test]
 fn seeds_that_miss_a_rare_state_by_chance_pass() {
-    let scenario = Plain::new("lottery", 1, |_| Gambler::default())
-        .settings(Settings { faults: Faults::NONE, ..Settings::default() })
-        .sometimes("a node is lucky", |world, node| world.machine(node).is_lucky);
-    let out = tempdir().expect("a folder");
-    let run =
-        |start| campaign(&scenario, &Options { seeds: start..start + 20, ..options(1, &out) });
-    let reports = (0..400).step_by(20).map(run);
+    let scenario = nodes("lottery", 1, |node, _, env| node.value = env.rng().below(100))
+        .settings(only(Faults::NONE))
+        .sometimes("a node is lucky", |world, node| world.machine(node).value == 0);
+    let reports = (0..400).step_by(20).map(|start| run(&scenario, start..start + 20).0);
     let unlucky = Vec::from_iter(reports.filter(|report| report.never_seen().count() > 0));
     assert!(unlucky.len() > 5, "{}", unlucky.len());
     unlucky.iter().for_each(|report| assert!(report.passed, "{report}"));
@@ -88,15 +73,11 @@ fn seeds_that_miss_a_rare_state_by_chance_pass() {
 
 #[test]
 fn an_expected_counter_that_is_no_longer_raised_is_worse() {
-    let out = tempdir().expect("a folder");
-    let report = campaign(&Expecting::these(&["a crash", "a start"]), &options(2, &out));
+    let (report, _) = run(&Expecting::these(&["a crash", "a start"]), 0..200);
     let mut lost = report.clone();
     lost.reached.retain(|name| name != "a start");
     lost.unreached.push("a start".to_owned());
-    let trend = |then: &Report, now: &Report| {
-        let then = serde_json::to_string(then).expect("a report is JSON");
-        compare(&serde_json::from_str(&then).expect("it was a report"), now).trend
-    };
+    let trend = |then: &Report, now: &Report| compared(then, now, |_| {}).trend;
     assert_eq!(trend(&report, &lost), Trend::Worse);
     lost.facts.remove("a start");
     assert_eq!(trend(&lost, &report), Trend::Better);
@@ -116,7 +97,7 @@ impl Expecting {
 }
 
 impl Scenario for Expecting {
-    type Machine = Gambler;
+    type Machine = Node;
     type Ghost = ();
 
     fn name(&self) -> &str {
@@ -131,8 +112,8 @@ impl Scenario for Expecting {
         1..=1
     }
 
-    fn machine(&self, _: NodeId, _: u32) -> Gambler {
-        Gambler::default()
+    fn machine(&self, _: NodeId, _: u32) -> Node {
+        Node::new(adds)
     }
 
     fn properties(&self) -> Vec<Property<Self>> {

@@ -2,52 +2,27 @@
 
 use std::time::Duration;
 
-use stormglass_campaign::{Explanation, Options, Runnable, campaign};
-use stormglass_machine::{Env, Input, Kind, Machine, NodeId};
+use stormglass_campaign::{Explanation, Runnable};
+use stormglass_machine::{Env, Input, NodeId};
 use stormglass_replay::{Form, RawLog};
-use stormglass_simulator::{Faults, Plain, Scenario, Settings, ensure};
-use tempfile::tempdir;
+use stormglass_simulator::{Faults, Plain, Scenario, ensure};
 
-/// A node that goes wrong some time after it was restarted.
-#[derive(Default)]
-struct Fuse {
-    was_restarted: bool,
-    burnt: u32,
-}
+use crate::support::{Node, TICK, nodes, only, run};
 
 /// Number of ticks after which a restarted node goes wrong.
-const LENGTH: u32 = 5;
+const LENGTH: u64 = 5;
 
-impl Machine for Fuse {
-    type Message = ();
-    type Request = ();
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {
-        self.was_restarted = true;
+/// Counts the ticks since a restart.
+fn burns(node: &mut Node, input: Input<Node>, env: &mut Env<'_, Node>) {
+    match input {
+        Input::Start => env.persist(1),
+        _ => node.count += node.value,
     }
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        if let Input::Start = input {
-            env.persist(());
-        }
-        if let Input::Timer(()) = input {
-            self.burnt += u32::from(self.was_restarted);
-        }
-        env.set_timer((), Duration::from_millis(100));
-    }
-
-    fn state(&self) -> &'static str {
-        if self.was_restarted { "Burning" } else { "Idle" }
-    }
+    env.set_timer(TICK, Duration::from_millis(100));
 }
 
 fn explained(scenario: &impl Scenario) -> Explanation {
-    let out = tempdir().expect("a folder");
-    let options = Options { out: out.path().to_owned(), ..Options::new(0..20) };
-    let report = campaign(scenario, &options);
+    let (report, _out) = run(scenario, 0..20);
     let found = report.failures.first().expect("some seed fails");
     let summary = found.summary.as_ref().expect("it was shrunk");
     let log = RawLog::open(found.log.as_ref().expect("it has a log")).expect("it can be read");
@@ -57,13 +32,13 @@ fn explained(scenario: &impl Scenario) -> Explanation {
     explanation
 }
 
-fn fuses() -> Plain<Fuse> {
+fn fuses() -> Plain<Node> {
     let faults = Faults { crash: true, ..Faults::NONE };
-    Plain::new("fuses", 2, |_| Fuse::default())
-        .settings(Settings { faults, ..Settings::default() })
-        .describe(|node| format!("burnt for {}", node.burnt))
+    nodes("fuses", 2, burns)
+        .settings(only(faults))
+        .describe(|node| format!("burnt for {}", node.count))
         .always("no fuse is burnt", |world, node| {
-            ensure(world.machine(node).burnt < LENGTH, || format!("node {node} is burnt"))
+            ensure(world.machine(node).count < LENGTH, || format!("node {node} is burnt"))
         })
 }
 
@@ -93,55 +68,38 @@ fn the_step_that_decided_the_run_is_named() {
 #[test]
 fn properties_that_are_violated_next_are_listed() {
     let scenario = fuses().always("no fuse is burnt for long", |world, node| {
-        ensure(world.machine(node).burnt < 2 * LENGTH, || "for long")
+        ensure(world.machine(node).count < 2 * LENGTH, || "for long")
     });
     assert_eq!(explained(&scenario).next, ["no fuse is burnt for long"]);
 }
 
-/// A node that fires once it is armed. Its lamp has no influence on that.
-#[derive(Default)]
-struct Trap {
-    done: Vec<&'static str>,
-}
-
-impl Machine for Trap {
-    type Message = ();
-    type Request = ();
-    type Response = ();
-    type Timer = &'static str;
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        if let Input::Timer(action) = input {
-            return self.done.push(action);
-        }
-        // The second "Arm" replaces the first, and has another number.
-        for (action, millis) in [("Arm", 5), ("Arm", 10), ("Light", 20), ("Fire", 30)] {
-            env.set_timer(action, Duration::from_millis(millis));
-        }
+/// Has the value 1 once it is armed, and 2 if it fires then. Its lamp has no influence on that.
+fn trap(node: &mut Node, input: Input<Node>, env: &mut Env<'_, Node>) {
+    if let Input::Timer(action) = input {
+        node.count += 1;
+        node.value += u64::from(matches!((node.value, action), (0, "Arm") | (1, "Fire")));
+        return;
     }
-
-    fn state(&self) -> &'static str {
-        "Waiting"
+    // The second "Arm" replaces the first, and has another number.
+    for (action, millis) in [("Arm", 5), ("Arm", 10), ("Light", 20), ("Fire", 30)] {
+        env.set_timer(action, Duration::from_millis(millis));
     }
 }
 
 #[test]
 fn the_chain_leaves_out_a_step_without_which_the_run_fails_as_well() {
-    let traps = Plain::new("traps", 1, |_| Trap::default())
-        .settings(Settings { faults: Faults::NONE, ..Settings::default() })
-        .describe(|trap| format!("has done {}", trap.done.len()))
+    let traps = nodes("traps", 1, trap)
+        .settings(only(Faults::NONE))
+        .describe(|trap| format!("has done {}", trap.count))
         .always("no armed trap fires", |world, node| {
-            ensure(!matches!(world.machine(node).done[..], ["Arm", .., "Fire"]), || "it does")
+            ensure(world.machine(node).value < 2, || "it does")
         });
     let Explanation { summary, chain, .. } = explained(&traps);
     let steps =
         ["2 node 0 timer \"Arm\": has done 0 → 1", "4 node 0 timer \"Fire\": has done 2 → 3"];
     assert_eq!(summary.steps, steps);
     assert_eq!((chain.steps, chain.irrelevant), (summary.steps, vec![3]));
-    assert_eq!(summary.states, ["node 0 [Waiting] has done 3"]);
+    assert_eq!(summary.states, ["node 0 [Running] has done 3"]);
 
     let timeline = traps.run(0, true).timeline.expect("it was wanted");
     let has_light = |irrelevant| {
@@ -151,55 +109,28 @@ fn the_chain_leaves_out_a_step_without_which_the_run_fails_as_well() {
     assert!(has_light(&[]) && !has_light(&summary.irrelevant));
 }
 
-/// Node 0 greets node 1 once. It forgets to try again when its timer fires.
-#[derive(Default)]
-struct Greeter {
-    is_answered: bool,
-}
-
-impl Machine for Greeter {
-    type Message = Greeting;
-    type Request = ();
-    type Response = ();
-    type Timer = Greeting;
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        match input {
-            Input::Start if env.node() == NodeId(0) => {
-                env.send(NodeId(1), Greeting::Hello);
-                env.set_timer(Greeting::Hello, Duration::from_secs(1));
-            }
-            Input::Message { from, message: Greeting::Hello } => env.send(from, Greeting::Welcome),
-            Input::Message { .. } => self.is_answered = true,
-            _ => {}
+/// Node 0 greets node 1 once, and counts the answer. It forgets to try again when its timer fires.
+fn greets(node: &mut Node, input: Input<Node>, env: &mut Env<'_, Node>) {
+    match (env.node().0, input) {
+        (0, Input::Start) => {
+            env.send(NodeId(1), 0);
+            env.set_timer("Hello", Duration::from_secs(1));
         }
+        (0, Input::Message { .. }) => node.count += 1,
+        (_, Input::Message { from, .. }) => env.send(from, 1),
+        _ => {}
     }
-
-    fn state(&self) -> &'static str {
-        if self.is_answered { "Answered" } else { "Waiting" }
-    }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Kind)]
-enum Greeting {
-    Hello,
-    Welcome,
 }
 
 #[test]
 fn a_stuck_node_is_shown_with_the_timer_and_the_message_that_it_gives_up() {
-    let scenario = Plain::new("greeters", 2, |_| Greeter::default())
-        .settings(Settings { faults: Faults { drop: true, ..Faults::NONE }, ..Settings::default() })
+    let scenario = nodes("greeters", 2, greets)
+        .settings(only(Faults { drop: true, ..Faults::NONE }))
         .finally("the greeting is answered", |world| {
-            ensure(world.machine(NodeId(0)).is_answered, || "node 0 waits")
+            ensure(world.machine(NodeId(0)).count > 0, || "node 0 waits")
         });
-    let out = tempdir().expect("a folder");
-    let options = Options { out: out.path().to_owned(), ..Options::new(0..200) };
-    let summary = campaign(&scenario, &options).failures.remove(0).summary.expect("it was shrunk");
+    let summary = run(&scenario, 0..200).0.failures.remove(0).summary.expect("it was shrunk");
     let [message, timer] = &summary.stops[..] else { panic!("{summary}") };
     assert!(message.ends_with(" is lost; never sent again"), "{summary}");
-    assert!(timer.ends_with(" node 0 timer Hello: no effect; never set again"), "{summary}");
+    assert!(timer.ends_with(" node 0 timer \"Hello\": no effect; never set again"), "{summary}");
 }

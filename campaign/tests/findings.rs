@@ -1,41 +1,23 @@
 //! Logs and checkpoints outlive their campaign, and are not replaced by the next one.
 
-use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use stormglass_campaign::{Options, Report, ResumeError, Runnable, campaign};
-use stormglass_machine::{Dice, Env, Input, Machine, NodeId};
+use stormglass_machine::{Dice, Env, Input, NodeId};
 use stormglass_simulator::{Asked, Cluster, Event, Facts, Property, Scenario, World, ensure};
-use tempfile::{TempDir, tempdir};
+use tempfile::TempDir;
+
+use crate::support::{self, Node, folder};
 
 /// Remembers the largest number, and forgets to flush it.
-#[derive(Default)]
-struct Largest(u64);
-
-impl Machine for Largest {
-    type Message = u64;
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = u64;
-
-    fn restore(&mut self, record: u64) {
-        self.0 = record;
-    }
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<Self>) {
-        if let Input::Request { request, .. } | Input::Message { message: request, .. } = input
-            && request > self.0
-        {
-            self.0 = request;
-            env.send(NodeId(1 - env.node().0), request);
-        }
-    }
-
-    fn state(&self) -> &'static str {
-        "Remembering"
+fn remembers(node: &mut Node, input: Input<Node>, env: &mut Env<'_, Node>) {
+    if let Input::Request { request, .. } | Input::Message { message: request, .. } = input
+        && request > node.value
+    {
+        node.value = request;
+        env.send(NodeId(1 - env.node().0), request);
     }
 }
 
@@ -45,15 +27,16 @@ struct Largests {
     stop: Option<&'static AtomicBool>,
     after: u64,
     events: AtomicU64,
+    name: Option<&'static str>,
     planted: Option<&'static str>,
 }
 
 impl Scenario for Largests {
-    type Machine = Largest;
+    type Machine = Node;
     type Ghost = u64;
 
     fn name(&self) -> &str {
-        "largest"
+        self.name.unwrap_or("largest")
     }
 
     fn planted(&self) -> Option<&str> {
@@ -64,8 +47,8 @@ impl Scenario for Largests {
         2..=2
     }
 
-    fn machine(&self, _: NodeId, _: u32) -> Largest {
-        Largest::default()
+    fn machine(&self, _: NodeId, _: u32) -> Node {
+        Node::new(remembers)
     }
 
     fn requests(&self, _: u32, dice: &mut Dice, asked: &mut Vec<Asked<u64>>) {
@@ -77,7 +60,7 @@ impl Scenario for Largests {
         }
     }
 
-    fn observe(&self, ghost: &mut u64, _: &Cluster<Largest>, event: Event<'_, Largest>) {
+    fn observe(&self, ghost: &mut u64, _: &Cluster<Node>, event: Event<'_, Node>) {
         if let Event::Input { input: Input::Request { request, .. }, .. } = event {
             *ghost = (*ghost).max(*request);
         }
@@ -95,22 +78,24 @@ impl Scenario for Largests {
     fn properties(&self) -> Vec<Property<Self>> {
         vec![
             Property::finally("nothing is forgotten", |world: &World<'_, Self>| {
-                let largest = world.live().map(|(_, machine)| machine.0).max().unwrap_or_default();
+                let largest =
+                    world.live().map(|(_, machine)| machine.value).max().unwrap_or_default();
                 ensure(largest == *world.ghost(), || format!("{largest}"))
             }),
             Property::always("nine is never reached", |world, node| {
-                ensure(world.get(node).is_none_or(|machine| machine.0 < 9), || "nine".to_owned())
+                ensure(world.get(node).is_none_or(|machine| machine.value < 9), || {
+                    "nine".to_owned()
+                })
             }),
             Property::sometimes("a node knows of something", |world, node| {
-                world.get(node).is_some_and(|machine| machine.0 > 0)
+                world.get(node).is_some_and(|machine| machine.value > 0)
             }),
         ]
     }
 }
 
 fn options(out: &Path) -> Options {
-    let jobs = NonZeroUsize::new(2).expect("some");
-    Options { jobs, out: out.to_owned(), shrink_attempts: 2_000, ..Options::new(0..200) }
+    Options { out: out.to_owned(), shrink_attempts: 2_000, ..support::options(0..200, 2) }
 }
 
 /// All files of a folder, with their content.
@@ -145,7 +130,7 @@ fn stories(report: &Report) -> Vec<&[String]> {
 
 #[test]
 fn a_campaign_that_was_resumed_again_and_again_reports_like_one_that_was_not() {
-    let (whole, parts) = (tempdir().expect("a folder"), tempdir().expect("a folder"));
+    let (whole, parts) = (folder(), folder());
     let uninterrupted = campaign(&Largests::default(), &options(whole.path()));
     assert_eq!(uninterrupted.failures.len(), 2, "{uninterrupted}");
 
@@ -172,7 +157,7 @@ fn a_campaign_that_was_resumed_again_and_again_reports_like_one_that_was_not() {
 
 /// A folder with the checkpoint of a campaign that was ended.
 fn ended() -> TempDir {
-    let folder = tempdir().expect("a folder");
+    let folder = folder();
     let checkpoint = Some(Duration::ZERO);
     campaign(&Largests::default(), &Options { checkpoint, ..options(folder.path()) });
     assert!(folder.path().join("largest.checkpoint").is_file());
@@ -218,6 +203,17 @@ fn a_new_campaign_keeps_the_checkpoint_of_an_earlier_one() {
 }
 
 #[test]
+fn a_checkpoint_of_the_first_release_is_recognised_as_that_of_another_build() {
+    let folder = folder();
+    let path = folder.path().join("faction-deadline-ready-reopens-timed-out.checkpoint");
+    std::fs::write(&path, include_bytes!("data/first-release.checkpoint")).expect("there is room");
+    let (name, planted) = (Some("faction-deadline"), Some("ready-reopens-timed-out"));
+    let options = Options { out: folder.path().to_owned(), ..Options::new(0..900_000) };
+    let refused = Largests { name, planted, ..Largests::default() }.can_resume(&options);
+    assert_eq!(refused, Err(ResumeError::OtherBuild { path }));
+}
+
+#[test]
 fn a_damaged_checkpoint_is_refused_and_not_replaced() {
     let folder = ended();
     let path = folder.path().join("largest.checkpoint");
@@ -232,7 +228,7 @@ fn a_damaged_checkpoint_is_refused_and_not_replaced() {
 
 #[test]
 fn a_log_never_replaces_another_file() {
-    let folder = tempdir().expect("a folder");
+    let folder = folder();
     let logs = |options: &Options| -> Vec<PathBuf> {
         let report = campaign(&Largests::default(), options);
         report.failures.into_iter().map(|found| found.log.expect("it was written")).collect()

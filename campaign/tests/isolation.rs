@@ -3,11 +3,12 @@
 #![cfg(unix)]
 
 use std::cell::Cell;
-use std::panic::{catch_unwind, resume_unwind};
 
-use stormglass_campaign::{Options, campaign, check, is_worker};
-use stormglass_machine::{Env, Input, Machine};
+use stormglass_campaign::{Options, check, is_worker};
+use stormglass_machine::Input;
 use stormglass_simulator::{Plain, STEP_RETURNS, World, ensure};
+
+use crate::support::{Node, assert_has, message_of, nodes, only_failure, run_with};
 
 #[path = "../../replay/tests/isolation/threads.rs"]
 pub mod threads;
@@ -19,43 +20,19 @@ thread_local! {
     static REQUESTS: Cell<u64> = const { Cell::new(0) };
 }
 
-/// Writes the number of requests so far, and aborts once the sum of its requests is large.
-struct Counter {
-    sum: u64,
-    most: u64,
-}
-
-impl Machine for Counter {
-    type Message = ();
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = (u64, u64);
-
-    fn restore(&mut self, (sum, _): (u64, u64)) {
-        self.sum = sum;
-    }
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        if let Input::Request { request, .. } = input {
-            self.sum += request;
-            if self.sum > self.most {
+/// Nodes that answer with the number of requests so far, and abort if they are asked for more than `most` in sum.
+fn counters(most: u64) -> Plain<Node> {
+    let counters = nodes("counters", 2, move |node, input, env| {
+        if let Input::Request { id, request } = input {
+            node.value += request;
+            if node.value > most {
                 abort();
             }
-            env.persist((self.sum, REQUESTS.replace(REQUESTS.get() + 1)));
+            env.persist(node.value);
+            env.respond(id, REQUESTS.replace(REQUESTS.get() + 1));
         }
-    }
-
-    fn state(&self) -> &'static str {
-        "Counting"
-    }
-}
-
-/// Nodes that abort if they are asked for more than `MOST` in sum.
-fn counters<const MOST: u64>() -> Plain<Counter> {
-    Plain::new("counters", 2, |_| Counter { sum: 0, most: MOST })
-        .ask(5, |rng| 1 + rng.below(50))
-        .isolation(&Threads)
+    });
+    counters.ask(5, |rng| 1 + rng.below(50)).isolation(&Threads)
 }
 
 #[test]
@@ -63,27 +40,21 @@ fn a_test_leaves_isolated_runs_to_another_process() {
     let elsewhere = || {
         let is_elsewhere =
             |_: &World<'_, _>, _| ensure(is_worker(), || "it is run by the test itself");
-        counters::<1_000>().always("another process runs the seeds", is_elsewhere)
+        counters(1_000).always("another process runs the seeds", is_elsewhere)
     };
     check(&elsewhere(), 0..50);
     let small = elsewhere().finally("sums are small", |world| {
-        ensure(world.live().all(|(_, counter)| counter.sum < 50), || "one is not")
+        ensure(world.live().all(|(_, counter)| counter.value < 50), || "one is not")
     });
-    let failed = catch_unwind(|| check(&small, 0..50)).expect_err("some sum is large");
-    // In the other process there is no message.
-    let text = failed.downcast::<String>().unwrap_or_else(|end| resume_unwind(end));
+    let text = message_of(|| check(&small, 0..50));
     let test = "cargo test isolation::a_test_leaves_isolated_runs_to_another_process -- --exact";
-    for part in ["VIOLATED: sums are small", "is asked: ", test] {
-        assert!(text.contains(part), "{part} is not in:\n{text}");
-    }
+    assert_has(&text, &["VIOLATED: sums are small", "is asked: ", test]);
 }
 
 #[test]
 fn a_step_that_ends_the_process_of_its_run_is_shrunk() {
-    let out = tempfile::tempdir().expect("there is room for a folder");
-    let options = Options { twice: true, out: out.path().to_owned(), ..Options::new(0..50) };
-    let report = campaign(&counters::<40>(), &options);
-    let [found] = &report.failures[..] else { panic!("{report}") };
+    let (report, _out) = run_with(&counters(40), Options { twice: true, ..Options::new(0..50) });
+    let found = only_failure(&report);
     assert_eq!(found.property, STEP_RETURNS);
     assert!(found.detail.contains("does not return from Request"), "{report}");
     assert!(found.log.is_some() && found.shrunk.is_some_and(|size| size.minimal), "{report}");

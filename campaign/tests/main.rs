@@ -1,8 +1,10 @@
 //! Tests of campaigns, and of checks in `cargo test`.
 
 mod campaign;
+mod checks;
 mod clients;
 mod compare;
+mod determinism;
 mod disks;
 mod environment;
 mod expected;
@@ -14,7 +16,7 @@ mod reactions;
 mod scripted;
 mod shrinking;
 mod slow;
-mod subject;
+mod smallest;
+mod support;
 mod tuned;
 mod unfinished;
-mod witness;

@@ -1,10 +1,10 @@
 //! Machines that panic or end their process while they react to a fault. The log must contain that fault.
 
-use std::process::Command;
-
 use stormglass_campaign::check;
-use stormglass_machine::{AfterFlush, Effect, Env, FlushError, Input, Machine, NodeId};
-use stormglass_simulator::{Faults, Plain, Settings};
+use stormglass_machine::{AfterFlush, Effect, Env, FlushError, Input, Machine};
+use stormglass_simulator::{Faults, Plain};
+
+use crate::support::{Subject, assert_has, named_log, only};
 
 /// Writes its requests to the disk, and fails at the kind of fault that a variable names.
 struct Fragile {
@@ -59,49 +59,47 @@ fn check_fragile(fault: &str, aborts: bool) {
         "flush" => Faults { failing_flush: true, ..Faults::NONE },
         _ => Faults { crash: true, ..Faults::NONE },
     };
-    let machine: fn(NodeId) -> Fragile = match aborts {
-        true => |_| Fragile { aborts: true },
-        false => |_| Fragile { aborts: false },
-    };
-    let fragile = Plain::new("fragile", 1, machine)
+    let fragile = Plain::from_fn("fragile", 1, move |_| Fragile { aborts })
         .ask(5, |rng| rng.below(10))
-        .settings(Settings { faults, ..Settings::default() });
+        .settings(only(faults));
     check(&fragile, 0..100);
 }
 
 /// Runs the test for each fault in another process, and replays the log that it writes.
-fn assert_logs_fail(test: &str, aborts: bool, violated: &str) {
+fn assert_logs_fail(test: &'static str, aborts: bool, violated: &str) {
     if let Ok(fault) = std::env::var("FAULT") {
         return check_fragile(&fault, aborts);
     }
     for (fault, deviation) in [("point", "a rare path"), ("flush", "flush"), ("crash", "crash")] {
-        let out = tempfile::tempdir().expect("there is room for a folder");
-        let run = |log: &str| {
-            let mut command = Command::new(std::env::current_exe().expect("tests are a file"));
-            command.args([&format!("reactions::{test}"), "--exact", "--nocapture"]);
-            command.env("FAULT", fault).env("STORMGLASS_OUT", out.path());
-            let output = command.env("STORMGLASS_LOG", log).output().expect("it can be started");
-            String::from_utf8_lossy(&output.stderr).into_owned()
-        };
-        // After an abort, the next run of a test lets workers run its seeds.
-        let errors = if aborts { run("") + &run("") } else { run("") };
-        assert!(errors.contains(violated), "{fault}:\n{errors}");
-        let log = errors.split_once("STORMGLASS_LOG=").expect("there is a log").1;
-        let log = log.split_whitespace().next().expect("it has a name");
+        let (test, chosen) = (Subject::new(test), ("FAULT", fault));
+        if aborts {
+            // The next run of the test lets workers run its seeds.
+            test.run(&[chosen]);
+        }
+        let message = test.fails(&[chosen]);
+        assert_has(&message, &[violated]);
+        let log = named_log(&message);
         let text = std::fs::read_to_string(log).expect("the log is there");
         let json: serde_json::Value = serde_json::from_str(&text).expect("the log is JSON");
         assert!(json["deviations"].to_string().contains(deviation), "{fault}:\n{text}");
-        let errors = run(log);
-        assert!(errors.contains("The very same run as in"), "{fault}:\n{errors}");
+        assert_has(&test.fails(&[chosen, ("STORMGLASS_LOG", log)]), &["The very same run as in"]);
     }
 }
 
 #[test]
 fn a_panic_at_a_fault_is_replayed() {
-    assert_logs_fail("a_panic_at_a_fault_is_replayed", false, "VIOLATED: nothing panics");
+    assert_logs_fail(
+        "reactions::a_panic_at_a_fault_is_replayed",
+        false,
+        "VIOLATED: nothing panics",
+    );
 }
 
 #[test]
 fn an_abort_at_a_fault_is_replayed() {
-    assert_logs_fail("an_abort_at_a_fault_is_replayed", true, "VIOLATED: each step returns");
+    assert_logs_fail(
+        "reactions::an_abort_at_a_fault_is_replayed",
+        true,
+        "VIOLATED: each step returns",
+    );
 }

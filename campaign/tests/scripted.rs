@@ -6,9 +6,9 @@ use stormglass_campaign::shrink;
 use stormglass_machine::{Env, Input, Kind, Machine, NodeId};
 use stormglass_replay::{RawLog, Verdict, replay, script, write};
 use stormglass_shrinker::Budget;
-use stormglass_simulator::{
-    Deviation, Fate, Faults, MessageFault, Plain, Script, Settings, World, ensure,
-};
+use stormglass_simulator::{Deviation, Fate, Faults, MessageFault, Plain, Script, World, ensure};
+
+use crate::support::{folder, only};
 
 const MS: Duration = Duration::from_millis(1);
 const A: NodeId = NodeId(0);
@@ -24,19 +24,10 @@ struct Voter {
     leads: bool,
 }
 
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Kind)]
 enum Message {
     VoteRequest(u64),
     Vote,
-}
-
-impl Kind for Message {
-    fn kind(&self) -> &'static str {
-        match self {
-            Message::VoteRequest(_) => "VoteRequest",
-            Message::Vote => "Vote",
-        }
-    }
 }
 
 impl Voter {
@@ -85,12 +76,13 @@ impl Machine for Voter {
 /// Without cuts: one would be as small as the loss of a message.
 fn voters() -> Plain<Voter> {
     let faults = Faults { delay: true, drop: true, ..Faults::NONE };
-    Plain::new("voters", 3, |_| Voter::default())
-        .settings(Settings { faults, ..Settings::default() })
-        .finally("node 2 has heard all", |world| {
+    Plain::new("voters", 3, |_| Voter::default()).settings(only(faults)).finally(
+        "node 2 has heard all",
+        |world| {
             let heard = world.machine(C).heard;
             ensure(heard == 3, || format!("it has heard {heard}"))
-        })
+        },
+    )
 }
 
 fn leads(world: &World<'_, Plain<Voter>>) -> bool {
@@ -137,7 +129,7 @@ fn a_script_that_drops_messages_replays_and_shrinks_to_the_one_that_matters() {
     let told =
         shrunk.log.story.iter().any(|line| line.ends_with("VoteRequest from 1 to 2 is lost"));
     assert!(told, "{:?}", shrunk.log.story);
-    let folder = tempfile::tempdir().expect("there is room for a folder");
+    let folder = folder();
     let path = folder.path().join("voters.json");
     write(&path, &shrunk.log).expect("it can be written");
     let read = RawLog::open(&path).expect("it is there").read(&scenario).expect("it makes sense");

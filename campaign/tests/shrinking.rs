@@ -1,69 +1,50 @@
 //! Shrinking failing runs: the shrunk run, the failure that stays the same, and proofs about smaller runs.
 
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use proptest::prelude::*;
 use stormglass_campaign::{Proving, Shrunk, prove, rank, shrink};
-use stormglass_machine::{Env, Input, Machine, NodeId};
-use stormglass_replay::{LogOf, Verdict, replay};
+use stormglass_machine::{Env, Input, NodeId};
+use stormglass_replay::{LogOf, RawLog, Verdict, replay, write};
 use stormglass_shrinker::Budget;
 use stormglass_simulator::{
-    Crash, Cut, Deviation, Fate, Faults, LateTimer, MessageFault, Pause, Plain, Settings, Shape,
-    Violation, World, WrongClock, ensure,
+    Crash, Cut, Deviation, Fate, Faults, LateTimer, MessageFault, Pause, Plain, Property, Scenario,
+    Settings, Shape, Violation, World, WrongClock, ensure,
 };
 
-/// Node 0 sends the notes that clients ask for to the others, which acknowledge them.
-#[derive(Default)]
-struct Notes {
-    noted: Vec<u64>,
-    acknowledged: Vec<(NodeId, u64)>,
-    /// Keeps a note twice if it arrives twice.
-    notes_twice: bool,
-    /// Acknowledges notes that are not on its disk.
-    forgets: bool,
-}
+use crate::support::rumours::repeats;
+use crate::support::{Node, TICK, adds, folder, nodes, only};
 
 const ACKNOWLEDGED: u64 = 1_000;
 
-impl Machine for Notes {
-    type Message = u64;
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = u64;
-
-    fn restore(&mut self, record: u64) {
-        self.noted.push(record);
-    }
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<Self>) {
-        match input {
-            Input::Request { request, .. } => {
-                for node in [1, 2].map(NodeId) {
-                    env.send(node, request % ACKNOWLEDGED);
-                }
+/// Node 0 sends the notes that clients ask for to the others, which list and acknowledge them.
+///
+/// With `twice`, a node keeps a note twice if it arrives twice. With `forgets`, it acknowledges notes that are not on
+/// its disk.
+fn notes(twice: bool, forgets: bool) -> Plain<Node> {
+    nodes("notes", 3, move |node, input, env| match input {
+        Input::Request { request, .. } => {
+            for node in [1, 2].map(NodeId) {
+                env.send(node, request % ACKNOWLEDGED);
             }
-            Input::Message { from, message } if message >= ACKNOWLEDGED => {
-                self.acknowledged.push((from, message - ACKNOWLEDGED));
-            }
-            Input::Message { from, message } => {
-                if self.notes_twice || !self.noted.contains(&message) {
-                    self.noted.push(message);
-                    if !self.forgets {
-                        env.persist(message);
-                    }
-                }
-                env.send(from, message + ACKNOWLEDGED);
-            }
-            Input::Start => env.set_timer((), Duration::from_millis(500)),
-            Input::Timer(()) => {}
         }
-    }
-
-    fn state(&self) -> &'static str {
-        "Noting"
-    }
+        Input::Message { from, message } if message >= ACKNOWLEDGED => {
+            node.received.push((from, message - ACKNOWLEDGED));
+        }
+        Input::Message { from, message } => {
+            if twice || !node.list.contains(&message) {
+                node.list.push(message);
+                if !forgets {
+                    env.persist(message);
+                }
+            }
+            env.send(from, message + ACKNOWLEDGED);
+        }
+        Input::Start => env.set_timer(TICK, Duration::from_millis(500)),
+        Input::Timer(_) => {}
+    })
 }
 
 const KEPT: &str = "each note is kept once";
@@ -71,49 +52,46 @@ const TWICE: &str = "twice";
 const LOST: &str = "lost";
 
 /// One property, which is violated for two causes.
-fn scenario(machine: fn(NodeId) -> Notes) -> Plain<Notes> {
+fn scenario(notes: Plain<Node>) -> Plain<Node> {
     let faults = Faults { delay: true, drop: true, duplicate: true, crash: true, ..Faults::NONE };
     let settings = Settings { storm: Duration::from_secs(4), faults, ..Settings::default() };
-    Plain::new("notes", 3, machine).settings(settings).ask(3, |dice| dice.below(50)).finally(
-        KEPT,
-        |world| {
-            for (node, Notes { noted, acknowledged, .. }) in world.live() {
-                if noted.iter().collect::<BTreeSet<_>>().len() < noted.len() {
-                    return Err(Violation::new(format!("node {node}: {noted:?}")).because(TWICE));
-                }
-                for (who, note) in acknowledged {
-                    if !world.machine(*who).noted.contains(note) {
-                        return Err(Violation::new(format!("{note} of {who}")).because(LOST));
-                    }
+    notes.settings(settings).ask(3, |dice| dice.below(50)).finally(KEPT, |world| {
+        for (node, Node { list: noted, received: acknowledged, .. }) in world.live() {
+            if noted.iter().collect::<BTreeSet<_>>().len() < noted.len() {
+                return Err(Violation::new(format!("node {node}: {noted:?}")).because(TWICE));
+            }
+            for (who, note) in acknowledged {
+                if !world.machine(*who).list.contains(note) {
+                    return Err(Violation::new(format!("{note} of {who}")).because(LOST));
                 }
             }
-            Ok(())
-        },
-    )
+        }
+        Ok(())
+    })
 }
 
-fn both_bugs() -> Plain<Notes> {
-    scenario(|_| Notes { notes_twice: true, forgets: true, ..Notes::default() })
+fn both_bugs() -> Plain<Node> {
+    scenario(notes(true, true))
 }
 
-fn notes_twice() -> Plain<Notes> {
-    scenario(|_| Notes { notes_twice: true, ..Notes::default() })
+fn notes_twice() -> Plain<Node> {
+    scenario(notes(true, false))
 }
 
-fn forgets() -> Plain<Notes> {
-    scenario(|_| Notes { forgets: true, ..Notes::default() })
+fn forgets() -> Plain<Node> {
+    scenario(notes(false, true))
 }
 
 type List = Vec<Deviation<u64>>;
 
 const PLENTY: u64 = 1_000_000;
 
-fn shrunk(scenario: &Plain<Notes>, seed: u64, list: List) -> Shrunk<Plain<Notes>> {
+fn shrunk(scenario: &Plain<Node>, seed: u64, list: List) -> Shrunk<Plain<Node>> {
     shrink(scenario, seed, list, Budget::new(PLENTY)).expect("it fails")
 }
 
 /// The cause for which a list fails, and the number of events.
-fn cause(scenario: &Plain<Notes>, seed: u64, list: &[Deviation<u64>]) -> Option<(String, u64)> {
+fn cause(scenario: &Plain<Node>, seed: u64, list: &[Deviation<u64>]) -> Option<(String, u64)> {
     let outcome = World::new(scenario).replay(seed, list, u64::MAX).outcome;
     Some((outcome.failure?.violation.cause, outcome.events))
 }
@@ -168,7 +146,7 @@ fn noise() -> List {
     let span = Duration::from_millis;
     let cut = Cut { shape: Shape::Mute(vec![NodeId(1)]), at: span(3_000), lasts: span(500) };
     let pause = Pause { node: NodeId(0), at: span(2_500), lasts: span(100) };
-    let (node, kind) = (NodeId(2), "()".to_owned());
+    let (node, kind) = (NodeId(2), TICK.to_owned());
     let late = LateTimer { node, kind, nth: 0, late: span(700) };
     vec![
         asked(1, 900, 8),
@@ -180,7 +158,7 @@ fn noise() -> List {
     ]
 }
 
-fn check(scenario: &Plain<Notes>, list: &[Deviation<u64>], expected: &[Deviation<u64>]) {
+fn check(scenario: &Plain<Node>, list: &[Deviation<u64>], expected: &[Deviation<u64>]) {
     let mut noisy = list.to_vec();
     noisy.extend(noise());
     for list in [list.to_vec(), noisy] {
@@ -209,35 +187,15 @@ fn three_faults_make_way_for_one_that_was_never_drawn() {
     assert_eq!(again, (2, true));
 }
 
-/// Node 0 sends a hundred numbers to five others, which note those that they miss.
-#[derive(Default)]
-struct Numbers {
-    next: u64,
-    missed: Vec<u64>,
-}
-
-impl Machine for Numbers {
-    type Message = u64;
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<Self>) {
-        if let Input::Message { message, .. } = input {
-            self.missed.extend(self.next..message);
-            self.next = message + 1;
-        } else if env.node() == NodeId(0) && self.next < 100 {
-            (1..6).for_each(|node| env.send(NodeId(node), self.next));
-            env.set_timer((), Duration::from_millis(20));
-            self.next += 1;
-        }
-    }
-
-    fn state(&self) -> &'static str {
-        "Counting"
+/// Node 0 sends a hundred numbers to five others, which list those that they miss. The value is the next number.
+fn numbers(node: &mut Node, input: Input<Node>, env: &mut Env<'_, Node>) {
+    if let Input::Message { message, .. } = input {
+        node.list.extend(node.value..message);
+        node.value = message + 1;
+    } else if env.node() == NodeId(0) && node.value < 100 {
+        (1..6).for_each(|to| env.send(NodeId(to), node.value));
+        env.set_timer(TICK, Duration::from_millis(20));
+        node.value += 1;
     }
 }
 
@@ -245,12 +203,13 @@ impl Machine for Numbers {
 fn one_cut_replaces_two_successive_losses_in_a_long_list() {
     const MISSED: [&[u64]; 6] = [&[], &[5, 25], &[15, 35], &[60], &[60], &[]];
     let faults = Faults { drop: true, cut: true, ..Faults::NONE };
-    let scenario = Plain::new("numbers", 6, |_| Numbers::default())
-        .settings(Settings { faults, ..Settings::default() })
-        .finally("other numbers are missed", |world| {
-            let missed = world.live().map(|(_, node)| &*node.missed);
+    let scenario = nodes("numbers", 6, numbers).settings(only(faults)).finally(
+        "other numbers are missed",
+        |world| {
+            let missed = world.live().map(|(_, node)| &*node.list);
             ensure(missed.ne(MISSED), || "exactly these are")
-        });
+        },
+    );
     let losses = (0..).zip(MISSED).flat_map(|(node, numbers)| {
         numbers.iter().map(move |number| message(0, node, *number as u32, Fate::Dropped))
     });
@@ -266,7 +225,7 @@ fn whole(budget: Budget<'_>) -> Proving<'_> {
 }
 
 /// The proven minimum of deviations; true if no list of that size fails sooner.
-fn proof(scenario: &Plain<Notes>, log: LogOf<Plain<Notes>>) -> (usize, bool) {
+fn proof(scenario: &Plain<Node>, log: LogOf<Plain<Node>>) -> (usize, bool) {
     let shrunk = shrunk(scenario, log.seed, log.deviations);
     let budget = Budget::new(PLENTY);
     let proving = whole(budget);
@@ -342,7 +301,7 @@ proptest! {
 #[test]
 fn every_simpler_version_comes_earlier_in_the_order() {
     let faults = Faults { sites: false, knobs: false, ..Faults::ALL };
-    let scenario = forgets().settings(Settings { faults, ..Settings::default() });
+    let scenario = forgets().settings(only(faults));
     let alone = |deviation: &Deviation<u64>| rank(&scenario, std::slice::from_ref(deviation), 7);
     let (mut families, mut compared) = (BTreeSet::new(), 0);
     for seed in 0..300 {
@@ -374,14 +333,13 @@ fn fewer_deviations_come_before_fewer_events_and_these_before_all_values() {
 
 #[test]
 fn a_clock_beyond_tolerance_keeps_the_deviation_that_allows_it() {
-    fn agree(world: &World<'_, Plain<Notes>>, within_ms: u64) -> Result<(), Violation> {
+    fn agree(world: &World<'_, Plain<Node>>, within_ms: u64) -> Result<(), Violation> {
         let [one, other] = [0, 1].map(|node| world.wall_clock(NodeId(node)));
         let apart = one.max(other).since(one.min(other));
         ensure(apart < Duration::from_millis(within_ms), || "they do not")
     }
     let faults = Faults { clock_offset: Duration::from_millis(100), ..Faults::NONE };
-    let settings = || Settings { faults: faults.clone(), ..Settings::default() };
-    let clocks = || Plain::new("clocks", 2, |_| Notes::default()).settings(settings());
+    let clocks = || nodes("clocks", 2, adds).settings(only(faults.clone()));
     let ahead_ns = 900_000_000;
     let list = [
         Deviation::Beyond,
@@ -397,4 +355,48 @@ fn a_clock_beyond_tolerance_keeps_the_deviation_that_allows_it() {
 fn a_run_that_passes_is_not_shrunk() {
     let list = vec![asked(0, 0, 7)];
     assert!(shrink(&both_bugs(), 0, list, Budget::new(PLENTY)).is_none());
+}
+
+/// A cluster whose size is drawn from the seed, and that fails if a node crashes.
+struct Cluster;
+
+impl Scenario for Cluster {
+    type Machine = Node;
+    type Ghost = ();
+
+    fn name(&self) -> &str {
+        "cluster"
+    }
+
+    fn nodes(&self) -> RangeInclusive<u32> {
+        3..=9
+    }
+
+    fn machine(&self, _: NodeId, _: u32) -> Node {
+        Node::new(repeats)
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::finally("nobody crashes", |world| {
+            ensure(world.ids().all(|node| world.crashes(node) == 0), || "somebody did")
+        })]
+    }
+}
+
+#[test]
+fn a_shrunk_log_can_be_read_whenever_the_budget_ended() {
+    // The number of nodes is left out before the crash of one that is then absent.
+    let deviations = vec![crash(7, 1_000), crash(0, 1_000), Deviation::Nodes { count: 9 }];
+    let out = folder();
+    let path = out.path().join("log.json");
+    for attempts in 1.. {
+        let shrunk = shrink(&Cluster, 1, deviations.clone(), Budget::new(attempts));
+        let shrunk = shrunk.expect("it fails");
+        write(&path, &shrunk.log).expect("it can be written");
+        let log = RawLog::open(&path).and_then(|log| log.read(&Cluster));
+        assert_eq!(log.expect("it can be read"), shrunk.log, "after {attempts} attempts");
+        if shrunk.size.minimal {
+            break;
+        }
+    }
 }

@@ -7,56 +7,39 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use stormglass_campaign::{Options, campaign, check, shrink};
-use stormglass_machine::{Env, Input, Machine, NodeId};
+use stormglass_campaign::{Options, check, shrink};
+use stormglass_machine::{Env, Input, NodeId};
 use stormglass_shrinker::Budget;
-use stormglass_simulator::{Deviation, Faults, Plain, Settings, ensure};
+use stormglass_simulator::{Deviation, Faults, Plain, ensure};
 
-use crate::subject::{NO_WORKERS, Subject, assert_has, check_one_seed, is_subject};
+use crate::support::{
+    NO_WORKERS, Node, Subject, TICK, adds, assert_has, check_one_seed, is_subject, nodes, only,
+    options, run_with,
+};
 
-/// Adds up its requests, and counts some timers.
-struct Sum {
-    sum: u64,
-    limit: u64,
-    timers: u64,
-}
-
-impl Machine for Sum {
-    type Message = ();
-    type Request = u64;
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<Self>) {
-        match input {
-            Input::Request { request, .. } => self.sum += request,
-            _ if self.timers > 0 => {
-                self.timers -= 1;
-                env.set_timer((), Duration::from_millis(1));
-            }
-            _ => {}
+/// Adds up its requests, and counts its timers down.
+fn ticks(node: &mut Node, input: Input<Node>, env: &mut Env<'_, Node>) {
+    match input {
+        Input::Request { request, .. } => node.value += request,
+        _ if node.count > 0 => {
+            node.count -= 1;
+            env.set_timer(TICK, Duration::from_millis(1));
         }
-    }
-
-    fn state(&self) -> &'static str {
-        "Adding"
+        _ => {}
     }
 }
 
 /// Makes requests of 5 to 9, which must sum to less than a limit. Each run calls `begin`.
-fn sums(requests: u32, limit: u64, timers: u64, begin: fn()) -> Plain<Sum> {
+fn sums(requests: u32, limit: u64, timers: u64, begin: fn()) -> Plain<Node> {
     let machine = move |_| {
         begin();
-        Sum { sum: 0, limit, timers }
+        Node { count: timers, ..Node::new(ticks) }
     };
     Plain::from_fn("sums", 1, machine)
-        .settings(Settings { faults: Faults::NONE, ..Settings::default() })
+        .settings(only(Faults::NONE))
         .ask(requests, |rng| 5 + rng.below(5))
-        .finally("the sum is small", |world| {
-            let Sum { sum, limit, .. } = world.machine(NodeId(0));
+        .finally_fn("the sum is small", move |world| {
+            let sum = world.machine(NodeId(0)).value;
             ensure(sum < limit, || format!("it is {sum}\u{1b}[2J"))
         })
 }
@@ -102,26 +85,24 @@ fn a_time_limit_is_said_with_the_way_to_go_on() {
         return check(&sums(40, 10, 0, wait), 0..100_000);
     }
     let test = Subject::new("slow::a_time_limit_is_said_with_the_way_to_go_on");
-    let (passed, text) = test.run(&[("SLOW", "100"), ("STORMGLASS_SHRINK_FOR", "500ms")]);
+    let text = test.fails(&[("SLOW", "100"), ("STORMGLASS_SHRINK_FOR", "500ms")]);
     let log = test.log();
     let go_on = format!("STORMGLASS_SHRINK_FOR=10min STORMGLASS_LOG={log} cargo test slow::");
-    assert!(!passed && deviations(&log) > 2, "{text}");
+    assert!(deviations(&log) > 2, "{text}");
     assert_has(&text, &["the time limit of 500ms", "ended the search", "In a browser:", &go_on]);
 
-    let (passed, text) = test.run(&[("STORMGLASS_SHRINK_FOR", "10min"), ("STORMGLASS_LOG", &log)]);
-    assert!(!passed && !text.contains("time limit") && !text.contains("SHRINK_FOR"), "{text}");
+    let text = test.fails(&[("STORMGLASS_SHRINK_FOR", "10min"), ("STORMGLASS_LOG", &log)]);
+    assert!(!text.contains("time limit") && !text.contains("SHRINK_FOR"), "{text}");
     assert_eq!(deviations(&test.log()), 2, "{text}");
 
-    let (passed, text) = test.run(&[("STORMGLASS_SHRINK_FOR", "long")]);
-    assert!(!passed && text.contains("STORMGLASS_SHRINK_FOR=\"long\" is no time"), "{text}");
+    let text = test.fails(&[("STORMGLASS_SHRINK_FOR", "long")]);
+    assert!(text.contains("STORMGLASS_SHRINK_FOR=\"long\" is no time"), "{text}");
 }
 
 #[test]
 fn a_campaign_says_that_its_time_limit_has_ended_shrinking() {
-    let out = tempfile::tempdir().expect("there is room for a folder");
-    let (out, shrink_time) = (out.path().to_owned(), Some(Duration::ZERO));
-    let report =
-        campaign(&sums(4, 10, 0, || {}), &Options { out, shrink_time, ..Options::new(0..1) });
+    let options = Options { shrink_time: Some(Duration::ZERO), ..Options::new(0..1) };
+    let (report, _out) = run_with(&sums(4, 10, 0, || {}), options);
     assert_has(&report.to_string(), &["the time limit of 0s", "`shrink LOG` continues"]);
 }
 
@@ -133,11 +114,10 @@ fn slow_runs_are_shrunk_on_all_threads_with_the_same_result() {
         std::thread::park_timeout(Duration::from_millis(1));
     });
     let shrunk = |jobs: usize, shrink_attempts| {
-        let folder = tempfile::tempdir().expect("there is room for a folder");
-        let (out, threads) = (folder.path().to_owned(), jobs.try_into().unwrap());
-        let options = Options { out, jobs: threads, shrink_attempts, ..Options::new(0..1) };
         THREADS.lock().unwrap().clear();
-        let found = campaign(&sums, &options).failures.remove(0);
+        let (mut report, _out) =
+            run_with(&sums, Options { shrink_attempts, ..options(0..1, jobs) });
+        let found = report.failures.remove(0);
         // One more has run the seed.
         assert_eq!(THREADS.lock().unwrap().len(), jobs + 1);
         let log = std::fs::read_to_string(found.log.expect("it has a log")).expect("it is there");
@@ -158,7 +138,7 @@ fn runs_in_processes_of_their_own_cost_more_of_the_budget() {
         return check(&isolated, 0..1);
     }
     let test = Subject::new("slow::runs_in_processes_of_their_own_cost_more_of_the_budget");
-    let (_, text) = test.run(&[]);
+    let text = test.fails(&[]);
     let runs = text.split_once("its budget has ended after ").expect(&text).1;
     let runs: u64 = runs.split(' ').next().unwrap().parse().expect("it is a number");
     assert!((250..450).contains(&runs), "{text}");
@@ -191,13 +171,11 @@ fn a_long_minimal_list_takes_no_runs_beyond_its_attempts() {
 fn progress_lines_escape_the_texts_of_users() {
     const HOSTILE: &str = "a\n::error::b\u{1b}[2J";
     if is_subject() {
-        let hostile = Plain::new(HOSTILE, 1, |_| Sum { sum: 0, limit: 0, timers: 0 })
-            .finally(HOSTILE, |_| ensure(false, || HOSTILE));
-        let out = std::env::var_os("STORMGLASS_OUT").expect("it is set").into();
-        campaign(&hostile, &Options { out, progress: true, ..Options::new(0..1) });
+        let hostile = nodes(HOSTILE, 1, adds).finally(HOSTILE, |_| ensure(false, || HOSTILE));
+        run_with(&hostile, Options { progress: true, ..Options::new(0..1) });
         return;
     }
-    let (_, text) = Subject::new("slow::progress_lines_escape_the_texts_of_users").run(&[]);
-    assert_has(&text, &["shrinks: a\\n::error::b\\u{1b}[2J"]);
+    let text = Subject::new("slow::progress_lines_escape_the_texts_of_users").passes(&[]);
+    assert_has(&text, &["shrinking: a\\n::error::b\\u{1b}[2J"]);
     assert!(!text.contains("\n::error::") && !text.contains('\u{1b}'), "{text}");
 }

@@ -3,52 +3,36 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use stormglass_campaign::{Earlier, Options, Trend, campaign, compare};
-use stormglass_machine::{Env, Input, Machine, NodeId};
+use stormglass_campaign::{Options, Trend};
+use stormglass_machine::{Env, Input, NodeId};
 use stormglass_replay::{RawLog, Verdict, log_of, replay, script, write};
 use stormglass_simulator::{
     Deviation, Knob, Knobs, Property, Scenario, Script, SiteFires, Tuned, ensure,
+};
+
+use crate::support::{
+    Node, TICK, assert_has, compared, exact_log, folder, only_failure, run, run_with,
 };
 
 const GROWS: &str = "the table grows early";
 const SHRINKS: &str = "the table shrinks early";
 const LIMIT: &str = "table size";
 
-/// A table that doubles, and must not exceed a size of a hundred.
-struct Table {
-    size: u64,
-}
-
-impl Machine for Table {
-    type Message = u64;
-    type Request = ();
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        if matches!(input, Input::Start | Input::Timer(())) {
-            env.set_timer((), Duration::from_secs(1));
-            if env.sometimes_here(GROWS) {
-                self.size *= 2;
-            }
-            if self.size > 1_000_000 && env.sometimes_here(SHRINKS) {
-                self.size /= 2;
-            }
-        }
+/// Doubles its value, the size of a table, which must not exceed a hundred.
+fn grows(table: &mut Node, _: Input<Node>, env: &mut Env<'_, Node>) {
+    env.set_timer(TICK, Duration::from_secs(1));
+    if env.sometimes_here(GROWS) {
+        table.value *= 2;
     }
-
-    fn state(&self) -> &'static str {
-        "Growing"
+    if table.value > 1_000_000 && env.sometimes_here(SHRINKS) {
+        table.value /= 2;
     }
 }
 
 struct Tables;
 
 impl Scenario for Tables {
-    type Machine = Table;
+    type Machine = Node;
     type Ghost = ();
 
     fn name(&self) -> &str {
@@ -59,7 +43,7 @@ impl Scenario for Tables {
         1..=3
     }
 
-    fn machine(&self, _: NodeId, _: u32) -> Table {
+    fn machine(&self, _: NodeId, _: u32) -> Node {
         unreachable!("every table is tuned")
     }
 
@@ -67,8 +51,8 @@ impl Scenario for Tables {
         vec![Knob::within(LIMIT, 1, 1..=100), Knob::one_of("colour", 0, [1, 2, 3])]
     }
 
-    fn tuned_machine(&self, _: NodeId, _: u32, knobs: &Knobs) -> Table {
-        Table { size: knobs.get(LIMIT) }
+    fn tuned_machine(&self, _: NodeId, _: u32, knobs: &Knobs) -> Node {
+        Node { value: knobs.get(LIMIT), ..Node::new(grows) }
     }
 
     fn sites(&self) -> Vec<&'static str> {
@@ -77,7 +61,7 @@ impl Scenario for Tables {
 
     fn properties(&self) -> Vec<Property<Self>> {
         vec![Property::always("the table is small", |world, node| {
-            let size = world.machine(node).size;
+            let size = world.machine(node).value;
             ensure(size <= 100, || format!("its size is {size}"))
         })]
     }
@@ -85,21 +69,17 @@ impl Scenario for Tables {
 
 #[test]
 fn a_failure_is_shrunk_to_the_least_knob_and_the_firings_that_it_needs() {
-    let out = tempfile::tempdir().expect("there is room for a folder");
-    let options = Options { out: out.path().to_owned(), ..Options::new(0..1_000) };
-    let report = campaign(&Tables, &options);
-    let [found] = &report.failures[..] else { panic!("{report}") };
-    let log = RawLog::open(found.log.as_ref().expect("it was written")).expect("it can be read");
-    let log = log.read(&Tables).expect("it is of this scenario");
-    assert_eq!(replay(&Tables, &log).verdict, Verdict::Exact);
+    let (report, _out) = run(&Tables, 0..1_000);
+    let found = only_failure(&report);
+    let log = exact_log(&Tables, found);
     let knobs = log.deviations.iter().filter_map(|deviation| match deviation {
         Deviation::Knob(Tuned { name, value }) => Some((name.as_str(), *value)),
         _ => None,
     });
-    let site = |deviation: &&Deviation<()>| matches!(deviation, Deviation::Site(_));
+    let site = |deviation: &&Deviation<u64>| matches!(deviation, Deviation::Site(_));
     let firings = log.deviations.iter().filter(site).count();
     assert!(found.shrunk.expect("it was shrunk").minimal, "{report}");
-    let size = |deviation: &&Deviation<()>| matches!(deviation, Deviation::Nodes { .. });
+    let size = |deviation: &&Deviation<u64>| matches!(deviation, Deviation::Nodes { .. });
     let nodes = log.deviations.iter().filter(size).count();
     assert_eq!(log.deviations.len(), nodes + 1 + firings, "{:?}", log.deviations);
     // With one doubling less, or the next smaller size, it would be small.
@@ -115,36 +95,25 @@ fn a_failure_is_shrunk_to_the_least_knob_and_the_firings_that_it_needs() {
 
 #[test]
 fn a_report_lists_the_buggify_points_that_were_reached() {
-    let out = tempfile::tempdir().expect("there is room for a folder");
-    let options =
-        Options { out: out.path().to_owned(), shrink_attempts: 0, ..Options::new(0..100) };
-    let report = campaign(&Tables, &options);
+    let (report, _) = run_with(&Tables, Options { shrink_attempts: 0, ..Options::new(0..100) });
     let sites = &report.coverage.sites;
     assert!(sites[GROWS].fired > 0 && sites[GROWS].reached > sites[GROWS].fired);
     assert_eq!(sites[SHRINKS].reached, 0);
     let text = report.to_string();
-    assert!(text.contains("\n  site NEVER REACHED: the table shrinks early\n"), "{text}");
+    assert!(text.contains("\n  buggify point NEVER REACHED: the table shrinks early\n"), "{text}");
     assert!(text.contains(&format!("fired {}: the table grows early\n", sites[GROWS].fired)));
 }
 
 #[test]
 fn a_buggify_point_that_is_no_longer_reached_is_worse() {
-    let out = tempfile::tempdir().expect("there is room for a folder");
-    let options =
-        Options { out: out.path().to_owned(), shrink_attempts: 0, ..Options::new(0..100) };
-    let mut report = campaign(&Tables, &options);
-    let json = serde_json::to_string(&report).expect("a report is JSON");
-    let earlier: Earlier = serde_json::from_str(&json).expect("it can be read");
-    assert_ne!(compare(&earlier, &report).trend, Trend::Worse);
+    let (earlier, _) = run_with(&Tables, Options { shrink_attempts: 0, ..Options::new(0..100) });
+    let mut report = earlier.clone();
+    assert_ne!(compared(&earlier, &report, |_| {}).trend, Trend::Worse);
     report.coverage.sites.remove(GROWS).expect("it was reached");
-    let changes = compare(&earlier, &report);
+    let changes = compared(&earlier, &report, |_| {});
     assert_eq!(changes.trend, Trend::Worse);
-    let text = changes.to_string();
-    assert!(text.contains("WORSE   no longer reached: site the table grows early\n"), "{text}");
-    assert!(
-        text.contains("WORSE   no longer reached: site the table grows early, fired"),
-        "{text}"
-    );
+    let lost = "WORSE   no longer reached: buggify point the table grows early";
+    assert_has(&changes.to_string(), &[&format!("{lost}\n"), &format!("{lost}, fired")]);
 }
 
 #[test]
@@ -163,7 +132,7 @@ fn a_script_becomes_a_log_that_replays_exactly() {
     assert_eq!(log.deviations, expected);
     assert_eq!(log.expected.chain, cluster.chain());
 
-    let folder = tempfile::tempdir().expect("there is room for a folder");
+    let folder = folder();
     for name in ["a.json", "a.bin"] {
         let path = folder.path().join(name);
         write(&path, &log).expect("it can be written");
@@ -174,7 +143,7 @@ fn a_script_becomes_a_log_that_replays_exactly() {
 
 #[test]
 #[should_panic(expected = "VIOLATED: the table is small: its size is 120\n\n   0.000    s   \
-                           1  knob \"table size\" is at 60\n   0.000    s   2  node 0 [Growing] starts")]
+                           1  knob \"table size\" is at 60\n   0.000    s   2  node 0 [Running] starts")]
 fn a_script_that_violates_a_property_fails_with_its_story() {
     let mut cluster = script(&Tables, 1).knob(LIMIT, 60);
     cluster.misbehave_next(NodeId(0), GROWS);

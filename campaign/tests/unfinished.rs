@@ -1,44 +1,24 @@
 //! Replays that do not finish, or end with another violation than that of their log.
 
-use stormglass_machine::{Env, Input, Machine};
-use stormglass_simulator::{Faults, Plain, Settings, Violation, ensure};
+use stormglass_machine::Input;
+use stormglass_simulator::{Faults, Plain, Violation, ensure};
 
-use crate::subject::{NO_WORKERS, Subject, assert_has, check_one_seed, is_subject};
+use crate::support::{
+    NO_WORKERS, Node, QUICK, Subject, assert_has, check_one_seed, is_subject, nodes, only, run,
+};
 
-/// Counts requests, and calls its bug at each.
-struct Counter {
-    count: u64,
-    bug: fn(),
-}
-
-impl Machine for Counter {
-    type Message = ();
-    type Request = ();
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, input: Input<Self>, _: &mut Env<Self>) {
+/// A node that counts requests, and calls its bug at each.
+fn counters(bug: fn()) -> Plain<Node> {
+    let counters = nodes("counters", 1, move |node, input, _| {
         if let Input::Request { .. } = input {
-            self.count += 1;
-            (self.bug)();
+            node.count += 1;
+            bug();
         }
-    }
-
-    fn state(&self) -> &'static str {
-        "Counting"
-    }
+    });
+    counters.settings(only(Faults::NONE)).ask(2, |_| 0)
 }
 
-fn counters(bug: fn()) -> Plain<Counter> {
-    Plain::from_fn("counters", 1, move |_| Counter { count: 0, bug })
-        .settings(Settings { faults: Faults::NONE, ..Settings::default() })
-        .ask(2, |_| ())
-}
-
-fn limited(counters: Plain<Counter>) -> Plain<Counter> {
+fn limited(counters: Plain<Node>) -> Plain<Node> {
     counters.always("one request is enough", |world, node| {
         ensure(world.machine(node).count < 2, || "there is another")
     })
@@ -67,8 +47,6 @@ fn check_counters() {
     check_one_seed(&counters);
 }
 
-const QUICK: (&str, &str) = ("STORMGLASS_STEP_LIMIT", "1s");
-
 #[test]
 fn a_replay_that_does_not_finish_fails() {
     if is_subject() {
@@ -78,14 +56,12 @@ fn a_replay_that_does_not_finish_fails() {
     test.run(&[("BUG", "count")]);
     let log = ("STORMGLASS_LOG", &*test.log());
     for (bug, symptom) in [("loop", "no end after 1s"), ("abort", "signal"), ("exit", "status")] {
-        let (passed, text) = test.run(&[("BUG", bug), log, QUICK]);
-        assert!(!passed, "{text}");
+        let text = test.fails(&[("BUG", bug), log, QUICK]);
         assert_has(&text, &["did not finish", "does not return from Request", symptom]);
     }
-    let (passed, text) = test.run(&[("BUG", "loop"), log, QUICK, NO_WORKERS]);
-    assert!(!passed, "{text}");
+    let text = test.fails(&[("BUG", "loop"), log, QUICK, NO_WORKERS]);
     assert_has(&text, &["does not return from Request", "no end after 1s"]);
-    assert!(test.run(&[log]).0);
+    test.passes(&[log]);
 }
 
 #[test]
@@ -97,16 +73,13 @@ fn a_replay_with_another_violation_fails_or_names_the_known_defect() {
         Subject::new("unfinished::a_replay_with_another_violation_fails_or_names_the_known_defect");
     test.run(&[("BUG", "count")]);
     let log = ("STORMGLASS_LOG", &*test.log());
-    let (passed, text) = test.run(&[("BUG", "panic"), log]);
-    assert!(!passed, "{text}");
+    let text = test.fails(&[("BUG", "panic"), log]);
     assert_has(&text, &["Another violation than in", "another bug"]);
 
     let said = "ends early with a known defect";
-    let (passed, text) = test.run(&[("BUG", "known"), log]);
-    assert!(passed && text.contains(said), "{text}");
+    assert_has(&test.passes(&[("BUG", "known"), log]), &[said]);
     test.commit();
-    let (passed, text) = test.run(&[("BUG", "known")]);
-    assert!(passed && text.contains(said), "{text}");
+    assert_has(&test.passes(&[("BUG", "known")]), &[said]);
 }
 
 #[test]
@@ -118,25 +91,23 @@ fn a_committed_log_of_an_endless_step_is_replayed_without_workers() {
         Subject::new("unfinished::a_committed_log_of_an_endless_step_is_replayed_without_workers");
     test.run(&[("BUG", "loop"), QUICK]);
     test.commit();
-    let (passed, text) = test.run(&[NO_WORKERS]);
-    assert!(passed && !text.contains("not replayed"), "{text}");
-    let (passed, text) = test.run(&[("BUG", "loop"), QUICK, NO_WORKERS]);
-    assert!(!passed, "{text}");
+    let text = test.passes(&[NO_WORKERS]);
+    assert!(!text.contains("not replayed"), "{text}");
+    let text = test.fails(&[("BUG", "loop"), QUICK, NO_WORKERS]);
     assert_has(&text, &["does not return from Request", "bug.json"]);
 }
 
 #[cfg(unix)]
 #[test]
 fn no_operation_calls_a_violation_absent_if_the_replay_does_not_finish() {
-    use stormglass_campaign::{Options, Runnable as _};
+    use stormglass_campaign::Runnable as _;
     use stormglass_replay::RawLog;
     use stormglass_shrinker::Budget;
 
     use crate::isolation::threads::{Threads, abort};
 
-    let out = tempfile::tempdir().expect("there is room for a folder");
-    let options = Options { out: out.path().to_owned(), ..Options::new(0..1) };
-    let found = limited(counters(|| {})).campaign(&options).failures.remove(0);
+    let (mut report, out) = run(&limited(counters(|| {})), 0..1);
+    let found = report.failures.remove(0);
     let log = RawLog::open(&found.log.expect("it has a log")).expect("it can be read");
     let aborting = limited(counters(|| abort())).isolation(&Threads);
     let new = out.path().join("new.json");

@@ -1,11 +1,13 @@
 //! Runs a test of this program in a process of its own, as its user would.
 
-use std::path::PathBuf;
-use std::process::Command;
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitStatus};
 
 use stormglass_campaign::check;
 use stormglass_simulator::Scenario;
 use tempfile::TempDir;
+
+use super::campaigns::folder;
 
 /// A test, with a folder for its package and its logs.
 pub struct Subject {
@@ -15,13 +17,20 @@ pub struct Subject {
 
 impl Subject {
     pub fn new(test: &'static str) -> Subject {
-        Subject { test, folder: tempfile::tempdir().expect("there is room for a folder") }
+        Subject { test, folder: folder() }
+    }
+
+    pub fn folder(&self) -> &Path {
+        self.folder.path()
     }
 
     /// The command that runs the test. As by default, the harness captures what the test prints.
     pub fn command(&self, variables: &[(&str, &str)]) -> Command {
         let mut command = Command::new(std::env::current_exe().expect("tests are a file"));
-        command.args([self.test, "--exact"]).env_remove("RUST_TEST_NOCAPTURE");
+        command.args([self.test, "--exact"]).current_dir(self.folder()).env_remove(SHOWN.0);
+        for name in ["SEED", "SEEDS", "LOG", "SKIP"] {
+            command.env_remove(format!("STORMGLASS_{name}"));
+        }
         for name in ["STORMGLASS_OUT", "CARGO_MANIFEST_DIR"] {
             command.env(name, self.folder.path());
         }
@@ -30,11 +39,27 @@ impl Subject {
         command
     }
 
-    /// Returns true if the test passes, and its output.
-    pub fn run(&self, variables: &[(&str, &str)]) -> (bool, String) {
+    /// Returns the exit status of the test, and its output.
+    pub fn run(&self, variables: &[(&str, &str)]) -> (ExitStatus, String) {
         let output = self.command(variables).output().expect("it can be started");
         let text = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned();
-        (output.status.success(), text)
+        (output.status, text)
+    }
+
+    /// The output of a run that must pass.
+    #[track_caller]
+    pub fn passes(&self, variables: &[(&str, &str)]) -> String {
+        let (status, text) = self.run(variables);
+        assert!(status.success(), "{text}");
+        text
+    }
+
+    /// The output of a run that must end as a failed test.
+    #[track_caller]
+    pub fn fails(&self, variables: &[(&str, &str)]) -> String {
+        let (status, text) = self.run(variables);
+        assert_eq!(status.code(), Some(101), "{text}");
+        text
     }
 
     /// The path of the only log.
@@ -59,6 +84,17 @@ pub fn is_subject() -> bool {
     std::env::var_os("SUBJECT").is_some()
 }
 
+/// The log that the message of a test names first.
+#[track_caller]
+pub fn named_log(message: &str) -> &str {
+    let (_, log) = message.split_once("STORMGLASS_LOG=").expect(message);
+    log.split_once(" cargo test").expect(message).0
+}
+
+/// The variable with which the harness shows the output of a test.
+pub const SHOWN: (&str, &str) = ("RUST_TEST_NOCAPTURE", "1");
+/// The variable with which a step that never returns is found soon.
+pub const QUICK: (&str, &str) = ("STORMGLASS_STEP_LIMIT", "1s");
 /// The variable with which [`check_one_seed`] has no workers.
 pub const NO_WORKERS: (&str, &str) = ("NO_WORKERS", "1");
 
@@ -70,11 +106,4 @@ pub fn check_one_seed<S: Scenario + Sync>(scenario: &S) {
     std::thread::scope(|scope| {
         scope.spawn(|| check(scenario, 0..1));
     });
-}
-
-#[track_caller]
-pub fn assert_has(text: &str, parts: &[&str]) {
-    for part in parts {
-        assert!(text.contains(part), "{part} is not in:\n{text}");
-    }
 }
