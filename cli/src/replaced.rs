@@ -25,7 +25,7 @@ pub(crate) enum Kind {
 /// First line of the table of planted bugs.
 pub(crate) const TABLE: &str = "# Planted bugs\n";
 /// First characters of a JUnit report.
-pub(crate) const XML: &str = "<?xml";
+const XML: &str = "<?xml";
 
 /// Checks that a file can be written, following links, before any work is done. An existing file of
 /// another kind is refused: it was probably named by mistake. `option` is the option that named it.
