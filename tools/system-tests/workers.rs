@@ -68,14 +68,14 @@ fn only_workers_with_the_same_build_and_the_same_runs_take_part() {
     let elsewhere = Project::with_bugs("differs");
     let differs =
         Process::start(elsewhere.command("worker --exchange").arg(project.path("exchange")));
-    differs.wait().refuses("the seeds 0..10 are other runs here");
+    differs.wait().refuses("the seeds 0..10 have other run hashes here");
 
     let _worker = project.start("worker --exchange exchange");
     coordinator
         .wait()
         .exits(0)
         .prints("1000 seeds")
-        .prints("1 worker computed other runs and stopped");
+        .prints("1 worker computed other run hashes and stopped");
 }
 
 #[test]

@@ -148,7 +148,7 @@ impl Results {
         };
         let mut warnings = Vec::new();
         warnings.extend(workers(&|worker| self.has_died(worker), "died"));
-        warnings.extend(workers(&|worker| worker.differs, "computed other runs and stopped"));
+        warnings.extend(workers(&|worker| worker.differs, "computed other run hashes and stopped"));
         for (job, error) in &self.not_deterministic {
             let title = self.jobs.get(*job).map(Job::title).unwrap_or_default();
             warnings.push(format!("{title}: {error}; run it with --twice"));

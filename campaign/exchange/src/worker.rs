@@ -187,7 +187,7 @@ impl Threads<'_> {
         }
         self.append(task, &encode(&Record::Differs { worker: self.name.clone() })?)?;
         Err(ExchangeError::Permanent(format!(
-            "{}: the seeds {:?} are other runs here than on the coordinator; look for variables and \
+            "{}: the seeds {:?} have other run hashes here than on the coordinator; look for variables and \
              files that the scenario reads, for a container that refuses programs the call `personality`, \
              or for faulty hardware",
             task.job.title(),

@@ -50,7 +50,7 @@ fn replay(
         return Ok(Recheck::Fails { log: path.to_owned(), signature });
     }
     if replayed.not_deterministic {
-        return Ok(Recheck::Undecided("its log is another run in another process".to_owned()));
+        return Ok(Recheck::Undecided("the run of its log differs in another process".to_owned()));
     }
     let name = Path::new(path.file_name().unwrap_or_default()).with_extension("repaired.json");
     let repaired = free_name(&options.out.join(name));

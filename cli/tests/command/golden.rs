@@ -40,7 +40,7 @@ fn masked(out: &str) -> String {
     for line in out.lines() {
         let line = match line {
             _ if line.contains(" events/s, ") => {
-                mask(&mask(line, ", ", " events/s, "), " simulated in ", ", chains ")
+                mask(&mask(line, ", ", " events/s, "), " simulated in ", ", run hashes ")
             }
             _ if line.contains(" runs, ") => mask(line, " runs, ", " s: "),
             _ if line.ends_with(" ms |") => mask(line, "| ", " ms |"),
