@@ -17,7 +17,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("stormglass-workflow", &["stormglass-machine"]),
     ("stormglass-shrinker", &[]),
     ("stormglass-history", &[]),
-    ("stormglass-mutants", &[]),
+    ("stormglass-mutants", &["stormglass-replay"]),
     ("stormglass-simulator", &["stormglass-machine", "stormglass-shrinker", "stormglass-history"]),
     ("stormglass-checkers", &["stormglass-machine", "stormglass-simulator", "stormglass-history"]),
     ("stormglass-upgrades", &["stormglass-machine", "stormglass-simulator"]),

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::Serialize;
+use stormglass_replay::shown_line;
 
 use crate::mutant::Mutant;
 use crate::trial::Outcome;
@@ -102,26 +103,11 @@ impl<'r> Report<'r> {
                 writeln!(out, "{}, fn {function}", file.display())?;
             }
             let more = if code.chars().count() > LONGEST_CODE { "…" } else { "" };
-            let code = escaped(&format!("{code:.LONGEST_CODE$}"));
+            let code = shown_line(&format!("{code:.LONGEST_CODE$}"));
             writeln!(out, "{line:>6}  {kind:11}  {change}: {code}{more}")?;
         }
         Ok(())
     }
-}
-
-/// A user's text that begins no line, steers no terminal, and has no command for a CI server.
-fn escaped(text: &str) -> String {
-    let mut safe = String::new();
-    for letter in text.chars() {
-        let is_command = letter == '['
-            && safe.trim_end_matches(|letter: char| letter.is_ascii_alphabetic()).ends_with("##");
-        match letter {
-            _ if letter.is_control() => safe.extend(letter.escape_default()),
-            _ if is_command => safe.push_str("\\["),
-            _ => safe.push(letter),
-        }
-    }
-    safe
 }
 
 /// Writes how often each name occurs, the most frequent first.
@@ -137,7 +123,7 @@ fn write_counts(
     if !counts.is_empty() {
         writeln!(out, "\n{title}")?;
     }
-    counts.iter().try_for_each(|(name, count)| writeln!(out, "{count:>6}  {}", escaped(name)))
+    counts.iter().try_for_each(|(name, count)| writeln!(out, "{count:>6}  {}", shown_line(name)))
 }
 
 impl fmt::Display for Report<'_> {
