@@ -6,7 +6,8 @@ pub(crate) use stormglass_replay::child::Polled;
 
 use super::launch::{Launch, Task};
 use super::protocol::{Answer, Order};
-use crate::{debugger, say};
+use crate::debugger;
+use crate::progress::say;
 
 /// A worker, as its parent sees it. Ends when it is dropped.
 pub(crate) struct Worker(Child<Order, Answer>);

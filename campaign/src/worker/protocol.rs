@@ -6,11 +6,9 @@ use serde::{Deserialize, Serialize};
 use stormglass_replay::AnyWorld;
 use stormglass_simulator::{Deviation, FatalStep, Outcome};
 
-use crate::explain::{Content, Part};
-use crate::report::ShrunkSize;
-use crate::runs::Effort;
-use crate::share::Share;
-use crate::witness::Witness;
+use crate::explain::{Content, Section};
+use crate::results::Share;
+use crate::shrink::{Effort, FailingRun, ShrunkSize};
 
 /// An order to a worker.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -37,7 +35,7 @@ pub(crate) enum Order {
         reported_from: u64,
     },
     /// Find a part of the explanation of a log, in JSON.
-    Explain(Part, String),
+    Explain(Section, String),
 }
 
 /// A run.
@@ -59,8 +57,8 @@ impl Encoded {
     }
 
     /// Returns nothing if the requests could not be written, or cannot be read.
-    pub(crate) fn read(&self, world: &dyn AnyWorld) -> Option<Witness> {
-        Some(Witness { seed: self.0, plan: world.of_json(&self.1).ok()? })
+    pub(crate) fn read(&self, world: &dyn AnyWorld) -> Option<FailingRun> {
+        Some(FailingRun { seed: self.0, plan: world.of_json(&self.1).ok()? })
     }
 }
 
