@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use stormglass_campaign::{Planted, Registry};
-use stormglass_machine::{Dice, Effect, Env, Input, Machine, NodeId};
+use stormglass_machine::{Effect, Env, Input, Machine, NodeId, Rng};
 use stormglass_simulator::{
     Asked, Cluster, Event, MachineInfo, Property, Scenario, Settings, World, ensure,
 };
@@ -138,11 +138,11 @@ impl Scenario for Counting {
         Settings { flush: Duration::from_millis(2), storm, calm, ..Settings::default() }
     }
 
-    fn requests(&self, count: u32, dice: &mut Dice, asked: &mut Vec<Asked<u32>>) {
-        for _ in 0..dice.within(1..=8) {
-            let at = Duration::from_millis(dice.below(4_000));
-            let node = NodeId(dice.below(u64::from(count)) as u32);
-            asked.push(Asked { client: 0, at, node, request: 1 + dice.below(100) as u32 });
+    fn requests(&self, count: u32, rng: &mut Rng, asked: &mut Vec<Asked<u32>>) {
+        for _ in 0..rng.within(1..=8) {
+            let at = Duration::from_millis(rng.below(4_000));
+            let node = NodeId(rng.below(u64::from(count)) as u32);
+            asked.push(Asked { client: 0, at, node, request: 1 + rng.below(100) as u32 });
         }
     }
 

@@ -65,7 +65,7 @@ fn telling(env: &mut Env<'_, Adder>) {
 }
 
 fn adders(name: &'static str, machine: fn(NodeId) -> Adder) -> Plain<Adder> {
-    Plain::new(name, 2, machine).ask(5, |dice| 1 + dice.below(50))
+    Plain::new(name, 2, machine).ask(5, |rng| 1 + rng.below(50))
 }
 
 /// Its bug strikes only after a single request. Each seed makes four, so only shrinking finds it.
@@ -104,7 +104,7 @@ impl Machine for Counter {
 /// Counters that violate a property with many requests, and have their bug with a single one.
 fn counters(name: &'static str, machine: fn(NodeId) -> Counter) -> Plain<Counter> {
     let settings = Settings { faults: Faults::NONE, ..Settings::default() };
-    Plain::new(name, 1, machine).settings(settings).ask(4, |dice| 1 + dice.below(50)).finally(
+    Plain::new(name, 1, machine).settings(settings).ask(4, |rng| 1 + rng.below(50)).finally(
         "the sum is small",
         |world| {
             let sum: u64 = world.live().map(|(_, counter)| counter.sum).sum();

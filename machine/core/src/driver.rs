@@ -117,7 +117,7 @@ use self::outgoing::Outgoing;
 use self::ring::Recorder;
 use self::store::Store;
 use self::transport::{Tcp, Transport};
-use crate::{Dice, Machine, NodeId};
+use crate::{Machine, NodeId, Rng};
 
 pub use self::codec::MAX_ENCODED_BYTES;
 #[doc(hidden)]
@@ -299,7 +299,7 @@ impl Driver {
         let outgoing = Outgoing::start(self.node, &self.peers, &transport, &traffic)?;
         let known = self.peers.keys().copied().collect();
         let incoming = Incoming::start(self.node, known, self.listener, transport, &handle)?;
-        let rng = Dice::new(entropy()?, "driver", self.node.0.into());
+        let rng = Rng::new(entropy()?, "driver", self.node.0.into());
         let (node, to_self) = (self.node, handle.clone());
         let thread = spawn("machine", move || {
             let engine = Engine::new(node, machine, rng, store, outgoing, to_self, recorder);

@@ -1,7 +1,7 @@
 use alloc::vec::Vec;
 use core::time::Duration;
 
-use crate::{Dice, Effect, Machine, NodeId, RequestId, Sites, Time};
+use crate::{Effect, Machine, NodeId, RequestId, Rng, Sites, Time};
 
 /// The environment of a step: clocks, a random number generator, and the list of effects. The same
 /// type in production and in a simulation.
@@ -9,7 +9,7 @@ pub struct Env<'a, M: Machine> {
     node: NodeId,
     now: Time,
     wall: Time,
-    rng: &'a mut Dice,
+    rng: &'a mut Rng,
     effects: &'a mut Vec<Effect<M>>,
     sites: Option<&'a mut Sites>,
 }
@@ -22,7 +22,7 @@ impl<'a, M: Machine> Env<'a, M> {
         node: NodeId,
         now: Time,
         wall: Time,
-        rng: &'a mut Dice,
+        rng: &'a mut Rng,
         effects: &'a mut Vec<Effect<M>>,
     ) -> Self {
         Env { node, now, wall, rng, effects, sites: None }
@@ -67,14 +67,14 @@ impl<'a, M: Machine> Env<'a, M> {
 
     /// The node's random number generator.
     #[inline]
-    pub fn rng(&mut self) -> &mut Dice {
+    pub fn rng(&mut self) -> &mut Rng {
         self.rng
     }
 
     /// Former name of [`rng`](Env::rng).
     #[doc(hidden)]
     #[inline]
-    pub fn dice(&mut self) -> &mut Dice {
+    pub fn dice(&mut self) -> &mut Rng {
         self.rng()
     }
 

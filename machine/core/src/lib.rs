@@ -5,7 +5,7 @@
 //! So the same machine runs unchanged in production and in a simulation.
 //!
 //! ```
-//! use stormglass_machine::{Dice, Effect, Env, Input, Machine, NodeId, Time};
+//! use stormglass_machine::{Rng, Effect, Env, Input, Machine, NodeId, Time};
 //!
 //! /// Answers each number with the next one.
 //! struct Counter;
@@ -27,7 +27,7 @@
 //!     }
 //! }
 //!
-//! let (mut rng, mut effects) = (Dice::new(7, "example", 0), Vec::new());
+//! let (mut rng, mut effects) = (Rng::new(7, "example", 0), Vec::new());
 //! let mut env = Env::new(NodeId(0), Time::ZERO, Time::ZERO, &mut rng, &mut effects);
 //! Counter.step(Input::Message { from: NodeId(1), message: 4 }, &mut env);
 //! assert!(matches!(effects[..], [Effect::Send { to: NodeId(1), message: 5 }]));
@@ -55,12 +55,12 @@
 
 #![no_std]
 #![forbid(unsafe_code)]
+#![warn(unnameable_types)]
 
 extern crate alloc;
 #[cfg(any(test, feature = "driver"))]
 extern crate std;
 
-mod dice;
 mod disk;
 #[cfg(feature = "driver")]
 pub mod driver;
@@ -73,12 +73,12 @@ mod kind;
 mod machine;
 mod panic;
 mod planted;
+mod rng;
 mod sites;
 mod time;
 #[cfg(feature = "serde")]
 mod variant;
 
-pub use dice::Dice;
 pub use disk::{AfterFlush, AfterGap, FlushError, Gap};
 pub use effect::Effect;
 pub use env::Env;
@@ -88,6 +88,9 @@ pub use input::Input;
 pub use kind::Kind;
 pub use machine::Machine;
 pub use panic::CaughtPanic;
+#[doc(hidden)]
+pub use rng::Rng as Dice;
+pub use rng::Rng;
 pub use sites::{Firing, SiteTally, Sites};
 #[cfg(feature = "derive")]
 pub use stormglass_derive::{Kind, flawed_by};

@@ -2,7 +2,7 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use crate::{Dice, NodeId};
+use crate::{NodeId, Rng};
 
 /// The buggify points of simulated machines: decides which calls of
 /// [`Env::sometimes_here`](crate::Env::sometimes_here) return true. Production has none.
@@ -78,7 +78,7 @@ struct Site {
     calls: Vec<u32>,
     /// Probability to fire in a million, for [`Rule::Drawn`].
     odds: u32,
-    rng: Dice,
+    rng: Rng,
     /// The calls that fire, for [`Rule::Listed`].
     listed: BTreeSet<(NodeId, u32)>,
 }
@@ -201,7 +201,7 @@ impl Sites {
         site.calls.fill(0);
         match &self.rule {
             Rule::Drawn(seed) => {
-                site.rng = Dice::new(*seed, "site", stream(name));
+                site.rng = Rng::new(*seed, "site", stream(name));
                 // Active in half of all runs. Then between half of the calls and one in 64 fire.
                 site.odds = match site.rng.per_million(500_000) {
                     true => 500_000 >> site.rng.below(6),
@@ -222,7 +222,7 @@ impl Site {
             run,
             calls: Vec::new(),
             odds: 0,
-            rng: Dice::new(0, "", 0),
+            rng: Rng::new(0, "", 0),
             listed: BTreeSet::new(),
         }
     }

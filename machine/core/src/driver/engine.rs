@@ -19,7 +19,7 @@ use super::timers::Timers;
 use super::traffic::Counters;
 use super::wire::{self, FrameError};
 use super::{DriverError, Handle};
-use crate::{Dice, Effect, Env, Input, Machine, NodeId, RequestId};
+use crate::{Effect, Env, Input, Machine, NodeId, RequestId, Rng};
 
 /// Maximum number of open requests. Beyond it, the oldest gets no response.
 const MAX_OPEN_REQUESTS: usize = 65_536;
@@ -31,7 +31,7 @@ pub struct Engine<M: Machine> {
     node: NodeId,
     machine: M,
     clock: Clock,
-    rng: Dice,
+    rng: Rng,
     store: Store,
     outgoing: Outgoing,
     handle: Handle<M>,
@@ -54,7 +54,7 @@ where
     pub fn new(
         node: NodeId,
         machine: M,
-        rng: Dice,
+        rng: Rng,
         store: Store,
         outgoing: Outgoing,
         handle: Handle<M>,

@@ -29,7 +29,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Dice, Time};
+use crate::{Rng, Time};
 
 pub use self::entry::{Entry, entries};
 pub(super) use self::recorder::Recorder;
@@ -74,7 +74,7 @@ pub struct State<M, T> {
     /// The timers that are set, with their deadlines on the monotonic clock.
     pub timers: T,
     /// The random number generator of the node.
-    pub rng: Dice,
+    pub rng: Rng,
     /// True if the process has just started. The first input is then
     /// [`Input::Start`](crate::Input::Start).
     pub starts: bool,

@@ -8,7 +8,7 @@ use serde::ser::Error as _;
 use serde::{Deserialize, Serialize, Serializer};
 use stormglass_machine::driver::ring::{Entry, Header, State, decode, digest, entries, records};
 use stormglass_machine::driver::{Driver, DriverError, Ring, Running};
-use stormglass_machine::{Dice, Effect, Env, Input, Machine, NodeId, Time};
+use stormglass_machine::{Effect, Env, Input, Machine, NodeId, Rng, Time};
 
 use crate::cluster::DEADLINE;
 
@@ -110,7 +110,7 @@ fn a_recording_suffices_to_repeat_every_step() {
 
 fn step(
     machine: &mut Sum,
-    rng: &mut Dice,
+    rng: &mut Rng,
     input: Input<Sum>,
     (now, wall): (Time, Time),
 ) -> Vec<Effect<Sum>> {

@@ -2,14 +2,14 @@ use core::convert::Infallible;
 use core::ops::RangeInclusive;
 
 use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::{Rng, SeedableRng, TryRng};
+use rand_chacha::rand_core::{Rng as _, SeedableRng, TryRng};
 
 /// A seeded random number generator: one ChaCha8 stream.
 ///
 /// A seed, a purpose and an index identify a stream. So an additional draw in one place does not
 /// change the numbers elsewhere. The same stream gives the same numbers on every platform.
 ///
-/// All methods use integers only. `Dice` also implements the generator traits of `rand`, so that it
+/// All methods use integers only. `Rng` also implements the generator traits of `rand`, so that it
 /// works with the distributions of that crate.
 #[derive(Clone, Debug)]
 #[cfg_attr(
@@ -17,7 +17,7 @@ use rand_chacha::rand_core::{Rng, SeedableRng, TryRng};
     derive(serde::Serialize, serde::Deserialize),
     serde(from = "Place", into = "Place")
 )]
-pub struct Dice(ChaCha8Rng);
+pub struct Rng(ChaCha8Rng);
 
 /// The serialised form of a generator.
 #[cfg(feature = "serde")]
@@ -30,34 +30,34 @@ struct Place {
 }
 
 #[cfg(feature = "serde")]
-impl From<Dice> for Place {
-    fn from(dice: Dice) -> Place {
-        Place { key: dice.0.get_seed(), position: dice.position() as u64 }
+impl From<Rng> for Place {
+    fn from(rng: Rng) -> Place {
+        Place { key: rng.0.get_seed(), position: rng.position() as u64 }
     }
 }
 
 #[cfg(feature = "serde")]
-impl From<Place> for Dice {
-    fn from(Place { key, position }: Place) -> Dice {
+impl From<Place> for Rng {
+    fn from(Place { key, position }: Place) -> Rng {
         let mut rng = ChaCha8Rng::from_seed(key);
         rng.set_word_pos(position.into());
-        Dice(rng)
+        Rng(rng)
     }
 }
 
-impl Dice {
+impl Rng {
     /// Creates the stream number `index` for a purpose, in a run with this seed.
     ///
     /// # Panics
     ///
     /// If the purpose is longer than 16 bytes.
-    pub fn new(seed: u64, purpose: &str, index: u64) -> Dice {
+    pub fn new(seed: u64, purpose: &str, index: u64) -> Rng {
         assert!(purpose.len() <= 16, "a purpose has at most 16 bytes: {purpose:?}");
         let mut key = [0; 32];
         key[..8].copy_from_slice(&seed.to_le_bytes());
         key[8..16].copy_from_slice(&index.to_le_bytes());
         key[16..16 + purpose.len()].copy_from_slice(purpose.as_bytes());
-        Dice(ChaCha8Rng::from_seed(key))
+        Rng(ChaCha8Rng::from_seed(key))
     }
 
     /// Position in the stream. Two generators of the same stream draw the same numbers from the
@@ -130,7 +130,7 @@ impl Dice {
     }
 }
 
-impl TryRng for Dice {
+impl TryRng for Rng {
     type Error = Infallible;
 
     fn try_next_u32(&mut self) -> Result<u32, Infallible> {
@@ -154,7 +154,7 @@ mod tests {
     /// Other numbers would change the meaning of every reported seed.
     #[test]
     fn known_values_never_change() {
-        let mut rng = Dice::new(7, "network", 0);
+        let mut rng = Rng::new(7, "network", 0);
         assert_eq!([rng.next_u64(), rng.next_u64()], KNOWN);
         assert_eq!(rng.below(1_000), KNOWN_BELOW);
     }
@@ -164,7 +164,7 @@ mod tests {
 
     #[test]
     fn streams_differ_by_seed_purpose_and_index() {
-        let first = |seed, purpose, index| Dice::new(seed, purpose, index).next_u64();
+        let first = |seed, purpose, index| Rng::new(seed, purpose, index).next_u64();
         let all = [first(1, "a", 0), first(2, "a", 0), first(1, "b", 0), first(1, "a", 1)];
         for (position, one) in all.iter().enumerate() {
             assert!(!all[..position].contains(one));
@@ -173,7 +173,7 @@ mod tests {
 
     #[test]
     fn generators_at_the_same_position_draw_the_same_numbers() {
-        let (mut one, mut other) = (Dice::new(1, "a", 0), Dice::new(1, "a", 0));
+        let (mut one, mut other) = (Rng::new(1, "a", 0), Rng::new(1, "a", 0));
         assert_eq!(one.position(), 0);
         assert_eq!(one.next_u64() as u32, other.next_u32());
         assert_ne!(one.position(), other.position());
@@ -185,9 +185,9 @@ mod tests {
     #[cfg(feature = "serde")]
     #[test]
     fn a_serialised_generator_continues_its_stream() {
-        let mut rng = Dice::new(1, "a", 0);
+        let mut rng = Rng::new(1, "a", 0);
         for draws in 0..70 {
-            let mut copy = Dice::from(Place::from(rng.clone()));
+            let mut copy = Rng::from(Place::from(rng.clone()));
             assert_eq!(copy.next_u64(), rng.clone().next_u64(), "after {draws} numbers");
             rng.next_u32();
         }
@@ -195,7 +195,7 @@ mod tests {
 
     #[test]
     fn draws_cover_their_range_and_stay_in_it() {
-        let mut rng = Dice::new(1, "bounds", 0);
+        let mut rng = Rng::new(1, "bounds", 0);
         let mut seen = [false; 3];
         for _ in 0..100 {
             seen[rng.within(4..=6) as usize - 4] = true;
