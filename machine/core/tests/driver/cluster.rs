@@ -89,6 +89,12 @@ impl Cluster {
     }
 }
 
+pub fn connect(address: SocketAddr) -> TcpStream {
+    let stream = TcpStream::connect(address).expect("the node listens");
+    stream.set_read_timeout(Some(DEADLINE)).expect("a timeout can be set");
+    stream
+}
+
 pub fn ask(node: &Running<Echo>, request: Request) -> u64 {
     let response = node.handle().request(request).expect("the node runs");
     response.recv_timeout(DEADLINE).expect("the node responds")

@@ -6,7 +6,7 @@ use std::sync::Mutex;
 
 use stormglass_machine::NodeId;
 
-use crate::cluster::{DEADLINE, bind};
+use crate::cluster::{self, DEADLINE, bind};
 use crate::echo::{Echo, Request};
 
 const HELLO_BYTES: usize = 24;
@@ -58,10 +58,8 @@ fn a_corrupted_byte_closes_its_connection_and_the_sender_reconnects() {
 
     let connect = |corrupted: Option<usize>| {
         let (sending, _) = network.accept().expect("the sender connects");
-        let receiving = TcpStream::connect(to).expect("the receiver listens");
-        for stream in [&sending, &receiving] {
-            stream.set_read_timeout(Some(DEADLINE)).expect("a timeout can be set");
-        }
+        sending.set_read_timeout(Some(DEADLINE)).expect("a timeout can be set");
+        let receiving = cluster::connect(to);
         forward(&sending, &receiving, HELLO_BYTES, corrupted.filter(|byte| *byte < HELLO_BYTES));
         forward(&receiving, &sending, HELLO_BYTES, None);
         let in_frame = corrupted.map(|byte| byte.checked_sub(HELLO_BYTES));

@@ -18,14 +18,14 @@ pub struct Echo {
     pub retries: Option<u32>,
 }
 
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Kind, Serialize, Deserialize)]
 pub enum Message {
     Greeting(u64),
     Echo(u64),
     Text(String),
 }
 
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Kind)]
 pub enum Request {
     /// Greets all other nodes of a cluster of this size, again and again.
     Greet(u32),
@@ -49,22 +49,6 @@ pub enum Request {
 pub enum Record {
     Value(u64),
     Text(String),
-}
-
-impl Kind for Message {
-    fn kind(&self) -> &'static str {
-        match self {
-            Message::Greeting(_) => "Greeting",
-            Message::Echo(_) => "Echo",
-            Message::Text(_) => "Text",
-        }
-    }
-}
-
-impl Kind for Request {
-    fn kind(&self) -> &'static str {
-        "Request"
-    }
 }
 
 impl Machine for Echo {

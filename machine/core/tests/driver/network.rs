@@ -8,7 +8,7 @@ use std::path::Path;
 use stormglass_machine::NodeId;
 use stormglass_machine::driver::MAX_ENCODED_BYTES;
 
-use crate::cluster::{Cluster, DEADLINE, ask, wait};
+use crate::cluster::{Cluster, ask, connect, wait};
 use crate::echo::Request;
 
 #[test]
@@ -54,8 +54,7 @@ fn a_message_to_the_node_itself_arrives_and_one_to_an_unknown_node_is_lost() {
 
 /// Connects as a node with version 1 of the protocol.
 pub fn connect_as(from: u32, to: u32, address: SocketAddr) -> TcpStream {
-    let mut stream = TcpStream::connect(address).expect("the node listens");
-    stream.set_read_timeout(Some(DEADLINE)).expect("a timeout can be set");
+    let mut stream = connect(address);
     let numbers = [1, from, to].map(u32::to_le_bytes).concat();
     stream.write_all(b"STORMNET").expect("the node reads");
     stream.write_all(&numbers).expect("the node reads");
@@ -95,13 +94,8 @@ fn invalid_data_closes_only_its_own_connection() {
         assert!(is_closed(&stream), "{bytes:?} is accepted");
         refused += 1;
     };
-    let plain = || {
-        let stream = TcpStream::connect(address).expect("the node listens");
-        stream.set_read_timeout(Some(DEADLINE)).expect("a timeout can be set");
-        stream
-    };
-    send_invalid(plain(), b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n");
-    send_invalid(plain(), b"STORMNET\x02\0\0\0\x01\0\0\0\0\0\0\0\0\0\0\0");
+    send_invalid(connect(address), b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    send_invalid(connect(address), b"STORMNET\x02\0\0\0\x01\0\0\0\0\0\0\0\0\0\0\0");
     send_invalid(connect_as(7, 0, address), &message);
     send_invalid(connect_as(1, 1, address), &message);
     send_invalid(connect_as(0, 0, address), &message);
@@ -130,11 +124,8 @@ fn invalid_data_closes_only_its_own_connection() {
 fn silent_connections_are_limited_and_do_not_delay_a_stop() {
     let cluster = Cluster::new(2);
     let node = cluster.start(0);
-    let connect = |_| TcpStream::connect(cluster.address(0)).expect("the backlog takes it");
-    let silent: Vec<_> = (0..100).map(connect).collect();
-    let last = silent.last().expect("there are many");
-    last.set_read_timeout(Some(DEADLINE)).expect("a timeout can be set");
-    assert!(is_closed(last));
+    let silent: Vec<_> = (0..100).map(|_| connect(cluster.address(0))).collect();
+    assert!(is_closed(&silent[99]));
     let refused = node.handle().traffic().refused;
     assert!(refused < 100, "all {refused} had a thread until their timeout");
     node.stop().expect("the node stops cleanly");

@@ -7,10 +7,11 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use serde::ser::Error as _;
 use serde::{Deserialize, Serialize, Serializer};
 use stormglass_machine::driver::ring::{Entry, Header, State, decode, digest, entries, records};
-use stormglass_machine::driver::{Driver, DriverError, Ring, Running};
-use stormglass_machine::{Effect, Env, Input, Machine, NodeId, Rng, Time};
+use stormglass_machine::driver::{DriverError, Ring, Running};
+use stormglass_machine::{Effect, Env, Input, Machine, NodeId, Time};
+use tempfile::TempDir;
 
-use crate::cluster::DEADLINE;
+use crate::cluster::{DEADLINE, bind};
 
 /// Adds up all requests, and panics at zero.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
@@ -41,9 +42,8 @@ impl Machine for Sum {
     }
 }
 
-fn start(folder: &Path, ring: Ring) -> Result<Running<Sum>, DriverError> {
-    let address = "127.0.0.1:0".parse().expect("it is an address");
-    Driver::bind(NodeId(4), address, folder.join("data"))?.start_recorded(Sum::default(), ring)
+fn start(folder: &TempDir, ring: Ring) -> Result<Running<Sum>, DriverError> {
+    bind(folder, 4).start_recorded(Sum::default(), ring)
 }
 
 fn add(node: &Running<Sum>, request: u64) -> Option<u64> {
@@ -78,7 +78,7 @@ fn a_recording_suffices_to_repeat_every_step() {
     let ring = folder.path().join("ring");
     let mut sums = Vec::new();
     for _ in 0..2 {
-        let node = start(folder.path(), Ring::new(&ring)).expect("the node starts");
+        let node = start(&folder, Ring::new(&ring)).expect("the node starts");
         sums.extend((1..4).map(|request| add(&node, request).expect("the node responds")));
         node.stop().expect("the node stops cleanly");
     }
@@ -97,7 +97,8 @@ fn a_recording_suffices_to_repeat_every_step() {
                 continue;
             };
             let input = decode(encoding).expect("it has this type");
-            let effects = step(&mut machine, &mut rng, input, (now, wall));
+            let mut effects = Vec::new();
+            machine.step(input, &mut Env::new(NodeId(4), now, wall, &mut rng, &mut effects));
             assert_eq!(digest(&effects[..]), expected);
             repeated.extend(effects.into_iter().filter_map(|effect| match effect {
                 Effect::Respond { response, .. } => Some(response),
@@ -108,21 +109,10 @@ fn a_recording_suffices_to_repeat_every_step() {
     assert_eq!(repeated, sums);
 }
 
-fn step(
-    machine: &mut Sum,
-    rng: &mut Rng,
-    input: Input<Sum>,
-    (now, wall): (Time, Time),
-) -> Vec<Effect<Sum>> {
-    let mut effects = Vec::new();
-    machine.step(input, &mut Env::new(NodeId(4), now, wall, rng, &mut effects));
-    effects
-}
-
 #[test]
 fn the_last_entry_of_a_node_that_panicked_is_the_input() {
     let folder = tempfile::tempdir().expect("there is room for a folder");
-    let node = start(folder.path(), Ring::new(folder.path().join("ring"))).expect("it starts");
+    let node = start(&folder, Ring::new(folder.path().join("ring"))).expect("it starts");
     add(&node, 1).expect("the node responds");
     assert_eq!(add(&node, 0), None);
     drop(node);
@@ -137,7 +127,7 @@ fn the_last_entry_of_a_node_that_panicked_is_the_input() {
 fn every_segment_begins_with_the_state_of_the_machine() {
     let folder = tempfile::tempdir().expect("there is room for a folder");
     let ring = folder.path().join("ring");
-    let node = start(folder.path(), Ring::new(&ring).bytes(120_000)).expect("the node starts");
+    let node = start(&folder, Ring::new(&ring).bytes(120_000)).expect("the node starts");
     let sums: Vec<_> = (1..500).map(|request| add(&node, request)).collect();
     node.stop().expect("the node stops cleanly");
     let segments = segments(&ring);
@@ -153,7 +143,7 @@ fn every_segment_begins_with_the_state_of_the_machine() {
 fn a_folder_that_cannot_be_created_is_an_error() {
     let folder = tempfile::tempdir().expect("there is room for a folder");
     fs::write(folder.path().join("file"), "no folder").expect("it can be written");
-    let error = start(folder.path(), Ring::new(folder.path().join("file/ring"))).err();
+    let error = start(&folder, Ring::new(folder.path().join("file/ring"))).err();
     let error = error.expect("the node does not start").to_string();
     assert!(error.starts_with("cannot create the recording"), "{error}");
 }
@@ -194,11 +184,8 @@ impl Machine for Secret {
 #[test]
 fn a_node_runs_on_if_its_state_cannot_be_recorded() {
     let folder = tempfile::tempdir().expect("there is room for a folder");
-    let address = "127.0.0.1:0".parse().expect("it is an address");
-    let driver = Driver::bind(NodeId(4), address, folder.path().join("data"));
     let ring = Ring::new(folder.path().join("ring"));
-    let node = driver.expect("a port is free").start_recorded(Secret, ring);
-    let node = node.expect("the node starts");
+    let node = bind(&folder, 4).start_recorded(Secret, ring).expect("the node starts");
     for request in 0..5 {
         let response = node.handle().request(request).expect("the node runs");
         assert_eq!(response.recv_timeout(DEADLINE), Ok(request));

@@ -14,7 +14,7 @@ use stormglass_machine::NodeId;
 use stormglass_machine::driver::{MAX_ENCODED_BYTES, Running};
 use tempfile::TempDir;
 
-use crate::cluster::{Cluster, DEADLINE, ask, wait};
+use crate::cluster::{Cluster, ask, connect, wait};
 use crate::echo::{Echo, Request};
 use crate::network::{connect_as, encoded, framed, is_closed};
 
@@ -88,9 +88,7 @@ impl Authority {
         };
         let session =
             ClientConnection::new(Arc::new(config), "node-0".try_into().unwrap()).unwrap();
-        let socket = TcpStream::connect(cluster.address(0)).unwrap();
-        socket.set_read_timeout(Some(DEADLINE)).unwrap();
-        let mut stream = StreamOwned::new(session, socket);
+        let mut stream = StreamOwned::new(session, connect(cluster.address(0)));
         let hello = [&b"STORMNET"[..], &[1_u32, 1, 0].map(u32::to_le_bytes).concat()].concat();
         // The node may already have closed the connection.
         let _ = stream.write_all(&[hello, framed(&encoded("Greeting", value))].concat());

@@ -11,7 +11,7 @@ use stormglass_machine::{
 
 use crate::cluster::{DEADLINE, bind};
 
-#[derive(Clone, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, Hash, Debug, Kind, Serialize, Deserialize)]
 struct Everything {
     node: NodeId,
     request: RequestId,
@@ -22,12 +22,6 @@ struct Everything {
     after_flush: [AfterFlush; 2],
     inputs: Vec<Input<Parrot>>,
     effects: Vec<Effect<Parrot>>,
-}
-
-impl Kind for Everything {
-    fn kind(&self) -> &'static str {
-        "Everything"
-    }
 }
 
 impl Everything {
