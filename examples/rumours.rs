@@ -4,6 +4,6 @@
 mod test;
 
 fn main() -> std::process::ExitCode {
-    let registry = stormglass::Registry::new();
+    let registry = stormglass::campaigns::Registry::new();
     stormglass::cli::main(&registry.with("rumours", "nodes agree on a number", test::rumours))
 }

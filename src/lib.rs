@@ -49,41 +49,169 @@
 //! check(&rumours, 0..500);
 //! ```
 //!
-//! The feature `cli` adds the command, and is on by default. Tests do without it.
-//! `process` adds async programs, `upgrades` clusters of several releases, and `nats` campaigns over NATS.
+//! # Where to find what
 //!
-//! This crate consists of re-exports. Faults by their names are in [`simulator`], and gaps on disks and
-//! other details of machines in [`machine`]. The package contains further pages: the README, and `docs`.
+//! The root has the names of a first test. The modules have the rest:
+//!
+//! | task | module |
+//! |---|---|
+//! | write a state machine | [`machine`] |
+//! | describe a cluster and its workload | [`scenarios`], [`clients`], [`faults`] |
+//! | state what must hold | [`properties`], [`checkers`], [`history`] |
+//! | observe or script a single run | [`runs`] |
+//! | run many seeds, and read the results | [`campaigns`], [`reports`] |
+//! | replay, shrink and explain a failure | [`logs`], [`shrinker`] |
+//!
+//! # Features
+//!
+//! | feature | adds |
+//! |---|---|
+//! | `cli` (default) | the modules `cli` and `incident`: the command for your scenarios; tests do without it |
+//! | `process` | `Programs` and the module `process`: unmodified async programs as nodes |
+//! | `upgrades` | the module `upgrades`: clusters of several releases |
+//! | `nats` | campaigns over NATS |
+//!
+//! The package contains the manual: the README, and the folder `docs`.
 
 // The code in these pages is compiled and run.
 #![cfg_attr(doctest, doc = include_str!("../docs/guide/scripts.md"))]
 #![cfg_attr(doctest, doc = include_str!("../docs/machines/workflow.md"))]
 #![forbid(unsafe_code)]
 
-pub use stormglass_campaign::{
-    Options, Planted, Registry, Report, SmallWorld, campaign, check, is_worker,
-};
-pub use stormglass_checkers as checkers;
-#[cfg(feature = "cli")]
-pub use stormglass_cli as cli;
-pub use stormglass_history as history;
-#[cfg(feature = "cli")]
-pub use stormglass_incident as incident;
-pub use stormglass_machine as machine;
-pub use stormglass_machine::{
-    Dice, Effect, Env, Foreign, Input, Kind, Machine, NodeId, RequestId, Time,
-};
+pub use stormglass_campaign::check;
+pub use stormglass_machine::{Env, Input, Kind, Machine, NodeId, Time};
 #[cfg(feature = "process")]
-pub use stormglass_process as process;
-#[cfg(feature = "process")]
-pub use stormglass_process::{Node, Programs};
-pub use stormglass_replay::{Log, LogError, RawLog, Story, log_of, replay, script};
-pub use stormglass_shrinker as shrinker;
-pub use stormglass_simulator as simulator;
+pub use stormglass_process::Programs;
+pub use stormglass_replay::script;
 pub use stormglass_simulator::{
-    Asked, Attempt, ClientEvent, Clients, Cluster, Deviation, Event, Facts, Fate, Faults, Knob,
-    Knobs, MachineInfo, Outcome, Plain, Property, Reply, Scenario, Script, Settings, Shape,
-    Verdict, Violation, Watch, World, ensure,
+    Faults, Plain, Property, Scenario, Settings, Verdict, Violation, World, ensure,
 };
+
+#[cfg(feature = "process")]
+#[doc(inline)]
+pub use stormglass_process as process;
 #[cfg(feature = "upgrades")]
+#[doc(inline)]
 pub use stormglass_upgrades as upgrades;
+#[doc(inline)]
+pub use {
+    stormglass_checkers as checkers, stormglass_history as history, stormglass_machine as machine,
+    stormglass_shrinker as shrinker,
+};
+#[cfg(feature = "cli")]
+#[doc(inline)]
+pub use {stormglass_cli as cli, stormglass_incident as incident};
+
+/// The parts of a [`Scenario`]: requests, knobs, redundancy, and the description of its machines.
+pub mod scenarios {
+    pub use stormglass_simulator::{
+        Asked, Isolation, Knob, Knobs, LoggedRequest, MachineInfo, Redundancy, RequestOf,
+    };
+}
+
+/// Simulated clients, which wait for responses, retry, and follow redirections.
+pub mod clients {
+    pub use stormglass_simulator::{Attempt, ClientEvent, Clients, Reply};
+}
+
+/// The faults of a run. Each is a [`Deviation`](faults::Deviation) from the fault-free run.
+///
+/// [`Faults`] selects the families that seeds draw.
+pub mod faults {
+    pub use stormglass_simulator::{
+        Candidates, Deviation, Family, LONGEST_SPAN, MAX_DRIFT_PPM, Nonsense, RequestNumber,
+        simpler,
+    };
+    // Network.
+    pub use stormglass_simulator::{
+        ClientLink, Clog, Cut, Fate, Impaired, MessageFault, Plane, Shape, SlowLink, Throttle, Way,
+    };
+    // Disks.
+    pub use stormglass_simulator::{
+        FailedWriteBack, FailingFlush, FullDisk, LostFlush, MisdirectedWrite, ReadError,
+        ReplacedDisk, RottenRecord, SlowDisk, SlowFlush, TornRecord,
+    };
+    // Nodes and clocks.
+    pub use stormglass_simulator::{
+        Breakage, Broken, ClockStep, Crash, Degraded, GrayFailure, KnownFailure, LateTimer, Pause,
+        SiteFires, Tuned, Upgrade, WrongClock,
+    };
+}
+
+/// Checkers, counters and failures of a [`Property`], and the properties that every run has.
+pub mod properties {
+    pub use stormglass_simulator::{
+        BOUNDED_EVENTS, Checker, Counters, Difference, Distribution, Failure, FatalStep, Findings,
+        Holds, KNOWN_RECEIVER, NO_INTERNAL_PANIC, NO_PANIC, NOT_DETERMINISTIC, ORACLES, Oracle,
+        STEP_RETURNS, Seeds, Signature, Step, TIME_GOES_ON, TOLERATED_PANICS, Tally, UNDECIDED,
+        first_difference,
+    };
+}
+
+/// A single run of a [`World`] or a [`script`]: its cluster, its events and its outcome.
+pub mod runs {
+    pub use stormglass_simulator::{
+        Checkpoints, Cluster, DiskFault, Event, Happened, Outcome, Process, Recorded, Replayed,
+        Script, StoryOf, Watch,
+    };
+}
+
+/// Many seeds on all cores, and the [`Registry`](campaigns::Registry) of scenarios for the command.
+///
+/// In `cargo test`, use [`check`].
+pub mod campaigns {
+    pub use stormglass_campaign::{
+        Certificate, Counterexample, Entry, ExhaustError, Incident, IncidentReplay, Options,
+        OtherPath, RecordedNode, Recordings, Registry, Repair, Replay, ResumeError, Run, Runnable,
+        SHRINK_ATTEMPTS, SeedsError, Shrink, SmallWorld, UnknownName, campaign, is_worker,
+        parse_seeds, serve,
+    };
+    pub use stormglass_replay::{Build, Catalogue, Listed, Planted};
+}
+
+/// The [`Report`](reports::Report) of a campaign, and its comparison with an earlier one.
+pub mod reports {
+    pub use stormglass_campaign::{
+        Between, Change, Changes, Coverage, Earlier, EarlierFailure, EarlierReports, Found,
+        Novelty, Recovery, Report, SeedSet, ShrunkSize, Size, Symptoms, Trend, compare,
+    };
+}
+
+/// The [`Log`](logs::Log) of a failure: its file, its replay, its story and its explanation.
+pub mod logs {
+    // Files.
+    pub use stormglass_replay::{
+        Context, Distance, EffectName, Expected, FORMAT, Head, Known, Log, LogError, LogOf, Place,
+        RawLog, Sort, StepName, log_of, write,
+    };
+    // Replays.
+    pub use stormglass_replay::{
+        Comparison, Drift, Moved, Repaired, StepNow, Unmatched, Verdict, repair, replay,
+    };
+    // Stories.
+    pub use stormglass_replay::{
+        DecisiveSteps, Divergence, Form, Need, NodeState, Picture, Step, StoredStory, Story,
+        Summary, Timeline,
+    };
+    // Shrinking and explanations.
+    pub use stormglass_campaign::{
+        Closest, Explanation, Likelihood, Margin, Measured, Order, Proof, Proving, Shrunk,
+        TurningPoint, prove, shrink,
+    };
+}
+
+// Former paths.
+#[cfg(feature = "process")]
+#[doc(hidden)]
+pub use stormglass_process::Node;
+#[doc(hidden)]
+pub use {
+    stormglass_campaign::{Options, Planted, Registry, Report, SmallWorld, campaign, is_worker},
+    stormglass_machine::{Dice, Effect, Foreign, RequestId},
+    stormglass_replay::{Log, LogError, RawLog, Story, log_of, replay},
+    stormglass_simulator as simulator,
+    stormglass_simulator::{
+        Asked, Attempt, ClientEvent, Clients, Cluster, Deviation, Event, Facts, Fate, Knob, Knobs,
+        MachineInfo, Outcome, Reply, Script, Shape, Watch,
+    },
+};

@@ -1,8 +1,9 @@
 //! The example of a history in docs/reference/checks.md.
 
+use stormglass::clients::{Clients, Reply};
 use stormglass::history::Bounds;
 use stormglass::history::models::register::{Register, RegisterOperation, RegisterResult};
-use stormglass::{Clients, Env, Input, Machine, NodeId, Plain, Reply, check};
+use stormglass::{Env, Input, Machine, NodeId, Plain, check};
 
 /// Node 0 stores a number. The others redirect clients to it.
 #[derive(Default)]

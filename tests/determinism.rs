@@ -7,7 +7,8 @@ use std::path::Path;
 use std::process::Command;
 use std::sync::LazyLock;
 
-use stormglass::{Options, Report};
+use stormglass::campaigns::Options;
+use stormglass::reports::Report;
 
 /// The seeds for the scenarios of a machine, whose names begin with its name. A run of the fabric has
 /// thousands of events.

@@ -1,5 +1,6 @@
 //! Tests of the documents, of the architecture, and of all scenarios together.
 
+mod api;
 mod architecture;
 mod clients;
 mod determinism;

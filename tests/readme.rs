@@ -2,7 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use stormglass::{Env, Input, Machine, NodeId, Options, Plain, campaign, ensure};
+use stormglass::campaigns::{Options, campaign};
+use stormglass::{Env, Input, Machine, NodeId, Plain, ensure};
 
 fn path(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(name)

@@ -2,9 +2,9 @@
 
 use std::rc::Rc;
 
+use stormglass::logs::{LogOf, Verdict, repair, replay, shrink};
 use stormglass::shrinker::Budget;
-use stormglass_campaign::shrink;
-use stormglass_replay::{LogOf, TypedWorld, Verdict, repair, replay};
+use stormglass_replay::TypedWorld;
 
 use crate::shop::{Bug, Change, Shop, shop};
 

@@ -4,7 +4,7 @@ mod scenarios;
 
 use std::process::ExitCode;
 
-use stormglass::Registry;
+use stormglass::campaigns::Registry;
 
 fn main() -> ExitCode {
     let registry =

@@ -1,7 +1,8 @@
 //! Scenarios: clusters, their clients, and the properties that must hold. Tests use them, too.
 
 use new_project::{Gossip, Request};
-use stormglass::{Clients, NodeId, Plain, Reply, Verdict, World, ensure};
+use stormglass::clients::{Clients, Reply};
+use stormglass::{NodeId, Plain, Verdict, World, ensure};
 
 type Cluster<'w> = World<'w, Plain<Gossip>>;
 
