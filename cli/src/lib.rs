@@ -26,7 +26,6 @@
 #![forbid(unsafe_code)]
 
 mod arguments;
-mod bisect;
 mod commands;
 mod exit;
 mod form;

@@ -20,8 +20,6 @@ mod run;
 mod shrink;
 mod shrinking;
 mod story;
-#[cfg(feature = "scenarios")]
-mod strategy_keys;
 mod walk;
 
 use crate::arguments::Command;

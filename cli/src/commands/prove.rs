@@ -1,5 +1,7 @@
 //! Runs a strategy of the fabric as a cluster and reports on its guarantees.
 
+mod keys;
+
 use std::fmt::Write as _;
 use std::path::Path;
 
@@ -13,8 +15,8 @@ use stormglass_scenarios::fabric::{
     Guarantee, Measured, Proof, is_of_strategy, prove as run, worlds,
 };
 
+use self::keys::Keys;
 use super::replay::replay_opened;
-use super::strategy_keys::Keys;
 use crate::arguments::{Prove, Replay};
 use crate::exit::Exit;
 use crate::log::Opened;

@@ -1,3 +1,5 @@
+mod bisect;
+
 use std::fmt::Write as _;
 
 use serde::Serialize;
@@ -5,7 +7,6 @@ use stormglass_campaign::{self as campaign, STEP_RETURNS, counted};
 use stormglass_replay::{Drift, Moved, RawLog, Step, StepNow, Unmatched, shown, write_line};
 
 use crate::arguments::Replay;
-use crate::bisect;
 use crate::exit::Exit;
 use crate::log::Opened;
 use crate::problem::Problem;
