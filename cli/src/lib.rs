@@ -24,6 +24,7 @@
 //!   `scenarios`), which builds clusters of the fabric.
 
 #![forbid(unsafe_code)]
+#![warn(unnameable_types)]
 
 mod arguments;
 mod commands;
@@ -33,6 +34,7 @@ mod interrupt;
 mod log;
 mod pattern;
 mod problem;
+mod project;
 mod replaced;
 mod screen;
 mod session;
@@ -43,7 +45,6 @@ use std::io::{BufWriter, IsTerminal, Write};
 use std::path::Path;
 use std::process::ExitCode;
 
-use clap::Parser;
 use stormglass_campaign::{Registry, quoted};
 
 use crate::arguments::Arguments;
@@ -130,7 +131,7 @@ pub fn run_at_width(
     let arguments: Vec<_> = arguments.into_iter().collect();
     let Terminal { out, errors, colours, progress, interrupt } = terminal;
     let mut screen = Screen::new(out, colours);
-    let exit = match Arguments::try_parse_from(&arguments) {
+    let exit = match Arguments::read(&arguments) {
         Err(help) if !help.use_stderr() => {
             // Examples begin with the name of this program, so that they can be pasted.
             let (help, program) = (help.render().to_string(), program(arguments.first()));
@@ -139,9 +140,9 @@ pub fn run_at_width(
         }
         Err(misuse) => Err(Problem::from(misuse)),
         Ok(Arguments { command, json }) => {
-            let program = program(arguments.first());
+            let (program, line) = (program(arguments.first()), &arguments[1..]);
             let mut session =
-                Session { registry, program, screen, json, width, progress, interrupt };
+                Session { registry, program, line, screen, json, width, progress, interrupt };
             let exit = commands::execute(&mut session, command);
             screen = session.screen;
             exit

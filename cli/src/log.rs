@@ -6,6 +6,7 @@ use stormglass_campaign::{Registry, Runnable, title};
 use stormglass_replay::{LogError, RawLog};
 
 use crate::problem::Problem;
+use crate::project;
 use crate::replaced::{self, Kind};
 use crate::session::Session;
 
@@ -38,14 +39,18 @@ impl Opened {
                      --replay LOG"
                 ));
             }
-            let advice = match unknown.what {
-                "scenario" => {
-                    "; replay the log of your own scenario with its test (STORMGLASS_LOG=FILE) or \
-                     with your own command"
-                }
-                _ => "",
+            if unknown.what != "scenario" {
+                return Problem::new(format!("{path}: {}", session.unknown(unknown)));
+            }
+            let similar = match &unknown.close[..] {
+                [] => String::new(),
+                close => format!(" (did you mean {}?)", close.join(" or ")),
             };
-            Problem::new(format!("{path}: {}{advice}", session.unknown(unknown)))
+            Problem::new(format!(
+                "{path}: this program does not know the scenario {:?}{similar}; {}",
+                unknown.name,
+                project::advice(session, &raw)
+            ))
         })?;
         Ok(Opened { raw, scenario })
     }

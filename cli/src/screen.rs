@@ -115,7 +115,15 @@ impl<'t> Screen<'t> {
     }
 }
 
-/// Joins lines, none of which may become two.
-pub(crate) fn joined(lines: &[String]) -> String {
-    lines.iter().map(|line| shown(line)).collect::<Vec<_>>().join("\n")
+/// Ends each line with a line break, and escapes those within it.
+pub(crate) fn lines(lines: &[String]) -> String {
+    lines.iter().map(|line| shown_line(line) + "\n").collect()
+}
+
+/// Cuts off a text after so many characters.
+pub(crate) fn cut(text: &str, length: usize) -> String {
+    match text.char_indices().nth(length) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
 }

@@ -1,8 +1,12 @@
+use std::ffi::OsString;
 use std::path::Path;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use serde::Serialize;
-use stormglass_campaign::{Entry, Registry, Runnable, UnknownName};
+use stormglass_campaign::{Entry, Registry, Runnable, Stopwatch, UnknownName};
 
+use crate::arguments::ALL;
 use crate::exit::Exit;
 use crate::interrupt::Interrupt;
 use crate::pattern::{closest, distance, is_pattern};
@@ -14,6 +18,8 @@ pub(crate) struct Session<'t> {
     pub(crate) registry: &'t Registry,
     /// Name of this program, for lines to paste.
     pub(crate) program: String,
+    /// The arguments after that name.
+    pub(crate) line: &'t [OsString],
     pub(crate) screen: Screen<'t>,
     pub(crate) json: bool,
     /// Width of standard output, if it is a terminal.
@@ -21,9 +27,6 @@ pub(crate) struct Session<'t> {
     pub(crate) progress: bool,
     pub(crate) interrupt: &'static Interrupt,
 }
-
-/// The name that stands for all scenarios, or all bugs.
-pub(crate) const ALL: &str = "all";
 
 /// True for `all` and for patterns.
 pub(crate) fn is_many(name: &str) -> bool {
@@ -48,7 +51,7 @@ impl<'t> Session<'t> {
     }
 
     /// The error for an unknown name. If it is the name of a bug, names the scenario of that bug.
-    pub(crate) fn unknown(&self, unknown: UnknownName) -> Problem {
+    pub(crate) fn unknown(&self, mut unknown: UnknownName) -> Problem {
         let name = &*unknown.name.clone();
         let has_bug = |entry: &&Entry| entry.bugs.iter().any(|bug| bug.name == name);
         if let Some(Entry { name: scenario, .. }) = self.registry.entries().iter().find(has_bug) {
@@ -57,7 +60,6 @@ impl<'t> Session<'t> {
                 "{name} is a bug of {scenario}; try {program} campaign {scenario} --planted {name}"
             ));
         }
-        let mut unknown = unknown;
         if unknown.what == "planted bug" && unknown.close.is_empty() {
             let bugs = self.registry.entries().iter().flat_map(|entry| &entry.bugs);
             unknown = UnknownName::new(unknown.what, name, bugs.map(|bug| bug.name));
@@ -122,11 +124,19 @@ impl<'t> Session<'t> {
                     false => Ok(found),
                 }
             }
-            name => match self.registry.find(name) {
-                Ok(entry) => Ok(vec![entry]),
-                Err(unknown) => Err(self.unknown(unknown)),
-            },
+            name => Ok(vec![self.scenario(name)?]),
         }
+    }
+
+    /// The scenario of this name.
+    pub(crate) fn scenario(&self, name: &str) -> Result<&'t Entry, Problem> {
+        self.registry.find(name).map_err(|unknown| self.unknown(unknown))
+    }
+
+    /// A condition that holds until Ctrl-C, or until the time limit has passed.
+    pub(crate) fn keep_going(&self, limit: Option<Duration>) -> impl Fn() -> bool + use<> {
+        let (stop, time) = (self.interrupt.heed(), Stopwatch::start());
+        move || !stop.load(Ordering::Relaxed) && limit.is_none_or(|limit| time.elapsed() < limit)
     }
 
     /// Exit code of a command that Ctrl-C can end early; a failure counts more than the interrupt.
@@ -141,6 +151,12 @@ impl<'t> Session<'t> {
     pub(crate) fn probe_file(file: &Path, option: &str) -> Result<(), Problem> {
         let advice = format!("the file cannot be created there, name another with {option}");
         Session::probe(folder(&stormglass_replay::target(file)?), &advice)
+    }
+
+    /// Checks that logs can be written to a folder. `option` is the option that named it.
+    pub(crate) fn probe_logs(folder: &Path, option: &str) -> Result<(), Problem> {
+        let advice = format!("no log can be written there, name another folder with {option}");
+        Session::probe(folder, &advice)
     }
 
     /// Checks that a folder can be written to, so that hours of work do not end in an error.

@@ -43,9 +43,10 @@ fn endless(_: &mut Env<'_, Adder>) {
     forever();
 }
 
+/// The limit of a step is in real time, so this need not take a core.
 fn forever() {
     loop {
-        std::hint::spin_loop();
+        std::thread::park();
     }
 }
 

@@ -1,17 +1,13 @@
 use std::num::NonZeroUsize;
-use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
-use stormglass_campaign::{SHRINK_ATTEMPTS, parse_seeds};
+use stormglass_campaign::SHRINK_ATTEMPTS;
 
 use super::DEFAULT_OUT;
 use super::exchange::{Fraction, parse_lease};
-
-/// Seeds of a campaign without `--seeds`.
-pub(crate) const DEFAULT_SEEDS: Range<u64> = 0..1_000;
-const MOST_JOBS: usize = 1_024;
+use super::values::{Seeds, parse_jobs, parse_time};
 
 const MACHINES: &str = "Many machines";
 const NIGHTS: &str = "Nightly campaigns";
@@ -22,7 +18,8 @@ const NIGHTS: &str = "Nightly campaigns";
 Examples:
   stormglass campaign SCENARIO
   stormglass campaign SCENARIO --fail-fast
-  stormglass campaign all --seeds 0..100000 --jobs 4
+  stormglass campaign all --seeds 100000 -j 4
+  stormglass campaign SCENARIO --seeds 1000.. --fail-fast
   stormglass campaign SCENARIO OTHER 'NAME-*'
   stormglass campaign all --for 8h --out findings
   stormglass campaign all --for 8h --out findings --resume
@@ -32,7 +29,7 @@ Examples:
   stormglass campaign SCENARIO --json > old.json
   stormglass campaign SCENARIO --compare old.json
   stormglass campaign all --beyond
-  stormglass campaign all --seeds 0..100000 --part 3/20
+  stormglass campaign all --seeds 100000 --part 3/20
   stormglass campaign all --for 8h --exchange /shared/exchange
   stormglass campaign all --for 8h --ledger ledger
 
@@ -46,7 +43,7 @@ only reported. With --planted, exit code 1 means that the bug was found.
 
 With --compare, the exit code depends on the comparison alone: 1 if the new campaign is worse or \
 found a failure that the earlier one did not, otherwise 0. Worse means: a new failure; a \
-\"sometimes\" property, an expected fact, or a pair of state and input kind that is no longer \
+\"sometimes\" property, an expected counter, or a pair of state and input kind that is no longer \
 reached; a median or 99th percentile of recovery that is longer by more than a tenth; a failing \
 scenario that the earlier report lacks. Differences that chance explains do not count: if the \
 seeds differ, a rare one is reported with \"too few seeds to tell\". Speed is not compared.
@@ -58,18 +55,18 @@ pub(crate) struct Campaign {
     /// Names of scenarios, patterns such as 'NAME-*', or all.
     #[arg(required = true, value_name = "SCENARIO")]
     pub(crate) scenarios: Vec<String>,
-    /// Range of seeds, without its end [default: 0..1000; unlimited with --for; with --ledger,
-    /// after those of the last night].
-    #[arg(long, value_name = "A..B", value_parser = parse_seeds, allow_hyphen_values = true)]
-    pub(crate) seeds: Option<Range<u64>>,
+    /// Seeds to run: 20 for the first twenty, 10..30 without its end, or 10.. with no end [default:
+    /// 1000; no end with --for; with --ledger, those after the last night].
+    #[arg(long, value_name = "SEEDS", value_parser = Seeds::parse)]
+    pub(crate) seeds: Option<Seeds>,
     /// Time limit, such as 90s or 8h, divided equally among the scenarios.
-    #[arg(long = "for", value_name = "TIME", value_parser = parse_time, allow_hyphen_values = true)]
+    #[arg(long = "for", value_name = "TIME", value_parser = parse_time)]
     pub(crate) time_limit: Option<Duration>,
     /// End at the first failure; scenarios after it are not run.
     #[arg(long, conflicts_with_all = ["part", "exchange", "ledger"])]
     pub(crate) fail_fast: bool,
     /// Number of threads [default: one per core].
-    #[arg(long, value_name = "N", value_parser = parse_jobs, allow_hyphen_values = true)]
+    #[arg(short, long, value_name = "N", value_parser = parse_jobs)]
     pub(crate) jobs: Option<NonZeroUsize>,
     /// Plant this bug; with all, run one campaign per bug.
     #[arg(long, value_name = "BUG")]
@@ -105,7 +102,7 @@ pub(crate) struct Campaign {
     pub(crate) lease: Duration,
     #[command(flatten)]
     pub(crate) reporting: Reporting,
-    /// Also run 2000 seeds with this bug planted. The night is valid only if they find it.
+    /// Also run 2000 seeds with this bug planted. The campaign is valid only if they find it.
     #[arg(long, value_name = "BUG", requires = "ledger", help_heading = NIGHTS)]
     pub(crate) canary: Option<String>,
 }
@@ -123,10 +120,10 @@ pub(crate) struct Reporting {
     #[arg(long, value_name = "OLD.json")]
     pub(crate) compare: Option<PathBuf>,
     /// Number of runs that shrinking one failure may take.
-    #[arg(long, value_name = "N", default_value_t = SHRINK_ATTEMPTS, allow_hyphen_values = true)]
-    pub(crate) shrink_attempts: u64,
+    #[arg(long, alias = "shrink-attempts", value_name = "N", default_value_t = SHRINK_ATTEMPTS)]
+    pub(crate) shrink_runs: u64,
     /// Time that shrinking one failure may take, such as 30s.
-    #[arg(long, value_name = "TIME", value_parser = parse_time, allow_hyphen_values = true)]
+    #[arg(long, value_name = "TIME", value_parser = parse_time)]
     pub(crate) shrink_for: Option<Duration>,
     /// Folder with the failures of earlier nights. Updates it, and reports the changes.
     #[arg(long, value_name = "DIR", conflicts_with = "compare", help_heading = NIGHTS)]
@@ -138,17 +135,4 @@ pub(crate) struct Reporting {
     /// Also write annotations and a job summary for GitHub Actions.
     #[arg(long, requires = "ledger", help_heading = NIGHTS)]
     pub(crate) github: bool,
-}
-
-pub(super) fn parse_time(text: &str) -> Result<Duration, String> {
-    match humantime::parse_duration(text) {
-        Ok(time) if time.is_zero() => Err("the time is zero; write 90s or 8h".to_owned()),
-        Ok(time) => Ok(time),
-        Err(error) => Err(format!("{error}; write 90s or 8h")),
-    }
-}
-
-pub(super) fn parse_jobs(text: &str) -> Result<NonZeroUsize, String> {
-    let jobs = text.parse().ok().filter(|jobs: &NonZeroUsize| jobs.get() <= MOST_JOBS);
-    jobs.ok_or_else(|| format!("write a number from 1 to {MOST_JOBS}"))
 }

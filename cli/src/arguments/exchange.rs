@@ -7,14 +7,15 @@ use std::time::Duration;
 
 use clap::Args;
 
-use super::campaign::{Reporting, parse_jobs, parse_time};
+use super::campaign::Reporting;
+use super::values::{parse_jobs, parse_time};
 
 /// Merge the parts of a campaign, shrink their failures, and report.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
-  stormglass campaign all --seeds 0..100000 --part 1/2 --out parts
-  stormglass campaign all --seeds 0..100000 --part 2/2 --out parts
+  stormglass campaign all --seeds 100000 --part 1/2 --out parts
+  stormglass campaign all --seeds 100000 --part 2/2 --out parts
   stormglass merge parts
 
 The report equals that of one campaign over all seeds, except for times. It names missing seeds, \
@@ -43,12 +44,12 @@ pub(crate) struct Worker {
     #[arg(long, value_name = "DIR|nats://HOST")]
     pub(crate) exchange: PathBuf,
     /// Number of threads [default: one per core].
-    #[arg(long, value_name = "N", value_parser = parse_jobs, allow_hyphen_values = true)]
+    #[arg(short, long, value_name = "N", value_parser = parse_jobs)]
     pub(crate) jobs: Option<NonZeroUsize>,
     /// Exit after this time without work. It should be longer than the campaign's --lease.
     #[arg(long, value_name = "TIME", value_parser = parse_time, default_value = "1min")]
     pub(crate) idle: Duration,
-    /// Wait for further campaigns instead.
+    /// Wait for further campaigns, without a time limit.
     #[arg(long, conflicts_with = "idle")]
     pub(crate) stay: bool,
 }

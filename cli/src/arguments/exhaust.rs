@@ -4,29 +4,29 @@ use std::time::Duration;
 use clap::Args;
 use clap::builder::RangedU64ValueParser;
 
-use super::campaign::parse_time;
-use super::{DEFAULT_BUDGET, DEFAULT_OUT, parse_seed};
+use super::values::{parse_seed, parse_time};
+use super::{DEFAULT_BUDGET, DEFAULT_OUT};
 
-const MOST_FAULTS: u64 = 100;
+const MAX_FAULTS: u64 = 100;
 
-/// Run all lists of a few faults in the smallest cluster of a scenario.
+/// Try every list of a few faults in the smallest cluster.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   stormglass exhaust SCENARIO
   stormglass exhaust SCENARIO --faults 2 --until 300ms --families message,crash
 
-The faults are the candidates of `shrink --prove` in a run that ends at --until: each ends about \
-then at the latest, or with the fault phase. A fault that changes nothing is not combined with others.
+The faults are the candidates of `shrink --prove` in a run that ends at --until: each ends by \
+about that time, or with the fault phase. A fault that changes nothing is not combined with others.
 
 The exit code is 0 if all lists were run and none \
-failed, and 1 after a failure or at the end of the budget.")]
+failed, and 1 after a failure or if --runs or --for ends the search.")]
 pub(crate) struct Exhaust {
     /// Name of the scenario; `list` prints all.
     pub(crate) scenario: String,
     /// Maximum number of faults in a run.
     #[arg(long, value_name = "N", default_value_t = 1)]
-    #[arg(value_parser = RangedU64ValueParser::<usize>::new().range(..=MOST_FAULTS))]
+    #[arg(value_parser = RangedU64ValueParser::<usize>::new().range(..=MAX_FAULTS))]
     pub(crate) faults: usize,
     /// Virtual time until which faults begin.
     #[arg(long, value_name = "TIME", value_parser = parse_time, default_value = "1s")]
@@ -43,9 +43,12 @@ pub(crate) struct Exhaust {
     /// Plant this bug.
     #[arg(long, value_name = "BUG")]
     pub(crate) planted: Option<String>,
-    /// Limit of the lists that are run.
-    #[arg(long, value_name = "N", default_value_t = DEFAULT_BUDGET)]
-    pub(crate) budget: u64,
+    /// Number of lists that the search may run.
+    #[arg(long, alias = "budget", value_name = "N", default_value_t = DEFAULT_BUDGET)]
+    pub(crate) runs: u64,
+    /// Time that the search may take, such as 90s or 8h.
+    #[arg(long = "for", value_name = "TIME", value_parser = parse_time)]
+    pub(crate) time_limit: Option<Duration>,
     /// Folder for the log of a failure.
     #[arg(long, value_name = "DIR", default_value = DEFAULT_OUT)]
     pub(crate) out: PathBuf,

@@ -11,7 +11,7 @@ use stormglass_history::models::value::{AnyValue, Value};
 /// The largest `--memory`, 64 GiB. The search numbers its configurations with 32 bits.
 const MAX_MEMORY: u64 = 64 << 10;
 
-/// Check whether a recorded history of concurrent clients is linearizable, or has an isolation level.
+/// Check a history of clients for linearizability or isolation.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -21,7 +21,7 @@ Examples:
   stormglass history history.json --model queue --json
   stormglass history history.edn --model list-append --level snapshot-isolation
 
-The file has the events of Jepsen in EDN or JSON (an array, or one to a line), or is the JSON of \
+The file has the events of Jepsen in EDN or JSON (an array, or one per line), or is the JSON of \
 stormglass_history::form::json. A history is linearizable if one sequential order of its calls \
 explains all responses and keeps the order of calls that do not overlap. The command draws such an \
 order; if there is none, it names the first response that does not fit.
@@ -50,22 +50,12 @@ pub(crate) struct History {
     #[arg(long, value_enum, default_value_t = Nil::Empty)]
     pub(crate) nil: Nil,
     /// Number of steps that the search may take.
-    #[arg(
-        long,
-        value_name = "N",
-        default_value_t = Bounds::default().steps,
-        value_parser = clap::value_parser!(u64).range(1..),
-        allow_hyphen_values = true
-    )]
+    #[arg(long, value_name = "N", default_value_t = Bounds::default().steps)]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) steps: u64,
     /// Memory for the tables of the search, in MiB; the process may need twice as much.
-    #[arg(
-        long,
-        value_name = "MIB",
-        default_value_t = Bounds::default().bytes >> 20,
-        value_parser = clap::value_parser!(u64).range(1..=MAX_MEMORY),
-        allow_hyphen_values = true
-    )]
+    #[arg(long, value_name = "MIB", default_value_t = Bounds::default().bytes >> 20)]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=MAX_MEMORY))]
     pub(crate) memory: u64,
 }
 

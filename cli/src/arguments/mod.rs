@@ -5,23 +5,30 @@ mod exchange;
 mod exhaust;
 mod history;
 mod incident;
+mod values;
 
 use std::ffi::OsString;
 use std::ops::Range;
 use std::path::PathBuf;
+use std::time::Duration;
 
-use clap::{Args, Parser, Subcommand};
-use stormglass_campaign::{SHRINK_ATTEMPTS, parse_seeds};
+use clap::{Arg, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
+use stormglass_campaign::SHRINK_ATTEMPTS;
 
-pub(crate) use campaign::{Campaign, DEFAULT_SEEDS, Reporting};
+pub(crate) use campaign::{Campaign, Reporting};
 pub(crate) use exchange::{Fraction, Merge, Status, Worker};
 pub(crate) use exhaust::Exhaust;
 pub(crate) use history::{History, Model};
 pub(crate) use incident::Incident;
+pub(crate) use values::Seeds;
+use values::{parse_range, parse_seed, parse_time};
 
-/// Deterministic simulation testing: find, shrink and replay failures of distributed systems.
+/// The name that stands for all scenarios, or all bugs.
+pub(crate) const ALL: &str = "all";
+
+/// Find, shrink and replay failures of distributed systems in simulation.
 #[derive(Debug, Parser)]
-#[command(name = "stormglass", version, after_help = EXIT_CODES)]
+#[command(name = "stormglass", version, after_help = format!("{EXIT_CODES}\n\n{FIRST_STEPS}"))]
 pub(crate) struct Arguments {
     #[command(subcommand)]
     pub(crate) command: Command,
@@ -30,18 +37,66 @@ pub(crate) struct Arguments {
     pub(crate) json: bool,
 }
 
-const EXIT_CODES: &str = "\
+pub(crate) const EXIT_CODES: &str = "\
 Exit codes:
-  0    passed; for replay: the log still fails as it says
-  1    a property was violated, or something expected was never seen; for replay: the failure no
-       longer happens
+  0    passed; for replay: the log still fails in the same way
+  1    a property was violated, or something expected was never seen;
+       for replay: the failure no longer happens
   2    bad usage or unreadable input; one line on standard error says what to do
-  130  ended by Ctrl-C before anything failed (SIGTERM: 143, SIGHUP: 129)
+  125  only with replay --bisect: this commit cannot be tested
+  130  ended by Ctrl-C before anything failed (SIGTERM: 143, SIGHUP: 129)";
 
-To start:
+const FIRST_STEPS: &str = "\
+First steps:
   stormglass list
-  stormglass campaign all --seeds 0..1000
-  stormglass new NAME";
+  stormglass campaign all --seeds 1000
+  stormglass new NAME
+  stormglass help COMMAND";
+
+/// The subcommands by task, in the order of the help.
+const GROUPS: [(&str, &[&str]); 6] = [
+    ("Start", &["new", "list"]),
+    ("Search", &["campaign", "run", "exhaust", "prove"]),
+    ("Many machines", &["merge", "worker", "status"]),
+    ("Logs", &["replay", "story", "explain", "walk", "shrink", "convert", "corpus"]),
+    ("Real systems", &["history", "incident"]),
+    ("Test the tests", &["planted", "mutants"]),
+];
+
+/// The groups of the help, each with the subcommands that this build has.
+pub(crate) fn groups(all: &clap::Command) -> [(&str, Vec<&clap::Command>); GROUPS.len()] {
+    let find = |name: &&str| all.find_subcommand(name);
+    GROUPS.map(|(title, names)| (title, names.iter().filter_map(find).collect()))
+}
+
+impl Arguments {
+    /// Reads a command line, which begins with the name of the program.
+    pub(crate) fn read(line: &[OsString]) -> Result<Arguments, clap::Error> {
+        let mut all = Arguments::command();
+        for command in all.get_subcommands_mut() {
+            *command = std::mem::take(command).mut_args(pass_negative_numbers);
+        }
+        // Clap has only one list of subcommands, without headings.
+        let mut help = "{about}\n\n{usage-heading} {usage}\n".to_owned();
+        for (title, commands) in groups(&all) {
+            help += &format!("\n{title}:\n");
+            for command in commands {
+                let about = command.get_about().unwrap_or_default();
+                help += &format!("  {:10}{about}\n", command.get_name());
+            }
+        }
+        let all = all.help_template(help + "\nOptions:\n{options}{after-help}");
+        Arguments::from_arg_matches(&all.try_get_matches_from(line)?)
+    }
+}
+
+/// Passes `-1` to the parser of a number, which explains the mistake. Clap would take it for a flag.
+fn pass_negative_numbers(argument: Arg) -> Arg {
+    match argument.get_value_names().and_then(|names| names.first()).map(|name| name.as_str()) {
+        Some("N" | "SEEDS" | "TIME" | "EVENTS" | "MIB") => argument.allow_hyphen_values(true),
+        _ => argument,
+    }
+}
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -70,7 +125,7 @@ pub(crate) enum Command {
     Prove(Prove),
 }
 
-/// Create a Cargo project with a state machine, a scenario, a test and a CI workflow.
+/// Create a Cargo project with a machine, a test and a CI workflow.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -90,7 +145,7 @@ pub(crate) struct New {
     pub(crate) git: Option<String>,
 }
 
-/// List scenarios, or the bugs that can be planted in the named ones.
+/// List scenarios, or the bugs that can be planted in them.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -115,7 +170,7 @@ pub(crate) struct Run {
     /// Name of the scenario; `list` prints all.
     pub(crate) scenario: String,
     /// Seed of the run.
-    #[arg(long, value_name = "N", value_parser = parse_seed, allow_hyphen_values = true)]
+    #[arg(long, value_name = "N", value_parser = parse_seed)]
     pub(crate) seed: u64,
     /// Plant this bug.
     #[arg(long, value_name = "BUG")]
@@ -137,7 +192,7 @@ const DEFAULT_BUDGET: u64 = 1_000_000;
 #[command(after_help = "\
 Examples:
   stormglass prove STRATEGY.yaml
-  stormglass prove STRATEGY.yaml --seeds 0..5000
+  stormglass prove STRATEGY.yaml --seeds 5000
   stormglass prove STRATEGY.yaml --json
 
 There are two guarantees: at most one node decides at any time (no split-brain), and after all \
@@ -150,14 +205,8 @@ if one was violated, with a shrunk log, or if no cluster can run with these numb
 pub(crate) struct Prove {
     /// Strategy in YAML.
     pub(crate) strategy: PathBuf,
-    /// Range of seeds, without its end.
-    #[arg(
-        long,
-        value_name = "A..B",
-        value_parser = parse_seeds,
-        allow_hyphen_values = true,
-        default_value = "0..400"
-    )]
+    /// Seeds to run: 20 for the first twenty, or 10..30 without its end.
+    #[arg(long, value_name = "SEEDS", value_parser = parse_range, default_value = "0..400")]
     pub(crate) seeds: Range<u64>,
     /// Folder for the logs of failures.
     #[arg(long, value_name = "DIR", default_value = DEFAULT_OUT)]
@@ -170,7 +219,7 @@ pub(crate) struct Prove {
     pub(crate) story: bool,
 }
 
-/// Change the code of a machine in many small ways, and list the changes that no property notices.
+/// Mutate the code of a machine, and list what no property notices.
 #[derive(Debug, Args)]
 #[command(
     disable_help_flag = true,
@@ -185,12 +234,12 @@ pub(crate) struct Mutants {
     pub(crate) arguments: Vec<OsString>,
 }
 
-/// Plant each bug in turn and check that the expected property finds it.
+/// Plant each bug and check that the expected property finds it.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   stormglass planted
-  stormglass planted SCENARIO --seeds 0..200
+  stormglass planted SCENARIO --seeds 200
   stormglass planted 'NAME-*'
   stormglass planted SCENARIO --only BUG
   stormglass planted all --keep corpus --write corpus/bugs.md
@@ -199,16 +248,10 @@ The exit code is 0 if the expected property found each bug. Ctrl-C ends the comm
 of the bugs that are done; an incomplete table is not written to a file.")]
 pub(crate) struct Planted {
     /// Names of scenarios, patterns such as 'NAME-*', or all.
-    #[arg(default_value = crate::session::ALL, value_name = "SCENARIO")]
+    #[arg(default_value = ALL, value_name = "SCENARIO")]
     pub(crate) scenarios: Vec<String>,
-    /// Range of seeds, without its end.
-    #[arg(
-        long,
-        value_name = "A..B",
-        value_parser = parse_seeds,
-        allow_hyphen_values = true,
-        default_value = "0..2000"
-    )]
+    /// Seeds to run: 20 for the first twenty, or 10..30 without its end.
+    #[arg(long, value_name = "SEEDS", value_parser = parse_range, default_value = "0..2000")]
     pub(crate) seeds: Range<u64>,
     /// Folder for the logs of failures.
     #[arg(long, value_name = "DIR", default_value = DEFAULT_OUT)]
@@ -226,14 +269,14 @@ pub(crate) struct Planted {
 }
 
 /// Replay a log and check that it still fails in the same way.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 #[command(after_help = "\
 Examples:
   stormglass replay LOG
   stormglass replay LOG --story
   stormglass replay LOG --healthy
   stormglass replay LOG --repair
-  stormglass replay LOG --repair --out LOG --tries 100000
+  stormglass replay LOG --repair --out LOG --runs 100000
   git bisect run sh -c 'cargo build --release || exit 125
     target/release/stormglass replay LOG --bisect'
 
@@ -270,37 +313,17 @@ pub(crate) struct Replay {
     #[arg(long, value_name = "FILE", requires = "repair")]
     pub(crate) out: Option<PathBuf>,
     /// Number of runs that the search may take.
-    #[arg(
-        long,
-        value_name = "N",
-        requires = "repair",
-        default_value_t = DEFAULT_TRIES,
-        value_parser = clap::value_parser!(u64).range(1..),
-        allow_hyphen_values = true
-    )]
-    pub(crate) tries: u64,
+    #[arg(long, alias = "tries", value_name = "N", default_value_t = DEFAULT_TRIES)]
+    #[arg(requires = "repair", value_parser = clap::value_parser!(u64).range(1..))]
+    pub(crate) runs: u64,
+    /// Time that the search may take, such as 90s or 8h.
+    #[arg(long = "for", value_name = "TIME", value_parser = parse_time, requires = "repair")]
+    pub(crate) time_limit: Option<Duration>,
 }
 
 const DEFAULT_TRIES: u64 = 10_000;
 
-impl Replay {
-    /// A plain replay of this log.
-    #[cfg(feature = "scenarios")]
-    pub(crate) fn of(log: &std::path::Path, story: bool) -> Replay {
-        Replay {
-            log: log.to_owned(),
-            bisect: false,
-            healthy: false,
-            story,
-            full: false,
-            repair: false,
-            out: None,
-            tries: DEFAULT_TRIES,
-        }
-    }
-}
-
-/// Print the story in a log, of whatever scenario, or draw its run.
+/// Print the story of any log, or draw its run.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -310,7 +333,7 @@ Examples:
   stormglass replay LOG --story            the story of today's run
 
 --html and --svg draw today's run; the exit code is then that of replay. If this program does not \
-have the scenario of the log, it prints the story all the same, and --html writes it to a page \
+have the scenario of the log, it still prints the story, and --html writes it to a page \
 without a diagram.")]
 pub(crate) struct Story {
     /// Log with the story, .json or .bin.
@@ -329,8 +352,11 @@ pub(crate) struct Story {
 /// Explain why the run of a log fails.
 #[derive(Debug, Args)]
 #[command(after_help = "\
+Examples:
+  stormglass explain LOG
+
 Prints, in this order:
-  the violation, the deviations that it takes, and the decisive steps
+  the violation, the deviations that cause it, and the decisive steps
   how likely the failure is if the run continues by chance, from several moments on, and the step
     with which it became likely
   how far each deviation may move
@@ -346,6 +372,9 @@ pub(crate) struct Explain {
 /// Walk through the run of a log step by step, back and forth.
 #[derive(Debug, Args)]
 #[command(after_help = "\
+Examples:
+  stormglass walk LOG
+
 Prints each step with its effects and the states of all nodes, and reads a command from standard \
 input: Enter for the next step, /WORD for the next one with a word, b state NAME for a breakpoint, \
 r to run to it, h for all commands.")]
@@ -354,13 +383,13 @@ pub(crate) struct Walk {
     pub(crate) log: PathBuf,
 }
 
-/// Shrink a log to fewer and simpler deviations that fail in the same way.
+/// Shrink a log to fewer and simpler deviations that still fail.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   stormglass shrink LOG
-  stormglass shrink LOG --out smaller.json --attempts 1000000
-  stormglass shrink LOG --prove --budget 5000000
+  stormglass shrink LOG --out smaller.json --runs 1000000
+  stormglass shrink LOG --prove --prove-runs 5000000
 
 --prove then tries all smaller lists of deviations. If one of them fails, it is shrunk and \
 written; if none does, the log is as small as possible. docs/results/shrinking.md defines which lists are \
@@ -375,22 +404,20 @@ pub(crate) struct Shrink {
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
     /// Number of runs that shrinking may take.
-    #[arg(long, value_name = "N", default_value_t = SHRINK_ATTEMPTS, allow_hyphen_values = true)]
-    pub(crate) attempts: u64,
+    #[arg(long, alias = "attempts", value_name = "N", default_value_t = SHRINK_ATTEMPTS)]
+    pub(crate) runs: u64,
+    /// Time that shrinking and --prove may take, such as 90s or 8h.
+    #[arg(long = "for", value_name = "TIME", value_parser = parse_time)]
+    pub(crate) time_limit: Option<Duration>,
     /// Then try all smaller lists, from the smallest up.
     #[arg(long)]
     pub(crate) prove: bool,
     /// Number of runs that --prove may take.
-    #[arg(
-        long,
-        value_name = "N",
-        default_value_t = DEFAULT_BUDGET,
-        requires = "prove",
-        allow_hyphen_values = true
-    )]
-    pub(crate) budget: u64,
+    #[arg(long, alias = "budget", value_name = "N", default_value_t = DEFAULT_BUDGET)]
+    #[arg(requires = "prove")]
+    pub(crate) prove_runs: u64,
     /// Number of events after which --prove ends a run [default: twice those of the log, plus 100].
-    #[arg(long, value_name = "EVENTS", requires = "prove", allow_hyphen_values = true)]
+    #[arg(long, value_name = "EVENTS", requires = "prove")]
     pub(crate) within: Option<u64>,
 }
 
@@ -420,7 +447,7 @@ pub(crate) struct Convert {
     pub(crate) to: PathBuf,
 }
 
-/// Replay all logs in a folder and its subfolders; each must be exact.
+/// Replay all logs below a folder; each must be exact.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -430,8 +457,4 @@ pub(crate) struct Corpus {
     /// Folder with the logs.
     #[arg(default_value = "corpus")]
     pub(crate) folder: PathBuf,
-}
-
-fn parse_seed(text: &str) -> Result<u64, String> {
-    text.parse().map_err(|_| format!("a seed is a number from 0 to {}", u64::MAX))
 }

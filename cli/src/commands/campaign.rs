@@ -18,23 +18,27 @@ use stormglass_nightly::Ledger;
 use self::output::Output;
 pub(crate) use self::parts::merge;
 use self::search::Prepared;
-use crate::arguments::{Campaign, DEFAULT_SEEDS, Reporting};
+use crate::arguments::{ALL, Campaign, Reporting, Seeds};
 use crate::exit::Exit;
 use crate::problem::Problem;
-use crate::session::{ALL, Session, is_many};
+use crate::session::{Session, is_many};
+
+/// Number of seeds without `--seeds` and `--for`.
+const DEFAULT_SEEDS: u64 = 1_000;
 
 /// The seeds that must find a canary: those of the command `planted`.
 const CANARY_SEEDS: Range<u64> = 0..2_000;
 
-/// The seeds of a night in parts with a time limit. Parts divide their range, so they must leave some for later.
-const NIGHT_IN_PARTS: Range<u64> = 0..1_000_000_000_000;
+/// Number of seeds of a night in parts with a time limit. Parts divide their range, so they must leave
+/// some for later.
+const NIGHT_IN_PARTS: u64 = 1_000_000_000_000;
 
 /// Time between two checkpoints, and so the work that is lost if the process is killed.
 const CHECKPOINT: Duration = Duration::from_secs(30);
 
 pub(crate) fn campaign(session: &mut Session, arguments: &Campaign) -> Result<Exit, Problem> {
     let chosen = choose(session, arguments)?;
-    let options = &options(session, arguments)?;
+    let options = &options(session, arguments, seeds(arguments, chosen.len())?)?;
     let mut jobs: Vec<_> =
         chosen.iter().map(|(entry, bug)| Job::new(entry.name, *bug, options)).collect();
     jobs.extend(arguments.canary.as_deref().map(|bug| canary(session, &chosen, bug)).transpose()?);
@@ -107,16 +111,28 @@ fn choose<'t>(
     Ok(chosen)
 }
 
-/// The options of all jobs together.
-fn options(session: &Session, arguments: &Campaign) -> Result<Options, Problem> {
-    let seeds = match arguments.time_limit {
-        None => DEFAULT_SEEDS,
-        Some(_) if arguments.part.is_some() && arguments.reporting.ledger.is_some() => {
-            NIGHT_IN_PARTS
+/// The seeds of each of so many campaigns.
+fn seeds(arguments: &Campaign, campaigns: usize) -> Result<Range<u64>, Problem> {
+    let (has_limit, is_part) = (arguments.time_limit.is_some(), arguments.part.is_some());
+    let is_night = arguments.reporting.ledger.is_some();
+    let usual = Seeds { start: 0, end: (!has_limit).then_some(DEFAULT_SEEDS) };
+    match arguments.seeds.unwrap_or(usual) {
+        Seeds { start, end: None } if !has_limit && (campaigns > 1 || is_part || is_night) => {
+            Err(Problem::new(format!(
+                "--seeds {start}..: several campaigns, --part and --ledger need an end; add one, or \
+                 a time limit with --for"
+            )))
         }
-        Some(_) => 0..u64::MAX,
-    };
-    let usual = Options::new(arguments.seeds.clone().unwrap_or(seeds));
+        Seeds { start, end: None } if is_part && is_night => {
+            Ok(start..start.saturating_add(NIGHT_IN_PARTS))
+        }
+        seeds => Ok(seeds.range()),
+    }
+}
+
+/// The options of all jobs together.
+fn options(session: &Session, arguments: &Campaign, seeds: Range<u64>) -> Result<Options, Problem> {
+    let usual = Options::new(seeds);
     let search = Options {
         time_limit: arguments.time_limit,
         jobs: arguments.jobs.unwrap_or(usual.jobs),
@@ -138,10 +154,10 @@ fn reporting_options(
     arguments: &Reporting,
     search: Options,
 ) -> Result<Options, Problem> {
-    Session::probe(&arguments.out, "no log can be written there, name another folder with --out")?;
+    Session::probe_logs(&arguments.out, "--out")?;
     Ok(Options {
         out: arguments.out.clone(),
-        shrink_attempts: arguments.shrink_attempts,
+        shrink_attempts: arguments.shrink_runs,
         shrink_time: arguments.shrink_for,
         progress: session.progress,
         stop: session.interrupt.heed(),

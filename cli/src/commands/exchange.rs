@@ -46,7 +46,7 @@ pub(crate) fn worker(
     let options = &Options { jobs, progress, stop: session.interrupt.heed(), ..usual };
     if progress {
         say(&format!(
-            "works for the build {build} on {}; Ctrl-C ends it",
+            "runs seeds for the build {build} on {}; Ctrl-C ends it",
             counted(jobs.get() as u64, "thread")
         ));
     }

@@ -1,5 +1,4 @@
 use std::fmt::Write as _;
-use std::sync::atomic::Ordering;
 
 use serde::Serialize;
 use stormglass_campaign::{Certificate, SmallWorld, counted, quoted, title};
@@ -28,17 +27,16 @@ pub(crate) fn exhaust(session: &mut Session, arguments: &Exhaust) -> Result<Exit
     if is_many(scenario) {
         return Err(Problem::new("exhaust takes one scenario; name it in full"));
     }
-    let entry = session.registry.find(scenario).map_err(|unknown| session.unknown(unknown))?;
+    let entry = session.scenario(scenario)?;
     let planted = arguments.planted.as_deref();
     let built = session.build(entry, planted)?;
-    Session::probe(out, "logs cannot be written there, name another folder with --out")?;
+    Session::probe_logs(out, "--out")?;
     let mut world = SmallWorld::new(faults, until);
     world.families.clone_from(&arguments.families);
     (world.requests, world.seed, world.progress) = (arguments.requests, seed, session.progress);
-    let stop = session.interrupt.heed();
-    let keep_going = || !stop.load(Ordering::Relaxed);
+    let keep_going = session.keep_going(arguments.time_limit);
     let certificate = &world
-        .exhaust(&*built, Budget::new(arguments.budget).keep_going(&keep_going), out)
+        .exhaust(&*built, Budget::new(arguments.runs).keep_going(&keep_going), out)
         .map_err(|error| Problem::new(format!("{scenario}: {error}")))?;
     let (passed, until_s) = (certificate.none_below > faults, until.as_secs_f64());
     let output = Output { scenario, planted, seed, faults, until_s, passed, certificate };
@@ -59,7 +57,7 @@ fn text(session: &Session, output: &Output) -> String {
     let families = Vec::from_iter(certificate.families.iter().map(String::as_str));
     let mut text = format!(
         "{}: {verdict}\n  faults: the candidates of the first {until_s} s: {}\n  \
-         world: {}, {} and the random numbers of seed {seed}\n  {}, {}, {:.2} s\n",
+         cluster: {}, {} and the random numbers of seed {seed}\n  {}, {}, {:.2} s\n",
         title(output.scenario, output.planted),
         if families.is_empty() { "none".to_owned() } else { families.join(", ") },
         counted(certificate.nodes.into(), "node"),
@@ -78,7 +76,7 @@ fn text(session: &Session, output: &Output) -> String {
     } else if !output.passed {
         let _ = writeln!(
             text,
-            "  not finished with {}: raise --budget, or choose fewer --families or an earlier --until",
+            "  not finished with {}: raise --runs or --for, or choose fewer --families or an earlier --until",
             faults(certificate.none_below)
         );
     }

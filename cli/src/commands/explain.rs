@@ -1,5 +1,3 @@
-use std::sync::atomic::Ordering;
-
 use serde::Serialize;
 use stormglass_campaign::Explanation;
 
@@ -18,8 +16,7 @@ struct Output<'r> {
 
 pub(crate) fn explain(session: &mut Session, arguments: &Explain) -> Result<Exit, Problem> {
     let log = Opened::open(session, &arguments.log, false)?;
-    let stop = session.interrupt.heed();
-    let keep_going = || !stop.load(Ordering::Relaxed);
+    let keep_going = session.keep_going(None);
     let explanation = log.scenario.explain(&log.raw, &keep_going)?;
     let explanation = explanation.as_ref();
     let verdict = if explanation.is_some() { "fails" } else { "absent" };

@@ -88,6 +88,11 @@ pub(crate) fn history(session: &mut Session, arguments: &History) -> Result<Exit
     }
 }
 
+/// A model whose histories can be read in all forms.
+trait Readable: Notation<Operation: DeserializeOwned, Result: DeserializeOwned> {}
+
+impl<M: Notation<Operation: DeserializeOwned, Result: DeserializeOwned>> Readable for M {}
+
 struct Judge<'a> {
     arguments: &'a History,
     text: &'a str,
@@ -95,11 +100,7 @@ struct Judge<'a> {
 
 impl Judge<'_> {
     /// Checks one object, or one per key.
-    fn objects<M: Notation>(&self, session: &mut Session, model: M) -> Result<Exit, Problem>
-    where
-        M::Operation: DeserializeOwned,
-        M::Result: DeserializeOwned,
-    {
+    fn objects<M: Readable>(&self, session: &mut Session, model: M) -> Result<Exit, Problem> {
         let keyed = Keyed::<_, AnyValue>::new(model);
         let nil = self.arguments.nil.into();
         match (self.arguments.keyed, self.read(&keyed, nil)) {
@@ -136,16 +137,12 @@ impl Judge<'_> {
         }
     }
 
-    fn judge<M: Notation>(
+    fn judge<M: Readable>(
         &self,
         session: &mut Session,
         model: &M,
         history: &HistoryOf<M>,
-    ) -> Result<Exit, Problem>
-    where
-        M::Operation: DeserializeOwned,
-        M::Result: DeserializeOwned,
-    {
+    ) -> Result<Exit, Problem> {
         if history.calls().is_empty() {
             return Err(self.refused("this history has no calls"));
         }
@@ -181,16 +178,12 @@ impl Judge<'_> {
     }
 
     /// True if the history is linearizable when reads of `nil` have an unknown result.
-    fn is_linearizable_without_nil<M: Notation>(
+    fn is_linearizable_without_nil<M: Readable>(
         &self,
         model: &M,
         history: &HistoryOf<M>,
         bounds: Bounds,
-    ) -> bool
-    where
-        M::Operation: DeserializeOwned,
-        M::Result: DeserializeOwned,
-    {
+    ) -> bool {
         let results = |it: &HistoryOf<M>| it.calls().iter().filter_map(|it| it.result()).count();
         self.read(model, NilRead::Unknown).is_ok_and(|without| {
             results(&without) < results(history)
@@ -198,11 +191,7 @@ impl Judge<'_> {
         })
     }
 
-    fn read<M: Notation>(&self, model: &M, nil: NilRead) -> Result<HistoryOf<M>, ImportError>
-    where
-        M::Operation: DeserializeOwned,
-        M::Result: DeserializeOwned,
-    {
+    fn read<M: Readable>(&self, model: &M, nil: NilRead) -> Result<HistoryOf<M>, ImportError> {
         let limits = Limits::default();
         if !json::is_document(self.text) {
             return jepsen::read_with(model, self.text, limits, nil);

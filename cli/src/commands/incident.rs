@@ -1,19 +1,20 @@
 use std::fmt::Write as _;
+use std::ops::Range;
 use std::path::Path;
-use std::sync::atomic::Ordering;
 
 use serde::Serialize;
 use stormglass_campaign::{
     self as campaign, Entry, IncidentReplay, OtherPath, RecordedNode, Recordings, ShrunkSize,
     counted,
 };
-use stormglass_replay::{RawLog, Step, Timeline, free_name, shown, write_line};
+use stormglass_replay::{Step, Timeline, free_name, shown, write_line};
 use stormglass_shrinker::Budget;
 
-use crate::arguments::Incident;
+use crate::arguments::{Incident, Seeds};
 use crate::exit::Exit;
 use crate::log::{Opened, check_name};
 use crate::problem::Problem;
+use crate::screen::lines;
 use crate::session::Session;
 
 #[derive(Serialize)]
@@ -28,6 +29,9 @@ struct Output<'r> {
     /// The violations of the runs with other faults.
     #[serde(skip_serializing_if = "Option::is_none")]
     futures: Option<Vec<Future>>,
+    /// Number of those runs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seeds_run: Option<u64>,
     /// The search for a log, if a property was violated.
     #[serde(skip_serializing_if = "Option::is_none")]
     search: Option<Search<'r>>,
@@ -60,22 +64,21 @@ pub(crate) fn incident(session: &mut Session, arguments: &Incident) -> Result<Ex
     let (entry, recordings) = scenario(session, arguments.scenario.as_deref())?;
     // Also checks the name of the bug.
     session.build(entry, arguments.planted.as_deref())?;
-    let planted = entry.bugs.iter().map(|bug| bug.name);
-    let planted = planted.clone().find(|name| Some(*name) == arguments.planted.as_deref());
+    let mut bugs = entry.bugs.iter().map(|bug| bug.name);
+    let planted = bugs.find(|name| Some(*name) == arguments.planted.as_deref());
     let out = arguments.out.clone().unwrap_or_else(|| free_name(Path::new("incident.json")));
     check_name(&out)?;
-    Session::probe_file(&out, "--out")?;
     let opened = recordings.open(planted, &arguments.folders).map_err(Problem::new)?;
     let replay = opened.replay();
-    let stop = session.interrupt.heed();
-    let keep_going = || !stop.load(Ordering::Relaxed);
+    let keep_going = session.keep_going(arguments.time_limit);
     let held = replay.signature.is_none() && replay.diverges.is_none();
-    let seeds = arguments.seeds.clone().filter(|_| held);
-    let futures = seeds.map(|seeds| futures(&*opened, seeds.take_while(|_| keep_going())));
+    let seeds = arguments.seeds.filter(|_| held).map(Seeds::range);
+    let run = |seeds: Range<u64>| futures(&*opened, seeds.take_while(|_| keep_going()));
+    let (futures, seeds_run) = seeds.map(run).unzip();
     let search = match replay.signature {
         None => None,
         Some(_) => {
-            let budget = Budget::new(arguments.tries).keep_going(&keep_going);
+            let budget = Budget::new(arguments.runs).keep_going(&keep_going);
             let (runs, size) = opened.find_log(budget, &out)?;
             let out = size.is_some().then_some(&*out);
             let reasons = out.map(|out| reasons(session, out)).transpose()?.unwrap_or_default();
@@ -89,6 +92,7 @@ pub(crate) fn incident(session: &mut Session, arguments: &Incident) -> Result<Ex
         story: timeline.map(|timeline| timeline.story(session.form(arguments.full))),
         steps: timeline.filter(|_| session.json).map(Timeline::steps),
         futures,
+        seeds_run,
         search,
     };
     let program = session.program.clone();
@@ -97,10 +101,14 @@ pub(crate) fn incident(session: &mut Session, arguments: &Incident) -> Result<Ex
     Ok(session.exit(held, !held))
 }
 
-/// Runs on from the end of the recordings with the faults of each seed.
-fn futures(incident: &dyn campaign::Incident, seeds: impl Iterator<Item = u64>) -> Vec<Future> {
-    let mut futures: Vec<Future> = Vec::new();
+/// Continues the recorded run with the faults of each seed. Returns the violations and the number of seeds.
+fn futures(
+    incident: &dyn campaign::Incident,
+    seeds: impl Iterator<Item = u64>,
+) -> (Vec<Future>, u64) {
+    let (mut futures, mut count) = (Vec::<Future>::new(), 0);
     for seed in seeds {
+        count += 1;
         let Some(signature) = incident.run_on(seed) else { continue };
         let signature = signature.to_string();
         match futures.iter_mut().find(|future| future.signature == signature) {
@@ -108,7 +116,7 @@ fn futures(incident: &dyn campaign::Incident, seeds: impl Iterator<Item = u64>) 
             None => futures.push(Future { signature, seeds: 1, first: seed }),
         }
     }
-    futures
+    (futures, count)
 }
 
 /// The scenario of this name, or the only one that reads recordings.
@@ -118,7 +126,7 @@ fn scenario<'t>(
 ) -> Result<(&'t Entry, &'t dyn Recordings), Problem> {
     let reads = |entry: &'t Entry| Some((entry, &**entry.recordings.as_ref()?));
     if let Some(name) = name {
-        let entry = session.registry.find(name).map_err(|unknown| session.unknown(unknown))?;
+        let entry = session.scenario(name)?;
         return reads(entry).ok_or_else(|| {
             Problem::new(format!(
                 "{name}: it reads no recordings; add them with Registry::with_recordings"
@@ -144,16 +152,13 @@ fn scenario<'t>(
 
 /// The reasons why the run of a new log fails.
 fn reasons(session: &Session, log: &Path) -> Result<Vec<String>, Problem> {
-    let log = Opened::among(session, session.registry, RawLog::open(log)?, false)?;
+    let log = Opened::open(session, log, false)?;
     let summary = log.scenario.summary(&log.raw)?;
     Ok(summary.map(|summary| summary.reasons(session.form(false))).unwrap_or_default())
 }
 
 fn text(output: &Output, program: &str) -> String {
-    let mut text = String::new();
-    for line in output.story.iter().flatten() {
-        let _ = write_line!(text, "{line}");
-    }
+    let mut text = lines(output.story.as_deref().unwrap_or_default());
     let IncidentReplay { nodes, steps, duration_s, diverges, signature, later, detail, .. } =
         output.replay;
     if let Some(other) = diverges {
@@ -166,12 +171,12 @@ fn text(output: &Output, program: &str) -> String {
     let Some(signature) = signature else {
         text.push_str("all properties held\n");
         if let Some(futures) = &output.futures {
-            write_futures(&mut text, futures);
+            write_futures(&mut text, futures, output.seeds_run.unwrap_or_default());
         }
         return text;
     };
-    let mut lines = detail.as_deref().unwrap_or_default().lines();
-    let detail = lines.next().unwrap_or_default();
+    let mut details = detail.as_deref().unwrap_or_default().lines();
+    let detail = details.next().unwrap_or_default();
     let _ = match later {
         false => write_line!(text, "VIOLATED: {signature}: {detail}"),
         true => write_line!(
@@ -180,7 +185,7 @@ fn text(output: &Output, program: &str) -> String {
              faults: {signature}: {detail}"
         ),
     };
-    for line in lines {
+    for line in details {
         let _ = write_line!(text, "    {line}");
     }
     let Some(search) = &output.search else { return text };
@@ -188,7 +193,7 @@ fn text(output: &Output, program: &str) -> String {
     let (Some(size), Some(out)) = (&search.size, search.out) else {
         let _ = writeln!(
             text,
-            "no run of the simulator fails in the same way, in {runs}; more --tries may find one"
+            "no run of the simulator fails in the same way, in {runs}; more --runs may find one"
         );
         return text;
     };
@@ -198,16 +203,15 @@ fn text(output: &Output, program: &str) -> String {
         counted(size.before.deviations as u64, "deviation"),
         size.after.deviations,
     );
-    for line in &search.reasons {
-        let _ = write_line!(text, "{line}");
-    }
+    text += &lines(&search.reasons);
     let _ = writeln!(text, "  {program} explain {}", campaign::quoted(out));
     text
 }
 
-fn write_futures(text: &mut String, futures: &[Future]) {
+fn write_futures(text: &mut String, futures: &[Future], seeds_run: u64) {
     if futures.is_empty() {
-        text.push_str("and still hold if the nodes run on with other faults\n");
+        let seeds = counted(seeds_run, "seed");
+        let _ = writeln!(text, "and still hold if the nodes continue with the faults of {seeds}");
     }
     for Future { signature, seeds, first } in futures {
         let seeds = counted(*seeds, "seed");

@@ -4,10 +4,10 @@ use serde::Serialize;
 use stormglass_campaign::{Entry, Planted, counted};
 use stormglass_replay::{shown, write_line};
 
-use crate::arguments::List;
+use crate::arguments::{ALL, List};
 use crate::exit::Exit;
 use crate::problem::Problem;
-use crate::session::{ALL, Session};
+use crate::session::Session;
 
 #[derive(Serialize)]
 struct Listed<'e> {

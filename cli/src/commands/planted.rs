@@ -53,12 +53,12 @@ struct Row {
 
 pub(crate) fn planted(session: &mut Session, arguments: &Planted) -> Result<Exit, Problem> {
     let bugs = bugs(session, arguments)?;
-    Session::probe(&arguments.out, "no log can be written there, name another folder with --out")?;
+    Session::probe_logs(&arguments.out, "--out")?;
     if let Some(path) = &arguments.write {
         replaced::check(path, Kind::Table, "--write")?;
     }
     if let Some(folder) = &arguments.keep {
-        Session::probe(folder, "no log can be written there, name another folder with --keep")?;
+        Session::probe_logs(folder, "--keep")?;
         for (entry, bug) in &bugs {
             replaced::check(&kept(folder, entry, bug), Kind::Log, "--keep")?;
         }

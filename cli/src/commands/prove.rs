@@ -41,11 +41,12 @@ pub(crate) fn prove(session: &mut Session, arguments: &Prove) -> Result<Exit, Pr
             )));
         }
         let opened = Opened::among(session, &worlds(&strategy), raw, false)?;
-        return replay_opened(session, &opened, &Replay::of(log, arguments.story));
+        let replay = Replay { log: log.clone(), story: arguments.story, ..Replay::default() };
+        return replay_opened(session, &opened, &replay);
     }
     // Logs of different strategies would have the same names, so each strategy gets a folder.
     let out = arguments.out.join(arguments.strategy.file_stem().unwrap_or_default());
-    Session::probe(&out, "no log can be written there, name another folder with --out")?;
+    Session::probe_logs(&out, "--out")?;
     let options = Options {
         out,
         progress: session.progress,

@@ -1,15 +1,15 @@
 use std::fmt::Write as _;
 use std::path::Path;
-use std::sync::atomic::Ordering;
 
 use serde::Serialize;
 use stormglass_campaign::{self as campaign, counted};
-use stormglass_replay::{Verdict, free_name, without_copy, write_line};
+use stormglass_replay::{Verdict, free_name, without_copy};
 
 use crate::arguments::Replay;
 use crate::exit::Exit;
 use crate::log::{Opened, beside, check_name};
 use crate::problem::Problem;
+use crate::screen::lines;
 use crate::session::Session;
 
 const EXACT: &str = Verdict::Exact.name();
@@ -33,16 +33,13 @@ pub(crate) fn repair(session: &mut Session, arguments: &Replay) -> Result<Exit, 
         Some(out) => out.clone(),
         None => beside(&arguments.log, "repaired")?,
     };
-    let mut out = match &arguments.out {
-        Some(out) => out.clone(),
-        None => free_name(&wanted),
-    };
+    let mut out = arguments.out.clone().unwrap_or_else(|| free_name(&wanted));
     check_name(&out)?;
-    let stop = session.interrupt.heed();
-    let countdown = campaign::Countdown::new("repair", arguments.tries, session.progress);
+    let in_time = session.keep_going(arguments.time_limit);
+    let countdown = campaign::Countdown::new("repair", arguments.runs, session.progress);
     let keep_going = |tried: u64| {
         countdown.show(tried);
-        tried < arguments.tries && !stop.load(Ordering::Relaxed)
+        tried < arguments.runs && in_time()
     };
     let mut repair = log.scenario.repair(&log.raw, &keep_going, &out)?;
     drop(countdown);
@@ -54,7 +51,7 @@ pub(crate) fn repair(session: &mut Session, arguments: &Replay) -> Result<Exit, 
         repair: &repair,
         out: repair.repaired.then_some(&out),
         story: arguments.story.then_some(&repair.story),
-        interrupted: stop.load(Ordering::Relaxed),
+        interrupted: session.interrupt.is_raised(),
     };
     let program = session.program.clone();
     session.print(&repaired, || text(&repaired, &program));
@@ -66,10 +63,7 @@ pub(crate) fn repair(session: &mut Session, arguments: &Replay) -> Result<Exit, 
 }
 
 fn text(repaired: &Repaired, program: &str) -> String {
-    let mut text = String::new();
-    for line in repaired.story.unwrap_or_default() {
-        let _ = write_line!(text, "{line}");
-    }
+    let mut text = lines(repaired.story.unwrap_or_default());
     let campaign::Repair { verdict, tried, exhausted, deviations, .. } = repaired.repair;
     let tried = counted(*tried, "run");
     let _ = match (repaired.out, exhausted) {
@@ -90,7 +84,7 @@ fn text(repaired: &Repaired, program: &str) -> String {
         ),
         (None, false) => writeln!(
             text,
-            "absent: no similar log fails, in {tried}; the bug is probably fixed, more --tries \
+            "absent: no similar log fails, in {tried}; the bug is probably fixed, more --runs \
              make that more certain"
         ),
     };

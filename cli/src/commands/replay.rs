@@ -10,6 +10,7 @@ use crate::arguments::Replay;
 use crate::exit::Exit;
 use crate::log::Opened;
 use crate::problem::Problem;
+use crate::screen::{cut, lines};
 use crate::session::Session;
 
 #[derive(Serialize)]
@@ -75,10 +76,7 @@ pub(crate) fn replay_opened(
 }
 
 fn text(log: &Opened, replayed: &Replayed, arguments: &Replay, repair: Option<&str>) -> String {
-    let mut text = String::new();
-    for line in replayed.story.unwrap_or_default() {
-        let _ = write_line!(text, "{line}");
-    }
+    let mut text = lines(replayed.story.unwrap_or_default());
     let campaign::Replay { verdict, signature, events, chain, deviations, .. } = replayed.replay;
     let meaning = match *verdict {
         "exact" => "the very same run",
@@ -104,13 +102,13 @@ fn text(log: &Opened, replayed: &Replayed, arguments: &Replay, repair: Option<&s
     }
     let (deviations, events) =
         (counted(*deviations as u64, "deviation"), counted(*events, "event"));
-    let _ = write_line!(text, "  {title}, {deviations}, {events}, chain {chain}");
+    let _ = write_line!(text, "  {title}, {deviations}, {events}, run hash {chain}");
     let _ = match signature {
         Some(_) if !replayed.summary.is_empty() => {
             writeln!(text, "  {}", replayed.summary.join("\n"))
         }
         Some(signature) => write_line!(text, "  VIOLATED: {signature}"),
-        None => writeln!(text, "  everything held"),
+        None => writeln!(text, "  all properties held"),
     };
     for line in replayed.replay.stack.iter().flat_map(|stack| stack.lines()) {
         let _ = write_line!(text, "{line}");
@@ -177,9 +175,5 @@ fn write_drift(text: &mut String, replay: &campaign::Replay) {
 const WIDEST: usize = 300;
 
 fn shortened(line: &str) -> String {
-    let line = shown(line);
-    match line.char_indices().nth(WIDEST) {
-        Some((end, _)) => format!("{}…", &line[..end]),
-        None => line,
-    }
+    cut(&shown(line), WIDEST)
 }

@@ -7,6 +7,7 @@ use stormglass_replay::{Step, Timeline, write_line};
 use crate::arguments::Run;
 use crate::exit::Exit;
 use crate::problem::Problem;
+use crate::screen::lines;
 use crate::session::{Session, is_many};
 
 #[derive(Serialize)]
@@ -21,8 +22,7 @@ pub(crate) fn run(session: &mut Session, arguments: &Run) -> Result<Exit, Proble
     if is_many(&arguments.scenario) {
         return Err(Problem::new("run takes one scenario; campaign takes several"));
     }
-    let entry =
-        session.registry.find(&arguments.scenario).map_err(|unknown| session.unknown(unknown))?;
+    let entry = session.scenario(&arguments.scenario)?;
     let scenario = session.build(entry, arguments.planted.as_deref())?;
     let mut run = scenario.run(arguments.seed, arguments.story);
     entry.name.clone_into(&mut run.scenario);
@@ -36,10 +36,7 @@ pub(crate) fn run(session: &mut Session, arguments: &Run) -> Result<Exit, Proble
 }
 
 fn text(run: &campaign::Run, arguments: &Run, program: &str) -> String {
-    let mut text = String::new();
-    for line in &run.story {
-        let _ = write_line!(text, "{line}");
-    }
+    let mut text = lines(&run.story);
     let campaign::Run { scenario, seed, events, simulated_s, chain, deviations, .. } = run;
     let mut detail = run.detail.as_deref().unwrap_or_default().lines();
     let verdict = match &run.signature {
@@ -55,7 +52,7 @@ fn text(run: &campaign::Run, arguments: &Run, program: &str) -> String {
     }
     let _ = writeln!(
         text,
-        "  {}, {}, {simulated_s} s simulated, chain {chain}",
+        "  {}, {}, {simulated_s} s simulated, run hash {chain}",
         counted(*deviations as u64, "deviation"),
         counted(*events, "event"),
     );

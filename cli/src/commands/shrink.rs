@@ -1,7 +1,7 @@
 use std::path::{Path, PathBuf};
-use std::sync::atomic::Ordering;
 
 use serde::Serialize;
+use serde_json::json;
 use stormglass_campaign::{self as campaign, Proof, Proving, counted};
 use stormglass_replay::{free_name, numbered};
 use stormglass_shrinker::Budget;
@@ -10,7 +10,7 @@ use crate::arguments::Shrink;
 use crate::exit::Exit;
 use crate::log::{Opened, beside, check_name};
 use crate::problem::Problem;
-use crate::screen::joined;
+use crate::screen::lines;
 use crate::session::Session;
 
 #[derive(Serialize)]
@@ -18,12 +18,6 @@ struct Shrunk<'r> {
     #[serde(flatten)]
     shrink: &'r campaign::Shrink,
     out: &'r Path,
-}
-
-/// JSON for a log that no longer fails.
-#[derive(Serialize)]
-struct Absent {
-    verdict: &'static str,
 }
 
 pub(crate) fn shrink(session: &mut Session, arguments: &Shrink) -> Result<Exit, Problem> {
@@ -46,18 +40,17 @@ pub(crate) fn shrink(session: &mut Session, arguments: &Shrink) -> Result<Exit, 
         }
     };
     check_name(&out)?;
-    let stop = session.interrupt.heed();
-    let keep_going = || !stop.load(Ordering::Relaxed);
-    let budget = Budget::new(arguments.attempts).keep_going(&keep_going);
+    let keep_going = session.keep_going(arguments.time_limit);
+    let budget = Budget::new(arguments.runs).keep_going(&keep_going);
     let prove = arguments.prove.then(|| Proving {
-        budget: Budget::new(arguments.budget).keep_going(&keep_going),
+        budget: Budget::new(arguments.prove_runs).keep_going(&keep_going),
         within_events: arguments.within,
         to_the_end: true,
         progress: session.progress,
     });
     let shrunk = log.scenario.shrink_with_progress(&log.raw, budget, prove, &out, session.progress);
     let Some(mut shrink) = shrunk? else {
-        session.print(&Absent { verdict: "absent" }, || {
+        session.print(&json!({ "verdict": "absent" }), || {
             "absent: it no longer happens, so there is nothing to shrink".to_owned()
         });
         return Ok(Exit::Failed);
@@ -84,9 +77,9 @@ fn text(shrink: &campaign::Shrink, continues: &str, out: &Path, program: &str) -
     let minimal = if minimal { "minimal" } else { "not yet minimal" };
     let proof = shrink.proof.as_ref().map(|proof| proven(proof, after.deviations));
     format!(
-        "{}\n{continues}{} and {} shrunk to {} and {} in {}, {elapsed_s:.2} s: \
+        "{}{continues}{} and {} shrunk to {} and {} in {}, {elapsed_s:.2} s: \
          {minimal}\n{}  {program} replay {}\n",
-        joined(&shrink.story),
+        lines(&shrink.story),
         counted(before.deviations as u64, "deviation"),
         counted(before.events, "event"),
         after.deviations,

@@ -9,8 +9,9 @@ use crate::arguments::Story;
 use crate::exit::Exit;
 use crate::form::replay_exactly;
 use crate::problem::Problem;
+use crate::project;
 use crate::replaced::{self, Kind, STDOUT};
-use crate::screen::joined;
+use crate::screen::lines;
 use crate::session::{Session, folder};
 
 #[derive(Serialize)]
@@ -95,8 +96,9 @@ fn not_in_full(session: &Session, log: &RawLog, source: &Source) -> Problem {
             quoted(log.path())
         ),
         Source::Log(_) => format!(
-            "{path}: --full replays the log, but {}; use the command that does",
-            unknown(&head.scenario, head.planted.as_deref())
+            "{path}: --full replays the log, but {}; {}",
+            unknown(&head.scenario, head.planted.as_deref()),
+            project::advice(session, log)
         ),
     })
 }
@@ -108,7 +110,7 @@ fn is_stdout(page: &Option<PathBuf>) -> bool {
 
 fn text(output: &Output) -> String {
     let Some(Written { verdict, html, svg }) = &output.written else {
-        return joined(&output.story);
+        return lines(&output.story);
     };
     let mut text = String::new();
     for path in [html, svg].into_iter().flatten() {
@@ -138,8 +140,8 @@ fn write_pages<'r>(
         let (path, head) = (log.path().display(), log.head());
         let unknown = unknown(&head.scenario, head.planted.as_deref());
         return Err(Problem::new(format!(
-            "{path}: --svg replays the log, but {unknown}; use the command that does, or write the story \
-             by --html"
+            "{path}: --svg replays the log, but {unknown}; --html writes its story to a page; {}",
+            project::advice(session, log)
         )));
     }
     for (path, option) in [(html, "--html"), (svg, "--svg")] {

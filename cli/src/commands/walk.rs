@@ -10,6 +10,7 @@ use crate::arguments::Walk;
 use crate::exit::Exit;
 use crate::log::Opened;
 use crate::problem::Problem;
+use crate::screen::cut;
 use crate::session::Session;
 
 mod breakpoint;
@@ -17,7 +18,7 @@ mod breakpoint;
 use breakpoint::Breakpoint;
 
 const KEYS: &str = "\
-Enter or n  the next step            p  the step before
+Enter or n  the next step            p  the previous step
 c           its cause                v  the violation
 NUMBER      the step of this number
 /WORD       the next step with this word: a kind of message, a state, a node, a fault
@@ -25,7 +26,7 @@ NUMBER      the step of this number
 b message KIND, b state NAME, b property NAME   add a breakpoint
 r           run to a breakpoint      R  the same, backwards
 b           list the breakpoints     d  delete them
-f           effects in full or not   q  the end";
+f           toggle long effects      q  quit";
 
 /// A command of the user.
 enum Move {
@@ -67,7 +68,7 @@ pub(crate) fn walk(
     session.screen.text(format!("{}: violates {signature}\n{KEYS}", log.title()));
     Walker { replay: &replay, steps, at: 0, full: false, breakpoints: Vec::new() }
         .interact(session, input);
-    Ok(Exit::of(true))
+    Ok(Exit::Fine)
 }
 
 /// A position in a run.
@@ -211,7 +212,7 @@ fn described(timeline: &Timeline, step: &Step<'_>, full: bool) -> String {
         let _ = writeln!(lines, "    caused by {cause}");
     }
     for effect in *effects {
-        let effect = if full { effect.clone() } else { shortened(effect) };
+        let effect = if full { effect.clone() } else { cut(effect, LONGEST) };
         let _ = write_line!(lines, "    → {effect}");
     }
     for NodeState { node, state, description, change } in timeline.nodes_after(*number) {
@@ -227,10 +228,3 @@ fn described(timeline: &Timeline, step: &Step<'_>, full: bool) -> String {
 
 /// Longer effects are cut off, unless they are wanted in full.
 const LONGEST: usize = 100;
-
-fn shortened(text: &str) -> String {
-    match text.char_indices().nth(LONGEST) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
-}

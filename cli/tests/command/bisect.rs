@@ -5,16 +5,14 @@ use std::process::Command;
 
 use tempfile::tempdir;
 
-use crate::logs::{changed, small};
+use crate::logs::{changed, drifted, small, unknown};
 use crate::{run, text};
 
 #[test]
 fn replay_exits_with_0_if_the_violation_was_reproduced_and_1_if_not() {
     let folder = tempdir().expect("a folder");
     let log = small(folder.path());
-    let drifted = changed(&log, "drifted.json", |log| {
-        log["expected"]["chain"] = "0123456789abcdef".into();
-    });
+    let drifted = drifted(&log);
     let absent = changed(&log, "absent.json", |log| {
         log["expected"]["property"] = "something else".into();
     });
@@ -32,7 +30,7 @@ fn replay_exits_with_0_if_the_violation_was_reproduced_and_1_if_not() {
 fn bisect_uses_the_exit_codes_of_git_bisect_run() {
     let folder = tempdir().expect("a folder");
     let log = small(folder.path());
-    let unknown = changed(&log, "unknown.json", |log| log["scenario"] = "cuonter".into());
+    let unknown = unknown(&log);
     let broken = folder.path().join("broken.json");
     std::fs::write(&broken, "{").expect("the folder can be written to");
     let missing = folder.path().join("missing.json");

@@ -7,7 +7,7 @@ use stormglass_machine::{Env, Input, Machine, NodeId};
 use stormglass_simulator::{Plain, ensure};
 use tempfile::tempdir;
 
-use crate::{NEVER, run, run_in_terminal, run_with, text};
+use crate::{run, run_in_terminal, run_with, text};
 
 #[test]
 fn a_failing_campaign_ends_with_the_command_that_replays_its_failure() {
@@ -106,7 +106,7 @@ fn the_smallest_failure_is_explained_if_it_is_not_the_most_frequent() {
     let registry = Registry::new().with("guests", "nodes greet each other", guests);
     let folder = tempdir().expect("a folder");
     let campaign = ["campaign", "guests", "--seeds", "0..100", "--out", text(folder.path())];
-    let out = run_with(&registry, false, &NEVER, &campaign).out;
+    let out = run_with(&registry, &campaign).out;
     let (frequent, smallest) = out.split_once("\nsmallest failure:\n").expect("it is explained");
     assert!(frequent.contains(" seeds: few requests\n"), "{out}");
     assert!(smallest.contains(" seeds: everyone is greeted\n"), "{out}");
@@ -118,7 +118,7 @@ fn fail_fast_ends_the_search_and_still_shrinks_the_failure() {
     let folder = tempdir().expect("a folder");
     let campaign = ["campaign", "counter", "--planted", "answers-first", "--fail-fast", "--json"];
     let ran = run(&[&campaign[..], &["--for", "1h", "--out", text(folder.path())]].concat());
-    let report: serde_json::Value = serde_json::from_str(&ran.out).expect("one JSON object");
+    let report = ran.object();
     assert_eq!((ran.code, &report["interrupted"]), (1, &true.into()), "{report:#}");
     assert_eq!(report["failures"][0]["shrunk"]["minimal"], true, "{report:#}");
 }

@@ -19,14 +19,13 @@ fn failing(folder: &Path, more: &[&str]) -> Ran {
 fn compared_after(edit: impl FnOnce(&mut Value)) -> (Ran, Value) {
     let folder = tempdir().expect("a folder");
     let old = folder.path().join("old.json");
-    let mut report: Value =
-        serde_json::from_str(&failing(folder.path(), &["--json"]).out).expect("a report");
+    let mut report = failing(folder.path(), &["--json"]).object();
     edit(&mut report);
     std::fs::write(&old, report.to_string()).expect("a file");
     let printed = failing(folder.path(), &["--compare", text(&old)]);
     let json = failing(folder.path(), &["--compare", text(&old), "--json"]);
     assert_eq!((printed.code, &*printed.errors, &*json.errors), (json.code, "", ""));
-    (printed, serde_json::from_str(&json.out).expect("one JSON object and nothing else"))
+    (printed, json.object())
 }
 
 #[test]
@@ -52,7 +51,7 @@ fn each_of_several_scenarios_is_compared_with_its_own_report() {
     let report = run(&[&seeds[..], &["--json"]].concat());
     std::fs::write(&old, report.out).expect("a file");
     let again = run(&[&seeds[..], &["--compare", text(&old), "--json"]].concat());
-    let object: Value = serde_json::from_str(&again.out).expect("one JSON object");
+    let object = again.object();
     assert_eq!(again.code, 0, "{again:?}");
     assert_eq!(object["comparisons"][0]["scenario"], "counter");
 }
@@ -61,18 +60,14 @@ fn each_of_several_scenarios_is_compared_with_its_own_report() {
 fn a_file_without_a_matching_report_is_refused_before_the_campaign() {
     let folder = tempdir().expect("a folder");
     let path = folder.path().join("old.json");
-    let refused = |content: &str| {
+    let advice = "name a file that campaign --json has written";
+    for (content, words) in
+        [("{", advice), ("{}", advice), (r#"{"scenarios": []}"#, "has none of these scenarios")]
+    {
         std::fs::write(&path, content).expect("a file");
-        let ran = failing(folder.path(), &["--compare", text(&path)]);
-        assert_eq!((ran.code, &*ran.out), (2, ""), "{ran:?}");
-        ran.errors
-    };
-    assert!(refused("{").contains("name a file that campaign --json has written"));
-    assert!(refused("{}").contains("name a file that campaign --json has written"));
-    let other = refused(r#"{"scenarios": []}"#);
-    assert!(other.contains("has none of these scenarios"), "{other}");
-    let absent = failing(folder.path(), &["--compare", "/absent/old.json"]);
-    assert_eq!(absent.code, 2);
+        failing(folder.path(), &["--compare", text(&path)]).assert_refused(&[words]);
+    }
+    failing(folder.path(), &["--compare", "/absent/old.json"]).assert_refused(&[advice]);
 }
 
 #[test]
@@ -82,7 +77,7 @@ fn twice_runs_the_same_seeds_with_the_same_hashes() {
     let report = |more: &[&str]| -> Value {
         let ran = run(&[&seeds[..], &["--json"], more].concat());
         assert_eq!(ran.code, 0, "{ran:?}");
-        serde_json::from_str(&ran.out).expect("one JSON object")
+        ran.object()
     };
     assert_eq!(report(&["--twice"])["chains"], report(&[])["chains"]);
 }

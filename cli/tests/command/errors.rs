@@ -4,17 +4,13 @@
 use tempfile::tempdir;
 
 use crate::counter::{Counting, registry};
-use crate::logs::{changed, small};
-use crate::{NEVER, Ran, run, run_with, text};
+use crate::logs::{changed, small, unknown};
+use crate::{run, run_with, text};
 
 /// Asserts that a command is refused with one line that contains these texts.
+#[track_caller]
 fn refused(arguments: &[&str], words: &[&str]) {
-    let Ran { code, out, errors } = run(arguments);
-    assert_eq!((code, out.as_str()), (2, ""), "{arguments:?}: {errors}");
-    assert_eq!(errors.trim_end().lines().count(), 1, "{arguments:?}: {errors}");
-    for word in words {
-        assert!(errors.contains(word), "{arguments:?}: {word:?} is not in {errors:?}");
-    }
+    run(arguments).assert_refused(words);
 }
 
 #[test]
@@ -28,10 +24,15 @@ fn bad_usage_is_refused_in_one_line() {
     refused(&["campaign", "counter", "--jobs", "0"], &["--jobs", "from 1 to 1024"]);
     refused(&["campaign", "counter", "--jobs", "1025"], &["from 1 to 1024"]);
     refused(&["campaign", "counter", "--jobs", "-1"], &["from 1 to 1024"]);
-    refused(&["campaign", "counter", "--seeds", "7"], &["0..2000"]);
-    refused(&["campaign", "counter", "--seeds", "-3..5"], &["0..2000"]);
-    refused(&["campaign", "counter", "--seeds", "7..7"], &["empty", "larger"]);
-    refused(&["campaign", "counter", "--seeds", "7..3"], &["empty", "larger"]);
+    for seeds in ["", "x", "..", "..7", "-3..5", "1..2..", "0..=7"] {
+        refused(&["campaign", "counter", "--seeds", seeds], &["write 20", "10..30"]);
+    }
+    for seeds in ["0", "7..7", "7..3"] {
+        refused(&["campaign", "counter", "--seeds", seeds], &["empty", "larger"]);
+    }
+    refused(&["campaign", "counter", "--seeds", "7..", "--planted", "all"], &["an end", "--for"]);
+    refused(&["campaign", "counter", "--seeds", "7..", "--part", "1/2"], &["an end", "--for"]);
+    refused(&["planted", "--seeds", "7.."], &["an end"]);
     refused(&["campaign", "counter", "--for", "0s"], &["90s or 8h"]);
     refused(&["campaign", "counter", "--for", "soon"], &["90s or 8h"]);
     refused(&["campaign", "counter", "--for", "-3s"], &["90s or 8h"]);
@@ -57,10 +58,8 @@ fn a_bug_of_another_scenario_is_refused_with_the_command_that_plants_it() {
     let tally = || Counting { name: "tally", bug: None };
     let registry = registry().with("tally", "nodes count", tally);
     let campaign = ["campaign", "tally", "--planted", "answers-first"];
-    let Ran { code, out, errors } = run_with(&registry, false, &NEVER, &campaign);
-    assert_eq!((code, out.as_str()), (2, ""), "{errors}");
     let advice = "try stormglass campaign counter --planted answers-first\n";
-    assert!(errors.ends_with(advice), "{errors}");
+    run_with(&registry, &campaign).assert_refused(&[advice]);
 }
 
 #[test]
@@ -132,6 +131,28 @@ fn malformed_logs_are_refused_with_the_position_of_the_error() {
 }
 
 #[test]
+fn the_log_of_a_users_scenario_is_refused_with_the_command_that_replays_it() {
+    let folder = tempdir().expect("a folder");
+    let log = unknown(&small(&folder.path().join("target")));
+    let write = |file: &str, code: &str| {
+        let path = folder.path().join(file);
+        std::fs::create_dir_all(path.parent().expect("it has one")).expect("it is writable");
+        std::fs::write(path, code).expect("the folder is writable");
+    };
+    let (log, project) = (text(&log), text(folder.path()));
+    let advises = |line: &str| refused(&["shrink", log, "--prove"], &[&format!(": {line}\n")]);
+    let test = format!("STORMGLASS_LOG={log} cargo test");
+    let place = format!("--manifest-path {project}/Cargo.toml");
+    write("Cargo.toml", "");
+    write("tests/other.rs", r#"check(&Plain::new("other"))"#);
+    advises(&test);
+    write("tests/sums.rs", r#"check(&Plain::new("ledger"))"#);
+    advises(&format!("{test} {place} --test sums"));
+    write("examples/simulate/main.rs", r#"cli::main(&registry.with("ledger"))"#);
+    advises(&format!("cargo run {place} --example simulate -- shrink {log} --prove"));
+}
+
+#[test]
 fn logs_are_written_only_to_suitable_files() {
     let folder = tempdir().expect("a folder");
     let log = small(folder.path());
@@ -157,10 +178,7 @@ fn pages_are_written_only_to_suitable_files() {
     for option in ["--html", "--svg"] {
         refused(&["story", text(&log), option, text(&same)], &[text(&same), "is the log itself"]);
         let below = log.join("page");
-        refused(
-            &["story", text(&log), option, text(&below)],
-            &["the file cannot be created there"],
-        );
+        refused(&["story", text(&log), option, text(&below)], &["cannot be created there"]);
         refused(&["story", text(&log), option, text(folder.path())], &["not a regular file"]);
         let missing = folder.path().join("missing.json");
         refused(&["story", text(&missing), option, text(&page)], &[text(&missing)]);

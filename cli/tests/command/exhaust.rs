@@ -12,7 +12,7 @@ fn exhaust(arguments: &str) -> (u8, Value) {
         vec!["exhaust", "counter", "--json", "--until=50ms", "--out", text(folder.path())];
     all.extend(arguments.split(' '));
     let ran = run(&all);
-    let result: Value = serde_json::from_str(&ran.out).expect(&ran.errors);
+    let result = ran.object();
     if let Some(log) = result["counterexample"]["log"].as_str() {
         assert!(run(&["replay", log]).out.starts_with("exact"));
     }
@@ -27,7 +27,7 @@ fn a_healthy_machine_gets_a_certificate_unless_the_budget_ends() {
         (0, &json!(3), &json!(["message"]))
     );
     let fewer = whole["lists"].as_u64().unwrap() - 1;
-    let (code, part) = exhaust(&format!("--faults=2 --families=message --budget={fewer}"));
+    let (code, part) = exhaust(&format!("--faults=2 --families=message --runs={fewer}"));
     assert_eq!((code, &part["none_below"], &part["counterexample"]), (1, &json!(2), &Value::Null));
 }
 
@@ -47,7 +47,7 @@ fn a_bug_is_found_with_the_fewest_faults_of_the_family_that_it_needs() {
 fn a_world_that_does_not_exist_is_refused() {
     let folder = tempdir().expect("a folder");
     for (option, advice) in [("--families=crush", "\"crash\""), ("--until=1h", "fault phase")] {
-        let ran = run(&["exhaust", "counter", option, "--out", text(folder.path())]);
-        assert!(ran.code == 2 && ran.errors.contains(advice), "{ran:?}");
+        run(&["exhaust", "counter", option, "--out", text(folder.path())])
+            .assert_refused(&[advice]);
     }
 }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use tempfile::tempdir;
 
-use crate::logs::{changed, find, small};
+use crate::logs::{changed, drifted, find, small};
 use crate::{Ran, run, text};
 
 /// Runs a command and compares its output with a golden file.
@@ -26,30 +26,17 @@ fn golden_text(name: &str, output: &str) {
 
 /// Replaces the text between two markers by ~, if the line contains both in this order.
 fn mask(line: &str, after: &str, before: &str) -> String {
-    let masked = || {
-        let end = line.find(before).filter(|_| !before.is_empty()).unwrap_or(line.len());
-        let start = line[..end].rfind(after)? + after.len();
-        line.get(end..).map(|rest| format!("{}~{rest}", &line[..start]))
-    };
-    masked().unwrap_or_else(|| line.to_owned())
+    let Some((start, rest)) = line.split_once(after) else { return line.to_owned() };
+    rest.find(before).map_or(line.to_owned(), |end| format!("{start}{after}~{}", &rest[end..]))
 }
 
 /// Masks rates and real times.
 fn masked(out: &str) -> String {
-    let mut text = String::new();
-    for line in out.lines() {
-        let line = match line {
-            _ if line.contains(" events/s, ") => {
-                mask(&mask(line, ", ", " events/s, "), " simulated in ", ", chains ")
-            }
-            _ if line.contains(" runs, ") => mask(line, " runs, ", " s: "),
-            _ if line.ends_with(" ms |") => mask(line, "| ", " ms |"),
-            _ => line.to_owned(),
-        };
-        text.push_str(&line);
-        text.push('\n');
-    }
-    text
+    let line = |line: &str| match line.contains(" events/s, ") {
+        true => mask(&mask(line, " events, ", " events/s, "), " simulated in ", ", "),
+        false => mask(line, " runs, ", " s: "),
+    };
+    out.lines().map(|text| line(text) + "\n").collect()
 }
 
 fn masked_json(out: &str) -> String {
@@ -97,11 +84,9 @@ fn golden_campaigns() {
     };
     golden("campaign.txt", &["campaign", "counter"]);
     golden("campaign.json.txt", &["campaign", "counter", "--json"]);
-    golden("campaign-planted.txt", &["campaign", "counter", "--planted", "answers-first"]);
-    golden(
-        "campaign-planted.json.txt",
-        &["campaign", "counter", "--planted", "answers-first", "--json"],
-    );
+    let planted = ["campaign", "counter", "--planted", "answers-first"];
+    golden("campaign-planted.txt", &planted);
+    golden("campaign-planted.json.txt", &[&planted[..], &["--json"]].concat());
     golden("campaign-all-planted.txt", &["campaign", "all", "--planted", "all", "--jobs", "1"]);
     golden("planted.txt", &["planted"]);
     golden("planted.json.txt", &["planted", "counter", "--json"]);
@@ -130,7 +115,7 @@ fn golden_logs() {
     let repair = ["replay", text(&late), "--repair"];
     golden("repair.txt", &repair);
     golden("repair-story.json.txt", &[&repair[..], &["--story", "--json"]].concat());
-    golden("repair-healthy.txt", &[&repair[..], &["--healthy", "--tries", "400"]].concat());
+    golden("repair-healthy.txt", &[&repair[..], &["--healthy", "--runs", "400"]].concat());
     golden("story.txt", &["story", text(&log)]);
     golden("explain.txt", &["explain", text(&log)]);
     golden("explain.json.txt", &["explain", text(&log), "--json"]);
@@ -144,16 +129,11 @@ fn golden_logs() {
     golden_text("diagram.svg", &drawn.replace(text(folder.path()), "FOLDER"));
     golden("shrink.txt", &["shrink", text(&large)]);
     golden("shrink.json.txt", &["shrink", text(&large), "--json"]);
-    golden("shrink-prove.txt", &["shrink", text(&large), "--prove", "--budget", "5000"]);
-    golden(
-        "shrink-prove.json.txt",
-        &["shrink", text(&large), "--prove", "--budget", "5000", "--json"],
-    );
-    golden("shrink-absent.txt", &{
-        let absent = changed(&log, "absent.json", |log| log["planted"] = None::<&str>.into());
-        let line = ["shrink".to_owned(), text(&absent).to_owned()];
-        line.map(|word| &*word.leak())
-    });
+    let prove = ["shrink", text(&large), "--prove", "--prove-runs", "5000"];
+    golden("shrink-prove.txt", &prove);
+    golden("shrink-prove.json.txt", &[&prove[..], &["--json"]].concat());
+    let absent = changed(&log, "absent.json", |log| log["planted"] = None::<&str>.into());
+    golden("shrink-absent.txt", &["shrink", text(&absent)]);
     golden("convert.txt", &["convert", text(&log), text(&compact)]);
     golden("convert.json.txt", &["convert", text(&log), text(&compact), "--json"]);
 }
@@ -170,7 +150,7 @@ fn golden_corpus() {
     std::fs::write(folder.path().join("readme.txt"), "no log").expect("a file");
     golden("corpus.txt", &corpus);
     std::fs::write(folder.path().join("broken.json"), "{").expect("a file");
-    changed(&kept, "drifted.json", |log| log["expected"]["chain"] = "0123456789abcdef".into());
+    drifted(&kept);
     golden("corpus-broken.txt", &corpus);
     golden("corpus.json.txt", &[&corpus[..], &["--json"]].concat());
 }

@@ -1,9 +1,7 @@
 //! The command `history`.
 
-use std::path::PathBuf;
-
 use serde_json::Value;
-use tempfile::{TempDir, tempdir};
+use tempfile::tempdir;
 
 use crate::{Ran, run, text};
 
@@ -13,15 +11,10 @@ const STALE: &str = "
     {:process 1, :type :invoke, :f :read, :value nil, :time 8}
     {:process 1, :type :ok, :f :read, :value nil, :time 9}";
 
-fn file(content: impl AsRef<[u8]>) -> (TempDir, PathBuf) {
+pub fn judged(content: impl AsRef<[u8]>, more: &[&str]) -> Ran {
     let folder = tempdir().expect("a folder");
     let path = folder.path().join("history");
     std::fs::write(&path, content).expect("the folder is writable");
-    (folder, path)
-}
-
-fn judged(content: impl AsRef<[u8]>, more: &[&str]) -> Ran {
-    let (_folder, path) = file(content);
     run(&[&["history", text(&path)], more].concat())
 }
 
@@ -47,9 +40,8 @@ client 1                     |-- 2. read -> 6 --|
 
 #[test]
 fn json_has_the_order_or_the_first_response_that_does_not_fit() {
-    let object = |more: &[&str]| -> Value {
-        let ran = judged(STALE, &[&["--model", "register", "--json"], more].concat());
-        serde_json::from_str(&ran.out).expect("one JSON object and nothing else")
+    let object = |more: &[&str]| {
+        judged(STALE, &[&["--model", "register", "--json"], more].concat()).object()
     };
     let refused = object(&[]);
     assert_eq!((&refused["linearizable"], &refused["calls"]), (&false.into(), &2.into()));
@@ -71,53 +63,36 @@ fn each_model_accepts_a_correct_history_and_refuses_a_wrong_one() {
         });
         events.collect::<String>()
     };
-    let cases: [(&str, &str, String, String); 7] = [
+    // The calls before the last one, and the last one with a right and a wrong result.
+    let cases: [(&str, &[_], _, _); 7] = [
+        ("register --initial=:a", &[], ("read", "nil", ":a"), ("read", "nil", ":b")),
+        ("map", &[("put", "[\"k\" 1]", "nil")], ("get", "\"k\"", "1"), ("get", "\"k\"", "2")),
+        ("list", &[("append", "1", "1")], ("read", "nil", "[1]"), ("read", "nil", "[]")),
         (
-            "register",
-            "--initial=:a",
-            calls(&[("read", "nil", ":a")]),
-            calls(&[("read", "nil", ":b")]),
+            "counter --keyed",
+            &[("add", "[:a 2]", "[:a 2]")],
+            ("read", "[:a nil]", "[:a 2]"),
+            ("read", "[:b nil]", "[:b 2]"),
         ),
-        (
-            "map",
-            "--json",
-            calls(&[("put", "[\"k\" 1]", "nil"), ("get", "\"k\"", "1")]),
-            calls(&[("put", "[\"k\" 1]", "nil"), ("get", "\"k\"", "2")]),
-        ),
-        (
-            "list",
-            "--json",
-            calls(&[("append", "1", "1"), ("read", "nil", "[1]")]),
-            calls(&[("append", "1", "1"), ("read", "nil", "[]")]),
-        ),
-        (
-            "counter",
-            "--keyed",
-            calls(&[("add", "[:a 2]", "[:a 2]"), ("read", "[:a nil]", "[:a 2]")]),
-            calls(&[("add", "[:a 2]", "[:a 2]"), ("read", "[:b nil]", "[:b 2]")]),
-        ),
-        (
-            "queue",
-            "--json",
-            calls(&[("enqueue", "x", "x"), ("dequeue", "nil", "x")]),
-            calls(&[("enqueue", "x", "x"), ("dequeue", "nil", "y")]),
-        ),
+        ("queue", &[("enqueue", "x", "x")], ("dequeue", "nil", "x"), ("dequeue", "nil", "y")),
         (
             "set",
-            "--json",
-            calls(&[("add", "2", "2"), ("add", "1", "1"), ("read", "nil", "#{2 1}")]),
-            calls(&[("add", "2", "2"), ("add", "1", "1"), ("read", "nil", "[2]")]),
+            &[("add", "2", "2"), ("add", "1", "1")],
+            ("read", "nil", "#{2 1}"),
+            ("read", "nil", "[2]"),
         ),
         (
             "lock",
-            "--json",
-            calls(&[("acquire", "nil", "nil"), ("release", "nil", "nil")]),
-            calls(&[("acquire", "nil", "nil"), ("acquire", "nil", "nil")]),
+            &[("acquire", "nil", "nil")],
+            ("release", "nil", "nil"),
+            ("acquire", "nil", "nil"),
         ),
     ];
-    for (model, option, right, wrong) in cases {
-        for (history, code) in [(right, 0), (wrong, 1)] {
-            let ran = judged(&history, &["--model", model, option]);
+    for (model, before, right, wrong) in cases {
+        for (last, code) in [(right, 0), (wrong, 1)] {
+            let history = calls(before) + &calls(&[last]);
+            let flags = Vec::from_iter(["--json", "--model"].into_iter().chain(model.split(' ')));
+            let ran = judged(&history, &flags);
             assert_eq!((ran.code, &*ran.errors), (code, ""), "{model}: {history}");
         }
     }
@@ -177,15 +152,14 @@ fn a_history_with_keys_gets_no_verdict_without_keyed() {
         });
         let history: String = events.collect();
         assert_eq!(judged(&history, &["--model", model, "--keyed"]).code, 0, "{history}");
-        let ran = judged(&history, &["--model", model]);
-        assert!(ran.code == 2 && ran.errors.contains("add --keyed"), "{model}: {ran:?}");
+        judged(&history, &["--model", model]).assert_refused(&["add --keyed"]);
     }
     // Pairs that are plain values: the read has no key.
     let pairs = STALE.replace(":value 6", ":value [0 6]").replace("nil, :time 9", "[0 6]");
     assert_eq!(judged(&pairs, &["--model", "register"]).code, 0);
     // A history that cannot be read with keys either.
-    let ran = judged(STALE.replace("nil, :time 8", "[0 nil]"), &["--model", "register"]);
-    assert!(ran.code == 2 && ran.errors.contains("add --keyed"), "{ran:?}");
+    judged(STALE.replace("nil, :time 8", "[0 nil]"), &["--model", "register"])
+        .assert_refused(&["add --keyed"]);
 }
 
 #[test]
@@ -197,7 +171,7 @@ fn more_steps_do_not_raise_the_limit_on_memory() {
     history.push_str("{:process 0, :type :ok, :f :read, :value [99]}");
     let ran = judged(&history, &["--model", "list", "--steps", "1000000000000", "--memory", "1"]);
     let advice = "the bound on memory, 0 of 1 completions in order; allow more by --memory 2";
-    assert!(ran.code == 2 && ran.errors.contains(advice), "{ran:?}");
+    ran.assert_refused(&[advice]);
 }
 
 #[test]
@@ -223,9 +197,6 @@ fn without_a_verdict_one_line_says_what_to_do() {
         (STALE, &["--model", "register", "--initial", "nil"], "leave the option out"),
         (STALE, &["--model", "register", "--steps", "1"], "allow more by --steps 10"),
     ] {
-        let ran = judged(content, arguments);
-        assert_eq!((ran.code, &*ran.out), (2, ""), "{words}: {ran:?}");
-        assert_eq!(ran.errors.trim_end().lines().count(), 1, "{}", ran.errors);
-        assert!(ran.errors.contains(words), "{words}: {}", ran.errors);
+        judged(content, arguments).assert_refused(&[words]);
     }
 }

@@ -46,8 +46,8 @@ fn exit_code(bytes: &[u8]) -> u8 {
     let commands: [&[&str]; 7] = [
         &["replay", path],
         &["replay", path, "--healthy", "--story", "--json"],
-        &["replay", path, "--repair", "--tries", FEW, "--out", &out],
-        &["shrink", path, "--attempts", FEW, "--out", &out],
+        &["replay", path, "--repair", "--runs", FEW, "--out", &out],
+        &["shrink", path, "--runs", FEW, "--out", &out],
         &["convert", path, &out],
         &["story", path],
         &["story", path, "--html", text(&page)],
@@ -56,14 +56,9 @@ fn exit_code(bytes: &[u8]) -> u8 {
         let ran = run(arguments);
         match ran.code {
             0 | 1 => assert_eq!(ran.errors, ""),
-            2 => {
-                assert_eq!(ran.errors.trim_end().lines().count(), 1, "{:?}", ran.errors);
-                assert!(ran.errors.contains(path), "{:?}", ran.errors);
-                assert!(ran.errors.len() < 2_000, "{:?}", ran.errors);
-                assert_eq!(ran.out, "");
-            }
-            code => panic!("{arguments:?} exits with {code}"),
+            _ => ran.assert_refused(&[path]),
         }
+        assert!(ran.errors.len() < 2_000, "{:?}", ran.errors);
         let output = format!("{}{}", ran.out, ran.errors);
         let steers = |letter: char| misleads(letter) && letter != '\n';
         assert!(!output.contains(steers), "{output:?}");
@@ -228,10 +223,12 @@ proptest! {
 }
 
 /// A log with these deviations.
-fn log_of(deviations: Vec<Value>) -> Vec<u8> {
+fn log_of(deviations: impl IntoIterator<Item = impl ToString>) -> Vec<u8> {
     let mut log = json_log();
-    log["deviations"] = deviations.into();
-    log.to_string().into_bytes()
+    log["deviations"] = json!(["LIST"]);
+    // As text, since a million values take seconds to build.
+    let list = Vec::from_iter(deviations.into_iter().map(|one| one.to_string())).join(",");
+    log.to_string().replace("\"LIST\"", &list).into_bytes()
 }
 
 #[test]
@@ -241,24 +238,24 @@ fn the_undamaged_log_replays() {
 
 #[test]
 fn lists_beyond_their_limits_are_refused() {
-    let flush = json!({"flush": {"node": 0, "nth": 0, "slow": "0s"}});
+    let flush = r#"{"flush":{"node":0,"nth":0,"slow":"0s"}}"#;
     let cut = json!({"cut": {"shape": "ring", "at": "0s", "lasts": "365days"}});
     let kind =
         |nth| json!({"timer": {"node": 0, "kind": format!("{nth}"), "nth": 0, "late": "1s"}});
     let drift = json!({"clock": {"node": 0, "ahead_ns": 0, "drift_ppm": i32::MIN}});
-    assert_eq!(exit_code(&log_of(vec![flush.clone(); 600_000])), 2);
+    assert_eq!(exit_code(&log_of(vec![flush; 600_000])), 2);
     assert_eq!(exit_code(&log_of(vec![flush; 1_000_000])), 2, "larger than any log");
     assert_eq!(exit_code(&log_of(vec![cut; 1_001])), 2);
-    assert_eq!(exit_code(&log_of((0..1_001).map(kind).collect())), 2);
-    assert_eq!(exit_code(&log_of(vec![drift])), 2);
+    assert_eq!(exit_code(&log_of((0..1_001).map(kind))), 2);
+    assert_eq!(exit_code(&log_of([drift])), 2);
 }
 
 #[test]
 fn a_duplicate_request_is_refused() {
     let request =
         |nth| json!({"request": {"client": 0, "nth": nth, "at": "1s", "node": 0, "request": 1}});
-    assert_ne!(exit_code(&log_of(vec![request(0), request(1)])), 2);
-    assert_eq!(exit_code(&log_of(vec![request(0), request(0)])), 2);
+    assert_ne!(exit_code(&log_of([request(0), request(1)])), 2);
+    assert_eq!(exit_code(&log_of([request(0), request(0)])), 2);
 }
 
 #[test]
@@ -283,15 +280,15 @@ fn numbers_without_a_match_are_repaired_or_reported() {
         json!({ "crash": crash })
     };
     let flush = json!({"flush": {"node": 0, "nth": u32::MAX, "slow": "365days"}});
-    assert_eq!(exit_code(&log_of(vec![crash(i32::MAX as u32)])), 1);
-    assert_eq!(exit_code(&log_of(vec![crash(u32::MAX), flush])), 1);
+    assert_eq!(exit_code(&log_of([crash(i32::MAX as u32)])), 1);
+    assert_eq!(exit_code(&log_of([crash(u32::MAX), flush])), 1);
 }
 
 #[test]
 fn lists_at_their_limits_are_replayed() {
     let flush = |nth| json!({"flush": {"node": 0, "nth": nth, "slow": "365days"}});
     let cut = json!({"cut": {"shape": "ring", "at": "0s", "lasts": "365days"}});
-    assert_eq!(exit_code(&log_of((0..100_000).map(flush).collect())), 1);
+    assert_eq!(exit_code(&log_of((0..100_000).map(flush))), 1);
     assert_eq!(exit_code(&log_of(vec![cut; 1_000])), 1);
 }
 

@@ -1,30 +1,21 @@
 //! Ctrl-C ends a command with its results so far.
 
-use stormglass_cli::Interrupt;
 use tempfile::tempdir;
 
 use crate::logs::find;
-use crate::{run, run_until, text};
-
-/// A Ctrl-C right after the start of the command.
-static AT_ONCE: std::sync::LazyLock<Interrupt> = std::sync::LazyLock::new(|| {
-    let interrupt = Interrupt::new();
-    interrupt.heed();
-    interrupt.raise();
-    interrupt
-});
+use crate::{run, run_interrupted, text};
 
 #[test]
 fn an_interrupted_campaign_reports_its_results() {
     let folder = tempdir().expect("a folder");
     for limit in [&["--seeds", "0..1000"][..], &["--for", "1h"]] {
         let campaign = ["campaign", "all", "--out", text(folder.path())];
-        let ran = run_until(&AT_ONCE, &[&campaign[..], limit].concat());
+        let ran = run_interrupted(&[&campaign[..], limit].concat());
         assert_eq!(ran.code, 130, "{ran:?}");
         assert!(ran.out.contains("0 seeds (interrupted)"), "{ran:?}");
     }
     let bugs = ["campaign", "all", "--planted", "all", "--out", text(folder.path())];
-    let ran = run_until(&AT_ONCE, &bugs);
+    let ran = run_interrupted(&bugs);
     assert_eq!(ran.code, 130, "{ran:?}");
     assert!(ran.out.ends_with("interrupted: 1 more not begun\n"), "{ran:?}");
 }
@@ -36,7 +27,7 @@ fn an_incomplete_table_replaces_no_file() {
     let whole = "# Planted bugs\n\nall of them";
     std::fs::write(&table, whole).expect("the folder is writable");
     let planted = ["planted", "--out", text(folder.path()), "--write", text(&table)];
-    let ran = run_until(&AT_ONCE, &planted);
+    let ran = run_interrupted(&planted);
     assert_eq!(ran.code, 130, "{ran:?}");
     assert!(ran.out.contains("Interrupted: 2 more were not tried to the end"), "{ran:?}");
     assert!(!ran.out.contains("NOT FOUND"), "{ran:?}");
@@ -47,16 +38,16 @@ fn an_incomplete_table_replaces_no_file() {
 fn interrupted_shrinking_writes_the_smallest_log_so_far() {
     let folder = tempdir().expect("a folder");
     let log = find(folder.path(), "answers-first", "1");
-    let ran = run_until(&AT_ONCE, &["shrink", text(&log)]);
+    let ran = run_interrupted(&["shrink", text(&log)]);
     assert_eq!(ran.code, 130, "{ran:?}");
     assert!(ran.out.contains("not yet minimal"), "{ran:?}");
-    let ran = run_until(&AT_ONCE, &["shrink", text(&log), "--prove"]);
+    let ran = run_interrupted(&["shrink", text(&log), "--prove"]);
     assert_eq!(ran.code, 130, "{ran:?}");
     assert!(ran.out.contains("nothing is known about smaller logs"), "{ran:?}");
     let whole = run(&["shrink", text(&log)]);
     assert!(whole.out.contains(": minimal"), "{whole:?}");
-    let again = run(&["shrink", text(&log), "--attempts", "0", "--json"]);
-    let object: serde_json::Value = serde_json::from_str(&again.out).expect("one object");
+    let again = run(&["shrink", text(&log), "--runs", "0", "--json"]);
+    let object = again.object();
     assert_eq!(object["before"], object["after"], "it continues from the shrunk log");
 }
 
@@ -68,7 +59,7 @@ fn an_interrupted_proof_has_no_verdict() {
     std::fs::write(&file, include_str!("../../../docs/machines/homelab.yaml"))
         .expect("the folder is writable");
     let logs = folder.path().join("logs");
-    let ran = run_until(&AT_ONCE, &["prove", text(&file), "--out", text(&logs)]);
+    let ran = run_interrupted(&["prove", text(&file), "--out", text(&logs)]);
     assert_eq!(ran.code, 130, "{ran:?}");
     assert!(ran.out.contains("there is no verdict"), "{ran:?}");
 }

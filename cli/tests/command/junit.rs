@@ -33,7 +33,5 @@ fn a_junit_report_replaces_no_file_of_another_kind() {
     let folder = tempdir().expect("a folder");
     let notes = folder.path().join("notes.txt");
     std::fs::write(&notes, "my notes").expect("the folder is writable");
-    let refused = run(&["campaign", "counter", "--junit", text(&notes)]);
-    assert_eq!((refused.code, &*refused.out), (2, ""), "{refused:?}");
-    assert!(refused.errors.contains("is no JUnit report"), "{refused:?}");
+    run(&["campaign", "counter", "--junit", text(&notes)]).assert_refused(&["is no JUnit report"]);
 }

@@ -7,23 +7,10 @@ use crate::{run, text};
 /// Plants a bug in the counter and returns the log of the first failure, shrunk in at most so many
 /// attempts.
 pub fn find(folder: &Path, bug: &str, attempts: &str) -> PathBuf {
-    let found = run(&[
-        "campaign",
-        "counter",
-        "--planted",
-        bug,
-        "--seeds",
-        "0..20",
-        "--shrink-attempts",
-        attempts,
-        "--json",
-        "--out",
-        text(folder),
-    ]);
+    let campaign = ["campaign", "counter", "--seeds", "20", "--json", "--out", text(folder)];
+    let found = run(&[&campaign[..], &["--planted", bug, "--shrink-runs", attempts]].concat());
     assert_eq!(found.code, 1, "{found:?}");
-    let report: serde_json::Value = serde_json::from_str(&found.out).expect("a JSON object");
-    let log = report["failures"][0]["log"].as_str().expect("the first failure has a log");
-    PathBuf::from(log)
+    found.object()["failures"][0]["log"].as_str().expect("the first failure has a log").into()
 }
 
 /// A log of a shrunk failure.
@@ -35,6 +22,16 @@ pub fn small(folder: &Path) -> PathBuf {
 pub fn crash(log: &mut serde_json::Value) -> &mut serde_json::Value {
     let deviations = log["deviations"].as_array_mut().expect("a list");
     deviations.iter_mut().find_map(|one| one.get_mut("crash")).expect("the log has a crash")
+}
+
+/// Writes a copy of a log with another run hash.
+pub fn drifted(log: &Path) -> PathBuf {
+    changed(log, "drifted.json", |log| log["expected"]["chain"] = "0123456789abcdef".into())
+}
+
+/// Writes a copy of a log with the scenario `ledger`, which the command does not have.
+pub fn unknown(log: &Path) -> PathBuf {
+    changed(log, "unknown.json", |log| log["scenario"] = "ledger".into())
 }
 
 /// Writes a changed copy of a JSON log into the same folder.

@@ -1,5 +1,8 @@
 //! Tests of the command. Most run it as a function, with the scenario of the example `counter`.
 
+#[allow(dead_code, unused_imports, reason = "only the definitions are needed")]
+#[path = "../../src/arguments/mod.rs"]
+mod arguments;
 mod bisect;
 mod campaign;
 mod compare;
@@ -8,6 +11,7 @@ mod counter;
 mod errors;
 mod exhaust;
 mod fatal;
+mod flags;
 mod golden;
 mod history;
 mod hostile;
@@ -17,19 +21,19 @@ mod logs;
 mod new;
 mod process;
 mod prove;
+mod reference;
 mod repair;
 mod shapes;
 mod story;
 mod terminal;
 mod transactions;
 
-use std::ffi::OsString;
 use std::path::Path;
+use std::process::Command;
 
+use serde_json::Value;
 use stormglass_campaign::Registry;
 use stormglass_cli::{Interrupt, Terminal};
-
-static NEVER: Interrupt = Interrupt::new();
 
 /// Result of a command.
 #[derive(Debug)]
@@ -39,52 +43,81 @@ struct Ran {
     errors: String,
 }
 
+impl Ran {
+    fn new(code: u8, out: Vec<u8>, errors: Vec<u8>) -> Ran {
+        let text = |bytes| String::from_utf8(bytes).expect("the command writes text");
+        Ran { code, out: text(out), errors: text(errors) }
+    }
+
+    /// Runs a process to its end.
+    fn of(command: &mut Command) -> Ran {
+        let output = command.output().expect("the program runs");
+        let code = output.status.code().unwrap_or_else(|| panic!("{output:?}"));
+        Ran::new(code as u8, output.stdout, output.stderr)
+    }
+
+    /// The output of `--json`.
+    #[track_caller]
+    fn object(&self) -> Value {
+        let object = serde_json::from_str(&self.out).ok().filter(Value::is_object);
+        object.unwrap_or_else(|| panic!("the output is not one JSON object: {self:?}"))
+    }
+
+    /// Asserts exit code 2, no output, and an error of one line that contains these texts.
+    #[track_caller]
+    fn assert_refused(&self, texts: &[&str]) {
+        assert_eq!((self.code, &*self.out, self.errors.lines().count()), (2, "", 1), "{self:?}");
+        for text in texts {
+            assert!(self.errors.contains(text), "{text:?} is not in {:?}", self.errors);
+        }
+    }
+}
+
+/// The scenarios and the terminal of a command.
+#[derive(Default)]
+struct Setup<'r> {
+    /// By default the counter.
+    registry: Option<&'r Registry>,
+    colours: bool,
+    width: Option<usize>,
+    /// Ctrl-C comes right after the start.
+    interrupted: bool,
+}
+
+impl Setup<'_> {
+    fn run(&self, arguments: &[&str]) -> Ran {
+        let interrupt = &*Box::leak(Box::new(Interrupt::new()));
+        if self.interrupted {
+            interrupt.heed();
+            interrupt.raise();
+        }
+        let (mut out, mut errors, colours) = (Vec::new(), Vec::new(), self.colours);
+        let terminal =
+            Terminal { out: &mut out, errors: &mut errors, colours, progress: false, interrupt };
+        let line = ["stormglass"].iter().chain(arguments).map(Into::into);
+        let counter = counter::registry();
+        let registry = self.registry.unwrap_or(&counter);
+        let code = stormglass_cli::run_at_width(registry, line, terminal, self.width);
+        Ran::new(code, out, errors)
+    }
+}
+
 /// Runs `stormglass ARGUMENTS`.
-fn run<A: Into<OsString> + Clone>(arguments: &[A]) -> Ran {
-    run_until(&NEVER, arguments)
+fn run(arguments: &[&str]) -> Ran {
+    Setup::default().run(arguments)
 }
 
-fn run_until<A: Into<OsString> + Clone>(interrupt: &'static Interrupt, arguments: &[A]) -> Ran {
-    run_on(false, interrupt, arguments)
+fn run_with(registry: &Registry, arguments: &[&str]) -> Ran {
+    Setup { registry: Some(registry), ..Setup::default() }.run(arguments)
 }
 
-fn run_on<A: Into<OsString> + Clone>(
-    colours: bool,
-    interrupt: &'static Interrupt,
-    arguments: &[A],
-) -> Ran {
-    run_with(&counter::registry(), colours, interrupt, arguments)
-}
-
-fn run_with<A: Into<OsString> + Clone>(
-    registry: &Registry,
-    colours: bool,
-    interrupt: &'static Interrupt,
-    arguments: &[A],
-) -> Ran {
-    run_in(registry, colours, None, interrupt, arguments)
+fn run_interrupted(arguments: &[&str]) -> Ran {
+    Setup { interrupted: true, ..Setup::default() }.run(arguments)
 }
 
 /// Runs a command in a terminal of 70 columns.
 fn run_in_terminal(arguments: &[&str]) -> Ran {
-    run_in(&counter::registry(), false, Some(70), &NEVER, arguments)
-}
-
-fn run_in<A: Into<OsString> + Clone>(
-    registry: &Registry,
-    colours: bool,
-    width: Option<usize>,
-    interrupt: &'static Interrupt,
-    arguments: &[A],
-) -> Ran {
-    let (mut out, mut errors) = (Vec::new(), Vec::new());
-    let terminal =
-        Terminal { out: &mut out, errors: &mut errors, colours, progress: false, interrupt };
-    let arguments = arguments.iter().cloned().map(Into::into);
-    let arguments = std::iter::once("stormglass".into()).chain(arguments);
-    let code = stormglass_cli::run_at_width(registry, arguments, terminal, width);
-    let text = |bytes| String::from_utf8(bytes).expect("the command writes text");
-    Ran { code, out: text(out), errors: text(errors) }
+    Setup { width: Some(70), ..Setup::default() }.run(arguments)
 }
 
 /// Converts a path to an argument.

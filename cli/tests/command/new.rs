@@ -7,6 +7,7 @@ use std::process::Command;
 
 use tempfile::tempdir;
 
+use crate::Ran;
 use crate::process::example;
 
 /// Root of this workspace.
@@ -14,11 +15,8 @@ fn workspace() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..").canonicalize().expect("the workspace exists")
 }
 
-fn new(folder: &Path, arguments: &[&str]) -> (Option<i32>, String) {
-    let output = example("counter").arg("new").args(arguments).current_dir(folder).output();
-    let output = output.expect("the example runs");
-    let text = [output.stdout, output.stderr].concat();
-    (output.status.code(), String::from_utf8(text).expect("the command writes text"))
+fn new(folder: &Path, arguments: &[&str]) -> Ran {
+    Ran::of(example("counter").arg("new").args(arguments).current_dir(folder))
 }
 
 fn files(folder: &Path) -> Vec<String> {
@@ -35,8 +33,8 @@ fn files(folder: &Path) -> Vec<String> {
 fn a_new_project_compiles_with_its_tests_and_examples() {
     let folder = tempdir().expect("a folder");
     let workspace = workspace();
-    let (code, text) = new(folder.path(), &["my-store"]);
-    assert_eq!(code, Some(0), "{text}");
+    let created = new(folder.path(), &["my-store"]);
+    assert_eq!(created.code, 0, "{created:?}");
     assert_eq!(files(folder.path()), ["my-store"]);
     let project = folder.path().join("my-store");
     // Versions, profile and target folder are those of this workspace, so that its dependencies are
@@ -61,7 +59,7 @@ fn a_project_depends_on_the_source_that_is_named() {
         ("near", "--path", "checkout", "path = \"../checkout"),
         ("far", "--git", "https://example.com/s", "git = \"https://example.com/s\""),
     ] {
-        assert_eq!(new(folder.path(), &[name, flag, value]).0, Some(0));
+        assert_eq!(new(folder.path(), &[name, flag, value]).code, 0);
         let manifest = std::fs::read_to_string(folder.path().join(name).join("Cargo.toml"));
         assert_eq!(manifest.expect("it is text").matches(keys).count(), 2);
     }
@@ -79,9 +77,7 @@ fn a_project_that_cannot_be_created_leaves_nothing_behind() {
         (&["store", "--path", "taken"], "not a checkout of stormglass"),
         (&["store", "--git", "git@example.com:s"], "needs a URL"),
     ] {
-        let (code, text) = new(folder.path(), arguments);
-        assert_eq!((code, text.lines().count()), (Some(2), 1), "{text}");
-        assert!(text.contains(problem), "{text}");
+        new(folder.path(), arguments).assert_refused(&[problem]);
     }
     assert_eq!(files(folder.path()), ["taken"]);
 }

@@ -10,7 +10,7 @@ use std::process::{Child, ChildStderr, Command, ExitStatus, Stdio};
 use serde_json::Value;
 use tempfile::tempdir;
 
-use crate::{run, text};
+use crate::{Ran, run, text};
 
 /// An example of this package. Cargo builds it with the tests.
 pub(crate) fn example(name: &str) -> Command {
@@ -27,28 +27,16 @@ fn counter() -> Command {
     example("counter")
 }
 
-fn start(arguments: &[&str]) -> Child {
-    counter().args(arguments).spawn().expect("the example runs")
-}
-
-fn errors(process: &mut Child) -> String {
-    let mut errors = String::new();
-    let mut from = process.stderr.take().expect("it is piped");
-    from.read_to_string(&mut errors).expect("the command writes text");
-    errors
-}
-
 #[test]
 fn the_command_continues_after_its_reader_has_closed_the_pipe() {
     let folder = tempdir().expect("a folder");
     let all = ["campaign", "all", "--planted", "all", "--seeds", "0..50", "--out"];
     for (arguments, code) in [(&["list"][..], 0), (&[&all[..], &[text(folder.path())]].concat(), 1)]
     {
-        let mut process = start(arguments);
-        drop(process.stdout.take());
-        let errors = errors(&mut process);
-        assert!(!errors.contains("panicked"), "{errors}");
-        assert_eq!(process.wait().expect("it ends").code(), Some(code), "{errors}");
+        let (reader, writer) = std::io::pipe().expect("there is room for a pipe");
+        drop(reader);
+        let ran = Ran::of(counter().args(arguments).stdout(writer));
+        assert!(ran.code == code && !ran.errors.contains("panicked"), "{ran:?}");
     }
 }
 
@@ -56,9 +44,7 @@ fn the_command_continues_after_its_reader_has_closed_the_pipe() {
 #[test]
 fn output_to_a_full_disk_is_an_error() {
     let full = std::fs::File::create("/dev/full").expect("it is there");
-    let output = counter().arg("list").stdout(full).output().expect("the example runs");
-    let errors = String::from_utf8(output.stderr).expect("the command writes text");
-    assert_eq!((output.status.code(), errors.lines().count()), (Some(2), 1), "{errors}");
+    Ran::of(counter().arg("list").stdout(full)).assert_refused(&["standard output"]);
 }
 
 #[test]
@@ -87,8 +73,7 @@ fn a_run_is_walked_back_and_forth() {
 fn each_of_several_campaigns_reports_when_it_has_passed() {
     let folder = tempdir().expect("a folder");
     let arguments = ["campaign", "all", "--seeds", "0..100", "--out", text(folder.path())];
-    let output = counter().args(arguments).output().expect("the example runs");
-    let errors = String::from_utf8(output.stderr).expect("the command writes text");
+    let errors = Ran::of(counter().args(arguments)).errors;
     let last = errors.lines().last().unwrap_or_default();
     assert!(last.starts_with("counter: passed, 100 seeds, 41414 events in "), "{errors}");
 }
@@ -204,10 +189,8 @@ fn a_killed_campaign_has_its_failure_on_disk_and_can_be_resumed() {
     assert!(run(&["replay", log]).out.starts_with("exact"), "{log}");
 
     let resume = [&campaign(killed.path())[..], &["--resume"]].concat();
-    let resumed = counter().args(&resume).output().expect("the example runs");
-    let uninterrupted = counter().args(campaign(whole.path())).output().expect("it runs");
-    let [resumed, uninterrupted] =
-        [resumed, uninterrupted].map(|ran| String::from_utf8(ran.stdout).expect("it is text"));
+    let resumed = Ran::of(counter().args(&resume)).out;
+    let uninterrupted = Ran::of(counter().args(campaign(whole.path()))).out;
     assert_eq!(report(&resumed, killed.path()), report(&uninterrupted, whole.path()));
     let count = |folder: &Path| std::fs::read_dir(folder).expect("it is there").count();
     assert_eq!((count(killed.path()), count(whole.path())), (1, 1), "only the log is left");
@@ -229,8 +212,6 @@ fn another_build_cannot_resume_a_campaign() {
     std::fs::write(&other, program).expect("the folder is writable");
     let mode = std::fs::metadata(counter().get_program()).expect("it is there").permissions();
     std::fs::set_permissions(&other, mode).expect("it is ours");
-    let resumed = Command::new(&other).args(&campaign).arg("--resume").output().expect("it runs");
-    let errors = String::from_utf8(resumed.stderr).expect("it is text");
-    assert_eq!(resumed.status.code(), Some(2), "{errors}");
-    assert!(errors.contains("another build") && errors.lines().count() == 1, "{errors}");
+    Ran::of(Command::new(&other).args(&campaign).arg("--resume"))
+        .assert_refused(&["another build"]);
 }

@@ -31,8 +31,7 @@ fn a_good_strategy_passes_with_measured_times() {
     {
         assert!(ran.out.contains(words), "{words}: {}", ran.out);
     }
-    let json = prove("name: home", "name: home", &["--json"]);
-    let proof: serde_json::Value = serde_json::from_str(&json.out).expect("one JSON object");
+    let proof = prove("name: home", "name: home", &["--json"]).object();
     assert_eq!(proof["verdict"], "accepted, and good");
     let times = proof["times"].as_array().expect("the object has times");
     let spans = |one: &serde_json::Value| {
@@ -79,13 +78,9 @@ fn a_malformed_strategy_is_refused_with_line_and_column() {
         ("  kind:\n", "  kind: [\n", "strategy.yaml:"),
     ];
     for (from, to, words) in table {
-        let ran = prove(from, to, &[]);
-        assert_eq!((ran.code, ran.out.as_str()), (2, ""), "{to}");
-        assert_eq!(ran.errors.lines().count(), 1, "{}", ran.errors);
-        assert!(ran.errors.contains(words), "{words}: {}", ran.errors);
+        prove(from, to, &[]).assert_refused(&[words]);
     }
-    let ran = run(&["prove", "no-such-file.yaml"]);
-    assert_eq!((ran.code, ran.errors.lines().count()), (2, 1), "{ran:?}");
+    run(&["prove", "no-such-file.yaml"]).assert_refused(&[]);
 }
 
 #[test]
@@ -125,9 +120,7 @@ fn an_unknown_key_is_refused_with_its_position_and_the_nearest_right_one() {
         ),
     ];
     for (from, to, words) in table {
-        let ran = prove(from, to, &[]);
-        assert_eq!((ran.code, ran.out.as_str(), ran.errors.lines().count()), (2, "", 1), "{ran:?}");
-        assert!(ran.errors.contains(&format!("strategy.yaml:{words}")), "{words}: {}", ran.errors);
+        prove(from, to, &[]).assert_refused(&[&format!("strategy.yaml:{words}")]);
     }
 }
 
@@ -142,9 +135,7 @@ fn files_that_are_too_long_or_no_text_are_refused() {
         (garbled, ": line 2, column 7: this is neither UTF-8 nor UTF-16"),
     ] {
         fs::write(&file, bytes).expect("the folder is writable");
-        let ran = run(&["prove", text(&file)]);
-        assert_eq!((ran.code, ran.out.as_str()), (2, ""), "{words}");
-        assert!(ran.errors.contains(words), "{words}: {}", ran.errors);
+        run(&["prove", text(&file)]).assert_refused(&[words]);
     }
 }
 

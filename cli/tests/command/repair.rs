@@ -1,14 +1,12 @@
 //! `replay --repair`: the search for a similar log that fails today.
 
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
 
 use serde_json::Value;
-use stormglass_cli::Interrupt;
 use tempfile::tempdir;
 
 use crate::logs::{changed, crash, small};
-use crate::{run, run_until, text};
+use crate::{run, run_interrupted, text};
 
 /// A log that does not reproduce, because its crash comes too late.
 pub fn too_late(folder: &Path) -> PathBuf {
@@ -22,7 +20,7 @@ pub fn too_late(folder: &Path) -> PathBuf {
 fn json(arguments: &[&str]) -> (u8, Value) {
     let ran = run(&[arguments, &["--json"]].concat());
     assert_eq!(ran.errors, "");
-    (ran.code, serde_json::from_str(&ran.out).expect("one JSON object"))
+    (ran.code, ran.object())
 }
 
 #[test]
@@ -66,7 +64,7 @@ fn nothing_is_written_if_the_bug_is_fixed() {
     let folder = tempdir().expect("a folder");
     let log = small(folder.path());
     for tries in ["1", "500"] {
-        let repair = ["replay", text(&log), "--repair", "--healthy", "--tries", tries];
+        let repair = ["replay", text(&log), "--repair", "--healthy", "--runs", tries];
         let (code, object) = json(&repair);
         assert_eq!((code, &object["repaired"]), (1, &false.into()), "{object}");
         let tried = object["tried"].as_u64().expect("a number");
@@ -88,16 +86,9 @@ fn an_exact_log_needs_no_repair() {
 
 #[test]
 fn an_interrupted_repair_says_so() {
-    /// A Ctrl-C right after the start of the command.
-    static AT_ONCE: LazyLock<Interrupt> = LazyLock::new(|| {
-        let interrupt = Interrupt::new();
-        interrupt.heed();
-        interrupt.raise();
-        interrupt
-    });
     let folder = tempdir().expect("a folder");
     let log = too_late(folder.path());
-    let ran = run_until(&AT_ONCE, &["replay", text(&log), "--repair"]);
+    let ran = run_interrupted(&["replay", text(&log), "--repair"]);
     assert_eq!(ran.code, 130, "{ran:?}");
     assert!(ran.out.starts_with("interrupted: no similar log fails so far"), "{ran:?}");
 }
@@ -105,8 +96,8 @@ fn an_interrupted_repair_says_so() {
 #[test]
 fn contradictory_options_of_repair_are_refused() {
     for misuse in [
-        &["--tries", "5"][..],
-        &["--repair", "--tries", "0"],
+        &["--runs", "5"][..],
+        &["--repair", "--runs", "0"],
         &["--out", "x.json"],
         &["--repair", "--bisect"],
     ] {

@@ -1,4 +1,4 @@
-//! The interface for programs: the fields of each `--json`, the forms of a log, and the help.
+//! The interface for programs: the fields of each `--json`, and the forms of a log.
 
 use serde_json::{Value, json};
 use stormglass_campaign::Registry;
@@ -6,14 +6,12 @@ use tempfile::tempdir;
 
 use crate::counter::Counting;
 use crate::logs::{changed, crash, find, small};
-use crate::{NEVER, run, run_on, run_with, text};
+use crate::{Setup, run, run_with, text};
 
 fn object(arguments: &[&str]) -> Value {
     let ran = run(arguments);
     assert_eq!(ran.errors, "");
-    let value: Value = serde_json::from_str(&ran.out).expect("one JSON object and nothing else");
-    assert!(value.is_object());
-    value
+    ran.object()
 }
 
 /// Asserts that an object has at least these fields.
@@ -71,19 +69,16 @@ fn a_scenario_may_have_another_name_in_the_registry() {
     let folder = tempdir().expect("a folder");
     let counting = || Counting { name: "counter", bug: Some("answers-first") };
     let registry = Registry::new().with("tally", "nodes count", counting);
-    let run = |registry: &_, arguments: &[&str]| run_with(registry, false, &NEVER, arguments);
     let campaign = ["campaign", "tally", "--seeds", "0..20", "--out", text(folder.path())];
-    let found = run(&registry, &[&campaign[..], &["--json"]].concat());
-    let report: Value = serde_json::from_str(&found.out).expect("one JSON object");
+    let found = run_with(&registry, &[&campaign[..], &["--json"]].concat());
+    let report = found.object();
     assert_eq!((found.code, &report["scenario"]), (1, &"tally".into()), "{found:?}");
     let log = report["failures"][0]["log"].as_str().expect("it was written");
-    let replayed = run(&registry, &["replay", log, "--healthy"]);
+    let replayed = run_with(&registry, &["replay", log, "--healthy"]);
     assert!(replayed.out.starts_with("exact"), "{replayed:?}");
 
     let two = registry.with("sum", "the same", counting);
-    let refused = run(&two, &campaign);
-    assert_eq!((refused.code, &*refused.out), (2, ""), "{refused:?}");
-    assert!(refused.errors.contains("Scenario::name"), "{refused:?}");
+    run_with(&two, &campaign).assert_refused(&["Scenario::name"]);
 }
 
 #[test]
@@ -95,8 +90,7 @@ fn a_page_can_go_to_standard_output() {
         assert_eq!(run(&["story", text(&log), option, text(&file)]).code, 0);
         let page = run(&["story", text(&log), option, "-"]);
         assert_eq!(page.out, std::fs::read_to_string(&file).expect("it was written"));
-        let refused = run(&["story", text(&log), option, "-", "--json"]);
-        assert_eq!((refused.code, &*refused.out), (2, ""), "{refused:?}");
+        run(&["story", text(&log), option, "-", "--json"]).assert_refused(&["name a file"]);
     }
 }
 
@@ -170,66 +164,40 @@ fn a_log_whose_budget_ended_can_be_shrunk_further() {
 fn the_table_of_planted_bugs_is_also_written_to_a_file() {
     let folder = tempdir().expect("a folder");
     let table = folder.path().join("planted-bugs.md");
-    let ran = run(&[
-        "planted",
-        "--seeds",
-        "0..50",
-        "--out",
-        text(folder.path()),
-        "--write",
-        text(&table),
-    ]);
+    let planted = ["planted", "--out", text(folder.path()), "--seeds"];
+    let ran = run(&[&planted[..], &["50", "--write", text(&table)]].concat());
     assert_eq!(ran.code, 0, "{ran:?}");
     assert_eq!(std::fs::read_to_string(&table).expect("it was written"), ran.out);
     for bug in crate::counter::BUGS {
         assert!(ran.out.contains(bug.name), "{}", ran.out);
     }
-    let none = run(&["planted", "--seeds", "0..1", "--out", text(folder.path())]);
+    let none = run(&[&planted[..], &["1"]].concat());
     assert_eq!(none.code, 1, "one seed does not find all bugs: {none:?}");
     assert!(none.out.contains("NOT FOUND"), "{}", none.out);
 }
 
 #[test]
 fn shrinking_names_its_new_place() {
-    let moved = run(&["shrinking", "counter", "--failing", "5"]);
-    assert_eq!((moved.code, &*moved.out), (2, ""), "{moved:?}");
     let command = "stormglass-bench -- shrinking counter --failing 5\n";
-    assert!(moved.errors.ends_with(command), "{}", moved.errors);
+    run(&["shrinking", "counter", "--failing", "5"]).assert_refused(&[command]);
     assert!(!run(&["--help"]).out.contains("shrinking"));
-}
-
-#[test]
-fn the_help_of_each_command_has_examples() {
-    let commands = [
-        "new", "list", "run", "campaign", "planted", "replay", "story", "shrink", "convert",
-        "corpus", "incident",
-    ];
-    let all = run(&["--help"]);
-    assert_eq!(all.code, 0);
-    assert!(all.out.contains("Exit codes:"));
-    for command in commands {
-        let help = run(&[command, "--help"]);
-        assert_eq!((help.code, help.errors.as_str()), (0, ""));
-        assert!(help.out.contains(&format!("Examples:\n  stormglass {command}")), "{}", help.out);
-        assert!(all.out.contains(&format!("\n  {command} ")), "{command} is not in {}", all.out);
-    }
 }
 
 #[test]
 fn colours_do_not_change_the_text_and_json_has_none() {
     let failing = ["run", "counter", "--seed", "11", "--planted", "answers-first"];
-    let (plain, coloured) = (run(&failing).out, run_on(true, &NEVER, &failing).out);
+    let colours = Setup { colours: true, ..Setup::default() };
+    let (plain, coloured) = (run(&failing).out, colours.run(&failing).out);
     let red = "\u{1b}[1m\u{1b}[31mVIOLATED\u{1b}[0m";
     assert!(coloured.contains(red), "{coloured:?}");
     assert_eq!(coloured.replace(red, "VIOLATED"), plain);
     let object = [&failing[..], &["--json"]].concat();
-    assert_eq!(run(&object).out, run_on(true, &NEVER, &object).out);
+    assert_eq!(run(&object).out, colours.run(&object).out);
 }
 
 #[test]
 fn a_failing_run_names_the_command_that_shrinks_it() {
     let folder = tempdir().expect("a folder");
-    small(folder.path());
     let ran = run(&["run", "counter", "--seed", "11", "--planted", "answers-first"]);
     let line = ran.out.lines().last().expect("there are lines");
     let (_, pasted) = line.split_once(": stormglass ").expect("a line to paste");

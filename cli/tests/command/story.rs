@@ -3,13 +3,12 @@
 use serde_json::{Value, json};
 use tempfile::tempdir;
 
-use crate::logs::{changed, small};
+use crate::logs::{drifted, small, unknown};
 use crate::{run, run_in_terminal, text};
 
 /// The steps in the output of a command.
 fn steps(arguments: &[&str]) -> Vec<Value> {
-    let out = run(&[arguments, &["--json"]].concat()).out;
-    let object: Value = serde_json::from_str(&out).expect("one object");
+    let object = run(&[arguments, &["--json"]].concat()).object();
     object["steps"].as_array().cloned().unwrap_or_default()
 }
 
@@ -75,22 +74,15 @@ fn the_whole_story_is_printed_on_demand() {
 
     let log = small(folder.path());
     assert_eq!(run(&["story", text(&log), "--full"]).code, 0);
-    let unknown = changed(&log, "unknown.json", |log| log["scenario"] = "ledger".into());
-    let drifted =
-        changed(&log, "drifted.json", |log| log["expected"]["chain"] = "0123456789abcdef".into());
-    for (log, advice) in [(unknown, "does not know"), (drifted, "--story --full")] {
-        let refused = run(&["story", text(&log), "--full"]);
-        assert_eq!((refused.code, &*refused.out), (2, ""), "{refused:?}");
-        assert!(refused.errors.contains(advice), "{refused:?}");
+    for (log, advice) in [(unknown(&log), "does not know"), (drifted(&log), "--story --full")] {
+        run(&["story", text(&log), "--full"]).assert_refused(&[advice]);
     }
 }
 
 #[test]
 fn the_story_of_a_log_that_has_changed_comes_without_steps() {
     let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
-    let drifted =
-        changed(&log, "drifted.json", |log| log["expected"]["chain"] = "0123456789abcdef".into());
+    let drifted = drifted(&small(folder.path()));
     assert_eq!(steps(&["story", text(&drifted)]), Vec::<Value>::new());
     assert_eq!(steps(&["replay", text(&drifted), "--story"]).len(), 5);
 }
@@ -99,7 +91,7 @@ fn the_story_of_a_log_that_has_changed_comes_without_steps() {
 fn the_story_of_an_unknown_scenario_is_printed_from_its_log() {
     let folder = tempdir().expect("a folder");
     let log = small(folder.path());
-    let unknown = changed(&log, "unknown.json", |log| log["scenario"] = "ledger".into());
+    let unknown = unknown(&log);
     let story = run(&["story", text(&unknown)]);
     assert_eq!((story.code, &story.errors[..]), (0, ""));
     assert_eq!(story.out, run(&["story", text(&log)]).out);
@@ -110,8 +102,7 @@ fn the_story_of_an_unknown_scenario_is_printed_from_its_log() {
     assert!(written.out.contains("does not know the scenario ledger"), "{written:?}");
     let html = std::fs::read_to_string(&page).expect("the page is there");
     assert!(html.contains("VIOLATED") && !html.contains("<script"), "{html}");
-    let json = run(&["story", text(&unknown), "--html", text(&page), "--json"]).out;
-    let json: Value = serde_json::from_str(&json).expect("one object");
+    let json = run(&["story", text(&unknown), "--html", text(&page), "--json"]).object();
     assert_eq!((&json["html"], json.get("verdict")), (&text(&page).into(), None));
 }
 
@@ -119,13 +110,9 @@ fn the_story_of_an_unknown_scenario_is_printed_from_its_log() {
 fn a_diagram_of_an_unknown_scenario_is_refused_with_advice() {
     let folder = tempdir().expect("a folder");
     let log = small(folder.path());
-    let unknown = changed(&log, "unknown.json", |log| log["scenario"] = "ledger".into());
+    let unknown = unknown(&log);
     let [page, diagram] = ["page.html", "diagram.svg"].map(|name| folder.path().join(name));
     let both = ["story", text(&unknown), "--html", text(&page), "--svg", text(&diagram)];
-    let refused = run(&both);
-    assert_eq!((refused.code, &refused.out[..]), (2, ""));
-    for part in [text(&unknown), "ledger", "--html"] {
-        assert!(refused.errors.contains(part), "{}", refused.errors);
-    }
+    run(&both).assert_refused(&[text(&unknown), "ledger", "--html", "cargo test"]);
     assert!(!page.exists() && !diagram.exists());
 }

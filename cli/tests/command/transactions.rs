@@ -1,9 +1,8 @@
 //! The command `history` with transactions.
 
-use serde_json::{Value, json};
-use tempfile::tempdir;
+use serde_json::json;
 
-use crate::{Ran, run, text};
+use crate::Ran;
 
 const WRITE_SKEW: &str = "
     {:type :invoke, :process 0, :f :txn, :value [[:r :x nil] [:append :y 10]]}
@@ -12,10 +11,7 @@ const WRITE_SKEW: &str = "
     {:type :ok, :process 1, :f :txn, :value [[:r :y nil] [:append :x 20]]}";
 
 fn judged(content: &str, flags: &str) -> Ran {
-    let folder = tempdir().expect("a folder");
-    let path = folder.path().join("history");
-    std::fs::write(&path, content).expect("the folder is writable");
-    run(&["history", text(&path)].into_iter().chain(flags.split(' ')).collect::<Vec<_>>())
+    crate::history::judged(content, &Vec::from_iter(flags.split(' ')))
 }
 
 #[test]
@@ -34,7 +30,7 @@ fn the_verdict_depends_on_the_level_and_is_the_one_in_the_manual() {
 #[test]
 fn json_has_the_anomalies_with_their_transactions() {
     let ran = judged(&WRITE_SKEW.replace(":append", ":w"), "--model rw-register --json");
-    let object: Value = serde_json::from_str(&ran.out).expect("one JSON object and nothing else");
+    let object = ran.object();
     assert_eq!(
         (&object["valid"], &object["level"]),
         (&json!(false), &json!("strict-serializable"))
@@ -55,7 +51,6 @@ fn a_wrong_model_flag_or_history_is_refused_with_the_fix() {
         (&repeated, "--model list-append", "a value of its own"),
         ("[]", "--model list-append", "no calls"),
     ] {
-        let ran = judged(content, flags);
-        assert!(ran.code == 2 && ran.errors.contains(fix), "{flags}: {ran:?}");
+        judged(content, flags).assert_refused(&[fix]);
     }
 }

@@ -1,0 +1,52 @@
+//! Finds the program that can replay a log of a user's own scenario.
+//!
+//! A log has the name of its scenario, but not that of the program that wrote it. So the examples and
+//! tests of the Cargo projects around the log and the current folder are searched for that name.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use stormglass_campaign::quoted;
+use stormglass_replay::RawLog;
+
+use crate::session::Session;
+
+/// Advice for a log whose scenario this program lacks. It ends with the command to run.
+pub(crate) fn advice(session: &Session, log: &RawLog) -> String {
+    let name = format!("{:?}", log.head().scenario);
+    let here = std::env::current_dir().unwrap_or_default();
+    let path = here.join(log.path());
+    let replay = format!("STORMGLASS_LOG={} cargo test", quoted(&path));
+    let this = std::env::current_exe().unwrap_or_default();
+    for project in path.ancestors().chain(here.ancestors()) {
+        let manifest = project.join("Cargo.toml");
+        if !manifest.is_file() {
+            continue;
+        }
+        let place = match project == here {
+            true => String::new(),
+            false => format!(" --manifest-path {}", quoted(&manifest)),
+        };
+        let example = target(&project.join("examples"), &[&name, "cli::main("]);
+        if let Some(example) = example.filter(|it| this.file_stem() != Some(it.as_os_str())) {
+            let line = Vec::from_iter(session.line.iter().map(|word| quoted(word.as_ref())));
+            let (example, line) = (quoted(&example), line.join(" "));
+            return format!("your project has it: cargo run{place} --example {example} -- {line}");
+        }
+        if let Some(test) = target(&project.join("tests"), &[&name, "check("]) {
+            return format!("your test replays it: {replay}{place} --test {}", quoted(&test));
+        }
+    }
+    format!("to replay it, run in the project that has it: {replay}")
+}
+
+/// The name of the first Cargo target in a folder whose main file contains all these texts.
+fn target(folder: &Path, texts: &[&str]) -> Option<PathBuf> {
+    let has_texts = |path: &PathBuf| {
+        let main = if path.is_dir() { path.join("main.rs") } else { path.with_extension("rs") };
+        let code = main.is_file().then(|| fs::read_to_string(main).ok()).flatten();
+        code.is_some_and(|code| texts.iter().all(|text| code.contains(text)))
+    };
+    let paths = fs::read_dir(folder).ok()?.flatten().map(|entry| entry.path());
+    Some(paths.filter(has_texts).min()?.file_stem()?.into())
+}
