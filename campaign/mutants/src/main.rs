@@ -54,8 +54,8 @@ struct Arguments {
     /// The Cargo profile.
     #[arg(long, value_name = "NAME", default_value = "release")]
     profile: String,
-    /// Range of seeds for each mutant and scenario, without its end.
-    #[arg(long, value_name = "A..B", default_value = "0..200", value_parser = parse_seeds)]
+    /// Seeds for each mutant and scenario: 20 for the first twenty, or 10..30 without its end.
+    #[arg(long, value_name = "SEEDS", default_value = "0..200", value_parser = parse_seeds)]
     seeds: String,
     /// Try only mutants whose file, function or code contains this text; may be repeated.
     #[arg(long, value_name = "TEXT")]
@@ -64,7 +64,7 @@ struct Arguments {
     #[arg(long, value_name = "TEXT")]
     skip: Vec<String>,
     /// Number of mutants that run at a time [default: one per core].
-    #[arg(long, value_name = "N")]
+    #[arg(short, long, value_name = "N")]
     jobs: Option<NonZeroUsize>,
     /// Print a single JSON object with all mutants.
     #[arg(long)]
@@ -73,7 +73,8 @@ struct Arguments {
 
 fn parse_seeds(text: &str) -> Result<String> {
     let number = |text: &str| text.trim().replace('_', "").parse::<u64>().ok();
-    match text.split_once("..").and_then(|(start, end)| number(start).zip(number(end))) {
+    let (start, end) = text.split_once("..").unwrap_or(("0", text));
+    match number(start).zip(number(end)) {
         Some((start, end)) if start < end => Ok(format!("{start}..{end}")),
         _ => Err("write a range that is not empty, such as 0..200".to_owned()),
     }
