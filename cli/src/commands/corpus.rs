@@ -17,7 +17,7 @@ struct Table {
     logs: Vec<Row>,
 }
 
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 struct Row {
     log: PathBuf,
     /// Verdict of the replay, or `unreadable`.
@@ -93,10 +93,8 @@ fn row(session: &Session, path: PathBuf) -> Row {
         Err(problem) => Row {
             log: path,
             verdict: "unreadable",
-            scenario: None,
-            planted: None,
-            deviations: None,
             trouble: Some(problem.to_string()),
+            ..Row::default()
         },
     }
 }

@@ -5,13 +5,12 @@ use std::process::Command;
 
 use tempfile::tempdir;
 
-use crate::logs::{changed, drifted, small, unknown};
+use crate::logs::{changed, drifted, small, small_log, unknown};
 use crate::{run, text};
 
 #[test]
 fn replay_exits_with_0_if_the_violation_was_reproduced_and_1_if_not() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (_folder, log) = small_log();
     let drifted = drifted(&log);
     let absent = changed(&log, "absent.json", |log| {
         log["expected"]["property"] = "something else".into();
@@ -28,8 +27,7 @@ fn replay_exits_with_0_if_the_violation_was_reproduced_and_1_if_not() {
 
 #[test]
 fn bisect_uses_the_exit_codes_of_git_bisect_run() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (folder, log) = small_log();
     let unknown = unknown(&log);
     let broken = folder.path().join("broken.json");
     std::fs::write(&broken, "{").expect("the folder can be written to");

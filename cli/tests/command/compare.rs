@@ -7,9 +7,9 @@ use tempfile::tempdir;
 
 use crate::{Ran, run, text};
 
-const CAMPAIGN: [&str; 4] = ["campaign", "counter", "--planted", "answers-first"];
+const CAMPAIGN: [&str; 4] = ["campaign", "counter", "--planted=answers-first", "--shrink-runs=1"];
 
-/// Runs a campaign that fails, with additional arguments.
+/// Runs a campaign that fails, with additional arguments. Comparisons do not need shrunk logs.
 fn failing(folder: &Path, more: &[&str]) -> Ran {
     run(&[&CAMPAIGN[..], &["--seeds", "0..20", "--out", text(folder)], more].concat())
 }

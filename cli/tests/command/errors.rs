@@ -4,7 +4,7 @@
 use tempfile::tempdir;
 
 use crate::counter::{Counting, registry};
-use crate::logs::{changed, small, unknown};
+use crate::logs::{changed, small, small_log, unknown};
 use crate::{run, run_with, text};
 
 /// Asserts that a command is refused with one line that contains these texts.
@@ -86,8 +86,7 @@ fn checking_a_folder_leaves_nothing_behind() {
 
 #[test]
 fn malformed_logs_are_refused_with_the_position_of_the_error() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (folder, log) = small_log();
     let file = |name: &str, bytes: &[u8]| {
         let path = folder.path().join(name);
         std::fs::write(&path, bytes).expect("the folder is writable");
@@ -132,8 +131,8 @@ fn malformed_logs_are_refused_with_the_position_of_the_error() {
 
 #[test]
 fn the_log_of_a_users_scenario_is_refused_with_the_command_that_replays_it() {
-    let folder = tempdir().expect("a folder");
-    let log = unknown(&small(&folder.path().join("target")));
+    let (folder, log) = small_log();
+    let log = unknown(&log);
     let write = |file: &str, code: &str| {
         let path = folder.path().join(file);
         std::fs::create_dir_all(path.parent().expect("it has one")).expect("it is writable");
@@ -154,8 +153,7 @@ fn the_log_of_a_users_scenario_is_refused_with_the_command_that_replays_it() {
 
 #[test]
 fn logs_are_written_only_to_suitable_files() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (folder, log) = small_log();
     let other = folder.path().join("log.txt");
     refused(&["convert", text(&log), text(&other)], &[".json", ".bin"]);
     refused(&["shrink", text(&log), "--out", text(&other)], &[".json", ".bin"]);
@@ -170,8 +168,7 @@ fn logs_are_written_only_to_suitable_files() {
 
 #[test]
 fn pages_are_written_only_to_suitable_files() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (folder, log) = small_log();
     let before = std::fs::read(&log).expect("the log is there");
     let page = folder.path().join("page.html");
     let same = folder.path().join(".").join(log.file_name().expect("it has a name"));
@@ -191,8 +188,7 @@ fn pages_are_written_only_to_suitable_files() {
 
 #[test]
 fn a_file_of_another_kind_is_not_replaced() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (folder, log) = small_log();
     let notes = folder.path().join("notes.json");
     std::fs::write(&notes, "my notes").expect("the folder is writable");
     let planted = ["planted", "--seeds", "0..1", "--out", text(folder.path())];
@@ -218,8 +214,7 @@ fn a_file_of_another_kind_is_not_replaced() {
 
 #[test]
 fn the_command_chooses_an_unused_name() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (folder, log) = small_log();
     let taken = log.with_extension("shrunk.json");
     std::fs::write(&taken, "mine").expect("the folder is writable");
     let shrunk = run(&["shrink", text(&log)]);
@@ -244,8 +239,7 @@ fn the_command_chooses_an_unused_name() {
 #[cfg(unix)]
 #[test]
 fn a_page_is_written_through_a_link_and_not_in_its_place() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (folder, log) = small_log();
     let [page, link, lost] = ["page", "link", "lost"].map(|name| folder.path().join(name));
     std::fs::write(&page, "<p>old").expect("the folder is writable");
     for (to, from) in [(&page, &link), (&folder.path().join("nowhere"), &lost)] {

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use tempfile::tempdir;
 
-use crate::logs::{changed, drifted, find, small};
+use crate::logs::{changed, drifted, find, small_log};
 use crate::{Ran, run, text};
 
 /// Runs a command and compares its output with a golden file.
@@ -94,8 +94,7 @@ fn golden_campaigns() {
 
 #[test]
 fn golden_logs() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (folder, log) = small_log();
     let large = find(folder.path(), "tells-once", "1");
     let drifted = changed(&log, "drifted.json", |log| {
         log["expected"]["chain"] = "0123456789abcdef".into();
@@ -140,8 +139,7 @@ fn golden_logs() {
 
 #[test]
 fn golden_corpus() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (folder, log) = small_log();
     let kept = folder.path().join("kept.json");
     std::fs::rename(&log, &kept).expect("the folder is writable");
     let corpus = ["corpus", text(folder.path())];

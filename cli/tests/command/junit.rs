@@ -10,7 +10,7 @@ fn a_junit_report_has_one_test_case_per_campaign() {
     let report = folder.path().join("report.xml");
     let campaign = |more: &[&str]| {
         let seeds = ["campaign", "counter", "--seeds", "0..20", "--out", text(folder.path())];
-        let ran = run(&[&seeds[..], &["--junit", text(&report)], more].concat());
+        let ran = run(&[&seeds[..], &["--shrink-runs=1", "--junit", text(&report)], more].concat());
         (ran.code, std::fs::read_to_string(&report).expect("it was written"))
     };
     let (code, passed) = campaign(&[]);

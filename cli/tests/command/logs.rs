@@ -1,21 +1,43 @@
 //! Logs for the tests, written by campaigns of the counter.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+
+use tempfile::{TempDir, tempdir};
 
 use crate::{run, text};
 
-/// Plants a bug in the counter and returns the log of the first failure, shrunk in at most so many
-/// attempts.
-pub fn find(folder: &Path, bug: &str, attempts: &str) -> PathBuf {
-    let campaign = ["campaign", "counter", "--seeds", "20", "--json", "--out", text(folder)];
-    let found = run(&[&campaign[..], &["--planted", bug, "--shrink-runs", attempts]].concat());
-    assert_eq!(found.code, 1, "{found:?}");
-    found.object()["failures"][0]["log"].as_str().expect("the first failure has a log").into()
+type NamedFile = (PathBuf, Vec<u8>);
+
+/// Writes the log of the first failure with a planted bug, shrunk in at most so many runs.
+pub fn find(folder: &Path, bug: &'static str, runs: &'static str) -> PathBuf {
+    /// Shrinking takes longer than most tests, so they share its result.
+    static FOUND: Mutex<BTreeMap<[&str; 2], NamedFile>> = Mutex::new(BTreeMap::new());
+    let mut found = FOUND.lock().expect("the earlier campaigns have found their bugs");
+    let (name, content) = found.entry([bug, runs]).or_insert_with(|| {
+        let out = tempdir().expect("a folder");
+        let campaign =
+            ["campaign", "counter", "--seeds", "20", "--json", "--out", text(out.path())];
+        let ran = run(&[&campaign[..], &["--planted", bug, "--shrink-runs", runs]].concat());
+        assert_eq!(ran.code, 1, "{ran:?}");
+        let log = PathBuf::from(ran.object()["failures"][0]["log"].as_str().expect("a log"));
+        (log.file_name().expect("a name").into(), std::fs::read(&log).expect("it was written"))
+    });
+    std::fs::write(folder.join(&name), content).expect("the folder is writable");
+    folder.join(name)
 }
 
-/// A log of a shrunk failure.
+/// Writes the log of a shrunk failure.
 pub fn small(folder: &Path) -> PathBuf {
     find(folder, "answers-first", "50000")
+}
+
+/// A new folder with that log.
+pub fn small_log() -> (TempDir, PathBuf) {
+    let folder = tempdir().expect("a folder");
+    let log = small(folder.path());
+    (folder, log)
 }
 
 /// The first crash among the deviations of a log.

@@ -30,7 +30,7 @@ fn counter() -> Command {
 #[test]
 fn the_command_continues_after_its_reader_has_closed_the_pipe() {
     let folder = tempdir().expect("a folder");
-    let all = ["campaign", "all", "--planted", "all", "--seeds", "0..50", "--out"];
+    let all = ["campaign", "all", "--planted", "all", "--seeds=50", "--shrink-runs=1", "--out"];
     for (arguments, code) in [(&["list"][..], 0), (&[&all[..], &[text(folder.path())]].concat(), 1)]
     {
         let (reader, writer) = std::io::pipe().expect("there is room for a pipe");
@@ -49,8 +49,7 @@ fn output_to_a_full_disk_is_an_error() {
 
 #[test]
 fn a_run_is_walked_back_and_forth() {
-    let folder = tempdir().expect("a folder");
-    let log = crate::logs::small(folder.path());
+    let (_folder, log) = crate::logs::small_log();
     let mut walk = counter().args(["walk", text(&log)]).stdin(Stdio::piped()).spawn();
     let walk = walk.as_mut().expect("the example runs");
     let mut keys = walk.stdin.take().expect("it is piped");

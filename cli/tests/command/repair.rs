@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 use tempfile::tempdir;
 
-use crate::logs::{changed, crash, small};
+use crate::logs::{changed, crash, small, small_log};
 use crate::{run, run_interrupted, text};
 
 /// A log that does not reproduce, because its crash comes too late.
@@ -61,8 +61,7 @@ fn a_crash_after_too_many_effects_is_repaired_quickly() {
 
 #[test]
 fn nothing_is_written_if_the_bug_is_fixed() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (folder, log) = small_log();
     for tries in ["1", "500"] {
         let repair = ["replay", text(&log), "--repair", "--healthy", "--runs", tries];
         let (code, object) = json(&repair);
@@ -76,8 +75,7 @@ fn nothing_is_written_if_the_bug_is_fixed() {
 
 #[test]
 fn an_exact_log_needs_no_repair() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (folder, log) = small_log();
     let ran = run(&["replay", text(&log), "--repair"]);
     assert_eq!((ran.code, ran.out.as_str()), (0, "exact: nothing to repair\n"));
     let written = std::fs::read_dir(folder.path()).expect("it is there").count();

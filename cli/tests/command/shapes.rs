@@ -5,7 +5,7 @@ use stormglass_campaign::Registry;
 use tempfile::tempdir;
 
 use crate::counter::Counting;
-use crate::logs::{changed, crash, find, small};
+use crate::logs::{changed, crash, find, small, small_log};
 use crate::{Setup, run, run_with, text};
 
 fn object(arguments: &[&str]) -> Value {
@@ -28,7 +28,7 @@ fn json_objects_have_their_documented_fields() {
     let out = ["--seeds", "0..20", "--out", text(folder.path()), "--json"];
     let with = |arguments: &[&str]| object(&[arguments, &out[..]].concat());
 
-    let report = with(&["campaign", "counter", "--planted", "answers-first"]);
+    let report = with(&["campaign", "counter", "--planted=answers-first", "--shrink-runs=1"]);
     has(&report, &["scenario", "seeds_run", "events", "elapsed_s", "events_per_s", "simulated_s"]);
     has(&report, &["passed", "failures", "sometimes", "coverage"]);
     has(&report["coverage"], &["states", "pairs"]);
@@ -38,7 +38,7 @@ fn json_objects_have_their_documented_fields() {
     let all = with(&["campaign", "all"]);
     has(&all, &["passed", "scenarios"]);
     has(&all["scenarios"][0], &["scenario", "seeds_run", "failures"]);
-    let bugs = with(&["campaign", "counter", "--planted", "all"]);
+    let bugs = with(&["campaign", "counter", "--planted", "all", "--shrink-runs=1"]);
     assert_eq!(bugs["scenarios"].as_array().expect("a list").len(), 2);
     let matching = with(&["campaign", "c*t*"]);
     assert_eq!(matching["scenarios"][0]["scenario"], "counter");
@@ -69,7 +69,8 @@ fn a_scenario_may_have_another_name_in_the_registry() {
     let folder = tempdir().expect("a folder");
     let counting = || Counting { name: "counter", bug: Some("answers-first") };
     let registry = Registry::new().with("tally", "nodes count", counting);
-    let campaign = ["campaign", "tally", "--seeds", "0..20", "--out", text(folder.path())];
+    let campaign =
+        ["campaign", "tally", "--seeds=20", "--shrink-runs=1", "--out", text(folder.path())];
     let found = run_with(&registry, &[&campaign[..], &["--json"]].concat());
     let report = found.object();
     assert_eq!((found.code, &report["scenario"]), (1, &"tally".into()), "{found:?}");
@@ -83,8 +84,7 @@ fn a_scenario_may_have_another_name_in_the_registry() {
 
 #[test]
 fn a_page_can_go_to_standard_output() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (folder, log) = small_log();
     for option in ["--html", "--svg"] {
         let file = folder.path().join(option);
         assert_eq!(run(&["story", text(&log), option, text(&file)]).code, 0);
@@ -140,8 +140,7 @@ fn a_drifted_log_is_shrunk_as_it_replays() {
 
 #[test]
 fn a_proof_covers_at_least_the_events_of_the_log() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (_folder, log) = small_log();
     let proven = object(&["shrink", text(&log), "--prove", "--within", "0", "--json"]);
     let within = proven["proof"]["within_events"].as_u64().expect("a number");
     assert!(within > proven["after"]["events"].as_u64().expect("a number"), "{proven:#}");
@@ -201,7 +200,7 @@ fn a_failing_run_names_the_command_that_shrinks_it() {
     let ran = run(&["run", "counter", "--seed", "11", "--planted", "answers-first"]);
     let line = ran.out.lines().last().expect("there are lines");
     let (_, pasted) = line.split_once(": stormglass ").expect("a line to paste");
-    let out = ["--out", text(folder.path())];
+    let out = ["--shrink-runs=1", "--out", text(folder.path())];
     let arguments: Vec<_> = pasted.split(' ').chain(out).collect();
     let campaign = run(&arguments);
     assert_eq!((ran.code, campaign.code), (1, 1), "{campaign:?}");

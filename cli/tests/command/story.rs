@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use tempfile::tempdir;
 
-use crate::logs::{drifted, small, unknown};
+use crate::logs::{drifted, small, small_log, unknown};
 use crate::{run, run_in_terminal, text};
 
 /// The steps in the output of a command.
@@ -14,8 +14,7 @@ fn steps(arguments: &[&str]) -> Vec<Value> {
 
 #[test]
 fn json_has_an_object_for_each_step_of_a_run() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (_folder, log) = small_log();
     let replayed = steps(&["replay", text(&log), "--story"]);
     assert_eq!(replayed.len(), 5, "{replayed:#?}");
     let crash = json!({
@@ -45,8 +44,7 @@ fn json_has_an_object_for_each_step_of_a_run() {
 
 #[test]
 fn stories_are_as_wide_as_the_terminal() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (folder, log) = small_log();
     let shrunk = folder.path().join("shrunk.json");
     let shrink = ["shrink", text(&log), "--out", text(&shrunk)];
     let width = |out: &str| {
@@ -89,8 +87,7 @@ fn the_story_of_a_log_that_has_changed_comes_without_steps() {
 
 #[test]
 fn the_story_of_an_unknown_scenario_is_printed_from_its_log() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (folder, log) = small_log();
     let unknown = unknown(&log);
     let story = run(&["story", text(&unknown)]);
     assert_eq!((story.code, &story.errors[..]), (0, ""));
@@ -108,8 +105,7 @@ fn the_story_of_an_unknown_scenario_is_printed_from_its_log() {
 
 #[test]
 fn a_diagram_of_an_unknown_scenario_is_refused_with_advice() {
-    let folder = tempdir().expect("a folder");
-    let log = small(folder.path());
+    let (folder, log) = small_log();
     let unknown = unknown(&log);
     let [page, diagram] = ["page.html", "diagram.svg"].map(|name| folder.path().join(name));
     let both = ["story", text(&unknown), "--html", text(&page), "--svg", text(&diagram)];
