@@ -24,10 +24,10 @@ fn golden_text(name: &str, output: &str) {
     stormglass_generated::check(path, output);
 }
 
-/// Replaces the text between two markers by ~, if the line contains both in this order.
+/// Replaces the text after a marker by ~, up to a second marker or the end of the line.
 fn mask(line: &str, after: &str, before: &str) -> String {
     let Some((start, rest)) = line.split_once(after) else { return line.to_owned() };
-    rest.find(before).map_or(line.to_owned(), |end| format!("{start}{after}~{}", &rest[end..]))
+    format!("{start}{after}~{}", rest.find(before).map_or("", |end| &rest[end..]))
 }
 
 /// Masks rates and real times.

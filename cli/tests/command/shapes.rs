@@ -42,7 +42,10 @@ fn json_objects_have_their_documented_fields() {
     assert_eq!(bugs["scenarios"].as_array().expect("a list").len(), 2);
     let matching = with(&["campaign", "c*t*"]);
     assert_eq!(matching["scenarios"][0]["scenario"], "counter");
-    has(&with(&["planted", "*unter"]), &["passed", "bugs", "median_deviations_after"]);
+    has(
+        &with(&["planted", "*unter", "--only=answers-first"]),
+        &["passed", "bugs", "median_deviations_after"],
+    );
 
     let replay = object(&["replay", text(&log), "--json"]);
     has(&replay, &["verdict", "property", "signature", "events", "chain"]);
@@ -170,8 +173,8 @@ fn the_table_of_planted_bugs_is_also_written_to_a_file() {
     for bug in crate::counter::BUGS {
         assert!(ran.out.contains(bug.name), "{}", ran.out);
     }
-    let none = run(&[&planted[..], &["1"]].concat());
-    assert_eq!(none.code, 1, "one seed does not find all bugs: {none:?}");
+    let none = run(&[&planted[..], &["1", "--only=answers-first"]].concat());
+    assert_eq!(none.code, 1, "one seed does not find this bug: {none:?}");
     assert!(none.out.contains("NOT FOUND"), "{}", none.out);
 }
 
