@@ -60,8 +60,13 @@ impl<'t> Screen<'t> {
 
     /// Prints the single object of `--json`.
     pub(crate) fn json(&mut self, value: &impl Serialize) {
-        let text = serde_json::to_string_pretty(value);
-        let text = text.expect("all keys are strings and all numbers are finite");
+        let text = match serde_json::to_string_pretty(value) {
+            Ok(text) => text,
+            Err(error) => {
+                self.lost = Some(error.into());
+                return;
+            }
+        };
         // JSON allows raw characters that steer or mislead a terminal, such as delete.
         let mut safe = String::with_capacity(text.len() + 1);
         for letter in text.chars() {
@@ -107,6 +112,9 @@ impl<'t> Screen<'t> {
     pub(crate) fn finish(mut self) -> Result<(), Problem> {
         self.flush();
         match self.lost {
+            Some(error) if error.kind() == io::ErrorKind::InvalidData => {
+                Err(Problem::new(format!("--json: {error}; rename it, or leave out --json")))
+            }
             Some(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(Problem::new(format!(
                 "standard output: {error}; the output is incomplete, send it somewhere else"
             ))),

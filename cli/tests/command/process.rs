@@ -47,6 +47,15 @@ fn output_to_a_full_disk_is_an_error() {
     Ran::of(counter().arg("list").stdout(full)).assert_refused(&["standard output"]);
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn a_path_that_json_cannot_contain_is_an_error() {
+    use std::{ffi::OsStr, os::unix::ffi::OsStrExt};
+    let (_folder, log) = crate::logs::small_log();
+    let copy = log.with_file_name(OsStr::from_bytes(b"\xff.json"));
+    Ran::of(counter().args(["convert", "--json"]).args([log, copy])).assert_refused(&["UTF-8"]);
+}
+
 #[test]
 fn a_run_is_walked_back_and_forth() {
     let (_folder, log) = crate::logs::small_log();
