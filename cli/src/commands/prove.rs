@@ -1,5 +1,7 @@
 //! Runs a strategy of the fabric as a cluster and reports on its guarantees.
 
+mod keys;
+
 use std::fmt::Write as _;
 use std::path::Path;
 
@@ -13,8 +15,8 @@ use stormglass_scenarios::fabric::{
     Guarantee, Measured, Proof, is_of_strategy, prove as run, worlds,
 };
 
+use self::keys::Keys;
 use super::replay::replay_opened;
-use super::strategy_keys::Keys;
 use crate::arguments::{Prove, Replay};
 use crate::exit::Exit;
 use crate::log::Opened;
@@ -39,11 +41,12 @@ pub(crate) fn prove(session: &mut Session, arguments: &Prove) -> Result<Exit, Pr
             )));
         }
         let opened = Opened::among(session, &worlds(&strategy), raw, false)?;
-        return replay_opened(session, &opened, &Replay::of(log, arguments.story));
+        let replay = Replay { log: log.clone(), story: arguments.story, ..Replay::default() };
+        return replay_opened(session, &opened, &replay);
     }
     // Logs of different strategies would have the same names, so each strategy gets a folder.
     let out = arguments.out.join(arguments.strategy.file_stem().unwrap_or_default());
-    Session::probe(&out, "no log can be written there, name another folder with --out")?;
+    Session::probe_logs(&out, "--out")?;
     let options = Options {
         out,
         progress: session.progress,
