@@ -1,7 +1,7 @@
 use alloc::vec::Vec;
 use core::time::Duration;
 
-use crate::{Dice, Effect, Machine, NodeId, RequestId, Sites, Time};
+use crate::{Dice, Effect, FaultFamily, Machine, NodeId, Point, RequestId, Sites, Time};
 
 /// The environment of a step: clocks, a random number generator, and the list of effects. The same
 /// type in production and in a simulation.
@@ -94,10 +94,21 @@ impl<'a, M: Machine> Env<'a, M> {
     /// ```
     #[inline]
     pub fn sometimes_here(&mut self, site: &'static str) -> bool {
-        match &mut self.sites {
-            None => false,
-            Some(sites) => sites.ask(self.node, site),
-        }
+        self.fires(&Point::plain(site)).is_some()
+    }
+
+    /// Returns the parameters of a fault of this family, if one occurs at this call. The machine then
+    /// carries it out. Always `None` in production and after the fault phase.
+    #[inline]
+    pub fn fault<const N: usize>(&mut self, family: &FaultFamily<N>) -> Option<[u64; N]> {
+        self.fires(family.point())?.first_chunk().copied()
+    }
+
+    /// Counts a call of a point. Returns the values of its parameters if it fires.
+    #[doc(hidden)]
+    #[inline]
+    pub fn fires(&mut self, point: &Point) -> Option<[u64; 4]> {
+        self.sites.as_mut()?.ask(self.node, point)
     }
 
     /// Sends a message.

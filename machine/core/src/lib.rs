@@ -66,6 +66,7 @@ mod disk;
 pub mod driver;
 mod effect;
 mod env;
+mod fault_family;
 mod foreign;
 mod id;
 mod input;
@@ -82,12 +83,17 @@ pub use dice::Dice;
 pub use disk::{AfterFlush, AfterGap, FlushError, Gap};
 pub use effect::Effect;
 pub use env::Env;
+#[doc(hidden)]
+pub use fault_family::Point;
+pub use fault_family::{FaultFamily, FaultSwitch};
 pub use foreign::Foreign;
 pub use id::{NodeId, RequestId};
 pub use input::Input;
 pub use kind::Kind;
 pub use machine::Machine;
 pub use panic::CaughtPanic;
+#[doc(hidden)]
+pub use sites::FiredPoint;
 pub use sites::{Firing, SiteTally, Sites};
 #[cfg(feature = "derive")]
 pub use stormglass_derive::{Kind, flawed_by};

@@ -2,10 +2,12 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use crate::{Dice, NodeId};
+use crate::fault_family::Values;
+use crate::{Dice, FaultSwitch, NodeId, Point};
 
 /// The buggify points of simulated machines: decides which calls of
-/// [`Env::sometimes_here`](crate::Env::sometimes_here) return true. Production has none.
+/// [`Env::sometimes_here`](crate::Env::sometimes_here) return true, and which calls of
+/// [`Env::fault`](crate::Env::fault) return a fault. Production has none.
 ///
 /// In each run a point is active or inactive. An active one fires at some calls. The node and the
 /// number of its earlier calls identify such a call, so a recorded list of them can be replayed in
@@ -23,9 +25,9 @@ pub struct Sites {
     /// these are fast to compare.
     names: Vec<(&'static str, usize)>,
     /// Firings that [`next_fired`](Sites::next_fired) has not returned yet.
-    fired: Vec<Firing>,
-    /// The node of these firings.
-    fired_on: Option<NodeId>,
+    fired: Vec<FiredPoint>,
+    /// The setting of points without a switch, and the switches. Without them, all points are allowed.
+    switches: Option<(bool, Vec<FaultSwitch>)>,
     /// Called at each firing, in the middle of the step.
     on_firing: Option<fn()>,
     is_closed: bool,
@@ -38,6 +40,21 @@ pub struct Firing {
     pub site: &'static str,
     /// Number of earlier calls by the same node in this run.
     pub nth: u32,
+}
+
+/// A [`Firing`] with its node and its parameters.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct FiredPoint {
+    /// The node that has called.
+    pub node: NodeId,
+    /// Number of its earlier calls in this run.
+    pub nth: u32,
+    /// The point.
+    pub point: Point,
+    /// The values of its parameters.
+    pub values: [u64; 4],
 }
 
 /// Counters of a buggify point.
@@ -54,7 +71,7 @@ pub struct SiteTally {
 enum Rule {
     /// Random calls fire. Each site has its own stream of this seed.
     Drawn(u64),
-    /// The listed calls fire: for each site, the nodes and the numbers of their calls.
+    /// The listed calls fire: for each name in a log, the nodes and the numbers of their calls.
     Listed(BTreeMap<String, BTreeSet<(NodeId, u32)>>),
 }
 
@@ -67,6 +84,9 @@ impl Default for Rule {
 
 #[derive(Clone, Debug)]
 struct Site {
+    point: Point,
+    /// False if it is switched off. Then it is not counted.
+    is_allowed: bool,
     tally: SiteTally,
     /// Number of runs in which it was reached, and in which it fired.
     runs: SiteTally,
@@ -79,8 +99,8 @@ struct Site {
     /// Probability to fire in a million, for [`Rule::Drawn`].
     odds: u32,
     rng: Dice,
-    /// The calls that fire, for [`Rule::Listed`].
-    listed: BTreeSet<(NodeId, u32)>,
+    /// The calls that fire and their parameters, for [`Rule::Listed`].
+    listed: BTreeMap<(NodeId, u32), Values>,
 }
 
 impl Sites {
@@ -89,13 +109,31 @@ impl Sites {
         Sites { on_firing: Some(on_firing), ..Sites::default() }
     }
 
+    /// Allows only some points. The last switch of a family decides. A point without one is allowed
+    /// if `others` is true, unless it is off by default. `None` if this allows no point.
+    #[doc(hidden)]
+    pub fn switched(self, others: bool, switches: Vec<FaultSwitch>) -> Option<Sites> {
+        let allows_some = others || switches.iter().any(|switch| switch.is_on);
+        allows_some.then(|| Sites { switches: Some((others, switches)), ..self })
+    }
+
+    /// True if the switches allow a point.
+    #[doc(hidden)]
+    pub fn allows(&self, point: &Point) -> bool {
+        self.switches.as_ref().is_none_or(|(others, switches)| {
+            let switch = switches.iter().rfind(|switch| switch.family == point.family);
+            switch.map_or(*others && point.is_on_by_default, |switch| switch.is_on)
+        })
+    }
+
     /// Starts a run in which random calls fire.
     pub fn draw(&mut self, seed: u64) {
         self.begin(Rule::Drawn(seed));
     }
 
     /// Starts a run in which exactly the listed calls fire. A call is given by its node, the name
-    /// of the point, and the number of earlier calls by this node.
+    /// of the point, and the number of earlier calls by this node. The name has the values of
+    /// parameters in braces: `a write is short by {3} bytes`.
     pub fn list(&mut self, firings: impl IntoIterator<Item = (NodeId, String, u32)>) {
         let mut listed = BTreeMap::<_, BTreeSet<_>>::new();
         for (node, site, nth) in firings {
@@ -124,12 +162,28 @@ impl Sites {
 
     /// The node of the firings that [`next_fired`](Sites::next_fired) has not returned yet.
     pub fn fired_on(&self) -> Option<NodeId> {
-        self.fired_on.filter(|_| self.has_fired())
+        self.fired.first().map(|fired| fired.node)
     }
 
     /// Removes and returns the first recorded firing.
     pub fn next_fired(&mut self) -> Option<Firing> {
-        if self.has_fired() { Some(self.fired.remove(0)) } else { None }
+        self.next_point().map(|fired| Firing { site: fired.point.description, nth: fired.nth })
+    }
+
+    /// Like [`next_fired`](Sites::next_fired), with the node and the parameters.
+    #[doc(hidden)]
+    pub fn next_point(&mut self) -> Option<FiredPoint> {
+        self.has_fired().then(|| self.fired.remove(0))
+    }
+
+    /// The points that have been called, in any run.
+    #[doc(hidden)]
+    pub fn points(&self) -> impl Iterator<Item = &Point> {
+        self.allowed().map(|site| &site.point)
+    }
+
+    fn allowed(&self) -> impl Iterator<Item = &Site> {
+        self.sites.iter().filter(|site| site.is_allowed)
     }
 
     /// Number of calls of a point by a node in this run.
@@ -142,50 +196,54 @@ impl Sites {
 
     /// The counters of each point over all runs.
     pub fn tallies(&self) -> BTreeMap<&'static str, SiteTally> {
-        self.names.iter().map(|(name, index)| (*name, self.sites[*index].tally)).collect()
+        self.allowed().map(|site| (site.point.description, site.tally)).collect()
     }
 
     /// Number of runs in which each point was reached, and in which it fired.
     pub fn runs(&self) -> BTreeMap<&'static str, SiteTally> {
-        self.names.iter().map(|(name, index)| (*name, self.sites[*index].runs)).collect()
+        self.allowed().map(|site| (site.point.description, site.runs)).collect()
     }
 
-    /// Counts a call. Returns true if the point fires.
-    pub(crate) fn ask(&mut self, node: NodeId, name: &'static str) -> bool {
+    /// Counts a call. Returns the values of the parameters if the point fires.
+    pub(crate) fn ask(&mut self, node: NodeId, point: &Point) -> Option<Values> {
         if self.is_closed {
-            return false;
+            return None;
         }
-        let index = self.index_of(name);
+        let index = self.index_of(point);
+        if !self.sites[index].is_allowed {
+            return None;
+        }
         if self.sites[index].run != self.run {
-            self.start(index, name);
+            self.start(index, point);
         }
         let site = &mut self.sites[index];
         let nth = site.count_call(node);
-        let fires = match &self.rule {
-            Rule::Drawn(_) => site.odds > 0 && site.rng.per_million(site.odds),
-            Rule::Listed(_) => site.listed.contains(&(node, nth)),
-        };
-        if fires {
-            site.tally.fired += 1;
-            site.runs.fired += u64::from(site.fired_in != self.run);
-            site.fired_in = self.run;
-            self.fired.push(Firing { site: name, nth });
-            self.fired_on = Some(node);
-            if let Some(on_firing) = self.on_firing {
-                on_firing();
+        let values = match &self.rule {
+            Rule::Drawn(_) => {
+                let fires = site.odds > 0 && site.rng.per_million(site.odds);
+                fires.then(|| point.draw(&mut site.rng))?
             }
+            Rule::Listed(_) => *site.listed.get(&(node, nth))?,
+        };
+        site.tally.fired += 1;
+        site.runs.fired += u64::from(site.fired_in != self.run);
+        site.fired_in = self.run;
+        self.fired.push(FiredPoint { node, nth, point: *point, values });
+        if let Some(on_firing) = self.on_firing {
+            on_firing();
         }
-        fires
+        Some(values)
     }
 
-    /// Index of the site with this name. Creates it at its first call.
-    fn index_of(&mut self, name: &'static str) -> usize {
+    /// Index of the site of a point. Creates it at its first call.
+    fn index_of(&mut self, point: &Point) -> usize {
+        let name = point.description;
         if let Some((_, index)) = self.names.iter().find(|(known, _)| core::ptr::eq(*known, name)) {
             return *index;
         }
         let found = self.names.iter().find(|(known, _)| *known == name).map(|(_, index)| *index);
         let index = found.unwrap_or_else(|| {
-            self.sites.push(Site::new(self.run.wrapping_sub(1)));
+            self.sites.push(Site::new(*point, self.allows(point), self.run.wrapping_sub(1)));
             self.sites.len() - 1
         });
         self.names.push((name, index));
@@ -194,28 +252,37 @@ impl Sites {
 
     /// Resets a site at its first call in a run, and decides whether it is active.
     #[cold]
-    fn start(&mut self, index: usize, name: &'static str) {
+    fn start(&mut self, index: usize, point: &Point) {
         let site = &mut self.sites[index];
         site.run = self.run;
         site.runs.reached += 1;
         site.calls.fill(0);
         match &self.rule {
             Rule::Drawn(seed) => {
-                site.rng = Dice::new(*seed, "site", stream(name));
-                // Active in half of all runs. Then between half of the calls and one in 64 fire.
+                site.rng = Dice::new(*seed, "site", stream(point.description));
+                // Active in half of all runs, with its highest rate down to a 32nd of it.
                 site.odds = match site.rng.per_million(500_000) {
-                    true => 500_000 >> site.rng.below(6),
+                    true => point.odds >> site.rng.below(6),
                     false => 0,
                 };
             }
-            Rule::Listed(all) => site.listed = all.get(name).cloned().unwrap_or_default(),
+            Rule::Listed(all) => {
+                site.listed.clear();
+                for (logged, calls) in all {
+                    if let Some(values) = point.values_in(logged) {
+                        site.listed.extend(calls.iter().map(|call| (*call, values)));
+                    }
+                }
+            }
         }
     }
 }
 
 impl Site {
-    fn new(run: u32) -> Self {
+    fn new(point: Point, is_allowed: bool, run: u32) -> Self {
         Site {
+            point,
+            is_allowed,
             tally: SiteTally::default(),
             runs: SiteTally::default(),
             fired_in: run,
@@ -223,7 +290,7 @@ impl Site {
             calls: Vec::new(),
             odds: 0,
             rng: Dice::new(0, "", 0),
-            listed: BTreeSet::new(),
+            listed: BTreeMap::new(),
         }
     }
 
@@ -256,12 +323,16 @@ mod tests {
     const NODES: [NodeId; 2] = [NodeId(0), NodeId(1)];
     const NAMES: [&str; 3] = ["early", "late", "never mind"];
 
+    fn ask(sites: &mut Sites, node: NodeId, name: &'static str) -> bool {
+        sites.ask(node, &Point::plain(name)).is_some()
+    }
+
     /// Lets both nodes call all sites many times. Returns the calls that fired.
     fn run(sites: &mut Sites) -> Vec<(NodeId, String, u32)> {
         let mut all = Vec::new();
         for turn in 0..600 {
             let (node, site) = (NODES[turn % 2], NAMES[turn % 3]);
-            let asked = sites.ask(node, site);
+            let asked = ask(sites, node, site);
             assert_eq!(asked, sites.has_fired());
             while let Some(Firing { site: fired, nth }) = sites.next_fired() {
                 assert_eq!((fired, nth), (site, sites.calls(node, site) - 1));
@@ -300,8 +371,8 @@ mod tests {
         let active = |seed, names: &[&'static str]| {
             let mut sites = Sites::default();
             sites.draw(seed);
-            let ask = |name: &&&'static str| (0..200).any(|_| sites.ask(NODES[0], name));
-            names.iter().filter(ask).map(|name| (*name).to_owned()).collect::<Vec<_>>()
+            let fires = |name: &&&'static str| (0..200).any(|_| ask(&mut sites, NODES[0], name));
+            names.iter().filter(fires).map(|name| (*name).to_owned()).collect::<Vec<_>>()
         };
         let sizes: BTreeSet<_> = (0..50).map(|seed| active(seed, &NAMES).len()).collect();
         assert_eq!(sizes, BTreeSet::from([0, 1, 2, 3]));
@@ -325,10 +396,10 @@ mod tests {
         };
         list_first_call(&mut sites);
         sites.close();
-        assert!(!sites.ask(NODES[0], "early"));
+        assert!(!ask(&mut sites, NODES[0], "early"));
         assert_eq!(sites.calls(NODES[0], "early"), 0);
         list_first_call(&mut sites);
-        assert!(sites.ask(NODES[0], "early"));
+        assert!(ask(&mut sites, NODES[0], "early"));
     }
 
     #[test]
@@ -336,8 +407,8 @@ mod tests {
         let copy = alloc::boxed::Box::leak("early".to_owned().into_boxed_str());
         let mut sites = Sites::default();
         sites.list([(NODES[0], "early".to_owned(), 1)]);
-        assert!(!sites.ask(NODES[0], "early"));
-        assert!(sites.ask(NODES[0], copy));
+        assert!(!ask(&mut sites, NODES[0], "early"));
+        assert!(ask(&mut sites, NODES[0], copy));
         assert_eq!(sites.tallies().len(), 1);
     }
 }
