@@ -8,7 +8,7 @@ use stormglass_machine::NodeId;
 pub use crate::faults::Deviation;
 use crate::faults::{
     Change, DiskState, Episode, Fields, Handling, Impairment, Onset, Setting, Size, Words,
-    span_in_words,
+    parameters, span_in_words,
 };
 
 /// Why a deviation makes no sense.
@@ -260,6 +260,8 @@ impl<R> Deviation<R> {
     pub fn looked_up_name(&self) -> Option<&str> {
         match self.onset()? {
             Onset::Start(Setting::Knob(knob)) => Some(&knob.name),
+            // Each value of a parameter would be another name.
+            Onset::Event(Change::Site { site, .. }) if parameters(site).next().is_some() => None,
             Onset::Event(
                 Change::Message { kind: name, .. }
                 | Change::Timer { kind: name, .. }

@@ -14,7 +14,7 @@ use std::hash::BuildHasherDefault;
 use std::time::Duration;
 
 use hashbrown::HashMap;
-use stormglass_machine::{Dice, Firing, NodeId, Sites};
+use stormglass_machine::{Dice, FiredPoint, NodeId, Sites};
 
 use crate::decisions::deviation::Deviation;
 use crate::faults::{Change, ENTRIES, Fate, Odds};
@@ -44,7 +44,7 @@ pub(crate) trait Decisions {
     /// are closed at the end of the fault phase.
     fn sites(&mut self) -> Option<&mut Sites>;
     /// Called after a step for each buggify point that fired in it.
-    fn fired(&mut self, node: NodeId, firing: Firing);
+    fn fired(&mut self, fired: &FiredPoint);
 }
 
 /// The decisions of a run. Those of searches and replays are called without dynamic dispatch.
@@ -111,8 +111,8 @@ impl Decisions for Decider<'_> {
         forward!(self.sites())
     }
 
-    fn fired(&mut self, node: NodeId, firing: Firing) {
-        forward!(self.fired(node, firing));
+    fn fired(&mut self, fired: &FiredPoint) {
+        forward!(self.fired(fired));
     }
 }
 
@@ -222,7 +222,7 @@ impl Decisions for Search {
     }
 
     #[inline]
-    fn fired(&mut self, _: NodeId, _: Firing) {}
+    fn fired(&mut self, _: &FiredPoint) {}
 }
 
 /// Events that are numbered together.
@@ -231,7 +231,6 @@ enum About {
     Message(NodeId, NodeId, u16),
     Timer(NodeId, u16),
     Flush(NodeId),
-    Site(NodeId, u16),
 }
 
 /// A hash map with a fixed hasher, only for look-ups. Its order has no meaning.
@@ -353,8 +352,8 @@ impl<D: Decisions> Decisions for Recorder<D> {
         self.inner.sites()
     }
 
-    fn fired(&mut self, node: NodeId, Firing { site, nth }: Firing) {
-        self.note(Change::Site { node, site, nth });
+    fn fired(&mut self, &FiredPoint { node, nth, point, values, .. }: &FiredPoint) {
+        self.note(Change::Site { node, site: &point.logged(&values), nth });
     }
 }
 

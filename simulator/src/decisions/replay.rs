@@ -1,8 +1,9 @@
 //! Decides as a list of deviations says.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use stormglass_machine::{Firing, NodeId, Sites};
+use stormglass_machine::{FiredPoint, NodeId, Sites};
 
 use super::clients::ClientOutcomes;
 use super::disk::DiskOutcomes;
@@ -22,7 +23,8 @@ pub(crate) struct Replay {
     disks: DiskOutcomes,
     clients: ClientOutcomes,
     sites: Sites,
-    firings: Table<(About, u32), usize>,
+    /// The positions of the firings of buggify points, by their names, nodes and numbers.
+    firings: BTreeMap<String, Table<(NodeId, u32), usize>>,
     /// For each deviation of the list, whether the event that it names has happened.
     pub(crate) matched: Vec<bool>,
 }
@@ -36,7 +38,7 @@ impl Replay {
             disks: DiskOutcomes::default(),
             clients: ClientOutcomes::default(),
             sites: Sites::reporting_to(announce),
-            firings: Table::default(),
+            firings: BTreeMap::new(),
             matched: Vec::with_capacity(deviations.len()),
         };
         deviations.iter().for_each(|deviation| replay.add(deviation));
@@ -71,8 +73,7 @@ impl Replay {
             Change::TornRecord { node, nth } => self.disks.add_torn(position, (node, nth)),
             Change::ClientLink { passage, fate } => self.clients.add(position, passage, fate),
             Change::Site { node, site, nth } => {
-                let about = About::Site(node, self.names.kind(site));
-                self.firings.insert((about, nth), position);
+                self.firings.entry(site.to_owned()).or_default().insert((node, nth), position);
             }
         }
     }
@@ -152,10 +153,16 @@ impl Replay {
     }
 
     /// The number of the next call of a buggify point that the list does not name.
-    pub(crate) fn next_call(&mut self, node: NodeId, site: &str) -> u32 {
-        let about = About::Site(node, self.names.kind(site));
-        let calls = self.sites.calls(node, site);
-        (calls..).find(|nth| !self.firings.contains_key(&(about, *nth))).expect("one is free")
+    /// `is_named` recognises the names that the point has in a log.
+    pub(crate) fn next_call(
+        &self,
+        node: NodeId,
+        site: &str,
+        is_named: &dyn Fn(&str) -> bool,
+    ) -> u32 {
+        let listed = self.firings.iter().filter(|(logged, _)| is_named(logged));
+        let is_free = |nth: &u32| listed.clone().all(|(_, all)| !all.contains_key(&(node, *nth)));
+        (self.sites.calls(node, site)..).find(is_free).expect("one is free")
     }
 
     fn next(&self, about: About, is_listed: impl Fn(u32) -> bool) -> u32 {
@@ -194,9 +201,9 @@ impl Decisions for Replay {
         Some(&mut self.sites)
     }
 
-    fn fired(&mut self, node: NodeId, Firing { site, nth }: Firing) {
-        let about = About::Site(node, self.names.static_kind(site));
-        if let Some(position) = self.firings.get(&(about, nth)) {
+    fn fired(&mut self, fired: &FiredPoint) {
+        let listed = self.firings.get(&*fired.point.logged(&fired.values));
+        if let Some(position) = listed.and_then(|listed| listed.get(&(fired.node, fired.nth))) {
             self.matched[*position] = true;
         }
     }

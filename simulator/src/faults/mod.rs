@@ -4,8 +4,9 @@
 //! Each seed turns whole families off and draws wild odds for the rest (swarm testing, Groce et al.
 //! 2012): a bug that needs many crashes and no lost messages is found by a seed with just that.
 //!
-//! **A new family** is a file with its [`Fault`] and its [`Entry`], its `mod`, its `pub use`, and the last line
-//! of the list below. CONTRIBUTING.md has the steps.
+//! The list below is closed, since [`Deviation`] and [`Faults`] are exhaustive. **A new family** is a
+//! [`FaultFamily`](stormglass_machine::FaultFamily), declared beside the code that carries it out. Its
+//! faults are logged as [`SiteFires`].
 //!
 //! All faults end with the fault phase. Links are whole again, nodes start or continue, and delayed
 //! messages, timers and flushes happen at once, or when they would have happened without a fault.
@@ -95,6 +96,7 @@ pub use rotten_record::RottenRecord;
 pub use shape::Shape;
 pub(crate) use shape::{Handling, Impairment, Links};
 pub use site::SiteFires;
+pub(crate) use site::{in_words, parameters};
 #[doc(hidden)]
 pub use size::Size;
 pub use slow_disk::SlowDisk;
@@ -108,7 +110,7 @@ pub(crate) use words::Words;
 pub use words::{ordinal, span_in_words};
 
 // The order of the variants is part of the compact form of logs, and the order of the modules that
-// of episodes in plans. So a new family comes last.
+// of episodes in plans.
 families! {
     /// A message does not simply arrive after the base latency.
     message: Message(MessageFault) {
@@ -204,9 +206,10 @@ families! {
         /// Tunables that the scenario declares are set to unusual values.
         knobs: bool = true,
     }
-    /// A buggify point of a machine fires.
+    /// A buggify point fires, or a fault of a [`FaultFamily`](stormglass_machine::FaultFamily) occurs.
     site: Site(SiteFires) {
-        /// Buggify points fire: machines misbehave where they say so themselves.
+        /// Buggify points fire. Also the default for each
+        /// [`FaultFamily`](stormglass_machine::FaultFamily): see [`Scenario::fault_switches`].
         sites: bool = true,
     }
     /// A flush fails, and only the page cache has the records. If `failing_flush` is forbidden,

@@ -1,4 +1,10 @@
-//! A buggify point fires: a machine misbehaves within its contract.
+//! A buggify point fires, or a fault of a [`FaultFamily`](stormglass_machine::FaultFamily) occurs.
+//!
+//! The name in the deviation is the description of the fault, with the values of its parameters in
+//! braces. So it is described and simplified without the declaration of its family, which a process
+//! that runs no machine does not have.
+
+use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::NodeId;
@@ -6,7 +12,7 @@ use stormglass_machine::NodeId;
 use super::{Change, Drawn, Entry, Family, Fault, Fields, Onset, Size, Words, ordinal};
 use crate::Deviation;
 use crate::decisions::candidates::{Listing, Place};
-use crate::decisions::simpler::fewer;
+use crate::decisions::simpler::{fewer, smaller};
 
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
@@ -28,13 +34,14 @@ pub(super) const ENTRY: Entry = Entry {
     candidates,
 };
 
-/// A buggify point fires once: the machine misbehaves within its contract.
+/// A buggify point fires once, or a fault of a [`FaultFamily`](stormglass_machine::FaultFamily) occurs.
+/// Has no effect if a parameter is out of its range.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SiteFires {
     /// The node.
     pub node: NodeId,
-    /// The name of the point.
+    /// The name of the point, with the values of its parameters: `a write is short by {3} bytes`.
     pub site: String,
     /// Number of earlier calls of this point by this node.
     pub nth: u32,
@@ -52,24 +59,54 @@ impl Fault for SiteFires {
     }
 
     fn simpler(&self) -> Vec<Self> {
-        fewer(self.nth).map(|nth| SiteFires { nth, ..self.clone() }).collect()
+        let earlier = fewer(self.nth).map(|nth| SiteFires { nth, ..self.clone() });
+        let lower = parameters(&self.site).flat_map(|(place, value)| {
+            smaller(value).map(move |lower| {
+                let mut fault = self.clone();
+                fault.site.replace_range(place.clone(), &format!("{{{lower}}}"));
+                fault
+            })
+        });
+        earlier.chain(lower).collect()
     }
 
     fn measure(&self, size: &mut Size) {
         size.number(self.nth);
+        parameters(&self.site).for_each(|(_, value)| size.value(value));
     }
 
     fn words(&self) -> Words {
-        let (node, nth, site) = (self.node, ordinal(self.nth), &self.site);
+        let (node, nth, site) = (self.node, ordinal(self.nth), in_words(&self.site));
         Words::Change(format!("{site} (node {node}, {nth} call)"))
     }
 }
 
+/// The most parameters of a family.
+const MOST_PARAMETERS: usize = 4;
+
+/// The parameters in the name of a firing: their places with the braces, and their values.
+pub(crate) fn parameters(site: &str) -> impl Iterator<Item = (Range<usize>, u64)> {
+    let numbers = site.match_indices('{').filter_map(|(start, _)| {
+        let rest = &site[start + 1..];
+        let (digits, after) = rest.split_at(rest.find(|next: char| !next.is_ascii_digit())?);
+        let value = digits.parse().ok().filter(|_| after.starts_with('}'))?;
+        Some((start..start + digits.len() + 2, value))
+    });
+    numbers.take(MOST_PARAMETERS)
+}
+
+/// The name of a firing without the braces of its parameters.
+pub(crate) fn in_words(site: &str) -> String {
+    let (mut words, mut done) = (String::new(), 0);
+    for (place, value) in parameters(site) {
+        words += &format!("{}{value}", &site[done..place.start]);
+        done = place.end;
+    }
+    words + &site[done..]
+}
+
 fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
     let Place::Site { node, site, calls } = place else { return };
-    if !list.settings.faults.sites {
-        return;
-    }
     for nth in 0..calls {
         list.add(Deviation::Site(SiteFires { node, site: site.to_owned(), nth }));
     }

@@ -32,6 +32,10 @@ impl Size {
         self.times += time.as_nanos();
     }
 
+    pub(crate) fn value(&mut self, value: u64) {
+        self.numbers += u128::from(value);
+    }
+
     pub(crate) fn named(&mut self, count: usize) {
         self.named += count as u64;
     }
@@ -49,7 +53,7 @@ impl Size {
         };
         self.manner(manner);
         self.time(by);
-        self.numbers += u128::from(value);
+        self.value(value);
     }
 
     pub(crate) fn shape(&mut self, shape: &Shape) {

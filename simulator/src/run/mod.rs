@@ -309,7 +309,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         // The next effect is the last of the list.
         self.world.effects.reverse();
         if fired {
-            self.points_fired(node);
+            self.points_fired();
         }
         self.carry_out(node, crash);
         self.world.check(node);
@@ -317,11 +317,18 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
 
     /// Records the buggify points that fired in a step.
     #[cold]
-    fn points_fired(&mut self, node: NodeId) {
-        while let Some(firing) = self.decisions.sites().and_then(|sites| sites.next_fired()) {
-            self.decisions.fired(node, firing);
-            self.emit(Event::Misbehaved { node, site: firing.site });
+    fn points_fired(&mut self) {
+        while let Some(event) = self.record_next_point() {
+            self.emit(event);
         }
+    }
+
+    /// Records the next buggify point that has fired, and returns its event.
+    fn record_next_point<'e>(&mut self) -> Option<Event<'e, S::Machine>> {
+        let fired = self.decisions.sites()?.next_point()?;
+        self.decisions.fired(&fired);
+        self.world.cluster.last_fired = Some(fired);
+        Some(Event::Misbehaved { node: fired.node, site: fired.point.description })
     }
 
     /// Counts an event and adds its time and node to the run hash. The rest of the event follows.

@@ -5,8 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use stormglass_machine::{CaughtPanic, Machine as _, NodeId};
 
 use super::Run;
-use crate::decisions::Decisions;
-use crate::{Event, Scenario, checks::panic};
+use crate::{Scenario, checks::panic};
 
 impl<S: Scenario> Run<'_, '_, S> {
     /// Handles events. If a step panics, first records the buggify points that have fired in it: a replay
@@ -41,12 +40,9 @@ impl<S: Scenario> Run<'_, '_, S> {
     /// Records the points, and reports them to the watch. The ghost state learns of whole steps only.
     #[cold]
     fn record_points_of_unfinished_step(&mut self) {
-        while let Some(sites) = self.decisions.sites()
-            && let Some((node, firing)) = sites.fired_on().zip(sites.next_fired())
-        {
-            self.decisions.fired(node, firing);
+        while let Some(event) = self.record_next_point() {
             if let Some(watch) = &mut self.watch {
-                watch.event(&self.world.cluster, Event::Misbehaved { node, site: firing.site });
+                watch.event(&self.world.cluster, event);
             }
         }
     }

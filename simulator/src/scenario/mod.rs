@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use stormglass_machine::{Dice, Machine, NodeId, Time};
+use stormglass_machine::{Dice, FaultSwitch, Machine, NodeId, Time};
 
 use crate::decisions::span::LONGEST;
 use crate::faults::Crash;
@@ -83,6 +83,13 @@ pub trait Scenario: Sized + Sync {
 
     /// Names of the buggify points that a campaign should reach. It lists those that it did not.
     fn sites(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
+    /// Switches of the [fault families](stormglass_machine::FaultFamily) that machines or programs
+    /// declare. The last switch of a family decides. Without one, a family follows [`Faults::sites`],
+    /// unless it is off by default.
+    fn fault_switches(&self) -> Vec<FaultSwitch> {
         Vec::new()
     }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{NodeId, RequestId, Time};
+use stormglass_machine::{FaultFamily, NodeId, RequestId, Time};
 
 use super::Script;
 use super::driver::Hold;
@@ -298,8 +298,28 @@ impl<S: Scenario> Script<'_, S> {
     /// Lets a buggify point fire at its next call by a node.
     #[track_caller]
     pub fn misbehave_next(&mut self, node: NodeId, site: &str) {
-        let nth = self.driver.list.next_call(node, site);
+        let nth = self.driver.list.next_call(node, site, &|logged| logged == site);
         self.rule(Deviation::Site(SiteFires { node, site: site.to_owned(), nth }));
+    }
+
+    /// Lets a fault with these parameters occur when a node next asks for one of this family.
+    ///
+    /// # Panics
+    ///
+    /// If a parameter is out of its range.
+    #[track_caller]
+    pub fn fault_next<const N: usize>(
+        &mut self,
+        node: NodeId,
+        family: &FaultFamily<N>,
+        parameters: [u64; N],
+    ) {
+        let point = family.point();
+        let site = point.logged(&parameters).into_owned();
+        let is_named = |logged: &str| point.values_in(logged).is_some();
+        assert!(is_named(&site), "a parameter is out of the range of its family: {site}");
+        let nth = self.driver.list.next_call(node, point.description, &is_named);
+        self.rule(Deviation::Site(SiteFires { node, site, nth }));
     }
 
     /// Applies a deviation that changes a future event.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Firing, NodeId, Sites, Time};
+use stormglass_machine::{FiredPoint, NodeId, Sites, Time};
 
 use crate::decisions::deviation::Deviation;
 use crate::decisions::{Decisions, FlushOutcome, Passage, Replay};
@@ -138,7 +138,7 @@ impl Decisions for Scripted {
         self.list.sites()
     }
 
-    fn fired(&mut self, node: NodeId, firing: Firing) {
-        self.list.fired(node, firing);
+    fn fired(&mut self, fired: &FiredPoint) {
+        self.list.fired(fired);
     }
 }

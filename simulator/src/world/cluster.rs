@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use smallvec::SmallVec;
 use stormglass_history::History;
-use stormglass_machine::{Dice, Effect, Kind as _, Machine, NodeId, RequestId, Time};
+use stormglass_machine::{Dice, Effect, FiredPoint, Kind as _, Machine, NodeId, RequestId, Time};
 
 use crate::checks::coverage::KindId;
 use crate::decisions::FlushOutcome;
@@ -36,6 +36,8 @@ pub struct Cluster<M: Machine> {
     pub(crate) beyond: bool,
     pub(crate) clients: Driver<M>,
     pub(crate) knobs: Knobs,
+    /// The firing that the latest `Event::Misbehaved` has reported.
+    pub(crate) last_fired: Option<FiredPoint>,
 }
 
 /// A node: its process, which may be down, and its clocks and disk.
@@ -327,6 +329,7 @@ impl<M: Machine> Cluster<M> {
             beyond: false,
             clients: Driver::new(clients),
             knobs,
+            last_fired: None,
         }
     }
 
@@ -357,6 +360,13 @@ impl<M: Machine> Cluster<M> {
     /// The tunables of the machines, as they are set in this run.
     pub fn knobs(&self) -> &Knobs {
         &self.knobs
+    }
+
+    /// Describes the fault that an `Event::Misbehaved` reports. `None` for a plain buggify point.
+    #[doc(hidden)]
+    pub fn fault_in_words(&self) -> Option<String> {
+        let fired = self.last_fired.filter(|fired| fired.point.is_family)?;
+        Some(crate::faults::in_words(&fired.point.logged(&fired.values)))
     }
 
     /// Number of nodes, up or down.

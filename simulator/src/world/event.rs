@@ -82,11 +82,12 @@ pub enum Event<'a, M: Machine> {
         /// Additional duration.
         by: Duration,
     },
-    /// A buggify point has fired in the step that has just ended.
+    /// A buggify point has fired in the step that has just ended, or a fault of a
+    /// [`FaultFamily`](stormglass_machine::FaultFamily) has occurred in it.
     Misbehaved {
         /// Which node.
         node: NodeId,
-        /// The name of the point.
+        /// The name of the point, or the description of the family.
         site: &'static str,
     },
     /// A disk misbehaves.

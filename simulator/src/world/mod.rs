@@ -124,7 +124,8 @@ impl<'s, S: Scenario> World<'s, S> {
             let others = &scenario.versions()[..position];
             assert!(!others.contains(version), "two versions are called {version:?}");
         }
-        let sites = settings.faults.sites.then(|| Box::new(Sites::reporting_to(announce)));
+        let sites = Sites::reporting_to(announce)
+            .switched(settings.faults.sites, scenario.fault_switches());
         panic::install();
         let mut world = World {
             scenario,
@@ -150,7 +151,7 @@ impl<'s, S: Scenario> World<'s, S> {
             planner: Planner::default(),
             asked: Vec::new(),
             coverage: Coverage::default(),
-            sites,
+            sites: sites.map(Box::new),
             counters: Counters::default(),
             liveness: Liveness::default(),
             undecided: Cell::new(0),

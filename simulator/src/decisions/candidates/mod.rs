@@ -73,7 +73,7 @@ impl<S: Scenario> World<'_, S> {
         self.take_plan(plan.iter());
         let bound = most_events.min(self.settings.max_events);
         self.run_plan(seed, bound, Decider::Other(&mut decisions), Some(&mut watch));
-        decisions.finish(self.cluster.count(), watch)
+        decisions.finish(self.cluster.count(), watch, self.sites.as_deref())
     }
 }
 
@@ -117,10 +117,10 @@ pub(crate) enum Place<'a> {
     Clocks(NodeId),
     /// The request of a client, or the answer to it.
     Passage(Time, Passage),
-    /// A buggify point, and how often the node has come by.
+    /// A buggify point, and the number of its calls by a node.
     Site {
         node: NodeId,
-        site: &'static str,
+        site: &'a str,
         calls: u32,
     },
     /// The flushes, records and disks of nodes that may lose durable data.
@@ -195,8 +195,8 @@ impl<'a> Listing<'a> {
         for &(at, passage) in &recording.passages {
             self.ask(Place::Passage(at, passage));
         }
-        for (&(site, node), &calls) in &recording.calls {
-            self.ask(Place::Site { node, site, calls });
+        for ((site, node), &calls) in &recording.calls {
+            self.ask(Place::Site { node: *node, site, calls });
         }
         self.ask_losable(recording, scenario);
         if let Some(core) = scenario.core(recording.count) {

@@ -1,10 +1,11 @@
 //! The events of a run that a fault could have changed and did not.
 
+use std::borrow::Cow;
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use stormglass_machine::{Effect, Firing, Kind as _, Machine, NodeId, Sites, Time};
+use stormglass_machine::{Effect, FiredPoint, Kind as _, Machine, NodeId, Sites, Time};
 
 use crate::decisions::{Decisions, FlushOutcome, Passage, Replay};
 use crate::faults::Fate;
@@ -21,8 +22,8 @@ pub(crate) struct Recording {
     pub(crate) records: Vec<(NodeId, u32)>,
     pub(crate) steps: Vec<Step>,
     pub(crate) passages: Vec<(Time, Passage)>,
-    /// Number of calls of each buggify point by each node.
-    pub(crate) calls: BTreeMap<(&'static str, NodeId), u32>,
+    /// Number of calls of each allowed buggify point by each node. Its name has the simplest values.
+    pub(crate) calls: BTreeMap<(Cow<'static, str>, NodeId), u32>,
 }
 
 #[derive(Debug)]
@@ -136,12 +137,18 @@ impl<'a> RecordingDecisions<'a> {
         RecordingDecisions { replay, current, recording: Recording::default() }
     }
 
-    /// Joins both parts of the recording.
-    pub(crate) fn finish(mut self, count: u32, watch: RecordingWatch<'_>) -> Recording {
-        if let Some(sites) = self.replay.sites() {
-            for site in Vec::from_iter(sites.tallies().into_keys()) {
+    /// Joins both parts of the recording. `searched` has the switches of buggify points.
+    pub(crate) fn finish(
+        mut self,
+        count: u32,
+        watch: RecordingWatch<'_>,
+        searched: Option<&Sites>,
+    ) -> Recording {
+        if let Some((sites, searched)) = self.replay.sites().zip(searched) {
+            for point in sites.points().filter(|point| searched.allows(point)) {
                 for node in (0..count).map(NodeId) {
-                    self.recording.calls.insert((site, node), sites.calls(node, site));
+                    let calls = sites.calls(node, point.description);
+                    self.recording.calls.insert((point.logged(&point.lowest), node), calls);
                 }
             }
         }
@@ -199,7 +206,7 @@ impl Decisions for RecordingDecisions<'_> {
         self.replay.sites()
     }
 
-    fn fired(&mut self, node: NodeId, firing: Firing) {
-        self.replay.fired(node, firing);
+    fn fired(&mut self, fired: &FiredPoint) {
+        self.replay.fired(fired);
     }
 }
