@@ -2,7 +2,7 @@ use std::ops::RangeInclusive;
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
-use stormglass_machine::{Dice, Machine, NodeId, Time};
+use stormglass_machine::{Dice, FaultSwitch, Machine, NodeId, Time};
 
 use crate::scenario::closures::Stored;
 use crate::{
@@ -30,6 +30,7 @@ pub struct Plain<M: Machine<Request: LoggedRequest>, C: Checker<M> = ()> {
     properties: Vec<Property<Self>>,
     closures: Closures<Self>,
     settings: Settings,
+    switches: Vec<FaultSwitch>,
     domains: fn(u32) -> Vec<Vec<NodeId>>,
     core: Option<u32>,
     recoverable: fn(&World<'_, Self>) -> bool,
@@ -109,6 +110,7 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Plain<M, C> {
             properties: C::properties(),
             closures: Closures::default(),
             settings: Settings::default(),
+            switches: Vec::new(),
             domains: |_| Vec::new(),
             core: None,
             recoverable: |_| true,
@@ -319,6 +321,14 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Plain<M, C> {
         Plain { settings, ..self }
     }
 
+    /// Switches a fault family on or off, as in `switch(SHORT_WRITE.off())`; see
+    /// [`Scenario::fault_switches`].
+    #[must_use]
+    pub fn switch(mut self, switch: FaultSwitch) -> Self {
+        self.switches.push(switch);
+        self
+    }
+
     /// Sets the planes of the network that can fail alone; see [`MachineInfo::planes`].
     #[must_use]
     pub fn planes(self, planes: &'static [&'static str]) -> Self {
@@ -413,6 +423,10 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Scenario for Plain<M, C>
 
     fn settings(&self) -> Settings {
         self.settings.clone()
+    }
+
+    fn fault_switches(&self) -> Vec<FaultSwitch> {
+        self.switches.clone()
     }
 
     fn clients(&self) -> Option<Clients<M>> {
