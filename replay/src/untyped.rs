@@ -113,6 +113,8 @@ pub struct Moment<'a> {
     pub(crate) is_healed: bool,
     /// The message that arrives in place of the one that is being corrupted.
     pub(crate) corrupted: Option<Value<'a>>,
+    /// Description of the fault that a buggify point of a declared family has caused.
+    pub(crate) fault: &'a dyn Fn() -> Option<String>,
     /// True if the computer of a node runs.
     pub(crate) has_power: &'a dyn Fn(NodeId) -> bool,
     /// Number of readable durable records of a node.
@@ -157,6 +159,7 @@ impl<S: Scenario> Watch<S::Machine> for Observed<'_, S> {
             nodes: cluster.count(),
             is_healed: cluster.calm().is_some(),
             corrupted: corrupted.as_ref().map(Value::with_kind),
+            fault: &|| cluster.fault_in_words(),
             has_power: &|node| cluster.has_power(node),
             records: &|node| cluster.records(node).len(),
             state: &|node| cluster.get(node).map(Machine::state),

@@ -490,7 +490,10 @@ impl Observer for Recorder {
                 self.note(now, node, Weight::Deviates, text);
             }
             Event::Misbehaved { node, site } => {
-                let text = format!("node {node} triggers buggify point: {site}");
+                let text = match (moment.fault)() {
+                    Some(fault) => format!("node {node} has a fault: {fault}"),
+                    None => format!("node {node} triggers buggify point: {site}"),
+                };
                 self.note(now, node, Weight::Deviates, text);
             }
             Event::Disk { node, fault } => {
