@@ -182,7 +182,7 @@ impl<M: Machine> Cluster<M> {
             QueuedEvent::Message { from, to, message } => {
                 format!("{} from {from} to {to}", message.kind())
             }
-            QueuedEvent::ToItself { node, .. } => format!("node {node} hears from itself"),
+            QueuedEvent::ToItself { node, .. } => format!("node {node} receives its own message"),
             QueuedEvent::Timer { node, token } => match self.timer(*node, *token) {
                 Some(timer) => format!("timer {} of node {node}", timer.kind()),
                 None => format!("a timer of node {node}"),
@@ -195,7 +195,7 @@ impl<M: Machine> Cluster<M> {
             },
             QueuedEvent::Flushed { node, .. } => format!("a flush of node {node}"),
             QueuedEvent::ImpairmentEnds(_) => "links are whole again".to_owned(),
-            QueuedEvent::BadDiskEnds(_) => "a disk is well again".to_owned(),
+            QueuedEvent::BadDiskEnds(_) => "a disk recovers".to_owned(),
             QueuedEvent::PauseEnds { node, .. } => format!("node {node} goes on"),
             QueuedEvent::Ask { node, .. } => format!("node {node} is asked"),
             QueuedEvent::Answer { .. } => "a client is answered".to_owned(),

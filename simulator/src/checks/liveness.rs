@@ -72,7 +72,7 @@ impl<S: Scenario> Liveness<S> {
         let within = asked.within.unwrap_or_default();
         assert!(
             within <= calm,
-            "{name:?} may take {within:?}, and the calm lasts {calm:?}: it would not be judged"
+            "{name:?} may take {within:?}, but the recovery phase lasts {calm:?}: it would not be judged"
         );
         self.goals.push(Goal { name, asked, since: None, recovery: Distribution::default() });
     }

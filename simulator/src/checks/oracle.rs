@@ -29,10 +29,10 @@ pub const ORACLES: &[Oracle] = &[
     Oracle {
         name: "always",
         reports: None,
-        what: "A condition of the cluster holds after every event, for the node of the event.",
+        what: "A condition holds after every event, for the node of that event.",
         parameters: "name, function of the world and a node",
-        silent: "the node is down; nothing is declared",
-        only_finds: "two holders of one lock for a moment, long before the end",
+        silent: "the node is down; no such property is declared",
+        only_finds: "two nodes that briefly hold the same lock",
     },
     Oracle {
         name: "finally",
@@ -40,120 +40,120 @@ pub const ORACLES: &[Oracle] = &[
         what: "A condition of the cluster holds at the end of the recovery phase.",
         parameters: "name, function of the world",
         silent: "before the end; a run that is unrecoverable by design",
-        only_finds: "a counter that drifts away and says so to nobody",
+        only_finds: "replicas of a counter that diverge silently",
     },
     Oracle {
         name: "sometimes",
         reports: None,
         what: "A state is reached in at least one seed of a campaign.",
         parameters: "name, function of the world and a node",
-        silent: "one seed has shown it; the campaign was ended early, or has fewer than 1,000 seeds",
-        only_finds: "a safe path that is never taken, so that nothing else is tested",
+        silent: "one seed has reached it; the campaign ended early, or has fewer than 1,000 seeds",
+        only_finds: "a workload that never reaches the code under test",
     },
     Oracle {
         name: "eventually",
         reports: None,
-        what: "A condition holds within a bound of virtual time after the fault phase, and continues \
-               to hold if that is required.",
-        parameters: "name, bound, function of the world; stays or not",
-        silent: "until the bound; a run that is unrecoverable by design; a replay cut short",
-        only_finds: "a retry that takes too long, though it succeeds before the end",
+        what: "A condition holds within a time limit after the fault phase, and optionally keeps \
+               holding.",
+        parameters: "name, time limit, function of the world; whether it must keep holding",
+        silent: "before the time limit; a run that is unrecoverable by design; a replay that ends early",
+        only_finds: "a retry that succeeds, but too late",
     },
     Oracle {
         name: "deadlock",
         reports: None,
-        what: "The event queue is empty before a liveness property holds: it never will.",
+        what: "The event queue is empty while a liveness property does not hold.",
         parameters: "liveness properties: inevitable or eventually",
-        silent: "a message, timer or flush is to come; a run that is unrecoverable by design",
-        only_finds: "a node that stops asking, among others that may take longer than any calm",
+        silent: "a message, timer or flush is pending; a run that is unrecoverable by design",
+        only_finds: "a node that stops retrying, in a protocol without a time limit",
     },
     Oracle {
         name: "lasso",
         reports: None,
-        what: "The whole cluster reaches a state of the recovery phase for the second time before an \
-               inevitable property holds: it never will. The report describes the loop.",
+        what: "The whole cluster repeats a state in the recovery phase before an inevitable property \
+               holds: a livelock. The report describes the cycle.",
         parameters: "a fingerprint of a machine; liveness properties: inevitable",
-        silent: "no fingerprint is given; the property holds; the loop draws random numbers; a run \
-                 that is unrecoverable by design",
-        only_finds: "two nodes that hand a token to each other for ever",
+        silent: "there is no fingerprint; the property holds; the cycle draws random numbers; a run that \
+                 is unrecoverable by design",
+        only_finds: "two nodes that pass a token back and forth for ever",
     },
     Oracle {
         name: "stuck by design",
         reports: None,
-        what: "If a cluster is unrecoverable by design, its liveness is not checked, and the run is \
-               counted: this prevents false alarms of the other oracles.",
-        parameters: "recoverable, a function of the world",
-        silent: "recoverable is true, as it is by default",
-        only_finds: "a loss that was not to be expected, told from one that was",
+        what: "A run that is unrecoverable by design is counted, and its liveness is not checked. This \
+               prevents false alarms.",
+        parameters: "`recoverable`, a function of the world",
+        silent: "`recoverable` is true, which is the default",
+        only_finds: "a real liveness bug among runs that lost too much data to recover",
     },
     Oracle {
         name: "bounded events",
         reports: Some(BOUNDED_EVENTS),
         what: "A run has no more events than its scenario allows.",
-        parameters: "Settings::max_events",
-        silent: "up to the bound; a replay with a bound of its own",
-        only_finds: "answers to answers that become ever more",
+        parameters: "`Settings::max_events`",
+        silent: "within the bound; a replay with its own bound",
+        only_finds: "a message storm: each response causes several more",
     },
     Oracle {
         name: "time goes on",
         reports: Some(TIME_GOES_ON),
-        what: "The clock advances: the events of one moment come to an end.",
-        parameters: "none: 100,000 events, and 16 for each pair of nodes",
-        silent: "time goes on",
-        only_finds: "a timer that is set anew for at once, in a world without a bound",
+        what: "Virtual time advances: the number of events at one instant is bounded.",
+        parameters: "none; the bound is 100,000 events plus 16 for each pair of nodes",
+        silent: "time advances",
+        only_finds: "a timer that is reset with zero delay for ever",
     },
     Oracle {
         name: "known receiver",
         reports: Some(KNOWN_RECEIVER),
-        what: "Messages are sent to nodes that are in the cluster.",
+        what: "Messages are sent only to nodes of the cluster.",
         parameters: "none",
-        silent: "the receiver exists, be it up or down",
-        only_finds: "a neighbour counted beyond the last node",
+        silent: "the receiver exists, even if it is down",
+        only_finds: "an off-by-one error in the number of a neighbour",
     },
     Oracle {
         name: "no panic",
         reports: Some(NO_PANIC),
-        what: "Nothing panics: no machine, no check, and no task or thread of a program.",
-        parameters: "Programs::allow_panic, allow_panic_at, must_survive_disk_errors",
-        silent: "nothing panics; a panic of a program is allowed or caused by a disk error, which is counted",
-        only_finds: "an assertion of the machine's own",
+        what: "No machine, check, task or thread panics.",
+        parameters: "`Programs::allow_panic`, `allow_panic_at`, `must_survive_disk_errors`",
+        silent: "a program's panic is allowed or caused by a disk error, and so only counted",
+        only_finds: "a failed assertion in the machine",
     },
     Oracle {
         name: "step returns",
         reports: Some(STEP_RETURNS),
-        what: "Each step comes to an end, and so does each check: nothing loops for ever, overflows \
-               its stack, aborts or takes all memory. Another process observes it.",
-        parameters: "STORMGLASS_STEP_LIMIT, 5 s of real time by default",
-        silent: "events go on, however slowly; there is no other process to run the seed (doctests)",
+        what: "Each step and each check returns: no endless loop, stack overflow, abort or exhausted \
+               memory. A second process watches for this.",
+        parameters: "`STORMGLASS_STEP_LIMIT`, 5 s of real time by default",
+        silent: "events continue, however slowly; no second process can be started (doctests)",
         only_finds: "an endless loop",
     },
     Oracle {
         name: "determinism",
         reports: Some(NOT_DETERMINISTIC),
-        what: "A seed that is run twice is one run; if not, the first step that differs is told, \
-               as it was each time.",
-        parameters: "campaign --twice, Options::twice; always for what has failed and for the first \
+        what: "Two runs of a seed are identical. Otherwise the report shows both versions of the first \
+               step that differs.",
+        parameters: "`campaign --twice`, `Options::twice`; always on for failures and for the first \
                      seeds of a test",
-        silent: "both runs have one chain and one end",
-        only_finds: "a machine that goes through a map in the order of its hashes",
+        silent: "both runs have the same run hash and result",
+        only_finds: "a machine that iterates over a hash map",
     },
     Oracle {
         name: "recovery time",
         reports: None,
-        what: "The times from the fault phase until each liveness property holds, as a distribution \
-               over the seeds. More than a tenth worse than in an earlier campaign is a failure.",
-        parameters: "eventually or inevitable; campaign --compare OLD.json",
+        what: "Measures the time from the end of the fault phase until each liveness property holds. A \
+               distribution that is more than 10 % worse than in an earlier campaign is a failure.",
+        parameters: "eventually or inevitable; `campaign --compare OLD.json`",
         silent: "no earlier campaign is given; there are no liveness properties",
-        only_finds: "a back-off that has become slower, and still keeps within its bound",
+        only_finds: "a backoff that has become slower, but stays within its time limit",
     },
     Oracle {
         name: "linearizability",
         reports: None,
-        what: "The answers to concurrent clients have an order in which a single register, queue or \
-               map could have given them.",
-        parameters: "a model, bounds, conversions of requests and answers (World::linearizable)",
-        silent: "the scenario has no clients; the bounds are reached, which is counted; before the end; \
-                 a run that is unrecoverable by design",
-        only_finds: "a copy that answers while the original knows more, and is alike in the end",
+        what: "The responses to concurrent clients fit one sequential order of operations on a register, \
+               queue or map.",
+        parameters: "a model, bounds, conversions of requests and responses (`World::linearizable`)",
+        silent: "the scenario has no clients; the search reaches its bounds, which is counted; before \
+                 the end; a run that is unrecoverable by design",
+        only_finds: "a stale read from a replica that catches up later",
     },
 ];

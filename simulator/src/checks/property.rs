@@ -189,7 +189,10 @@ impl<S: Scenario> Property<S> {
             Check::Eventually(eventually @ Eventually { within: Some(_), .. }) => {
                 eventually.stays = true;
             }
-            _ => panic!("only what comes true within a time can be asked to stay: {:?}", self.name),
+            _ => panic!(
+                "only an `eventually` property can be required to stay true: {:?}",
+                self.name
+            ),
         }
         self
     }

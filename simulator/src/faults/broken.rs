@@ -14,11 +14,11 @@ use crate::decisions::simpler::without_one;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "core",
-        what: "At the end of the fault phase only a core of the nodes heals, of a size that the \
-               scenario declares to be enough; the others stay broken for ever.",
-        parameters: "nodes, how (down or cut off)",
+        what: "After the fault phase only a core of the nodes recovers; the others stay down or cut off. \
+               Needs `Scenario::core`.",
+        parameters: "nodes; down or cut off",
         dull: "no nodes",
-        only_finds: "a change that waits for all nodes where a majority must do",
+        only_finds: "a change that waits for all nodes instead of a majority",
         switch: |faults, on| faults.core = on,
     }],
     drawn: Drawn::Episodes(|episodes| episodes.broken()),

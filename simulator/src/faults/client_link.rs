@@ -17,11 +17,10 @@ use crate::world::clients::Attempt;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "client link",
-        what: "The request of a client that waits for answers, or the answer to it, is late or lost. \
-               (Without such clients there is nothing on the way that could be.)",
-        parameters: "client, nth operation, attempt, request or answer; how much later, or lost",
+        what: "A client's request or its response is delayed or lost. Needs `Scenario::clients`.",
+        parameters: "client, nth operation, attempt, request or response; delay, or lost",
         dull: "0 s, not lost",
-        only_finds: "a server that does again what it has done, when the answer was lost",
+        only_finds: "a request that is not idempotent and is retried after a lost response",
         switch: |faults, on| faults.client_link = on,
     }],
     drawn: Drawn::Otherwise,

@@ -22,7 +22,7 @@ pub(super) const ENTRY: Entry = Entry {
             what: "A wall clock is ahead or behind for the whole run.",
             parameters: "node, nanoseconds",
             dull: "0 ns",
-            only_finds: "time stamps of two nodes that are compared",
+            only_finds: "a comparison of timestamps from two nodes",
             switch: |faults, on| {
                 faults.clock_offset = if on { Faults::ALL.clock_offset } else { Duration::ZERO }
             },

@@ -16,10 +16,10 @@ use crate::decisions::span::{self, LONGEST};
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "clock step",
-        what: "A wall clock is set forward or back. The monotonic clock goes on as before.",
-        parameters: "node, at, nanoseconds ahead from then on",
+        what: "A wall clock jumps forward or back. The monotonic clock is not affected.",
+        parameters: "node, at, new offset in nanoseconds",
         dull: "0 ns",
-        only_finds: "a wall clock that is taken to go forward only",
+        only_finds: "code that assumes that the wall clock never goes back",
         switch: |faults, on| {
             faults.clock_step = if on { Faults::ALL.clock_step } else { Duration::ZERO }
         },

@@ -16,11 +16,11 @@ use crate::decisions::span;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "clog",
-        what: "Links are clogged for a while; what is sent over them arrives when that is over, in \
-               order. Sometimes one node after the other, let go in another order.",
-        parameters: "shape (as of a cut), at, lasts",
+        what: "Links hold back all messages for a while, and then deliver them in order. Some seeds clog \
+               several nodes in turn, and release them in another order.",
+        parameters: "shape (as for a cut), at, lasts",
         dull: "lasts 0 s",
-        only_finds: "an order of a former leader that comes after those of its successor",
+        only_finds: "a command of an old leader that is accepted after those of the new one",
         switch: |faults, on| faults.clog = on,
     }],
     drawn: Drawn::Episodes(|episodes| {

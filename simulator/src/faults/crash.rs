@@ -19,16 +19,16 @@ pub(super) const ENTRY: Entry = Entry {
     families: &[
         Family {
             name: "crash",
-            what: "Nodes crash at a time, or between two effects of a step, and start again.",
-            parameters: "nodes, at, after how many effects, down",
+            what: "Nodes crash at a given time or between two effects of a step, and restart.",
+            parameters: "nodes, at, number of effects before the crash, downtime",
             dull: "no nodes",
-            only_finds: "a promise that is made before it is durable",
+            only_finds: "a promise that is sent before it is durable",
             switch: |faults, on| faults.crash = on,
         },
         Family {
             name: "lose unflushed",
             what: "A crash loses the latest records that were not flushed.",
-            parameters: "how many records",
+            parameters: "number of records",
             dull: "0",
             only_finds: "a record that is announced before it is flushed",
             switch: |faults, on| faults.lose_unflushed = on,
@@ -36,9 +36,9 @@ pub(super) const ENTRY: Entry = Entry {
         Family {
             name: "blackout",
             what: "All nodes crash at once.",
-            parameters: "as of a crash",
+            parameters: "as for a crash",
             dull: "no nodes",
-            only_finds: "a fact that only lives in the memory of all",
+            only_finds: "data that is replicated in memory and never written to a disk",
             switch: |faults, on| faults.blackout = on,
         },
     ],

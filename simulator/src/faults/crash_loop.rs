@@ -7,10 +7,10 @@ use super::{Drawn, Entry, Episodes, Family, LONGEST_DELAY, millis};
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "crash loop",
-        what: "A node crashes again shortly after each start, or in its first steps, several times.",
-        parameters: "as of a crash",
+        what: "A node crashes several times in a row, each time shortly after its start.",
+        parameters: "as for a crash",
         dull: "no nodes",
-        only_finds: "a node that stays down for good after a few quick starts",
+        only_finds: "a node that gives up after a few quick restarts",
         switch: |faults, on| faults.crash_loop = on,
     }],
     drawn: Drawn::Episodes(|episodes| {

@@ -15,10 +15,10 @@ use crate::decisions::span;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "cut",
-        what: "Links are cut for a while; what is sent over them is lost.",
+        what: "Links lose all messages for a while: a network partition.",
         parameters: "shape (split, mute, deaf, bridge, ring, star, single links), at, lasts",
         dull: "lasts 0 s",
-        only_finds: "a sender that gives up after a few dozen tries",
+        only_finds: "a sender that gives up after a few dozen retries",
         switch: |faults, on| faults.cut = on,
     }],
     // The other cuts share their random numbers with crashes: see the planner.

@@ -6,11 +6,11 @@ use crate::Deviation;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "domain",
-        what: "All nodes of a failure domain crash at once, or are cut off or clogged if the scenario \
-               allows cuts or clogs. Strikes if the scenario says which domains there are.",
-        parameters: "as of a crash, a cut, a clog",
+        what: "All nodes of a failure domain crash at once, or are cut off or clogged if those families \
+               are allowed. Needs `Scenario::domains`.",
+        parameters: "as for a crash, a cut or a clog",
         dull: "no nodes",
-        only_finds: "two copies in one rack that are taken for as good as a disk",
+        only_finds: "two replicas in one rack that count as durable storage",
         switch: |faults, on| faults.domain = on,
     }],
     drawn: Drawn::Episodes(|episodes| {

@@ -14,12 +14,11 @@ use crate::decisions::simpler::fewer;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "failed write-back",
-        what: "A flush fails and leaves its records in the page cache only. The next start reads them \
-               and writes them again; the flush of that may fail, too. A power failure takes what was \
-               never written.",
-        parameters: "node, nth; how many flushes fail in a row",
+        what: "A flush fails and leaves its records only in the page cache. The next start reads and \
+               rewrites them, and that flush may fail, too. A power failure loses the unwritten records.",
+        parameters: "node, nth; number of failures in a row",
         dull: "0 flushes",
-        only_finds: "a failed flush at the start, tried again since nothing was written yet",
+        only_finds: "a failed flush at startup that is retried without rewriting the data",
         switch: |faults, on| {
             faults.failed_write_back = on;
             faults.failing_flush |= on;

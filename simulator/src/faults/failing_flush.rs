@@ -12,10 +12,10 @@ use crate::decisions::simpler::fewer;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "failing flush",
-        what: "A flush fails; the machine has it tried again, or stops and starts again.",
-        parameters: "node, nth; how many times, how many of the unflushed records are gone",
+        what: "A flush fails. The machine retries it, or stops and restarts.",
+        parameters: "node, nth; number of failures, number of unflushed records that are lost",
         dull: "0 times",
-        only_finds: "a flush that is asked for again after it has failed, and then believed",
+        only_finds: "a retried flush whose success is trusted, although the data is lost",
         switch: |faults, on| faults.failing_flush = on,
     }],
     drawn: Drawn::Flushes {

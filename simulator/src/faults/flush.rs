@@ -18,9 +18,9 @@ pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "slow flush",
         what: "A flush takes longer; the node waits for it.",
-        parameters: "node, nth; how much longer",
+        parameters: "node, nth; delay",
         dull: "0 s",
-        only_finds: "a watchdog that takes a slow disk for a process that is stuck",
+        only_finds: "a watchdog that mistakes a slow disk for a hung process",
         switch: |faults, on| faults.slow_flush = on,
     }],
     drawn: Drawn::Otherwise,

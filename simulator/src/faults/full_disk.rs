@@ -16,10 +16,10 @@ use crate::decisions::span;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "full disk",
-        what: "A disk has no room for a while; a flush fails, and a crash loses what was not flushed.",
+        what: "A disk is full for a while. Flushes fail, and a crash loses the unflushed records.",
         parameters: "node, at, lasts",
         dull: "lasts 0 s",
-        only_finds: "a node that takes no writes for lack of room, and none when there is room again",
+        only_finds: "a node that still rejects writes after space is free again",
         switch: |faults, on| faults.full_disk = on,
     }],
     drawn: Drawn::Episodes(|episodes| {

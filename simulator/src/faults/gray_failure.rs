@@ -19,12 +19,11 @@ use crate::decisions::span;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "gray failure",
-        what: "After the fault phase some nodes outside the core stay partly broken for ever: some of \
-               their links are cut or slow, or their disks are full or slow. Links inside the core are \
-               whole.",
-        parameters: "node, what is degraded (which links, or the disk), how much slower",
-        dull: "no links, or 0 s slower",
-        only_finds: "a leader that one node follows, and that the others never hear",
+        what: "After the fault phase some nodes outside the core stay degraded: some of their links are \
+               cut or slow, or their disks are full or slow. Links inside the core work.",
+        parameters: "node, the degraded links or disk, delay",
+        dull: "no links, or 0 s",
+        only_finds: "a leader that reaches one follower and no other node",
         switch: |faults, on| faults.gray_failure = on,
     }],
     drawn: Drawn::Episodes(|episodes| episodes.gray_failures()),

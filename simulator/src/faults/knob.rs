@@ -10,10 +10,10 @@ use crate::decisions::candidates::{Listing, Place};
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "knob",
-        what: "A tunable that the scenario declares is not at its usual value, for the whole run.",
+        what: "A tunable that the scenario declares has an unusual value for the whole run.",
         parameters: "name, value",
         dull: "the usual value",
-        only_finds: "an outbox that never fills up with its usual size",
+        only_finds: "an outbox that overflows only if it is small",
         switch: |faults, on| faults.knobs = on,
     }],
     drawn: Drawn::Otherwise,

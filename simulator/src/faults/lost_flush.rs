@@ -12,10 +12,11 @@ use crate::decisions::simpler::fewer;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "lost flush",
-        what: "A flush is acknowledged, and nothing is durable before a later one; a crash loses it.",
+        what: "A flush reports success, but its records are not durable until a later flush. A crash \
+               loses them.",
         parameters: "node, nth",
         dull: "not lost",
-        only_finds: "a leader that never believes that a follower has less than it said",
+        only_finds: "a leader that assumes that a follower never loses acknowledged entries",
         switch: |faults, on| faults.lost_flush = on,
     }],
     drawn: Drawn::Flushes {
@@ -64,7 +65,8 @@ impl Fault for LostFlush {
     }
 
     fn words(&self) -> Words {
-        Words::Change(format!("the {} flush of node {} is a lie", ordinal(self.nth), self.node))
+        let (nth, node) = (ordinal(self.nth), self.node);
+        Words::Change(format!("the {nth} flush of node {node} reports success and writes nothing"))
     }
 }
 

@@ -18,10 +18,10 @@ pub(super) const ENTRY: Entry = Entry {
     families: &[
         Family {
             name: "delay",
-            what: "A message takes longer than the base latency, and is overtaken by later ones.",
-            parameters: "from, to, kind, nth; how much later",
+            what: "A message takes longer than the base latency, so later ones overtake it.",
+            parameters: "from, to, kind, nth; delay",
             dull: "0 s",
-            only_finds: "a register that takes whatever came last for the newest",
+            only_finds: "a register that treats the last write to arrive as the newest",
             switch: |faults, on| faults.delay = on,
         },
         Family {
@@ -29,24 +29,24 @@ pub(super) const ENTRY: Entry = Entry {
             what: "A message is lost.",
             parameters: "from, to, kind, nth",
             dull: "not lost",
-            only_finds: "a sender that never sends again",
+            only_finds: "a sender that never retries",
             switch: |faults, on| faults.drop = on,
         },
         Family {
             name: "duplicate",
-            what: "A message arrives twice, the copy later.",
-            parameters: "from, to, kind, nth; how much later the copy comes",
+            what: "A message arrives twice.",
+            parameters: "from, to, kind, nth; delay of the copy",
             dull: "no copy",
             only_finds: "a counter that counts a message twice",
             switch: |faults, on| faults.duplicate = on,
         },
         Family {
             name: "corrupt",
-            what: "A message is corrupted on its way. A checksum sees to it that it is lost, unless the \
-                   scenario says what becomes of it.",
-            parameters: "from, to, kind, nth; a number from which the garbage is made",
+            what: "A message is corrupted. By default a checksum detects this and the message is \
+                   dropped; `MachineInfo::corrupt` delivers a changed one instead.",
+            parameters: "from, to, kind, nth; seed of the corruption",
             dull: "not corrupted",
-            only_finds: "a receiver that believes whatever it can read",
+            only_finds: "a receiver that trusts every message that it can parse",
             switch: |faults, on| faults.corrupt = on,
         },
     ],

@@ -12,10 +12,10 @@ use crate::world::disk::RecordOutcome;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "misdirected write",
-        what: "A record is written in the place of an earlier one; neither can be read.",
-        parameters: "node, nth record; how many records too early",
-        dull: "0 too early",
-        only_finds: "two copies that are taken to fail one by one, and stand side by side",
+        what: "A record overwrites an earlier one, and neither can be read.",
+        parameters: "node, nth record; distance to the overwritten record",
+        dull: "distance 0",
+        only_finds: "two copies of a record that are stored next to each other",
         switch: |faults, on| faults.misdirected_write = on,
     }],
     drawn: Drawn::Records {
@@ -76,7 +76,9 @@ impl Fault for MisdirectedWrite {
 
     fn words(&self) -> Words {
         let (nth, node, back) = (ordinal(self.nth), self.node, self.back);
-        Words::Change(format!("the {nth} record of node {node} lands {back} places too early"))
+        Words::Change(format!(
+            "the {nth} record of node {node} overwrites the one {back} before it"
+        ))
     }
 }
 

@@ -14,10 +14,10 @@ use crate::decisions::span;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "pause",
-        what: "A node stands still, then goes on with what it knew.",
+        what: "A node stops for a while, and then resumes with its memory intact.",
         parameters: "node, at, lasts",
         dull: "lasts 0 s",
-        only_finds: "a lease that is not looked at again after waking",
+        only_finds: "a lease that is not checked again after a pause",
         switch: |faults, on| faults.pause = on,
     }],
     drawn: Drawn::Otherwise,

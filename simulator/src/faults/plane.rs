@@ -14,11 +14,12 @@ use crate::decisions::candidates::{Listing, Place};
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "plane",
-        what: "Links are cut or clogged for the messages of one plane only. Strikes if the scenario \
-               says which planes there are.",
-        parameters: "plane, and those of a cut or a clog",
+        what: "Links are cut or clogged for the messages of one network plane. Needs \
+               `MachineInfo::planes`.",
+        parameters: "plane; as for a cut or a clog",
         dull: "lasts 0 s",
-        only_finds: "a peer whose heartbeats arrive and whose answers do not, given up",
+        only_finds: "a peer that is given up because its responses are lost, although its heartbeats \
+                     arrive",
         switch: |faults, on| faults.plane = on,
     }],
     drawn: Drawn::Episodes(|episodes| {

@@ -12,10 +12,10 @@ use crate::world::disk::RecordOutcome;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "read error",
-        what: "A start cannot read a record and finds a gap; later starts can read it.",
+        what: "A record is unreadable at one start, and readable at later ones.",
         parameters: "node, nth record",
         dull: "readable",
-        only_finds: "a record that is written again when it is missing, and counted twice when it is back",
+        only_finds: "a missing record that is rewritten, and counted twice when it is readable again",
         switch: |faults, on| {
             faults.read_error = on;
             faults.rotten_record |= on;

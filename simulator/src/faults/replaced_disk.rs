@@ -14,10 +14,10 @@ use crate::decisions::span;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "replaced disk",
-        what: "A node crashes and starts again with an empty disk.",
-        parameters: "node, at, down",
+        what: "A node crashes and restarts with an empty disk.",
+        parameters: "node, at, downtime",
         dull: "not replaced",
-        only_finds: "an empty disk that is taken for a first start",
+        only_finds: "an empty disk that is mistaken for a first start",
         switch: |faults, on| faults.replaced_disk = on,
     }],
     drawn: Drawn::Episodes(|episodes| {

@@ -12,10 +12,10 @@ use crate::world::disk::RecordOutcome;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "rotten record",
-        what: "A record goes bad on the disk; the next start finds a gap.",
+        what: "A record is corrupted on the disk. The next start finds a gap.",
         parameters: "node, nth record",
-        dull: "sound",
-        only_finds: "a gap that is passed over",
+        dull: "readable",
+        only_finds: "a gap in the log that is ignored",
         switch: |faults, on| faults.rotten_record = on,
     }],
     drawn: Drawn::Records {
@@ -62,7 +62,11 @@ impl Fault for RottenRecord {
     }
 
     fn words(&self) -> Words {
-        Words::Change(format!("the {} record of node {} goes bad", ordinal(self.nth), self.node))
+        Words::Change(format!(
+            "the {} record of node {} is corrupted",
+            ordinal(self.nth),
+            self.node
+        ))
     }
 }
 

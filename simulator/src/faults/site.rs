@@ -17,11 +17,11 @@ use crate::decisions::simpler::{fewer, smaller};
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "site",
-        what: "A machine is asked to do what it rarely does, where it says so itself \
-               (`Env::sometimes_here`).",
-        parameters: "node, site, nth",
-        dull: "not asked",
-        only_finds: "a batch whose tail is lost if it is sent before it is full",
+        what: "A buggify point fires (`Env::sometimes_here`), or a fault of a declared family occurs \
+               (`Env::fault`).",
+        parameters: "node, name with parameters, nth call",
+        dull: "does not fire",
+        only_finds: "a batch that loses its tail if it is sent before it is full",
         switch: |faults, on| faults.sites = on,
     }],
     drawn: Drawn::Otherwise,

@@ -17,9 +17,9 @@ pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "slow disk",
         what: "Each flush of a node takes longer for a while; the node waits for it.",
-        parameters: "node, at, lasts, how much longer",
-        dull: "lasts 0 s, or 0 s longer",
-        only_finds: "a disk that is given up for good after a few slow flushes in a row",
+        parameters: "node, at, lasts, delay",
+        dull: "lasts 0 s, or no delay",
+        only_finds: "a disk that is marked as failed for ever after a few slow flushes",
         switch: |faults, on| faults.slow_disk = on,
     }],
     drawn: Drawn::Episodes(|episodes| {

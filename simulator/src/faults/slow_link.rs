@@ -17,10 +17,10 @@ use crate::decisions::span;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "slow link",
-        what: "Links have a longer latency for a while; what is sent over them stays in order.",
-        parameters: "shape (as of a cut), at, lasts, how much longer",
-        dull: "0 s longer",
-        only_finds: "a peer that is given up because all its answers are late",
+        what: "Links have a higher latency for a while. Messages stay in order.",
+        parameters: "shape (as for a cut), at, lasts, delay",
+        dull: "no delay",
+        only_finds: "a peer that is given up because all its responses are late",
         switch: |faults, on| faults.slow_link = on,
     }],
     drawn: Drawn::Episodes(|episodes| episodes.slow_links()),

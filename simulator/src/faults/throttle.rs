@@ -16,10 +16,10 @@ use crate::decisions::span;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "throttle",
-        what: "Links deliver at most one message per so long for a while; the others queue.",
-        parameters: "shape (as of a cut), at, lasts, one message every",
-        dull: "every 0 s",
-        only_finds: "news taken for fresh because some has just come",
+        what: "Links deliver at most one message per interval for a while. The others queue up.",
+        parameters: "shape (as for a cut), at, lasts, interval",
+        dull: "interval of 0 s",
+        only_finds: "stale data that counts as fresh because it has just arrived",
         switch: |faults, on| faults.throttle = on,
     }],
     drawn: Drawn::Episodes(|episodes| {

@@ -17,9 +17,9 @@ pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "late timer",
         what: "A timer fires late.",
-        parameters: "node, kind, nth; how late",
+        parameters: "node, kind, nth; delay",
         dull: "0 s",
-        only_finds: "two timers that are taken to fire in the order of their spans",
+        only_finds: "code that assumes that timers fire in the order of their deadlines",
         switch: |faults, on| faults.late_timer = on,
     }],
     drawn: Drawn::Otherwise,

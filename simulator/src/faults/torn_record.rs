@@ -11,10 +11,10 @@ use crate::decisions::simpler::fewer;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "torn record",
-        what: "A crash leaves half of a record that was not flushed, and nothing of what follows it.",
+        what: "A crash leaves half of an unflushed record, and none of the later ones.",
         parameters: "node, nth record",
-        dull: "whole",
-        only_finds: "a torn record that is taken for damage",
+        dull: "not torn",
+        only_finds: "a torn record at the end of the log that is treated as corruption",
         switch: |faults, on| faults.torn_record = on,
     }],
     drawn: Drawn::Otherwise,

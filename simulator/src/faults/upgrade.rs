@@ -14,11 +14,10 @@ use crate::decisions::span;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "upgrade",
-        what: "A node stops and starts again with another version of its program, newer or older. \
-               Strikes if the scenario says which versions there are.",
-        parameters: "node, at, version, down",
-        dull: "the version that the node runs already",
-        only_finds: "a unit that two releases understand differently",
+        what: "A node restarts with a newer or older version of its program. Needs `Scenario::versions`.",
+        parameters: "node, at, version, downtime",
+        dull: "the version that the node already runs",
+        only_finds: "a field that has different units in two releases",
         switch: |faults, on| faults.upgrade = on,
     }],
     drawn: Drawn::Episodes(|episodes| {

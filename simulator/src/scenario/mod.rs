@@ -332,8 +332,8 @@ impl Settings {
         let spans = [storm, calm, flush, restart, delay, clock_offset, clock_step];
         assert!(
             spans.into_iter().all(|span| span <= LONGEST),
-            "a storm, a calm, a flush, a restart, {LONGEST_DELAY} latencies, a clock's offset and \
-             its steps are each at most a year"
+            "both phases, a flush, a restart, {LONGEST_DELAY} latencies, a clock's offset and its steps are \
+             each at most a year"
         );
         assert!(
             self.faults.clock_drift_ppm <= MAX_DRIFT_PPM.unsigned_abs(),

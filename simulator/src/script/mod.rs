@@ -164,7 +164,7 @@ impl<'s, S: Scenario> Script<'s, S> {
     #[must_use]
     pub fn knob(self, name: &str, value: u64) -> Self {
         let allowed = self.knobs().declared().any(|knob| knob.name() == name && knob.allows(value));
-        assert!(allowed, "the scenario does not let a knob {name:?} be at {value}");
+        assert!(allowed, "the scenario has no knob {name:?} that allows the value {value}");
         self.with_initial(Deviation::Knob(Tuned { name: name.to_owned(), value }))
     }
 
@@ -204,7 +204,7 @@ impl<'s, S: Scenario> Script<'s, S> {
 
     #[track_caller]
     fn with_initial(mut self, deviation: Deviation<RequestOf<S>>) -> Self {
-        assert!(self.now() == Time::ZERO, "the run has begun, and this must be so from its start");
+        assert!(self.now() == Time::ZERO, "the run has begun: set this before its first event");
         self.put(deviation);
         self.start();
         self

@@ -6,7 +6,7 @@ use stormglass_simulator::Faults;
 
 fn table() -> String {
     let mut table = String::from(
-        "| family | what it does | parameters | dull value | what only it finds |\n|---|---|---|---|---|\n",
+        "| family | effect | parameters | no effect with | bug that only it finds |\n|---|---|---|---|---|\n",
     );
     let mut families = Faults::FAMILIES.to_vec();
     families.sort_by_key(|family| family.name);

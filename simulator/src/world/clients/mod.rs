@@ -148,7 +148,7 @@ impl<M: Machine> Clients<M> {
     pub fn attempts(self, attempts: u32) -> Self {
         assert!(
             (1..=MOST_ATTEMPTS).contains(&attempts),
-            "an operation is asked for once at least and {MOST_ATTEMPTS} times at most"
+            "an operation has 1 to {MOST_ATTEMPTS} attempts"
         );
         Clients { attempts, ..self }
     }
