@@ -67,6 +67,7 @@
 //! * This crate neither reads nor writes files, and does not know logs.
 
 #![forbid(unsafe_code)]
+#![warn(unnameable_types)]
 
 mod checks;
 mod decisions;

@@ -68,7 +68,7 @@ impl Episodes<'_> {
         let odds = 500_000 >> rng.below(4);
         for knob in self.knobs.declared() {
             let (turns, value) = (rng.per_million(odds), knob.draw(&mut rng));
-            if turns && value != knob.dull() {
+            if turns && value != knob.usual() {
                 let name = self.planner.name(knob.name());
                 self.plan.push(Deviation::Knob(Tuned { name, value }));
             }
@@ -81,7 +81,7 @@ fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
     if !list.settings.faults.knobs {
         return;
     }
-    for value in knob.choices().into_iter().filter(|value| *value != knob.dull()) {
+    for value in knob.choices().into_iter().filter(|value| *value != knob.usual()) {
         list.add(Deviation::Knob(Tuned { name: knob.name().to_owned(), value }));
     }
 }

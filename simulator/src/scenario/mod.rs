@@ -342,6 +342,28 @@ impl Settings {
         assert!(self.faults.loss_ppm <= 1_000_000, "at most a million messages in a million");
     }
 
+    /// Duration of the fault phase: the field [`storm`](Settings::storm).
+    pub fn fault_phase(&self) -> Duration {
+        self.storm
+    }
+
+    /// Duration of the recovery phase: the field [`calm`](Settings::calm).
+    pub fn recovery_phase(&self) -> Duration {
+        self.calm
+    }
+
+    /// Sets the duration of the fault phase.
+    #[must_use]
+    pub fn with_fault_phase(self, duration: Duration) -> Self {
+        Settings { storm: duration, ..self }
+    }
+
+    /// Sets the duration of the recovery phase.
+    #[must_use]
+    pub fn with_recovery_phase(self, duration: Duration) -> Self {
+        Settings { calm: duration, ..self }
+    }
+
     /// Duration of a run: both phases.
     pub fn whole(&self) -> Duration {
         self.storm + self.calm

@@ -533,7 +533,13 @@ impl<M: Machine> Cluster<M> {
     }
 
     /// Time since the end of the fault phase; `None` during it.
-    pub fn calm(&self) -> Option<Duration> {
+    pub fn time_in_recovery(&self) -> Option<Duration> {
         (!self.in_fault_phase()).then(|| self.now.since(self.heal))
+    }
+
+    /// Former name of [`time_in_recovery`](Cluster::time_in_recovery).
+    #[doc(hidden)]
+    pub fn calm(&self) -> Option<Duration> {
+        self.time_in_recovery()
     }
 }

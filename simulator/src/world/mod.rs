@@ -220,8 +220,14 @@ impl<'s, S: Scenario> World<'s, S> {
     }
 
     /// The run hash so far.
-    pub fn chain(&self) -> u64 {
+    pub fn run_hash(&self) -> u64 {
         self.chain.finish()
+    }
+
+    /// Former name of [`run_hash`](World::run_hash).
+    #[doc(hidden)]
+    pub fn chain(&self) -> u64 {
+        self.run_hash()
     }
 
     /// Sets the properties whose violations do not end the next runs, to see what else is violated. Bounds of

@@ -53,6 +53,11 @@ pub struct Outcome {
 }
 
 impl Outcome {
+    /// The run hash: the field [`chain`](Outcome::chain).
+    pub fn run_hash(&self) -> u64 {
+        self.chain
+    }
+
     /// True if both belong to the same run. The description of a violation may differ: it may print
     /// a hash map, whose order differs each time.
     pub fn is_same_run(&self, other: &Outcome) -> bool {
@@ -278,6 +283,6 @@ impl<'s, S: Scenario> World<'s, S> {
             violation.follows_known =
                 KnownFailure::met(&self.cluster.plan, &self.applied).next().is_some();
         }
-        Outcome { failure, chain: self.chain(), events: self.events(), time: self.now() }
+        Outcome { failure, chain: self.run_hash(), events: self.events(), time: self.now() }
     }
 }

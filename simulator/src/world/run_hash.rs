@@ -8,7 +8,7 @@ use std::hash::Hasher;
 /// The standard library hashes a list of numbers as the bytes in memory, so a run hash is the same
 /// on every little-endian 64-bit platform.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Chain {
+pub(crate) struct Chain {
     /// The next lane.
     next: u64,
     other: u64,
