@@ -15,6 +15,13 @@ use crate::faults::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Nonsense(pub String);
 
+impl Nonsense {
+    /// Fails with the text of a rule, unless the rule holds.
+    pub(crate) fn unless(holds: bool, rule: impl fmt::Display) -> Result<(), Nonsense> {
+        if holds { Ok(()) } else { Err(Nonsense(rule.to_string())) }
+    }
+}
+
 impl fmt::Display for Nonsense {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&self.0)

@@ -6,7 +6,10 @@ use serde::{Deserialize, Serialize};
 use stormglass_machine::{Dice, NodeId};
 
 use super::shape::{Handling, Impairment, Links};
-use super::{Drawn, Entry, Episode, Episodes, Family, Fault, Fields, Nonsense, Onset, Size, Words};
+use super::{
+    Drawn, Entry, Episode, Episodes, Family, Fault, Fields, Nonsense, Onset, Size, Words,
+    is_ascending,
+};
 use crate::Deviation;
 use crate::decisions::candidates::{Listing, Place, subsets};
 use crate::decisions::simpler::without_one;
@@ -67,12 +70,11 @@ impl Fault for Broken {
     }
 
     fn check(&self) -> Result<(), Nonsense> {
-        match self.nodes.is_empty() || !self.nodes.is_sorted_by(|one, next| one < next) {
-            true => Err(Nonsense(
-                "the nodes that stay broken are a non-empty list in ascending order".into(),
-            )),
-            false => Ok(()),
-        }
+        let is_list = !self.nodes.is_empty() && is_ascending(&self.nodes);
+        Nonsense::unless(
+            is_list,
+            "the nodes that stay broken are a non-empty list in ascending order",
+        )
     }
 
     fn simpler(&self) -> Vec<Self> {

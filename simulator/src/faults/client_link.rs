@@ -70,16 +70,13 @@ impl Fault for ClientLink {
     }
 
     fn check(&self) -> Result<(), Nonsense> {
-        match self.fate {
-            Fate::Dull | Fate::Delayed { .. } | Fate::Dropped => Ok(()),
-            Fate::Duplicated { .. } | Fate::Corrupted { .. } => Err(Nonsense(
-                "what passes between a client and a node is neither duplicated nor corrupted"
-                    .to_owned(),
-            )),
-        }
+        let fits = matches!(self.fate, Fate::Dull | Fate::Delayed { .. } | Fate::Dropped);
+        Nonsense::unless(
+            fits,
+            "requests and responses of clients are neither duplicated nor corrupted",
+        )
     }
 
-    /// A lost request is simpler than a late one.
     fn simpler(&self) -> Vec<Self> {
         let Fate::Delayed { by } = self.fate else { return Vec::new() };
         let late = shorter(by).filter(|by| !by.is_zero()).map(|by| Fate::Delayed { by });

@@ -65,14 +65,13 @@ impl Fault for WrongClock {
     }
 
     fn check(&self) -> Result<(), Nonsense> {
-        if self.drift_ppm.unsigned_abs() > MAX_DRIFT_PPM.unsigned_abs() {
-            let most = format!("a clock drifts by at most {MAX_DRIFT_PPM} parts per million");
-            return Err(Nonsense(most));
-        }
-        match Duration::from_nanos(self.ahead_ns.unsigned_abs()) > LONGEST {
-            true => Err(Nonsense("a clock is ahead or behind by at most a year".into())),
-            false => Ok(()),
-        }
+        let fits = self.drift_ppm.unsigned_abs() <= MAX_DRIFT_PPM.unsigned_abs();
+        Nonsense::unless(
+            fits,
+            format_args!("a clock drifts by at most {MAX_DRIFT_PPM} parts per million"),
+        )?;
+        let fits = Duration::from_nanos(self.ahead_ns.unsigned_abs()) <= LONGEST;
+        Nonsense::unless(fits, "a clock is ahead or behind by at most a year")
     }
 
     fn simpler(&self) -> Vec<Self> {

@@ -57,10 +57,8 @@ impl Fault for ClockStep {
     }
 
     fn check(&self) -> Result<(), Nonsense> {
-        match Duration::from_nanos(self.ahead_ns.unsigned_abs()) > LONGEST {
-            true => Err(Nonsense("a clock is set forward or back by at most a year".into())),
-            false => Ok(()),
-        }
+        let fits = Duration::from_nanos(self.ahead_ns.unsigned_abs()) <= LONGEST;
+        Nonsense::unless(fits, "a clock is set forward or back by at most a year")
     }
 
     fn simpler(&self) -> Vec<Self> {

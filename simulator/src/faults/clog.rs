@@ -64,12 +64,7 @@ impl Fault for Clog {
     }
 
     fn check(&self) -> Result<(), Nonsense> {
-        match self.shape.in_order() {
-            true => Ok(()),
-            false => {
-                Err(Nonsense("the nodes or links of a clog are a list in ascending order".into()))
-            }
-        }
+        self.shape.check("clog")
     }
 
     fn simpler(&self) -> Vec<Self> {

@@ -8,7 +8,7 @@ use stormglass_machine::{NodeId, Time};
 
 use super::{
     Drawn, Entry, Episode, Episodes, Family, Fault, Fields, Nonsense, Onset, Size, Words,
-    span_in_words,
+    is_ascending, span_in_words,
 };
 use crate::Deviation;
 use crate::decisions::candidates::{ALL_RECORDS, Listing, Place, Step};
@@ -80,12 +80,8 @@ impl Fault for Crash {
     }
 
     fn check(&self) -> Result<(), Nonsense> {
-        match self.nodes.is_empty() || !self.nodes.is_sorted_by(|one, next| one < next) {
-            true => {
-                Err(Nonsense("the nodes of a crash are a non-empty list in ascending order".into()))
-            }
-            false => Ok(()),
-        }
+        let is_list = !self.nodes.is_empty() && is_ascending(&self.nodes);
+        Nonsense::unless(is_list, "the nodes of a crash are a non-empty list in ascending order")
     }
 
     fn simpler(&self) -> Vec<Self> {

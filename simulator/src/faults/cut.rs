@@ -62,12 +62,7 @@ impl Fault for Cut {
     }
 
     fn check(&self) -> Result<(), Nonsense> {
-        match self.shape.in_order() {
-            true => Ok(()),
-            false => {
-                Err(Nonsense("the nodes or links of a cut are a list in ascending order".into()))
-            }
-        }
+        self.shape.check("cut")
     }
 
     fn simpler(&self) -> Vec<Self> {

@@ -76,10 +76,8 @@ impl Fault for FailedWriteBack {
     }
 
     fn check(&self) -> Result<(), Nonsense> {
-        match self.times > MOST_TIMES {
-            true => Err(Nonsense(format!("at most {MOST_TIMES} flushes fail in a row"))),
-            false => Ok(()),
-        }
+        let fits = self.times <= MOST_TIMES;
+        Nonsense::unless(fits, format_args!("at most {MOST_TIMES} flushes fail in a row"))
     }
 
     fn simpler(&self) -> Vec<Self> {

@@ -72,10 +72,8 @@ impl Fault for FailingFlush {
     }
 
     fn check(&self) -> Result<(), Nonsense> {
-        match self.times > MOST_TIMES {
-            true => Err(Nonsense(format!("a flush fails at most {MOST_TIMES} times"))),
-            false => Ok(()),
-        }
+        let fits = self.times <= MOST_TIMES;
+        Nonsense::unless(fits, format_args!("a flush fails at most {MOST_TIMES} times"))
     }
 
     fn simpler(&self) -> Vec<Self> {

@@ -9,7 +9,7 @@ use stormglass_machine::{Dice, NodeId};
 use super::shape::{Handling, Impairment, Links, arrows, in_order};
 use super::{
     Breakage, Broken, DiskState, Drawn, Entry, Episode, Episodes, Family, Fault, Fields, LARGE,
-    LONGEST_DELAY, Nonsense, Onset, Shape, Size, Words,
+    LONGEST_DELAY, Nonsense, Onset, Shape, Size, Words, is_ascending,
 };
 use crate::Deviation;
 use crate::decisions::candidates::{LARGE as LARGE_FOR_CANDIDATES, Listing, Place};
@@ -115,9 +115,10 @@ impl Fault for GrayFailure {
 
     fn check(&self) -> Result<(), Nonsense> {
         let (node, links) = (self.node, self.degraded.links());
-        if !links.is_sorted_by(|one, next| one < next) {
-            return Err(Nonsense("the links of a gray failure are in ascending order".into()));
-        }
+        Nonsense::unless(
+            is_ascending(links),
+            "the links of a gray failure are in ascending order",
+        )?;
         match links.iter().find(|(from, to)| (*from == node) == (*to == node)) {
             None => Ok(()),
             Some((from, to)) => Err(Nonsense(format!(

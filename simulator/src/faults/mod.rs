@@ -273,6 +273,11 @@ pub(crate) struct Fields<'a> {
     pub(crate) nth: Option<&'a mut u32>,
 }
 
+/// True if a list is sorted and has no duplicates.
+fn is_ascending<T: Ord>(list: &[T]) -> bool {
+    list.is_sorted_by(|one, next| one < next)
+}
+
 /// The longest delay of a message, a timer or a flush, in base latencies.
 pub(crate) const LONGEST_DELAY: u32 = 1 << 7;
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{NodeId, Time};
 
-use super::{Episodes, LARGE};
+use super::{Episodes, LARGE, Nonsense, is_ascending};
 use crate::decisions::simpler::{shorter, without_one};
 
 /// The links of a cut, a clog or a throttle. Lists of nodes are in ascending order.
@@ -69,15 +69,18 @@ impl Shape {
         }
     }
 
-    pub(super) fn in_order(&self) -> bool {
-        match self {
+    /// Checks that its nodes or links are in order. `fault` names its fault in the error.
+    pub(super) fn check(&self, fault: &str) -> Result<(), Nonsense> {
+        let is_in_order = match self {
             Shape::Split(side)
             | Shape::Mute(side)
             | Shape::Deaf(side)
-            | Shape::Bridge { side, .. } => side.is_sorted_by(|one, next| one < next),
+            | Shape::Bridge { side, .. } => is_ascending(side),
             Shape::Ring | Shape::Star { .. } => true,
-            Shape::Links(links) => links.is_sorted_by(|one, next| one < next),
-        }
+            Shape::Links(links) => is_ascending(links),
+        };
+        let rule = format_args!("the nodes or links of a {fault} are a list in ascending order");
+        Nonsense::unless(is_in_order, rule)
     }
 
     /// True if it names this node. The ring names none.

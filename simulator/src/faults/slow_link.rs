@@ -59,10 +59,7 @@ impl Fault for SlowLink {
     }
 
     fn check(&self) -> Result<(), Nonsense> {
-        match self.shape.in_order() {
-            true => Ok(()),
-            false => Err(Nonsense("the nodes or slow links are a list in ascending order".into())),
-        }
+        self.shape.check("slow link")
     }
 
     fn simpler(&self) -> Vec<Self> {

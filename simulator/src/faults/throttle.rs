@@ -61,12 +61,7 @@ impl Fault for Throttle {
     }
 
     fn check(&self) -> Result<(), Nonsense> {
-        match self.shape.in_order() {
-            true => Ok(()),
-            false => Err(Nonsense(
-                "the nodes or links of a throttle are a list in ascending order".into(),
-            )),
-        }
+        self.shape.check("throttle")
     }
 
     fn simpler(&self) -> Vec<Self> {
