@@ -7,6 +7,7 @@ mod disks;
 mod environment;
 mod expected;
 mod explain;
+mod families;
 mod findings;
 mod isolation;
 mod processes;
