@@ -29,5 +29,5 @@ pub use checkers::{Members, StoreAnswer, StoreRequest, Transaction, TransactionA
 pub use node::Node;
 pub use program::{NoRequest, Program, Wake};
 pub use programs::Programs;
-pub use stormglass_kernel::Classifier;
-pub use stormglass_symbols::publish;
+pub use stormglass_kernel::{Classifier, faults};
+pub use stormglass_symbols::{fault, publish};

@@ -10,18 +10,18 @@ use std::task::{Poll, Waker};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use stormglass_kernel::faults::{
+    self, CONNECTION_FORGOTTEN, CONNECTION_RESET, SPLIT_SEGMENT, THREAD_ORDER,
+};
 use stormglass_kernel::files::{Change, Files};
 use stormglass_kernel::{Action, Classifier, DiskCall, Kernel, Packet};
 use stormglass_machine::{
-    CaughtPanic, Dice, Effect, Env, Input, Kind, Machine, NodeId, RequestId, Time,
+    CaughtPanic, Dice, Effect, Env, Input, Kind, Machine, NodeId, Point, RequestId, Time,
 };
 use stormglass_simulator::LoggedRequest;
 use stormglass_symbols::{Process, new_files};
 
 use crate::panics::{Panics, Rules};
-
-/// Buggify point of each step: of two threads that can run, the second one runs first.
-const THREADS: &str = "threads run in another order";
 
 /// Time until a program starts again whose end was tolerated.
 const RESTART: Duration = Duration::from_millis(500);
@@ -88,8 +88,12 @@ impl<Q, A> Desk<Q, A> {
 fn deliver<M: Machine>(kernel: &mut Kernel, from: NodeId, packet: Packet, env: &mut Env<'_, M>) {
     let Some(names) = packet.faults() else { return kernel.deliver(from, packet) };
     // Each is asked each time, so that their numbers do not depend on each other.
-    let [reset, forget, split] =
-        [names.reset, names.forget, names.split].map(|name| env.sometimes_here(name));
+    let [reset, forget, split] = [
+        CONNECTION_RESET.described_as(names.reset),
+        CONNECTION_FORGOTTEN.described_as(names.forget),
+        SPLIT_SEGMENT.described_as(names.split),
+    ]
+    .map(|family| env.fault(&family).is_some());
     if reset {
         kernel.reset(from, &packet);
     } else if forget {
@@ -161,12 +165,16 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         process
     }
 
-    /// Runs the program until all its threads wait. `fires` decides each buggify point. False if the run fails.
-    fn run(&mut self, fires: &mut dyn FnMut(&'static str) -> bool) -> bool {
+    /// Runs the program until all its threads wait. `fires` decides each fault. False if the run fails.
+    fn run(&mut self, fires: &mut dyn FnMut(&Point) -> Option<[u64; 4]>) -> bool {
         let process = self.process.as_mut().expect("it has been started");
         let mut running = process.run();
         while running.is_ok()
-            && (process.kernel().resume_disk_call(&mut *fires) || process.kernel().deliver_rest())
+            && (process.decide_fault(&mut *fires)
+                || process
+                    .kernel()
+                    .resume_disk_call(|name| fires(faults::of_disk(name).point()).is_some())
+                || process.kernel().deliver_rest())
         {
             running = process.run();
         }
@@ -208,7 +216,7 @@ where
         }
         let process = self.process.as_mut().expect("it has been started");
         process.kernel().begin_step(env.now(), env.wall());
-        if env.sometimes_here(THREADS) {
+        if env.fault(&THREAD_ORDER).is_some() {
             process.kernel().swap_threads();
         }
         match input {
@@ -227,11 +235,11 @@ where
                 }
             }
         }
-        if !self.run(&mut |site| env.sometimes_here(site)) {
+        if !self.run(&mut |point| env.fires(point)) {
             return;
         }
         let process = self.process.as_mut().expect("it has been started");
-        process.kernel().reorder_writes(|site| env.sometimes_here(site));
+        process.kernel().reorder_writes(|name| env.fault(faults::of_disk(name)).is_some());
         for action in process.kernel().actions() {
             match action {
                 Action::Send { to, packet } => env.send(to, packet),

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use stormglass_machine::{Dice, Time};
 
+use crate::faults::{FAILING_SYNC, FULL_DISK};
 use crate::{Action, Errno, Kernel, Wait};
 
 /// Time for which a disk stays full.
@@ -65,13 +66,13 @@ impl Kernel {
     /// fault, and returns true if it happens.
     pub fn resume_disk_call(&mut self, fires: impl FnOnce(&'static str) -> bool) -> bool {
         if self.wake(Wait::Disk(DiskCall::Write), 1) > 0 {
-            if fires("the disk fills up") && self.disk_errors.full.is_none() {
+            if fires(FULL_DISK.name()) && self.disk_errors.full.is_none() {
                 let capacity = self.files.capacity();
                 self.files.set_capacity(capacity - self.files.free());
                 self.disk_errors.full = Some((self.now() + FULL_FOR, capacity));
             }
         } else if self.wake(Wait::Disk(DiskCall::Sync), 1) > 0 {
-            self.disk_errors.next_sync_fails = fires("a sync fails");
+            self.disk_errors.next_sync_fails = fires(FAILING_SYNC.name());
         } else {
             return false;
         }

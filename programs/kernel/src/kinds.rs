@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 
 use crate::Kernel;
+use crate::faults::{CONNECTION_FORGOTTEN, CONNECTION_RESET, SPLIT_SEGMENT};
 use crate::http2::Request;
 
 /// Names a datagram, or the bytes of one write to a connection. `None` leaves the usual name.
@@ -85,9 +86,9 @@ pub(crate) fn faults_of(kind: &'static str) -> &'static StreamFaults {
     kept.entry(kind).or_insert_with(|| {
         let name = |fault: &str| &*format!("{kind}: {fault}").leak();
         Box::leak(Box::new(StreamFaults {
-            reset: name("connection reset"),
-            forget: name("connection forgotten"),
-            split: name("arrives in two parts"),
+            reset: name(CONNECTION_RESET.name()),
+            forget: name(CONNECTION_FORGOTTEN.name()),
+            split: name(SPLIT_SEGMENT.name()),
         }))
     })
 }

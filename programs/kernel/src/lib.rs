@@ -25,6 +25,7 @@ mod disk;
 mod disk_errors;
 mod epoll;
 mod errno;
+pub mod faults;
 pub mod files;
 mod http2;
 mod kernel;

@@ -7,11 +7,8 @@
 use std::mem;
 
 use crate::Action;
+use crate::faults::{LATE_NAME, LATE_WRITE, TORN_WRITE};
 use crate::files::{Change, Edit, Ino};
-
-const LATE_WRITE: &str = "a write stays in the page cache";
-const TORN_WRITE: &str = "the end of a write stays in the page cache";
-const LATE_NAME: &str = "a change of a folder stays in the page cache";
 
 /// A disk writes this number of bytes atomically.
 const SECTOR: u64 = 512;
@@ -62,7 +59,7 @@ struct Cached {
 }
 
 impl WriteBack {
-    /// Moves the writes among the actions of a step. `fires` decides each buggify point.
+    /// Moves the writes among the actions of a step. `fires` decides each fault.
     pub(crate) fn reorder(
         &mut self,
         actions: &mut Vec<Action>,
@@ -138,10 +135,11 @@ impl WriteBack {
         let Change::Edit { time, ref edit } = change else {
             return self.push(Action::Write(change), actions);
         };
-        let is_late = fires(if edit.inode().is_some() { LATE_WRITE } else { LATE_NAME });
+        let is_late =
+            fires(if edit.inode().is_some() { LATE_WRITE.name() } else { LATE_NAME.name() });
         if let Edit::Write { inode, at, ref data } = *edit
             && let Some(border) = sector_border(at, data.len())
-            && fires(TORN_WRITE)
+            && fires(TORN_WRITE.name())
         {
             let (first, second) = data.split_at((border - at) as usize);
             for (at, data, is_late) in [(at, first, is_late), (border, second, true)] {

@@ -37,4 +37,4 @@ pub use direct::{portable_path, simulates_direct_calls};
 pub use files::new_files;
 pub use fork::{fix_addresses, fork, try_to_fix_addresses};
 pub use panics::Panic;
-pub use process::{Ended, Process, publish};
+pub use process::{Ended, Process, fault, publish};

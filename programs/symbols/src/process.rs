@@ -9,7 +9,7 @@ use std::sync::{Mutex, PoisonError};
 
 use libc::c_void;
 use stormglass_kernel::{Kernel, Reported, ThreadId, Wait, Woken};
-use stormglass_machine::Time;
+use stormglass_machine::{FaultFamily, Point, Time};
 
 use crate::direct::Watched;
 use crate::fiber::{Fiber, Routine};
@@ -59,6 +59,10 @@ pub(crate) struct State {
     pub(crate) reported: Vec<Reported>,
     /// What the program has published, by type.
     published: BTreeMap<TypeId, Box<dyn Any>>,
+    /// The thread that has asked for a [`fault`]. It continues before all others.
+    asking: Option<(ThreadId, Point)>,
+    /// The parameters of that fault, if it occurs.
+    fault: Option<[u64; 4]>,
 }
 
 /// The end of a program by itself.
@@ -113,6 +117,22 @@ pub fn publish<T: Any>(value: T) {
     with(|state| state.published.insert(TypeId::of::<T>(), Box::new(value)));
 }
 
+/// Returns the parameters of a fault of this family, if one occurs at this call. The program then carries it out.
+/// No other thread runs meanwhile. Always `None` outside of a simulation and after the fault phase.
+pub fn fault<const N: usize>(family: &FaultFamily<N>) -> Option<[u64; N]> {
+    let fiber = Fiber::current();
+    if fiber.is_null() {
+        return None;
+    }
+    // SAFETY: the current fiber is alive. No reference to the state exists while it is suspended.
+    unsafe {
+        let state = (*fiber).owner;
+        (*state).asking = Some(((*fiber).id, *family.point()));
+        suspend(state);
+        (*state).fault.take()?.first_chunk().copied()
+    }
+}
+
 impl Process {
     /// Creates a process whose first thread will call `main`.
     ///
@@ -136,6 +156,8 @@ impl Process {
             lists: Lists::new(),
             reported: Vec::new(),
             published: BTreeMap::new(),
+            asking: None,
+            fault: None,
         }));
         // SAFETY: the state has just been created, and no thread runs on it yet.
         unsafe { begin(state, Box::new(main)) };
@@ -182,7 +204,16 @@ impl Process {
         String::from_utf8_lossy(&printed).into_owned()
     }
 
-    /// Lets all threads run until each waits.
+    /// Decides the [`fault`] for which a thread has asked. Returns false if none has.
+    #[doc(hidden)]
+    pub fn decide_fault(&mut self, fires: impl FnOnce(&Point) -> Option<[u64; 4]>) -> bool {
+        // SAFETY: no thread of the process runs while the simulation does, and it has this reference only.
+        let state = unsafe { &mut *self.0 };
+        state.fault = state.asking.and_then(|(_, point)| fires(&point));
+        state.asking.is_some()
+    }
+
+    /// Lets all threads run until each waits, or until one asks for a [`fault`].
     ///
     /// # Errors
     ///
@@ -210,7 +241,10 @@ impl Process {
                 keep_panics();
                 wrap_hook_of_program(None);
             }
-            while let Some(thread) = (*state).kernel.next_runnable() {
+            let mut asked = (*state).asking.take().map(|(thread, _)| thread);
+            while (*state).asking.is_none()
+                && let Some(thread) = asked.take().or_else(|| (*state).kernel.next_runnable())
+            {
                 let fiber = (&mut (*state).fibers)[thread.0 as usize].as_deref_mut();
                 let fiber: *mut Fiber = fiber.expect("a thread that can run was not joined");
                 let watched = Watched::new();

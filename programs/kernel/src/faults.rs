@@ -1,0 +1,45 @@
+//! The fault families of programs. Each has its own switch, as in `.switch(CONNECTION_RESET.off())`.
+//!
+//! The descriptions are the names in logs, and so they stay as they are.
+
+use stormglass_machine::FaultFamily;
+
+/// Data arrives, and both sides learn that the connection is gone.
+pub const CONNECTION_RESET: FaultFamily = FaultFamily::new("connection reset", []);
+
+/// The data of one side no longer reaches the other, and neither side learns it.
+pub const CONNECTION_FORGOTTEN: FaultFamily = FaultFamily::new("connection forgotten", []);
+
+/// The data of a segment arrives in two parts.
+pub const SPLIT_SEGMENT: FaultFamily = FaultFamily::new("arrives in two parts", []);
+
+/// Of two threads that can run, the second one runs first.
+pub const THREAD_ORDER: FaultFamily = FaultFamily::new("threads run in another order", []);
+
+/// A write reaches the disk only with a sync of its file. Later changes overtake it.
+pub const LATE_WRITE: FaultFamily = FaultFamily::new("a write stays in the page cache", []);
+
+/// Like [`LATE_WRITE`], for the last sectors of a write.
+pub const TORN_WRITE: FaultFamily =
+    FaultFamily::new("the end of a write stays in the page cache", []);
+
+/// A new, changed or removed name reaches the disk only with a sync of a folder.
+pub const LATE_NAME: FaultFamily =
+    FaultFamily::new("a change of a folder stays in the page cache", []);
+
+/// For 500 ms, calls that need more space fail with `ENOSPC`. Off by default if `Faults::full_disk` is off.
+pub const FULL_DISK: FaultFamily = FaultFamily::new("the disk fills up", []);
+
+/// A sync fails with `EIO`. Off by default if `Faults::failing_flush` is off.
+pub const FAILING_SYNC: FaultFamily = FaultFamily::new("a sync fails", []);
+
+/// The family of a fault of the disk, which the kernel asks for by name.
+///
+/// # Panics
+///
+/// If the kernel has no such fault.
+#[doc(hidden)]
+pub fn of_disk(name: &str) -> &'static FaultFamily {
+    let all = &[LATE_WRITE, TORN_WRITE, LATE_NAME, FULL_DISK, FAILING_SYNC];
+    all.iter().find(|family| family.name() == name).expect("the kernel has this fault")
+}
