@@ -7,8 +7,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use stormglass_kernel::faults::{FAILING_SYNC, FULL_DISK};
 use stormglass_kernel::{Classifier, DiskCall, plane_of};
-use stormglass_machine::{Dice, Kind, NodeId};
+use stormglass_machine::{Dice, FaultSwitch, Kind, NodeId};
 use stormglass_simulator::{
     Asked, Checker, Clients, Closures, Cluster, Event, Isolation, LoggedRequest, MachineInfo,
     Property, Reply, Scenario, Settings, Verdict, World,
@@ -39,6 +40,7 @@ struct Servers {
     count: u32,
     program: Arc<dyn Fn(Node) -> Main + Send + Sync>,
     settings: Settings,
+    switches: Vec<FaultSwitch>,
     classifiers: Vec<(u16, Classifier)>,
     planes: &'static [&'static str],
     core: Option<u32>,
@@ -126,6 +128,7 @@ impl Programs {
             count: nodes,
             program: Arc::new(move |node| Box::pin(program(node))),
             settings: Settings::default(),
+            switches: Vec::new(),
             classifiers: Vec::new(),
             planes: &[],
             core: None,
@@ -303,6 +306,13 @@ where
         self
     }
 
+    /// Switches a fault family on or off: one of [`faults`](crate::faults), or one that the program declares.
+    #[must_use]
+    pub fn switch(mut self, switch: FaultSwitch) -> Self {
+        self.servers.switches.push(switch);
+        self
+    }
+
     /// Adds a property that holds after every event; see [`Property::always`].
     #[must_use]
     pub fn always(
@@ -382,7 +392,11 @@ where
             }
         };
         let faults = &self.servers.settings.faults;
-        let calls = [(DiskCall::Write, faults.full_disk), (DiskCall::Sync, faults.failing_flush)];
+        let switches = self.fault_switches();
+        let calls = [
+            (DiskCall::Write, faults.full_disk || switches.contains(&FULL_DISK.on())),
+            (DiskCall::Sync, faults.failing_flush || switches.contains(&FAILING_SYNC.on())),
+        ];
         let failing = calls.into_iter().filter_map(|(call, fails)| fails.then_some(call));
         let Servers { classifiers, rules, .. } = &self.servers;
         Program::new(node, count, classifiers.clone(), failing.collect(), rules.clone(), main)
@@ -412,6 +426,10 @@ where
         // Requests are made on the node that asks.
         settings.faults.client_link = false;
         settings
+    }
+
+    fn fault_switches(&self) -> Vec<FaultSwitch> {
+        self.servers.switches.clone()
     }
 
     fn clients(&self) -> Option<Clients<Program<Q, A>>> {
