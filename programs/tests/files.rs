@@ -2,11 +2,17 @@
 
 use std::collections::BTreeSet;
 use std::io;
+use std::path::Path;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::{Kind, NodeId};
-use stormglass_process::{Programs, publish};
+use stormglass_campaign::{Options, campaign};
+use stormglass_machine::{FaultFamily, Kind, NodeId};
+use stormglass_process::faults::{
+    CONNECTION_FORGOTTEN, CONNECTION_RESET, FAILING_SYNC, FULL_DISK, LATE_NAME, LATE_WRITE,
+    SPLIT_SEGMENT, THREAD_ORDER,
+};
+use stormglass_process::{Programs, fault, publish};
 use stormglass_simulator::{Faults, Settings, World, ensure};
 use tokio::fs::{self, File};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -59,9 +65,9 @@ async fn draw(Draw: Draw) -> Option<u64> {
     tokio::time::timeout(Duration::from_secs(1), asking).await.ok()?.ok()
 }
 
-/// Counts the seeds in which two clients get the same number, or the file is empty.
-fn failures(syncs: Syncs, faults: Faults) -> usize {
-    let numbers = Programs::new("numbers", 1, move |_| give_numbers(syncs))
+/// Fails if two clients get the same number, or if the file is empty.
+fn numbers(syncs: Syncs, faults: Faults) -> Programs<Draw, Option<u64>> {
+    Programs::new("numbers", 1, move |_| give_numbers(syncs))
         .clients(2, draw)
         .ask(20, |_| Draw)
         .settings(Settings { faults, ..Settings::default() })
@@ -70,7 +76,12 @@ fn failures(syncs: Syncs, faults: Faults) -> usize {
             let numbers: Vec<_> = calls.filter_map(|call| *call.result()?).collect();
             let different: BTreeSet<_> = numbers.iter().collect();
             ensure(different.len() == numbers.len(), || format!("{numbers:?}"))
-        });
+        })
+}
+
+/// Counts the seeds that fail.
+fn failures(syncs: Syncs, faults: Faults) -> usize {
+    let numbers = numbers(syncs, faults);
     let mut world = World::new(&numbers);
     (0..100).filter_map(|seed| world.search(seed).failure).count()
 }
@@ -97,6 +108,45 @@ fn a_repeated_sync_succeeds_without_the_data() {
     assert!(failures(syncs, faults.clone()) > 0);
     assert_eq!(failures(SAFE, faults.clone()), 0);
     assert_eq!(failures(syncs, Faults { failing_flush: false, ..faults }), 0);
+}
+
+#[test]
+fn each_fault_of_programs_has_its_own_switch() {
+    // A number is too short for `TORN_WRITE`.
+    let of_connections = [CONNECTION_RESET, CONNECTION_FORGOTTEN, SPLIT_SEGMENT];
+    let others = [THREAD_ORDER, LATE_WRITE, LATE_NAME, FULL_DISK, FAILING_SYNC];
+    for family in of_connections.into_iter().chain(others) {
+        let is_of_family = |site: &&str| site.ends_with(family.name());
+        let alone = numbers(SAFE, Faults::NONE).switch(family.on());
+        let mut world = World::new(&alone);
+        let occurs = (0..100).any(|seed| {
+            assert_eq!(world.search(seed).failure, None);
+            world.sites().values().any(|site| site.fired > 0)
+        });
+        assert!(occurs && world.sites().keys().all(is_of_family), "{:?}", world.sites());
+
+        let without = numbers(SAFE, Faults::ALL).switch(family.off());
+        let mut world = World::new(&without);
+        (0..3).for_each(|seed| drop(world.search(seed)));
+        let sites = world.sites();
+        assert!(sites.len() >= 7 && !sites.keys().any(is_of_family), "{sites:?}");
+    }
+}
+
+#[test]
+fn a_program_asks_for_faults_of_its_own_family() {
+    const SHORT_READ: FaultFamily<1> = FaultFamily::new("a read is short by {} bytes", [1..=99]);
+    assert_eq!(fault(&SHORT_READ), None);
+    let reading = Programs::new("reading", 1, |_| async {
+        for _ in 0..20 {
+            let missing = fault(&SHORT_READ).map_or(0, |[bytes]| bytes);
+            assert!(missing < 7, "the header is incomplete");
+        }
+    });
+    let out = Path::new(env!("CARGO_TARGET_TMPDIR")).join("reading");
+    let report = campaign(&reading, &Options { out, ..Options::new(0..30) });
+    let [found] = &report.failures[..] else { panic!("{report}") };
+    assert!(found.story.concat().contains("has a fault: a read is short by 7 bytes"), "{report}");
 }
 
 /// Counts to 20 in a file, and passes each result of a save to `handle`. Returns the details of the failures.
