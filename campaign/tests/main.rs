@@ -9,6 +9,7 @@ mod disks;
 mod environment;
 mod expected;
 mod explain;
+mod families;
 mod findings;
 mod isolation;
 mod processes;

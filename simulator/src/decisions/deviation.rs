@@ -8,12 +8,19 @@ use stormglass_machine::NodeId;
 pub use crate::faults::Deviation;
 use crate::faults::{
     Change, DiskState, Episode, Fields, Handling, Impairment, Onset, Setting, Size, Words,
-    span_in_words,
+    parameters, span_in_words,
 };
 
 /// Why a deviation makes no sense.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Nonsense(pub String);
+
+impl Nonsense {
+    /// Fails with the text of a rule, unless the rule holds.
+    pub(crate) fn unless(holds: bool, rule: impl fmt::Display) -> Result<(), Nonsense> {
+        if holds { Ok(()) } else { Err(Nonsense(rule.to_string())) }
+    }
+}
 
 impl fmt::Display for Nonsense {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -260,6 +267,8 @@ impl<R> Deviation<R> {
     pub fn looked_up_name(&self) -> Option<&str> {
         match self.onset()? {
             Onset::Start(Setting::Knob(knob)) => Some(&knob.name),
+            // Each value of a parameter would be another name.
+            Onset::Event(Change::Site { site, .. }) if parameters(site).next().is_some() => None,
             Onset::Event(
                 Change::Message { kind: name, .. }
                 | Change::Timer { kind: name, .. }

@@ -6,7 +6,10 @@ use serde::{Deserialize, Serialize};
 use stormglass_machine::{Dice, NodeId};
 
 use super::shape::{Handling, Impairment, Links};
-use super::{Drawn, Entry, Episode, Episodes, Family, Fault, Fields, Nonsense, Onset, Size, Words};
+use super::{
+    Drawn, Entry, Episode, Episodes, Family, Fault, Fields, Nonsense, Onset, Size, Words,
+    is_ascending,
+};
 use crate::Deviation;
 use crate::decisions::candidates::{Listing, Place, subsets};
 use crate::decisions::simpler::without_one;
@@ -14,11 +17,11 @@ use crate::decisions::simpler::without_one;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "core",
-        what: "At the end of the fault phase only a core of the nodes heals, of a size that the \
-               scenario declares to be enough; the others stay broken for ever.",
-        parameters: "nodes, how (down or cut off)",
+        what: "After the fault phase only a core of the nodes recovers; the others stay down or cut off. \
+               Needs `Scenario::core`.",
+        parameters: "nodes; down or cut off",
         dull: "no nodes",
-        only_finds: "a change that waits for all nodes where a majority must do",
+        only_finds: "a change that waits for all nodes instead of a majority",
         switch: |faults, on| faults.core = on,
     }],
     drawn: Drawn::Episodes(|episodes| episodes.broken()),
@@ -67,12 +70,11 @@ impl Fault for Broken {
     }
 
     fn check(&self) -> Result<(), Nonsense> {
-        match self.nodes.is_empty() || !self.nodes.is_sorted_by(|one, next| one < next) {
-            true => Err(Nonsense(
-                "the nodes that stay broken are a non-empty list in ascending order".into(),
-            )),
-            false => Ok(()),
-        }
+        let is_list = !self.nodes.is_empty() && is_ascending(&self.nodes);
+        Nonsense::unless(
+            is_list,
+            "the nodes that stay broken are a non-empty list in ascending order",
+        )
     }
 
     fn simpler(&self) -> Vec<Self> {

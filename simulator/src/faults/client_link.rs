@@ -17,11 +17,10 @@ use crate::world::clients::Attempt;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "client link",
-        what: "The request of a client that waits for answers, or the answer to it, is late or lost. \
-               (Without such clients there is nothing on the way that could be.)",
-        parameters: "client, nth operation, attempt, request or answer; how much later, or lost",
+        what: "A client's request or its response is delayed or lost. Needs `Scenario::clients`.",
+        parameters: "client, nth operation, attempt, request or response; delay, or lost",
         dull: "0 s, not lost",
-        only_finds: "a server that does again what it has done, when the answer was lost",
+        only_finds: "a request that is not idempotent and is retried after a lost response",
         switch: |faults, on| faults.client_link = on,
     }],
     drawn: Drawn::Otherwise,
@@ -71,16 +70,13 @@ impl Fault for ClientLink {
     }
 
     fn check(&self) -> Result<(), Nonsense> {
-        match self.fate {
-            Fate::Dull | Fate::Delayed { .. } | Fate::Dropped => Ok(()),
-            Fate::Duplicated { .. } | Fate::Corrupted { .. } => Err(Nonsense(
-                "what passes between a client and a node is neither duplicated nor corrupted"
-                    .to_owned(),
-            )),
-        }
+        let fits = matches!(self.fate, Fate::Dull | Fate::Delayed { .. } | Fate::Dropped);
+        Nonsense::unless(
+            fits,
+            "requests and responses of clients are neither duplicated nor corrupted",
+        )
     }
 
-    /// A lost request is simpler than a late one.
     fn simpler(&self) -> Vec<Self> {
         let Fate::Delayed { by } = self.fate else { return Vec::new() };
         let late = shorter(by).filter(|by| !by.is_zero()).map(|by| Fate::Delayed { by });

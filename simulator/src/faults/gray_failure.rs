@@ -9,7 +9,7 @@ use stormglass_machine::{Dice, NodeId};
 use super::shape::{Handling, Impairment, Links, arrows, in_order};
 use super::{
     Breakage, Broken, DiskState, Drawn, Entry, Episode, Episodes, Family, Fault, Fields, LARGE,
-    LONGEST_DELAY, Nonsense, Onset, Shape, Size, Words,
+    LONGEST_DELAY, Nonsense, Onset, Shape, Size, Words, is_ascending,
 };
 use crate::Deviation;
 use crate::decisions::candidates::{LARGE as LARGE_FOR_CANDIDATES, Listing, Place};
@@ -19,12 +19,11 @@ use crate::decisions::span;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "gray failure",
-        what: "After the fault phase some nodes outside the core stay partly broken for ever: some of \
-               their links are cut or slow, or their disks are full or slow. Links inside the core are \
-               whole.",
-        parameters: "node, what is degraded (which links, or the disk), how much slower",
-        dull: "no links, or 0 s slower",
-        only_finds: "a leader that one node follows, and that the others never hear",
+        what: "After the fault phase some nodes outside the core stay degraded: some of their links are \
+               cut or slow, or their disks are full or slow. Links inside the core work.",
+        parameters: "node, the degraded links or disk, delay",
+        dull: "no links, or 0 s",
+        only_finds: "a leader that reaches one follower and no other node",
         switch: |faults, on| faults.gray_failure = on,
     }],
     drawn: Drawn::Episodes(|episodes| episodes.gray_failures()),
@@ -116,9 +115,10 @@ impl Fault for GrayFailure {
 
     fn check(&self) -> Result<(), Nonsense> {
         let (node, links) = (self.node, self.degraded.links());
-        if !links.is_sorted_by(|one, next| one < next) {
-            return Err(Nonsense("the links of a gray failure are in ascending order".into()));
-        }
+        Nonsense::unless(
+            is_ascending(links),
+            "the links of a gray failure are in ascending order",
+        )?;
         match links.iter().find(|(from, to)| (*from == node) == (*to == node)) {
             None => Ok(()),
             Some((from, to)) => Err(Nonsense(format!(

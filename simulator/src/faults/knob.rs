@@ -10,10 +10,10 @@ use crate::decisions::candidates::{Listing, Place};
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "knob",
-        what: "A tunable that the scenario declares is not at its usual value, for the whole run.",
+        what: "A tunable that the scenario declares has an unusual value for the whole run.",
         parameters: "name, value",
         dull: "the usual value",
-        only_finds: "an outbox that never fills up with its usual size",
+        only_finds: "an outbox that overflows only if it is small",
         switch: |faults, on| faults.knobs = on,
     }],
     drawn: Drawn::Otherwise,
@@ -68,7 +68,7 @@ impl Episodes<'_> {
         let odds = 500_000 >> rng.below(4);
         for knob in self.knobs.declared() {
             let (turns, value) = (rng.per_million(odds), knob.draw(&mut rng));
-            if turns && value != knob.dull() {
+            if turns && value != knob.usual() {
                 let name = self.planner.name(knob.name());
                 self.plan.push(Deviation::Knob(Tuned { name, value }));
             }
@@ -81,7 +81,7 @@ fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
     if !list.settings.faults.knobs {
         return;
     }
-    for value in knob.choices().into_iter().filter(|value| *value != knob.dull()) {
+    for value in knob.choices().into_iter().filter(|value| *value != knob.usual()) {
         list.add(Deviation::Knob(Tuned { name: knob.name().to_owned(), value }));
     }
 }

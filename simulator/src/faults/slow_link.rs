@@ -17,10 +17,10 @@ use crate::decisions::span;
 pub(super) const ENTRY: Entry = Entry {
     families: &[Family {
         name: "slow link",
-        what: "Links have a longer latency for a while; what is sent over them stays in order.",
-        parameters: "shape (as of a cut), at, lasts, how much longer",
-        dull: "0 s longer",
-        only_finds: "a peer that is given up because all its answers are late",
+        what: "Links have a higher latency for a while. Messages stay in order.",
+        parameters: "shape (as for a cut), at, lasts, delay",
+        dull: "no delay",
+        only_finds: "a peer that is given up because all its responses are late",
         switch: |faults, on| faults.slow_link = on,
     }],
     drawn: Drawn::Episodes(|episodes| episodes.slow_links()),
@@ -59,10 +59,7 @@ impl Fault for SlowLink {
     }
 
     fn check(&self) -> Result<(), Nonsense> {
-        match self.shape.in_order() {
-            true => Ok(()),
-            false => Err(Nonsense("the nodes or slow links are a list in ascending order".into())),
-        }
+        self.shape.check("slow link")
     }
 
     fn simpler(&self) -> Vec<Self> {

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use stormglass_machine::{Dice, Machine, NodeId, Time};
+use stormglass_machine::{Dice, FaultSwitch, Machine, NodeId, Time};
 
 use crate::decisions::span::LONGEST;
 use crate::faults::Crash;
@@ -83,6 +83,13 @@ pub trait Scenario: Sized + Sync {
 
     /// Names of the buggify points that a campaign should reach. It lists those that it did not.
     fn sites(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
+    /// Switches of the [fault families](stormglass_machine::FaultFamily) that machines or programs
+    /// declare. The last switch of a family decides. Without one, a family follows [`Faults::sites`],
+    /// unless it is off by default.
+    fn fault_switches(&self) -> Vec<FaultSwitch> {
         Vec::new()
     }
 
@@ -325,14 +332,36 @@ impl Settings {
         let spans = [storm, calm, flush, restart, delay, clock_offset, clock_step];
         assert!(
             spans.into_iter().all(|span| span <= LONGEST),
-            "a storm, a calm, a flush, a restart, {LONGEST_DELAY} latencies, a clock's offset and \
-             its steps are each at most a year"
+            "both phases, a flush, a restart, {LONGEST_DELAY} latencies, a clock's offset and its steps are \
+             each at most a year"
         );
         assert!(
             self.faults.clock_drift_ppm <= MAX_DRIFT_PPM.unsigned_abs(),
             "a clock drifts by at most {MAX_DRIFT_PPM} parts per million"
         );
         assert!(self.faults.loss_ppm <= 1_000_000, "at most a million messages in a million");
+    }
+
+    /// Duration of the fault phase: the field [`storm`](Settings::storm).
+    pub fn fault_phase(&self) -> Duration {
+        self.storm
+    }
+
+    /// Duration of the recovery phase: the field [`calm`](Settings::calm).
+    pub fn recovery_phase(&self) -> Duration {
+        self.calm
+    }
+
+    /// Sets the duration of the fault phase.
+    #[must_use]
+    pub fn with_fault_phase(self, duration: Duration) -> Self {
+        Settings { storm: duration, ..self }
+    }
+
+    /// Sets the duration of the recovery phase.
+    #[must_use]
+    pub fn with_recovery_phase(self, duration: Duration) -> Self {
+        Settings { calm: duration, ..self }
     }
 
     /// Duration of a run: both phases.
