@@ -8,7 +8,7 @@ use stormglass_checkers::{
     Transactions,
 };
 use stormglass_machine::{Kind, NodeId};
-use stormglass_simulator::{Reply, Scenario};
+use stormglass_simulator::Reply;
 
 use crate::{NoRequest, Program, Programs};
 
@@ -67,32 +67,32 @@ pub enum TransactionAnswer {
 
 impl Programs {
     /// Adds the properties of [`Membership`]: the published [`Members`] are right within 30 s after the
-    /// faults. Extends the recovery phase to this time, so it comes after [`settings`](Programs::settings).
+    /// faults. Extends the recovery phase to this time.
     #[must_use]
-    pub fn membership(self) -> Programs<NoRequest, (), Membership> {
-        let mut settings = Scenario::settings(&self);
-        settings.calm = settings.calm.max(<Program<NoRequest, ()> as Member>::RECOVERY);
-        self.settings(settings).checked()
+    #[track_caller]
+    pub fn membership(mut self) -> Programs<NoRequest, (), Membership> {
+        self.servers.least_recovery = <Program<NoRequest, ()> as Member>::RECOVERY;
+        self.checked()
     }
 
     /// Adds the properties of a linearizable [`Store`], and two clients. They read or write `times`
     /// times during the faults, and three times after them. `client` must retry a read until it succeeds:
     /// after the faults, each has 3.5 s.
     #[must_use]
+    #[track_caller]
     pub fn store<F: Future<Output = StoreAnswer> + 'static>(
         self,
         times: u32,
         client: impl Fn(StoreRequest) -> F + Clone + Send + Sync + 'static,
     ) -> Programs<StoreRequest, StoreAnswer, Store> {
-        self.clients(2, client)
+        self.with_final_reads()
+            .clients(2, client)
             .checked()
             .reply(|_, answer| <Program<StoreRequest, _> as ReplicatedStore>::reply(answer))
             .ask_numbered(times, |value, rng| match (rng.below(2), rng.below(2)) {
                 (key, 0) => StoreRequest::Read { key },
                 (key, _) => StoreRequest::Write { key, value },
             })
-            .ask_later(3)
-            .patience(Duration::from_millis(3_500))
     }
 
     /// Adds the properties of [`Transactions`] at this level, and four clients. They run `times`
@@ -100,23 +100,30 @@ impl Programs {
     /// transaction without writes until it commits: after the faults, each has 3.5 s. It must not retry
     /// one that may have written.
     #[must_use]
+    #[track_caller]
     pub fn transactions<F: Future<Output = TransactionAnswer> + 'static>(
-        self,
+        mut self,
         level: Level,
         data: Data,
         times: u32,
         client: impl Fn(Transaction) -> F + Clone + Send + Sync + 'static,
     ) -> Programs<Transaction, TransactionAnswer, Transactions> {
-        self.clients(4, client)
+        self.workload.burst.get_or_insert(4);
+        self.with_final_reads()
+            .clients(4, client)
             .checked()
             .reply(|_, answer| <Program<Transaction, _> as TransactionalStore>::reply(answer))
             .ask_numbered(times, move |number, rng| Transaction {
                 steps: Transactions::draw(data, number, times, rng),
             })
-            .bursts(4)
-            .ask_later(3)
-            .patience(Duration::from_millis(3_500))
             .finally(Transactions::ISOLATED, move |world| Transactions::verdict(world, level))
+    }
+
+    /// Sets the defaults for the requests after the faults. The test's own values stay.
+    fn with_final_reads(mut self) -> Self {
+        self.workload.later.get_or_insert(3);
+        self.servers.patience.get_or_insert(Duration::from_millis(3_500));
+        self
     }
 }
 

@@ -17,6 +17,7 @@
 //! stormglass_campaign::check(&beat, 0..100);
 //! ```
 #![forbid(unsafe_code)]
+#![warn(unnameable_types)]
 
 mod checkers;
 mod node;
@@ -24,10 +25,12 @@ mod output;
 mod panics;
 mod program;
 mod programs;
+mod published;
 
 pub use checkers::{Members, StoreAnswer, StoreRequest, Transaction, TransactionAnswer};
 pub use node::Node;
 pub use program::{NoRequest, Program, Wake};
 pub use programs::Programs;
+pub use published::Published;
 pub use stormglass_kernel::Classifier;
 pub use stormglass_symbols::publish;

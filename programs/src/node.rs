@@ -2,6 +2,12 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 
 use stormglass_kernel::address_of;
 use stormglass_machine::NodeId;
+use stormglass_simulator::Knobs;
+use stormglass_symbols::last_published;
+
+/// The knobs of the run. They are kept in the program's process, since a [`Node`] is `Copy`.
+#[derive(Clone)]
+pub(crate) struct Tunables(pub(crate) Knobs);
 
 /// A node, as its program sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,6 +34,17 @@ impl Node {
     /// The address of one of its ports.
     pub fn port(self, port: u16) -> SocketAddrV4 {
         SocketAddrV4::new(self.ip(), port)
+    }
+
+    /// The value of a [knob](crate::Programs::tuned) in this run. It is the same on all nodes.
+    ///
+    /// # Panics
+    ///
+    /// If there is no knob of this name, or if the caller is not the program. A property reads
+    /// `world.knobs()`.
+    pub fn knob(self, name: &str) -> u64 {
+        let Tunables(knobs) = last_published().expect("only a node's program reads knobs from it");
+        knobs.get(name)
     }
 
     /// All nodes that run this program, with this one.

@@ -46,7 +46,7 @@ pub struct Program<Q, A> {
     disk_errors: Vec<DiskCall>,
     panics: Rc<RefCell<Panics>>,
     main: Start<Q, A>,
-    process: Option<Process>,
+    pub(crate) process: Option<Process>,
     /// The files that its disk has kept.
     files: Option<Files>,
     desk: Rc<Desk<Q, A>>,

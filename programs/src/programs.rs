@@ -2,6 +2,7 @@ use std::fmt::Debug;
 use std::future::{Future, pending};
 use std::hash::Hash;
 use std::io::{self, Read, Write};
+use std::mem::take;
 use std::process::ExitStatus;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -9,77 +10,54 @@ use std::time::Duration;
 
 use stormglass_kernel::{Classifier, DiskCall, plane_of};
 use stormglass_machine::{Dice, Kind, NodeId};
+use stormglass_simulator::builder::{Checks, Draw, Receivers, Setup, Workload};
 use stormglass_simulator::{
-    Asked, Checker, Clients, Closures, Cluster, Event, Isolation, LoggedRequest, MachineInfo,
-    Property, Reply, Scenario, Settings, Verdict, World,
+    Checker, Clients, Isolation, Knob, Knobs, LoggedRequest, MachineInfo, Property, Reply,
+    Scenario, Settings, Verdict, World, ensure,
 };
-use stormglass_symbols::{fix_addresses, fork, try_to_fix_addresses};
+use stormglass_symbols::{fix_addresses, fork, publish, try_to_fix_addresses};
 
+use crate::node::Tunables;
 use crate::panics::Rules;
 use crate::program::{Desk, Main, NoRequest, Start};
-use crate::{Node, Program, output};
+use crate::published::{Kept, When};
+use crate::{Node, Program, Published, output};
 
 /// A cluster whose nodes run an async program.
+///
+/// The methods work in any order, with one exception. [`clients`](Programs::clients) and the checkers
+/// change the type of the scenario, so they come before each function that takes its [`World`] or its
+/// requests. The methods that end in `_published` add properties that take neither.
 pub struct Programs<Q = NoRequest, A = (), C = ()>
 where
     Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
     A: Clone + Hash + Debug + 'static,
     C: Checker<Program<Q, A>>,
 {
-    servers: Servers,
-    workload: Workload<Q, A>,
-    properties: Vec<Property<Self>>,
-    closures: Closures<Self>,
-    settled: Option<fn(&World<'_, Self>) -> bool>,
+    setup: Setup,
+    pub(crate) workload: Workload<Q>,
+    checks: Checks<Self>,
+    pub(crate) servers: Servers,
+    client: Option<Client<Q, A>>,
+    reply: fn(&Q, &A) -> Reply,
 }
 
-/// The nodes that run the program, and their world.
-struct Servers {
-    name: &'static str,
-    count: u32,
-    program: Arc<dyn Fn(Node) -> Main + Send + Sync>,
-    settings: Settings,
+/// The options of programs that depend on no type of the scenario.
+#[derive(Default)]
+pub(crate) struct Servers {
+    /// The program of each version.
+    programs: Vec<Arc<dyn Fn(Node) -> Main + Send + Sync>>,
     classifiers: Vec<(u16, Classifier)>,
     planes: &'static [&'static str],
-    core: Option<u32>,
     rules: Rules,
+    published: Vec<Kept>,
+    pub(crate) patience: Option<Duration>,
+    /// The shortest recovery phase in which the checker can judge a run.
+    pub(crate) least_recovery: Duration,
 }
 
-/// The further nodes that ask them, and their requests.
-struct Workload<Q, A> {
-    clients: u32,
-    client: Option<Client<Q, A>>,
-    /// Number of requests in the fault phase.
-    times: u32,
-    /// Number of requests after it.
-    later: u32,
-    /// Number of requests in a burst.
-    burst: u32,
-    draw: Option<Draw<Q>>,
-    reply: fn(&Q, &A) -> Reply,
-    patience: Duration,
-}
-
-impl<Q, A> Workload<Q, A> {
-    fn new(clients: u32, client: Option<Client<Q, A>>) -> Self {
-        Workload {
-            clients,
-            client,
-            times: 0,
-            later: 0,
-            burst: 1,
-            draw: None,
-            reply: |_, _| Reply::Done,
-            patience: PATIENCE,
-        }
-    }
-}
-
-/// Draws the request with this number.
-type Draw<Q> = Box<dyn Fn(u64, &mut Dice) -> Q + Send + Sync>;
-
-/// The requests after the faults are made within this time.
-const SOON: Duration = Duration::from_secs(1);
+/// Name of the first version of a program that has upgrades.
+const ORIGINAL: &str = "original";
 
 /// Creates the main function of a client's node.
 type Client<Q, A> = Arc<dyn Fn(Rc<Desk<Q, A>>) -> Main + Send + Sync>;
@@ -121,22 +99,21 @@ impl Programs {
     {
         // For the processes that will run the seeds of a test or a campaign.
         fix_addresses();
-        let servers = Servers {
-            name,
-            count: nodes,
-            program: Arc::new(move |node| Box::pin(program(node))),
-            settings: Settings::default(),
-            classifiers: Vec::new(),
-            planes: &[],
-            core: None,
-            rules: Rules::default(),
-        };
-        Programs::of(servers, Workload::new(0, None))
+        let mut servers = Servers::default();
+        servers.programs.push(Arc::new(move |node| Box::pin(program(node))));
+        Programs::of(Setup::new(name, nodes), Workload::default(), servers, None, |_, _| {
+            Reply::Done
+        })
     }
 
     /// Adds `count` nodes with a client each. `client` handles one request, by asking the other nodes
     /// with whatever library real clients use.
+    ///
+    /// # Panics
+    ///
+    /// If it is called after a method whose function takes the [`World`].
     #[must_use]
+    #[track_caller]
     pub fn clients<Q, A, F>(
         self,
         count: u32,
@@ -147,7 +124,7 @@ impl Programs {
         A: Clone + Hash + Debug + 'static,
         F: Future<Output = A> + 'static,
     {
-        assert!(self.is_unchecked(), "clients come before properties and `settled`");
+        self.assert_no_world_is_taken();
         let client: Client<Q, A> = Arc::new(move |desk| {
             let client = client.clone();
             Box::pin(async move {
@@ -158,7 +135,10 @@ impl Programs {
                 }
             })
         });
-        Programs::of(self.servers, Workload::new(count, Some(client)))
+        let mut workload = self.workload.with_other_requests();
+        workload.clients = Some(count);
+        workload.receivers = Receivers::After(self.setup.nodes);
+        Programs::of(self.setup, workload, self.servers, Some(client), |_, _| Reply::Done)
     }
 }
 
@@ -168,70 +148,95 @@ where
     A: Clone + Hash + Debug + 'static,
     C: Checker<Program<Q, A>>,
 {
-    fn of(servers: Servers, workload: Workload<Q, A>) -> Self {
-        let (properties, closures) = (C::properties(), Closures::default());
-        Programs { servers, workload, properties, closures, settled: None }
+    fn of(
+        setup: Setup,
+        workload: Workload<Q>,
+        mut servers: Servers,
+        client: Option<Client<Q, A>>,
+        reply: fn(&Q, &A) -> Reply,
+    ) -> Self {
+        let (checks, published) = (Checks::new(C::properties()), take(&mut servers.published));
+        let programs = Programs { setup, workload, checks, servers, client, reply };
+        published.into_iter().fold(programs, Programs::keep)
     }
 
-    fn is_unchecked(&self) -> bool {
-        self.properties.is_empty() && self.settled.is_none()
+    /// Checks that the scenario can change its type.
+    ///
+    /// A function is compiled for the world of one type: its machines, history and ghost state. A run of
+    /// the new type has no such world. A copy would cost as much as the disks for each event, and its
+    /// history or ghost state would stay empty, so that a property about them could never fail.
+    #[track_caller]
+    fn assert_no_world_is_taken(&self) {
+        let is_kept = |name: &&str| self.servers.published.iter().any(|kept| kept.name == *name);
+        let mut names = self.checks.properties.iter().map(Property::name);
+        let (what, remedy) = if let Some(name) = names.find(|name| !is_kept(name)) {
+            (format!("the property {name:?}"), ", or use a method that ends in `_published`")
+        } else if self.checks.settled.is_some() {
+            ("`settled`".to_owned(), ", or use `end_early`")
+        } else if self.checks.recoverable.is_some() {
+            ("`recoverable`".to_owned(), "")
+        } else {
+            return;
+        };
+        panic!(
+            "{what} takes the world, whose type clients and checkers change: add it after them{remedy}"
+        );
     }
 
     /// Adds the ghost state and the properties of a [`Checker`].
     ///
     /// # Panics
     ///
-    /// If it is called after a property was added.
+    /// If it is called after a method whose function takes the [`World`], or after another checker.
     #[must_use]
+    #[track_caller]
     pub fn checked<D: Checker<Program<Q, A>>>(self) -> Programs<Q, A, D> {
-        assert!(self.is_unchecked(), "a checker comes before properties and `settled`");
-        Programs::of(self.servers, self.workload)
+        self.assert_no_world_is_taken();
+        Programs::of(self.setup, self.workload, self.servers, self.client, self.reply)
     }
 
-    /// Lets the clients make requests at random times of the fault phase. `request` draws each.
+    /// Adds knobs that seeds vary. A program reads their values with [`Node::knob`].
     #[must_use]
-    pub fn ask(self, times: u32, request: impl Fn(&mut Dice) -> Q + Send + Sync + 'static) -> Self {
-        self.ask_numbered(times, move |_, rng| request(rng))
+    pub fn tuned(mut self, knobs: impl Into<Vec<Knob>>) -> Self {
+        self.setup.knobs = knobs.into();
+        self
     }
+
+    /// Adds a newer version of the program; see [`Scenario::versions`]. Nodes begin with the program of
+    /// [`new`](Programs::new), whose version is called `original`. Seeds stop them, and start them again
+    /// with another version and the same files.
+    #[must_use]
+    pub fn upgrade<F: Future<Output = ()> + 'static>(
+        mut self,
+        version: &'static str,
+        program: impl Fn(Node) -> F + Send + Sync + 'static,
+    ) -> Self {
+        if self.setup.versions.is_empty() {
+            self.setup.versions.push(ORIGINAL);
+        }
+        self.setup.versions.push(version);
+        self.servers.programs.push(Arc::new(move |node| Box::pin(program(node))));
+        self
+    }
+
+    stormglass_simulator::builder_methods!(Q, ask, always, finally, sometimes, eventually);
 
     /// Like [`ask`](Programs::ask), for requests that must differ: `request` also gets the number of each,
     /// from 1.
     #[must_use]
     pub fn ask_numbered(
-        mut self,
+        self,
         times: u32,
         request: impl Fn(u64, &mut Dice) -> Q + Send + Sync + 'static,
     ) -> Self {
-        self.workload.times = times;
-        self.workload.draw = Some(Box::new(request));
-        self
-    }
-
-    /// Adds requests in the first second of the recovery phase.
-    #[must_use]
-    pub fn ask_later(mut self, times: u32) -> Self {
-        self.workload.later = times;
-        self
-    }
-
-    /// Sends the requests of the fault phase in bursts of this size, so that they overlap. A burst
-    /// lasts for at most four latencies.
-    ///
-    /// # Panics
-    ///
-    /// If the size is 0.
-    #[must_use]
-    pub fn bursts(mut self, size: u32) -> Self {
-        assert!(size > 0, "a burst has at least one request");
-        self.workload.burst = size;
-        self
+        self.drawing(times, Draw::closure(request))
     }
 
     /// Sets the time after which the outcome of an operation is unknown, and its client begins the next
     /// one. A client whose node crashes waits as long. The default is a minute.
     #[must_use]
     pub fn patience(mut self, patience: Duration) -> Self {
-        self.workload.patience = patience;
+        self.servers.patience = Some(patience);
         self
     }
 
@@ -274,73 +279,67 @@ where
         self
     }
 
-    /// Sets the number of nodes that must be enough for liveness; see [`Scenario::core`]. The nodes of
-    /// clients count, too.
-    #[must_use]
-    pub fn core(mut self, size: u32) -> Self {
-        self.servers.core = Some(size);
-        self
-    }
-
-    /// Lets runs end early once nothing more can happen; see [`Scenario::settled`].
-    #[must_use]
-    pub fn settled(self, settled: fn(&World<'_, Self>) -> bool) -> Self {
-        Programs { settled: Some(settled), ..self }
-    }
-
     /// Interprets the answers of clients for the [history](stormglass_simulator::Cluster::history). By
     /// default, each operation has taken effect.
     #[must_use]
     pub fn reply(mut self, reply: fn(&Q, &A) -> Reply) -> Self {
-        self.workload.reply = reply;
+        self.reply = reply;
         self
     }
 
-    /// Sets latencies, durations and allowed faults.
+    /// Like [`always`](Programs::always), for a property of the published values.
     #[must_use]
-    pub fn settings(mut self, settings: Settings) -> Self {
-        self.servers.settings = settings;
-        self
-    }
-
-    /// Adds a property that holds after every event; see [`Property::always`].
-    #[must_use]
-    pub fn always(
-        mut self,
+    pub fn always_published(
+        self,
         name: &'static str,
-        check: impl Fn(&World<'_, Self>, NodeId) -> Verdict + Send + Sync + 'static,
+        check: impl Fn(&Published<'_>) -> Verdict + Send + Sync + 'static,
     ) -> Self {
-        let property = self.closures.always(name, check);
-        self.property(property)
+        self.keep(Kept { name, when: When::Always, check: Arc::new(check) })
     }
 
-    /// Adds a property that holds at the end of the run; see [`Property::finally`].
+    /// Like [`finally`](Programs::finally), for a property of the published values.
     #[must_use]
-    pub fn finally(
-        mut self,
+    pub fn finally_published(
+        self,
         name: &'static str,
-        check: impl Fn(&World<'_, Self>) -> Verdict + Send + Sync + 'static,
+        check: impl Fn(&Published<'_>) -> Verdict + Send + Sync + 'static,
     ) -> Self {
-        let property = self.closures.finally(name, check);
-        self.property(property)
+        self.keep(Kept { name, when: When::Finally, check: Arc::new(check) })
     }
 
-    /// Adds a state that some seed reaches; see [`Property::sometimes`].
+    /// Like [`sometimes`](Programs::sometimes), for a state of the published values.
     #[must_use]
-    pub fn sometimes(
-        mut self,
+    pub fn sometimes_published(
+        self,
         name: &'static str,
-        check: impl Fn(&World<'_, Self>, NodeId) -> bool + Send + Sync + 'static,
+        check: impl Fn(&Published<'_>) -> bool + Send + Sync + 'static,
     ) -> Self {
-        let property = self.closures.sometimes(name, check);
-        self.property(property)
+        let check = Arc::new(move |values: &Published<'_>| ensure(check(values), String::new));
+        self.keep(Kept { name, when: When::Sometimes, check })
     }
 
-    /// Adds a property.
+    /// Like [`eventually`](Programs::eventually), for a property of the published values.
     #[must_use]
-    pub fn property(mut self, property: Property<Self>) -> Self {
-        self.properties.push(property);
-        self
+    pub fn eventually_published(
+        self,
+        name: &'static str,
+        within: Duration,
+        check: impl Fn(&Published<'_>) -> Verdict + Send + Sync + 'static,
+    ) -> Self {
+        self.keep(Kept { name, when: When::Eventually(within), check: Arc::new(check) })
+    }
+
+    /// Adds a property of the published values, and keeps it for the next type of the scenario.
+    fn keep(mut self, kept: Kept) -> Self {
+        self.servers.published.push(kept.clone());
+        let (Kept { name, when, check }, servers) = (kept, self.setup.nodes);
+        let check = move |world: &World<'_, Self>| check(&Published::new(world, servers));
+        match when {
+            When::Always => self.always(name, move |world, _| check(world)),
+            When::Finally => self.finally(name, check),
+            When::Sometimes => self.sometimes(name, move |world, _| check(world).is_ok()),
+            When::Eventually(within) => self.eventually(name, within, check),
+        }
     }
 }
 
@@ -353,25 +352,38 @@ where
     type Machine = Program<Q, A>;
     type Ghost = C;
 
-    fn name(&self) -> &str {
-        self.servers.name
-    }
+    stormglass_simulator::scenario_methods!(Program<Q, A>, Q);
 
     fn nodes(&self) -> std::ops::RangeInclusive<u32> {
-        let all = self.servers.count + self.workload.clients;
+        let all = self.setup.nodes + self.workload.clients.unwrap_or(0);
         all..=all
     }
 
     fn machine(&self, node: NodeId, count: u32) -> Program<Q, A> {
-        let main: Start<Q, A> = match &self.workload.client {
-            Some(client) if node.0 >= self.servers.count => {
+        self.tuned_machine(node, count, &Knobs::default())
+    }
+
+    fn tuned_machine(&self, node: NodeId, count: u32, knobs: &Knobs) -> Program<Q, A> {
+        self.versioned_machine(0, node, count, knobs)
+    }
+
+    fn versioned_machine(
+        &self,
+        version: usize,
+        node: NodeId,
+        count: u32,
+        knobs: &Knobs,
+    ) -> Program<Q, A> {
+        let main: Start<Q, A> = match &self.client {
+            Some(client) if node.0 >= self.setup.nodes => {
                 let client = client.clone();
                 Rc::new(move |desk| client(desk))
             }
             _ => {
-                let (program, node) =
-                    (self.servers.program.clone(), Node::new(node, self.servers.count));
+                let program = self.servers.programs[version].clone();
+                let (node, knobs) = (Node::new(node, self.setup.nodes), knobs.clone());
                 Rc::new(move |_| {
+                    publish(Tunables(knobs.clone()));
                     let main = program(node);
                     Box::pin(async move {
                         main.await;
@@ -381,19 +393,11 @@ where
                 })
             }
         };
-        let faults = &self.servers.settings.faults;
+        let faults = &self.setup.settings.faults;
         let calls = [(DiskCall::Write, faults.full_disk), (DiskCall::Sync, faults.failing_flush)];
         let failing = calls.into_iter().filter_map(|(call, fails)| fails.then_some(call));
         let Servers { classifiers, rules, .. } = &self.servers;
         Program::new(node, count, classifiers.clone(), failing.collect(), rules.clone(), main)
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        self.properties.clone()
-    }
-
-    fn closures(&self) -> Option<&Closures<Self>> {
-        Some(&self.closures)
     }
 
     /// Programs have statics, which a new run must find as the first one did.
@@ -404,62 +408,21 @@ where
     /// Describes a program by its last output.
     fn machine_info(&self) -> MachineInfo<Self> {
         let describe = |program: &Program<Q, A>| output::describe(program.printed());
-        MachineInfo { describe, planes: self.servers.planes, ..MachineInfo::default() }
+        let (simpler, planes) = (self.workload.simpler, self.servers.planes);
+        MachineInfo { describe, simpler, planes, ..MachineInfo::default() }
     }
 
     fn settings(&self) -> Settings {
-        let mut settings = self.servers.settings.clone();
+        let mut settings = self.setup.settings.clone();
+        settings.calm = settings.calm.max(self.servers.least_recovery);
         // Requests are made on the node that asks.
         settings.faults.client_link = false;
         settings
     }
 
     fn clients(&self) -> Option<Clients<Program<Q, A>>> {
-        self.workload.client.as_ref()?;
-        let clients = Clients::new(self.workload.reply)
-            .latency(Duration::ZERO)
-            .timeout(self.workload.patience);
-        Some(clients.attempts(1))
-    }
-
-    fn core(&self, _: u32) -> Option<u32> {
-        self.servers.core
-    }
-
-    fn settled(&self, world: &World<'_, Self>) -> bool {
-        self.settled.is_some_and(|settled| settled(world))
-    }
-
-    fn observe(
-        &self,
-        checker: &mut C,
-        cluster: &Cluster<Program<Q, A>>,
-        event: Event<'_, Program<Q, A>>,
-    ) {
-        checker.observe(cluster, event);
-    }
-
-    fn requests(&self, _: u32, rng: &mut Dice, asked: &mut Vec<Asked<Q>>) {
-        let Workload { clients, times, later, burst, draw: Some(ref draw), .. } = self.workload
-        else {
-            return;
-        };
-        let Settings { storm, latency, .. } = self.servers.settings;
-        let mut begun = Duration::ZERO;
-        for number in 1..=times + later {
-            let begins_burst = (number - 1) % burst == 0;
-            let (start, span) = match number <= times {
-                true if begins_burst => (Duration::ZERO, storm),
-                true => (begun, (latency * 4).min(storm - begun)),
-                false => (storm, SOON),
-            };
-            let at = start + Duration::from_millis(rng.below(span.as_millis() as u64 + 1));
-            if begins_burst {
-                begun = at;
-            }
-            let client = rng.below(u64::from(clients)) as u32;
-            let node = NodeId(self.servers.count + client);
-            asked.push(Asked { client, at, node, request: draw(number.into(), rng) });
-        }
+        self.client.as_ref()?;
+        let patience = self.servers.patience.unwrap_or(PATIENCE);
+        Some(Clients::new(self.reply).latency(Duration::ZERO).timeout(patience).attempts(1))
     }
 }

@@ -110,6 +110,8 @@ pub use decisions::span::LONGEST as LONGEST_SPAN;
 pub use faults::*;
 pub use run::{Happened, Process};
 #[doc(hidden)]
+pub use scenario::builder;
+#[doc(hidden)]
 pub use scenario::closures::Closures;
 pub use scenario::isolation::Isolation;
 pub use scenario::knob::{Knob, Knobs};

@@ -1,6 +1,7 @@
 //! Tests of worlds, scripts and clients. Those of faults and oracles are programs of their own.
 
 mod allocation;
+mod builder;
 mod clients;
 mod clock_origin;
 mod clones;

@@ -8,6 +8,7 @@
 //! waits: for a descriptor, another thread, or a time.
 #![allow(unsafe_code, reason = "defines C functions, and switches between the stacks of threads")]
 #![deny(unsafe_op_in_unsafe_fn, clippy::undocumented_unsafe_blocks)]
+#![warn(unnameable_types)]
 
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]
 compile_error!("unmodified programs run in the simulator on x86-64 Linux with glibc only");
@@ -37,4 +38,4 @@ pub use direct::{portable_path, simulates_direct_calls};
 pub use files::new_files;
 pub use fork::{fix_addresses, fork, try_to_fix_addresses};
 pub use panics::Panic;
-pub use process::{Ended, Process, publish};
+pub use process::{Ended, Process, last_published, publish};

@@ -113,6 +113,12 @@ pub fn publish<T: Any>(value: T) {
     with(|state| state.published.insert(TypeId::of::<T>(), Box::new(value)));
 }
 
+/// The last value of this type that the calling program has [published](publish).
+#[doc(hidden)]
+pub fn last_published<T: Any + Clone>() -> Option<T> {
+    with(|state| state.published.get(&TypeId::of::<T>())?.downcast_ref().cloned())?
+}
+
 impl Process {
     /// Creates a process whose first thread will call `main`.
     ///

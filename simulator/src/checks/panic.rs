@@ -23,13 +23,14 @@ const OWN_CRATES: [(&str, &str); 7] = [
 ];
 
 /// The files of these crates that panic if a scenario calls them with wrong arguments.
-const CHECKS_ARGUMENTS: [&str; 6] = [
+const CHECKS_ARGUMENTS: [&str; 7] = [
     "scenario/closures.rs",
     "scenario/knob.rs",
     "scenario/tolerance.rs",
     "script/",
     "world/cluster.rs",
     "history.rs",
+    "node.rs",
 ];
 
 thread_local! {

@@ -1,11 +1,13 @@
 //! What a user describes: nodes, their machines, requests, and the faults that they tolerate.
 
+pub mod builder;
 pub(crate) mod closures;
 pub(crate) mod isolation;
 pub(crate) mod knob;
 pub(crate) mod machine_info;
 pub(crate) mod plain;
 pub(crate) mod tolerance;
+mod workload;
 
 use std::ops::RangeInclusive;
 use std::time::Duration;

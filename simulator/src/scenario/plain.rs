@@ -4,73 +4,48 @@ use std::time::Duration;
 
 use stormglass_machine::{Dice, Machine, NodeId, Time};
 
+use crate::scenario::builder::{Checks, Draw, Receivers, Setup, Workload};
 use crate::scenario::closures::Stored;
 use crate::{
-    Asked, Checker, Clients, Closures, Cluster, Event, Isolation, Knob, Knobs, LoggedRequest,
-    MachineInfo, Property, Redundancy, Scenario, Settings, Verdict, World,
+    Checker, Clients, Isolation, Knob, Knobs, LoggedRequest, MachineInfo, Property, Redundancy,
+    Scenario, Settings, Verdict, World,
 };
 
 /// A scenario for tests of a few lines: all nodes have the same machine, and the only ghost state
 /// is that of a [`Checker`], if there is one. For anything else, implement [`Scenario`].
 ///
-/// The methods that end in `_fn` take closures that capture values, such as a parameter of the test.
+/// The methods work in any order. Those that end in `_fn` take closures that capture values, such as a
+/// parameter of the test.
 pub struct Plain<M: Machine<Request: LoggedRequest>, C: Checker<M> = ()> {
-    name: &'static str,
-    nodes: RangeInclusive<u32>,
+    setup: Setup,
+    workload: Workload<M::Request>,
+    checks: Checks<Self>,
     machine: Create<M>,
-    knobs: Vec<Knob>,
     tuned: Option<fn(NodeId, &Knobs) -> M>,
-    versions: &'static [&'static str],
-    /// Create the machines of these versions.
-    versioned: Vec<fn(NodeId) -> M>,
-    ask: Questions<M>,
-    clients: Option<(u32, Clients<M>)>,
-    /// Each client has a node of its own.
-    sticky: bool,
-    properties: Vec<Property<Self>>,
-    closures: Closures<Self>,
-    settings: Settings,
-    domains: fn(u32) -> Vec<Vec<NodeId>>,
-    core: Option<u32>,
-    recoverable: fn(&World<'_, Self>) -> bool,
-    settled: fn(&World<'_, Self>) -> bool,
+    /// Create the machines of the versions.
+    versioned: Vec<Create<M>>,
+    clients: Option<Clients<M>>,
     tolerates: Vec<Redundancy>,
     isolation: Option<&'static dyn Isolation>,
     info: MachineInfo<Self>,
-    /// An `always` property is not one of the checker.
-    has_own: bool,
 }
 
 /// The function that creates the machine of a node.
 enum Create<M> {
     Pointer(fn(NodeId) -> M),
     Closure(Stored<dyn Fn(NodeId) -> M + Send + Sync>),
+    Tuned(fn(NodeId, &Knobs) -> M),
 }
 
-/// The requests of a scenario.
-struct Questions<M: Machine> {
-    /// Number of requests in the fault phase.
-    times: u32,
-    /// Number of requests after it.
-    later: u32,
-    /// Number of requests in a burst.
-    burst: u32,
-    draw: Draw<M>,
+impl<M> Create<M> {
+    fn machine(&self, node: NodeId, knobs: &Knobs) -> M {
+        match self {
+            Create::Pointer(create) => create(node),
+            Create::Closure(create) => create.0(node),
+            Create::Tuned(create) => create(node, knobs),
+        }
+    }
 }
-
-/// The function that draws a request.
-enum Draw<M: Machine> {
-    Nothing,
-    Any(fn(&mut Dice) -> M::Request),
-    /// It gets the number of the request, from 1.
-    Numbered(fn(u64, &mut Dice) -> M::Request),
-    Closure(DrawClosure<M::Request>),
-}
-
-type DrawClosure<R> = Stored<dyn Fn(&mut Dice) -> R + Send + Sync>;
-
-/// The requests after the faults are sent within this time.
-const SOON: Duration = Duration::from_secs(1);
 
 impl<M: Machine<Request: LoggedRequest>> Plain<M> {
     /// Creates a scenario with this number of nodes. `machine` creates the machine of each.
@@ -96,34 +71,25 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Plain<M, C> {
 
     fn with(name: &'static str, nodes: u32, machine: Create<M>) -> Self {
         Plain {
-            name,
-            nodes: nodes..=nodes,
+            setup: Setup::new(name, nodes),
+            workload: Workload::default(),
+            checks: Checks::new(C::properties()),
             machine,
-            knobs: Vec::new(),
             tuned: None,
-            versions: &[],
             versioned: Vec::new(),
-            ask: Questions { times: 0, later: 0, burst: 1, draw: Draw::Nothing },
             clients: None,
-            sticky: false,
-            properties: C::properties(),
-            closures: Closures::default(),
-            settings: Settings::default(),
-            domains: |_| Vec::new(),
-            core: None,
-            recoverable: |_| true,
-            settled: |_| false,
             tolerates: Vec::new(),
             isolation: None,
             info: MachineInfo::default(),
-            has_own: false,
         }
     }
 
-    /// Adds knobs that seeds vary. `machine` creates the machines from their values.
+    /// Adds knobs that seeds vary. `machine` creates the machines from their values, unless there are
+    /// versions: see [`tuned_versions`](Plain::tuned_versions).
     #[must_use]
-    pub fn tuned(self, knobs: impl Into<Vec<Knob>>, machine: fn(NodeId, &Knobs) -> M) -> Self {
-        Plain { knobs: knobs.into(), tuned: Some(machine), ..self }
+    pub fn tuned(mut self, knobs: impl Into<Vec<Knob>>, machine: fn(NodeId, &Knobs) -> M) -> Self {
+        self.setup.knobs = knobs.into();
+        Plain { tuned: Some(machine), ..self }
     }
 
     /// Lets nodes change to other versions of the machine; see [`Scenario::versions`]. `machines`
@@ -134,58 +100,42 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Plain<M, C> {
     /// If there are more or fewer machines than names.
     #[must_use]
     pub fn versions(self, names: &'static [&'static str], machines: &[fn(NodeId) -> M]) -> Self {
-        let (named, created) = (names.len(), machines.len());
+        self.with_versions(names, machines.iter().copied().map(Create::Pointer).collect())
+    }
+
+    /// Like [`versions`](Plain::versions), for machines that read the knobs of [`tuned`](Plain::tuned).
+    ///
+    /// # Panics
+    ///
+    /// If there are more or fewer machines than names.
+    #[must_use]
+    pub fn tuned_versions(
+        self,
+        names: &'static [&'static str],
+        machines: &[fn(NodeId, &Knobs) -> M],
+    ) -> Self {
+        self.with_versions(names, machines.iter().copied().map(Create::Tuned).collect())
+    }
+
+    fn with_versions(mut self, names: &[&'static str], versioned: Vec<Create<M>>) -> Self {
+        let (named, created) = (names.len(), versioned.len());
         assert_eq!(named, created, "there are {named} versions, and machines for {created}");
-        Plain { versions: names, versioned: machines.to_vec(), ..self }
+        self.setup.versions = names.to_vec();
+        Plain { versioned, ..self }
     }
 
     /// Lets clients send requests to random nodes at random times of the fault phase. `request`
     /// draws each.
     #[must_use]
     pub fn ask(self, times: u32, request: fn(&mut Dice) -> M::Request) -> Self {
-        Plain { ask: Questions { times, draw: Draw::Any(request), ..self.ask }, ..self }
-    }
-
-    /// Like [`ask`](Plain::ask), with a closure.
-    #[must_use]
-    pub fn ask_fn(
-        self,
-        times: u32,
-        request: impl Fn(&mut Dice) -> M::Request + Send + Sync + 'static,
-    ) -> Self {
-        let draw = Draw::Closure(AssertUnwindSafe(Box::new(request)));
-        Plain { ask: Questions { times, draw, ..self.ask }, ..self }
+        self.drawing(times, Draw::Any(request))
     }
 
     /// Like [`ask`](Plain::ask), for requests that must differ: `request` also gets the number of
     /// each, from 1.
     #[must_use]
     pub fn ask_numbered(self, times: u32, request: fn(u64, &mut Dice) -> M::Request) -> Self {
-        Plain { ask: Questions { times, draw: Draw::Numbered(request), ..self.ask }, ..self }
-    }
-
-    /// Adds requests in the first second of the recovery phase.
-    #[must_use]
-    pub fn ask_later(self, times: u32) -> Self {
-        Plain { ask: Questions { later: times, ..self.ask }, ..self }
-    }
-
-    /// Sends the requests of the fault phase in bursts of this size, so that they overlap. A burst
-    /// lasts for at most four latencies.
-    ///
-    /// # Panics
-    ///
-    /// If the size is 0.
-    #[must_use]
-    pub fn bursts(self, size: u32) -> Self {
-        assert!(size > 0, "a burst has at least one request");
-        Plain { ask: Questions { burst: size, ..self.ask }, ..self }
-    }
-
-    /// Sets the requests that the shrinker tries in place of one; see [`MachineInfo::simpler`].
-    #[must_use]
-    pub fn simpler(self, simpler: fn(&M::Request) -> Vec<M::Request>) -> Self {
-        Plain { info: MachineInfo { simpler, ..self.info }, ..self }
+        self.drawing(times, Draw::Numbered(request))
     }
 
     /// Distributes the requests to `count` clients that wait for answers; see
@@ -195,15 +145,17 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Plain<M, C> {
     ///
     /// If there is no client.
     #[must_use]
-    pub fn clients(self, count: u32, clients: Clients<M>) -> Self {
+    pub fn clients(mut self, count: u32, clients: Clients<M>) -> Self {
         assert!(count > 0, "there is at least one client");
-        Plain { clients: Some((count, clients)), ..self }
+        self.workload.clients = Some(count);
+        Plain { clients: Some(clients), ..self }
     }
 
     /// Lets each client ask the same node first, for all its requests.
     #[must_use]
-    pub fn sticky(self) -> Self {
-        Plain { sticky: true, ..self }
+    pub fn sticky(mut self) -> Self {
+        self.workload.receivers = Receivers::Sticky;
+        self
     }
 
     /// Adds a property that holds after every event; see [`Property::always`].
@@ -244,91 +196,16 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Plain<M, C> {
         self.property(Property::eventually(name, within, check))
     }
 
-    /// Like [`always`](Plain::always), with a closure.
-    #[must_use]
-    pub fn always_fn(
-        mut self,
-        name: &'static str,
-        check: impl Fn(&World<'_, Self>, NodeId) -> Verdict + Send + Sync + 'static,
-    ) -> Self {
-        let property = self.closures.always(name, check);
-        self.property(property)
-    }
-
-    /// Like [`finally`](Plain::finally), with a closure.
-    #[must_use]
-    pub fn finally_fn(
-        mut self,
-        name: &'static str,
-        check: impl Fn(&World<'_, Self>) -> Verdict + Send + Sync + 'static,
-    ) -> Self {
-        let property = self.closures.finally(name, check);
-        self.property(property)
-    }
-
-    /// Like [`sometimes`](Plain::sometimes), with a closure.
-    #[must_use]
-    pub fn sometimes_fn(
-        mut self,
-        name: &'static str,
-        check: impl Fn(&World<'_, Self>, NodeId) -> bool + Send + Sync + 'static,
-    ) -> Self {
-        let property = self.closures.sometimes(name, check);
-        self.property(property)
-    }
-
-    /// Like [`eventually`](Plain::eventually), with a closure.
-    #[must_use]
-    pub fn eventually_fn(
-        mut self,
-        name: &'static str,
-        within: Duration,
-        check: impl Fn(&World<'_, Self>) -> Verdict + Send + Sync + 'static,
-    ) -> Self {
-        let property = self.closures.eventually(name, within, check);
-        self.property(property)
-    }
-
-    /// Sets the number of nodes that must be enough for liveness; see [`Scenario::core`].
-    #[must_use]
-    pub fn core(self, size: u32) -> Self {
-        Plain { core: Some(size), ..self }
-    }
-
     /// Sets the digest of a machine's state; see [`MachineInfo::fingerprint`].
     #[must_use]
     pub fn fingerprint(self, fingerprint: fn(&M, Time) -> u64) -> Self {
         Plain { info: MachineInfo { fingerprint: Some(fingerprint), ..self.info }, ..self }
     }
 
-    /// Sets the function that recognises unrecoverable clusters; see [`Scenario::recoverable`].
-    #[must_use]
-    pub fn recoverable(self, recoverable: fn(&World<'_, Self>) -> bool) -> Self {
-        Plain { recoverable, ..self }
-    }
-
-    /// Lets runs end early once nothing more can happen; see [`Scenario::settled`].
-    #[must_use]
-    pub fn settled(self, settled: fn(&World<'_, Self>) -> bool) -> Self {
-        Plain { settled, ..self }
-    }
-
-    /// Sets the settings.
-    #[must_use]
-    pub fn settings(self, settings: Settings) -> Self {
-        Plain { settings, ..self }
-    }
-
     /// Sets the planes of the network that can fail alone; see [`MachineInfo::planes`].
     #[must_use]
     pub fn planes(self, planes: &'static [&'static str]) -> Self {
         Plain { info: MachineInfo { planes, ..self.info }, ..self }
-    }
-
-    /// Sets the failure domains; see [`Scenario::domains`].
-    #[must_use]
-    pub fn domains(self, domains: fn(u32) -> Vec<Vec<NodeId>>) -> Self {
-        Plain { domains, ..self }
     }
 
     /// Sets the function that corrupts messages; see [`MachineInfo::corrupt`].
@@ -356,87 +233,41 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Plain<M, C> {
         Plain { isolation: Some(isolation), ..self }
     }
 
-    /// Adds a property.
-    #[must_use]
-    pub fn property(mut self, property: Property<Self>) -> Self {
-        self.has_own |= property.is_always();
-        self.properties.push(property);
-        self
-    }
+    crate::builder_methods!(M::Request, ask_fn, always_fn, finally_fn, sometimes_fn, eventually_fn);
 }
 
 impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Scenario for Plain<M, C> {
     type Machine = M;
     type Ghost = C;
 
-    fn name(&self) -> &str {
-        self.name
-    }
+    crate::scenario_methods!(M, M::Request);
 
     fn nodes(&self) -> RangeInclusive<u32> {
-        self.nodes.clone()
+        self.setup.nodes..=self.setup.nodes
     }
 
     fn machine(&self, node: NodeId, _: u32) -> M {
-        match &self.machine {
-            Create::Pointer(create) => create(node),
-            Create::Closure(create) => create.0(node),
-        }
+        self.machine.machine(node, &Knobs::default())
     }
 
-    fn knobs(&self) -> Vec<Knob> {
-        self.knobs.clone()
+    fn tuned_machine(&self, node: NodeId, _: u32, knobs: &Knobs) -> M {
+        self.tuned.map_or_else(|| self.machine.machine(node, knobs), |tuned| tuned(node, knobs))
     }
 
-    fn tuned_machine(&self, node: NodeId, count: u32, knobs: &Knobs) -> M {
-        match self.tuned {
-            Some(machine) => machine(node, knobs),
-            None => self.machine(node, count),
-        }
-    }
-
-    fn versions(&self) -> &[&'static str] {
-        self.versions
-    }
-
-    fn versioned_machine(&self, version: usize, node: NodeId, _: u32, _: &Knobs) -> M {
-        self.versioned[version](node)
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        self.properties.clone()
-    }
-
-    fn closures(&self) -> Option<&Closures<Self>> {
-        Some(&self.closures)
+    fn versioned_machine(&self, version: usize, node: NodeId, _: u32, knobs: &Knobs) -> M {
+        self.versioned[version].machine(node, knobs)
     }
 
     fn settings(&self) -> Settings {
-        self.settings.clone()
+        self.setup.settings.clone()
     }
 
     fn clients(&self) -> Option<Clients<M>> {
-        self.clients.map(|(_, clients)| clients)
+        self.clients
     }
 
     fn machine_info(&self) -> MachineInfo<Self> {
-        MachineInfo { copies: None, ..self.info }
-    }
-
-    fn domains(&self, count: u32) -> Vec<Vec<NodeId>> {
-        (self.domains)(count)
-    }
-
-    fn core(&self, _: u32) -> Option<u32> {
-        self.core
-    }
-
-    fn recoverable(&self, world: &World<'_, Self>) -> bool {
-        (self.recoverable)(world)
-    }
-
-    fn settled(&self, world: &World<'_, Self>) -> bool {
-        (self.settled)(world)
+        MachineInfo { simpler: self.workload.simpler, copies: None, ..self.info }
     }
 
     fn tolerates(&self, _: u32) -> Vec<Redundancy> {
@@ -445,40 +276,5 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Scenario for Plain<M, C>
 
     fn isolation(&self) -> Option<&dyn Isolation> {
         self.isolation
-    }
-
-    fn observe(&self, checker: &mut C, cluster: &Cluster<M>, event: Event<'_, M>) {
-        checker.observe(cluster, event);
-    }
-
-    fn has_findings(&self, checker: &C) -> bool {
-        self.has_own || checker.has_findings()
-    }
-
-    fn requests(&self, count: u32, rng: &mut Dice, asked: &mut Vec<Asked<M::Request>>) {
-        let Questions { times, later, burst, draw } = &self.ask;
-        let Settings { storm, latency, .. } = self.settings;
-        let mut begun = Duration::ZERO;
-        for number in 0..times + later {
-            let (start, span) = match number < *times {
-                true if number % burst == 0 => (Duration::ZERO, storm),
-                true => (begun, (latency * 4).min(storm - begun)),
-                false => (storm, SOON),
-            };
-            let at = start + Duration::from_millis(rng.below(span.as_millis() as u64 + 1));
-            if number % burst == 0 {
-                begun = at;
-            }
-            let node = NodeId(rng.below(u64::from(count)) as u32);
-            let request = match draw {
-                Draw::Nothing => return,
-                Draw::Any(draw) => draw(rng),
-                Draw::Closure(draw) => draw.0(rng),
-                Draw::Numbered(draw) => draw(u64::from(number) + 1, rng),
-            };
-            let client = self.clients.map_or(0, |(count, _)| rng.below(u64::from(count)) as u32);
-            let node = if self.sticky { NodeId(client % count) } else { node };
-            asked.push(Asked { client, at, node, request });
-        }
     }
 }

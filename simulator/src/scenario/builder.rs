@@ -1,0 +1,283 @@
+//! The builder of scenarios, shared by [`Plain`](crate::Plain) and the async programs of
+//! `stormglass-process`. Not a stable API.
+//!
+//! Each of them has the fields `setup`, `workload` and `checks`, and gets its methods from the two macros
+//! of this module. Macros make them inherent methods, so that users import no trait. Each method only
+//! stores its arguments, and a run combines them, so the order of the calls does not matter.
+
+use stormglass_machine::NodeId;
+
+use crate::checks::property::Property;
+use crate::scenario::closures::Closures;
+use crate::scenario::knob::Knob;
+pub use crate::scenario::workload::{Draw, Receivers, Workload};
+use crate::scenario::{Scenario, Settings};
+use crate::world::World;
+
+/// The part of a scenario that depends on none of its types. See the methods of [`Scenario`].
+#[non_exhaustive]
+pub struct Setup {
+    /// The name.
+    pub name: &'static str,
+    /// Number of nodes, without those of clients.
+    pub nodes: u32,
+    /// The settings as the user has given them.
+    pub settings: Settings,
+    /// The tunables.
+    pub knobs: Vec<Knob>,
+    /// Names of the versions.
+    pub versions: Vec<&'static str>,
+    /// The failure domains of a number of nodes.
+    pub domains: fn(u32) -> Vec<Vec<NodeId>>,
+    /// Number of nodes that must be enough for liveness.
+    pub core: Option<u32>,
+    /// The world always counts as settled.
+    pub ends_early: bool,
+}
+
+impl Setup {
+    /// Creates one with the defaults of [`Scenario`].
+    pub fn new(name: &'static str, nodes: u32) -> Self {
+        Setup {
+            name,
+            nodes,
+            settings: Settings::default(),
+            knobs: Vec::new(),
+            versions: Vec::new(),
+            domains: |_| Vec::new(),
+            core: None,
+            ends_early: false,
+        }
+    }
+}
+
+/// The functions that take the [`World`] of a scenario, and so depend on its type.
+#[non_exhaustive]
+pub struct Checks<S: Scenario> {
+    /// Those of the checker come first.
+    pub properties: Vec<Property<S>>,
+    /// The closures that they call.
+    pub closures: Closures<S>,
+    /// An `always` property is not one of the checker.
+    pub has_own: bool,
+    /// See [`Scenario::recoverable`].
+    pub recoverable: Option<fn(&World<'_, S>) -> bool>,
+    /// See [`Scenario::settled`].
+    pub settled: Option<fn(&World<'_, S>) -> bool>,
+}
+
+impl<S: Scenario> Checks<S> {
+    /// Begins with the properties of a checker.
+    pub fn new(properties: Vec<Property<S>>) -> Self {
+        let closures = Closures::default();
+        Checks { properties, closures, has_own: false, recoverable: None, settled: None }
+    }
+}
+
+/// Defines the methods that all builders have. The arguments are the type of requests, and the names of
+/// the methods that take closures. The caller imports the types of the signatures.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! builder_methods {
+    ($request:ty, $ask:ident, $always:ident, $finally:ident, $sometimes:ident, $eventually:ident) => {
+        /// Lets clients make requests at random times of the fault phase. The closure `request` draws each.
+        #[must_use]
+        pub fn $ask(
+            self,
+            times: u32,
+            request: impl Fn(&mut Dice) -> $request + Send + Sync + 'static,
+        ) -> Self {
+            self.drawing(times, Draw::closure(move |_, rng| request(rng)))
+        }
+
+        fn drawing(mut self, times: u32, draw: Draw<$request>) -> Self {
+            self.workload.times = times;
+            self.workload.draw = Some(draw);
+            self
+        }
+
+        /// Adds requests in the first second of the recovery phase.
+        #[must_use]
+        pub fn ask_later(mut self, times: u32) -> Self {
+            self.workload.later = Some(times);
+            self
+        }
+
+        /// Sends the requests of the fault phase in bursts of this size, so that they overlap. A burst
+        /// lasts for at most four latencies.
+        ///
+        /// # Panics
+        ///
+        /// If the size is 0.
+        #[must_use]
+        pub fn bursts(mut self, size: u32) -> Self {
+            assert!(size > 0, "a burst has at least one request");
+            self.workload.burst = Some(size);
+            self
+        }
+
+        /// Sets the requests that the shrinker tries in place of one; see [`MachineInfo::simpler`].
+        #[must_use]
+        pub fn simpler(mut self, simpler: fn(&$request) -> Vec<$request>) -> Self {
+            self.workload.simpler = simpler;
+            self
+        }
+
+        /// Sets latencies, durations and allowed faults.
+        #[must_use]
+        pub fn settings(mut self, settings: Settings) -> Self {
+            self.setup.settings = settings;
+            self
+        }
+
+        /// Sets the failure domains; see [`Scenario::domains`]. The function gets the number of nodes,
+        /// without those that only run clients.
+        #[must_use]
+        pub fn domains(mut self, domains: fn(u32) -> Vec<Vec<NodeId>>) -> Self {
+            self.setup.domains = domains;
+            self
+        }
+
+        /// Sets the number of nodes that must be enough for liveness; see [`Scenario::core`]. Nodes that
+        /// only run clients count, too.
+        #[must_use]
+        pub fn core(mut self, size: u32) -> Self {
+            self.setup.core = Some(size);
+            self
+        }
+
+        /// Sets the function that recognises unrecoverable clusters; see [`Scenario::recoverable`].
+        #[must_use]
+        pub fn recoverable(mut self, recoverable: fn(&World<'_, Self>) -> bool) -> Self {
+            self.checks.recoverable = Some(recoverable);
+            self
+        }
+
+        /// Lets runs end early once nothing more can happen; see [`Scenario::settled`].
+        #[must_use]
+        pub fn settled(mut self, settled: fn(&World<'_, Self>) -> bool) -> Self {
+            self.checks.settled = Some(settled);
+            self
+        }
+
+        /// Lets runs end soon after their liveness properties hold, as `settled(|_| true)` does.
+        #[must_use]
+        pub fn end_early(mut self) -> Self {
+            self.setup.ends_early = true;
+            self
+        }
+
+        /// Adds a closure that holds after every event; see [`Property::always`].
+        #[must_use]
+        pub fn $always(
+            mut self,
+            name: &'static str,
+            check: impl Fn(&World<'_, Self>, NodeId) -> Verdict + Send + Sync + 'static,
+        ) -> Self {
+            let property = self.checks.closures.always(name, check);
+            self.property(property)
+        }
+
+        /// Adds a closure that holds at the end of the run; see [`Property::finally`].
+        #[must_use]
+        pub fn $finally(
+            mut self,
+            name: &'static str,
+            check: impl Fn(&World<'_, Self>) -> Verdict + Send + Sync + 'static,
+        ) -> Self {
+            let property = self.checks.closures.finally(name, check);
+            self.property(property)
+        }
+
+        /// Adds a closure that is true in some seed; see [`Property::sometimes`].
+        #[must_use]
+        pub fn $sometimes(
+            mut self,
+            name: &'static str,
+            check: impl Fn(&World<'_, Self>, NodeId) -> bool + Send + Sync + 'static,
+        ) -> Self {
+            let property = self.checks.closures.sometimes(name, check);
+            self.property(property)
+        }
+
+        /// Adds a closure that holds within a time after the fault phase; see [`Property::eventually`].
+        #[must_use]
+        pub fn $eventually(
+            mut self,
+            name: &'static str,
+            within: Duration,
+            check: impl Fn(&World<'_, Self>) -> Verdict + Send + Sync + 'static,
+        ) -> Self {
+            let property = self.checks.closures.eventually(name, within, check);
+            self.property(property)
+        }
+
+        /// Adds a property.
+        #[must_use]
+        pub fn property(mut self, property: Property<Self>) -> Self {
+            self.checks.has_own |= property.is_always();
+            self.checks.properties.push(property);
+            self
+        }
+    };
+}
+
+/// Defines the methods of [`Scenario`] that all builders have. Their ghost state is a checker.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! scenario_methods {
+    ($machine:ty, $request:ty) => {
+        fn name(&self) -> &str {
+            self.setup.name
+        }
+
+        fn knobs(&self) -> Vec<Knob> {
+            self.setup.knobs.clone()
+        }
+
+        fn versions(&self) -> &[&'static str] {
+            &self.setup.versions
+        }
+
+        fn domains(&self, count: u32) -> Vec<Vec<NodeId>> {
+            (self.setup.domains)(self.workload.servers(count))
+        }
+
+        fn core(&self, _: u32) -> Option<u32> {
+            self.setup.core
+        }
+
+        fn requests(&self, count: u32, rng: &mut Dice, asked: &mut Vec<$crate::Asked<$request>>) {
+            self.workload.requests(&self.setup.settings, count, rng, asked);
+        }
+
+        fn properties(&self) -> Vec<Property<Self>> {
+            self.checks.properties.clone()
+        }
+
+        fn closures(&self) -> Option<&$crate::Closures<Self>> {
+            Some(&self.checks.closures)
+        }
+
+        fn recoverable(&self, world: &World<'_, Self>) -> bool {
+            self.checks.recoverable.is_none_or(|recoverable| recoverable(world))
+        }
+
+        fn settled(&self, world: &World<'_, Self>) -> bool {
+            self.setup.ends_early || self.checks.settled.is_some_and(|settled| settled(world))
+        }
+
+        fn observe(
+            &self,
+            checker: &mut Self::Ghost,
+            cluster: &$crate::Cluster<$machine>,
+            event: $crate::Event<'_, $machine>,
+        ) {
+            checker.observe(cluster, event);
+        }
+
+        fn has_findings(&self, checker: &Self::Ghost) -> bool {
+            self.checks.has_own || checker.has_findings()
+        }
+    };
+}
