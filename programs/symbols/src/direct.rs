@@ -127,107 +127,96 @@ extern "C" fn handle(_: c_int, _: *mut siginfo_t, context: *mut c_void) {
 ///
 /// The arguments are those of the call.
 pub(crate) unsafe fn call(number: usize, [a, b, c, d, e, f]: [usize; 6]) -> isize {
-    macro_rules! as_int {
-        ($call:expr) => {
-            $call as isize
+    /// Calls a C function, and converts its arguments and its result.
+    macro_rules! forward {
+        ($module:ident::$function:ident($($argument:ident),*)) => {
+            $module::$function($($argument as _),*) as isize
         };
     }
     let Some(name) = Sysno::new(number) else { return escaped(&number.to_string()) };
     // SAFETY: the caller's. The functions take the arguments of the calls.
     unsafe {
         match name {
-            Sysno::read => sockets::read(a as _, b as _, c),
-            Sysno::write => sockets::write(a as _, b as _, c),
-            Sysno::readv => sockets::readv(a as _, b as _, c as _),
-            Sysno::writev => sockets::writev(a as _, b as _, c as _),
-            Sysno::close => as_int!(sockets::close(a as _)),
-            Sysno::dup => as_int!(sockets::dup(a as _)),
-            Sysno::fcntl => as_int!(sockets::fcntl(a as _, b as _, c)),
-            Sysno::ioctl => as_int!(sockets::ioctl(a as _, b as _, c as _)),
-            Sysno::pipe2 => as_int!(sockets::pipe2(a as _, b as _)),
-            Sysno::socket => as_int!(sockets::socket(a as _, b as _, c as _)),
-            Sysno::socketpair => as_int!(sockets::socketpair(a as _, b as _, c as _, d as _)),
-            Sysno::bind => as_int!(sockets::bind(a as _, b as _, c as _)),
-            Sysno::listen => as_int!(sockets::listen(a as _, b as _)),
-            Sysno::connect => as_int!(sockets::connect(a as _, b as _, c as _)),
-            Sysno::accept => as_int!(sockets::accept(a as _, b as _, c as _)),
-            Sysno::accept4 => as_int!(sockets::accept4(a as _, b as _, c as _, d as _)),
-            Sysno::getsockname => as_int!(sockets::getsockname(a as _, b as _, c as _)),
-            Sysno::getpeername => as_int!(sockets::getpeername(a as _, b as _, c as _)),
-            Sysno::getsockopt => {
-                as_int!(sockets::getsockopt(a as _, b as _, c as _, d as _, e as _))
-            }
-            Sysno::setsockopt => {
-                as_int!(sockets::setsockopt(a as _, b as _, c as _, d as _, e as _))
-            }
-            Sysno::shutdown => as_int!(sockets::shutdown(a as _, b as _)),
-            Sysno::recvfrom => sockets::recvfrom(a as _, b as _, c, d as _, e as _, f as _),
-            Sysno::sendto => sockets::sendto(a as _, b as _, c, d as _, e as _, f as _),
-            Sysno::recvmsg => sockets::recvmsg(a as _, b as _, c as _),
-            Sysno::sendmsg => sockets::sendmsg(a as _, b as _, c as _),
-            Sysno::epoll_create1 => as_int!(polls::epoll_create1(a as _)),
-            Sysno::epoll_ctl => as_int!(polls::epoll_ctl(a as _, b as _, c as _, d as _)),
-            Sysno::epoll_wait => as_int!(polls::epoll_wait(a as _, b as _, c as _, d as _)),
-            Sysno::epoll_pwait => {
-                as_int!(polls::epoll_pwait(a as _, b as _, c as _, d as _, e as _))
-            }
-            Sysno::eventfd2 => as_int!(polls::eventfd(a as _, b as _)),
-            Sysno::poll => as_int!(polls::poll(a as _, b as _, c as _)),
+            Sysno::read => forward!(sockets::read(a, b, c)),
+            Sysno::write => forward!(sockets::write(a, b, c)),
+            Sysno::readv => forward!(sockets::readv(a, b, c)),
+            Sysno::writev => forward!(sockets::writev(a, b, c)),
+            Sysno::close => forward!(sockets::close(a)),
+            Sysno::dup => forward!(sockets::dup(a)),
+            Sysno::fcntl => forward!(sockets::fcntl(a, b, c)),
+            Sysno::ioctl => forward!(sockets::ioctl(a, b, c)),
+            Sysno::pipe2 => forward!(sockets::pipe2(a, b)),
+            Sysno::socket => forward!(sockets::socket(a, b, c)),
+            Sysno::socketpair => forward!(sockets::socketpair(a, b, c, d)),
+            Sysno::bind => forward!(sockets::bind(a, b, c)),
+            Sysno::listen => forward!(sockets::listen(a, b)),
+            Sysno::connect => forward!(sockets::connect(a, b, c)),
+            Sysno::accept => forward!(sockets::accept(a, b, c)),
+            Sysno::accept4 => forward!(sockets::accept4(a, b, c, d)),
+            Sysno::getsockname => forward!(sockets::getsockname(a, b, c)),
+            Sysno::getpeername => forward!(sockets::getpeername(a, b, c)),
+            Sysno::getsockopt => forward!(sockets::getsockopt(a, b, c, d, e)),
+            Sysno::setsockopt => forward!(sockets::setsockopt(a, b, c, d, e)),
+            Sysno::shutdown => forward!(sockets::shutdown(a, b)),
+            Sysno::recvfrom => forward!(sockets::recvfrom(a, b, c, d, e, f)),
+            Sysno::sendto => forward!(sockets::sendto(a, b, c, d, e, f)),
+            Sysno::recvmsg => forward!(sockets::recvmsg(a, b, c)),
+            Sysno::sendmsg => forward!(sockets::sendmsg(a, b, c)),
+            Sysno::epoll_create1 => forward!(polls::epoll_create1(a)),
+            Sysno::epoll_ctl => forward!(polls::epoll_ctl(a, b, c, d)),
+            Sysno::epoll_wait => forward!(polls::epoll_wait(a, b, c, d)),
+            Sysno::epoll_pwait => forward!(polls::epoll_pwait(a, b, c, d, e)),
+            Sysno::eventfd2 => forward!(polls::eventfd(a, b)),
+            Sysno::poll => forward!(polls::poll(a, b, c)),
 
-            Sysno::open => as_int!(files::open64(a as _, b as _, c as _)),
-            Sysno::openat => as_int!(files::openat64(a as _, b as _, c as _, d as _)),
-            Sysno::pread64 => files::pread64(a as _, b as _, c, d as _),
-            Sysno::pwrite64 => files::pwrite64(a as _, b as _, c, d as _),
-            Sysno::lseek => files::lseek64(a as _, b as _, c as _) as isize,
-            Sysno::ftruncate => as_int!(files::ftruncate64(a as _, b as _)),
-            Sysno::fallocate => as_int!(files::fallocate64(a as _, b as _, c as _, d as _)),
-            Sysno::sendfile => files::sendfile64(a as _, b as _, c as _, d),
-            Sysno::copy_file_range => {
-                files::copy_file_range(a as _, b as _, c as _, d as _, e, f as _)
-            }
-            Sysno::fsync => as_int!(files::fsync(a as _)),
-            Sysno::fdatasync => as_int!(files::fdatasync(a as _)),
-            Sysno::sync_file_range => {
-                as_int!(files::sync_file_range(a as _, b as _, c as _, d as _))
-            }
-            Sysno::fadvise64 => as_int!(files::posix_fadvise64(a as _, b as _, c as _, d as _)),
-            Sysno::flock => as_int!(locks::flock(a as _, b as _)),
-            Sysno::stat => as_int!(attributes::stat64(a as _, b as _)),
-            Sysno::lstat => as_int!(attributes::lstat64(a as _, b as _)),
-            Sysno::fstat => as_int!(attributes::fstat64(a as _, b as _)),
-            Sysno::newfstatat => as_int!(attributes::fstatat64(a as _, b as _, c as _, d as _)),
-            Sysno::statx => as_int!(attributes::statx(a as _, b as _, c as _, d as _, e as _)),
-            Sysno::access => as_int!(attributes::access(a as _, b as _)),
-            Sysno::chmod => as_int!(attributes::chmod(a as _, b as _)),
-            Sysno::fchmod => as_int!(attributes::fchmod(a as _, b as _)),
-            Sysno::utimensat => as_int!(attributes::utimensat(a as _, b as _, c as _, d as _)),
-            Sysno::mkdir => as_int!(paths::mkdir(a as _, b as _)),
-            Sysno::mkdirat => as_int!(paths::mkdirat(a as _, b as _, c as _)),
-            Sysno::rmdir => as_int!(paths::rmdir(a as _)),
-            Sysno::unlink => as_int!(paths::unlink(a as _)),
-            Sysno::unlinkat => as_int!(paths::unlinkat(a as _, b as _, c as _)),
-            Sysno::rename => as_int!(paths::rename(a as _, b as _)),
-            Sysno::renameat => as_int!(paths::renameat(a as _, b as _, c as _, d as _)),
-            Sysno::renameat2 => as_int!(paths::renameat2(a as _, b as _, c as _, d as _, e as _)),
-            Sysno::linkat => as_int!(paths::linkat(a as _, b as _, c as _, d as _, e as _)),
-            Sysno::symlink => as_int!(paths::symlink(a as _, b as _)),
-            Sysno::readlink => paths::readlink(a as _, b as _, c),
+            Sysno::open => forward!(files::open64(a, b, c)),
+            Sysno::openat => forward!(files::openat64(a, b, c, d)),
+            Sysno::pread64 => forward!(files::pread64(a, b, c, d)),
+            Sysno::pwrite64 => forward!(files::pwrite64(a, b, c, d)),
+            Sysno::lseek => forward!(files::lseek64(a, b, c)),
+            Sysno::ftruncate => forward!(files::ftruncate64(a, b)),
+            Sysno::fallocate => forward!(files::fallocate64(a, b, c, d)),
+            Sysno::sendfile => forward!(files::sendfile64(a, b, c, d)),
+            Sysno::copy_file_range => forward!(files::copy_file_range(a, b, c, d, e, f)),
+            Sysno::fsync => forward!(files::fsync(a)),
+            Sysno::fdatasync => forward!(files::fdatasync(a)),
+            Sysno::sync_file_range => forward!(files::sync_file_range(a, b, c, d)),
+            Sysno::fadvise64 => forward!(files::posix_fadvise64(a, b, c, d)),
+            Sysno::flock => forward!(locks::flock(a, b)),
+            Sysno::stat => forward!(attributes::stat64(a, b)),
+            Sysno::lstat => forward!(attributes::lstat64(a, b)),
+            Sysno::fstat => forward!(attributes::fstat64(a, b)),
+            Sysno::newfstatat => forward!(attributes::fstatat64(a, b, c, d)),
+            Sysno::statx => forward!(attributes::statx(a, b, c, d, e)),
+            Sysno::access => forward!(attributes::access(a, b)),
+            Sysno::chmod => forward!(attributes::chmod(a, b)),
+            Sysno::fchmod => forward!(attributes::fchmod(a, b)),
+            Sysno::utimensat => forward!(attributes::utimensat(a, b, c, d)),
+            Sysno::mkdir => forward!(paths::mkdir(a, b)),
+            Sysno::mkdirat => forward!(paths::mkdirat(a, b, c)),
+            Sysno::rmdir => forward!(paths::rmdir(a)),
+            Sysno::unlink => forward!(paths::unlink(a)),
+            Sysno::unlinkat => forward!(paths::unlinkat(a, b, c)),
+            Sysno::rename => forward!(paths::rename(a, b)),
+            Sysno::renameat => forward!(paths::renameat(a, b, c, d)),
+            Sysno::renameat2 => forward!(paths::renameat2(a, b, c, d, e)),
+            Sysno::linkat => forward!(paths::linkat(a, b, c, d, e)),
+            Sysno::symlink => forward!(paths::symlink(a, b)),
+            Sysno::readlink => forward!(paths::readlink(a, b, c)),
 
-            Sysno::clock_gettime => as_int!(clocks::clock_gettime(a as _, b as _)),
-            Sysno::clock_getres => as_int!(clocks::clock_getres(a as _, b as _)),
-            Sysno::gettimeofday => as_int!(clocks::gettimeofday(a as _, b as _)),
-            Sysno::nanosleep => as_int!(clocks::nanosleep(a as _, b as _)),
-            Sysno::clock_nanosleep => {
-                as_int!(clocks::clock_nanosleep(a as _, b as _, c as _, d as _))
-            }
-            Sysno::getrandom => clocks::getrandom(a as _, b, c as _),
+            Sysno::clock_gettime => forward!(clocks::clock_gettime(a, b)),
+            Sysno::clock_getres => forward!(clocks::clock_getres(a, b)),
+            Sysno::gettimeofday => forward!(clocks::gettimeofday(a, b)),
+            Sysno::nanosleep => forward!(clocks::nanosleep(a, b)),
+            Sysno::clock_nanosleep => forward!(clocks::clock_nanosleep(a, b, c, d)),
+            Sysno::getrandom => forward!(clocks::getrandom(a, b, c)),
             Sysno::futex => threads::call_futex([a, b, c, d]),
-            Sysno::sched_yield => as_int!(threads::sched_yield()),
-            Sysno::sched_getaffinity => as_int!(threads::sched_getaffinity(a as _, b, c as _)),
+            Sysno::sched_yield => forward!(threads::sched_yield()),
+            Sysno::sched_getaffinity => forward!(threads::sched_getaffinity(a, b, c)),
             Sysno::exit_group => threads::exit(a as _),
-            Sysno::getpid => as_int!(threads::getpid()),
-            Sysno::gettid => as_int!(threads::gettid()),
-            Sysno::timerfd_create => as_int!(polls::timerfd_create(a as _, b as _)),
+            Sysno::getpid => forward!(threads::getpid()),
+            Sysno::gettid => forward!(threads::gettid()),
+            Sysno::timerfd_create => forward!(polls::timerfd_create(a, b)),
 
             // They concern the memory and the identity of the real process.
             Sysno::mmap if e as c_int == -1 => real::syscall(number, [a, b, c, d, e, f]),
