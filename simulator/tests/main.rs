@@ -1,6 +1,7 @@
 //! Tests of worlds, faults, oracles, scripts and clients.
 
 mod allocation;
+mod builder;
 mod clients;
 mod clock_origin;
 mod clones;

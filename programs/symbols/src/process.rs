@@ -133,6 +133,12 @@ pub fn fault<const N: usize>(family: &FaultFamily<N>) -> Option<[u64; N]> {
     }
 }
 
+/// The last value of this type that the calling program has [published](publish).
+#[doc(hidden)]
+pub fn last_published<T: Any + Clone>() -> Option<T> {
+    with(|state| state.published.get(&TypeId::of::<T>())?.downcast_ref().cloned())?
+}
+
 impl Process {
     /// Creates a process whose first thread will call `main`.
     ///
