@@ -26,7 +26,8 @@ impl Kernel {
 
 /// The plane of the packets to and from the port of a service.
 pub fn plane_of(port: u16) -> &'static str {
-    names_of(port).plane
+    // Not from the kept names: a process that another thread forks would find their lock taken.
+    format!("port {port}").leak()
 }
 
 /// The names of the packets of a service.
