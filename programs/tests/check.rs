@@ -10,6 +10,16 @@ use stormglass_campaign::check;
 use stormglass_process::Programs;
 use tokio::time::sleep;
 
+use crate::{assert_contains, test_name};
+
+/// Runs this test in a new process with these variables. Returns true if it passes, and its errors.
+fn rerun(variables: &[(&str, &str)]) -> (bool, String) {
+    let mut command = Command::new(std::env::current_exe().expect("tests are a file"));
+    command.args([&test_name(), "--exact", "--nocapture"]).envs(variables.iter().copied());
+    let output = command.output().expect("it can be started");
+    (output.status.success(), String::from_utf8_lossy(&output.stderr).into_owned())
+}
+
 #[test]
 fn a_program_with_a_static_counter_is_the_same_in_each_run() {
     static COUNT: AtomicU64 = AtomicU64::new(0);
@@ -50,15 +60,12 @@ fn a_program_that_aborts_fails_with_its_node() {
     // In the other process there is no message.
     let text = failed.downcast::<String>().unwrap_or_else(|end| resume_unwind(end));
     let found = ["VIOLATED: each step returns", "node 1 does not return from", "SIGABRT"];
-    let page = "In a browser:";
-    for part in found.into_iter().chain([page]) {
-        assert!(text.contains(part), "{part} is not in:\n{text}");
-    }
+    assert_contains(&text, &found);
+    assert_contains(&text, &["In a browser:"]);
 }
 
 #[test]
 fn a_program_that_loops_for_ever_fails_with_its_node() {
-    let test = "a_program_that_loops_for_ever_fails_with_its_node";
     if std::env::var_os("ENDLESS").is_some() {
         let endless = Programs::new("endless", 2, |node| async move {
             sleep(Duration::from_millis(100)).await;
@@ -68,15 +75,9 @@ fn a_program_that_loops_for_ever_fails_with_its_node() {
         });
         return check(&endless, 0..2);
     }
-    let mut command = Command::new(std::env::current_exe().expect("tests are a file"));
-    command.args([test, "--exact", "--nocapture"]);
-    command.envs([("ENDLESS", "1"), ("STORMGLASS_STEP_LIMIT", "1s")]);
-    let output = command.output().expect("it can be started");
-    let errors = String::from_utf8_lossy(&output.stderr);
+    let (_, errors) = rerun(&[("ENDLESS", "1"), ("STORMGLASS_STEP_LIMIT", "1s")]);
     let found = ["VIOLATED: each step returns", "node 1 does not return from", "no end after 1s"];
-    for part in found {
-        assert!(errors.contains(part), "{part} is not in:\n{errors}");
-    }
+    assert_contains(&errors, &found);
 }
 
 /// Lets this thread and its children fail to turn off random addresses, as Docker's default profile does.
@@ -97,7 +98,6 @@ fn refuse_personality() {
 
 #[test]
 fn random_addresses_fail_no_correct_program_and_are_named_otherwise() {
-    let test = "random_addresses_fail_no_correct_program_and_are_named_otherwise";
     if let Ok(kind) = std::env::var("CONTAINED") {
         static ANYWHERE: u8 = 0;
         refuse_personality();
@@ -110,15 +110,9 @@ fn random_addresses_fail_no_correct_program_and_are_named_otherwise() {
         });
         return check(&program, 0..4);
     }
-    let run = |kind| {
-        let mut command = Command::new(std::env::current_exe().expect("tests are a file"));
-        command.args([test, "--exact", "--nocapture"]).env("CONTAINED", kind);
-        let output = command.output().expect("it can be started");
-        (output.status.success(), String::from_utf8_lossy(&output.stderr).into_owned())
-    };
-    let (passes, errors) = run("correct");
+    let (passes, errors) = rerun(&[("CONTAINED", "correct")]);
     assert!(passes, "{errors}");
-    let (passes, errors) = run("wrong");
+    let (passes, errors) = rerun(&[("CONTAINED", "wrong")]);
     assert!(!passes && errors.contains("nothing panics"), "{errors}");
     // Unless this computer has no random addresses.
     if errors.contains("the same seed is the same run") {

@@ -7,10 +7,12 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{Kind, NodeId};
 use stormglass_process::{Programs, publish};
-use stormglass_simulator::{Faults, Settings, World, ensure};
+use stormglass_simulator::{Faults, ensure};
 use tokio::fs::{self, File};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
+
+use crate::{search, with};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
 struct Draw;
@@ -64,15 +66,14 @@ fn failures(syncs: Syncs, faults: Faults) -> usize {
     let numbers = Programs::new("numbers", 1, move |_| give_numbers(syncs))
         .clients(2, draw)
         .ask(20, |_| Draw)
-        .settings(Settings { faults, ..Settings::default() })
+        .settings(with(faults))
         .always("no number is given twice", |world, _| {
             let calls = world.history().calls().iter();
             let numbers: Vec<_> = calls.filter_map(|call| *call.result()?).collect();
             let different: BTreeSet<_> = numbers.iter().collect();
             ensure(different.len() == numbers.len(), || format!("{numbers:?}"))
         });
-    let mut world = World::new(&numbers);
-    (0..100).filter_map(|seed| world.search(seed).failure).count()
+    search(&numbers, 100).len()
 }
 
 #[test]
@@ -113,18 +114,14 @@ fn count(faults: Faults, handle: fn(io::Result<()>)) -> BTreeSet<String> {
         }
     };
     let counting = Programs::new("counting", 1, program)
-        .settings(Settings { faults: Faults { sites: true, ..faults }, ..Settings::default() })
+        .settings(with(Faults { sites: true, ..faults }))
         .finally("it counts to the end without errors", |world| {
             let program = world.machine(NodeId(0));
             ensure(program.published() == Some(&20_u64), || "it is stuck".to_owned())?;
             let error = program.published::<io::Error>();
             ensure(error.is_none(), || error.unwrap().to_string())
         });
-    let mut world = World::new(&counting);
-    (0..40)
-        .filter_map(|seed| world.search(seed).failure)
-        .map(|failure| failure.violation.detail)
-        .collect()
+    search(&counting, 40).into_iter().map(|failure| failure.violation.detail).collect()
 }
 
 #[test]

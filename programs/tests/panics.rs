@@ -15,6 +15,8 @@ use stormglass_process::Programs;
 use stormglass_simulator::{Faults, NO_INTERNAL_PANIC, Settings};
 use tokio::time::sleep;
 
+use crate::{test_name, with};
+
 const MOMENT: Duration = Duration::from_millis(100);
 const FULL_DISK: Faults = Faults { sites: true, full_disk: true, ..Faults::NONE };
 const FAILING_SYNC: Faults = Faults { sites: true, failing_flush: true, ..Faults::NONE };
@@ -24,12 +26,7 @@ fn node<F: Future<Output = ()> + 'static>(
     main: impl Fn() -> F + Send + Sync + 'static,
 ) -> Programs {
     let [storm, calm] = [Duration::from_secs(2); 2];
-    Programs::new("panics", 1, move |_| main()).settings(Settings {
-        faults,
-        storm,
-        calm,
-        ..Settings::default()
-    })
+    Programs::new("panics", 1, move |_| main()).settings(Settings { storm, calm, ..with(faults) })
 }
 
 /// The different failures of some seeds, each with its signature and its detail.
@@ -50,8 +47,7 @@ fn assert_fails(programs: &Programs, seeds: u64, message: &str) {
 /// Runs a campaign that must pass. Returns the number of tolerated panics and exits with this reason.
 #[track_caller]
 fn tolerated(programs: &Programs, seeds: u64, reason: &str) -> u64 {
-    let name = thread::current().name().expect("a test has a name").to_owned();
-    let out = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+    let out = Path::new(env!("CARGO_TARGET_TMPDIR")).join(test_name());
     let report = campaign(programs, &Options { out, ..Options::new(0..seeds) });
     assert!(report.failures.is_empty(), "{report}");
     let counters = report.facts.iter().filter(|(name, _)| name.contains(reason));

@@ -4,10 +4,12 @@ use std::time::Duration;
 
 use stormglass_campaign::Runnable as _;
 use stormglass_process::{Node, Programs};
-use stormglass_simulator::{Faults, Settings, World};
+use stormglass_simulator::Faults;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::time::sleep;
+
+use crate::{assert_contains, search, with};
 
 /// Node 0 sends a datagram to two ports of node 1 in turn, which expects them in this order.
 async fn alternate(node: Node) {
@@ -30,11 +32,8 @@ async fn alternate(node: Node) {
 #[test]
 fn only_declared_ports_are_cut_or_clogged() {
     let failures = |ports| {
-        let faults = Faults { plane: true, ..Faults::NONE };
-        let settings = Settings { faults, ..Settings::default() };
-        let pair = Programs::new("pair", 2, alternate).settings(settings).ports(ports);
-        let mut world = World::new(&pair);
-        (0..50).filter_map(|seed| world.search(seed).failure).collect::<Vec<_>>()
+        let settings = with(Faults { plane: true, ..Faults::NONE });
+        search(&Programs::new("pair", 2, alternate).settings(settings).ports(ports), 50)
     };
     assert_eq!(failures(&[]), []);
     let failures = failures(&[7000]);
@@ -67,11 +66,9 @@ async fn converse(node: Node) {
 #[test]
 fn a_classifier_names_the_data_of_its_port() {
     let pair = Programs::new("pair", 2, converse)
-        .settings(Settings { faults: Faults::NONE, ..Settings::default() })
+        .settings(with(Faults::NONE))
         .classify(7001, |_| Some("Other"))
         .classify(7000, |bytes| ["Ask", "Answer", "Ping"].get(usize::from(bytes[0])).copied());
     let story = pair.run(0, true).story.join("\n");
-    for name in ["Ask \"", "Answer \"", "Ping \"", "from 7000 \""] {
-        assert!(story.contains(name), "{name} is not in:\n{story}");
-    }
+    assert_contains(&story, &["Ask \"", "Answer \"", "Ping \"", "from 7000 \""]);
 }

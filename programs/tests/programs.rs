@@ -5,14 +5,16 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Kind;
 use stormglass_process::Programs;
-use stormglass_simulator::{Faults, Settings, World, ensure};
+use stormglass_simulator::{Faults, World, ensure};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
-struct Word(u64);
+use crate::{each_seed, with};
 
-async fn shout() {
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
+pub struct Word(pub u64);
+
+pub async fn shout() {
     let listener = TcpListener::bind("0.0.0.0:7000").await.unwrap();
     loop {
         let (stream, _) = listener.accept().await.unwrap();
@@ -28,7 +30,7 @@ async fn shout() {
     }
 }
 
-async fn ask(word: Word) -> Result<String, String> {
+pub async fn ask(word: Word) -> Result<String, String> {
     match ask_hastily(word).await {
         Ok(line) if line.is_empty() => Err("the server has crashed".to_owned()),
         answer => answer,
@@ -50,7 +52,7 @@ async fn ask_hastily(Word(word): Word) -> Result<String, String> {
     }
 }
 
-type Shouting = Programs<Word, Result<String, String>>;
+pub type Shouting = Programs<Word, Result<String, String>>;
 
 fn shouting<F>(faults: Faults, client: fn(Word) -> F) -> Shouting
 where
@@ -59,7 +61,7 @@ where
     Programs::new("shouting", 1, |_| shout())
         .clients(2, client)
         .ask(10, |rng| Word(rng.below(10)))
-        .settings(Settings { faults, ..Settings::default() })
+        .settings(with(faults))
         .always("an answer fits its request", |world, _| {
             let wrong = world.history().calls().iter().find(|call| match call.result() {
                 Some(Ok(answer)) => *answer != format!("WORD{}\n", call.operation.0),
@@ -72,26 +74,31 @@ where
 #[test]
 fn without_faults_each_answer_takes_two_round_trips_and_the_time_of_the_server() {
     let shouting = shouting(Faults::NONE, ask);
-    let mut world = World::new(&shouting);
-    let outcome = world.search(1);
-    assert_eq!(outcome.failure, None);
-    let calls = world.history().calls();
-    assert_eq!(calls.len(), 10);
-    for call in calls {
-        assert!(matches!(call.result(), Some(Ok(_))), "{call:?}");
+    let runs = each_seed(&shouting, 2, |world, seed| {
+        let outcome = world.search(seed);
+        let answers = world.history().calls().iter().map(|call| call.result().cloned());
+        (answers.collect::<Vec<_>>(), outcome, world.search(seed))
+    });
+    for (answers, outcome, again) in runs {
+        assert_eq!(outcome.failure, None);
+        assert_eq!(answers.len(), 10);
+        assert!(answers.iter().all(|answer| matches!(answer, Some(Ok(_)))), "{answers:?}");
+        assert_eq!(again, outcome);
     }
-    assert_eq!(world.search(1), outcome);
 }
 
 #[test]
 fn under_faults_no_answer_is_wrong_and_some_are_missing() {
     let shouting = shouting(Faults::ALL, ask);
-    let mut world = World::new(&shouting);
+    let runs = each_seed(&shouting, 50, |world, seed| {
+        let failure = world.search(seed).failure;
+        let calls = world.history().calls().iter();
+        (failure, calls.filter(|call| !matches!(call.result(), Some(Ok(_)))).count())
+    });
     let mut missing = 0;
-    for seed in 0..50 {
-        assert_eq!(world.search(seed).failure, None, "seed {seed}");
-        let calls = world.history().calls();
-        missing += calls.iter().filter(|call| !matches!(call.result(), Some(Ok(_)))).count();
+    for (seed, (failure, unanswered)) in runs.enumerate() {
+        assert_eq!(failure, None, "seed {seed}");
+        missing += unanswered;
     }
     assert!(missing > 10, "{missing}");
 }
@@ -104,9 +111,8 @@ fn a_check_finds_nothing() {
 #[test]
 fn a_killed_server_ends_its_connections_without_an_answer() {
     let shouting = shouting(Faults::ALL, ask_hastily);
-    let mut world = World::new(&shouting);
-    let failure = (0..500).find_map(|seed| world.search(seed).failure).expect("a client is misled");
-    let text = failure.violation.detail;
+    let failures = each_seed(&shouting, 500, |world, seed| world.search(seed).failure);
+    let text = failures.flatten().next().expect("a client is misled").violation.detail;
     assert!(text.contains(r#"result: Ok("")"#), "{text}");
 }
 

@@ -7,10 +7,12 @@ use std::time::Duration;
 
 use stormglass_checkers::{Data, Level, Step, Transactions};
 use stormglass_process::{Programs, Transaction, TransactionAnswer};
-use stormglass_simulator::{Faults, Settings, World};
+use stormglass_simulator::Faults;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::sleep;
+
+use crate::{search, with};
 
 type Lists = [Vec<u64>; 4];
 
@@ -79,10 +81,8 @@ fn a_store_with_snapshots_passes_at_its_level_and_shows_write_skew() {
             }
         });
         // The store has no disk.
-        let settings = Settings { faults: Faults::NONE, ..Settings::default() };
-        let store = store.settings(settings).transactions(level, Data::Lists, 40, client);
-        let mut world = World::new(&store);
-        (0..30).filter_map(|seed| world.search(seed).failure).collect::<Vec<_>>()
+        let store = store.settings(with(Faults::NONE));
+        search(&store.transactions(level, Data::Lists, 40, client), 30)
     };
     assert_eq!(failures(Level::SnapshotIsolation), []);
     let failures = failures(Level::Serializable);

@@ -4,13 +4,13 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use rustix::fs::{CWD, Mode, OFlags};
-use stormglass_kernel::Kernel;
-use stormglass_machine::{Dice, NodeId, Time};
+use stormglass_machine::Time;
 use stormglass_symbols::{Ended, Process, new_files, simulates_direct_calls};
 
+use crate::kernel;
+
 fn run(program: impl FnOnce() + 'static) -> Result<(), Ended> {
-    let kernel = Kernel::new(NodeId(0), 1, Dice::new(7, "node", 0)).with_files(new_files());
-    let mut process = Process::new(kernel, program);
+    let mut process = Process::new(kernel(0, 1).with_files(new_files()), program);
     process.kernel().begin_step(Time::ZERO, Time::ZERO);
     process.run()
 }

@@ -1,5 +1,4 @@
 //! Programs that use the files of a simulated node.
-#![allow(clippy::disallowed_methods, reason = "they run in virtual time")]
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{ErrorKind, Read as _, Seek as _, SeekFrom, Write as _};
@@ -8,23 +7,15 @@ use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
+use stormglass_kernel::Action;
 use stormglass_kernel::files::{Change, Files};
-use stormglass_kernel::{Action, Kernel};
-use stormglass_machine::{Dice, NodeId, Time};
 use stormglass_symbols::{Process, new_files};
 
-/// Runs a program until it has nothing to do. Returns what it has done.
+use crate::{kernel, run_all};
+
+/// Runs a program until it has nothing to do. Returns the actions of its disk.
 fn run(files: Files, program: impl FnOnce() + 'static) -> Vec<Action> {
-    let kernel = Kernel::new(NodeId(0), 1, Dice::new(7, "node", 0)).with_files(files);
-    let mut process = Process::new(kernel, program);
-    let (mut now, mut actions) = (Time::ZERO, Vec::new());
-    loop {
-        process.kernel().begin_step(now, now + Duration::from_secs(1_000_000));
-        process.run().unwrap();
-        actions.extend(process.kernel().actions());
-        let Some(next) = process.kernel().deadline() else { return actions };
-        now = next;
-    }
+    run_all(&mut [Process::new(kernel(0, 1).with_files(files), program)]).1
 }
 
 fn names(folder: &str) -> Vec<String> {

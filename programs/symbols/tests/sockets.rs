@@ -1,5 +1,4 @@
 //! Calls on sockets give the same results on a node and on the loopback device of this computer.
-#![allow(clippy::disallowed_methods, reason = "they also run in real time")]
 #![allow(unsafe_code, reason = "calls C functions")]
 
 use std::io::{self, ErrorKind, Read as _, Write as _};
@@ -12,29 +11,25 @@ use std::time::Duration;
 use rustix::io::Errno;
 use rustix::net::sockopt::{Timeout, set_socket_timeout};
 use rustix::net::{AddressFamily, SocketType, bind, connect, getsockname, listen, socket};
-use stormglass_kernel::Kernel;
-use stormglass_machine::{Dice, NodeId, Time};
-use stormglass_symbols::{Ended, Process, publish, simulates_direct_calls};
+use stormglass_symbols::{Process, publish, simulates_direct_calls};
+
+use crate::{REAL_SOCKETS, kernel, run_all};
 
 const MOMENT: Duration = Duration::from_millis(50);
 
 /// Runs calls on this computer and on a node.
 fn on_both(calls: fn()) {
+    let no_forks = REAL_SOCKETS.read();
     calls();
+    drop(no_forks);
     if !simulates_direct_calls() {
         return println!("this computer does not report the calls of rustix");
     }
-    let kernel = Kernel::new(NodeId(0), 1, Dice::new(7, "node", 0));
-    let mut process = Process::new(kernel, move || {
+    let mut process = Process::new(kernel(0, 1), move || {
         calls();
         publish(());
     });
-    let mut next = Some(Time::ZERO);
-    while let Some(now) = next {
-        process.kernel().begin_step(now, now);
-        assert_eq!(process.run(), Ok::<_, Ended>(()));
-        next = process.kernel().deadline();
-    }
+    run_all(std::slice::from_mut(&mut process));
     assert!(process.published::<()>().is_some(), "it waits for ever");
 }
 

@@ -6,7 +6,7 @@ use stormglass_kernel::files::{
     SEEK_HOLE,
 };
 
-use crate::{at, create, empty};
+use super::{at, create, empty};
 
 const PAGE: i64 = 4096;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use stormglass_kernel::files::{Files, O_RDONLY, S_IFDIR, S_IFLNK, S_IFMT, Stat};
 
-use crate::at;
+use super::at;
 
 /// The files below the root folder by their paths, each with its content or target.
 pub fn dump(files: &Files) -> BTreeMap<String, (Stat, Vec<u8>)> {

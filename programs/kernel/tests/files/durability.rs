@@ -5,9 +5,9 @@ use std::time::Duration;
 use stormglass_kernel::files::{Change, Edit};
 use stormglass_machine::{Dice, Time};
 
-use crate::dump::dump;
-use crate::operations::{Operation, SLOTS};
-use crate::{at, create, empty, load, rename, save};
+use super::dump::dump;
+use super::operations::{Operation, SLOTS};
+use super::{at, create, empty, load, rename, save};
 
 #[test]
 fn every_prefix_of_the_changes_restores_the_tree_of_that_time() {

@@ -4,7 +4,7 @@ use stormglass_kernel::Errno;
 use stormglass_kernel::files::LockKind::{Exclusive, Shared};
 use stormglass_kernel::files::{LockOwner, O_RDONLY, SEEK_CUR, SEEK_END, SEEK_SET};
 
-use crate::{at, create, empty};
+use super::{at, create, empty};
 
 #[test]
 fn exclusive_locks_on_files_exclude_others_until_they_are_closed() {

@@ -3,7 +3,7 @@
 use stormglass_kernel::Errno;
 use stormglass_kernel::files::{O_CREAT, O_DIRECTORY, O_RDONLY, O_RDWR, PathAt, S_IFDIR, S_IFREG};
 
-use crate::{at, create, empty, load, rename, rename_to_vacant, save};
+use super::{at, create, empty, load, rename, rename_to_vacant, save};
 
 #[test]
 fn a_rename_replaces_files_and_empty_folders_only() {

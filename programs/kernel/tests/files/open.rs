@@ -9,7 +9,7 @@ use stormglass_kernel::files::{
 };
 use stormglass_machine::Time;
 
-use crate::{at, create, empty, load, save};
+use super::{at, create, empty, load, save};
 
 #[test]
 fn flags_decide_which_files_can_be_opened() {

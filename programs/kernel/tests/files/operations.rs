@@ -8,7 +8,7 @@ use stormglass_kernel::files::{
 use stormglass_kernel::{Errno, Result};
 use stormglass_machine::Dice;
 
-use crate::at;
+use super::at;
 
 /// Number of files that are open at a time.
 pub const SLOTS: usize = 4;

@@ -3,7 +3,7 @@
 use stormglass_kernel::Errno;
 use stormglass_kernel::files::{Files, O_CREAT, O_RDONLY, O_RDWR};
 
-use crate::{at, rename, save};
+use super::{at, rename, save};
 
 fn real_path(files: &Files, path: &str) -> Option<String> {
     files.real_path(at(path)).map(|path| String::from_utf8(path).expect("a text"))

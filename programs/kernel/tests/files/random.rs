@@ -8,8 +8,8 @@ use stormglass_kernel::files::{Change, FileId, LockKind, LockOwner};
 use stormglass_kernel::{Action, DiskCall, Interest, Kernel, Packet, Segment, Wait, address_of};
 use stormglass_machine::{Dice, NodeId, Time};
 
-use crate::operations::{Operation, SLOTS};
-use crate::{at, empty};
+use super::operations::{Operation, SLOTS};
+use super::{at, empty};
 
 const PORTS: [u16; 5] = [80, 80, 80, 0, 32_768];
 const OFFSETS: [i64; 8] = [0, 1, 511, 4_096, 70_000, -1, i64::MAX, i64::MIN];

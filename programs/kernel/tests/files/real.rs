@@ -9,8 +9,8 @@ use stormglass_kernel::Errno;
 use stormglass_kernel::files::{LockKind, O_ACCMODE, O_RDONLY, O_WRONLY, SEEK_CUR, SEEK_SET};
 use stormglass_machine::Dice;
 
-use crate::operations::{Answer, Operation, SLOTS};
-use crate::{at, empty};
+use super::operations::{Answer, Operation, SLOTS};
+use super::{at, empty};
 
 /// Number of folders above the working folder. A path goes up four times, and once more in each of
 /// forty links, so none leaves the temporary folder.

@@ -4,9 +4,9 @@ use stormglass_kernel::files::{Change, Files, O_CREAT, O_RDONLY, O_RDWR};
 use stormglass_kernel::{Action, Errno, Kernel};
 use stormglass_machine::{Dice, NodeId};
 
-use crate::dump::dump;
-use crate::operations::{Operation, SLOTS};
-use crate::{at, empty, load, rename};
+use super::dump::dump;
+use super::operations::{Operation, SLOTS};
+use super::{at, empty, load, rename};
 
 fn kernel() -> Kernel {
     Kernel::new(NodeId(0), 1, Dice::new(0, "kernel", 0))

@@ -1,5 +1,4 @@
 //! Programs that use the standard library only, on two simulated nodes.
-#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "they run in virtual time")]
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -10,41 +9,16 @@ use std::sync::{Condvar, Mutex, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use stormglass_kernel::{Action, Kernel};
-use stormglass_machine::{Dice, NodeId, Time};
-use stormglass_symbols::{Process, fork};
+use stormglass_machine::Time;
+use stormglass_symbols::Process;
 
-const LATENCY: Duration = Duration::from_millis(10);
+use crate::{LATENCY, forked, kernel, run_all};
 
 /// Runs a program on each node until none has anything to do. Returns the time.
 fn run(programs: Vec<Box<dyn FnOnce()>>) -> Time {
     let nodes = programs.len() as u32;
-    let mut processes: Vec<_> = (0..nodes)
-        .zip(programs)
-        .map(|(node, program)| {
-            let kernel = Kernel::new(NodeId(node), nodes, Dice::new(7, "node", node.into()));
-            Process::new(kernel, program)
-        })
-        .collect();
-    let (mut now, mut packets) = (Time::ZERO, Vec::new());
-    loop {
-        for (from, process) in (0..).zip(&mut processes) {
-            process.kernel().begin_step(now, now);
-            process.run().unwrap();
-            for action in process.kernel().actions() {
-                if let Action::Send { to, packet } = action {
-                    packets.push((now + LATENCY, NodeId(from), to, packet));
-                }
-            }
-        }
-        let deadlines = processes.iter_mut().filter_map(|process| process.kernel().deadline());
-        let arrivals = packets.iter().map(|(at, ..)| *at);
-        let Some(next) = deadlines.chain(arrivals).min() else { return now };
-        now = next;
-        for (_, from, to, packet) in packets.extract_if(.., |(at, ..)| *at <= now) {
-            processes[to.index()].kernel().deliver(from, packet);
-        }
-    }
+    let start = |(node, program)| Process::new(kernel(node, nodes), program);
+    run_all(&mut (0..).zip(programs).map(start).collect::<Vec<_>>()).0
 }
 
 #[test]
@@ -148,20 +122,12 @@ fn datagrams_arrive_or_time_out() {
 
 /// Runs a program on one node, in a process of its own. Returns its end, and what it has printed.
 fn ended(program: fn()) -> String {
-    let mut told = String::new();
-    fork(
-        &mut |out| {
-            let kernel = Kernel::new(NodeId(0), 1, Dice::new(7, "node", 0));
-            let mut process = Process::new(kernel, program);
-            let ended = process.run();
-            write!(out, "{ended:?}, {:?}", process.take_printed()).unwrap();
-        },
-        &mut |from| {
-            from.read_to_string(&mut told).unwrap();
-        },
-    )
-    .unwrap();
-    told
+    let (_, text) = forked(|out| {
+        let mut process = Process::new(kernel(0, 1), program);
+        let ended = process.run();
+        write!(out, "{ended:?}, {:?}", process.take_printed()).unwrap();
+    });
+    text
 }
 
 #[test]
@@ -173,7 +139,7 @@ fn a_program_that_ends_by_itself_says_how_and_what_it_has_printed() {
     });
     assert_eq!(exited, r#"Err(Exited(3)), "bye\n""#);
     let panicked = ended(|| panic!("out of {}", "cheese"));
-    assert!(panicked.contains(r#"std.rs:"#), "{panicked}");
+    assert!(panicked.contains("standard.rs:"), "{panicked}");
     assert!(panicked.contains(r#"message: "out of cheese""#), "{panicked}");
 }
 

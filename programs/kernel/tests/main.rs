@@ -1,0 +1,4 @@
+//! Tests of the simulated operating system.
+
+mod files;
+mod network;

@@ -1,0 +1,60 @@
+//! Tests of programs on simulated nodes, without the simulator.
+#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "they run in virtual time")]
+
+mod direct;
+mod files;
+mod fork;
+mod sockets;
+mod standard;
+
+use std::io::Write;
+use std::process::ExitStatus;
+use std::sync::RwLock;
+use std::time::Duration;
+
+use stormglass_kernel::{Action, Kernel};
+use stormglass_machine::{Dice, NodeId, Time};
+use stormglass_symbols::Process;
+
+const LATENCY: Duration = Duration::from_millis(10);
+
+/// Read while a test has real sockets. A forked process would keep them open.
+static REAL_SOCKETS: RwLock<()> = RwLock::new(());
+
+fn kernel(node: u32, nodes: u32) -> Kernel {
+    Kernel::new(NodeId(node), nodes, Dice::new(7, "node", node.into()))
+}
+
+/// Runs the processes of all nodes until none has anything to do. Returns the time, and the actions of
+/// their disks.
+fn run_all(processes: &mut [Process]) -> (Time, Vec<Action>) {
+    let (mut now, mut packets, mut disks) = (Time::ZERO, Vec::new(), Vec::new());
+    loop {
+        for (from, process) in (0..).map(NodeId).zip(&mut *processes) {
+            process.kernel().begin_step(now, now + Duration::from_secs(1_000_000));
+            process.run().unwrap();
+            for action in process.kernel().actions() {
+                match action {
+                    Action::Send { to, packet } => packets.push((now + LATENCY, from, to, packet)),
+                    _ => disks.push(action),
+                }
+            }
+        }
+        let deadlines = processes.iter_mut().filter_map(|process| process.kernel().deadline());
+        let arrivals = packets.iter().map(|(at, ..)| *at);
+        let Some(next) = deadlines.chain(arrivals).min() else { return (now, disks) };
+        now = next;
+        for (_, from, to, packet) in packets.extract_if(.., |(at, ..)| *at <= now) {
+            processes[to.index()].kernel().deliver(from, packet);
+        }
+    }
+}
+
+/// Calls a function in a new process. Returns its end, and the text that it has written.
+fn forked(mut child: impl FnMut(&mut dyn Write)) -> (ExitStatus, String) {
+    let (_alone, mut text) = (REAL_SOCKETS.write(), String::new());
+    let ended = stormglass_symbols::fork(&mut child, &mut |from| {
+        from.read_to_string(&mut text).unwrap();
+    });
+    (ended.unwrap(), text)
+}

@@ -1,0 +1,54 @@
+//! Tests of async programs in the simulated world.
+
+mod builder;
+mod check;
+mod files;
+mod panics;
+mod ports;
+mod programs;
+mod threads;
+mod transactions;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use stormglass_simulator::{Failure, Faults, Scenario, Settings, World};
+
+/// The default settings with these faults.
+fn with(faults: Faults) -> Settings {
+    Settings { faults, ..Settings::default() }
+}
+
+/// The results of a function for the first seeds, each from a forked process. Runs leave threads behind,
+/// and thousands of them in this process would make each later fork slow.
+fn each_seed<S: Scenario, T: Serialize + DeserializeOwned>(
+    scenario: &S,
+    seeds: u64,
+    run: fn(&mut World<'_, S>, u64) -> T,
+) -> impl Iterator<Item = T> {
+    let mut world = World::new(scenario);
+    (0..seeds).map(move |seed| {
+        let mut result = None;
+        let ended = stormglass_symbols::fork(
+            &mut |out| serde_json::to_writer(out, &run(&mut world, seed)).unwrap(),
+            &mut |from| result = serde_json::from_reader(from).ok(),
+        );
+        result.unwrap_or_else(|| panic!("seed {seed} has no result: {ended:?}"))
+    })
+}
+
+/// The failures of the first seeds.
+fn search(scenario: &impl Scenario, seeds: u64) -> Vec<Failure> {
+    each_seed(scenario, seeds, |world, seed| world.search(seed).failure).flatten().collect()
+}
+
+/// Name of the test that is running.
+fn test_name() -> String {
+    std::thread::current().name().expect("a test has a name").to_owned()
+}
+
+#[track_caller]
+fn assert_contains(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "{part} is not in:\n{text}");
+    }
+}
