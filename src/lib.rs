@@ -78,6 +78,12 @@
 #![cfg_attr(doctest, doc = include_str!("../docs/machines/workflow.md"))]
 #![forbid(unsafe_code)]
 
+#[cfg(all(
+    feature = "process",
+    not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))
+))]
+compile_error!("unmodified programs run in the simulator on x86-64 Linux with glibc only");
+
 pub use stormglass_campaign::check;
 pub use stormglass_machine::{Env, Input, Kind, Machine, NodeId, Time};
 #[cfg(feature = "process")]
@@ -118,6 +124,7 @@ pub mod clients {
 ///
 /// [`Faults`] selects the families that seeds draw.
 pub mod faults {
+    pub use stormglass_machine::{FaultFamily, FaultSwitch};
     pub use stormglass_simulator::{
         Candidates, Deviation, Family, LONGEST_SPAN, MAX_DRIFT_PPM, Nonsense, RequestNumber,
         simpler,

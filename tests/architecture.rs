@@ -95,10 +95,6 @@ const ARROWS: &[(&str, &[&str])] = &[
         ],
     ),
     (
-        "stormglass-run-hashes",
-        &["stormglass-simulator", "stormglass-campaign", "stormglass-scenarios"],
-    ),
-    (
         "stormglass-cli",
         &[
             "stormglass-machine",

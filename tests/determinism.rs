@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::ops::Range;
 use std::path::Path;
-use std::process::Command;
 use std::sync::LazyLock;
 
 use stormglass::campaigns::Options;
@@ -74,35 +73,9 @@ fn seeds_are_different_runs() {
 /// The digest of each scenario, one per line.
 const DIGESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/digests.txt");
 
+/// Both tiers run this test, so it compares builds with and without optimisation.
 #[test]
 fn a_seed_is_the_same_run_as_in_the_build_that_wrote_the_digests() {
     let digests = ALONE.iter().map(|(name, hashes)| format!("{name} {}\n", digest(name, hashes)));
     stormglass_generated::check(DIGESTS, &String::from_iter(digests));
-}
-
-/// The digests of the scenarios of one machine, from a program that was built with optimisation.
-fn optimised(machine: &str) -> String {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let Range { start, end } = seeds(machine);
-    let arguments = ["run", "--quiet", "--locked", "--offline", "-p", "stormglass-run-hashes"];
-    let output = Command::new(env!("CARGO"))
-        .args(arguments)
-        .args(["--profile", "optimised", "--"])
-        .args([format!("{start}..{end}"), machine.to_owned()])
-        .current_dir(root)
-        .output()
-        .expect("cargo runs");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8(output.stdout).expect("it prints text")
-}
-
-#[test]
-#[ignore = "compiles all scenarios again; .ci/run does it"]
-fn a_seed_is_the_same_run_with_and_without_optimisation() {
-    let machine = |name: &&'static str| name.split_inclusive('-').next().expect("names have parts");
-    let machines: BTreeSet<_> = ALONE.keys().map(machine).collect();
-    let optimised: String = machines.into_iter().map(optimised).collect();
-    let sorted = |lines: &str| lines.lines().map(str::to_owned).collect::<BTreeSet<_>>();
-    let digests = std::fs::read_to_string(DIGESTS).expect("the file exists");
-    assert_eq!(sorted(&optimised), sorted(&digests));
 }

@@ -55,7 +55,6 @@
 //!   failure of its own: the machine is not deterministic.
 
 #![forbid(unsafe_code)]
-#![warn(unnameable_types)]
 
 // Each group of modules uses only the groups before it.
 mod build;

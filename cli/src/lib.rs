@@ -24,7 +24,6 @@
 //!   `scenarios`), which builds clusters of the fabric.
 
 #![forbid(unsafe_code)]
-#![warn(unnameable_types)]
 
 mod arguments;
 mod commands;

@@ -16,8 +16,10 @@
 //! });
 //! stormglass_campaign::check(&beat, 0..100);
 //! ```
+//!
+//! The crate is empty except on x86-64 Linux with glibc.
+#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 #![forbid(unsafe_code)]
-#![warn(unnameable_types)]
 
 mod checkers;
 mod node;

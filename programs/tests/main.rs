@@ -1,4 +1,5 @@
 //! Tests of async programs in the simulated world.
+#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 
 mod builder;
 mod check;

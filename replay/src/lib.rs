@@ -56,7 +56,6 @@
 //!   cause. Adapting or repairing a log only selects the runs to try.
 
 #![forbid(unsafe_code)]
-#![warn(unnameable_types)]
 
 #[doc(hidden)]
 pub mod child;

@@ -11,7 +11,6 @@
 //! ```
 
 #![forbid(unsafe_code)]
-#![warn(unnameable_types)]
 
 pub use stormglass_fabric_scenarios as fabric;
 pub use stormglass_faction_scenarios as faction;

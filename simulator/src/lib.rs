@@ -67,7 +67,6 @@
 //! * This crate neither reads nor writes files, and does not know logs.
 
 #![forbid(unsafe_code)]
-#![warn(unnameable_types)]
 
 mod checks;
 mod decisions;

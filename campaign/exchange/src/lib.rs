@@ -25,7 +25,6 @@
 //! * Tasks and records are untrusted input: their size is bounded, they are checked, and none causes a panic.
 
 #![forbid(unsafe_code)]
-#![warn(unnameable_types)]
 
 mod backoff;
 mod coordinator;

@@ -18,7 +18,6 @@
 //! * The replay is exact or ends at the first step that differs.
 
 #![forbid(unsafe_code)]
-#![warn(unnameable_types)]
 
 mod check;
 mod incident;

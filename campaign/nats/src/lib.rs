@@ -20,7 +20,6 @@
 //! interface also asks for information that a worker has no permission to read.
 
 #![forbid(unsafe_code)]
-#![warn(unnameable_types)]
 
 mod connection;
 

@@ -22,7 +22,6 @@
 //! ```
 
 #![forbid(unsafe_code)]
-#![warn(unnameable_types)]
 
 mod bisect;
 mod finding;

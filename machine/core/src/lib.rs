@@ -55,7 +55,6 @@
 
 #![no_std]
 #![forbid(unsafe_code)]
-#![warn(unnameable_types)]
 
 extern crate alloc;
 #[cfg(any(test, feature = "driver"))]

@@ -15,7 +15,6 @@
 //! when a segment arrives, and a loss is a delay. All that a program writes to a connection before
 //! it waits is one segment, so that other buffer sizes do not change the segments of a run.
 #![forbid(unsafe_code)]
-#![warn(unnameable_types)]
 
 mod address;
 mod buffer;

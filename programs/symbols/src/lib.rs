@@ -6,12 +6,11 @@
 //!
 //! All threads of all processes take turns on the thread that calls [`Process::run`]. One runs until it
 //! waits: for a descriptor, another thread, or a time.
+//!
+//! The crate is empty except on x86-64 Linux with glibc.
+#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 #![allow(unsafe_code, reason = "defines C functions, and switches between the stacks of threads")]
 #![deny(unsafe_op_in_unsafe_fn, clippy::undocumented_unsafe_blocks)]
-#![warn(unnameable_types)]
-
-#[cfg(not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]
-compile_error!("unmodified programs run in the simulator on x86-64 Linux with glibc only");
 
 mod attributes;
 mod calls;

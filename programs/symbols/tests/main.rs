@@ -1,4 +1,5 @@
 //! Tests of programs on simulated nodes, without the simulator.
+#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "they run in virtual time")]
 
 mod direct;

@@ -15,7 +15,6 @@
 //! ```
 
 #![forbid(unsafe_code)]
-#![warn(unnameable_types)]
 
 mod cluster;
 mod members;

@@ -21,7 +21,6 @@
 //! ```
 
 #![forbid(unsafe_code)]
-#![warn(unnameable_types)]
 
 mod bootstrap;
 mod churn;

@@ -14,7 +14,6 @@
 //! ```
 
 #![forbid(unsafe_code)]
-#![warn(unnameable_types)]
 
 mod clocks;
 mod counters;

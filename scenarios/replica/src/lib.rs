@@ -16,7 +16,6 @@
 //! ```
 
 #![forbid(unsafe_code)]
-#![warn(unnameable_types)]
 
 mod asks;
 mod catch_up;

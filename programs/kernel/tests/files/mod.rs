@@ -9,6 +9,7 @@ mod open;
 mod operations;
 mod outside;
 mod random;
+#[cfg(target_os = "linux")]
 mod real;
 mod reordering;
 
