@@ -57,7 +57,7 @@
 #![forbid(unsafe_code)]
 #![warn(unnameable_types)]
 
-// Each group of modules uses only the groups before it.
+// No module uses one of a later group.
 mod build;
 mod clock;
 mod debugger;

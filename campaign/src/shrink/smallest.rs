@@ -1,4 +1,4 @@
-//! Searches for the smallest failing run of a failure, if its first seed stays large.
+//! Searches for the smallest run of a failure, if its first seed stays large.
 //!
 //! Most deviations of a large 1-minimal list only keep the timing of its run. Without one of them, the run is
 //! another one, which fails with some probability. So this search tries many such runs: those of other seeds of the
