@@ -169,13 +169,13 @@ fn a_long_minimal_list_takes_no_runs_beyond_its_attempts() {
 
 #[test]
 fn progress_lines_escape_the_texts_of_users() {
-    const HOSTILE: &str = "a\n::error::b\u{1b}[2J";
+    const HOSTILE: &str = "a\n::error::b\u{1b}[2J ##[error]";
     if is_subject() {
         let hostile = nodes(HOSTILE, 1, adds).finally(HOSTILE, |_| ensure(false, || HOSTILE));
         run_with(&hostile, Options { progress: true, ..Options::new(0..1) });
-        return;
+        return check(&hostile, 0..1);
     }
-    let text = Subject::new("slow::progress_lines_escape_the_texts_of_users").passes(&[]);
+    let text = Subject::new("slow::progress_lines_escape_the_texts_of_users").fails(&[]);
     assert_has(&text, &["shrinking: a\\n::error::b\\u{1b}[2J"]);
-    assert!(!text.contains("\n::error::") && !text.contains('\u{1b}'), "{text}");
+    assert!(["\n::error::", "\u{1b}", "##["].iter().all(|bad| !text.contains(bad)), "{text}");
 }

@@ -6,7 +6,7 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::sync::{Mutex, PoisonError};
 
 use humantime::format_duration;
-use stormglass_replay::{AnyWorld, Comparison, LatestStep, Log, RunOf, shown};
+use stormglass_replay::{AnyWorld, Comparison, LatestStep, Log, RunOf, shown_line, shown_lines};
 use stormglass_simulator::FatalStep;
 
 use super::context::Check;
@@ -42,7 +42,7 @@ impl Check<'_> {
             Examined::Unknown => say(&format!(
                 "{}: seed {seed} takes very long; a step may never return. Alone:\n    \
                  STORMGLASS_SEED={seed} cargo test {}",
-                shown(self.scenario.name()),
+                shown_line(self.scenario.name()),
                 self.test
             )),
         }
@@ -111,7 +111,7 @@ impl Check<'_> {
     }
 
     fn end(&self, failure: &str, next_steps: &str) -> ! {
-        say(&format!("{failure} This ends all tests of the process.\n{next_steps}"));
+        say(&shown_lines(&format!("{failure} This ends all tests of the process.\n{next_steps}")));
         // The next run comes to this report as well.
         self.running.iter().for_each(Running::remove);
         std::process::exit(FAILED)

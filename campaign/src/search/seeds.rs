@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
-use stormglass_replay::shown;
+use stormglass_replay::{shown, shown_lines};
 use stormglass_simulator::{NOT_DETERMINISTIC, Outcome, Signature, Violation, bounds_events};
 
 use super::context::Campaign;
@@ -204,7 +204,7 @@ impl Stage<'_> {
             None => self.done.say(&line),
             Some(_) => {
                 let detail = hit.detail.lines().next().unwrap_or_default();
-                say(format!("{}\n  {}", shown(&line), shown(detail)).trim_end());
+                say(&shown_lines(format!("{}\n  {}", shown(&line), shown(detail)).trim_end()));
             }
         }
     }

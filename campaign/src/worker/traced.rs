@@ -9,7 +9,7 @@ use super::examine::{Examined, examine};
 use super::launch::{Launch, Task, step_limit};
 use super::protocol::Subject;
 use crate::debugger;
-use crate::progress::say;
+use crate::progress::note;
 use crate::tested::Tested;
 
 /// A replay in this process, compared with the same run in another one.
@@ -49,7 +49,7 @@ pub(crate) fn replay_log(
             if let Some(isolation) = scenario.isolation().filter(|_| not_deterministic)
                 && let Some(reason) = isolation.why_processes_differ()
             {
-                say(&format!("{}: runs may differ since {reason}", scenario.name()));
+                note(&format!("{}: runs may differ since {reason}", scenario.name()));
             }
             return Ok(Replayed { comparison, not_deterministic });
         }
