@@ -165,4 +165,9 @@ impl Arguments {
     pub fn rounds(&self) -> u32 {
         self.rounds.unwrap_or(if self.quick { 3 } else { 15 })
     }
+
+    /// True if the row is selected.
+    pub fn takes(&self, name: &str) -> bool {
+        self.only.is_empty() || self.only.iter().any(|part| name.contains(part.as_str()))
+    }
 }

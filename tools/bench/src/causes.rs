@@ -11,7 +11,6 @@ use stormglass_replay::RawLog;
 use stormglass_scenarios::raft::{PLANS, Plan, Replicated};
 
 use crate::arguments::Causes;
-use crate::progress::Progress;
 use crate::table::table;
 
 /// Number of seeds in a campaign.
@@ -45,12 +44,12 @@ pub fn run(arguments: &Causes) -> Result<(), String> {
     };
     let mut sets: Vec<_> = PLANS.into_iter().flat_map(sets_of).collect();
     rng.shuffle(&mut sets);
-    let (mut table, progress) = (Table::default(), Progress::new());
+    let mut table = Table::default();
     for (plan, bugs) in sets {
         if table.campaigns.len() == arguments.campaigns {
             break;
         }
-        progress.say(|| format!("{} with {bugs:?}", plan.name));
+        crate::progress(&format!("{} with {bugs:?}", plan.name));
         match measure(plan, &bugs, rng.next_u32().into())? {
             Some(row) => table.campaigns.push(row),
             None => table.skipped += 1,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use crate::choice::Choice;
+use crate::arguments::Arguments;
 use crate::workloads::{ROWS, Row, Work, Workload, floor};
 use crate::{cpu, instructions, rounds, valgrind};
 
@@ -81,8 +81,8 @@ impl Running {
 }
 
 /// Measures the selected rows, and the floor for comparison.
-pub fn measure(choice: &Choice) -> Result<Vec<Event>, String> {
-    let mut wanted: Vec<_> = ROWS.iter().filter(|row| choice.takes(row.name)).collect();
+pub fn measure(arguments: &Arguments) -> Result<Vec<Event>, String> {
+    let mut wanted: Vec<_> = ROWS.iter().filter(|row| arguments.takes(row.name)).collect();
     if wanted.is_empty() {
         return Ok(Vec::new());
     }
@@ -91,20 +91,20 @@ pub fn measure(choice: &Choice) -> Result<Vec<Event>, String> {
     }
     let mut running = Vec::new();
     for row in wanted {
-        choice.progress.say(|| format!("events: {}: warm-up", row.name));
+        crate::progress(&format!("events: {}: warm-up", row.name));
         running.push(Running::start(row));
     }
-    for round in 1..=choice.rounds {
-        choice.progress.say(|| format!("events: round {round} of {}", choice.rounds));
+    for round in 1..=arguments.rounds() {
+        crate::progress(&format!("events: round {round} of {}", arguments.rounds()));
         running.iter_mut().for_each(Running::take_time);
     }
     let floor = running[0].ns_in_rounds.clone();
-    let counts = choice.instructions && valgrind::is_installed();
+    let counts = !arguments.quick && valgrind::is_installed();
     let mut events = Vec::new();
     for one in running {
         let mut instructions = None;
         if counts {
-            choice.progress.say(|| format!("events: {}: instructions", one.row.name));
+            crate::progress(&format!("events: {}: instructions", one.row.name));
             instructions = Some(instructions::per_event(one.row)?);
         }
         events.push(one.end(&floor, instructions));

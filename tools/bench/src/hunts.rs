@@ -4,7 +4,6 @@ use serde::Serialize;
 use stormglass_campaign::{Entry, Planted, Registry};
 
 use crate::arguments::Hunts;
-use crate::progress::Progress;
 use crate::table::{table, whole};
 use crate::{bugs, cpu};
 
@@ -37,10 +36,9 @@ pub fn run(arguments: &Hunts) -> Result<(), String> {
 
 fn measure(registry: &Registry, arguments: &Hunts) -> Result<Table, String> {
     let chosen = bugs::choose(registry, &arguments.bugs)?;
-    let progress = Progress::new();
     let mut bugs = bugs::measure_all(&chosen, arguments.bugs.jobs, |entry, bug| {
         let row = hunt(entry, bug, arguments.hunts);
-        progress.say(|| format!("{} {}: {} seeds", row.scenario, row.bug, row.seeds));
+        crate::progress(&format!("{} {}: {} seeds", row.scenario, row.bug, row.seeds));
         row
     });
     bugs.retain(|row| row.seeds >= row.found * arguments.rare);

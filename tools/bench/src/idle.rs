@@ -6,7 +6,7 @@ use serde::Serialize;
 use stormglass_machine::{Env, Input, Machine};
 use stormglass_simulator::{Faults, Plain, Settings, World};
 
-use crate::choice::Choice;
+use crate::arguments::Arguments;
 
 /// Name of the row.
 pub const NAME: &str = "idle node";
@@ -42,11 +42,11 @@ impl Machine for Idler {
 }
 
 /// Counts the allocations of a world from its creation to the end of a run.
-pub fn measure(choice: &Choice) -> Option<Idle> {
-    if !choice.takes(NAME) {
+pub fn measure(arguments: &Arguments) -> Option<Idle> {
+    if !arguments.takes(NAME) {
         return None;
     }
-    choice.progress.say(|| NAME.to_owned());
+    crate::progress(NAME);
     let settings = Settings { faults: Faults::NONE, ..Settings::default() };
     let idlers = Plain::new("idlers", NODES, |_| Idler).settings(settings);
     let info = allocation_counter::measure(|| {

@@ -13,7 +13,6 @@
 mod arguments;
 mod bugs;
 mod causes;
-mod choice;
 #[cfg(test)]
 #[path = "../../../cli/examples/counter/scenario.rs"]
 mod counter;
@@ -24,7 +23,6 @@ mod hunts;
 mod idle;
 mod instructions;
 mod markdown;
-mod progress;
 mod recording;
 mod report;
 mod rounds;
@@ -34,15 +32,14 @@ mod threads;
 mod valgrind;
 mod workloads;
 
+use std::io::IsTerminal;
 use std::process::ExitCode;
 
 use clap::Parser;
 use serde::Serialize;
 
 use crate::arguments::{Arguments, Command};
-use crate::choice::Choice;
 use crate::document::Document;
-use crate::progress::Progress;
 use crate::report::Report;
 
 fn main() -> ExitCode {
@@ -69,13 +66,7 @@ fn main() -> ExitCode {
 
 fn performance(arguments: &Arguments) -> Result<(), String> {
     let document = arguments.write.as_deref().map(Document::open).transpose()?;
-    let choice = Choice {
-        only: arguments.only.clone(),
-        rounds: arguments.rounds(),
-        instructions: !arguments.quick,
-        progress: Progress::new(),
-    };
-    let report = Report::measure(&choice)?;
+    let report = Report::measure(arguments)?;
     let text = markdown::markdown(&report);
     if let Some(document) = document {
         document.write(&text)?;
@@ -96,4 +87,11 @@ fn print(figures: &impl Serialize, text: &str, json: bool) -> Result<(), String>
         false => print!("{text}"),
     }
     Ok(())
+}
+
+/// Prints the current work, if the standard error is a terminal.
+fn progress(work: &str) {
+    if std::io::stderr().is_terminal() {
+        eprintln!("{work}");
+    }
 }

@@ -10,7 +10,7 @@ use stormglass_machine::NodeId;
 use stormglass_machine::driver::{Driver, Ring, Running};
 use stormglass_raft::{CorruptSnapshot, Options, Raft, Request, Response, Role, StateMachine};
 
-use crate::choice::Choice;
+use crate::arguments::Arguments;
 use crate::{cpu, rounds};
 
 /// Name of the row.
@@ -74,15 +74,15 @@ impl StateMachine for Bytes {
 type Node = Running<Raft<Bytes>>;
 
 /// Measures both clusters, round by round.
-pub fn measure(choice: &Choice) -> Result<Option<Recording>, String> {
-    if !choice.takes(NAME) {
+pub fn measure(arguments: &Arguments) -> Result<Option<Recording>, String> {
+    if !arguments.takes(NAME) {
         return Ok(None);
     }
     let clusters = [start(false)?, start(true)?];
     let mut times = [const { Vec::new() }; 2];
     let mut cpu_times = [const { Vec::new() }; 2];
-    for round in 0..=choice.rounds {
-        choice.progress.say(|| format!("{NAME}: round {round} of {}", choice.rounds));
+    for round in 0..=arguments.rounds() {
+        crate::progress(&format!("{NAME}: round {round} of {}", arguments.rounds()));
         // The order alternates, so that the second place is no advantage.
         for place in [round as usize % 2, (round as usize + 1) % 2] {
             let (cpu, time) = cpu::time_of_all_threads(|| cpu::real_time(|| run(&clusters[place])));

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::choice::Choice;
+use crate::arguments::Arguments;
 use crate::events::{self, Event};
 use crate::idle::{self, Idle};
 use crate::recording::{self, Recording};
@@ -37,20 +37,20 @@ pub fn names() -> Vec<String> {
 
 impl Report {
     /// Measures all selected rows.
-    pub fn measure(choice: &Choice) -> Result<Report, String> {
-        if !names().iter().any(|name| choice.takes(name)) {
+    pub fn measure(arguments: &Arguments) -> Result<Report, String> {
+        if !names().iter().any(|name| arguments.takes(name)) {
             return Err(format!(
                 "no row has a name with {:?}; --list prints all names",
-                choice.only
+                arguments.only
             ));
         }
         Ok(Report {
             computer: computer(),
-            rounds: choice.rounds,
-            events: events::measure(choice)?,
-            idle: idle::measure(choice),
-            threads: threads::measure(choice)?,
-            recording: recording::measure(choice)?,
+            rounds: arguments.rounds(),
+            events: events::measure(arguments)?,
+            idle: idle::measure(arguments),
+            threads: threads::measure(arguments)?,
+            recording: recording::measure(arguments)?,
         })
     }
 }

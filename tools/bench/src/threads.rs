@@ -7,7 +7,7 @@ use serde::Serialize;
 use stormglass_campaign::{Options, Report, campaign};
 use stormglass_simulator::Faults;
 
-use crate::choice::Choice;
+use crate::arguments::Arguments;
 use crate::workloads::{failover, game};
 use crate::{cpu, rounds};
 
@@ -57,14 +57,14 @@ pub fn names() -> impl Iterator<Item = &'static str> {
 }
 
 /// Measures the selected campaigns, round by round.
-pub fn measure(choice: &Choice) -> Result<Vec<Threads>, String> {
+pub fn measure(arguments: &Arguments) -> Result<Vec<Threads>, String> {
     let folder = tempfile::tempdir()
         .map_err(|error| format!("no temporary folder could be created: {error}"))?;
-    let selected: Vec<_> = ROWS.iter().filter(|row| choice.takes(row.name)).collect();
+    let selected: Vec<_> = ROWS.iter().filter(|row| arguments.takes(row.name)).collect();
     let mut times = vec![[const { Vec::new() }; 2]; selected.len()];
-    for round in 1..=choice.rounds {
+    for round in 1..=arguments.rounds() {
         for (row, times) in selected.iter().zip(&mut times) {
-            choice.progress.say(|| format!("{}: round {round} of {}", row.name, choice.rounds));
+            crate::progress(&format!("{}: round {round} of {}", row.name, arguments.rounds()));
             for (jobs, times) in (1..).zip(times) {
                 times.push(time(row, jobs, folder.path())?);
             }

@@ -14,7 +14,6 @@ use stormglass_shrinker::Budget;
 
 use crate::arguments::Shrinking;
 use crate::bugs;
-use crate::progress::Progress;
 
 /// Figures of all planted bugs.
 #[derive(Serialize)]
@@ -117,11 +116,14 @@ fn write(path: &Path, rows: &[Row]) -> Result<(), String> {
 
 /// Measures these bugs on several threads.
 fn measure_all(chosen: &[(&Entry, Planted)], arguments: &Shrinking) -> Vec<Row> {
-    let progress = Progress::new();
     bugs::measure_all(chosen, arguments.bugs.jobs, |entry, bug| {
         let row = measure_bug(entry, bug, arguments);
-        progress
-            .say(|| format!("{} {}: {}", row.scenario, row.bug, markdown::summary(&row.summary)));
+        crate::progress(&format!(
+            "{} {}: {}",
+            row.scenario,
+            row.bug,
+            markdown::summary(&row.summary)
+        ));
         row
     })
 }
