@@ -15,7 +15,7 @@ fn check<S: Scenario>(scenario: &S) -> usize {
     let (mut world, mut fresh) = (World::new(scenario), World::new(scenario));
     let mut tried = 0;
     for seed in 0..SEEDS {
-        // Different lists: the whole storm, and two that are mostly dull.
+        // Different lists: all faults of the seed, and two with few of them.
         let drawn = world.record(seed).deviations;
         let list: Vec<_> = drawn.into_iter().step_by(1 + 8 * seed as usize).collect();
         let offers = world.menu(seed, &list, EVENTS).deviations;

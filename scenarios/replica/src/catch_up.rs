@@ -9,7 +9,7 @@ use stormglass_replica::{BandwidthClass, Bug, Config, Request, Retention, Storag
 use stormglass_simulator::{Asked, Faults, Property, Settings};
 
 use super::asks::Asker;
-use super::plan::{LATENCY, LATEST, Plan, Replication, SETTLED, Tuning};
+use super::plan::{self, LATEST, Plan, Replication, SETTLED, Tuning};
 use super::properties;
 use super::properties::name;
 
@@ -49,13 +49,8 @@ pub const PLAN: Plan = Plan {
 };
 
 fn settings() -> Settings {
-    Settings {
-        latency: LATENCY,
-        storm: STORM,
-        calm: Duration::from_secs(8),
-        faults: Faults { blackout: false, ..Faults::ALL },
-        ..Settings::default()
-    }
+    let faults = Faults { blackout: false, ..Faults::ALL };
+    plan::settings(STORM, Duration::from_secs(8), faults)
 }
 
 /// Every third log is on the heap. Odd nodes send requests of class Background and retain a number

@@ -8,7 +8,7 @@ use stormglass_replica::{Bug, Config, Request, Role, Storage};
 use stormglass_simulator::{Asked, Faults, Property, Settings};
 
 use super::asks::Asker;
-use super::plan::{LATENCY, Plan, Replication};
+use super::plan::{self, Plan, Replication};
 use super::properties::name;
 
 /// Longer than the 26 s after which the registry has 256 unanswered requests, at one for each tick.
@@ -31,13 +31,8 @@ pub const PLAN: Plan = Plan {
 };
 
 fn settings() -> Settings {
-    Settings {
-        latency: LATENCY,
-        storm: STORM,
-        calm: Duration::from_secs(4),
-        faults: Faults { cut: true, clock_offset: Duration::from_secs(1), ..Faults::NONE },
-        ..Settings::default()
-    }
+    let faults = Faults { cut: true, clock_offset: Duration::from_secs(1), ..Faults::NONE };
+    plan::settings(STORM, Duration::from_secs(4), faults)
 }
 
 fn configure(config: Config, _: u32) -> Config {

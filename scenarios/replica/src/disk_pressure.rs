@@ -9,7 +9,7 @@ use stormglass_replica::{Bug, Config, OnUnderCapacity, Request, Retention, Role,
 use stormglass_simulator::{Asked, Faults, Property, Settings};
 
 use super::asks::Asker;
-use super::plan::{LATENCY, Plan, Replication, Tuning};
+use super::plan::{self, Plan, Replication, Tuning};
 use super::properties;
 use super::properties::name;
 
@@ -44,13 +44,8 @@ pub const PLAN: Plan = Plan {
 };
 
 fn settings() -> Settings {
-    Settings {
-        latency: LATENCY,
-        storm: STORM,
-        calm: Duration::from_secs(4),
-        faults: Faults { blackout: false, ..Faults::ALL },
-        ..Settings::default()
-    }
+    let faults = Faults { blackout: false, ..Faults::ALL };
+    plan::settings(STORM, Duration::from_secs(4), faults)
 }
 
 /// The first node has the most room. Odd nodes evict, even ones withdraw.

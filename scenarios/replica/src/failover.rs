@@ -9,7 +9,7 @@ use stormglass_replica::{Bug, Config, OnUnderCapacity, Request, Role, Storage};
 use stormglass_simulator::{Asked, Faults, Property, Settings};
 
 use super::asks::Asker;
-use super::plan::{LATENCY, Plan, Replication, Tuning};
+use super::plan::{self, Plan, Replication, Tuning};
 use super::properties::name;
 
 const STORM: Duration = Duration::from_secs(5);
@@ -56,13 +56,8 @@ pub const PLAN: Plan = Plan {
 };
 
 fn settings() -> Settings {
-    Settings {
-        latency: LATENCY,
-        storm: STORM,
-        calm: Duration::from_secs(4),
-        faults: Faults { cut: false, ..Faults::ALL },
-        ..Settings::default()
-    }
+    let faults = Faults { cut: false, ..Faults::ALL };
+    plan::settings(STORM, Duration::from_secs(4), faults)
 }
 
 fn configure(config: Config, count: u32) -> Config {

@@ -8,7 +8,7 @@ use stormglass_replica::{Bug, Config, Request, Role, Storage};
 use stormglass_simulator::{Asked, Faults, Property, Settings};
 
 use super::asks::Asker;
-use super::plan::{LATENCY, Plan, Replication};
+use super::plan::{self, Plan, Replication};
 use super::properties::name;
 
 const STORM: Duration = Duration::from_secs(5);
@@ -54,13 +54,7 @@ fn settings() -> Settings {
         full_disk: false,
         ..Faults::ALL
     };
-    Settings {
-        latency: LATENCY,
-        storm: STORM,
-        calm: Duration::from_secs(4),
-        faults,
-        ..Settings::default()
-    }
+    plan::settings(STORM, Duration::from_secs(4), faults)
 }
 
 fn configure(mut config: Config, count: u32) -> Config {

@@ -6,7 +6,8 @@ use std::time::Duration;
 use stormglass_machine::{Dice, NodeId};
 use stormglass_replica::{Bug, Config, Hardening, Replica, Request};
 use stormglass_simulator::{
-    Asked, Cluster, Event, Facts, Knob, Knobs, MachineInfo, Property, Scenario, Settings, World,
+    Asked, Cluster, Event, Facts, Faults, Knob, Knobs, MachineInfo, Property, Scenario, Settings,
+    World,
 };
 
 use super::oracle::Ghost;
@@ -135,6 +136,11 @@ impl Replication {
     pub(crate) fn settling(&self, interval: Duration) -> Duration {
         self.latency * LONGEST_DELAY + (interval + self.latency) * 10
     }
+}
+
+/// The settings of a plan: the usual latency, these durations of its phases, and these faults.
+pub fn settings(storm: Duration, calm: Duration, faults: Faults) -> Settings {
+    Settings { latency: LATENCY, storm, calm, faults, ..Settings::default() }
 }
 
 pub(crate) fn in_words(node: Option<NodeId>) -> String {

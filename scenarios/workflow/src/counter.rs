@@ -129,6 +129,7 @@ impl Example for Counter {
 
     const IS_TRACKED: bool = false;
     const AWAITS_STORE: bool = true;
+    const UNKNOWN_ID: () = ();
 
     type Content = ();
     type Bug = Bug;
@@ -164,8 +165,6 @@ impl Example for Counter {
     fn input(_rng: &mut Dice) -> Increment {
         Increment
     }
-
-    fn unknown_id() {}
 
     fn commit(
         done: &mut u64,

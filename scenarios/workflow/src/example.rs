@@ -38,6 +38,10 @@ pub trait Example:
 
     /// The results with which the external system may contradict itself.
     const RESULTS: &'static [ResultOf<Self>] = &[];
+    /// The answer that there is no result yet.
+    const PENDING: Option<ResultOf<Self>> = None;
+    /// An id that no action ever has.
+    const UNKNOWN_ID: IdOf<Self>;
 
     /// The rest of an item, beside its id and its status.
     type Content: Eq + Debug;
@@ -72,17 +76,14 @@ pub trait Example:
         Vec::new()
     }
 
-    /// An id that no action ever has.
-    fn unknown_id() -> IdOf<Self>;
-
     /// True if an item in this status waits for this result.
     fn awaits(_status: &'static str, _result: &ResultOf<Self>) -> bool {
         false
     }
 
     /// True if the answer is that there is no result yet.
-    fn is_pending(_result: &ResultOf<Self>) -> bool {
-        false
+    fn is_pending(result: &ResultOf<Self>) -> bool {
+        Self::PENDING.as_ref() == Some(result)
     }
 
     /// True if applying this input twice is the same as applying it once.

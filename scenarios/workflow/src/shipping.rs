@@ -146,6 +146,7 @@ impl Example for Shipping {
 
     const AWAITS_STORE: bool = true;
     const RESULTS: &'static [Done] = &[Done];
+    const UNKNOWN_ID: Job = Job::Pack(u64::MAX);
 
     type Content = ();
     type Bug = Bug;
@@ -163,10 +164,6 @@ impl Example for Shipping {
 
     fn input(_rng: &mut Dice) -> Order {
         Order
-    }
-
-    fn unknown_id() -> Job {
-        Job::Pack(u64::MAX)
     }
 
     fn commit(

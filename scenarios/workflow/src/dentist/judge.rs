@@ -1,7 +1,7 @@
 //! The oracle of the appointments: they do not overlap, and each has its hold.
 
 use stormglass_machine::Dice;
-use stormglass_workflow::{ActionOf, Cause, CommitOf, LedgerOf, ResultOf};
+use stormglass_workflow::{ActionOf, Cause, CommitOf, LedgerOf};
 
 use super::machine::{
     Answer, Ask, Bug, Command, Dentist, Notice, REMEMBERED, Request, State, Status,
@@ -22,6 +22,8 @@ impl Example for Dentist {
 
     const RESULTS: &'static [Answer] =
         &[Answer::Success(0), Answer::Failed, Answer::Released, Answer::Pending];
+    const PENDING: Option<Answer> = Some(Answer::Pending);
+    const UNKNOWN_ID: u64 = u64::MAX;
 
     type Content = Request;
     type Bug = Bug;
@@ -88,10 +90,6 @@ impl Example for Dentist {
         state.requests.iter().map(item).collect()
     }
 
-    fn unknown_id() -> u64 {
-        u64::MAX
-    }
-
     fn awaits(status: &'static str, result: &Answer) -> bool {
         match result {
             Answer::Success(_) | Answer::Failed | Answer::Pending => {
@@ -99,10 +97,6 @@ impl Example for Dentist {
             }
             Answer::Released => status == Status::SlotTaken.name(),
         }
-    }
-
-    fn is_pending(result: &ResultOf<Self>) -> bool {
-        *result == Answer::Pending
     }
 
     fn begins(action: &ActionOf<Self>) -> bool {

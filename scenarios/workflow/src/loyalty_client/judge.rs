@@ -1,7 +1,7 @@
 //! The oracle of the app: it takes exactly the points that the server has taken.
 
 use stormglass_machine::Dice;
-use stormglass_workflow::{ActionOf, Cause, CommitOf, LedgerOf, ResultOf, SnapshotOf};
+use stormglass_workflow::{ActionOf, Cause, CommitOf, LedgerOf, SnapshotOf};
 
 use super::machine::{
     Answer, Ask, BALANCE, Bug, Command, LoyaltyClient, Redemption, Show, State, Status,
@@ -21,6 +21,8 @@ impl Example for LoyaltyClient {
 
     /// After a false success, the app would ask for ever for points that were never taken.
     const RESULTS: &'static [Answer] = &[Answer::Failed, Answer::Refunded, Answer::Pending];
+    const PENDING: Option<Answer> = Some(Answer::Pending);
+    const UNKNOWN_ID: u64 = u64::MAX;
 
     type Content = Redemption;
     type Bug = Bug;
@@ -66,16 +68,8 @@ impl Example for LoyaltyClient {
         state.pending.iter().map(item).collect()
     }
 
-    fn unknown_id() -> u64 {
-        u64::MAX
-    }
-
     fn awaits(status: &'static str, result: &Answer) -> bool {
         (status == Status::Refunding.name()) == (*result == Answer::Refunded)
-    }
-
-    fn is_pending(result: &ResultOf<Self>) -> bool {
-        *result == Answer::Pending
     }
 
     fn is_repeatable(input: &Ask) -> bool {

@@ -1,7 +1,7 @@
 //! The oracle of the loyalty points: none appears or disappears.
 
 use stormglass_machine::Dice;
-use stormglass_workflow::{ActionOf, Bug as Runtime, Cause, CommitOf, EntryOf, LedgerOf, ResultOf};
+use stormglass_workflow::{ActionOf, Bug as Runtime, Cause, CommitOf, EntryOf, LedgerOf};
 
 use super::machine::{
     Answer, Ask, Bug, CENTS, Command, LoyaltyServer, Notice, POINTS, Reason, Redemption, State,
@@ -28,6 +28,8 @@ impl Example for LoyaltyServer {
 
     const RESULTS: &'static [Answer] =
         &[Answer::DiscountApplied, Answer::Failed(Reason::Refused), Answer::Pending];
+    const PENDING: Option<Answer> = Some(Answer::Pending);
+    const UNKNOWN_ID: u64 = u64::MAX;
 
     type Content = Redemption;
     type Bug = Bug;
@@ -103,16 +105,8 @@ impl Example for LoyaltyServer {
         state.pending.iter().map(item).collect()
     }
 
-    fn unknown_id() -> u64 {
-        u64::MAX
-    }
-
     fn awaits(_status: &'static str, _result: &Answer) -> bool {
         true
-    }
-
-    fn is_pending(result: &ResultOf<Self>) -> bool {
-        *result == Answer::Pending
     }
 
     fn begins(action: &ActionOf<Self>) -> bool {

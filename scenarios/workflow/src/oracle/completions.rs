@@ -155,7 +155,7 @@ pub fn correlated<E: Example>(
         }
     }
     let mut trials = IdleTrials::new(before);
-    let unknown = completion::<E>(&E::unknown_id(), result);
+    let unknown = completion::<E>(&E::UNKNOWN_ID, result);
     if let Some(trial) = trials.run(&unknown) {
         report::<E>(&unknown, before, &trial, Rule::Unknown, findings);
     }

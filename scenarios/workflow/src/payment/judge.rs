@@ -1,7 +1,7 @@
 //! The oracle of payments: no money appears or disappears.
 
 use stormglass_machine::Dice;
-use stormglass_workflow::{ActionOf, Bug as Runtime, Cause, CommitOf, LedgerOf, ResultOf};
+use stormglass_workflow::{ActionOf, Bug as Runtime, Cause, CommitOf, LedgerOf};
 
 use super::machine::{Answer, Ask, Bug, Notice, Payment, Payments, RECEIPTS, State};
 use super::processor::{Charged, Processor};
@@ -25,6 +25,8 @@ impl Example for Payments {
     const AGREES: &'static str = "the processor has charged what the accounts have paid";
 
     const RESULTS: &'static [Answer] = &[Answer::Charged, Answer::Declined, Answer::Pending];
+    const PENDING: Option<Answer> = Some(Answer::Pending);
+    const UNKNOWN_ID: u64 = u64::MAX;
 
     type Content = Payment;
     type Bug = Bug;
@@ -100,16 +102,8 @@ impl Example for Payments {
         pending.chain(finished).collect()
     }
 
-    fn unknown_id() -> u64 {
-        u64::MAX
-    }
-
     fn awaits(status: &'static str, _result: &Answer) -> bool {
         status == "Charging"
-    }
-
-    fn is_pending(result: &ResultOf<Self>) -> bool {
-        *result == Answer::Pending
     }
 
     fn begins(_action: &ActionOf<Self>) -> bool {
