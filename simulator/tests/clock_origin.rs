@@ -11,11 +11,10 @@ use crate::toy::{Behaviour, Input, SECOND, Toys, from_fn, toys, under};
 /// Node 0 allows node 1 to work for a second, again and again. With the bug, it sends the moment at
 /// which the second ends by its own clock, and not the span.
 fn permit(planted: bool) -> impl Behaviour {
-    from_fn(move |_, input, env| match input {
+    from_fn(move |until, input, env| match input {
         Input::Message { message, .. } => {
             let origin = if planted { Time::ZERO } else { env.now() };
-            let left = (origin + Duration::from_nanos(message)).since(env.now());
-            assert!(left <= SECOND, "no node may work for {left:?}");
+            *until = (origin + Duration::from_nanos(message)).as_nanos();
         }
         _ if env.node() == NodeId(0) => {
             let origin = if planted { env.now() } else { Time::ZERO };
@@ -26,16 +25,25 @@ fn permit(planted: bool) -> impl Behaviour {
     })
 }
 
+fn permits(faults: Faults, planted: bool) -> Toys {
+    let permits = toys(2, under(faults), move || permit(planted));
+    permits.always("no node may work for long", |world, node| {
+        let left = Time::from_nanos(world.machine(node).number()).since(world.clock(node));
+        // Clocks drift apart by a few milliseconds.
+        ensure(left <= SECOND + SECOND / 10, || format!("node {node} may work for {left:?}"))
+    })
+}
+
 #[test]
 fn a_reading_that_is_sent_to_another_node_fails_without_any_fault() {
-    let wrong = toys(2, under(Faults::NONE), || permit(true));
+    let wrong = permits(Faults::NONE, true);
     let mut world = World::new(&wrong);
     let found = (0..20).filter(|seed| world.search(*seed).failure.is_some());
     assert!(found.count() > 3);
     let seed = (0..20).find(|seed| world.search(*seed).failure.is_some()).expect("one fails");
     assert!(world.replay(seed, &[], u64::MAX).outcome.failure.is_some(), "the clocks are a fault");
 
-    let right = toys(2, under(Faults::ALL), || permit(false));
+    let right = permits(Faults::ALL, false);
     let mut world = World::new(&right);
     assert!((0..200).all(|seed| world.search(seed).failure.is_none()));
 }

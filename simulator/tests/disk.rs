@@ -4,16 +4,14 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use stormglass_machine::{
-    AfterFlush, AfterGap, Dice, Effect, Env, FlushError, Gap, Input, Machine, NodeId,
-};
+use stormglass_machine::{AfterFlush, AfterGap, Dice, Effect, FlushError, Gap, NodeId};
 use stormglass_simulator::{
     Asked, Cluster, Crash, Deviation, DiskFault, Event, FailedWriteBack, FailingFlush, FullDisk,
     LostFlush, MisdirectedWrite, Property, ReadError, Redundancy, ReplacedDisk, RottenRecord,
     Scenario, Settings, SlowDisk, TornRecord, Watch, World, ensure,
 };
 
-use crate::toy::{MS, SECOND};
+use crate::toy::{Behaviour, Env, Input, MS, SECOND, Toy};
 
 /// Writes each request down before it answers; a request of 100 and more is a checkpoint.
 struct Keeper {
@@ -22,13 +20,7 @@ struct Keeper {
     after_gap: Option<AfterGap>,
 }
 
-impl Machine for Keeper {
-    type Message = ();
-    type Request = u64;
-    type Response = u64;
-    type Timer = ();
-    type Record = u64;
-
+impl Behaviour for Keeper {
     fn restore(&mut self, record: u64) {
         self.kept.push(record);
     }
@@ -42,7 +34,7 @@ impl Machine for Keeper {
         self.after_flush
     }
 
-    fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
+    fn step(&mut self, input: Input, env: &mut Env) {
         if let Input::Request { id, request } = input {
             self.kept.push(request);
             match request >= 100 {
@@ -51,10 +43,6 @@ impl Machine for Keeper {
             }
             env.respond(id, request);
         }
-    }
-
-    fn state(&self) -> &'static str {
-        "Keeping"
     }
 }
 
@@ -76,7 +64,7 @@ const USUAL: Keepers = Keepers {
 };
 
 impl Scenario for Keepers {
-    type Machine = Keeper;
+    type Machine = Toy;
     type Ghost = ();
 
     fn name(&self) -> &str {
@@ -87,9 +75,9 @@ impl Scenario for Keepers {
         self.nodes.clone()
     }
 
-    fn machine(&self, _: NodeId, _: u32) -> Keeper {
+    fn machine(&self, _: NodeId, _: u32) -> Toy {
         let Keepers { after_flush, after_gap, .. } = *self;
-        Keeper { kept: Vec::new(), after_flush, after_gap }
+        Toy::new(Keeper { kept: Vec::new(), after_flush, after_gap })
     }
 
     fn settings(&self) -> Settings {
@@ -138,15 +126,15 @@ struct Tape {
     ended: Vec<u64>,
 }
 
-impl Watch<Keeper> for Tape {
-    fn event(&mut self, cluster: &Cluster<Keeper>, event: Event<'_, Keeper>) {
+impl Watch<Toy> for Tape {
+    fn event(&mut self, cluster: &Cluster<Toy>, event: Event<'_, Toy>) {
         let now = cluster.now().as_nanos() / 1_000_000;
         match event {
             Event::Effect { effect: Effect::Respond { response, .. }, .. } => {
                 self.answered.push((now, *response));
             }
             Event::Started { node } if now > 0 => {
-                self.started.push((now, cluster.machine(node).kept.clone()));
+                self.started.push((now, cluster.machine(node).inner::<Keeper>().kept.clone()));
             }
             Event::Crashed { lost, .. } => self.crashed.push((now, lost)),
             Event::Disk { fault, .. } => self.faults.push((now, fault)),

@@ -5,7 +5,9 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use stormglass_machine::{Dice, Effect, Env, Input, Machine, NodeId};
-use stormglass_simulator::{Asked, Cluster, Event, Faults, Property, Scenario, Settings, ensure};
+use stormglass_simulator::{
+    Asked, Cluster, Crash, Event, Faults, Property, Scenario, Settings, ensure,
+};
 
 #[derive(Clone, Debug, Default)]
 pub struct Gossip {
@@ -65,6 +67,7 @@ pub struct Rumours {
     pub nodes: RangeInclusive<u32>,
     pub settings: Settings,
     pub properties: Vec<Property<Rumours>>,
+    pub restarts: fn(u32, &mut Dice) -> Vec<Crash>,
     pub forgets: bool,
     pub panics_at: Option<u64>,
 }
@@ -73,13 +76,8 @@ impl Rumours {
     /// Two to five correct nodes under these faults.
     pub fn under(faults: Faults) -> Self {
         let settings = Settings { faults, ..Settings::default() };
-        Rumours {
-            nodes: 2..=5,
-            settings,
-            properties: properties(),
-            forgets: false,
-            panics_at: None,
-        }
+        let (properties, restarts) = (properties(), |_, _: &mut Dice| Vec::new());
+        Rumours { nodes: 2..=5, settings, properties, restarts, forgets: false, panics_at: None }
     }
 }
 
@@ -119,6 +117,10 @@ impl Scenario for Rumours {
             let node = NodeId(dice.below(u64::from(count)) as u32);
             asked.push(Asked { client: 0, at, node, request: 1 + dice.below(100) });
         }
+    }
+
+    fn restarts(&self, count: u32, rng: &mut Dice) -> Vec<Crash> {
+        (self.restarts)(count, rng)
     }
 
     fn observe(&self, ghost: &mut Told, cluster: &Cluster<Gossip>, event: Event<'_, Gossip>) {

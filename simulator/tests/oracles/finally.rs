@@ -1,7 +1,7 @@
 //! A counter that drifts away and says so to nobody.
 
 use stormglass_machine::NodeId;
-use stormglass_simulator::{Faults, Property, ensure};
+use stormglass_simulator::{Faults, Verdict, World, ensure};
 
 use crate::same_run::violated;
 use crate::toy::{Behaviour, Input, SECOND, Toy, Toys, from_fn, toys, under};
@@ -23,24 +23,24 @@ fn counter(planted: bool) -> impl Behaviour {
     })
 }
 
+fn counters(planted: bool) -> Toys {
+    let drops = under(Faults { drop: true, ..Faults::NONE });
+    let counters = toys(2, drops, move || counter(planted)).ask(5, |_| 1);
+    counters.always("the copy is never ahead", |world, _| {
+        let [count, copy] = [0, 1].map(|node| world.get(NodeId(node)).map_or(0, Toy::number));
+        ensure(copy <= count, || format!("{copy} of {count}"))
+    })
+}
+
+fn alike(world: &World<'_, Toys>) -> Verdict {
+    let [count, copy] = [0, 1].map(|node| world.machine(NodeId(node)).number());
+    ensure(copy == count, || format!("{copy} of {count}"))
+}
+
 #[test]
 fn finally_finds_what_may_be_on_the_way_until_the_end() {
-    let counters = |planted| {
-        let never_ahead = Property::<Toys>::always("the copy is never ahead", |world, _| {
-            let number = |node| world.get(NodeId(node)).map_or(0, Toy::number);
-            let [count, copy] = [0, 1].map(number);
-            ensure(copy <= count, || format!("{copy} of {count}"))
-        });
-        let drops = Faults { drop: true, ..Faults::NONE };
-        toys(2, under(drops), move || counter(planted)).ask(5, |_| 1).property(never_ahead)
-    };
-    let alike = || {
-        Property::<Toys>::finally("both count the same", |world| {
-            let [count, copy] = [0, 1].map(|node| world.machine(NodeId(node)).number());
-            ensure(copy == count, || format!("{copy} of {count}"))
-        })
-    };
-    assert_eq!(violated(counters(true).property(alike())).as_deref(), Some("both count the same"));
+    let checked = |planted| counters(planted).finally("both count the same", alike);
+    assert_eq!(violated(checked(true)).as_deref(), Some("both count the same"));
     assert_eq!(violated(counters(true)), None);
-    assert_eq!(violated(counters(false).property(alike())), None);
+    assert_eq!(violated(checked(false)), None);
 }
