@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use stormglass_checkers::{Crdt, Replica, digest};
 use stormglass_machine::{Env, Input, Kind, Machine, NodeId};
-use stormglass_simulator::Plain;
 
 use crate::{assert_healthy, assert_only_finds};
 
@@ -114,19 +113,15 @@ impl Replica for Set {
     }
 }
 
-fn sets(machine: fn(NodeId) -> Set) -> Plain<Set, Crdt> {
-    Crdt::scenario("sets", NODES, machine)
-}
-
 #[test]
 fn a_healthy_set_passes() {
-    assert_healthy(&sets(|node| Set::new(Bug::None, node)));
+    assert_healthy(&Crdt::scenario("sets", NODES, |node| Set::new(Bug::None, node)));
 }
 
 #[test]
 fn each_property_finds_a_bug_that_no_other_finds() {
-    let only_finds = |property, machine| assert_only_finds(property, &sets(machine));
-    only_finds(Crdt::EQUAL, |node| Set::new(Bug::Unsorted, node));
-    only_finds(Crdt::CONVERGED, |node| Set::new(Bug::Hidden, node));
-    only_finds(Crdt::COMPLETE, |node| Set::new(Bug::Hasty, node));
+    let sets = |machine| Crdt::scenario::<Set>("sets", NODES, machine);
+    assert_only_finds(Crdt::EQUAL, &sets(|node| Set::new(Bug::Unsorted, node)));
+    assert_only_finds(Crdt::CONVERGED, &sets(|node| Set::new(Bug::Hidden, node)));
+    assert_only_finds(Crdt::COMPLETE, &sets(|node| Set::new(Bug::Hasty, node)));
 }

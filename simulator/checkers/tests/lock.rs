@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use stormglass_checkers::{Lock, LockHolder};
 use stormglass_machine::{Env, Input, Kind, Machine, NodeId, RequestId, Time};
-use stormglass_simulator::{Plain, Reply};
+use stormglass_simulator::Reply;
 
 use crate::{assert_healthy, assert_only_finds};
 
@@ -117,19 +117,15 @@ impl LockHolder for Server {
     }
 }
 
-fn servers(machine: fn(NodeId) -> Server) -> Plain<Server, Lock> {
-    Lock::scenario("leases", 3, machine)
-}
-
 #[test]
 fn a_healthy_lease_passes() {
-    assert_healthy(&servers(|_| Server::new(Bug::None)));
+    assert_healthy(&Lock::scenario("leases", 3, |_| Server::new(Bug::None)));
 }
 
 #[test]
 fn each_property_finds_a_bug_that_no_other_finds() {
-    let only_finds = |property, machine| assert_only_finds(property, &servers(machine));
-    only_finds(Lock::EXCLUSIVE, |_| Server::new(Bug::TooLong));
-    only_finds(Lock::FENCED, |_| Server::new(Bug::ForgottenToken));
-    only_finds(Lock::PROGRESS, |_| Server::new(Bug::HeldForEver));
+    let servers = |machine| Lock::scenario::<Server>("leases", 3, machine);
+    assert_only_finds(Lock::EXCLUSIVE, &servers(|_| Server::new(Bug::TooLong)));
+    assert_only_finds(Lock::FENCED, &servers(|_| Server::new(Bug::ForgottenToken)));
+    assert_only_finds(Lock::PROGRESS, &servers(|_| Server::new(Bug::HeldForEver)));
 }

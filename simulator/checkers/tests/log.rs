@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_checkers::{Entry, Log, ReplicatedLog};
 use stormglass_machine::{Env, Input, Kind, Machine, NodeId};
-use stormglass_simulator::{Plain, Reply};
+use stormglass_simulator::Reply;
 
 use crate::{assert_healthy, assert_only_finds};
 
@@ -185,23 +185,19 @@ impl ReplicatedLog for Server {
     }
 }
 
-fn servers(machine: fn(NodeId) -> Server) -> Plain<Server, Log> {
-    Log::scenario("servers", 3, machine)
-}
-
 #[test]
 fn a_healthy_log_passes() {
-    assert_healthy(&servers(|node| Server::new(Bug::None, node)));
+    assert_healthy(&Log::scenario("servers", 3, |node| Server::new(Bug::None, node)));
 }
 
 #[test]
 fn each_property_finds_a_bug_that_no_other_finds() {
-    let only_finds = |property, machine| assert_only_finds(property, &servers(machine));
-    only_finds(Log::ONE_LEADER, |node| Server::new(Bug::SecondLeader, node));
-    only_finds(Log::EQUAL, |node| Server::new(Bug::Reversed, node));
-    only_finds(Log::KEPT, |node| Server::new(Bug::Truncated, node));
-    only_finds(Log::PROPOSED, |node| Server::new(Bug::Invented, node));
-    only_finds(Log::ACKNOWLEDGED, |node| Server::new(Bug::Hasty, node));
-    only_finds(Log::PROGRESS, |node| Server::new(Bug::Refusing, node));
-    only_finds(Log::CAUGHT_UP, |node| Server::new(Bug::SentOnce, node));
+    let servers = |machine| Log::scenario::<Server>("servers", 3, machine);
+    assert_only_finds(Log::ONE_LEADER, &servers(|node| Server::new(Bug::SecondLeader, node)));
+    assert_only_finds(Log::EQUAL, &servers(|node| Server::new(Bug::Reversed, node)));
+    assert_only_finds(Log::KEPT, &servers(|node| Server::new(Bug::Truncated, node)));
+    assert_only_finds(Log::PROPOSED, &servers(|node| Server::new(Bug::Invented, node)));
+    assert_only_finds(Log::ACKNOWLEDGED, &servers(|node| Server::new(Bug::Hasty, node)));
+    assert_only_finds(Log::PROGRESS, &servers(|node| Server::new(Bug::Refusing, node)));
+    assert_only_finds(Log::CAUGHT_UP, &servers(|node| Server::new(Bug::SentOnce, node)));
 }

@@ -2,7 +2,7 @@
 
 use stormglass_checkers::{MessageQueue, Queue};
 use stormglass_machine::NodeId;
-use stormglass_simulator::{Plain, Reply};
+use stormglass_simulator::Reply;
 
 use crate::log::{Append, Bug, LEADER, Response, Server};
 use crate::{assert_healthy, assert_only_finds};
@@ -34,21 +34,17 @@ impl MessageQueue for Server {
     }
 }
 
-fn servers(machine: fn(NodeId) -> Server) -> Plain<Server, Queue> {
-    Queue::scenario("broker", 3, machine)
-}
-
 #[test]
 fn a_healthy_queue_passes() {
-    assert_healthy(&servers(|node| Server::new(Bug::None, node)));
+    assert_healthy(&Queue::scenario("broker", 3, |node| Server::new(Bug::None, node)));
 }
 
 #[test]
 fn each_property_finds_a_bug_that_no_other_finds() {
-    let only_finds = |property, machine| assert_only_finds(property, &servers(machine));
-    only_finds(Queue::SENT, |node| Server::new(Bug::Invented, node));
-    only_finds(Queue::ONCE, |node| Server::new(Bug::Repeated, node));
-    only_finds(Queue::ORDERED, |node| Server::new(Bug::Reversed, node));
-    only_finds(Queue::DELIVERED, |node| Server::new(Bug::Hasty, node));
-    only_finds(Queue::PROGRESS, |node| Server::new(Bug::Refusing, node));
+    let servers = |machine| Queue::scenario::<Server>("broker", 3, machine);
+    assert_only_finds(Queue::SENT, &servers(|node| Server::new(Bug::Invented, node)));
+    assert_only_finds(Queue::ONCE, &servers(|node| Server::new(Bug::Repeated, node)));
+    assert_only_finds(Queue::ORDERED, &servers(|node| Server::new(Bug::Reversed, node)));
+    assert_only_finds(Queue::DELIVERED, &servers(|node| Server::new(Bug::Hasty, node)));
+    assert_only_finds(Queue::PROGRESS, &servers(|node| Server::new(Bug::Refusing, node)));
 }

@@ -101,39 +101,24 @@ fn prefix_is_linearizable<M: Model>(
     is_linearizable(model, &prefix, Rules::Correct)
 }
 
-#[test]
-fn checker_and_reference_agree_on_registers() {
-    agree(&Register::<i64>::default());
+macro_rules! agreements {
+    ($($name:ident: $object:expr,)*) => {$(
+        #[test]
+        fn $name() {
+            agree(&$object);
+        }
+    )*};
 }
 
-#[test]
-fn checker_and_reference_agree_on_maps() {
-    agree(&Map::<i64, i64>::new());
-}
-
-#[test]
-fn checker_and_reference_agree_on_lists() {
-    agree(&List::<i64>::new());
-}
-
-#[test]
-fn checker_and_reference_agree_on_counters() {
-    agree(&Counter);
-}
-
-#[test]
-fn checker_and_reference_agree_on_queues() {
-    agree(&Queue::<i64>::new());
-}
-
-#[test]
-fn checker_and_reference_agree_on_sets() {
-    agree(&Set::<i64>::new());
-}
-
-#[test]
-fn checker_and_reference_agree_on_locks() {
-    agree(&Lock);
+agreements! {
+    checker_and_reference_agree_on_registers: Register::<i64>::default(),
+    checker_and_reference_agree_on_maps: Map::<i64, i64>::new(),
+    checker_and_reference_agree_on_lists: List::<i64>::new(),
+    checker_and_reference_agree_on_counters: Counter,
+    checker_and_reference_agree_on_queues: Queue::<i64>::new(),
+    checker_and_reference_agree_on_sets: Set::<i64>::new(),
+    checker_and_reference_agree_on_locks: Lock,
+    checker_and_reference_agree_without_hints: NoHints(Register::<i64>::default()),
 }
 
 #[test]
@@ -228,11 +213,6 @@ impl<T: Draw> Draw for NoHints<T> {
     fn draw(&self, rng: &mut TestRng) -> T::Operation {
         self.0.draw(rng)
     }
-}
-
-#[test]
-fn checker_and_reference_agree_without_hints() {
-    agree(&NoHints(Register::<i64>::default()));
 }
 
 /// A nondeterministic object: a die on a table.

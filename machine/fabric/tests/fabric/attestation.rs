@@ -170,41 +170,26 @@ fn the_verifier_finds_what_the_original_accepts() {
         let place = (block.raft_term, block.raft_log_index);
         stranger.append(block.assignment.clone(), block.committed_at_ms, place, &signer(8));
     }
-    let mut own_witness = whole.clone();
-    own_witness.witness(3, &signer(1));
-    let mut double_witness = whole.clone();
-    double_witness.witness(3, &signer(2));
-    double_witness.witness(3, &signer(2));
-    let mut strange_witness = whole.clone();
-    strange_witness.witness(3, &signer(8));
+    let witnessed = |keys: &[u8]| {
+        let mut chain = whole.clone();
+        for key in keys {
+            chain.witness(3, &signer(*key));
+        }
+        chain
+    };
+    use VerifierError::{Gap, OtherSigner, OutOfOrder, Rewritten, Truncated};
     let table = [
-        ("a cut tail", cut, VerifierError::Truncated { length: 2, seen: 4 }),
-        ("a gap", gap, VerifierError::Gap(1)),
-        ("a repetition", twice, VerifierError::Gap(1)),
-        (
-            "an earlier term",
-            forged(&whole, 2, |one| one.raft_term = 0),
-            VerifierError::OutOfOrder(2),
-        ),
-        (
-            "an earlier time",
-            forged(&whole, 2, |one| one.committed_at_ms = 199),
-            VerifierError::OutOfOrder(2),
-        ),
-        ("a stranger", stranger, VerifierError::OtherSigner(0)),
-        (
-            "two signers",
-            forged(&whole, 3, |one| one.leader = signer(2).id()),
-            VerifierError::OtherSigner(3),
-        ),
-        ("its own witness", own_witness, VerifierError::Witness(3)),
-        ("a witness twice", double_witness, VerifierError::Witness(3)),
-        ("a witness nobody trusts", strange_witness, VerifierError::Witness(3)),
-        (
-            "another past",
-            forged(&whole, 0, |one| one.committed_at_ms = 1),
-            VerifierError::Rewritten(3),
-        ),
+        ("a cut tail", cut, Truncated { length: 2, seen: 4 }),
+        ("a gap", gap, Gap(1)),
+        ("a repetition", twice, Gap(1)),
+        ("an earlier term", forged(&whole, 2, |one| one.raft_term = 0), OutOfOrder(2)),
+        ("an earlier time", forged(&whole, 2, |one| one.committed_at_ms = 199), OutOfOrder(2)),
+        ("a stranger", stranger, OtherSigner(0)),
+        ("two signers", forged(&whole, 3, |one| one.leader = signer(2).id()), OtherSigner(3)),
+        ("its own witness", witnessed(&[1]), VerifierError::Witness(3)),
+        ("a witness twice", witnessed(&[2, 2]), VerifierError::Witness(3)),
+        ("an untrusted witness", witnessed(&[8]), VerifierError::Witness(3)),
+        ("another past", forged(&whole, 0, |one| one.committed_at_ms = 1), Rewritten(3)),
     ];
     for (what, chain, error) in table {
         assert_eq!(seen.verify(&chain), Err(error), "{what}");
@@ -243,11 +228,8 @@ fn a_verifier_with_a_bug_accepts_invalid_chains() {
     };
     assert!(verify(Bug::TruncationUnnoticed, &cut));
     assert!(!verify(Bug::StrangersKeys, &cut));
-    let stranger: Chain = {
-        let mut chain = Chain::default();
-        chain.append(Attested::Command(restore()), 1, (1, 1), &signer(8));
-        chain
-    };
+    let mut stranger = Chain::default();
+    stranger.append(Attested::Command(restore()), 1, (1, 1), &signer(8));
     let unseen = Verifier { planted: Planted::new(Bug::StrangersKeys), ..verifier() };
     assert_eq!(unseen.verify(&stranger), Ok(()));
     assert_eq!(verifier().verify(&stranger), Err(VerifierError::OtherSigner(0)));
@@ -263,18 +245,12 @@ fn blanks_and_bases_account_for_missing_commands() {
     chain.append(base.clone(), 20, (2, 90), &key);
     chain.append(Attested::Command(restore()), 20, (2, 91), &key);
     assert_eq!(verifier().verify(&chain), Ok(()));
-    let backwards = {
-        let mut chain = chain.clone();
-        chain.append(base, 30, (2, 50), &key);
-        chain
-    };
-    assert_eq!(verifier().verify(&backwards), Err(VerifierError::Gap(4)));
-    let empty = {
-        let mut chain = chain.clone();
-        chain.append(Attested::Blank { blank_from: 92 }, 30, (2, 91), &key);
-        chain
-    };
-    assert_eq!(verifier().verify(&empty), Err(VerifierError::Gap(4)));
+    let (backwards, empty) = ((base, 50), (Attested::Blank { blank_from: 92 }, 91));
+    for (next, index) in [backwards, empty] {
+        let mut longer = chain.clone();
+        longer.append(next, 30, (2, index), &key);
+        assert_eq!(verifier().verify(&longer), Err(VerifierError::Gap(4)), "{index}");
+    }
     let text = serde_json::to_string(&chain).expect("it can be written");
     assert_eq!(serde_json::from_str::<Chain>(&text).expect("it can be read"), chain);
 }

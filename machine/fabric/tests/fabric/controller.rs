@@ -9,9 +9,9 @@ use stormglass_fabric::reconciliation::{
 };
 use stormglass_fabric::roles::{Command, FencingToken, MeshShape, NodeRole, Outcome, RoleMachine};
 use stormglass_fabric::{Bug, MemberId, Planted};
-use stormglass_machine::Time;
 use stormglass_raft::StateMachine;
 
+use super::detector::at;
 use super::keys::members;
 use super::policies::shape;
 use super::roles::promote;
@@ -29,10 +29,6 @@ fn options(planted: Planted) -> ControllerOptions {
         deadline: DEADLINE,
         planted,
     }
-}
-
-fn at(millis: u64) -> Time {
-    Time::from_nanos(millis * 1_000_000)
 }
 
 fn inputs<'a>(view: &'a [MemberId], shape: &'a MeshShape) -> Inputs<'a> {

@@ -8,7 +8,7 @@ use stormglass_fabric::strategy::{FabricStrategy, PhiThreshold};
 use stormglass_fabric::{Bug, Planted};
 use stormglass_machine::Time;
 
-fn at(millis: u64) -> Time {
+pub fn at(millis: u64) -> Time {
     Time::from_nanos(millis * 1_000_000)
 }
 

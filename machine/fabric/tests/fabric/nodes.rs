@@ -20,7 +20,6 @@ pub struct Nodes<M: Machine> {
     sequence: u64,
     /// Time by which a node's wall clock is ahead.
     pub ahead: Vec<Duration>,
-    /// Decides if a message is delivered.
     pub is_up: Box<Links<M>>,
     /// All responses in order.
     pub answers: Vec<M::Response>,

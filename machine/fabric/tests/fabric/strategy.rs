@@ -220,52 +220,28 @@ fn the_home_strategy_is_coherent() {
 
 #[test]
 fn each_incoherence_is_reported() {
-    type Edit = (&'static str, &'static str, fn(&Incoherence) -> bool);
-    let edits: [Edit; 13] = [
-        ("8.0", "1.0", |one| matches!(one, Incoherence::ThresholdTooLow)),
-        (r#""gossip_cadence_ms":100"#, r#""gossip_cadence_ms":0"#, |one| {
-            matches!(one, Incoherence::ZeroGossipCadence)
-        }),
-        (r#""gossip_cadence_ms":100"#, r#""gossip_cadence_ms":10000"#, |one| {
-            matches!(one, Incoherence::FailsafeTooShort { fd_ms: 300, needed_ms: 20_010 })
-        }),
-        (r#"{"millis":500}"#, r#"{"millis":300}"#, |one| {
-            matches!(one, Incoherence::FailsafeOutlastsReconciliation)
-        }),
-        (r#""election_timeout_ms":150"#, r#""election_timeout_ms":1"#, |one| {
-            let expected = Incoherence::ElectionTooShort { shortest_us: 500, needed_us: 60_000 };
-            *one == expected
-        }),
-        (r#""election_timeout_ms":150"#, r#""election_timeout_ms":60000"#, |one| {
-            matches!(one, Incoherence::ElectionTooLong { longest_ms: 180_000 })
-        }),
-        (r#""snapshot_interval_entries":1000"#, r#""snapshot_interval_entries":1"#, |one| {
-            matches!(one, Incoherence::SnapshotTooOften)
-        }),
-        (r#""sync_cadence_ms":200"#, r#""sync_cadence_ms":0"#, |one| {
-            matches!(one, Incoherence::ZeroSyncCadence)
-        }),
-        (r#""gc_retention_ms":60000"#, r#""gc_retention_ms":30599"#, |one| {
-            matches!(
-                one,
-                Incoherence::RetentionTooShort { retention_ms: 30_599, needed_ms: 30_600 }
-            )
-        }),
-        (r#""seal_interval_ms":1000"#, r#""seal_interval_ms":0"#, |one| {
-            matches!(one, Incoherence::ZeroSealInterval)
-        }),
-        (r#""quorum_size":3"#, r#""quorum_size":5"#, |one| {
-            matches!(one, Incoherence::OtherVoters { expected: 5, actual: 3 })
-        }),
-        (r#""min_zones":1"#, r#""min_zones":5"#, |one| {
-            matches!(one, Incoherence::PlacementUnsatisfiable { needed: 5, available: 1 })
-        }),
-        ("false", "true", |one| matches!(one, Incoherence::NoOperators)),
+    use Incoherence::*;
+    let election = ElectionTooShort { shortest_us: 500, needed_us: 60_000 };
+    let retention = RetentionTooShort { retention_ms: 30_599, needed_ms: 30_600 };
+    let edits = [
+        ("phi_threshold", "8.0", "1.0", ThresholdTooLow),
+        ("gossip_cadence_ms", "100", "0", ZeroGossipCadence),
+        ("gossip_cadence_ms", "100", "10000", FailsafeTooShort { fd_ms: 300, needed_ms: 20_010 }),
+        ("millis", "500", "300", FailsafeOutlastsReconciliation),
+        ("election_timeout_ms", "150", "1", election),
+        ("election_timeout_ms", "150", "60000", ElectionTooLong { longest_ms: 180_000 }),
+        ("snapshot_interval_entries", "1000", "1", SnapshotTooOften),
+        ("sync_cadence_ms", "200", "0", ZeroSyncCadence),
+        ("gc_retention_ms", "60000", "30599", retention),
+        ("seal_interval_ms", "1000", "0", ZeroSealInterval),
+        ("quorum_size", "3", "5", OtherVoters { expected: 5, actual: 3 }),
+        ("min_zones", "1", "5", PlacementUnsatisfiable { needed: 5, available: 1 }),
+        ("require_operator_signature", "false", "true", NoOperators),
     ];
-    for (from, to, expected) in edits {
-        let found = edited(from, to).expect("it can be read").examine(&home());
-        assert_eq!(found.len(), 1, "{to}: {found:?}");
-        assert!(expected(&found[0]), "{to}: {found:?}");
+    for (key, from, to, expected) in edits {
+        let [from, to] = [from, to].map(|value| format!(r#""{key}":{value}"#));
+        let found = edited(&from, &to).expect("it can be read").examine(&home());
+        assert_eq!(found, [expected], "{to}");
         assert!(!found[0].to_string().is_empty());
     }
 }

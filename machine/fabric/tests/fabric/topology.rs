@@ -1,7 +1,6 @@
 //! Topologies: initial assignments, reactions to losses, and general properties.
 
 use proptest::prelude::*;
-use stormglass_fabric::MemberId;
 use stormglass_fabric::reconciliation::{
     InsufficientNodes, LocalState, Table, Topology, TopologyRole, Transition, WrongMasters,
 };
@@ -58,72 +57,36 @@ fn the_first_ones_become_masters() {
 #[test]
 fn reactions_to_losses_match_the_table() {
     let [a, b, c, d, e] = members(0..5).try_into().expect("five");
-    let three = || begun(Topology::Quorum3m, 3);
-    let five = || begun(Topology::Quorum3m, 5);
-    let mixed = || {
-        let worker = Active(Worker);
-        table(&[
-            (0, Active(Master)),
-            (1, Active(Master)),
-            (2, Active(Master)),
-            (3, Standby),
-            (4, worker),
-        ])
-    };
+    let master = Active(Master);
+    let standby = table(&[(0, master), (1, master), (2, Standby)]);
+    let mixed = table(&[(0, master), (1, master), (2, master), (3, Standby), (4, Active(Worker))]);
+    let of = |topology, nodes| (topology, begun(topology, nodes));
+    use Topology::{Cluster3mNw, MeshAllPeers, Pair, Phalanx, Quorum3m, Solo};
     use Transition::{Evict, Promote, Reassign};
-    type Row = (Topology, Table, Vec<MemberId>, Vec<Transition>);
-    let rows: Vec<Row> = vec![
-        (Topology::Solo, begun(Topology::Solo, 3), vec![a], vec![Promote(b, Master), Evict(a)]),
-        (Topology::Solo, begun(Topology::Solo, 3), vec![b], vec![Evict(b)]),
-        (Topology::Solo, begun(Topology::Solo, 1), vec![a], vec![Evict(a)]),
-        (Topology::Pair, begun(Topology::Pair, 4), vec![a], vec![Reassign(c, Master), Evict(a)]),
-        (
-            Topology::Pair,
-            begun(Topology::Pair, 4),
-            vec![a, d],
-            vec![Reassign(c, Master), Evict(a), Evict(d)],
-        ),
-        (Topology::Pair, begun(Topology::Pair, 4), vec![d], vec![Evict(d)]),
+    // The transitions before the evictions of the lost nodes.
+    let rows = [
+        (of(Solo, 3), vec![a], vec![Promote(b, Master)]),
+        (of(Solo, 3), vec![b], vec![]),
+        (of(Solo, 1), vec![a], vec![]),
+        (of(Pair, 4), vec![a], vec![Reassign(c, Master)]),
+        (of(Pair, 4), vec![a, d], vec![Reassign(c, Master)]),
+        (of(Pair, 4), vec![d], vec![]),
         // Nodes on standby are not considered.
-        (
-            Topology::Pair,
-            table(&[(0, Active(Master)), (1, Active(Master)), (2, Standby)]),
-            vec![a],
-            vec![Evict(a)],
-        ),
-        (Topology::Quorum3m, three(), vec![a], vec![Evict(a)]),
-        (Topology::Quorum3m, five(), vec![a], vec![Promote(d, Master), Evict(a)]),
-        (Topology::Quorum3m, five(), vec![e], vec![Evict(e)]),
-        (
-            Topology::Cluster3mNw,
-            five(),
-            vec![b, c, d],
-            vec![Promote(e, Master), Evict(b), Evict(c), Evict(d)],
-        ),
+        ((Pair, standby), vec![a], vec![]),
+        (of(Quorum3m, 3), vec![a], vec![]),
+        (of(Quorum3m, 5), vec![a], vec![Promote(d, Master)]),
+        (of(Quorum3m, 5), vec![e], vec![]),
+        ((Cluster3mNw, begun(Quorum3m, 5)), vec![b, c, d], vec![Promote(e, Master)]),
         // Workers come before nodes on standby.
-        (
-            Topology::Quorum3m,
-            mixed(),
-            vec![a, b],
-            vec![Promote(e, Master), Promote(d, Master), Evict(a), Evict(b)],
-        ),
-        (Topology::MeshAllPeers, begun(Topology::MeshAllPeers, 3), vec![b], vec![Evict(b)]),
+        ((Quorum3m, mixed), vec![a, b], vec![Promote(e, Master), Promote(d, Master)]),
+        (of(MeshAllPeers, 3), vec![b], vec![]),
         // Five nodes have two masters, four have two, and two have one.
-        (
-            Topology::Phalanx,
-            begun(Topology::Phalanx, 5),
-            vec![a],
-            vec![Reassign(c, Master), Evict(a)],
-        ),
-        (
-            Topology::Phalanx,
-            begun(Topology::Phalanx, 5),
-            vec![c, d, e],
-            vec![Reassign(b, Worker), Evict(c), Evict(d), Evict(e)],
-        ),
-        (Topology::Phalanx, begun(Topology::Phalanx, 2), vec![a, b], vec![Evict(a), Evict(b)]),
+        (of(Phalanx, 5), vec![a], vec![Reassign(c, Master)]),
+        (of(Phalanx, 5), vec![c, d, e], vec![Reassign(b, Worker)]),
+        (of(Phalanx, 2), vec![a, b], vec![]),
     ];
-    for (topology, before, lost, expected) in rows {
+    for ((topology, before), lost, mut expected) in rows {
+        expected.extend(lost.iter().copied().map(Evict));
         let reaction = topology.react_to_loss(&before, &lost);
         assert_eq!(reaction, expected, "{topology:?} loses {lost:?}");
     }

@@ -1,20 +1,27 @@
 //! A replicated list, which reveals commands that are repeated, reordered or missing. Its snapshots
 //! start with the newest element, so that the beginning of one never fits the end of another.
 
-use stormglass_raft::{CorruptSnapshot, StateMachine};
+use std::fmt::Debug;
+use std::marker::PhantomData;
+
+use stormglass_raft::{CorruptSnapshot, Observer, StateMachine};
 
 /// A list to which commands append. The response is its length, after the command or at the time of
 /// the query, and its last element.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct List {
+pub struct Observed<O> {
     pub elements: Vec<u64>,
+    observer: PhantomData<O>,
 }
 
-impl StateMachine for List {
+/// The list without an observer.
+pub type List = Observed<()>;
+
+impl<O: Observer<u64> + Default + Clone + Debug> StateMachine for Observed<O> {
     type Command = u64;
     type Query = ();
     type Response = (u64, Option<u64>);
-    type Observer = ();
+    type Observer = O;
 
     fn apply(&mut self, command: &u64) -> Self::Response {
         self.elements.push(*command);

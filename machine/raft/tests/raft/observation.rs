@@ -6,13 +6,12 @@ use std::rc::Rc;
 
 use stormglass_machine::NodeId;
 use stormglass_raft::{
-    ConfigurationChange, CorruptSnapshot, Level, Observation, Observer, Options, Raft, Request,
-    Role, StateMachine,
+    ConfigurationChange, Level, Observation, Observer, Options, Raft, Request, Role,
 };
 
 use super::cluster::Cluster;
 use super::group::options;
-use super::list::List;
+use super::list::Observed;
 
 /// Counts observations by name. All clones share the counts.
 #[derive(Clone, Debug)]
@@ -40,36 +39,9 @@ impl Observer<u64> for Counter {
     }
 }
 
-/// A [`List`] that is observed.
-#[derive(Clone, Debug, Default)]
-struct Observed(List);
-
-impl StateMachine for Observed {
-    type Command = u64;
-    type Query = ();
-    type Response = (u64, Option<u64>);
-    type Observer = Counter;
-
-    fn apply(&mut self, command: &u64) -> Self::Response {
-        self.0.apply(command)
-    }
-
-    fn query(&self, query: &()) -> Self::Response {
-        self.0.query(query)
-    }
-
-    fn snapshot(&self) -> Vec<u8> {
-        self.0.snapshot()
-    }
-
-    fn restore(&mut self, snapshot: &[u8]) -> Result<(), CorruptSnapshot> {
-        self.0.restore(snapshot)
-    }
-}
-
 type Counts = BTreeMap<String, (Level, u64)>;
 
-fn leader(cluster: &Cluster<Raft<Observed>>) -> usize {
+fn leader(cluster: &Cluster<Raft<Observed<Counter>>>) -> usize {
     let leaders = cluster.live().filter(|(_, raft)| raft.role() == Role::Leader);
     let latest = leaders.max_by_key(|(_, raft)| raft.current_term());
     latest.expect("one leads").0

@@ -69,7 +69,7 @@ pub fn configs(nodes: u32, hardening: Hardening, storage: Storage) -> Vec<Config
 }
 
 /// Four seconds of random faults, with clients that write to any node.
-pub fn inject_faults(cluster: &mut Cluster, dice: &mut Dice) {
+fn inject_faults(cluster: &mut Cluster, dice: &mut Dice) {
     let nodes = cluster.configs.len() as u64;
     cluster.loss_per_million = dice.below(300_000) as u32;
     cluster.delay_max = dice.within(2..=120) * MILLISECOND;
@@ -93,7 +93,7 @@ fn all_links(node: usize, nodes: usize) -> Vec<(usize, usize)> {
     (0..nodes).filter(|other| *other != node).flat_map(|o| [(node, o), (o, node)]).collect()
 }
 
-pub fn heal(cluster: &mut Cluster) {
+fn heal(cluster: &mut Cluster) {
     cluster.loss_per_million = 0;
     cluster.delay_max = 10 * MILLISECOND;
     cluster.cut.clear();
@@ -121,11 +121,17 @@ pub fn unsettled(cluster: &Cluster) -> Option<String> {
     differs.map(|replica| format!("the log of node {} differs", replica.config().node))
 }
 
-fn check_hardened(storage: Storage, nodes: u32, seed: u64) {
-    let mut cluster = Cluster::start(configs(nodes, Hardening::ALL, storage), seed);
+/// A cluster this many intervals after the end of its random faults.
+pub fn after_faults(configs: Vec<Config>, seed: u64, intervals: u64) -> Cluster {
+    let mut cluster = Cluster::start(configs, seed);
     inject_faults(&mut cluster, &mut Dice::new(seed, "storm", 0));
     heal(&mut cluster);
-    cluster.run_for(20 * INTERVAL);
+    cluster.run_for(intervals * INTERVAL);
+    cluster
+}
+
+fn check_hardened(storage: Storage, nodes: u32, seed: u64) {
+    let cluster = after_faults(configs(nodes, Hardening::ALL, storage), seed, 20);
     assert_eq!(unsettled(&cluster), None, "seed {seed}, {nodes} nodes, {storage:?}");
     assert_eq!(cluster.findings, Vec::<String>::new(), "seed {seed}");
 }
@@ -142,10 +148,7 @@ fn a_hardened_cluster_always_ends_with_one_leader_and_equal_logs() {
 #[test]
 fn the_invariants_hold_without_hardening() {
     for seed in 0..100 {
-        let mut cluster = Cluster::start(configs(3, Hardening::NONE, Storage::Heap), seed);
-        inject_faults(&mut cluster, &mut Dice::new(seed, "storm", 0));
-        heal(&mut cluster);
-        cluster.run_for(20 * INTERVAL);
+        let cluster = after_faults(configs(3, Hardening::NONE, Storage::Heap), seed, 20);
         assert_eq!(cluster.findings, Vec::<String>::new(), "seed {seed}");
     }
 }

@@ -59,8 +59,7 @@ fn a_refused_range_is_skipped_to_the_floor_or_by_one() {
 
 #[test]
 fn a_hole_in_the_chunk_leaves_the_replica_where_it_is() {
-    let mut node = Node::replica(config());
-    let id = node.lag_behind(0, 20);
+    let (mut node, id) = Node::lagging(config(), 20);
     let mut broken = response(id, 0..4);
     broken.entries.remove(2);
     let happened = node.hear(0, Message::SyncResponse(broken));

@@ -13,15 +13,8 @@ fn stamp(epoch: u64, leader: u32) -> Stamp {
 }
 
 fn leads(epoch: u64, elected_at: u64, tail: u64, last: Stamp) -> Message {
-    Message::Heartbeat(Heartbeat {
-        channel: Default::default(),
-        tail,
-        role: Role::Leader,
-        wall_clock: 0,
-        epoch,
-        elected_at,
-        last,
-    })
+    let (channel, role, wall_clock) = (Default::default(), Role::Leader, 0);
+    Message::Heartbeat(Heartbeat { channel, tail, role, wall_clock, epoch, elected_at, last })
 }
 
 /// A replica with one entry for each stamp.
@@ -131,8 +124,7 @@ fn a_candidate_repeats_its_election() {
 fn a_log_on_disk_skips_and_the_skip_survives() {
     let mut node = holding(&[stamp(1, 0); 2]);
     node.hear(0, leads(1, 0, 20, stamp(1, 0)));
-    let happened = node.tick();
-    let id = happened.requests()[0].1.request_id;
+    let id = node.tick().requests()[0].1.request_id;
     let nack = SyncNack {
         channel: Default::default(),
         since_seq: 2,
@@ -217,8 +209,7 @@ fn a_leader_finds_the_position_at_which_the_logs_diverge() {
 fn a_replica_truncates_its_suffix_and_asks_again_at_once() {
     let mut node = holding(&[stamp(1, 0), stamp(1, 0), stamp(2, 1)]);
     node.hear(0, leads(3, 2, 9, stamp(3, 0)));
-    let happened = node.tick();
-    let id = happened.requests()[0].1.request_id;
+    let id = node.tick().requests()[0].1.request_id;
     let happened = node.hear(0, nack(id, NackCode::PrefixMismatch, 3, 2));
     assert_eq!((node.replica.tail(), node.replica.metrics().truncations), (2, 1));
     assert_eq!(happened.requests()[0].1.since_seq, 2);
@@ -240,8 +231,7 @@ fn an_answer_from_before_a_truncation_does_not_count() {
 fn a_suffix_stays_if_the_log_has_changed_since_the_request() {
     let mut node = holding(&[stamp(1, 0), stamp(1, 0), stamp(2, 1)]);
     node.hear(0, leads(3, 2, 9, stamp(3, 0)));
-    let happened = node.tick();
-    let id = happened.requests()[0].1.request_id;
+    let id = node.tick().requests()[0].1.request_id;
     node.hear(0, nack(id, NackCode::PrefixMismatch, 5, 2));
     assert_eq!(node.replica.tail(), 3);
 }
@@ -249,8 +239,7 @@ fn a_suffix_stays_if_the_log_has_changed_since_the_request() {
 #[test]
 fn a_refusal_never_changes_a_leaders_log() {
     let tail_after_refusal = |config| {
-        let mut node = Node::replica(config);
-        let id = node.lag_behind(0, 20);
+        let (mut node, id) = Node::lagging(config, 20);
         node.transit(Role::Candidate, Signal::MissedHeartbeats);
         node.transit(Role::Leader, Signal::ElectionWon);
         node.hear(0, nack(id, NackCode::BadRange, 0, 9));
@@ -264,8 +253,7 @@ fn a_refusal_never_changes_a_leaders_log() {
 fn a_response_that_does_not_continue_the_log_is_not_applied() {
     let mut node = holding(&[stamp(1, 0)]);
     node.hear(0, leads(2, 0, 9, stamp(2, 0)));
-    let happened = node.tick();
-    let id = happened.requests()[0].1.request_id;
+    let id = node.tick().requests()[0].1.request_id;
     let other = SyncResponse { previous: stamp(1, 2), ..response(id, 1..3) };
     node.hear(0, Message::SyncResponse(other));
     assert_eq!(node.replica.tail(), 1);

@@ -108,8 +108,7 @@ fn the_budget_depends_on_the_class_of_the_request() {
 
 #[test]
 fn a_replica_applies_the_response_to_its_request() {
-    let mut node = Node::replica(config());
-    let id = node.lag_behind(0, 3);
+    let (mut node, id) = Node::lagging(config(), 3);
     let happened = node.hear(0, sync_response(id, 0..3));
     let applied = SyncAction::Applied { from: NodeId(0), request_id: id, first_seq: 0, entries: 3 };
     assert_eq!(happened.sync, [applied]);
@@ -118,8 +117,7 @@ fn a_replica_applies_the_response_to_its_request() {
 
 #[test]
 fn an_answer_counts_once() {
-    let mut node = Node::replica(config());
-    let id = node.lag_behind(0, 6);
+    let (mut node, id) = Node::lagging(config(), 6);
     node.hear(0, sync_response(id, 0..3));
     assert!(node.hear(0, sync_response(id, 3..6)).sync.is_empty());
     assert_eq!(node.replica.tail(), 3);
@@ -127,8 +125,7 @@ fn an_answer_counts_once() {
 
 #[test]
 fn an_answer_without_a_request_does_not_count() {
-    let mut node = Node::replica(config());
-    let id = node.lag_behind(0, 3);
+    let (mut node, id) = Node::lagging(config(), 3);
     assert!(node.hear(0, sync_response(id ^ 1, 0..3)).sync.is_empty());
     assert!(node.hear(2, sync_response(id, 0..3)).sync.is_empty());
     assert_eq!(node.replica.tail(), 0);
@@ -136,16 +133,14 @@ fn an_answer_without_a_request_does_not_count() {
 
 #[test]
 fn an_answer_after_thirty_seconds_does_not_count() {
-    let mut node = Node::replica(config());
-    let id = node.lag_behind(0, 3);
+    let (mut node, id) = Node::lagging(config(), 3);
     node.pass(30_000);
     assert!(node.hear(0, sync_response(id, 0..3)).sync.is_empty());
 }
 
 #[test]
 fn an_answer_of_a_former_leader_does_not_count_but_uses_up_the_request() {
-    let mut node = Node::replica(config());
-    let id = node.lag_behind(0, 3);
+    let (mut node, id) = Node::lagging(config(), 3);
     node.heartbeat(2, Role::Leader, 9);
     assert!(node.hear(0, sync_response(id, 0..3)).sync.is_empty());
     assert_eq!(node.replica.outstanding().tokens(), []);
@@ -153,8 +148,7 @@ fn an_answer_of_a_former_leader_does_not_count_but_uses_up_the_request() {
 
 #[test]
 fn a_refusal_by_a_former_leader_does_not_use_up_the_request() {
-    let mut node = Node::replica(config());
-    let id = node.lag_behind(0, 3);
+    let (mut node, id) = Node::lagging(config(), 3);
     node.heartbeat(2, Role::Leader, 9);
     node.hear(0, nack(id, NackCode::NotLeader, 0, 0));
     assert_eq!(node.replica.belief(), Some(NodeId(2)));
@@ -163,8 +157,7 @@ fn a_refusal_by_a_former_leader_does_not_use_up_the_request() {
 
 #[test]
 fn not_leader_ends_the_belief_and_its_requests() {
-    let mut node = Node::replica(config());
-    let id = node.lag_behind(0, 3);
+    let (mut node, id) = Node::lagging(config(), 3);
     node.lag_behind(0, 3);
     node.hear(0, nack(id, NackCode::NotLeader, 0, 0));
     assert_eq!(node.replica.belief(), None);
@@ -173,16 +166,14 @@ fn not_leader_ends_the_belief_and_its_requests() {
 
 #[test]
 fn a_closed_channel_makes_the_node_idle() {
-    let mut node = Node::replica(config());
-    let id = node.lag_behind(0, 3);
+    let (mut node, id) = Node::lagging(config(), 3);
     node.hear(0, nack(id, NackCode::ChannelClosed, 0, 0));
     assert_eq!((node.replica.role(), node.replica.tag().announced()), (Role::Idle, None));
 }
 
 #[test]
 fn only_replicas_apply() {
-    let mut node = Node::replica(config());
-    let id = node.lag_behind(0, 3);
+    let (mut node, id) = Node::lagging(config(), 3);
     node.transit(Role::Candidate, Signal::MissedHeartbeats);
     assert!(node.hear(0, sync_response(id, 0..3)).sync.is_empty());
     assert_eq!(node.replica.tail(), 0);

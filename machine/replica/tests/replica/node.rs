@@ -53,6 +53,14 @@ impl Happened {
         sent!(self, (_, Message::SyncNack(nack)) => nack.code)
     }
 
+    /// The first checkpoint.
+    pub fn checkpoint(self) -> Option<Record> {
+        self.effects.into_iter().find_map(|effect| match effect {
+            Effect::Checkpoint(record) => Some(record),
+            _ => None,
+        })
+    }
+
     pub fn disk(&self) -> Vec<&Effect<Replica>> {
         let on_disk = |effect: &&Effect<Replica>| {
             matches!(effect, Effect::Write(_) | Effect::Checkpoint(_) | Effect::Flush)
@@ -122,6 +130,13 @@ impl Node {
         node.transit(Role::Leader, Signal::ElectionWon);
         assert_eq!(node.replica.role(), Role::Leader);
         node
+    }
+
+    /// A replica that has asked leader 0 for the entries up to this tail, and the id of its request.
+    pub fn lagging(config: Config, tail: u64) -> (Node, u64) {
+        let mut node = Node::replica(config);
+        let id = node.lag_behind(0, tail);
+        (node, id)
     }
 
     pub fn transit(&mut self, target: Role, signal: Signal) -> Response {

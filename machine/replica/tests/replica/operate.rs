@@ -40,8 +40,7 @@ fn an_append_is_acknowledged_before_it_is_durable_unless_configured_otherwise() 
 
 #[test]
 fn a_replica_flushes_before_it_advertises_its_new_tail() {
-    let mut node = Node::replica(persistent());
-    let id = node.lag_behind(0, 2);
+    let (mut node, id) = Node::lagging(persistent(), 2);
     let message = stormglass_replica::Message::SyncResponse(super::node::response(id, 0..2));
     let happened = node.hear(0, message);
     let kinds = happened.disk().into_iter().map(|effect| match effect {

@@ -2,16 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use stormglass_machine::{Dice, Effect, Input, Machine, NodeId};
+use stormglass_machine::{Effect, Input, Machine, NodeId};
 use stormglass_replica::{
     BandwidthClass, Bug, Config, Hardening, Message, NackCode, Record, Replica, Request, Response,
     Retention, Role, Storage, SyncRequest,
 };
 
-use super::cluster::Cluster;
-use super::convergence::{configs, heal, inject_faults, unsettled};
+use super::convergence::{after_faults, configs, unsettled};
 use super::node::{
-    INTERVAL, Node, config, entries, hardened, heartbeat, nack, persistent, request, response,
+    Node, config, entries, hardened, heartbeat, nack, persistent, request, response,
 };
 use super::oversized;
 
@@ -128,11 +127,7 @@ fn weakness_of_storage(bug: Bug, plant: Plant) -> Option<bool> {
             node.replica = Replica::new(plant(config));
             let swept = [records, vec![Record::Evict { before: 3 }]].concat();
             swept.into_iter().for_each(|record| node.replica.restore(record));
-            let effects = node.step(Input::Start).effects;
-            let image = effects.into_iter().find_map(|effect| match effect {
-                Effect::Checkpoint(record) => Some(record),
-                _ => None,
-            });
+            let image = node.step(Input::Start).checkpoint();
             let image = image.expect("three of five records are obsolete");
             Node::restart(plant(on_disk), vec![image]).replica.tail() != 4
         }
@@ -207,8 +202,7 @@ fn wrong_leader(bug: Bug, plant: Plant) -> Option<bool> {
 }
 
 fn wrong_catch_up(bug: Bug, plant: Plant) -> Option<bool> {
-    let mut node = Node::replica(plant(config()));
-    let id = node.lag_behind(0, 9);
+    let (mut node, id) = Node::lagging(plant(config()), 9);
     let chunk = |id, range| Message::SyncResponse(response(id, range));
     Some(match bug {
         Bug::IgnoresNotLeader => {
@@ -240,14 +234,12 @@ fn wrong_catch_up(bug: Bug, plant: Plant) -> Option<bool> {
             node.replica.tail() != 3
         }
         Bug::WithdrawsAsLeader => {
-            let mut node = Node::replica(plant(Config { segment_bytes: 5, ..config() }));
-            let id = node.lag_behind(0, 9);
+            let (mut node, id) = Node::lagging(plant(Config { segment_bytes: 5, ..config() }), 9);
             node.hear(0, chunk(id, 0..3));
             node.replica.role() != Role::Idle
         }
         Bug::AdvertisesBeforeFsync => {
-            let mut node = Node::replica(plant(persistent()));
-            let id = node.lag_behind(0, 9);
+            let (mut node, id) = Node::lagging(plant(persistent()), 9);
             let happened = node.hear(0, chunk(id, 0..3));
             !matches!(happened.disk().last(), Some(Effect::Flush))
         }
@@ -348,14 +340,8 @@ fn a_bug_of_hardening_turns_exactly_one_switch_off() {
 
 /// True if a hardened cluster under random faults violates an invariant, or does not converge.
 fn is_found(bug: Bug, seed: u64) -> bool {
-    let mut planted = configs(3, Hardening::ALL, Storage::Persistent);
-    for config in &mut planted {
-        *config = config.clone().with_bug(bug);
-    }
-    let mut cluster = Cluster::start(planted, seed);
-    inject_faults(&mut cluster, &mut Dice::new(seed, "storm", 0));
-    heal(&mut cluster);
-    cluster.run_for(30 * INTERVAL);
+    let configs = configs(3, Hardening::ALL, Storage::Persistent).into_iter();
+    let cluster = after_faults(configs.map(|config| config.with_bug(bug)).collect(), seed, 30);
     unsettled(&cluster).is_some() || !cluster.findings.is_empty()
 }
 

@@ -154,11 +154,7 @@ fn a_checkpoint_preserves_the_bootstrap() {
     let config = Config { bootstrap: true, checkpoint_threshold: 0, ..hardened() };
     let mut node = Node::start(config.clone());
     node.replica = Replica::new(config.clone());
-    let effects = node.step(Input::Start).effects;
-    let image = effects.into_iter().find_map(|effect| match effect {
-        Effect::Checkpoint(record) => Some(record),
-        _ => None,
-    });
+    let image = node.step(Input::Start).checkpoint();
     let again = Node::restart(config, vec![image.expect("two records are more than none")]);
     assert_eq!((again.replica.role(), again.replica.epoch()), (Role::Idle, 1));
 }

@@ -63,8 +63,7 @@ fn a_peer_that_stops_asking_holds_up_no_other() {
 fn a_replica_stores_the_entries_of_a_response_that_fit() {
     let cases = [(config(), 14, 0), (hardened(), 14, 2), (hardened(), 13, 1), (hardened(), 6, 0)];
     for (config, segment_bytes, tail) in cases {
-        let mut node = Node::replica(Config { segment_bytes, ..config });
-        let id = node.lag_behind(0, 3);
+        let (mut node, id) = Node::lagging(Config { segment_bytes, ..config }, 3);
         node.hear(0, Message::SyncResponse(response(id, 0..3)));
         assert_eq!(node.replica.tail(), tail, "{segment_bytes} bytes");
         assert_eq!(node.replica.metrics().under_capacity, u64::from(tail == 0));

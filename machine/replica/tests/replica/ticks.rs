@@ -162,8 +162,7 @@ fn a_leader_in_backoff_is_not_asked() {
 
 #[test]
 fn after_backpressure_a_replica_asks_again() {
-    let mut node = Node::replica(config());
-    let id = node.lag_behind(0, 5);
+    let (mut node, id) = Node::lagging(config(), 5);
     node.hear(0, nack(id, NackCode::Backpressure, 0, 0));
     assert_eq!(node.replica.belief(), Some(NodeId(0)));
     assert_eq!(node.next_tick().requests().len(), 1);
