@@ -172,7 +172,7 @@ fn a_checkpoint_is_for_the_same_campaign_only() {
     let others = [
         (Options { seeds: 0..300, ..same.clone() }, "--seeds 0..200 instead of --seeds 0..300"),
         (Options { strict: true, ..same.clone() }, "no --strict instead of --strict"),
-        (Options { shrink_attempts: 7, ..same.clone() }, "--shrink-attempts 2000"),
+        (Options { shrink_attempts: 7, ..same.clone() }, "--shrink-runs 2000"),
     ];
     for (other, difference) in others {
         let refused = Largests::default().can_resume(&other).expect_err("it is another campaign");

@@ -194,11 +194,11 @@ fn an_interrupted_night_is_resumed_with_its_seeds() {
     let project = Project::with_bugs("");
     project.night("", 0);
     project.write("bugs", "fines");
-    let night = project.start(&format!("{NIGHT} --for 1h --out logs --shrink-attempts 0"));
+    let night = project.start(&format!("{NIGHT} --for 1h --out logs --shrink-runs 0"));
     wait_until(|| project.path("logs").exists() && !project.files("logs").is_empty());
     night.terminate().prints("NOT VALID");
     assert!(project.path("logs/bank.checkpoint").exists(), "it refuses other seeds");
-    let resumed = format!("{NIGHT} --for 1s --out logs --shrink-attempts 0 --resume --json");
+    let resumed = format!("{NIGHT} --for 1s --out logs --shrink-runs 0 --resume --json");
     let resumed = project.run(&resumed).exits(1);
     assert_eq!(resumed.json()["scenarios"][0]["first_seed"], 1_000);
 }
@@ -249,7 +249,7 @@ fn ci_servers_get_new_failures_as_errors_and_known_ones_as_skipped() {
 #[test]
 fn a_known_failure_that_ends_the_search_fails_each_night() {
     let (project, night) =
-        (Project::with_bugs("spins"), format!("{NIGHT} --seeds 0..7 --jobs 1 --shrink-attempts 5"));
+        (Project::with_bugs("spins"), format!("{NIGHT} --seeds 0..7 --jobs 1 --shrink-runs 5"));
     project.run(&night).exits(1).prints("1 new failure");
     project.run(&night).exits(1).prints("No new failure").prints("bank: ended early");
 }

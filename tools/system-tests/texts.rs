@@ -4,7 +4,7 @@ use std::fs::File;
 
 use crate::project::{Process, Project, Ran};
 
-const CAMPAIGN: &str = "campaign --seeds 0..9 --shrink-attempts 30 --out logs";
+const CAMPAIGN: &str = "campaign --seeds 0..9 --shrink-runs 30 --out logs";
 
 #[track_caller]
 fn assert_harmless(ran: &Ran) {

@@ -81,7 +81,7 @@ impl Identity {
             flag(strict, "strict"),
             flag(twice, "twice"),
             flag(beyond, "beyond"),
-            format!("--shrink-attempts {}", self.shrink_attempts),
+            format!("--shrink-runs {}", self.shrink_attempts),
             format!("the known failures {known:?}"),
         ]
     }
