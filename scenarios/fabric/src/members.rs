@@ -1,40 +1,49 @@
 //! The members, the same in all scenarios. They sign with stand-in keys, since real signatures
 //! would dominate the cost of a run.
 
-use std::sync::OnceLock;
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
 use stormglass_fabric::MemberId;
 use stormglass_fabric::attestation::Signer;
+use stormglass_fabric::membership::{Capacity, NodeRecord};
 use stormglass_machine::NodeId;
 
 /// Size of the largest cluster.
 const MOST: u32 = 8;
 
-fn all() -> &'static [(Signer, MemberId)] {
-    static ALL: OnceLock<Vec<(Signer, MemberId)>> = OnceLock::new();
-    ALL.get_or_init(|| {
-        let made = (0..MOST).map(|node| {
-            let signer = Signer::stand_in(node);
-            let id = signer.id();
-            (signer, id)
-        });
-        made.collect()
-    })
-}
+static ALL: LazyLock<Vec<(Signer, MemberId)>> = LazyLock::new(|| {
+    (0..MOST).map(Signer::stand_in).map(|signer| (signer.clone(), signer.id())).collect()
+});
 
 /// The key of the member on a node.
 pub fn signer(node: NodeId) -> Signer {
-    all()[node.index()].0.clone()
+    ALL[node.index()].0.clone()
 }
 
 /// The member on a node.
 pub fn member(node: NodeId) -> MemberId {
-    all()[node.index()].1
+    ALL[node.index()].1
+}
+
+/// The record of the member on a node, with this number of slots and without a location.
+pub fn plain_record(node: NodeId, pods: u32) -> NodeRecord {
+    NodeRecord {
+        node_id: member(node),
+        gossip_addr: node,
+        raft_addr: None,
+        roles: BTreeSet::new(),
+        capacity: Capacity { pods, ..Capacity::default() },
+        k8s_version: "1.34".to_owned(),
+        zone: None,
+        rack: None,
+        p99_ms: None,
+    }
 }
 
 /// The node of a member.
 pub fn node_of(member: MemberId) -> Option<NodeId> {
-    all().iter().position(|(_, id)| *id == member).map(|index| NodeId(index as u32))
+    ALL.iter().position(|(_, id)| *id == member).map(|index| NodeId(index as u32))
 }
 
 /// Names a member by its node.

@@ -1,6 +1,8 @@
-use stormglass_faction::{Command, Config, FactionNode, Message, PeerState, Request, Timer};
+use stormglass_faction::{
+    ClusterView, Command, Config, FactionNode, Message, PeerState, Request, Timer,
+};
 use stormglass_machine::{Effect, Input, Kind as _, NodeId};
-use stormglass_simulator::{Cluster, Event, Scenario, Violation};
+use stormglass_simulator::{Cluster, Event, Scenario, Violation, World};
 
 use super::oracle::cells::Cells;
 use super::oracle::conclusion::Conclusions;
@@ -18,6 +20,14 @@ pub const MOST_NODES: usize = 8;
 pub trait Judged: Scenario<Machine = FactionNode, Ghost = Ghost> {}
 
 impl<S: Scenario<Machine = FactionNode, Ghost = Ghost>> Judged for S {}
+
+/// The view of a node, if its last step has changed it or was a start.
+pub fn changed_view<'w, S: Judged>(
+    world: &'w World<'_, S>,
+    node: NodeId,
+) -> Option<&'w ClusterView> {
+    world.ghost().step(node).has_changed.then(|| world.machine(node).view())
+}
 
 /// The ghost state of a run: the memory of the oracles.
 #[derive(Clone, Default)]

@@ -45,26 +45,17 @@ impl Terms {
         index < self.base || self.at(index) == Some(term)
     }
 
-    fn append(&mut self, first: LogIndex, terms: impl Iterator<Item = Term>) {
-        self.terms.truncate((first - 1).saturating_sub(self.base) as usize);
-        self.terms.extend(terms);
-    }
-
-    fn replace(&mut self, base: LogIndex, base_term: Term, terms: impl Iterator<Item = Term>) {
-        (self.base, self.base_term) = (base, base_term);
-        self.terms.clear();
-        self.terms.extend(terms);
-    }
-
     /// Applies a record.
     pub fn follow(&mut self, record: &Written) {
         match record {
             Record::Append { first, entries } => {
-                self.append(*first, entries.iter().map(|entry| entry.term));
+                self.terms.truncate((first - 1).saturating_sub(self.base) as usize);
+                self.terms.extend(entries.iter().map(|entry| entry.term));
             }
             Record::Image(image) => {
-                let terms = image.entries.iter().map(|entry| entry.term);
-                self.replace(image.base, image.base_term, terms);
+                (self.base, self.base_term) = (image.base, image.base_term);
+                self.terms.clear();
+                self.terms.extend(image.entries.iter().map(|entry| entry.term));
             }
             Record::Ballot { .. } | Record::Commit(_) | Record::Chunk(_) => {}
         }
@@ -104,11 +95,7 @@ pub struct Disk {
 impl Disk {
     /// Empties the disk.
     pub fn clear(&mut self) {
-        let (mut log, mut unflushed) =
-            (std::mem::take(&mut self.log), std::mem::take(&mut self.unflushed));
-        log.replace(0, 0, [].into_iter());
-        unflushed.clear();
-        *self = Disk { log, unflushed, ..Disk::default() };
+        *self = Disk::default();
     }
 
     /// Adds an unflushed record.

@@ -100,8 +100,12 @@ impl Grants {
         }
     }
 
-    /// True if this node has granted it.
-    pub fn has(&self, node: NodeId) -> bool {
+    /// True if this node has granted it in this term.
+    pub fn has_in(&self, term: Term, node: NodeId) -> bool {
+        self.term == term && self.has(node)
+    }
+
+    fn has(&self, node: NodeId) -> bool {
         self.voters & 1 << node.0 != 0
     }
 }

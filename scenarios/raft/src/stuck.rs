@@ -22,8 +22,8 @@ pub fn election<S: Judged>(world: &World<'_, S>, group: usize) -> String {
     let (node, term, configuration) = (raft.id(), raft.current_term(), raft.configuration());
     let ghost = &world.ghost().groups[group];
     let (votes, pre_votes) = (ghost.of(node).granted, ghost.of(node).pre_granted);
-    let voted = |voter| voter == node || votes.term == term && votes.has(voter);
-    let pre_voted = |voter| voter == node || pre_votes.term == term + 1 && pre_votes.has(voter);
+    let voted = |voter| voter == node || votes.has_in(term, voter);
+    let pre_voted = |voter| voter == node || pre_votes.has_in(term + 1, voter);
     let follows = |voter| {
         part(world, voter, group).is_some_and(|other| {
             (other.current_leader(), other.current_term()) == (Some(node), term)
@@ -83,12 +83,8 @@ pub fn leader(raft: &Node) -> String {
         }
         None => "does not commit its log".to_owned(),
     };
-    format!(
-        "node {} leads term {}, but {problem}: {}",
-        raft.id(),
-        raft.current_term(),
-        progress(raft)
-    )
+    let (node, term) = (raft.id(), raft.current_term());
+    format!("node {node} leads term {term}, but {problem}: {}", progress(raft))
 }
 
 /// Describes a leader whose membership change does not finish.

@@ -63,11 +63,8 @@ impl<'a> Workload<'a> {
     /// spread over the whole time or come in bursts.
     pub fn operations(&mut self, doublings: u64) {
         for client in 0..CLIENTS {
-            self.push(
-                client,
-                Duration::ZERO,
-                Request::Register { client: ClientId(client.into()) },
-            );
+            let register = Request::Register { client: ClientId(client.into()) };
+            self.push(client, Duration::ZERO, register);
         }
         let in_bursts = self.dice.per_million(500_000);
         let last = self.to - Duration::from_millis(1);

@@ -3,7 +3,7 @@
 use stormglass_simulator::{Facts, World};
 
 use super::Replication;
-use super::finally::{convergence, losses};
+use super::finally::losses;
 use super::oracle::history::ForkCause;
 use super::oracle::roles::{ALLOWED, REFUSED, triple_name};
 
@@ -20,7 +20,7 @@ pub fn count(world: &World<'_, Replication>, facts: &mut Facts) {
     for cause in ForkCause::ALL {
         facts.add(cause.fact(), ghost.history.forks[cause as usize]);
     }
-    let (all, longest) = convergence::dual_leader_time(world);
+    let (all, longest) = ghost.leaderships.finish(world.now());
     facts.add("two leaders at once, in milliseconds", all.as_millis() as u64);
     facts.highest("two leaders at once, longest in milliseconds", longest.as_millis() as u64);
     losses::count(world, facts);

@@ -239,9 +239,12 @@ impl Ghost {
             });
             self.ensure(is_durable(cluster, node, to), Judge::CommitDurable, || {
                 let voters = raft.configuration().voters();
-let copies = voters.iter().filter(|voter| **voter == node || raft.leadership().match_index(**voter) >= Some(to));
-format!("node {node} commits {to} with {} known copies among {} voters, and no majority \
-                 has it on disk", copies.count(), voters.len())
+                let has = |voter| voter == node || raft.leadership().match_index(voter) >= Some(to);
+                let (copies, all) = (voters.iter().filter(|one| has(**one)).count(), voters.len());
+                format!(
+                    "node {node} commits {to} with {copies} known copies among {all} voters, and \
+                     no majority has it on disk"
+                )
             });
         }
     }
@@ -361,22 +364,16 @@ pub(super) fn ballot(record: &FabricRecord) -> Option<(u64, Option<NodeId>)> {
 
 /// The last log index on a disk.
 fn last_durable(cluster: &Cluster<FabricNode>, node: NodeId) -> u64 {
-    let mut last = 0;
-    for record in cluster.records(node) {
-        last = match record {
-            FabricRecord::Consensus(Record::Append { first, entries }) => {
-                first + entries.len() as u64 - 1
-            }
-            FabricRecord::Consensus(Record::Image(image)) => end(image),
-            FabricRecord::Image(image) => end(&image.consensus),
-            _ => last,
-        };
-    }
-    last
-}
-
-fn end(image: &Image<Proposal, RoleResponse>) -> u64 {
-    image.base + image.entries.len() as u64
+    let end = |image: &Image<Proposal, RoleResponse>| image.base + image.entries.len() as u64;
+    let ends = cluster.records(node).filter_map(|record| match record {
+        FabricRecord::Consensus(Record::Append { first, entries }) => {
+            Some(first + entries.len() as u64 - 1)
+        }
+        FabricRecord::Consensus(Record::Image(image)) => Some(end(image)),
+        FabricRecord::Image(image) => Some(end(&image.consensus)),
+        _ => None,
+    });
+    ends.last().unwrap_or(0)
 }
 
 /// True if a majority of the voters has the leader's entry, or a snapshot of it, on disk.

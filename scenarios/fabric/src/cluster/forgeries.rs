@@ -70,18 +70,13 @@ pub fn anchors(world: &World<'_, Fabric>, auditor: NodeId, owner: NodeId) -> Ver
         Verifier { seen, ..world.machine(auditor).verifier(member(owner)) }.verify(&chain).is_ok()
     };
     ensure(is_believed(Some(real.clone()), real.head()), || "a genuine anchor is rejected")?;
+    let with = |seal, key| Some(signed(seal, key));
     let flawed = [
         ("no anchor", None),
-        ("a forged anchor", Some(signed(real.clone(), STRANGER))),
-        (
-            "a stranger's anchor",
-            Some(signed(Seal { node: member(STRANGER), ..real.clone() }, STRANGER)),
-        ),
-        ("another head", Some(signed(Seal { head_hash: BlockHash::NONE, ..real.clone() }, owner))),
-        (
-            "another end",
-            Some(signed(Seal { to_index: first.raft_log_index, ..real.clone() }, owner)),
-        ),
+        ("a forged anchor", with(real.clone(), STRANGER)),
+        ("a stranger's anchor", with(Seal { node: member(STRANGER), ..real.clone() }, STRANGER)),
+        ("another head", with(Seal { head_hash: BlockHash::NONE, ..real.clone() }, owner)),
+        ("another end", with(Seal { to_index: first.raft_log_index, ..real.clone() }, owner)),
     ];
     for (flaw, anchor) in flawed {
         let is_noticed = !is_believed(anchor, Head::default());

@@ -16,7 +16,7 @@ use super::super::members::{member, node_of, numbers};
 use super::bounds::Bounds;
 use super::ghost::NodeState;
 use super::result_cache::Subject;
-use super::{Fabric, content, plans, setup, sink};
+use super::{Fabric, content, planned, plans, setup, sink};
 
 pub const ALL_SEEN: &str = "M-L3: everybody sees everybody";
 pub const ONE_LEADER: &str = "C-L1: everybody follows one leader";
@@ -127,6 +127,11 @@ fn leader<'w>(world: &'w Worlds<'_>) -> Option<(NodeId, &'w FabricNode)> {
     leading.max_by_key(|(_, machine)| machine.raft().current_term())
 }
 
+/// The leader, or the violation that there is none.
+fn elected<'w>(world: &'w Worlds<'_>) -> Result<(NodeId, &'w FabricNode), Violation> {
+    leader(world).ok_or_else(|| "nobody leads".into())
+}
+
 /// The available members outside quarantine.
 pub fn eligible(world: &Worlds<'_>) -> BTreeSet<MemberId> {
     let shape = world.ghost().newest();
@@ -145,9 +150,7 @@ pub fn answered(world: &Worlds<'_>) -> Verdict {
         let asked = world.ghost().node(node).process.asked.values();
         let mut waiting = asked.map(|at| world.clock(node).since(*at));
         if let Some(asked) = waiting.find(|since| *since > most) {
-            return Err(Violation::new(format!(
-                "node {node} has not answered a request for {asked:?}"
-            )));
+            return Err(format!("node {node} has not answered a request for {asked:?}").into());
         }
     }
     Ok(())
@@ -155,17 +158,12 @@ pub fn answered(world: &Worlds<'_>) -> Verdict {
 
 /// All nodes follow one leader in the same term.
 pub fn led(world: &Worlds<'_>) -> Verdict {
-    let Some((leader, machine)) = leader(world) else {
-        return Err(Violation::new("nobody leads"));
-    };
+    let (leader, machine) = elected(world)?;
     let term = machine.raft().current_term();
-    let astray = machines(world).find(|(_, other)| {
-        (other.raft().current_leader(), other.raft().current_term()) != (Some(leader), term)
-    });
-    match astray {
-        None => Ok(()),
-        Some((node, _)) => Err(Violation::new(format!("node {node} does not follow {leader}"))),
-    }
+    machines(world).try_for_each(|(node, other)| {
+        let follows = (other.raft().current_leader(), other.raft().current_term());
+        ensure(follows == (Some(leader), term), || format!("node {node} does not follow {leader}"))
+    })
 }
 
 /// Each view has exactly the available members.
@@ -173,7 +171,7 @@ pub fn seen(world: &Worlds<'_>) -> Verdict {
     let may_refuse = |node: &NodeState| node.is_spoiled || node.has_inner_gap;
     let mut refusing = world.core().filter(|node| world.refused(*node));
     if let Some(node) = refusing.find(|node| !may_refuse(world.ghost().node(*node))) {
-        return Err(Violation::new(format!("node {node} refuses a disk with all durable records")));
+        return Err(format!("node {node} refuses a disk with all durable records").into());
     }
     let there: BTreeSet<_> = healed(world).collect();
     for (node, machine) in machines(world) {
@@ -183,9 +181,7 @@ pub fn seen(world: &Worlds<'_>) -> Verdict {
             .map(|one| one.record.gossip_addr)
             .filter(|one| Some(*one) != gray(world))
             .collect();
-        if view != there {
-            return Err(Violation::new(format!("node {node} sees {view:?} of {there:?}")));
-        }
+        ensure(view == there, || format!("node {node} sees {view:?} of {there:?}"))?;
     }
     Ok(())
 }
@@ -193,11 +189,9 @@ pub fn seen(world: &Worlds<'_>) -> Verdict {
 /// All nodes have applied all commands.
 pub fn equal(world: &Worlds<'_>) -> Verdict {
     let newest = world.ghost().newest();
-    let behind = machines(world).find(|(_, machine)| !newest.is(machine.shape()));
-    match behind {
-        None => Ok(()),
-        Some((node, _)) => Err(Violation::new(format!("node {node} has another shape"))),
-    }
+    machines(world).try_for_each(|(node, machine)| {
+        ensure(newest.is(machine.shape()), || format!("node {node} has another shape"))
+    })
 }
 
 /// The number of masters is right for the available members, and only they hold the control plane.
@@ -215,9 +209,7 @@ pub fn formed(world: &Worlds<'_>) -> Verdict {
     let other = NodeRole::CONTROL_PLANE.into_iter().find(|role| shape.holders(*role) != masters);
     if let Some(role) = other.filter(|_| world.scenario().is_strict) {
         let (holders, masters) = (numbers(&shape.holders(role)), numbers(&masters));
-        return Err(Violation::new(format!(
-            "{role:?} is {holders:?}, the masters are {masters:?}"
-        )));
+        return Err(format!("{role:?} is {holders:?}, the masters are {masters:?}").into());
     }
     ensure(masters.len() == ideal && masters.is_subset(&eligible), || {
         let state = format!(
@@ -259,18 +251,16 @@ pub fn replaced(world: &Worlds<'_>) -> Verdict {
     for role in NodeRole::CONTROL_PLANE {
         let holders = shape.holders(role);
         let wanted = target.of(role).unwrap_or(0).min(eligible.len());
-        if holders.len() != wanted || !holders.is_subset(&eligible) {
-            let nodes = numbers(&holders);
-            let detail = format!("{role:?} is {nodes:?}, and there should be {wanted}");
-            return Err(Violation::new(detail));
-        }
+        ensure(holders.len() == wanted && holders.is_subset(&eligible), || {
+            format!("{role:?} is {:?}, and there should be {wanted}", numbers(&holders))
+        })?;
     }
     Ok(())
 }
 
 /// The only holder of a role may act in it: the resource has seen no later token.
 pub fn admitted(world: &Worlds<'_>) -> Verdict {
-    let Some((_, machine)) = leader(world) else { return Err(Violation::new("nobody leads")) };
+    let (_, machine) = elected(world)?;
     for role in sink::exclusive(machine.options()) {
         for holder in machine.shape().holders(role) {
             let token = machine.shape().assignment(holder).and_then(|one| one.token(role));
@@ -283,21 +273,21 @@ pub fn admitted(world: &Worlds<'_>) -> Verdict {
 
 /// The last plan of the leader is empty.
 pub fn quiet(world: &Worlds<'_>) -> Verdict {
-    let Some((node, machine)) = leader(world) else { return Err(Violation::new("nobody leads")) };
+    let (node, machine) = elected(world)?;
     let Some(plan) = machine.controller().last_plan() else {
-        return Err(Violation::new(format!("node {node} has not looked yet")));
+        return Err(format!("node {node} has not looked yet").into());
     };
     ensure(plan.commands.is_empty(), || format!("node {node} wants {:?}", plan.commands))
 }
 
 /// Every workload that can be placed is placed.
 pub fn placed(world: &Worlds<'_>) -> Verdict {
-    let Some((_, machine)) = leader(world) else { return Err(Violation::new("nobody leads")) };
+    let (_, machine) = elected(world)?;
     let policy = &machine.options().strategy.placement;
     let shape = world.ghost().newest();
     let eligible = eligible(world);
     for (id, workload) in &shape.workloads {
-        let nodes = shape.placements.get(id).map_or(&[][..], |one| &one.0);
+        let nodes = planned::nodes_of(shape, *id);
         let is_placed = nodes.len() == workload.replicas as usize
             && nodes.iter().all(|node| eligible.contains(node))
             && setup::is_kept(policy, nodes);
@@ -320,7 +310,7 @@ pub fn fetched(world: &Worlds<'_>) -> Verdict {
         let missing =
             needed.find(|hash| machine.content().blobs().get(*hash).is_none() && there(*hash));
         if let Some(hash) = missing {
-            return Err(Violation::new(format!("node {node} has not {hash}, which is there")));
+            return Err(format!("node {node} has not {hash}, which is there").into());
         }
     }
     Ok(())
@@ -340,7 +330,7 @@ pub fn collected(world: &Worlds<'_>) -> Verdict {
             !needed.contains(hash) && since.is_none_or(|since| since > most)
         });
         if let Some((hash, _)) = late {
-            return Err(Violation::new(format!("node {node} still has {hash}")));
+            return Err(format!("node {node} still has {hash}").into());
         }
     }
     Ok(())
@@ -382,24 +372,22 @@ pub fn advertised(world: &Worlds<'_>) -> Verdict {
 /// Each chain accounts for all commands.
 pub fn attested(world: &Worlds<'_>) -> Verdict {
     let last = world.ghost().newest().last.index;
-    let behind = machines(world).find(|(_, machine)| machine.ledger().last_index() != last);
-    match behind {
-        None => Ok(()),
-        Some((node, _)) => Err(Violation::new(format!("the chain of node {node} is not whole"))),
-    }
+    machines(world).try_for_each(|(node, machine)| {
+        let is_whole = machine.ledger().last_index() == last;
+        ensure(is_whole, || format!("the chain of node {node} is not whole"))
+    })
 }
 
 /// Each chain is sealed up to its end. Signatures of operators are required only if there are
 /// operators.
 pub fn sealed(world: &Worlds<'_>) -> Verdict {
-    let open = machines(world).find(|(_, machine)| {
+    machines(world).try_for_each(|(node, machine)| {
         let (ledger, seals) = (machine.ledger(), machine.ledger().seals());
         let has_operators = !machine.options().operators.is_empty();
         let is_open = |seal| has_operators && seals.status(seal) != SealStatus::Complete;
-        seals.sealed().length != ledger.chain().length() || seals.all().iter().any(is_open)
-    });
-    match open {
-        None => Ok(()),
-        Some((node, _)) => Err(Violation::new(format!("node {node} has not sealed everything"))),
-    }
+        let is_whole = seals.sealed().length == ledger.chain().length();
+        ensure(is_whole && !seals.all().iter().any(is_open), || {
+            format!("node {node} has not sealed everything")
+        })
+    })
 }

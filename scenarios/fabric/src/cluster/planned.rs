@@ -206,21 +206,18 @@ impl Ghost {
         let may_run = |member: &MemberId| {
             plan.view.contains(member) && !shape.has(*member, NodeRole::Quarantined)
         };
-        let count = |member: &MemberId| nodes.iter().filter(|node| *node == member).count();
-        let counts = || plan.view.iter().filter(|member| may_run(member)).map(count);
+        let counts =
+            || plan.view.iter().filter(|member| may_run(member)).map(|one| count(nodes, one));
         let is_level = *policy != PlacementPolicy::Spread
             || setup::is_scarce(machine)
             || counts().max().unwrap_or(0) <= counts().min().unwrap_or(0) + 1;
         let keeps = nodes.iter().all(may_run) && setup::is_kept(policy, nodes) && is_level;
         self.ensure(keeps, Judge::PolicyKept, || {
-            let places: Vec<_> = nodes
-                .iter()
-                .filter_map(|member| node_of(*member))
-                .map(setup::describe_location)
-                .collect();
+            let places = nodes.iter().filter_map(|member| node_of(*member));
+            let places: Vec<_> = places.map(setup::describe_location).collect();
             format!("under {policy:?}, workload {} goes to {}", workload.0, places.join(", "))
         });
-        let existing = shape.placements.get(&workload).map_or(&[][..], |one| &one.0);
+        let existing = nodes_of(shape, workload);
         let wanted = shape.workloads.get(&workload).map_or(0, |one| one.replicas as usize);
         let can_stay = |member: &&MemberId| may_run(member) && setup::is_fast(policy, **member);
         let stay: Vec<_> = existing.iter().filter(can_stay).copied().collect();
@@ -240,6 +237,15 @@ impl Ghost {
 
 /// True if one list of replicas is contained in the other.
 fn is_within(some: &[MemberId], all: &[MemberId]) -> bool {
-    let count = |nodes: &[MemberId], member| nodes.iter().filter(|node| **node == member).count();
-    some.iter().all(|member| count(some, *member) <= count(all, *member))
+    some.iter().all(|member| count(some, member) <= count(all, member))
+}
+
+/// Number of the replicas that are on a member.
+pub fn count(nodes: &[MemberId], member: &MemberId) -> usize {
+    nodes.iter().filter(|node| *node == member).count()
+}
+
+/// The members with the replicas of a workload.
+pub fn nodes_of(shape: &Model, workload: WorkloadId) -> &[MemberId] {
+    shape.placements.get(&workload).map_or(&[], |one| &one.0)
 }

@@ -154,16 +154,13 @@ pub fn prove(strategy: &FabricStrategy, options: &Options) -> Result<Proof, TooM
     if voters > MOST_VOTERS {
         return Err(TooManyVoters { voters });
     }
+    let incoherent = strategy.examine(&assumptions(strategy));
     let mut proof = Proof {
         strategy: strategy.name.clone(),
         kept: false,
         interrupted: false,
         refused: strategy.prove_liveness().err().map(|error| error.to_string()),
-        incoherent: strategy
-            .examine(&assumptions(strategy))
-            .iter()
-            .map(ToString::to_string)
-            .collect(),
+        incoherent: incoherent.iter().map(ToString::to_string).collect(),
         never_split_brain: None,
         always_resolves: None,
         unrunnable: unrunnable(strategy),
@@ -174,18 +171,17 @@ pub fn prove(strategy: &FabricStrategy, options: &Options) -> Result<Proof, TooM
     if proof.unrunnable.is_some() {
         return Ok(proof);
     }
-    let most_events =
-        Fabric::new(&ROUGH, None).with_strategy(strategy.clone()).settings().max_events;
-    let shrink_attempts = options.shrink_attempts.min(SHRINK_EVENTS / most_events);
+    let scenario = |plan| Fabric::new(plan, None).with_strategy(strategy.clone());
+    let rough = scenario(&ROUGH);
+    let shrink_attempts = options.shrink_attempts.min(SHRINK_EVENTS / rough.settings().max_events);
     let options = &Options { shrink_attempts, ..options.clone() };
     let seeds = options.seeds.clone();
     let middle = seeds.start.saturating_add(FIRST).min(seeds.end);
     let first = Options { seeds: seeds.start..middle, ..options.clone() };
-    let quiet = campaign(&Fabric::new(&QUIET, None).with_strategy(strategy.clone()), &first);
+    let quiet = campaign(&scenario(&QUIET), &first);
     proof.take(&quiet);
     proof.times = detection(strategy, &quiet);
     if proof.failures.is_empty() {
-        let rough = Fabric::new(&ROUGH, None).with_strategy(strategy.clone());
         let mut report = campaign(&rough, &first);
         if report.failures.is_empty() && middle < seeds.end {
             report = campaign(&rough, options);
@@ -284,38 +280,17 @@ fn convergence(scenario: &Fabric, report: &Report) -> Vec<Measured> {
         PlacementPolicy::Spread => "spread".to_owned(),
         PlacementPolicy::None => "anywhere".to_owned(),
     };
+    let (gossip, ticks) = (format!("gossip {gossip} ms"), format!("four ticks of {tick} ms"));
+    let tick = format!("tick {tick} ms");
+    let sync = format!("sync {} ms", strategy.content.sync_cadence_ms);
+    let seal = format!("seal {} ms", strategy.attestation.seal_interval_ms);
     let all = [
-        of(
-            "everybody sees everybody",
-            liveness::ALL_SEEN,
-            bounds.seen,
-            format!("gossip {gossip} ms"),
-        ),
-        of(
-            "everybody follows one leader",
-            liveness::ONE_LEADER,
-            bounds.led,
-            format!("four ticks of {tick} ms"),
-        ),
-        of(
-            "roles are where they should be",
-            liveness::REPLACED,
-            bounds.settled,
-            format!("tick {tick} ms"),
-        ),
+        of("everybody sees everybody", liveness::ALL_SEEN, bounds.seen, gossip),
+        of("everybody follows one leader", liveness::ONE_LEADER, bounds.led, ticks),
+        of("roles are where they should be", liveness::REPLACED, bounds.settled, tick),
         of("workloads are where they should be", liveness::PLACED, bounds.settled, placement),
-        of(
-            "blobs are where they are needed",
-            liveness::BLOBS_THERE,
-            bounds.fetched,
-            format!("sync {} ms", strategy.content.sync_cadence_ms),
-        ),
-        of(
-            "everything is sealed",
-            liveness::ALL_SEALED,
-            bounds.sealed,
-            format!("seal {} ms", strategy.attestation.seal_interval_ms),
-        ),
+        of("blobs are where they are needed", liveness::BLOBS_THERE, bounds.fetched, sync),
+        of("everything is sealed", liveness::ALL_SEALED, bounds.sealed, seal),
     ];
     all.into_iter().flatten().collect()
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stormglass_fabric::content::{ContentHash, ContentMessage, ContentRequest};
-use stormglass_fabric::membership::{Capacity, NodeRecord};
+use stormglass_fabric::membership::NodeRecord;
 use stormglass_fabric::node::{
     FabricMessage, FabricNode, FabricOptions, FabricRequest, FabricResponse,
 };
@@ -18,7 +18,7 @@ use stormglass_machine::{Dice, NodeId};
 use stormglass_raft::{ClientError, Response};
 use stormglass_simulator::{Asked, Clients, Reply, Settings};
 
-use super::super::members::{member, node_of, signer};
+use super::super::members::{member, node_of, numbers, plain_record, signer};
 use super::Plan;
 
 /// Length of the fault phase.
@@ -120,15 +120,11 @@ pub fn masters(topology: Topology, members: usize) -> usize {
 
 fn record(node: NodeId) -> NodeRecord {
     NodeRecord {
-        node_id: member(node),
-        gossip_addr: node,
         raft_addr: Some(node),
-        roles: BTreeSet::new(),
-        capacity: Capacity { pods: SLOTS, ..Capacity::default() },
-        k8s_version: "1.34".to_owned(),
         zone: zone(node).map(str::to_owned),
         rack: rack(node).map(str::to_owned),
         p99_ms: p99_ms(node),
+        ..plain_record(node, SLOTS)
     }
 }
 
@@ -242,27 +238,19 @@ fn reply(response: &FabricResponse) -> Reply {
 pub fn describe(machine: &FabricNode) -> String {
     let (raft, shape) = (machine.raft(), machine.shape());
     let (term, last, commit) = (raft.current_term(), raft.log().last_index(), raft.commit_index());
-    let nodes = |members: &mut dyn Iterator<Item = MemberId>| {
-        let nodes: Vec<_> = members.filter_map(node_of).map(|node| node.0).collect();
-        format!("{nodes:?}")
-    };
-    let sees = nodes(&mut machine.membership().view().iter().map(|one| one.record.node_id));
+    let sees = numbers(machine.membership().view().iter().map(|one| &one.record.node_id));
     let roles = NodeRole::CONTROL_PLANE.into_iter().chain([NodeRole::Quarantined]);
     let roles = roles.filter_map(|role| {
         let holders = shape.holders(role);
-        (!holders.is_empty()).then(|| format!("{role:?} {}", nodes(&mut holders.into_iter())))
+        (!holders.is_empty()).then(|| format!(", {role:?} {:?}", numbers(&holders)))
     });
-    let roles: Vec<_> = roles.collect();
-    let runs = shape.placements.iter().map(|(id, placement)| {
-        format!("workload {} on {}", id.0, nodes(&mut placement.nodes.iter().copied()))
-    });
-    let runs: Vec<_> = runs.collect();
+    let runs = shape.placements.iter();
+    let runs = runs.map(|(id, one)| format!(", workload {} on {:?}", id.0, numbers(&one.nodes)));
+    let known: String = roles.chain(runs).collect();
     let (blobs, blocks) =
         (machine.content().blobs().held().len(), machine.ledger().chain().length());
-    let known = [roles, runs].concat().join(", ");
-    let known = if known.is_empty() { String::new() } else { format!(", {known}") };
     format!(
-        "term {term}, log up to {last}, committed up to {commit}, sees {sees}{known}, \
+        "term {term}, log up to {last}, committed up to {commit}, sees {sees:?}{known}, \
          {blobs} blobs, {blocks} blocks"
     )
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use stormglass_fabric::Bug;
 use stormglass_fabric::membership::{Membership, SignedRecord, Standing};
 use stormglass_machine::NodeId;
-use stormglass_simulator::{Facts, Property, Verdict, Violation, World, ensure};
+use stormglass_simulator::{Facts, Property, Verdict, World, ensure};
 
 pub use super::ghost::{GROWS, JUSTIFIED, NO_INVENTION, NO_RESURRECTION};
 
@@ -66,10 +66,7 @@ fn standings(world: &Worlds<'_>, node: NodeId) -> impl Iterator<Item = (Standing
 }
 
 fn unobjectionable(world: &Worlds<'_>, node: NodeId, judge: &'static str) -> Verdict {
-    match world.ghost().against(node, judge) {
-        None => Ok(()),
-        Some(detail) => Err(Violation::new(detail)),
-    }
+    world.ghost().against(node, judge).map_or(Ok(()), |detail| Err(detail.into()))
 }
 
 fn each_once(world: &Worlds<'_>, node: NodeId) -> Verdict {
@@ -132,16 +129,13 @@ fn all_see_all(world: &Worlds<'_>) -> Verdict {
     let mut latest: Vec<_> = members().filter_map(|node| world.get(node)?.own()).collect();
     latest.sort_unstable_by_key(|own| own.record.node_id);
     for node in members() {
-        let Some(machine) = world.get(node) else {
-            return Err(Violation::new(format!("node {node} is down")));
-        };
+        let machine = world.get(node).ok_or_else(|| format!("node {node} is down"))?;
         let view = machine.view();
         let is_latest = |(seen, own): (&Arc<SignedRecord>, &&Arc<SignedRecord>)| {
             Arc::ptr_eq(seen, own) || seen.signature == own.signature
         };
-        if view.len() != latest.len() || !view.iter().zip(&latest).all(is_latest) {
-            return Err(Violation::new(lack(node, machine, &latest)));
-        }
+        let is_complete = view.len() == latest.len() && view.iter().zip(&latest).all(is_latest);
+        ensure(is_complete, || lack(node, machine, &latest))?;
     }
     Ok(())
 }

@@ -1,26 +1,26 @@
 //! Settings, options, requests and forged messages.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use stormglass_fabric::Planted;
 use stormglass_fabric::membership::{
-    Capacity, DeltaEntry, DetectorOptions, MembershipMessage, MembershipOptions, MembershipRequest,
-    NodeRecord,
+    DeltaEntry, DetectorOptions, MembershipMessage, MembershipOptions, MembershipRequest,
 };
 use stormglass_fabric::roles::NodeRole;
 use stormglass_fabric::strategy::FabricStrategy;
-use stormglass_fabric::{MemberId, Planted};
 use stormglass_machine::{Dice, NodeId};
 use stormglass_simulator::{Asked, Faults, Settings};
 
-use super::super::members::{member, signer};
+use super::super::members::{plain_record, signer};
 
 const STORM: Duration = Duration::from_secs(8);
 /// Longer than the time limit of the properties.
 const CALM: Duration = Duration::from_secs(6);
 /// Short enough for a member to be forgotten and to return within the fault phase.
 const GRACE: Duration = Duration::from_secs(3);
+/// Number of slots of a member.
+const SLOTS: u32 = 8;
 
 /// The settings of a scenario with these faults.
 pub fn settings(faults: Faults) -> Settings {
@@ -42,26 +42,12 @@ pub fn is_stranger(node: NodeId, count: u32) -> bool {
     count >= 4 && node.0 == count - 1
 }
 
-fn record(node: NodeId, node_id: MemberId) -> NodeRecord {
-    NodeRecord {
-        node_id,
-        gossip_addr: node,
-        raft_addr: None,
-        roles: BTreeSet::new(),
-        capacity: Capacity { pods: 8, ..Capacity::default() },
-        k8s_version: "1.34".to_owned(),
-        zone: None,
-        rack: None,
-        p99_ms: None,
-    }
-}
-
 /// The options of a node. The first two nodes are the seeds.
 pub fn options(node: NodeId, count: u32, planted: Planted) -> MembershipOptions {
     let config = FabricStrategy::homelab().membership;
     MembershipOptions {
         cluster: Arc::from(if is_stranger(node, count) { "another" } else { "this" }),
-        record: record(node, member(node)),
+        record: plain_record(node, SLOTS),
         signer: signer(node),
         directory: None,
         seeds: vec![NodeId(0), NodeId(1)],
@@ -79,18 +65,14 @@ pub fn operators(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<MembershipRe
     }
     for _ in 0..dice.within(1..=6) {
         let node = NodeId(dice.below(count.into()) as u32);
-        let mut record = record(node, member(node));
+        let mut record = plain_record(node, SLOTS);
         if dice.per_million(500_000) {
             record.roles.insert(NodeRole::Worker);
         }
         record.p99_ms = Some(dice.below(10) as u32);
         let at = Duration::from_millis(dice.below(STORM.as_millis() as u64));
-        asked.push(Asked {
-            client: 0,
-            at,
-            node,
-            request: MembershipRequest::Publish(Box::new(record)),
-        });
+        let request = MembershipRequest::Publish(Box::new(record));
+        asked.push(Asked { client: 0, at, node, request });
     }
 }
 

@@ -1,11 +1,11 @@
 //! A conclusion is final. While a node is up it never changes; it survives restarts once it is
 //! durable or has been announced.
 
-use stormglass_faction::{Conclusion, FactionNode, Message, Record};
+use stormglass_faction::{Conclusion, FactionNode, Message};
 use stormglass_machine::{Effect, NodeId};
-use stormglass_simulator::{Cluster, Property, Verdict, Violation, World};
+use stormglass_simulator::{Cluster, Property, Verdict, Violation, World, ensure};
 
-use super::promise::describe_disk;
+use super::promise::{describe_disk, durable_conclusion};
 use crate::ghost::{Judged, MOST_NODES};
 
 /// A conclusion never changes while a node is up.
@@ -22,8 +22,8 @@ pub struct Conclusions {
 impl Conclusions {
     /// Reads the conclusion on the disk of a node that starts.
     pub fn start(&mut self, node: NodeId, cluster: &Cluster<FactionNode>) {
-        if let Some(Record::Concluded { conclusion, .. }) = cluster.records(node).last() {
-            self.bind(node, *conclusion);
+        if let Some(conclusion) = durable_conclusion(node, cluster) {
+            self.bind(node, conclusion);
         }
     }
 
@@ -67,10 +67,8 @@ fn is_final<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
 fn survives<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
     let Some(binding) = world.ghost().conclusions.binding[node.index()] else { return Ok(()) };
     let view = world.machine(node).view();
-    if view.conclusion() == Some(binding) {
-        return Ok(());
-    }
-    let state = view.peer_state().name();
-    let disk = describe_disk(node, world);
-    Err(format!("node {node} had concluded {binding:?} and is {state} now; {disk}").into())
+    ensure(view.conclusion() == Some(binding), || {
+        let (state, disk) = (view.peer_state().name(), describe_disk(node, world));
+        format!("node {node} had concluded {binding:?} and is {state} now; {disk}")
+    })
 }

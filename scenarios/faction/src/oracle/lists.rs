@@ -1,10 +1,11 @@
 //! The peer lists of a node: their members, and their changes.
 
-use stormglass_faction::PeerId;
+use stormglass_faction::{ClusterView, PeerId};
 use stormglass_machine::NodeId;
-use stormglass_simulator::{Property, Verdict, World};
+use stormglass_simulator::{Property, Verdict, World, ensure};
 
-use crate::ghost::Judged;
+use crate::ghost::{Judged, changed_view};
+use crate::standing::Standing;
 
 /// No list has duplicates.
 pub const DISTINCT: &str = "no peer is counted twice";
@@ -42,73 +43,56 @@ fn has_twice(list: &[PeerId]) -> bool {
     })
 }
 
-fn distinct<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
-    let view = world.machine(node).view();
-    let unchanged = !world.ghost().step(node).has_changed;
-    if unchanged || !(has_twice(view.pinging_peers()) || has_twice(view.collecting_peers())) {
-        return Ok(());
-    }
+fn describe(node: NodeId, view: &ClusterView) -> String {
     let (pinging, collecting) = (view.pinging_peers(), view.collecting_peers());
-    Err(format!("node {node} knows {pinging:?} and counts {collecting:?}").into())
+    format!("node {node} knows {pinging:?} and counts {collecting:?}")
+}
+
+fn distinct<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
+    let Some(view) = changed_view(world, node) else { return Ok(()) };
+    let repeats = has_twice(view.pinging_peers()) || has_twice(view.collecting_peers());
+    ensure(!repeats, || describe(node, view))
 }
 
 fn members<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
-    if !world.ghost().step(node).has_changed {
-        return Ok(());
-    }
-    let machine = world.machine(node);
-    let (view, cluster) = (machine.view(), &machine.config().cluster);
+    let Some(view) = changed_view(world, node) else { return Ok(()) };
+    let cluster = &world.machine(node).config().cluster;
     let member = |peer_id: &PeerId| cluster.is_member(*peer_id);
-    let itself = |peer_id: &PeerId| *peer_id == cluster.peer_id();
-    if view.pinging_peers().iter().all(member)
-        && view.collecting_peers().iter().all(|peer_id| member(peer_id) || itself(peer_id))
-    {
-        return Ok(());
-    }
-    let (pinging, collecting) = (view.pinging_peers(), view.collecting_peers());
-    let all = cluster.peers();
-    Err(format!("node {node} knows {pinging:?} and counts {collecting:?} of {all:?}").into())
+    let may_count = |peer_id: &PeerId| member(peer_id) || *peer_id == cluster.peer_id();
+    let holds =
+        view.pinging_peers().iter().all(member) && view.collecting_peers().iter().all(may_count);
+    ensure(holds, || format!("{} of {:?}", describe(node, view), cluster.peers()))
 }
 
 fn counts_itself<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
-    let machine = world.machine(node);
-    let view = machine.view();
-    let unchanged = !world.ghost().step(node).has_changed;
-    let peer_id = machine.config().cluster.peer_id();
-    if unchanged || !view.is_pinging_completed() || view.collecting_peers().contains(&peer_id) {
-        return Ok(());
-    }
-    Err(format!("node {node} is ready and counts {:?}", view.collecting_peers()).into())
+    let Some(view) = changed_view(world, node) else { return Ok(()) };
+    let peer_id = world.machine(node).config().cluster.peer_id();
+    ensure(!view.is_pinging_completed() || view.collecting_peers().contains(&peer_id), || {
+        format!("node {node} is ready and counts {:?}", view.collecting_peers())
+    })
+}
+
+/// The state before the last step, if that has changed the view and was no start.
+fn previous<'w, S: Judged>(world: &'w World<'_, S>, node: NodeId) -> Option<&'w Standing> {
+    let step = world.ghost().step(node);
+    (step.has_changed && !step.is_start).then_some(&step.before)
 }
 
 fn frozen<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
-    let step = world.ghost().step(node);
-    if !step.has_changed || step.is_start {
-        return Ok(());
-    }
-    let (view, before) = (world.machine(node).view(), &step.before);
-    let concluded = before.is_concluded();
-    let pinging_kept = before.pinging.ids() == view.pinging_peers();
-    let collecting_kept = before.collecting.ids() == view.collecting_peers();
-    if (pinging_kept || !(concluded || before.is_ready)) && (collecting_kept || !concluded) {
-        return Ok(());
-    }
+    let Some(before) = previous(world, node) else { return Ok(()) };
+    let (view, concluded) = (world.machine(node).view(), before.is_concluded());
     let (pinging, collecting) = (view.pinging_peers(), view.collecting_peers());
-    let state = before.state.name();
-    Err(format!("node {node}, {state}, came to know {pinging:?} and count {collecting:?}").into())
+    let pinging_holds = before.pinging.ids() == pinging || !(concluded || before.is_ready);
+    ensure(pinging_holds && (before.collecting.ids() == collecting || !concluded), || {
+        let state = before.state.name();
+        format!("node {node}, {state}, came to know {pinging:?} and count {collecting:?}")
+    })
 }
 
 fn grow<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
-    let step = world.ghost().step(node);
-    if !step.has_changed || step.is_start {
-        return Ok(());
-    }
-    let (view, before) = (world.machine(node).view(), &step.before);
-    if view.pinging_peers().starts_with(before.pinging.ids())
-        && view.collecting_peers().starts_with(before.collecting.ids())
-    {
-        return Ok(());
-    }
+    let Some(before) = previous(world, node) else { return Ok(()) };
+    let view = world.machine(node).view();
     let (then, now) = (before.collecting.ids(), view.collecting_peers());
-    Err(format!("node {node} counted {then:?}, and then {now:?}").into())
+    let grows = view.pinging_peers().starts_with(before.pinging.ids()) && now.starts_with(then);
+    ensure(grows, || format!("node {node} counted {then:?}, and then {now:?}"))
 }

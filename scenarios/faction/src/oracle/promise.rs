@@ -6,7 +6,7 @@ use stormglass_faction::{Conclusion, FactionNode, Message, PeerId, Record};
 use stormglass_machine::{Effect, NodeId};
 use stormglass_simulator::{Cluster, Property, Verdict, World, ensure};
 
-use crate::ghost::Judged;
+use crate::ghost::{Judged, changed_view};
 
 /// A node that announces readiness has completed its local participation.
 pub const FINISHED: &str = "nobody says it is ready before its own part is finished";
@@ -101,7 +101,11 @@ pub(super) fn describe_disk(node: NodeId, cluster: &Cluster<FactionNode>) -> Str
     }
 }
 
-fn durable_conclusion(node: NodeId, cluster: &Cluster<FactionNode>) -> Option<Conclusion> {
+/// The conclusion on the disk of a node.
+pub(super) fn durable_conclusion(
+    node: NodeId,
+    cluster: &Cluster<FactionNode>,
+) -> Option<Conclusion> {
     match cluster.records(node).last() {
         Some(Record::Concluded { conclusion, .. }) => Some(*conclusion),
         _ => None,
@@ -166,24 +170,16 @@ fn missing(list: &[PeerId], set: u64, node: NodeId) -> Option<PeerId> {
 }
 
 fn real<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
-    let ghost = world.ghost();
-    if !ghost.step(node).has_changed {
-        return Ok(());
-    }
-    let counted = world.machine(node).view().collecting_peers();
-    match missing(counted, ghost.promises.announced, node) {
+    let Some(view) = changed_view(world, node) else { return Ok(()) };
+    match missing(view.collecting_peers(), world.ghost().promises.announced, node) {
         None => Ok(()),
         Some(peer_id) => Err(format!("node {node} counts {peer_id}, who never said so").into()),
     }
 }
 
 fn heard<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
-    let ghost = world.ghost();
-    if !ghost.step(node).has_changed {
-        return Ok(());
-    }
-    let known = world.machine(node).view().pinging_peers();
-    match missing(known, ghost.promises.spoke, node) {
+    let Some(view) = changed_view(world, node) else { return Ok(()) };
+    match missing(view.pinging_peers(), world.ghost().promises.spoke, node) {
         None => Ok(()),
         Some(peer_id) => Err(format!("node {node} knows of {peer_id}, who was silent").into()),
     }

@@ -1,11 +1,11 @@
 //! The conditions of bootstrapping, in the view of the node and in fact.
 
-use stormglass_faction::PeerState;
+use stormglass_faction::{ClusterView, PeerState};
 use stormglass_machine::NodeId;
 use stormglass_simulator::{Property, Verdict, World, ensure};
 
 use super::promise::says_ready;
-use crate::ghost::Judged;
+use crate::ghost::{Judged, changed_view};
 
 /// The threshold is the configured one.
 pub const THRESHOLD: &str = "the required count never changes";
@@ -34,31 +34,29 @@ fn threshold<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
     })
 }
 
-/// True if the node has just bootstrapped, or has started as bootstrapped.
-fn has_just_bootstrapped<S: Judged>(world: &World<'_, S>, node: NodeId) -> bool {
-    world.ghost().step(node).has_changed
-        && world.machine(node).view().peer_state() == PeerState::Bootstrapped
+/// The view of a node that has just bootstrapped, or has started as bootstrapped.
+fn bootstrapped<'w, S: Judged>(world: &'w World<'_, S>, node: NodeId) -> Option<&'w ClusterView> {
+    changed_view(world, node).filter(|view| view.peer_state() == PeerState::Bootstrapped)
 }
 
 fn own_part<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
-    if !has_just_bootstrapped(world, node) || world.machine(node).view().is_pinging_completed() {
-        return Ok(());
-    }
-    Err(format!("node {node} has bootstrapped and is not ready itself").into())
+    let is_ready = bootstrapped(world, node).is_none_or(ClusterView::is_pinging_completed);
+    ensure(is_ready, || format!("node {node} has bootstrapped and is not ready itself"))
 }
 
 fn enough<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
-    let machine = world.machine(node);
-    let (required, view) = (machine.config().cluster.required_count(), machine.view());
-    if !has_just_bootstrapped(world, node) || view.collecting_peers().len() >= required {
-        return Ok(());
-    }
-    let counted = view.collecting_peers();
-    Err(format!("node {node} has bootstrapped on {counted:?} and needs {required}").into())
+    let Some(view) = bootstrapped(world, node) else { return Ok(()) };
+    let required = world.machine(node).config().cluster.required_count();
+    ensure(view.collecting_peers().len() >= required, || {
+        format!(
+            "node {node} has bootstrapped on {:?} and needs {required}",
+            view.collecting_peers()
+        )
+    })
 }
 
 fn durable<S: Judged>(world: &World<'_, S>, node: NodeId) -> Verdict {
-    if !has_just_bootstrapped(world, node) {
+    if bootstrapped(world, node).is_none() {
         return Ok(());
     }
     let cluster = &world.machine(node).config().cluster;

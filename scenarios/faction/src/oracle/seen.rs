@@ -1,33 +1,33 @@
 //! Situations that every campaign must reach.
 
 use stormglass_faction::{Command, PeerState, Timer};
-use stormglass_simulator::Property;
+use stormglass_machine::NodeId;
+use stormglass_simulator::{Property, World};
 
 use crate::ghost::Judged;
+
+/// True if the last step has moved the node from one state to another.
+fn moves<S: Judged>(world: &World<'_, S>, node: NodeId, from: PeerState, to: PeerState) -> bool {
+    world.ghost().step(node).has_moved(from, to, world.machine(node).view().peer_state())
+}
 
 /// The quorum was complete before the node itself was ready.
 pub fn straight_to_bootstrapped<S: Judged>() -> Property<S> {
     Property::sometimes("a node bootstraps the moment its own part is finished", |world, node| {
-        let state = world.machine(node).view().peer_state();
-        world.ghost().step(node).has_moved(PeerState::Pinging, PeerState::Bootstrapped, state)
+        moves(world, node, PeerState::Pinging, PeerState::Bootstrapped)
     })
 }
 
 /// The others have nothing left to ask, and must still answer.
 pub fn latecomer<S: Judged>() -> Property<S> {
-    Property::sometimes(
-        "a node hears its first peer after all others have bootstrapped",
-        |world, node| {
-            let state = world.machine(node).view().peer_state();
-            world.ghost().step(node).has_moved(PeerState::Fresh, PeerState::Pinging, state)
-                && world.ids().all(|other| {
-                    other == node
-                        || world.get(other).is_some_and(|machine| {
-                            machine.view().peer_state() == PeerState::Bootstrapped
-                        })
-                })
-        },
-    )
+    let name = "a node hears its first peer after all others have bootstrapped";
+    Property::sometimes(name, |world: &World<'_, S>, node| {
+        let state = |other| world.get(other).map(|machine| machine.view().peer_state());
+        moves(world, node, PeerState::Fresh, PeerState::Pinging)
+            && world
+                .ids()
+                .all(|other| other == node || state(other) == Some(PeerState::Bootstrapped))
+    })
 }
 
 /// The node has announced its readiness, and has only the state on its disk.
@@ -61,16 +61,14 @@ pub fn stranger<S: Judged>() -> Property<S> {
 /// The node must still answer that it is ready.
 pub fn gives_up_although_ready<S: Judged>() -> Property<S> {
     Property::sometimes("a node gives up after it has announced that it is ready", |world, node| {
-        let state = world.machine(node).view().peer_state();
-        world.ghost().step(node).has_moved(PeerState::Collecting, PeerState::TimedOut, state)
+        moves(world, node, PeerState::Collecting, PeerState::TimedOut)
     })
 }
 
 /// The node has not announced its readiness.
 pub fn gives_up_before_it_is_ready<S: Judged>() -> Property<S> {
     Property::sometimes("a node gives up before it is ready", |world, node| {
-        let state = world.machine(node).view().peer_state();
-        world.ghost().step(node).has_moved(PeerState::Pinging, PeerState::TimedOut, state)
+        moves(world, node, PeerState::Pinging, PeerState::TimedOut)
     })
 }
 

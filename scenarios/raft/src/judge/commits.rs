@@ -43,11 +43,7 @@ fn compare(group: &mut Group, node: NodeId, upto: LogIndex, leads: bool) {
         witness.compared = index;
         let Some(term) = witness.memory.at(index) else { continue };
         match group.history.term(index) {
-            Some(known) => {
-                group.ensure(known == term, Judge::StateMachineSafety, "another entry", |_| {
-                    format!("node {node} commits term {term} at {index}, others term {known}")
-                });
-            }
+            Some(known) => same_entry(group, node, index, term, known),
             None if index <= group.history.forgotten() => {}
             None if leads => {
                 let (first, terms) = &mut group.of_mut(node).claim;
@@ -63,6 +59,13 @@ fn compare(group: &mut Group, node: NodeId, upto: LogIndex, leads: bool) {
             }
         }
     }
+}
+
+/// The term of an entry that a node commits must be the `known` one of the history.
+fn same_entry(group: &mut Group, node: NodeId, index: LogIndex, term: Term, known: Term) {
+    group.ensure(known == term, Judge::StateMachineSafety, "another entry", |_| {
+        format!("node {node} commits term {term} at {index}, others term {known}")
+    });
 }
 
 /// Called before a leader proposes a configuration. Checks the earlier commits by the present
@@ -136,14 +139,9 @@ fn unjustified(group: &mut Group, node: NodeId, configuration: &Configuration, u
     group.findings.add(Judge::CommitJustified, "without a quorum", || detail);
 }
 
-/// Registers a leader's commits that were waiting for its own disk.
-pub fn flushed(group: &mut Group, node: NodeId) {
-    register_durable(group, node);
-}
-
 /// Registers those commits of a crashed leader that are on its disk.
 pub fn crashed(group: &mut Group, node: NodeId) {
-    register_durable(group, node);
+    flushed(group, node);
     // A single voter that elects itself without flushing its term has never led.
     let durable = group.of(node).disk.term as usize;
     for leader in group.leaders.iter_mut().skip(durable + 1) {
@@ -151,8 +149,9 @@ pub fn crashed(group: &mut Group, node: NodeId) {
     }
 }
 
-/// A step with several flushes makes its commits durable one after the other.
-fn register_durable(group: &mut Group, node: NodeId) {
+/// Registers a leader's commits that were waiting for its own disk. A step with several flushes makes
+/// its commits durable one after the other.
+pub fn flushed(group: &mut Group, node: NodeId) {
     let witness = group.of(node);
     let (first, terms) = &witness.claim;
     let Some(last_term) = terms.last() else { return };
@@ -169,9 +168,7 @@ fn register(group: &mut Group, node: NodeId, leader: Term, upto: LogIndex) {
     let count = terms.len().min((upto + 1).saturating_sub(first) as usize);
     for (index, term) in (first..).zip(terms.drain(..count)) {
         if let Some(known) = group.history.term(index) {
-            group.ensure(known == term, Judge::StateMachineSafety, "another entry", |_| {
-                format!("node {node} commits term {term} at {index}, others term {known}")
-            });
+            same_entry(group, node, index, term, known);
             continue;
         }
         group.tally.commits += 1;

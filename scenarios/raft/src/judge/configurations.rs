@@ -43,12 +43,10 @@ fn proposed(group: &mut Group, node: NodeId, raft: &Node, index: LogIndex, next:
         )
     });
     let own = raft.log().term_at(commit.max(raft.log().base()));
-    group.ensure(
-        own == Some(raft.current_term()),
-        Judge::ConfigurationChain,
-        "before anything of the term is committed",
-        |_| format!("node {node} changes the members at {index}, having committed {own:?}"),
-    );
+    let cause = "before anything of the term is committed";
+    group.ensure(own == Some(raft.current_term()), Judge::ConfigurationChain, cause, |_| {
+        format!("node {node} changes the members at {index}, having committed {own:?}")
+    });
     group.ensure(follows(&configuration, next), Judge::ConfigurationChain, "too far", |_| {
         format!("at {index} {next:?} follows {configuration:?}")
     });

@@ -7,6 +7,7 @@ use crate::description::{listed, members};
 use crate::findings::Judge;
 use crate::group::{Group, Step, quorum};
 use crate::host::Node;
+use crate::observations::Grants;
 use crate::properties::LAST_ELECTION;
 
 /// Called after a step.
@@ -68,15 +69,17 @@ pub fn ballot(group: &mut Group, node: NodeId, raft: &Node) {
     });
 }
 
+/// True if the node and the grants for its term are a quorum of its configuration before the step.
+fn has_quorum(group: &Group, step: &Step<'_>, grants: Grants) -> bool {
+    let (_, configuration) = group.of(step.node).configurations.at(step.before.configuration);
+    quorum(configuration, |node| node == step.node || grants.has_in(step.raft.current_term(), node))
+}
+
 /// A node that starts an election must have the pre-votes of a quorum, each counted once.
 fn pre_votes_were_granted(group: &mut Group, step: &Step<'_>) {
-    let witness = group.of(step.node);
-    let grants = witness.pre_granted;
-    let current = grants.term == step.raft.current_term();
-    let granted = |node| node == step.node || current && grants.has(node);
-    let (_, configuration) = witness.configurations.at(step.before.configuration);
-    let enough = quorum(configuration, granted);
-    let (judge, cause) = match current && grants.repeated {
+    let grants = group.of(step.node).pre_granted;
+    let enough = has_quorum(group, step, grants);
+    let (judge, cause) = match grants.term == step.raft.current_term() && grants.repeated {
         true => (Judge::Electorate, "pre-votes"),
         false => (Judge::ElectionSafety, "without the pre-votes of a quorum"),
     };
@@ -94,8 +97,7 @@ fn votes_were_granted(group: &mut Group, step: &Step<'_>) {
     let honest = votes.iter().all(|node| {
         let again = counted & 1 << node.0 != 0;
         counted |= 1_u32 << node.0;
-        let granted = grants.term == step.raft.current_term() && grants.has(*node);
-        !again && (granted || *node == step.node)
+        !again && (grants.has_in(step.raft.current_term(), *node) || *node == step.node)
     });
     group.ensure(honest, Judge::Electorate, "votes", |_| {
         format!("node {} counts the votes {}, but has got {grants}", step.node, listed(votes))
@@ -103,20 +105,11 @@ fn votes_were_granted(group: &mut Group, step: &Step<'_>) {
 }
 
 fn elected_by_a_quorum(group: &mut Group, step: &Step<'_>) {
-    let witness = group.of(step.node);
-    let grants = witness.granted;
-    let current = grants.term == step.raft.current_term();
-    let granted = |node: NodeId| node == step.node || current && grants.has(node);
-    let (_, configuration) = witness.configurations.at(step.before.configuration);
-    let elected = quorum(configuration, granted);
+    let elected = has_quorum(group, step, group.of(step.node).granted);
     group.ensure(elected, Judge::ElectionSafety, "without a quorum", |group| {
-        let (votes, configuration) = (step.raft.votes(), group.of(step.node).configuration());
-        format!(
-            "node {} leads by the votes {} of {}",
-            step.node,
-            listed(votes),
-            members(configuration)
-        )
+        let (node, votes) = (step.node, listed(step.raft.votes()));
+        let members = members(group.of(node).configuration());
+        format!("node {node} leads by the votes {votes} of {members}")
     });
 }
 

@@ -193,37 +193,11 @@ fn exact(group: &mut Group, node: NodeId, snapshot: &Snapshot<Answer>) {
 pub fn durable(group: &mut Group, node: NodeId, record: &Written) {
     match record {
         Record::Append { first, entries } => {
-            let until = first + entries.len() as u64;
-            let after = |index: LogIndex| match index < until {
-                true => Some(entries[(index - first) as usize].term),
-                false => None,
-            };
+            let after = |index: LogIndex| entries.get((index - first) as usize).map(|one| one.term);
             keeps_committed(group, node, *first, after);
         }
         Record::Image(image) => {
-            let snapshot = image.snapshot.as_ref();
-            let index = snapshot.map_or(0, |snapshot| snapshot.metadata.last_included_index);
-            group.ensure(
-                image.base <= index,
-                Judge::Bounds,
-                "compacted without a snapshot",
-                |group| {
-                    let disk = &group.of(node).disk;
-                    let name = |index| match index {
-                        0 => "no snapshot".to_owned(),
-                        _ => format!("a snapshot up to {index}"),
-                    };
-                    format!(
-                        "node {node} makes a checkpoint durable that has {} and a log compacted up \
-                         to {}; a crash now loses those entries. Before, its disk had {} and a log \
-                         up to {}",
-                        name(index),
-                        image.base,
-                        name(disk.snapshot),
-                        disk.log.last()
-                    )
-                },
-            );
+            covers_compacted(group, node, image);
             let after = |index: LogIndex| {
                 let behind = (index - image.base) as usize;
                 image.entries.get(behind.wrapping_sub(1)).map(|entry| entry.term)
@@ -233,6 +207,23 @@ pub fn durable(group: &mut Group, node: NodeId, record: &Written) {
         Record::Ballot { term, voted_for } => terms::durable(group, node, *term, *voted_for),
         Record::Commit(_) | Record::Chunk(_) => {}
     }
+}
+
+/// The snapshot of an image must cover the entries that its log has compacted.
+fn covers_compacted(group: &mut Group, node: NodeId, image: &Image<Command, Answer>) {
+    let index = image.snapshot.as_ref().map_or(0, |one| one.metadata.last_included_index);
+    group.ensure(image.base <= index, Judge::Bounds, "compacted without a snapshot", |group| {
+        let (disk, base) = (&group.of(node).disk, image.base);
+        let [new, old] = [index, disk.snapshot].map(|index| match index {
+            0 => "no snapshot".to_owned(),
+            _ => format!("a snapshot up to {index}"),
+        });
+        format!(
+            "node {node} makes a checkpoint durable that has {new} and a log compacted up to \
+             {base}; a crash now loses those entries. Before, its disk had {old} and a log up to {}",
+            disk.log.last()
+        )
+    });
 }
 
 /// A disk that replaces its log from an index on must keep all committed entries.

@@ -48,11 +48,8 @@ pub fn append(
     let log = &group.of(node).memory;
     let before = request.prev_log_index;
     let meets = log.at(before) == Some(request.prev_log_term);
-    let same = request
-        .entries
-        .iter()
-        .zip(before + 1..)
-        .all(|(entry, index)| log.at(index) == Some(entry.term));
+    let mut entries = (before + 1..).zip(request.entries.iter());
+    let same = entries.all(|(index, entry)| log.at(index) == Some(entry.term));
     group.ensure(meets, Judge::MessageTruth, "what comes before", |group| {
         let log = &group.of(node).memory;
         let actual = match log.at(before) {
@@ -70,13 +67,9 @@ pub fn append(
         format!("node {node} sends entries behind {before} that its log does not have")
     });
     let commit = raft.commit_index();
-    let leads = raft.role() == Role::Leader;
-    let committed = request.leader_commit <= commit || !leads;
-    group.ensure(committed, Judge::MessageTruth, "commit index", |_| {
-        format!(
-            "node {node} says that {} is committed; it knows of {commit}",
-            request.leader_commit
-        )
+    let (leads, said) = (raft.role() == Role::Leader, request.leader_commit);
+    group.ensure(said <= commit || !leads, Judge::MessageTruth, "commit index", |_| {
+        format!("node {node} says that {said} is committed; it knows of {commit}")
     });
     if !request.entries.is_empty() {
         within_limits(group, node, raft, to, request);

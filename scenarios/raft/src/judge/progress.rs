@@ -55,7 +55,7 @@ fn newcomers_begin_anew(group: &mut Group, step: &Step<'_>) {
 }
 
 fn follower_is_as_thought(group: &mut Group, step: &Step<'_>, follower: NodeId) {
-    let leadership = step.raft.leadership();
+    let (node, leadership) = (step.node, step.raft.leadership());
     let Some(matched) = leadership.match_index(follower) else {
         group.of_mut(step.node).matched[follower.index()] = 0;
         return;
@@ -65,15 +65,13 @@ fn follower_is_as_thought(group: &mut Group, step: &Step<'_>, follower: NodeId) 
     let before = std::mem::replace(known, matched);
     group.ensure(matched >= before, Judge::ProgressSane, "falls", |_| {
         format!(
-            "leader {} lowers the match index of node {follower} from {before} to {matched}",
-            step.node
+            "leader {node} lowers the match index of node {follower} from {before} to {matched}"
         )
     });
     group.ensure(next > matched, Judge::ProgressSane, "sends what is there", |_| {
         format!(
-            "leader {} sets the next index of node {follower} to {next}, although its match \
-                 index is {matched}",
-            step.node
+            "leader {node} sets the next index of node {follower} to {next}, although its match \
+             index is {matched}"
         )
     });
     if matched > before {
@@ -82,7 +80,7 @@ fn follower_is_as_thought(group: &mut Group, step: &Step<'_>, follower: NodeId) 
         let has_left =
             *index <= matched.min(step.before.commit) && !configuration.contains(follower);
         group.ensure(!has_left, Judge::ProgressSane, "not dropped", |_| {
-            format!("leader {} keeps node {follower}, which has its committed removal", step.node)
+            format!("leader {node} keeps node {follower}, which has its committed removal")
         });
     }
 }

@@ -71,12 +71,10 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
     group.ensure(is_in_time, Judge::CommandAnswered, "a batch", |_| {
         format!("node {node} has {batched} waiting proposals, which are due or have no timer")
     });
-    group.ensure(
-        !(step.heard.proposal && step.heard.overload),
-        Judge::LogBounded,
-        "accepted",
-        |_| format!("node {node} accepts a proposal beyond its limits"),
-    );
+    let exceeds = step.heard.proposal && step.heard.overload;
+    group.ensure(!exceeds, Judge::LogBounded, "accepted", |_| {
+        format!("node {node} accepts a proposal beyond its limits")
+    });
 }
 
 /// After the faults, a leader that cannot keep up refuses proposals, so that its backlog does not

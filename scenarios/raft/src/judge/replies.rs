@@ -70,14 +70,11 @@ fn applied(group: &mut Group, node: NodeId, pending: &Pending, index: LogIndex, 
             format!("node {node} says that {command:?} is applied at {index}")
         });
     };
-    let same = match &fact.payload {
-        Payload::Command { command: there, session: stamp } => match (session, stamp) {
-            (Some(one), Some(other)) => {
-                (one.client, one.sequence) == (other.client, other.sequence)
-            }
-            (None, None) => **there == *command,
-            _ => false,
-        },
+    let same = match (&fact.payload, session) {
+        (Payload::Command { session: Some(other), .. }, Some(one)) => {
+            (one.client, one.sequence) == (other.client, other.sequence)
+        }
+        (Payload::Command { command: there, session: None }, None) => **there == *command,
         _ => false,
     };
     group.ensure(same, Judge::ReplyTruth, "another command", |group| {
@@ -227,10 +224,7 @@ fn redirected(group: &mut Group, node: NodeId, raft: &Node, hint: Option<NodeId>
         None => witness.known_leader(raft, clock).is_none(),
     };
     group.ensure(is_right && raft.role() != Role::Leader, Judge::ReplyTruth, "a redirect", |_| {
-        format!(
-            "node {node} is {} in term {term}, and names {} as leader",
-            raft.role().name(),
-            named(hint)
-        )
+        let (role, hint) = (raft.role().name(), named(hint));
+        format!("node {node} is {role} in term {term}, and names {hint} as leader")
     });
 }

@@ -68,23 +68,20 @@ fn leader_hears_a_quorum(group: &mut Group, step: &Step<'_>) {
 fn log_is_short(group: &mut Group, step: &Step<'_>) {
     let (raft, options) = (step.raft, step.raft.options());
     let kept = options.snapshot_threshold + options.trailing_entries;
-    let applied = raft.last_applied().saturating_sub(raft.log().base());
-    group.ensure(applied <= kept, Judge::LogBounded, "applied", |_| {
-        format!("node {} keeps {applied} entries that it has applied", step.node)
+    let (node, applied) = (step.node, raft.last_applied());
+    let held = applied.saturating_sub(raft.log().base());
+    group.ensure(held <= kept, Judge::LogBounded, "applied", |_| {
+        format!("node {node} keeps {held} entries that it has applied")
     });
     let snapshot = raft.snapshot().map_or(0, |snapshot| snapshot.metadata.last_included_index);
-    let is_due = raft.last_applied() >= snapshot + options.snapshot_threshold;
+    let is_due = applied >= snapshot + options.snapshot_threshold;
     group.ensure(!is_due, Judge::LogBounded, "no snapshot", |_| {
-        format!(
-            "node {} has applied {}, and its snapshot is at {snapshot}",
-            step.node,
-            raft.last_applied()
-        )
+        format!("node {node} has applied {applied}, and its snapshot is at {snapshot}")
     });
-    let open = raft.log().last_index().saturating_sub(raft.last_applied());
+    let open = raft.log().last_index().saturating_sub(applied);
     let most = options.uncommitted_limit as u64 + options.entries_per_message as u64 + kept;
     group.ensure(open <= most, Judge::LogBounded, "not applied", |_| {
-        format!("node {} has {open} entries that it has not applied", step.node)
+        format!("node {node} has {open} entries that it has not applied")
     });
 }
 

@@ -15,8 +15,7 @@ use crate::limits::longest_timeout;
 pub fn hands_over(group: &mut Group, node: NodeId, to: NodeId, term: Term) {
     group.tally.transfers += 1;
     group.of_mut(node).handed_over = term;
-    let log = &group.of(node).memory;
-    let (last, last_term) = (log.last(), log.at(log.last()).unwrap_or(0));
+    let (last_term, last) = group.of(node).log_end();
     let target = &group.of(to).disk;
     let has_all = group.has_stored(node, to, last, last_term) || target.term > term;
     group.ensure(has_all, Judge::Transfer, "to one that lacks entries", |group| {

@@ -92,12 +92,10 @@ fn answers_forwarded(
     clock: Time,
 ) {
     let Some(index) = index else {
-        return group.ensure(
-            read.refused || clock >= read.deadline,
-            Judge::ReadAnswered,
-            "refused",
-            |_| format!("node {node} refuses {read:?} at {clock}, before its time limit"),
-        );
+        let has_reason = read.refused || clock >= read.deadline;
+        return group.ensure(has_reason, Judge::ReadAnswered, "refused", |_| {
+            format!("node {node} refuses {read:?} at {clock}, before its time limit")
+        });
     };
     group.tally.follower_reads += 1;
     let is_confirmed = read.indices.is_some_and(|(lowest, _)| lowest <= index);

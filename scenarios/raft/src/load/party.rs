@@ -230,45 +230,39 @@ impl Host for Party {
 
     #[inline(always)]
     fn given<'a>(input: &'a Input<Self>, _: usize, mut each: impl FnMut(usize, GroupInput<'a>)) {
-        each(
-            0,
-            match input {
-                Input::Start => GroupInput::Start,
-                Input::Message { from, message: Word::Raft(message) } => {
-                    GroupInput::Message { from: *from, message }
-                }
-                Input::Message { message: Word::Ask(id, request), .. } => {
-                    GroupInput::Request { id: *id, request }
-                }
-                Input::Timer(Wait::Raft(timer)) => GroupInput::Timer(*timer),
-                Input::Message { message: Word::Tell(..), .. }
-                | Input::Timer(Wait::Again)
-                | Input::Request { .. } => return,
-            },
-        );
+        let given = match input {
+            Input::Start => GroupInput::Start,
+            Input::Message { from, message: Word::Raft(message) } => {
+                GroupInput::Message { from: *from, message }
+            }
+            Input::Message { message: Word::Ask(id, request), .. } => {
+                GroupInput::Request { id: *id, request }
+            }
+            Input::Timer(Wait::Raft(timer)) => GroupInput::Timer(*timer),
+            Input::Message { message: Word::Tell(..), .. }
+            | Input::Timer(Wait::Again)
+            | Input::Request { .. } => return,
+        };
+        each(0, given);
     }
 
     #[inline(always)]
     fn acts<'a>(effect: &'a Effect<Self>, _: usize, mut each: impl FnMut(usize, GroupEffect<'a>)) {
-        each(
-            0,
-            match effect {
-                Effect::Send { to, message: Word::Raft(message) } => {
-                    GroupEffect::Send { to: *to, message }
-                }
-                Effect::Send { message: Word::Tell(id, response), .. } => {
-                    GroupEffect::Respond { id: *id, response }
-                }
-                Effect::Write(record) | Effect::Checkpoint(record) => GroupEffect::Write(record),
-                Effect::SetTimer { timer: Wait::Raft(timer), after } => {
-                    GroupEffect::SetTimer(*timer, *after)
-                }
-                Effect::CancelTimer { timer: Wait::Raft(timer) } => {
-                    GroupEffect::CancelTimer(*timer)
-                }
-                _ => return,
-            },
-        );
+        let act = match effect {
+            Effect::Send { to, message: Word::Raft(message) } => {
+                GroupEffect::Send { to: *to, message }
+            }
+            Effect::Send { message: Word::Tell(id, response), .. } => {
+                GroupEffect::Respond { id: *id, response }
+            }
+            Effect::Write(record) | Effect::Checkpoint(record) => GroupEffect::Write(record),
+            Effect::SetTimer { timer: Wait::Raft(timer), after } => {
+                GroupEffect::SetTimer(*timer, *after)
+            }
+            Effect::CancelTimer { timer: Wait::Raft(timer) } => GroupEffect::CancelTimer(*timer),
+            _ => return,
+        };
+        each(0, act);
     }
 
     fn written(record: &Written, mut each: impl FnMut(usize, &Written)) {

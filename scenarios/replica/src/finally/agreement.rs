@@ -52,10 +52,7 @@ fn difference(world: &World<'_, Replication>, one: NodeId, other: NodeId, seq: u
 
 /// Every sequence number that was used twice was so for a known reason.
 pub fn forks_are_explained(world: &World<'_, Replication>) -> Verdict {
-    match &world.ghost().history.unexplained {
-        Some(detail) => Err(Violation::new(detail.clone())),
-        None => Ok(()),
-    }
+    world.ghost().history.unexplained.as_deref().map_or(Ok(()), |detail| Err(detail.into()))
 }
 
 /// No sequence number is used twice in a polite run.
@@ -72,11 +69,9 @@ pub fn nothing_changed(world: &World<'_, Replication>) -> Verdict {
     for (node, machine) in world.live() {
         let log = machine.log();
         for entry in log.entries() {
-            if !world.ghost().history.knows(entry) {
-                return Err(Violation::new(format!(
-                    "node {node} holds {entry:?}, which was never appended"
-                )));
-            }
+            ensure(world.ghost().history.knows(entry), || {
+                format!("node {node} holds {entry:?}, which was never appended")
+            })?;
         }
         ensure(log.len() as u64 == log.next_seq() - log.first_seq(), || {
             format!("the log of node {node} has a hole")

@@ -1,12 +1,10 @@
 //! Convergence: one stable leader, and all others have its log.
 
-use std::time::Duration;
-
 use stormglass_machine::NodeId;
 use stormglass_replica::{Hardening, Replica, Role, Storage};
 use stormglass_simulator::{Verdict, Violation, World};
 
-use super::participants;
+use super::{leaders, participants};
 use crate::Replication;
 use crate::defects::Defect;
 use crate::plan::in_words;
@@ -16,10 +14,7 @@ use crate::plan::in_words;
 /// Without hardening there are states without a leader that nodes cannot leave. Each replica must
 /// be in one of them, or the violation is a new one.
 pub fn one_leader(world: &World<'_, Replication>) -> Verdict {
-    let leaders: Vec<NodeId> = participants(world)
-        .filter(|(_, machine)| machine.role() == Role::Leader)
-        .map(|(node, _)| node)
-        .collect();
+    let leaders: Vec<NodeId> = leaders(world).map(|(node, _)| node).collect();
     match leaders[..] {
         [] if participants(world).next().is_none() => Ok(()),
         [] => Err(leaderless(world)),
@@ -45,23 +40,15 @@ pub fn one_leader(world: &World<'_, Replication>) -> Verdict {
 }
 
 fn leaderless(world: &World<'_, Replication>) -> Violation {
-    let detail = || {
-        let states = participants(world).map(|(node, machine)| {
-            let belief = in_words(machine.belief());
-            format!("node {node} is {:?} and believes in {belief}", machine.role())
-        });
-        format!("{}; no node leads", states.collect::<Vec<_>>().join(", "))
-    };
-    let mut worst = None;
-    for (_, machine) in participants(world) {
-        match stuck(world, machine) {
-            Some(defect) => worst = worst.max(Some(defect)),
-            None => return Violation::new(detail()).because("nobody leads"),
-        }
-    }
-    match worst.filter(|_| world.scenario().is_faithful()) {
-        Some(defect) => Violation::new(detail()).known(defect.to_string()),
-        None => Violation::new(detail()).because("nobody leads"),
+    let states = participants(world).map(|(node, machine)| {
+        let belief = in_words(machine.belief());
+        format!("node {node} is {:?} and believes in {belief}", machine.role())
+    });
+    let violation = Violation::new(format!("{}; no node leads", Vec::from_iter(states).join(", ")));
+    let defects: Option<Vec<_>> = participants(world).map(|(_, one)| stuck(world, one)).collect();
+    match defects.into_iter().flatten().max().filter(|_| world.scenario().is_faithful()) {
+        Some(defect) => violation.known(defect.to_string()),
+        None => violation.because("nobody leads"),
     }
 }
 
@@ -85,11 +72,7 @@ fn stuck(world: &World<'_, Replication>, machine: &Replica) -> Option<Defect> {
 /// All participants have the log of the leader, as far as they have room for it. Without hardening,
 /// a replica that cannot skip keeps asking, and may use up the leader's budget for the others.
 pub fn caught_up(world: &World<'_, Replication>) -> Verdict {
-    let Some((leader, leading)) =
-        participants(world).find(|(_, machine)| machine.role() == Role::Leader)
-    else {
-        return Ok(());
-    };
+    let Some((leader, leading)) = leaders(world).next() else { return Ok(()) };
     let wedged = participants(world).any(|(_, machine)| cannot_skip(world, machine, leading));
     for (node, machine) in participants(world) {
         let level = match world.scenario().is_faithful() {
@@ -130,9 +113,4 @@ fn cannot_skip(world: &World<'_, Replication>, machine: &Replica, leading: &Repl
     let below = machine.tail() < leading.log().first_seq();
     let persistent = machine.config().storage == Storage::Persistent;
     world.scenario().is_faithful() && below && (persistent || leading.log().is_empty())
-}
-
-/// The total and the longest time with two or more leaders.
-pub fn dual_leader_time(world: &World<'_, Replication>) -> (Duration, Duration) {
-    world.ghost().leaderships.finish(world.now())
 }

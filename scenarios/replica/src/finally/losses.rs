@@ -1,10 +1,10 @@
 //! The outcomes of acknowledged appends. The protocol does not guarantee that they survive, but
 //! each loss must have a reason.
 
-use stormglass_replica::{Replica, Role};
+use stormglass_replica::Replica;
 use stormglass_simulator::{Facts, Verdict, Violation, World};
 
-use super::participants;
+use super::leaders;
 use crate::Replication;
 use crate::oracle::history::{Appended, digest};
 
@@ -33,7 +33,7 @@ fn loss(leader: &Replica, append: &Appended) -> Option<Loss> {
 }
 
 fn final_leader<'w>(world: &'w World<'_, Replication>) -> Option<&'w Replica> {
-    let mut leaders = participants(world).filter(|(_, machine)| machine.role() == Role::Leader);
+    let mut leaders = leaders(world);
     let only = leaders.next().map(|(_, machine)| machine);
     only.filter(|_| leaders.next().is_none())
 }
@@ -61,16 +61,9 @@ pub fn count(world: &World<'_, Replication>, facts: &mut Facts) {
     let acknowledged = world.ghost().history.all().iter().filter(|append| append.acknowledged);
     facts.add("appends acknowledged", acknowledged.clone().count() as u64);
     let Some(leader) = final_leader(world) else { return };
-    let (mut shadowed, mut trimmed, mut never) = (0, 0, 0);
-    for append in acknowledged {
-        match loss(leader, append) {
-            Some(Loss::Shadowed) => shadowed += 1,
-            Some(Loss::Trimmed) => trimmed += 1,
-            Some(Loss::NeverReplicated) => never += 1,
-            None => {}
-        }
-    }
-    facts.add("lost: another entry has the number", shadowed);
-    facts.add("lost: swept or skipped", trimmed);
-    facts.add("lost: never replicated", never);
+    let lost =
+        |how| acknowledged.clone().filter(|one| loss(leader, one) == Some(how)).count() as u64;
+    facts.add("lost: another entry has the number", lost(Loss::Shadowed));
+    facts.add("lost: swept or skipped", lost(Loss::Trimmed));
+    facts.add("lost: never replicated", lost(Loss::NeverReplicated));
 }

@@ -5,7 +5,7 @@ pub mod convergence;
 pub mod losses;
 
 use stormglass_machine::NodeId;
-use stormglass_replica::Replica;
+use stormglass_replica::{Replica, Role};
 use stormglass_simulator::World;
 
 use super::Replication;
@@ -15,6 +15,11 @@ pub fn participants<'w>(
     world: &'w World<'_, Replication>,
 ) -> impl Iterator<Item = (NodeId, &'w Replica)> {
     world.live().filter(|(node, machine)| is_member(world, *node) && !machine.is_closed())
+}
+
+/// The participants that lead.
+fn leaders<'w>(world: &'w World<'_, Replication>) -> impl Iterator<Item = (NodeId, &'w Replica)> {
+    participants(world).filter(|(_, machine)| machine.role() == Role::Leader)
 }
 
 /// True if this node is in its own replica set and in that of the first node, on its channel.

@@ -120,19 +120,16 @@ impl Answers {
             // A single entry may exceed the limit.
             count > 0 && cost + next > limit
         });
-        self.findings.expect(
-            Rule::Content,
-            is_own && is_full && (cost <= limit || count == 1),
-            || {
-                format!(
-                    "node {} holds {}, and answers {} with {}, which cost {cost} of {limit} bytes",
-                    step.node,
-                    log.describe(),
-                    step.handling,
-                    entries_in_words(response.first_seq, response.first_seq + count)
-                )
-            },
-        );
+        let fits = cost <= limit || count == 1;
+        self.findings.expect(Rule::Content, is_own && is_full && fits, || {
+            format!(
+                "node {} holds {}, and answers {} with {}, which cost {cost} of {limit} bytes",
+                step.node,
+                log.describe(),
+                step.handling,
+                entries_in_words(response.first_seq, response.first_seq + count)
+            )
+        });
         let said = (response.previous, response.leader_first_retained);
         let wanted = (log.stamp_before(first).unwrap_or_default(), floor(step, log));
         self.findings.expect(Rule::Content, said == wanted, || {

@@ -167,16 +167,10 @@ impl Disk {
         let claimed = step.machine.durable_tail();
         let is_exact = matches!(step.handling, Handling::Start)
             || step.effects.iter().any(|effect| matches!(effect, Effect::Checkpoint(_)));
-        self.findings.expect(
-            Rule::Flushed,
-            claimed == durable || claimed < durable && !is_exact,
-            || {
-                format!(
-                    "node {} reports the durable tail {claimed} instead of {durable}",
-                    step.node
-                )
-            },
-        );
+        let is_true = claimed == durable || claimed < durable && !is_exact;
+        self.findings.expect(Rule::Flushed, is_true, || {
+            format!("node {} reports the durable tail {claimed} instead of {durable}", step.node)
+        });
     }
 
     /// Number of obsolete records, and its limit.

@@ -115,7 +115,7 @@ impl Gates {
             }
             // Another oracle checks the tail of an empty log after a restart.
             Handling::Start => {}
-            _ => self.tail(step, step.machine.tail() == step.before.tail, step.before.tail),
+            _ => change = self.ignores(step),
         }
         self.abandon(step, change);
         self.register(step);
@@ -153,13 +153,8 @@ impl Gates {
     /// The node may have acted on the answer only if it was requested and from the believed leader.
     fn answered(&mut self, step: &Step<'_>, from: NodeId, live: bool) {
         let acted = step.machine.trace().sync.iter().any(|action| {
-            matches!(
-                action,
-                SyncAction::Applied { .. }
-                    | SyncAction::Rejected { .. }
-                    | SyncAction::Skipped { .. }
-                    | SyncAction::Truncated { .. }
-            )
+            use SyncAction::{Applied, Rejected, Skipped, Truncated};
+            matches!(action, Applied { .. } | Rejected { .. } | Skipped { .. } | Truncated { .. })
         });
         self.counters(step);
         let (node, answer) = (step.node, *step.handling);

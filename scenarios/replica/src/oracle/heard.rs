@@ -227,7 +227,7 @@ impl Knowledge {
         let wanted = election.filter(|election| *election != Election::Nobody);
         if seen != wanted {
             let text = self.wrong_election(step, silence, seen, wanted);
-            self.findings.expect(Rule::Winner, false, || text);
+            self.findings.add(Rule::Winner, "", || text);
         }
         let ended = wanted.is_some();
         self.belief(step, step.before.belief.filter(|_| !ended), Rule::Election);

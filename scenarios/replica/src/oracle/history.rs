@@ -51,7 +51,7 @@ pub struct Appended {
     pub at: Time,
     pub leading: bool,
     pub acknowledged: bool,
-    next: Option<u32>,
+    next: Option<usize>,
 }
 
 /// An uninterrupted leadership of a node.
@@ -70,7 +70,7 @@ pub struct Stint {
 pub struct History {
     appended: Vec<Appended>,
     /// The latest append for each sequence number.
-    latest: Vec<Option<u32>>,
+    latest: Vec<Option<usize>>,
     pub forks: [u64; 5],
     pub unexplained: Option<String>,
     causes: Vec<(u64, ForkCause)>,
@@ -88,7 +88,7 @@ impl History {
         if let Some(earlier) = earlier {
             self.fork(entry.seq, node, role, earlier, act);
         }
-        let next = self.latest[index].replace(self.appended.len() as u32);
+        let next = self.latest[index].replace(self.appended.len());
         let leading = role == Role::Leader;
         let (seq, at, acknowledged) = (entry.seq, now, false);
         self.appended.push(Appended { seq, digest, node, at, leading, acknowledged, next });
@@ -120,25 +120,21 @@ impl History {
 
     /// Marks an append as acknowledged.
     pub fn acknowledge(&mut self, seq: u64, node: NodeId) {
-        let mut place = self.latest.get(seq as usize).copied().flatten();
-        while let Some(index) = place {
-            let append = &mut self.appended[index as usize];
-            if append.node == node {
-                append.acknowledged = true;
-                return;
-            }
-            place = append.next;
+        let own = self.positions(seq).find(|position| self.appended[*position].node == node);
+        if let Some(position) = own {
+            self.appended[position].acknowledged = true;
         }
+    }
+
+    /// The positions of all appends with this sequence number, latest first.
+    fn positions(&self, seq: u64) -> impl Iterator<Item = usize> {
+        let latest = self.latest.get(seq as usize).copied().flatten();
+        std::iter::successors(latest, |position| self.appended[*position].next)
     }
 
     /// All appends with this sequence number, latest first.
     pub fn of(&self, seq: u64) -> impl Iterator<Item = &Appended> {
-        let mut place = self.latest.get(seq as usize).copied().flatten();
-        std::iter::from_fn(move || {
-            let append = &self.appended[place? as usize];
-            place = append.next;
-            Some(append)
-        })
+        self.positions(seq).map(|position| &self.appended[position])
     }
 
     /// Every append, oldest first.

@@ -12,7 +12,6 @@ pub struct Leaderships {
     stints: Vec<Stint>,
     announced: Vec<(NodeId, u64, Time)>,
     leaders: u32,
-    since: Time,
     /// The total time with more than one leader.
     pub two_at_once: Duration,
     /// The longest uninterrupted time with more than one leader.
@@ -66,29 +65,19 @@ impl Leaderships {
             return;
         }
         self.changed_at = now;
-        if self.leaders > 1 {
-            self.two_at_once += now.since(self.since);
-        }
-        self.since = now;
         self.leaders = if leads { self.leaders + 1 } else { self.leaders - 1 };
-        match self.two_since {
-            None if self.leaders > 1 => self.two_since = Some(now),
-            Some(since) if self.leaders < 2 => {
-                self.longest_two = self.longest_two.max(now.since(since));
-                self.two_since = None;
-            }
-            _ => {}
+        if self.leaders > 1 {
+            self.two_since.get_or_insert(now);
+        } else {
+            (self.two_at_once, self.longest_two) = self.finish(now);
+            self.two_since = None;
         }
     }
 
-    /// The total and the longest time with more than one leader, at the end of the run.
+    /// The total and the longest time with more than one leader, up to now.
     pub fn finish(&self, now: Time) -> (Duration, Duration) {
-        match self.two_since {
-            Some(since) => {
-                (self.two_at_once + now.since(self.since), self.longest_two.max(now.since(since)))
-            }
-            None => (self.two_at_once, self.longest_two),
-        }
+        let current = self.two_since.map_or(Duration::ZERO, |since| now.since(since));
+        (self.two_at_once + current, self.longest_two.max(current))
     }
 
     pub fn stint(&self, node: NodeId) -> Stint {

@@ -72,13 +72,10 @@ impl Shadow {
     fn compare(&mut self, machine: &Replica, history: &History) {
         let node = machine.config().node;
         for entry in machine.log().entries() {
-            let digest = digest(entry);
-            let known = self.log.get(entry.seq).map(|held| held.digest);
-            self.findings.expect(
-                Rule::Immutable,
-                known.is_none_or(|known| known == digest),
-                || format!("entry {} of node {node} is not what it was", entry.seq),
-            );
+            let is_same = self.log.get(entry.seq).is_none_or(|held| held.digest == digest(entry));
+            self.findings.expect(Rule::Immutable, is_same, || {
+                format!("entry {} of node {node} is not what it was", entry.seq)
+            });
             self.findings.expect(Rule::Provenance, history.knows(entry), || {
                 format!("node {node} holds {entry:?}, which was never appended")
             });

@@ -89,11 +89,10 @@ impl<E: Example> History<E> {
         let (number, outcome) = (commit.number, commit.outcome.clone());
         let new = Last { sequence: session.sequence, number, outcome };
         let old = Arc::make_mut(&mut self.sessions).insert(session.client, new);
-        findings.expect(
-            Rule::Consumed,
-            old.is_none_or(|old| old.sequence < session.sequence),
-            || format!("input {} of client {} is applied again", session.sequence, session.client),
-        );
+        let is_new = old.is_none_or(|old| old.sequence < session.sequence);
+        findings.expect(Rule::Consumed, is_new, || {
+            format!("input {} of client {} is applied again", session.sequence, session.client)
+        });
         let known = commit.sessions.get(&session.client).map(|last| (last.sequence, last.number));
         let is_known = known == Some((session.sequence, commit.number));
         findings.expect(Rule::Consumed, is_known, || {

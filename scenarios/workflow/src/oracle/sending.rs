@@ -67,33 +67,25 @@ impl<E: Example> Sent<E> {
         findings: &mut Findings,
     ) {
         let (id, action) = (&command.id, &command.action);
-        let is_wanted = unfinished.all.get(&command.id).is_some_and(|action| {
-            *action == command.action || {
-                let actions = restored::<E>(&mut (*durable.state).clone(), &process(1));
-                tracked::<E>(&actions)
-                    .any(|one| *one.id() == command.id && *one.action() == command.action)
-            }
+        let restore = || restored::<E>(&mut (*durable.state).clone(), &process(1));
+        let is_wanted = unfinished.all.get(id).is_some_and(|asked| {
+            asked == action
+                || tracked::<E>(&restore()).any(|one| one.id() == id && one.action() == action)
         });
         findings.expect(Rule::Committed, is_wanted, || {
             format!("node 0 sends {action:?} as {id:?}, which no durable commit has asked for")
         });
         let Transmission { start, nth } = command.transmission;
         let last = self.last.replace(command.transmission);
-        findings.expect(
-            Rule::Once,
-            last.is_none_or(|last| last.start != start || last.nth < nth),
-            || {
-                format!(
-                    "node 0 uses {:?} twice, which looks like a duplicate",
-                    command.transmission
-                )
-            },
-        );
+        let is_new = last.is_none_or(|last| last.start != start || last.nth < nth);
+        findings.expect(Rule::Once, is_new, || {
+            format!("node 0 uses {:?} twice, which looks like a duplicate", command.transmission)
+        });
         if E::is_single(&command.action) {
             let times = self.single.entry(command.id.clone()).or_default();
             *times += 1;
             findings.expect(Rule::Once, *times == 1, || {
-                let restored = restored::<E>(&mut (*durable.state).clone(), &process(1));
+                let restored = restore();
                 format!(
                     "node 0 has sent {action:?} as {id:?} {times} times, but it is not \
                      idempotent. Timeouts and restarts send the actions that `restore` returns, \

@@ -4,28 +4,21 @@ use std::any::Any;
 use std::task::Poll;
 
 use stormglass_workflow::{
-    Action, ActionList, ActionsContainer, Input, Process, SnapshotOf, TrackedAction, Transaction,
-    poll_once,
+    Action, ActionList, ActionsContainer, Input, Process, SnapshotOf, StateMachine, TrackedAction,
+    Transaction, poll_once,
 };
 
 use crate::example::Example;
 
 /// The input of a transition.
-pub type InputOf<E> = Input<
-    <E as stormglass_workflow::StateMachine>::TrackedAction,
-    <E as stormglass_workflow::StateMachine>::Input,
->;
+pub type InputOf<E> = Input<<E as StateMachine>::TrackedAction, <E as StateMachine>::Input>;
 /// The actions that a transition asks for.
-pub type ActionsOf<E> = Vec<
-    Action<
-        <E as stormglass_workflow::StateMachine>::UntrackedAction,
-        <E as stormglass_workflow::StateMachine>::TrackedAction,
-    >,
->;
+pub type ActionsOf<E> =
+    Vec<Action<<E as StateMachine>::UntrackedAction, <E as StateMachine>::TrackedAction>>;
 /// A tracked action of an example.
-pub type TrackedOf<E> = TrackedAction<<E as stormglass_workflow::StateMachine>::TrackedAction>;
+pub type TrackedOf<E> = TrackedAction<<E as StateMachine>::TrackedAction>;
 
-type ReadsOf<E> = <<E as stormglass_workflow::StateMachine>::State as Transaction>::Reads;
+type ReadsOf<E> = <<E as StateMachine>::State as Transaction>::Reads;
 
 /// A trial run of a transition.
 pub struct Trial<E: Example> {

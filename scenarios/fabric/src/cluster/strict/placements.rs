@@ -13,6 +13,7 @@ use stormglass_raft::Role;
 
 use super::super::super::members::numbers;
 use super::super::model::Model;
+use super::super::planned::{count, nodes_of};
 use super::super::setup;
 use super::{Checker, Judge};
 
@@ -24,14 +25,6 @@ struct Task<'a> {
     existing: Vec<MemberId>,
     /// The slots that other workloads leave to it, where there are any.
     slots: BTreeMap<MemberId, usize>,
-}
-
-fn count(nodes: &[MemberId], member: &MemberId) -> usize {
-    nodes.iter().filter(|node| *node == member).count()
-}
-
-fn nodes_of(shape: &Model, workload: WorkloadId) -> &[MemberId] {
-    shape.placements.get(&workload).map_or(&[], |one| &one.0)
 }
 
 impl Task<'_> {

@@ -97,16 +97,10 @@ impl Checker<'_> {
         for command in &plan.commands {
             let moved = &self.memory.process.proposals.moved;
             let since = subject(command).and_then(|member| Some(now.since(*moved.get(&member)?)));
-            self.ensure(
-                since.is_none_or(|one| one >= options.damping),
-                Judge::PromotesTheFit,
-                || {
-                    format!(
-                        "plans {} only {since:?} after another change",
-                        describe_command(command)
-                    )
-                },
-            );
+            let has_rested = since.is_none_or(|one| one >= options.damping);
+            self.ensure(has_rested, Judge::PromotesTheFit, || {
+                format!("plans {} only {since:?} after another change", describe_command(command))
+            });
         }
     }
 
