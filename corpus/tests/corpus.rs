@@ -2,6 +2,9 @@
 //! make the run of a log drift; only the golden log of each scenario must replay exactly. Every bug that
 //! can be planted has its log.
 
+mod files;
+
+use std::error::Error;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
@@ -9,27 +12,13 @@ use serde_json::Value;
 use stormglass_campaign::{Planted, Registry};
 use stormglass_replay::{Form, Picture, RawLog};
 
+use files::logs;
+
 /// Advice for intended changes of a machine, a scenario or the story.
 const REWRITE: &str = "If the change is intended, rewrite the logs as CONTRIBUTING.md says";
 
-/// One folder a scenario, one log a bug.
-fn logs() -> Vec<PathBuf> {
-    let list = |folder: &Path| {
-        let entries = std::fs::read_dir(folder).unwrap_or_else(|error| {
-            panic!("{}: {error}", folder.display());
-        });
-        let paths = entries.map(|entry| entry.expect("it can be listed").path());
-        paths.collect::<Vec<_>>()
-    };
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let folders = list(root).into_iter().filter(|path| path.is_dir());
-    let mut logs: Vec<_> = folders
-        .flat_map(|folder| list(&folder))
-        .filter(|path| path.extension().is_some_and(|extension| extension == "json"))
-        .collect();
-    logs.sort();
-    logs
-}
+/// The result of checking one log.
+type Checked = Result<(), Box<dyn Error>>;
 
 /// The first log of each scenario by name.
 fn golden() -> Vec<PathBuf> {
@@ -38,16 +27,12 @@ fn golden() -> Vec<PathBuf> {
     logs
 }
 
-/// Checks every log on all cores, and lists those that fail the check.
-fn every_log(ask: impl Fn(&Registry, &RawLog) -> Result<(), String> + Sync) {
-    check_logs(&logs(), ask);
-}
-
-fn check_logs(logs: &[PathBuf], ask: impl Fn(&Registry, &RawLog) -> Result<(), String> + Sync) {
+/// Checks these logs on all cores, and lists those that fail the check.
+fn check_logs(logs: &[PathBuf], ask: impl Fn(&Registry, &RawLog) -> Checked + Sync) {
     let registry = stormglass_scenarios::registry();
     assert!(!logs.is_empty(), "the corpus is empty");
     let problem = |path: &PathBuf| {
-        let answer = RawLog::open(path).map_err(|error| error.to_string());
+        let answer = RawLog::open(path).map_err(Box::from);
         let problem = answer.and_then(|log| ask(&registry, &log)).err()?;
         Some(format!("{}: {problem}", path.display()))
     };
@@ -65,41 +50,43 @@ fn check_logs(logs: &[PathBuf], ask: impl Fn(&Registry, &RawLog) -> Result<(), S
 #[test]
 fn golden_logs_replay_exactly_and_tell_the_same_story() {
     check_logs(&golden(), |registry, log| {
-        let scenario = registry.of(log, false).map_err(|error| error.to_string())?;
-        let replay = scenario.replay(log).map_err(|error| error.to_string())?;
-        let story = scenario.story(log).map_err(|error| error.to_string())?;
+        let scenario = registry.of(log, false)?;
+        let replay = scenario.replay(log)?;
+        let story = scenario.story(log)?;
         match replay.verdict {
             "exact" if replay.story == story && replay.drift.unmatched.is_empty() => Ok(()),
-            "exact" => Err("the story is told in other words".to_owned()),
-            other => Err(format!("{other}, first difference: {:?}", replay.first_difference)),
+            "exact" => Err("the story is told in other words".into()),
+            other => {
+                Err(format!("{other}, first difference: {:?}", replay.first_difference).into())
+            }
         }
     });
 }
 
 #[test]
 fn every_log_reproduces_its_bug_with_a_summary_of_12_lines_and_a_story_of_40() {
-    every_log(|registry, log| {
-        let scenario = registry.of(log, false).map_err(|error| error.to_string())?;
-        let replay = scenario.replay(log).map_err(|error| error.to_string())?;
+    check_logs(&logs(), |registry, log| {
+        let scenario = registry.of(log, false)?;
+        let replay = scenario.replay(log)?;
         if !["exact", "drifted"].contains(&replay.verdict) {
-            return Err(replay.verdict.to_owned());
+            return Err(replay.verdict.into());
         }
-        let summary = scenario.summary(log).map_err(|error| error.to_string())?;
+        let summary = scenario.summary(log)?;
         let summary = summary.ok_or("it has no summary")?.lines(Form::default()).len();
         match (summary, replay.story.len()) {
             (..=12, ..=40) => Ok(()),
-            lines => Err(format!("lines of the summary and the story: {lines:?}")),
+            lines => Err(format!("lines of the summary and the story: {lines:?}").into()),
         }
     });
 }
 
 #[test]
 fn without_its_bug_no_log_fails() {
-    every_log(|registry, log| {
-        let scenario = registry.of(log, true).map_err(|error| error.to_string())?;
-        match scenario.replay(log).map_err(|error| error.to_string())?.verdict {
+    check_logs(&logs(), |registry, log| {
+        let scenario = registry.of(log, true)?;
+        match scenario.replay(log)?.verdict {
             "absent" => Ok(()),
-            other => Err(format!("{other} though nothing is planted")),
+            other => Err(format!("{other} though nothing is planted").into()),
         }
     });
 }
@@ -107,10 +94,10 @@ fn without_its_bug_no_log_fails() {
 #[test]
 fn nothing_in_a_golden_log_can_be_left_out() {
     check_logs(&golden(), |registry, log| {
-        let scenario = registry.of(log, false).map_err(|error| error.to_string())?;
-        match scenario.superfluous(log).map_err(|error| error.to_string())? {
+        let scenario = registry.of(log, false)?;
+        match scenario.superfluous(log)? {
             None => Ok(()),
-            Some(position) => Err(format!("it fails without deviation {position}, too")),
+            Some(position) => Err(format!("it fails without deviation {position}, too").into()),
         }
     });
 }

@@ -30,37 +30,19 @@ pub enum Change {
 }
 
 impl Change {
-    /// In the order of the table.
-    pub const ALL: [Change; 12] = [
-        Change::Nothing,
-        Change::NewMessage,
-        Change::DrawMore,
-        Change::SendOrder,
-        Change::Jitter,
-        Change::TimerNames,
-        Change::MessageNames,
-        Change::Heartbeat,
-        Change::NewRecord,
-        Change::StartRecord,
-        Change::Flush,
-        Change::Bystander,
+    /// All changes with their descriptions, in the order of the table.
+    pub const ALL: [(Change, &str); 12] = [
+        (Change::Nothing, "nothing"),
+        (Change::NewMessage, "a new kind of message, sent before the others of a step"),
+        (Change::DrawMore, "each step draws once more from the node's dice"),
+        (Change::SendOrder, "what goes to several peers is sent in the opposite order"),
+        (Change::Jitter, "timers are set to up to 5 % more, at random"),
+        (Change::TimerNames, "all timers have other names"),
+        (Change::MessageNames, "all messages have other names"),
+        (Change::Heartbeat, "a heartbeat from everybody to everybody, every 30 ms"),
+        (Change::NewRecord, "each record is preceded by one of a new sort"),
+        (Change::StartRecord, "each start is recorded, and flushed first"),
+        (Change::Flush, "each step ends with a flush"),
+        (Change::Bystander, "one node more, which takes no part"),
     ];
-
-    /// In words.
-    pub fn about(self) -> &'static str {
-        match self {
-            Change::Nothing => "nothing",
-            Change::NewMessage => "a new kind of message, sent before the others of a step",
-            Change::DrawMore => "each step draws once more from the node's dice",
-            Change::SendOrder => "what goes to several peers is sent in the opposite order",
-            Change::Jitter => "timers are set to up to 5 % more, at random",
-            Change::TimerNames => "all timers have other names",
-            Change::MessageNames => "all messages have other names",
-            Change::Heartbeat => "a heartbeat from everybody to everybody, every 30 ms",
-            Change::NewRecord => "each record is preceded by one of a new sort",
-            Change::StartRecord => "each start is recorded, and flushed first",
-            Change::Flush => "each step ends with a flush",
-            Change::Bystander => "one node more, which takes no part",
-        }
-    }
 }

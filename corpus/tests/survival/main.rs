@@ -3,12 +3,14 @@
 
 mod change;
 mod changed;
+#[path = "../files/mod.rs"]
+mod files;
 mod scenario;
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::num::NonZeroUsize;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use serde_json::Value;
@@ -33,18 +35,9 @@ struct Kept {
     signature: String,
 }
 
-/// One folder a scenario, one log a bug.
+/// The logs that are tested.
 fn corpus() -> Vec<Kept> {
-    let list = |folder: &Path| -> Vec<PathBuf> {
-        let entries = std::fs::read_dir(folder).expect("there is a corpus");
-        entries.map(|entry| entry.expect("it can be listed").path()).collect()
-    };
-    let folders = list(Path::new(env!("CARGO_MANIFEST_DIR")));
-    let folders = folders.iter().filter(|path| path.is_dir());
-    let mut paths: Vec<_> = folders.flat_map(|folder| list(folder)).collect();
-    paths.retain(|path| path.extension().is_some_and(|extension| extension == "json"));
-    paths.sort();
-    let all = paths.iter().map(|path| kept(path));
+    let all = files::logs().into_iter().map(|path| kept(&path));
     all.filter(|kept| !scenario::is_left_out(&kept.raw.head().scenario)).collect()
 }
 
@@ -87,18 +80,15 @@ impl Fate {
             *fate.verdicts.entry(verdict).or_default() += 1;
             if verdict == "absent" {
                 let repair = scenario.repair(&kept.raw, &|tried| tried < TRIES, &out);
-                match repair.expect("it can be written").repaired {
-                    true => {
-                        let again = RawLog::open(&out).expect("it is a log");
-                        let again = scenario.replay(&again).expect("it makes sense");
-                        assert_eq!(again.verdict, "exact", "a repaired log reproduces");
-                        assert_eq!(again.signature.as_ref(), Some(&kept.signature));
-                        fate.repaired += 1;
-                    }
-                    false => {
-                        let instead = replay.signature.as_deref().unwrap_or("nothing fails");
-                        fate.lost.push(format!("{}: {instead}", kept.raw.path().display()));
-                    }
+                if repair.expect("it can be written").repaired {
+                    let again = RawLog::open(&out).expect("it is a log");
+                    let again = scenario.replay(&again).expect("it makes sense");
+                    assert_eq!(again.verdict, "exact", "a repaired log reproduces");
+                    assert_eq!(again.signature.as_ref(), Some(&kept.signature));
+                    fate.repaired += 1;
+                } else {
+                    let instead = replay.signature.as_deref().unwrap_or("nothing fails");
+                    fate.lost.push(format!("{}: {instead}", kept.raw.path().display()));
                 }
             }
             let seed = scenario.run(kept.seed, false);
@@ -118,12 +108,12 @@ impl Fate {
 
 /// What becomes of all logs after each change. The changes are shared out to as many threads as there
 /// are cores.
-fn fates(logs: &[Kept]) -> BTreeMap<Change, Fate> {
+fn fates(logs: &[Kept]) -> BTreeMap<(Change, &'static str), Fate> {
     let next = AtomicUsize::new(0);
     let some = || {
         let mut fates = Vec::new();
-        while let Some(change) = Change::ALL.get(next.fetch_add(1, Ordering::Relaxed)) {
-            fates.push((*change, Fate::of(&scenario::changed(*change), logs)));
+        while let Some(&(change, about)) = Change::ALL.get(next.fetch_add(1, Ordering::Relaxed)) {
+            fates.push(((change, about), Fate::of(&scenario::changed(change), logs)));
         }
         fates
     };
@@ -148,12 +138,12 @@ fn nine_of_ten_logs_survive_each_change() {
          |---|---|---|---|---|---|---|\n",
     );
     let mut lost = Vec::new();
-    for (change, fate) in fates(&logs) {
+    for ((change, about), fate) in fates(&logs) {
         let (exact, drifted, absent) =
             (fate.count("exact"), fate.count("drifted"), fate.count("absent"));
         let reproduced = percent(fate.reproduced(), all);
         let repaired = percent(fate.reproduced() + fate.repaired, all);
-        let (about, seeds) = (change.about(), percent(fate.seeds, all));
+        let seeds = percent(fate.seeds, all);
         writeln!(
             table,
             "| {about} | {exact} | {drifted} | {absent} | {reproduced} % | {repaired} % | {seeds} % |"
