@@ -1,10 +1,9 @@
 //! The calls of one key, prepared for the search.
 
 use std::collections::BTreeMap;
-use std::hash::BuildHasher;
 
 use foldhash::fast::FixedState;
-use hashbrown::HashTable;
+use hashbrown::HashMap;
 
 use crate::call::CallId;
 use crate::model::{CallOf, HistoryOf, Model};
@@ -83,7 +82,7 @@ impl Partition {
         apart: Option<CallId>,
     ) -> Self {
         let mut partition = Partition::default();
-        let mut classes: HashTable<(M::Operation, usize)> = HashTable::new();
+        let mut class_of = HashMap::with_hasher(FixedState::default());
         let guesses = guesses(model, history, calls);
         for (&id, guess) in calls.iter().zip(guesses) {
             let call = history.call(id);
@@ -106,8 +105,11 @@ impl Partition {
                 }
                 None if model.reads_only(&call.operation, None) => {}
                 None => {
-                    let class = class_of(&mut classes, &call.operation, &mut partition.classes);
-                    class.calls.push(unknown);
+                    let class = *class_of.entry(&call.operation).or_insert_with(|| {
+                        partition.classes.push(Class { calls: Vec::new() });
+                        partition.classes.len() - 1
+                    });
+                    partition.classes[class].calls.push(unknown);
                 }
             }
         }
@@ -161,23 +163,6 @@ fn guesses<M: Model>(model: &M, history: &HistoryOf<M>, calls: &[CallId]) -> Vec
     let mut guesses: Vec<_> = calls.iter().map(half_way).collect();
     model.guess_instants(&calls, &mut guesses);
     guesses
-}
-
-/// Returns the class of the operation. Creates it if there is none.
-fn class_of<'a, O: Clone + Eq + std::hash::Hash>(
-    known: &mut HashTable<(O, usize)>,
-    operation: &O,
-    classes: &'a mut Vec<Class>,
-) -> &'a mut Class {
-    let hash = FixedState::default().hash_one(operation);
-    let found = known.find(hash, |(it, _)| it == operation).map(|(_, index)| *index);
-    let index = found.unwrap_or_else(|| {
-        let rehash = |(it, _): &(O, usize)| FixedState::default().hash_one(it);
-        known.insert_unique(hash, (operation.clone(), classes.len()), rehash);
-        classes.push(Class { calls: Vec::new() });
-        classes.len() - 1
-    });
-    &mut classes[index]
 }
 
 /// The calls of each key, in the order of their invocations.

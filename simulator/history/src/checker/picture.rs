@@ -1,6 +1,6 @@
 //! A text diagram of calls over time, one row for each client.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::call::{Call, CallId, ClientId};
 use crate::history::History;
@@ -30,8 +30,7 @@ pub(crate) fn draw<M: Model>(
     marked: CallId,
 ) -> String {
     let bars = bars(history, calls, |_, call| model.describe(&call.operation, call.result()));
-    let (rows, mark) = rows(&bars, Some(marked));
-    text(&rows, &mark, Some(history.call(marked).client))
+    text(&bars, Some(marked))
 }
 
 /// Draws calls, each with its place in the given order.
@@ -42,8 +41,7 @@ pub(crate) fn draw_order<M: Model>(model: &M, history: &HistoryOf<M>, order: &[C
     let bars = bars(history, &calls, |place, call| {
         format!("{}. {}", numbers[place], model.describe(&call.operation, call.result()))
     });
-    let (rows, mark) = rows(&bars, None);
-    text(&rows, &mark, None)
+    text(&bars, None)
 }
 
 /// Creates the bars of calls, given in the order of their invocations, with labels from `describe`.
@@ -61,22 +59,29 @@ fn bars<O, R>(
     bars.collect()
 }
 
-/// Draws the row of each client, and the line under the marked call.
-fn rows(bars: &[Bar], marked: Option<CallId>) -> (BTreeMap<ClientId, String>, String) {
+/// Draws the row of each client, and a line under the marked call.
+fn text(bars: &[Bar], marked: Option<CallId>) -> String {
     let columns = columns(bars);
     let mut rows: BTreeMap<ClientId, String> = BTreeMap::new();
-    let mut mark = String::new();
+    let mut mark = None;
     for bar in bars {
         let row = rows.entry(bar.client).or_default();
-        pad(row, columns[&bar.from]);
+        row.push_str(&" ".repeat(columns[&bar.from].saturating_sub(row.chars().count())));
         let from = row.chars().count();
         row.push_str(&draw_bar(bar, bar.to.map(|to| columns[&to] - columns[&bar.from])));
         if Some(bar.id) == marked {
-            pad(&mut mark, from);
-            mark.push_str(&"^".repeat(row.chars().count() - from));
+            mark = Some((bar.client, " ".repeat(from) + &"^".repeat(row.chars().count() - from)));
         }
     }
-    (rows, mark)
+    let widest = rows.keys().map(|client| client.to_string().len()).max().unwrap_or(0);
+    let mut text = String::new();
+    for (client, row) in rows {
+        text.push_str(&format!("{:widest$}  {row}\n", client.to_string()));
+        if let Some((_, line)) = mark.take_if(|(marked, _)| *marked == client) {
+            text.push_str(&format!("{:widest$}  {line}\n", ""));
+        }
+    }
+    text
 }
 
 fn bar<O, R>(id: CallId, call: &Call<O, R>, mut label: String, next: Option<u32>) -> Bar {
@@ -101,12 +106,9 @@ fn min_width(bar: &Bar) -> usize {
 
 /// Assigns a column to each event, in their order and with enough distance for the bars.
 fn columns(bars: &[Bar]) -> BTreeMap<u32, usize> {
+    let ends = bars.iter().filter_map(|bar| bar.to);
+    let events: BTreeSet<u32> = bars.iter().map(|bar| bar.from).chain(ends).collect();
     let mut columns: BTreeMap<u32, usize> = BTreeMap::new();
-    for bar in bars {
-        columns.extend([(bar.from, 0)]);
-        columns.extend(bar.to.map(|to| (to, 0)));
-    }
-    let events: Vec<u32> = columns.keys().copied().collect();
     let mut column = 0;
     for event in events {
         for bar in bars.iter().filter(|bar| bar.to == Some(event)) {
@@ -125,22 +127,4 @@ fn draw_bar(bar: &Bar, width: Option<usize>) -> String {
         return format!("|-- {} {}", bar.label, ".".repeat(extra + 3));
     }
     format!("|-- {} {}|", bar.label, "-".repeat(extra + 2))
-}
-
-fn pad(row: &mut String, column: usize) {
-    let missing = column.saturating_sub(row.chars().count());
-    row.push_str(&" ".repeat(missing));
-}
-
-fn text(rows: &BTreeMap<ClientId, String>, mark: &str, marked: Option<ClientId>) -> String {
-    let names: Vec<String> = rows.keys().map(|client| client.to_string()).collect();
-    let widest = names.iter().map(String::len).max().unwrap_or(0);
-    let mut text = String::new();
-    for (name, (client, row)) in names.iter().zip(rows) {
-        text.push_str(&format!("{name:widest$}  {}\n", row.trim_end()));
-        if Some(*client) == marked {
-            text.push_str(&format!("{:widest$}  {mark}\n", ""));
-        }
-    }
-    text
 }

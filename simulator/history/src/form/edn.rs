@@ -52,13 +52,14 @@ impl Edn {
 
     /// The two elements of a vector (or list) of two.
     pub fn pair(&self) -> Option<(&Edn, &Edn)> {
-        match self {
-            Edn::Vector(items) | Edn::List(items) => match items.as_slice() {
-                [first, second] => Some((first, second)),
-                _ => None,
-            },
-            _ => None,
-        }
+        let [first, second] = self.items()? else { return None };
+        Some((first, second))
+    }
+
+    /// The elements of a vector or list.
+    pub(crate) fn items(&self) -> Option<&[Edn]> {
+        let (Edn::Vector(items) | Edn::List(items)) = self else { return None };
+        Some(items)
     }
 
     /// Converts from JSON. Objects become maps with text keys.
@@ -104,28 +105,19 @@ impl fmt::Display for Edn {
             Edn::Decimal(text) | Edn::Symbol(text) => f.write_str(text),
             Edn::Text(text) => write_text(f, text),
             Edn::Keyword(word) => write!(f, ":{word}"),
-            Edn::Vector(items) => write_items(f, "[", items, "]"),
-            Edn::List(items) => write_items(f, "(", items, ")"),
-            Edn::Set(items) => write_items(f, "#{", items, "}"),
+            Edn::Vector(items) => write!(f, "[{}]", join(items, " ")),
+            Edn::List(items) => write!(f, "({})", join(items, " ")),
+            Edn::Set(items) => write!(f, "#{{{}}}", join(items, " ")),
             Edn::Map(entries) => {
-                f.write_str("{")?;
-                for (place, (key, value)) in entries.iter().enumerate() {
-                    let comma = if place == 0 { "" } else { ", " };
-                    write!(f, "{comma}{key} {value}")?;
-                }
-                f.write_str("}")
+                let entries = entries.iter().map(|(key, value)| format!("{key} {value}"));
+                write!(f, "{{{}}}", join(entries, ", "))
             }
         }
     }
 }
 
-fn write_items(f: &mut fmt::Formatter<'_>, open: &str, items: &[Edn], close: &str) -> fmt::Result {
-    f.write_str(open)?;
-    for (place, item) in items.iter().enumerate() {
-        let space = if place == 0 { "" } else { " " };
-        write!(f, "{space}{item}")?;
-    }
-    f.write_str(close)
+fn join(items: impl IntoIterator<Item = impl ToString>, separator: &str) -> String {
+    items.into_iter().map(|item| item.to_string()).collect::<Vec<_>>().join(separator)
 }
 
 fn write_text(f: &mut fmt::Formatter<'_>, text: &str) -> fmt::Result {

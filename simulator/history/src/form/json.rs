@@ -42,36 +42,19 @@ enum Kind {
     Answer,
 }
 
-/// An event to be written.
-#[derive(Serialize)]
-struct Written<'a, O, R> {
+/// An event as it stands in the text.
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields, bound(deserialize = "O: Deserialize<'de>, R: Deserialize<'de>"))]
+struct Record<O, R> {
     r#type: Kind,
     client: u32,
     time: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     call: Option<u32>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    operation: Option<&'a O>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    result: Option<&'a R>,
-}
-
-/// An event that was read.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields, bound = "O: DeserializeOwned, R: DeserializeOwned")]
-struct Read<O, R> {
-    r#type: Kind,
-    client: u32,
-    time: u64,
-    call: Option<u32>,
-    #[serde(default = "none", deserialize_with = "present")]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     operation: Option<O>,
-    #[serde(default = "none", deserialize_with = "present")]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     result: Option<R>,
-}
-
-fn none<T>() -> Option<T> {
-    None
 }
 
 /// Distinguishes a field with the value `null` from a missing one.
@@ -101,8 +84,8 @@ pub fn write<O: Serialize, R: Serialize>(
         };
         let client = history.call(id).client.0;
         let time = moment.nanoseconds;
-        let written = Written { r#type: kind, client, time, call: None, operation, result };
-        lines.push(serde_json::to_string(&written)?);
+        let record = Record { r#type: kind, client, time, call: None, operation, result };
+        lines.push(serde_json::to_string(&record)?);
     }
     for answer in further {
         lines.push(write_answer(history, answer)?);
@@ -114,7 +97,7 @@ fn write_answer<O, R: Serialize>(
     history: &History<O, R>,
     answer: &FurtherAnswer<R>,
 ) -> Result<String, serde_json::Error> {
-    serde_json::to_string(&Written::<(), R> {
+    serde_json::to_string(&Record::<(), &R> {
         r#type: Kind::Answer,
         client: history.call(answer.call).client.0,
         time: answer.at.nanoseconds,
@@ -149,7 +132,7 @@ pub fn read<O: DeserializeOwned, R: DeserializeOwned>(
     let mut json = serde_json::Deserializer::from_str(text);
     let mut track = serde_path_to_error::Track::new();
     let tracked = serde_path_to_error::Deserializer::new(&mut json, &mut track);
-    let read = DocumentSeed { limits, of: PhantomData }.deserialize(tracked);
+    let read = tracked.deserialize_map(Document { limits, of: PhantomData });
     let read = read.and_then(|history| json.end().map(|()| history));
     read.map_err(|error| match version(text) {
         // Any other error is a consequence of the version.
@@ -189,20 +172,12 @@ pub(super) fn without_position(error: &serde_json::Error) -> String {
 }
 
 /// Reads the outer map.
-struct DocumentSeed<O, R> {
+struct Document<O, R> {
     limits: Limits,
     of: PhantomData<(O, R)>,
 }
 
-impl<'de, O: DeserializeOwned, R: DeserializeOwned> DeserializeSeed<'de> for DocumentSeed<O, R> {
-    type Value = History<O, R>;
-
-    fn deserialize<D: Deserializer<'de>>(self, it: D) -> Result<Self::Value, D::Error> {
-        it.deserialize_map(self)
-    }
-}
-
-impl<'de, O: DeserializeOwned, R: DeserializeOwned> Visitor<'de> for DocumentSeed<O, R> {
+impl<'de, O: DeserializeOwned, R: DeserializeOwned> Visitor<'de> for Document<O, R> {
     type Value = History<O, R>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -296,37 +271,32 @@ impl<'de, O: DeserializeOwned, R: DeserializeOwned> Visitor<'de> for EventSeed<'
         if self.count == self.limits.events {
             return Err(A::Error::custom(format!("more than {} events", self.limits.events)));
         }
-        let event = Read::deserialize(MapAccessDeserializer::new(map))?;
+        let event = Record::deserialize(MapAccessDeserializer::new(map))?;
         add(self.history, event).map_err(A::Error::custom)
     }
 }
 
-fn add<O, R>(history: &mut History<O, R>, event: Read<O, R>) -> Result<(), String> {
+fn add<O, R>(history: &mut History<O, R>, event: Record<O, R>) -> Result<(), String> {
     let (client, time) = (ClientId(event.client), event.time.max(history.now()));
     let added = match (event.r#type, event.operation, event.result) {
         (Kind::Answer, None, Some(result)) => {
             let of_client = |call: &CallId| {
                 history.calls().get(call.index()).is_some_and(|call| call.client == client)
             };
-            let Some(call) = event.call.map(CallId).filter(of_client) else {
-                return Err(
-                    "`answer` needs in `call` the number of a call of its client".to_owned()
-                );
-            };
+            let call = event.call.map(CallId).filter(of_client);
+            let call = call.ok_or("`answer` needs in `call` the number of a call of its client")?;
             history.answer(call, time, result).map(|()| call)
         }
-        _ if event.call.is_some() => return Err("only `answer` has a `call`".to_owned()),
+        _ if event.call.is_some() => return Err("only `answer` has a `call`".into()),
         (Kind::Invoke, Some(operation), None) => history.invoke(client, time, operation),
         (Kind::Complete, None, Some(result)) => history.complete(client, time, result),
         (Kind::Fail, None, None) => history.fail(client, time),
         (Kind::Unknown, None, None) => history.unknown(client, time),
-        (Kind::Invoke, ..) => return Err("`invoke` needs `operation` and no `result`".to_owned()),
-        (Kind::Complete, ..) => {
-            return Err("`complete` needs `result` and no `operation`".to_owned());
-        }
-        (Kind::Answer, ..) => return Err("`answer` needs `result` and no `operation`".to_owned()),
+        (Kind::Invoke, ..) => return Err("`invoke` needs `operation` and no `result`".into()),
+        (Kind::Complete, ..) => return Err("`complete` needs `result` and no `operation`".into()),
+        (Kind::Answer, ..) => return Err("`answer` needs `result` and no `operation`".into()),
         (Kind::Fail | Kind::Unknown, ..) => {
-            return Err("`fail` and `unknown` have neither `operation` nor `result`".to_owned());
+            return Err("`fail` and `unknown` have neither `operation` nor `result`".into());
         }
     };
     added.map(|_| ()).map_err(|error| error.to_string())

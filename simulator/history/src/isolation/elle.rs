@@ -104,10 +104,7 @@ impl StepReader<'_> {
     }
 
     fn items<'e>(&self, value: &'e Edn, expected: &str) -> Result<&'e [Edn], ImportError> {
-        match value {
-            Edn::Vector(items) | Edn::List(items) => Ok(items),
-            _ => Err(self.wrong(value, expected)),
-        }
+        value.items().ok_or_else(|| self.wrong(value, expected))
     }
 
     fn value(&self, value: &Edn, expected: &str) -> Result<AnyValue, ImportError> {

@@ -176,12 +176,11 @@ impl<V: Value> Notation for List<V> {
     ) -> Result<Self::Result, Misread> {
         match (operation, reply) {
             (Append(_), Reply::Ok(_)) => Ok(Appended),
-            (Read, Reply::Ok(Edn::Vector(items) | Edn::List(items))) => {
-                let items = items.iter().map(V::from_edn).collect::<Option<_>>();
+            (Read, Reply::Ok(Edn::Nil)) => Ok(Items(Vec::new())),
+            (Read, Reply::Ok(read)) => {
+                let items = read.items().and_then(|items| items.iter().map(V::from_edn).collect());
                 items.map(Items).ok_or(Misread::Value("a vector of values"))
             }
-            (Read, Reply::Ok(Edn::Nil)) => Ok(Items(Vec::new())),
-            (Read, Reply::Ok(_)) => Err(Misread::Value("a vector of values")),
             (_, Reply::Refused(_)) => Err(Misread::Value("a result: nothing is ever refused")),
         }
     }

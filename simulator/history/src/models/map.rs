@@ -153,11 +153,7 @@ impl<K: Value, V: Value> Notation for Map<K, V> {
         let key = || K::from_edn(value).ok_or(Misread::Value("a key"));
         match name {
             "get" => Ok(Get(key()?)),
-            "put" => {
-                let pair = value::pair_from_edn(value);
-                let (key, value) = pair.ok_or(Misread::Value("a key and a value"))?;
-                Ok(Put(key, value))
-            }
+            "put" => value::pair_from_edn(value, Put).ok_or(Misread::Value("a key and a value")),
             "delete" => Ok(Delete(key()?)),
             "cas" => compare_and_set(value).ok_or(Misread::Value("a key and two values")),
             _ => Err(Misread::Name),
@@ -178,9 +174,7 @@ impl<K: Value, V: Value> Notation for Map<K, V> {
         reply: &Reply,
     ) -> Result<Self::Result, Misread> {
         match (operation, reply) {
-            (Get(_), Reply::Ok(value)) => value::optional_from_edn(value)
-                .map(MapResult::Value)
-                .ok_or(Misread::Value("a value or nil")),
+            (Get(_), Reply::Ok(value)) => value::optional_from_edn(value).map(MapResult::Value),
             (Put(..) | Delete(_), Reply::Ok(_)) => Ok(Done),
             (CompareAndSet(..), Reply::Ok(_)) => Ok(Set(true)),
             (CompareAndSet(..), Reply::Refused(Edn::Bool(false))) => Ok(Set(false)),
@@ -195,5 +189,5 @@ impl<K: Value, V: Value> Notation for Map<K, V> {
 fn compare_and_set<K: Value, V: Value>(value: &Edn) -> Option<MapOperation<K, V>> {
     let (key, change) = value.pair()?;
     let (from, to) = change.pair()?;
-    Some(CompareAndSet(K::from_edn(key)?, value::optional_from_edn(from)?, V::from_edn(to)?))
+    Some(CompareAndSet(K::from_edn(key)?, value::optional_from_edn(from).ok()?, V::from_edn(to)?))
 }

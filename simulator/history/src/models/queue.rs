@@ -181,9 +181,7 @@ impl<V: Value> Notation for Queue<V> {
             (Enqueue(_), Reply::Refused(_)) => {
                 Err(Misread::Value("a result: an enqueue is never refused"))
             }
-            (Dequeue, Reply::Ok(value)) => {
-                value::optional_from_edn(value).map(Item).ok_or(Misread::Value("a value or nil"))
-            }
+            (Dequeue, Reply::Ok(value)) => value::optional_from_edn(value).map(Item),
             (Dequeue, Reply::Refused(Edn::Keyword(word))) if word == "empty" => Ok(Item(None)),
             (Dequeue, Reply::Refused(_)) => Err(Misread::Value(":empty")),
         }

@@ -138,10 +138,7 @@ impl<V: Value> Notation for Register<V> {
         match name {
             "read" => Ok(Read),
             "write" => V::from_edn(value).map(Write).ok_or(Misread::Value("a value")),
-            "cas" => {
-                let pair = value::pair_from_edn(value).ok_or(Misread::Value("two values"))?;
-                Ok(CompareAndSet(pair.0, pair.1))
-            }
+            "cas" => value::pair_from_edn(value, CompareAndSet).ok_or(Misread::Value("two values")),
             _ => Err(Misread::Name),
         }
     }
@@ -160,9 +157,7 @@ impl<V: Value> Notation for Register<V> {
         reply: &Reply,
     ) -> Result<Self::Result, Misread> {
         match (operation, reply) {
-            (Read, Reply::Ok(value)) => value::optional_from_edn(value)
-                .map(RegisterResult::Value)
-                .ok_or(Misread::Value("a value or nil")),
+            (Read, Reply::Ok(value)) => value::optional_from_edn(value).map(RegisterResult::Value),
             (Write(_), Reply::Ok(_)) => Ok(Written),
             (CompareAndSet(..), Reply::Ok(_)) => Ok(Set(true)),
             (CompareAndSet(..), Reply::Refused(Edn::Bool(false))) => Ok(Set(false)),

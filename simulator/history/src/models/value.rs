@@ -7,6 +7,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 
 use crate::form::edn::Edn;
+use crate::form::jepsen::Misread;
 
 /// A value that can be converted to EDN and back.
 ///
@@ -103,18 +104,18 @@ pub(super) fn optional_to_edn<V: Value>(value: &Option<V>) -> Edn {
     value.as_ref().map_or(Edn::Nil, V::to_edn)
 }
 
-/// Converts `nil` to `Some(None)`. Returns `None` if the value has another type.
-pub(super) fn optional_from_edn<V: Value>(edn: &Edn) -> Option<Option<V>> {
+/// Converts a value, or `nil` to `None`.
+pub(super) fn optional_from_edn<V: Value>(edn: &Edn) -> Result<Option<V>, Misread> {
     match edn {
-        Edn::Nil => Some(None),
-        edn => V::from_edn(edn).map(Some),
+        Edn::Nil => Ok(None),
+        edn => V::from_edn(edn).map(Some).ok_or(Misread::Value("a value or nil")),
     }
 }
 
-/// Converts a vector of two values.
-pub(super) fn pair_from_edn<A: Value, B: Value>(edn: &Edn) -> Option<(A, B)> {
+/// Converts a vector of two values, and makes an operation of them.
+pub(super) fn pair_from_edn<A: Value, B: Value, O>(edn: &Edn, make: fn(A, B) -> O) -> Option<O> {
     let (first, second) = edn.pair()?;
-    Some((A::from_edn(first)?, B::from_edn(second)?))
+    Some(make(A::from_edn(first)?, B::from_edn(second)?))
 }
 
 /// Describes a value, with `nil` for `None`.

@@ -3,6 +3,7 @@
 use crate::call::ClientId;
 use crate::form::edn::{Edn, Reader};
 use crate::form::{ImportError, Limits};
+use crate::models::value::Value;
 
 use super::json_events::{JsonEvents, is_json};
 
@@ -113,15 +114,16 @@ impl JepsenEvent {
     }
 
     pub(crate) fn event_type(&self) -> Result<EventType, ImportError> {
-        const NAMES: [&str; 4] = ["invoke", "ok", "fail", "info"];
-        const TYPES: [EventType; 4] =
-            [EventType::Invoke, EventType::Ok, EventType::Fail, EventType::Info];
-        let found = self.field("type")?;
-        let is_found = |name: &&str| matches!(found, Edn::Keyword(word) if word == name);
-        NAMES.iter().position(is_found).map(|place| TYPES[place]).ok_or_else(|| {
-            let problem = format!("{} is not {}", self.quote(found), self.list(&NAMES, "or"));
-            self.wrong("type", problem)
-        })
+        match self.field("type")? {
+            Edn::Keyword(word) if word == "invoke" => Ok(EventType::Invoke),
+            Edn::Keyword(word) if word == "ok" => Ok(EventType::Ok),
+            Edn::Keyword(word) if word == "fail" => Ok(EventType::Fail),
+            Edn::Keyword(word) if word == "info" => Ok(EventType::Info),
+            found => {
+                let known = self.list(&["invoke", "ok", "fail", "info"], "or");
+                Err(self.wrong("type", format!("{} is not {known}", self.quote(found))))
+            }
+        }
     }
 
     /// The `:time` in nanoseconds, if there is one.
@@ -156,11 +158,8 @@ impl JepsenEvent {
     }
 
     fn number(&self, field: &str, value: &Edn) -> Result<u64, ImportError> {
-        let number = match value {
-            Edn::Integer(number) => u64::try_from(*number).ok(),
-            _ => None,
-        };
-        number.ok_or_else(|| self.wrong(field, format!("{} is not a number", self.quote(value))))
+        let wrong = || self.wrong(field, format!("{} is not a number", self.quote(value)));
+        u64::from_edn(value).ok_or_else(wrong)
     }
 
     /// An error in a field of this event.
