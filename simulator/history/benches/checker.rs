@@ -10,8 +10,8 @@ use stormglass_history::models::list::List;
 use stormglass_history::models::queue::Queue;
 use stormglass_history::models::register::Register;
 use stormglass_history::models::set::Set;
-use stormglass_history::{Answer, Bounds, HistoryOf, check, decide};
-use support::large::{self, Planted, Registers};
+use stormglass_history::{Answer, Bounds, check, decide};
+use support::large::{self, Planted};
 use support::unique::{self, Unique};
 
 #[global_allocator]
@@ -23,14 +23,8 @@ fn main() {
 
 const PLANTED: [Planted; 3] = [Planted::Nothing, Planted::NearTheStart, Planted::AtTheEnd];
 
-fn history(planted: Planted) -> HistoryOf<Registers> {
-    large::history(large::SEED, 10, planted)
-}
-
-/// The answer alone.
-#[divan::bench(args = PLANTED)]
-fn answer(bencher: Bencher, planted: Planted) {
-    let (model, history) = (large::model(), history(planted));
+fn bench_answer(bencher: Bencher, keys: usize, planted: Planted) {
+    let (model, history) = (large::model(), large::history(large::SEED, keys, planted));
     let expected = match planted {
         Planted::Nothing => Answer::Linearizable,
         Planted::NearTheStart | Planted::AtTheEnd => Answer::NotLinearizable,
@@ -42,10 +36,16 @@ fn answer(bencher: Bencher, planted: Planted) {
     });
 }
 
+/// The answer alone.
+#[divan::bench(args = PLANTED)]
+fn answer(bencher: Bencher, planted: Planted) {
+    bench_answer(bencher, 10, planted);
+}
+
 /// The answer with the witness or the explanation.
 #[divan::bench(args = PLANTED)]
 fn answer_and_reason(bencher: Bencher, planted: Planted) {
-    let (model, history) = (large::model(), history(planted));
+    let (model, history) = (large::model(), large::history(large::SEED, 10, planted));
     bencher
         .counter(ItemsCount::new(history.calls().len()))
         .bench_local(|| check(&model, &history, Bounds::default()));
@@ -54,12 +54,7 @@ fn answer_and_reason(bencher: Bencher, planted: Planted) {
 /// The answer for as many calls on a single key, which makes nearly all clients concurrent.
 #[divan::bench]
 fn answer_on_one_key(bencher: Bencher) {
-    let (model, history) = (large::model(), large::history(large::SEED, 1, Planted::Nothing));
-    bencher.counter(ItemsCount::new(history.calls().len())).bench_local(|| {
-        let (answer, effort) = decide(&model, &history, Bounds::default());
-        assert_eq!(answer, Answer::Linearizable);
-        effort
-    });
+    bench_answer(bencher, 1, Planted::Nothing);
 }
 
 /// The answer of a monitor, with the witness or the explanation.

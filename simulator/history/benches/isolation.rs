@@ -6,10 +6,10 @@ mod support;
 
 use divan::counter::ItemsCount;
 use divan::{AllocProfiler, Bencher};
-use stormglass_history::ClientId;
 use stormglass_history::isolation::{Level, Step, TransactionHistory, check};
 use support::database::{Data, Database};
 use support::rng::TestRng;
+use support::script::add_call;
 
 #[global_allocator]
 static ALLOCATIONS: AllocProfiler = AllocProfiler::system();
@@ -66,8 +66,7 @@ fn one_huge_component(bencher: Bencher, size: usize) {
             steps.extend(pair(first).into_iter().chain(pair(before)).map(Step::Read));
             results = vec![vec![], vec![], vec![1], vec![1]];
         }
-        history.invoke(ClientId(0), 0, steps).expect("the client is idle");
-        history.complete(ClientId(0), 0, results).expect("the call is open");
+        add_call(&mut history, 0, steps, results);
     }
     judge(bencher, &history, Level::StrictSerializable, false);
 }

@@ -16,6 +16,7 @@ use crate::support::draw::Draw;
 use crate::support::large::{self, Planted};
 use crate::support::mutate::mutate;
 use crate::support::rng::TestRng;
+use crate::support::script::{Script, add_call};
 
 /// Checks a large history. Returns the configurations for the answer and for the explanation.
 fn check_large(planted: Planted) -> (u64, u64) {
@@ -54,9 +55,7 @@ fn a_violation_takes_less_than_two_configurations_per_call() {
 }
 
 fn random<T: Draw>(object: &T, clients: usize, calls: usize, unknown: usize) -> HistoryOf<T> {
-    let clients = Clients { clients, calls, unknown, failing: 0 };
-    let script = clients.run(object, &mut TestRng::new(1), &mut |rng| object.draw(rng));
-    script.history().expect("the clients produce a well-formed history")
+    Clients { clients, calls, unknown, failing: 0 }.history(object, 1)
 }
 
 #[test]
@@ -90,12 +89,10 @@ fn observed_values_guide_the_search_of_queues_and_lists() {
 /// Clients that add one to a counter without ever getting an answer, and a read afterwards.
 fn additions(clients: u32, read: i64) -> HistoryOf<Counter> {
     let mut history = History::new();
-    let reader = ClientId(clients);
     for client in 0..clients {
         history.invoke(ClientId(client), 0, CounterOperation::Add(1)).expect("it is free");
     }
-    history.invoke(reader, 1, CounterOperation::Read).expect("it is free");
-    history.complete(reader, 2, CounterResult::Value(read)).expect("it is open");
+    add_call(&mut history, clients, CounterOperation::Read, CounterResult::Value(read));
     history
 }
 
@@ -119,10 +116,12 @@ fn writes(clients: u32, reads: u32, last: i64) -> HistoryOf<Register> {
     }
     for read in 0..reads {
         let value = if read + 1 == reads { last } else { i64::from(read % clients) };
-        let reader = ClientId(clients);
-        history.invoke(reader, 0, RegisterOperation::Read).expect("it is free");
-        let result = RegisterResult::Value(Some(value));
-        history.complete(reader, 0, result).expect("it is open");
+        add_call(
+            &mut history,
+            clients,
+            RegisterOperation::Read,
+            RegisterResult::Value(Some(value)),
+        );
     }
     history
 }
@@ -172,8 +171,7 @@ fn large_states_count_against_both_bounds_without_a_hint_of_the_model() {
             history.complete(client, 0, ListResult::Appended).expect("it is open");
         }
     }
-    history.invoke(ClientId(0), 0, ListOperation::Read).expect("it is free");
-    history.complete(ClientId(0), 0, ListResult::Items(Vec::new())).expect("it is open");
+    add_call(&mut history, 0, ListOperation::Read, ListResult::Items(Vec::new()));
     let bytes = Bounds { steps: 1_000_000, bytes: 8 << 20 };
     let steps = Bounds { steps: 100_000, bytes: 100 << 20 };
     for (bounds, bound) in [(bytes, "memory"), (steps, "steps")] {
@@ -189,10 +187,7 @@ fn large_states_count_against_both_bounds_without_a_hint_of_the_model() {
 fn a_violation_is_found_even_if_another_key_exceeds_the_bound() {
     let (model, mut history) = (large::model(), large::history(3, 10, Planted::Nothing));
     let key = 77;
-    let client = ClientId(1_000);
-    let now = history.now();
-    history.invoke(client, now, (key, RegisterOperation::Read)).expect("it is free");
-    history.complete(client, now, RegisterResult::Value(Some(1))).expect("it is open");
+    add_call(&mut history, 1_000, (key, RegisterOperation::Read), RegisterResult::Value(Some(1)));
     let bounds = Bounds { steps: 100, ..Bounds::default() };
     let verdict = check(&model, &history, bounds).verdict;
     assert_eq!(verdict.violation().map(|violation| violation.key.0), Some(key));
@@ -228,15 +223,12 @@ fn a_violation_is_explained_within_the_bound_that_was_enough_to_find_it() {
 #[test]
 fn the_cost_does_not_depend_on_client_numbers() {
     let history = random(&Register::<i64>::default(), 6, 500, 20);
-    let renamed = {
-        let mut numbers = BTreeMap::new();
-        let mut script = crate::support::script::Script::of(&history);
-        for (client, _) in &mut script.steps {
-            let next = numbers.len() as u32;
-            *client = 1_000 - *numbers.entry(*client).or_insert(next);
-        }
-        script.history().expect("only the client numbers changed")
-    };
+    let (mut script, mut numbers) = (Script::of(&history), BTreeMap::new());
+    for (client, _) in &mut script.steps {
+        let next = numbers.len() as u32;
+        *client = 1_000 - *numbers.entry(*client).or_insert(next);
+    }
+    let renamed = script.history().expect("only the client numbers changed");
     let effort = |history| -> Effort { decide(&Register::default(), history, Bounds::NONE).1 };
     assert_eq!(effort(&history), effort(&renamed));
 }

@@ -20,12 +20,9 @@ use stormglass_history::{
 
 use crate::support::clients::Clients;
 use crate::support::draw::Draw;
-use crate::support::rng::TestRng;
 
 fn random<T: Draw>(object: &T, seed: u64) -> HistoryOf<T> {
-    let clients = Clients { clients: 5, calls: 60, unknown: 100, failing: 100 };
-    let script = clients.run(object, &mut TestRng::new(seed), &mut |rng| object.draw(rng));
-    script.history().expect("the clients produce a well-formed history")
+    Clients { clients: 5, calls: 60, unknown: 100, failing: 100 }.history(object, seed)
 }
 
 /// Converts lines of EDN to JSON as Clojure's libraries do: keywords become strings.
@@ -234,42 +231,31 @@ fn json_error(text: &str) -> ImportError {
 
 #[test]
 fn errors_in_json_name_line_and_field() {
-    let field = |line, field: &str, problem: &str| ImportError::Field {
-        line,
-        field: field.to_owned(),
-        problem: problem.to_owned(),
-    };
-    let event = |event: &str| json_error(&format!("{{\"version\":1,\"events\":[\n{event}\n]}}"));
-    let client = "\"client\":0,\"time\":1";
-    assert_eq!(
-        event("{\"type\":\"invoke\",\"client\":\"a\",\"time\":1}"),
-        field(2, "events[0].client", "invalid type: string \"a\", expected u32"),
-    );
-    assert_eq!(
-        event(&format!("{{\"type\":\"invoke\",{client},\"operation\":{{\"write\":true}}}}")),
-        field(2, "events[0].operation.write", "invalid type: boolean `true`, expected i64"),
-    );
-    assert_eq!(
-        event(&format!("{{\"type\":\"invoke\",{client}}}")),
-        field(2, "events[0]", "`invoke` needs `operation` and no `result`"),
-    );
-    assert_eq!(
-        event(&format!("{{\"type\":\"unknown\",{client}}}")),
-        field(2, "events[0]", "client 0 has no open call that could complete, fail or time out"),
-    );
-    assert_eq!(
-        event("{\"type\":\"invoke\",\"time\":1}"),
-        field(2, "events[0]", "missing field `client`"),
-    );
-    assert_eq!(
-        event(&format!("{{\"type\":\"invoke\",{client},\"why\":1}}")),
-        field(
-            2,
-            "events[0].why",
-            "unknown field `why`, expected one of `type`, `client`, `time`, `call`, `operation`, \
-             `result`"
+    for (fields, path, problem) in [
+        (r#""invoke","client":"a""#, ".client", r#"invalid type: string "a", expected u32"#),
+        (
+            r#""invoke","client":0,"operation":{"write":true}"#,
+            ".operation.write",
+            "invalid type: boolean `true`, expected i64",
         ),
-    );
+        (r#""invoke","client":0"#, "", "`invoke` needs `operation` and no `result`"),
+        (
+            r#""unknown","client":0"#,
+            "",
+            "client 0 has no open call that could complete, fail or time out",
+        ),
+        (r#""invoke""#, "", "missing field `client`"),
+        (
+            r#""invoke","client":0,"why":1"#,
+            ".why",
+            "unknown field `why`, expected one of `type`, `client`, `time`, `call`, `operation`, \
+             `result`",
+        ),
+    ] {
+        let text = format!("{{\"version\":1,\"events\":[\n{{\"time\":1,\"type\":{fields}}}\n]}}");
+        let (field, problem) = (format!("events[0]{path}"), problem.to_owned());
+        assert_eq!(json_error(&text), ImportError::Field { line: 2, field, problem });
+    }
     for (text, problem) in [
         ("{\"version\":2,\"events\":[]}", "version 2 of the format is not supported, only 1 is"),
         (

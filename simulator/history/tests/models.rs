@@ -7,10 +7,11 @@ use stormglass_history::models::map::Map;
 use stormglass_history::models::queue::Queue;
 use stormglass_history::models::register::Register;
 use stormglass_history::models::set::Set;
-use stormglass_history::{Bounds, ClientId, History, Object, check};
+use stormglass_history::{Bounds, History, Object, check};
 
 use crate::support::draw::Draw;
 use crate::support::rng::TestRng;
+use crate::support::script::add_call;
 
 /// Applies random operations, and compares each hint with the change of the state.
 fn check_hints<T: Draw>(object: &T) {
@@ -83,7 +84,6 @@ impl Object for Tickets {
 )]
 fn a_wrong_hint_panics() {
     let mut history = History::new();
-    history.invoke(ClientId(0), 0, ()).expect("it is free");
-    history.complete(ClientId(0), 1, 0).expect("it is open");
+    add_call(&mut history, 0, (), 0);
     check(&Tickets, &history, Bounds::default());
 }

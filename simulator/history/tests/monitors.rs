@@ -7,7 +7,7 @@ use stormglass_history::models::queue::Queue;
 use stormglass_history::models::register::{Register, RegisterOperation, RegisterResult};
 use stormglass_history::models::set::Set;
 use stormglass_history::{
-    Bounds, CallId, ClientId, History, HistoryOf, Model, Verdict, ViolationOf, check, verify,
+    Bounds, CallId, History, HistoryOf, Model, Verdict, ViolationOf, check, verify,
 };
 
 use crate::reference::{NoHints, agree_on};
@@ -16,7 +16,7 @@ use crate::support::large::Planted;
 use crate::support::mutate::mutate;
 use crate::support::reference::{Rules, is_linearizable};
 use crate::support::rng::TestRng;
-use crate::support::script::Step;
+use crate::support::script::{Step, add_call};
 use crate::support::unique::{self, ScriptOf, Unique};
 
 /// Histories of each model that the reference checks, and longer ones that the search checks.
@@ -200,13 +200,8 @@ fn keyed_objects_use_the_monitor_of_their_model() {
 #[test]
 fn a_violation_whose_prefix_exceeds_the_bounds_claims_no_order() {
     let mut history = History::new();
-    for (operation, result) in [
-        (RegisterOperation::CompareAndSet(1, 2), RegisterResult::Set(false)),
-        (RegisterOperation::Read, RegisterResult::Value(Some(2))),
-    ] {
-        history.invoke(ClientId(0), 0, operation).expect("it is free");
-        history.complete(ClientId(0), 0, result).expect("it is open");
-    }
+    add_call(&mut history, 0, RegisterOperation::CompareAndSet(1, 2), RegisterResult::Set(false));
+    add_call(&mut history, 0, RegisterOperation::Read, RegisterResult::Value(Some(2)));
     let register = Register::<i64>::default();
     let verdict = check(&register, &history, Bounds { steps: 2, bytes: 0 }).verdict;
     let violation = verdict.violation().expect("the value is never written");

@@ -4,6 +4,8 @@ use stormglass_history::ClientId;
 use stormglass_history::isolation::Level::{self, *};
 use stormglass_history::isolation::{Anomaly, Step, TransactionHistory, check};
 
+use crate::support::script::add_call;
+
 /// Transactions are separated by `|` if they are concurrent, and by `;` if all before have ended.
 /// `ax1` appends 1 to x, `wx1` writes it, and `rx12` reads 1 and 2. `!` aborts, and `?` times out.
 fn history(script: &str) -> TransactionHistory<char, u32> {
@@ -183,8 +185,7 @@ fn a_cycle_through_a_whole_long_history_is_found_and_abridged() {
     let mut history = TransactionHistory::new();
     for key in 0..LENGTH {
         let steps = vec![Step::Read(key), Step::Append((key + 1) % LENGTH, 1)];
-        history.invoke(ClientId(0), 0, steps).expect("the client is idle");
-        history.complete(ClientId(0), 0, vec![vec![]]).expect("the call is open");
+        add_call(&mut history, 0, steps, vec![vec![]]);
     }
     assert_eq!(check(&history, SnapshotIsolation), Ok(vec![]));
     let found = check(&history, Serializable).expect("it can be judged");

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use stormglass_history::Call;
 use stormglass_history::isolation::{Level, Step, TransactionHistory, check};
-use stormglass_history::{Call, ClientId};
 
 use crate::support::database::{Data, Database};
 use crate::support::rng::TestRng;
+use crate::support::script::add_call;
 
 type Transaction = Call<Vec<Step>, Vec<Vec<u64>>>;
 
@@ -183,8 +184,7 @@ fn many_reads_that_miss_many_writes_need_few_edges() {
             0 => (Step::Append(0, value), vec![]),
             _ => (Step::Read(0), vec![vec![]]),
         };
-        history.invoke(ClientId(0), 0, vec![step]).expect("the client is idle");
-        history.complete(ClientId(0), 0, results).expect("the call is open");
+        add_call(&mut history, 0, vec![step], results);
     }
     assert_eq!(check(&history, Level::Serializable), Ok(vec![]));
     let found = check(&history, Level::StrictSerializable).expect("it can be judged");

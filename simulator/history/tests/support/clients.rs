@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use stormglass_history::Object;
+use stormglass_history::{HistoryOf, Object};
 
+use super::draw::Draw;
 use super::rng::TestRng;
 use super::script::{Script, Step};
 
@@ -32,26 +33,42 @@ enum End {
 }
 
 impl Clients {
-    /// Runs clients that invoke the operations from `draw`. A call takes effect at some instant
-    /// while it is open. One of unknown outcome takes effect at any time after its invocation, or
-    /// never.
+    /// The history of clients that invoke random operations.
+    pub fn history<T: Draw>(&self, object: &T, seed: u64) -> HistoryOf<T> {
+        let script = self.run(object, &mut TestRng::new(seed), &mut |rng| object.draw(rng));
+        script.history().expect("the clients produce a well-formed history")
+    }
+
+    /// Runs clients that invoke the operations from `draw` on an object.
     pub fn run<T: Object>(
         &self,
         object: &T,
         rng: &mut TestRng,
         draw: &mut dyn FnMut(&mut TestRng) -> T::Operation,
     ) -> Script<T::Operation, T::Result> {
-        let mut server = Server { object, states: BTreeMap::new() };
+        let mut states = BTreeMap::new();
+        self.run_on(rng, draw, &mut |operation| {
+            let state = states.entry(object.key(operation));
+            object.apply_in_place(state.or_insert_with_key(|key| object.initial(key)), operation)
+        })
+    }
+
+    /// Runs clients of the server `apply`. A call takes effect at some instant while it is open. One
+    /// of unknown outcome takes effect at any time after its invocation, or never.
+    pub fn run_on<O: Clone, R>(
+        &self,
+        rng: &mut TestRng,
+        draw: &mut dyn FnMut(&mut TestRng) -> O,
+        apply: &mut dyn FnMut(&O) -> R,
+    ) -> Script<O, R> {
         let mut steps = Vec::new();
-        let mut open: Vec<Option<OpenCall<T::Operation, T::Result>>> =
-            (0..self.clients).map(|_| None).collect();
+        let mut open: Vec<Option<OpenCall<O, R>>> = (0..self.clients).map(|_| None).collect();
         // Operations that timed out and will take effect later.
-        let mut delayed: Vec<T::Operation> = Vec::new();
+        let mut delayed: Vec<O> = Vec::new();
         let mut invoked = 0;
         while invoked < self.calls || open.iter().any(Option::is_some) {
             if !delayed.is_empty() && rng.per_mille(200) {
-                let operation = delayed.swap_remove(rng.below(delayed.len()));
-                server.apply(&operation);
+                apply(&delayed.swap_remove(rng.below(delayed.len())));
             }
             let client = rng.below(self.clients);
             match &mut open[client] {
@@ -63,22 +80,18 @@ impl Clients {
                 }
                 None => {}
                 Some(call) if call.result.is_none() && call.end == End::Completes => {
-                    call.result = Some(server.apply(&call.operation));
+                    call.result = Some(apply(&call.operation));
                 }
                 Some(call) => {
-                    steps.push((
-                        client as u32,
-                        match (call.end, call.result.take()) {
-                            (_, Some(result)) => Step::Complete(result),
-                            (End::Fails, None) => Step::Fail,
-                            (End::Unknown | End::Completes, None) => {
-                                if rng.per_mille(700) {
-                                    delayed.push(call.operation.clone());
-                                }
-                                Step::Unknown
-                            }
-                        },
-                    ));
+                    if call.end == End::Unknown && rng.per_mille(700) {
+                        delayed.push(call.operation.clone());
+                    }
+                    let step = match call.result.take() {
+                        Some(result) => Step::Complete(result),
+                        None if call.end == End::Fails => Step::Fail,
+                        None => Step::Unknown,
+                    };
+                    steps.push((client as u32, step));
                     open[client] = None;
                 }
             }
@@ -96,18 +109,5 @@ impl Clients {
             chance if chance < self.unknown + self.failing => End::Fails,
             _ => End::Completes,
         }
-    }
-}
-
-struct Server<'a, T: Object> {
-    object: &'a T,
-    states: BTreeMap<T::Key, T::State>,
-}
-
-impl<T: Object> Server<'_, T> {
-    fn apply(&mut self, operation: &T::Operation) -> T::Result {
-        let key = self.object.key(operation);
-        let state = self.states.entry(key.clone()).or_insert_with(|| self.object.initial(&key));
-        self.object.apply_in_place(state, operation)
     }
 }

@@ -42,8 +42,7 @@ pub fn model() -> Registers {
 /// A planted violation is a read of a value that is never written.
 pub fn history(seed: u64, keys: usize, planted: Planted) -> HistoryOf<Registers> {
     let clients = Clients { clients: 10, calls: 10_000, unknown: 10, failing: 0 };
-    let mut rng = TestRng::new(seed);
-    let mut script = clients.run(&Flat, &mut rng, &mut |rng| {
+    let mut draw = |rng: &mut TestRng| {
         let key = rng.below(keys) as i64;
         let (first, second) = (rng.below(5) as i64, rng.below(5) as i64);
         let operation = match rng.below(10) {
@@ -52,15 +51,17 @@ pub fn history(seed: u64, keys: usize, planted: Planted) -> HistoryOf<Registers>
             _ => RegisterOperation::CompareAndSet(first, second),
         };
         (key, operation)
+    };
+    let mut states = vec![None; keys];
+    let mut script = clients.run_on(&mut TestRng::new(seed), &mut draw, &mut |(key, operation)| {
+        Register::default().apply_in_place(&mut states[*key as usize], operation)
     });
     plant(&mut script, planted);
     script.history().expect("the clients produce a well-formed history")
 }
 
-type Result = RegisterResult<i64>;
-
-fn plant<O>(script: &mut Script<O, Result>, planted: Planted) {
-    let is_read = |step: &Step<O, Result>| matches!(step, Step::Complete(RegisterResult::Value(_)));
+fn plant<O>(script: &mut Script<O, RegisterResult>, planted: Planted) {
+    let is_read = |step: &Step<O, _>| matches!(step, Step::Complete(RegisterResult::Value(_)));
     let mut reads = script.steps.iter_mut().filter(|(_, step)| is_read(step));
     let read = match planted {
         Planted::Nothing => return,
@@ -69,34 +70,4 @@ fn plant<O>(script: &mut Script<O, Result>, planted: Planted) {
     };
     let read = read.expect("there are reads");
     read.1 = Step::Complete(RegisterResult::Value(Some(99)));
-}
-
-/// Many registers as one [`Object`], which the clients need. [`Keyed`] is only a model.
-struct Flat;
-
-impl Object for Flat {
-    type Operation = (i64, RegisterOperation);
-    type Result = Result;
-    type State = Option<i64>;
-    type Key = i64;
-
-    fn name(&self) -> &str {
-        "registers"
-    }
-
-    fn key(&self, (key, _): &Self::Operation) -> i64 {
-        *key
-    }
-
-    fn initial(&self, _: &i64) -> Option<i64> {
-        None
-    }
-
-    fn apply(
-        &self,
-        state: &Option<i64>,
-        (_, operation): &Self::Operation,
-    ) -> (Option<i64>, Result) {
-        Register::default().apply(state, operation)
-    }
 }

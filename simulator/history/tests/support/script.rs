@@ -44,3 +44,10 @@ impl<O: Clone, R: Clone> Script<O, R> {
         Script { steps: steps.collect() }
     }
 }
+
+/// Adds a call that overlaps with no later one.
+pub fn add_call<O, R>(history: &mut History<O, R>, client: u32, operation: O, result: R) {
+    let (client, now) = (ClientId(client), history.now());
+    history.invoke(client, now, operation).expect("the client is idle");
+    history.complete(client, now, result).expect("the call is open");
+}
