@@ -1,39 +1,27 @@
 //! Overhead of the shrinker per attempt, with a test that only inspects the list. The reported
 //! items are attempts.
 
+#[path = "../tests/shrinker/entry.rs"]
+#[expect(dead_code, reason = "the tests use the rest")]
+mod entry;
+
 use divan::Bencher;
 use divan::counter::ItemsCount;
-use stormglass_shrinker::{Budget, Item, Shrunk, shrink, smaller};
+use entry::{Entry, PLENTY};
+use stormglass_shrinker::{Budget, Shrunk, shrink};
 
 fn main() {
     divan::main();
 }
 
-/// One of many items that share a label.
-#[derive(Clone, Hash)]
-struct Entry {
-    id: u64,
-    value: u64,
-}
-
-impl Item for Entry {
-    fn labels(&self, labels: &mut Vec<u64>) {
-        labels.push(self.id % 16);
-    }
-
-    fn simpler(&self) -> Vec<Entry> {
-        smaller(self.value).map(|value| Entry { value, ..*self }).collect()
-    }
-}
-
 /// Shrinks a list whose failure needs three distant items, each with a value of at least 100.
 fn shrunk(length: u64) -> Shrunk<Entry> {
     let needed = [length / 7, length / 2, length - 1];
-    let items = (0..length).map(|id| Entry { id, value: 1_000 }).collect();
+    let items = (0..length).map(|id| Entry { id, group: id % 16, value: 1_000 }).collect();
     let fails = |items: &[Entry]| {
         needed.iter().all(|id| items.iter().any(|item| item.id == *id && item.value >= 100))
     };
-    shrink(items, Budget::new(1_000_000), fails).expect("the initial list fails")
+    shrink(items, Budget::new(PLENTY), fails).expect("the initial list fails")
 }
 
 #[divan::bench(args = [10, 100, 1_000, 10_000])]

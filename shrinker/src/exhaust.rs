@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::fingerprint::Fingerprint;
+use crate::search::Ended;
 use crate::{Budget, Item};
 
 /// The search space: runs lists of items, and names the items that can extend a list.
@@ -67,27 +68,20 @@ pub fn exhaust<T: Item>(
     budget: Budget<'_>,
     space: &mut impl Space<T>,
 ) -> Exhausted<T> {
-    let mut search = Search::new(bound, budget, space);
-    let mut level = search.level(0);
-    let mut frontier = match search.try_set(Vec::new(), &mut level) {
-        Ok(fresh) => Vec::from_iter(fresh.then(Vec::new)),
-        Err(Ended) => return search.finish(),
+    let mut search = Search {
+        space,
+        bound,
+        budget,
+        items: Vec::new(),
+        numbers: BTreeMap::new(),
+        tried: BTreeSet::new(),
+        runs: BTreeSet::new(),
+        result: Exhausted { found: None, sizes: 0, candidates: 0, runs: 0 },
     };
-    loop {
-        search.sizes += 1;
-        if search.found.is_some() || level.size == bound.items {
-            return search.finish();
-        }
-        level = search.level(level.size + 1);
-        match search.extend_all(&frontier, &mut level) {
-            Ok(next) => frontier = next,
-            Err(Ended) => return search.finish(),
-        }
-    }
+    // The result says how far the search came.
+    let (Ok(()) | Err(Ended)) = search.run();
+    search.result
 }
-
-/// The budget is used up.
-struct Ended;
 
 /// The search through all sets of one size.
 struct Level {
@@ -111,24 +105,20 @@ struct Search<'a, T, S> {
     tried: BTreeSet<Fingerprint>,
     /// The different runs so far, see [`Run::which`].
     runs: BTreeSet<u64>,
-    found: Option<(Vec<T>, u64)>,
-    sizes: usize,
-    candidates: u64,
+    result: Exhausted<T>,
 }
 
-impl<'a, T: Item, S: Space<T>> Search<'a, T, S> {
-    fn new(bound: Bound, budget: Budget<'a>, space: &'a mut S) -> Self {
-        Search {
-            space,
-            bound,
-            budget,
-            items: Vec::new(),
-            numbers: BTreeMap::new(),
-            tried: BTreeSet::new(),
-            runs: BTreeSet::new(),
-            found: None,
-            sizes: 0,
-            candidates: 0,
+impl<T: Item, S: Space<T>> Search<'_, T, S> {
+    fn run(&mut self) -> Result<(), Ended> {
+        let mut level = self.level(0);
+        let mut frontier = Vec::from_iter(self.try_set(&[], &mut level)?.then(Vec::new));
+        loop {
+            self.result.sizes += 1;
+            if self.result.found.is_some() || !level.is_extended {
+                return Ok(());
+            }
+            level = self.level(level.size + 1);
+            frontier = self.extend_all(&frontier, &mut level)?;
         }
     }
 
@@ -159,7 +149,7 @@ impl<'a, T: Item, S: Space<T>> Search<'a, T, S> {
                 // Most sets are offered once for each of their items.
                 let sets = (sets.len() as u64).saturating_mul(offers.len() as u64);
                 let expected = sets / level.size as u64;
-                if !self.budget.allows(self.candidates.saturating_add(expected)) {
+                if !self.budget.allows(self.result.candidates.saturating_add(expected)) {
                     return Err(Ended);
                 }
             }
@@ -170,8 +160,7 @@ impl<'a, T: Item, S: Space<T>> Search<'a, T, S> {
                 }
                 let mut larger = set.clone();
                 larger.push(number);
-                if self.is_new(&larger) && self.try_set(larger.clone(), level)? && level.is_extended
-                {
+                if self.is_new(&larger) && self.try_set(&larger, level)? && level.is_extended {
                     next.push(larger);
                 }
             }
@@ -187,27 +176,19 @@ impl<'a, T: Item, S: Space<T>> Search<'a, T, S> {
     }
 
     /// Runs a set. Returns true if it is worth extending: the run is new and does not fail.
-    fn try_set(&mut self, set: Set, level: &mut Level) -> Result<bool, Ended> {
-        if !self.budget.allows(self.candidates) {
+    fn try_set(&mut self, set: &[u32], level: &mut Level) -> Result<bool, Ended> {
+        if !self.budget.allows(self.result.candidates) {
             return Err(Ended);
         }
-        self.candidates += 1;
-        let list = self.list(&set);
+        self.result.candidates += 1;
+        let list = self.list(set);
         let Run { which, cost } = self.space.run(&list, level.below);
         let is_new = self.runs.insert(which);
+        self.result.runs += u64::from(is_new);
         if let Some(cost) = cost.filter(|cost| *cost < level.below) {
             level.below = cost;
-            self.found = Some((list, cost));
+            self.result.found = Some((list, cost));
         }
         Ok(is_new && cost.is_none())
-    }
-
-    fn finish(self) -> Exhausted<T> {
-        Exhausted {
-            found: self.found,
-            sizes: self.sizes,
-            candidates: self.candidates,
-            runs: self.runs.len() as u64,
-        }
     }
 }

@@ -49,14 +49,13 @@ impl<'a, T: Item> Passes<'a, T> {
             self.remove_everything()?;
             self.remove_groups()?;
             self.remove_chunks()?;
-            self.remove_singles()?;
+            self.remove_each_chunk(1)?;
             self.move_together()?;
             self.simplify_each()?;
             if self.search.improvements() > before {
                 continue;
             }
-            // `remove_singles` and `simplify_each` have tried every single step from this very
-            // list.
+            // The last passes have tried every single removal and simplification of this very list.
             self.minimal_at = Some(before);
             self.remove_pairs()?;
             if self.search.improvements() == before {
@@ -70,7 +69,7 @@ impl<'a, T: Item> Passes<'a, T> {
         self.search.without(&everything, Next::NOTHING).map(drop)
     }
 
-    /// Removes items that share a label. Groups of one are left to [`Passes::remove_singles`].
+    /// Removes items that share a label. Groups of one are left to the chunks of one.
     fn remove_groups(&mut self) -> Result<(), Ended> {
         let list = self.search.best();
         let mut groups: BTreeMap<u64, Vec<usize>> = BTreeMap::new();
@@ -95,10 +94,6 @@ impl<'a, T: Item> Passes<'a, T> {
             size = (size / 2).min(self.search.best().places.len() / 2);
         }
         Ok(())
-    }
-
-    fn remove_singles(&mut self) -> Result<(), Ended> {
-        self.remove_each_chunk(1)
     }
 
     /// Starts at the end of the list.

@@ -1,6 +1,6 @@
 //! Exhaustive search, compared with a brute-force search of all subsets.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use proptest::collection::{btree_set, vec};
@@ -159,9 +159,8 @@ proptest! {
     }
 }
 
-/// A space in which each entry is offered only after its predecessor. Maps entries to the next
-/// ones.
-struct Chain(BTreeMap<u64, u64>);
+/// A space of entries 0 to 3, each of which is offered only after its predecessor.
+struct Chain;
 
 impl Space<Entry> for Chain {
     fn run(&mut self, entries: &[Entry], _: u64) -> Run {
@@ -170,17 +169,15 @@ impl Space<Entry> for Chain {
     }
 
     fn offers(&mut self, entries: &[Entry], _: u64) -> Vec<Entry> {
-        let last = entries.iter().map(|entry| entry.id).max();
-        let next = last.map_or(Some(&0), |last| self.0.get(&last));
-        next.map(|next| entry(*next, 0)).into_iter().collect()
+        let next = entries.iter().map(|entry| entry.id + 1).max().unwrap_or(0);
+        Vec::from_iter((next <= 3).then(|| entry(next, 0)))
     }
 }
 
 #[test]
 fn reaches_items_that_only_a_longer_list_offers() {
-    let mut chain = Chain(BTreeMap::from([(0, 1), (1, 2), (2, 3)]));
     let bound = Bound { items: 9, cost: 0, to_the_end: true };
-    let exhausted = exhaust(bound, Budget::new(PLENTY), &mut chain);
+    let exhausted = exhaust(bound, Budget::new(PLENTY), &mut Chain);
     assert_eq!(found(&exhausted), Some((vec![0, 1, 2, 3], 0)));
     assert_eq!(exhausted.candidates, 5);
 }
