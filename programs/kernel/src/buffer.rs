@@ -4,65 +4,36 @@ use crate::descriptors::ObjectId;
 
 /// Bytes that wait to be read.
 #[derive(Default)]
-pub(crate) struct Buffer {
-    chunks: VecDeque<Vec<u8>>,
-    /// Number of bytes of the first chunk that have been read.
-    read: usize,
-    length: usize,
-}
+pub(crate) struct Buffer(VecDeque<u8>);
 
 impl Buffer {
     pub(crate) fn len(&self) -> usize {
-        self.length
+        self.0.len()
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.length == 0
+        self.0.is_empty()
     }
 
     pub(crate) fn push(&mut self, bytes: Vec<u8>) {
-        self.length += bytes.len();
-        if !bytes.is_empty() {
-            self.chunks.push_back(bytes);
-        }
+        self.0.extend(bytes);
     }
 
     /// Copies bytes to `into`, and returns their number.
     pub(crate) fn peek(&self, into: &mut [u8]) -> usize {
-        let mut copied = 0;
-        let mut skip = self.read;
-        for chunk in &self.chunks {
-            let rest = &chunk[skip..];
-            let count = rest.len().min(into.len() - copied);
-            into[copied..copied + count].copy_from_slice(&rest[..count]);
-            copied += count;
-            skip = 0;
-            if copied == into.len() {
-                break;
-            }
-        }
-        copied
+        let (front, back) = self.0.as_slices();
+        let count = self.len().min(into.len());
+        let (first, second) = into[..count].split_at_mut(front.len().min(count));
+        first.copy_from_slice(&front[..first.len()]);
+        second.copy_from_slice(&back[..second.len()]);
+        count
     }
 
     /// Moves bytes to `into`, and returns their number.
     pub(crate) fn read(&mut self, into: &mut [u8]) -> usize {
-        let copied = self.peek(into);
-        self.skip(copied);
-        copied
-    }
-
-    fn skip(&mut self, mut count: usize) {
-        self.length -= count;
-        while let Some(first) = self.chunks.front() {
-            let rest = first.len() - self.read;
-            if count < rest {
-                self.read += count;
-                return;
-            }
-            count -= rest;
-            self.read = 0;
-            self.chunks.pop_front();
-        }
+        let count = self.peek(into);
+        self.0.drain(..count);
+        count
     }
 }
 
@@ -101,5 +72,11 @@ mod tests {
         assert_eq!((buffer.read(&mut read), &read), (4, b"bcde"));
         assert_eq!((buffer.read(&mut read), read[0]), (1, b'f'));
         assert!(buffer.is_empty() && buffer.read(&mut read) == 0);
+        // A buffer that never becomes empty wraps around.
+        buffer.push(vec![0]);
+        for n in (1..100).step_by(3) {
+            buffer.push(vec![n, n + 1, n + 2]);
+            assert_eq!((buffer.read(&mut read[..3]), &read[..3]), (3, &[n - 1, n, n + 1][..]));
+        }
     }
 }

@@ -40,11 +40,7 @@ impl Kernel {
             to.set_ip(Ipv4Addr::LOCALHOST);
         }
         let from = self.source_for(*to.ip())?;
-        let is_datagrams = matches!(self.descriptors.get(id).object, Object::Datagrams(_));
-        let port = match self.local_of(id)? {
-            Some(local) => local.port(),
-            None => self.free_port(is_datagrams)?,
-        };
+        let port = self.port_of(id)?;
         let local = SocketAddrV4::new(from, port);
         let connection = self.rng.next_u32();
         match &mut self.descriptors.get_mut(id).object {
@@ -94,15 +90,9 @@ impl Kernel {
     /// Accepts a connection. Returns its descriptor, and the address of the other side.
     pub fn accept(&mut self, descriptor: i32) -> Result<(i32, SocketAddrV4)> {
         let id = self.descriptors.find(descriptor)?;
-        let Object::Listener(listener) = &mut self.descriptors.get_mut(id).object else {
-            return Err(Errno::EINVAL);
-        };
-        let new = *listener.waiting.front().ok_or(Errno::EAGAIN)?;
+        let new = *self.listener(id)?.waiting.front().ok_or(Errno::EAGAIN)?;
         let descriptor = self.descriptors.refer(new)?;
-        let Object::Listener(listener) = &mut self.descriptors.get_mut(id).object else {
-            unreachable!("it listens");
-        };
-        listener.waiting.pop_front();
+        self.listener(id)?.waiting.pop_front();
         self.descriptors.get_mut(new).options = self.descriptors.get(id).options.clone();
         let remote = self.stream(new).remote.expect("an accepted connection has two sides");
         Ok((descriptor, remote))
@@ -361,12 +351,16 @@ impl Kernel {
             return false;
         };
         self.stream(id).phase = Phase::Open;
-        let Object::Listener(listener) = &mut self.descriptors.get_mut(listening).object else {
-            unreachable!("it listens");
-        };
-        listener.waiting.push_back(id);
+        self.listener(listening).expect("it listens").waiting.push_back(id);
         self.changed(listening);
         true
+    }
+
+    fn listener(&mut self, id: ObjectId) -> Result<&mut Listener> {
+        match &mut self.descriptors.get_mut(id).object {
+            Object::Listener(listener) => Ok(listener),
+            _ => Err(Errno::EINVAL),
+        }
     }
 
     fn listener_at(&self, local: SocketAddrV4) -> Option<ObjectId> {
@@ -399,15 +393,12 @@ impl Kernel {
         let Object::Datagrams(socket) = &self.descriptors.get(id).object else {
             return self.write(descriptor, bytes);
         };
-        let (to, local) = (to.or(socket.remote).ok_or(Errno::EDESTADDRREQ)?, socket.local);
+        let to = to.or(socket.remote).ok_or(Errno::EDESTADDRREQ)?;
         if bytes.len() > datagrams::LONGEST {
             return Err(Errno::EMSGSIZE);
         }
         let from = self.source_for(*to.ip())?;
-        let port = match local {
-            Some(local) => local.port(),
-            None => self.free_port(true)?,
-        };
+        let port = self.port_of(id)?;
         if let Object::Datagrams(socket) = &mut self.descriptors.get_mut(id).object {
             socket.local.get_or_insert(SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, port));
         }
@@ -464,6 +455,12 @@ impl Kernel {
         if node.0 < self.nodes { Ok(self.address) } else { Err(Errno::EHOSTUNREACH) }
     }
 
+    /// The port of a socket, or a free one if it has none.
+    fn port_of(&mut self, id: ObjectId) -> Result<u16> {
+        let is_datagrams = matches!(self.descriptors.get(id).object, Object::Datagrams(_));
+        self.local_of(id)?.map_or_else(|| self.free_port(is_datagrams), |local| Ok(local.port()))
+    }
+
     /// A port that no socket uses.
     fn free_port(&mut self, is_datagrams: bool) -> Result<u16> {
         for _ in FIRST_FREE..=u16::MAX {
@@ -498,7 +495,7 @@ impl Kernel {
         if self.local_of(id)?.is_some() {
             return Err(Errno::EINVAL);
         }
-        let is_datagrams = matches!(self.descriptors.get(id).object, Object::Datagrams(_));
+        let is_datagrams = self.is_datagrams(descriptor)?;
         if local.port() == 0 {
             local.set_port(self.free_port(is_datagrams)?);
         } else if !self.is_free(local.port(), is_datagrams) {

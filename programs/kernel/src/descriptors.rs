@@ -66,6 +66,14 @@ pub fn is_simulated(descriptor: i32) -> bool {
     descriptor >= MOST
 }
 
+/// The first free place of a table, which grows if it has none.
+fn free_place<T>(table: &mut Vec<Option<T>>) -> usize {
+    table.iter().position(Option::is_none).unwrap_or_else(|| {
+        table.push(None);
+        table.len() - 1
+    })
+}
+
 impl Descriptors {
     pub(crate) fn new() -> Self {
         static PROCESSES: AtomicI32 = AtomicI32::new(0);
@@ -84,27 +92,19 @@ impl Descriptors {
             references: 0,
             watchers: Vec::new(),
         };
-        let free = self.objects.iter().position(Option::is_none);
-        let id = free.unwrap_or(self.objects.len());
-        if free.is_none() {
-            self.objects.push(None);
-        }
+        let id = free_place(&mut self.objects);
         self.objects[id] = Some(open);
         id
     }
 
     /// Creates the lowest free descriptor for an object.
     pub(crate) fn refer(&mut self, id: ObjectId) -> Result<i32> {
-        let free = self.numbers.iter().position(Option::is_none);
-        let place = free.unwrap_or(self.numbers.len());
+        let place = free_place(&mut self.numbers);
         if place >= MOST as usize {
             return Err(Errno::EMFILE);
         }
-        if free.is_none() {
-            self.numbers.push(None);
-        }
         self.numbers[place] = Some(id);
-        self.objects[id].as_mut().expect("the object is open").references += 1;
+        self.get_mut(id).references += 1;
         Ok(self.first + place as i32)
     }
 
