@@ -1,7 +1,6 @@
 //! Identities of members.
 
 use core::cmp::Ordering;
-use core::fmt;
 
 use serde::{Deserialize, Serialize};
 
@@ -28,16 +27,4 @@ impl PartialOrd for MemberId {
     }
 }
 
-/// All 64 hex digits.
-impl fmt::Display for MemberId {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        hex::write(&self.0, formatter)
-    }
-}
-
-/// The first 8 hex digits, which are enough to tell members apart in a story.
-impl fmt::Debug for MemberId {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        hex::write(&self.0[..4], formatter)
-    }
-}
+hex::impl_fmt!(MemberId);

@@ -133,9 +133,7 @@ pub(crate) struct MultiStep<'a, 'e, S: StateMachine> {
 impl<S: StateMachine> MultiStep<'_, '_, S> {
     /// Steps one group, and collects its effects after those that it already has in this step.
     pub(crate) fn step_group(&mut self, id: GroupId, input: Input<Raft<S>>) {
-        let Some(position) = self.node.position(id) else {
-            return;
-        };
+        let Some(position) = self.node.position(id) else { return };
         let raft = &mut self.node.groups[position].1;
         let led = raft.role() == Role::Leader;
         let effects = self.effects.entry(id).or_default();

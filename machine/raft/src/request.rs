@@ -8,7 +8,7 @@ use stormglass_machine::{Kind, NodeId};
 use crate::{ClientId, LogIndex, Stamp};
 
 /// A request to a node.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize, Kind)]
 pub enum Request<C, Q> {
     /// Applies a command.
     ClientCommand {
@@ -171,10 +171,4 @@ pub enum TransferError {
     NoSuchVoter,
     /// The target did not take over in time. This node continues to lead.
     TimedOut,
-}
-
-impl<C, Q> Kind for Request<C, Q> {
-    fn kind(&self) -> &'static str {
-        name_of!(self, Request: ClientCommand Register Read ConfigChange TransferLeadership)
-    }
 }

@@ -4,7 +4,9 @@ use serde::{Deserialize, Serialize};
 use stormglass_machine::Kind;
 
 /// Name of a timer.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, Kind,
+)]
 pub enum Timer {
     /// Election timeout. Set on every node except the leader.
     Election,
@@ -16,10 +18,4 @@ pub enum Timer {
     Transfer,
     /// Time limit of the reads that a follower has forwarded to the leader.
     Read,
-}
-
-impl Kind for Timer {
-    fn kind(&self) -> &'static str {
-        name_of!(self, Timer: Election Heartbeat Batch Transfer Read)
-    }
 }

@@ -178,8 +178,7 @@ impl Log {
 
     /// Removes all entries from `to` on, and goes on there.
     pub fn truncate(&mut self, to: u64) {
-        while self.held.back().is_some_and(|held| held.entry.seq >= to) {
-            let taken = self.held.pop_back().expect("there is a last entry");
+        while let Some(taken) = self.held.pop_back_if(|held| held.entry.seq >= to) {
             self.live_bytes -= taken.entry.bytes.len() as u64;
         }
         if self.held.is_empty() && to == 0 {

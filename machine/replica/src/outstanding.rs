@@ -45,10 +45,7 @@ impl Outstanding {
     /// Removes the request. False if there was none, or it had expired.
     pub fn take(&mut self, leader: NodeId, request_id: u64, now: Time) -> bool {
         let known = |token: &Token| token.leader == leader && token.request_id == request_id;
-        match self.tokens.iter().position(known) {
-            Some(position) => self.tokens.remove(position).is_live(now),
-            None => false,
-        }
+        self.tokens.iter().position(known).is_some_and(|at| self.tokens.remove(at).is_live(now))
     }
 
     /// True if [`take`](Outstanding::take) would succeed.

@@ -137,13 +137,8 @@ impl Tracker {
         if heard.role != Role::Leader {
             return;
         }
-        let believed = self.believed.and_then(|node| self.peer(node).map(|peer| (node, peer)));
-        let moves = match believed {
-            None => true,
-            Some(_) if order == Order::Latest => true,
-            Some((node, peer)) => order.of(from, &heard) > order.of(node, peer),
-        };
-        if moves {
+        let believed = self.believed.and_then(|node| Some(order.of(node, self.peer(node)?)));
+        if order == Order::Latest || believed.is_none_or(|other| order.of(from, &heard) > other) {
             self.believed = Some(from);
         }
     }

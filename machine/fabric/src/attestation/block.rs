@@ -1,5 +1,4 @@
 use alloc::vec::Vec;
-use core::fmt;
 
 use serde::{Deserialize, Serialize};
 
@@ -23,19 +22,7 @@ impl BlockHash {
     }
 }
 
-/// All 64 hex digits.
-impl fmt::Display for BlockHash {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        hex::write(&self.0, formatter)
-    }
-}
-
-/// The first 8 hex digits.
-impl fmt::Debug for BlockHash {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        hex::write(&self.0[..4], formatter)
-    }
-}
+hex::impl_fmt!(BlockHash);
 
 /// The statement that a block attests.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]

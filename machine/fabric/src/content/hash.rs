@@ -1,5 +1,4 @@
 use alloc::collections::BTreeSet;
-use core::fmt;
 
 use serde::{Deserialize, Serialize};
 
@@ -18,19 +17,7 @@ impl ContentHash {
     }
 }
 
-/// All 64 hex digits.
-impl fmt::Display for ContentHash {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        hex::write(&self.0, formatter)
-    }
-}
-
-/// The first 8 hex digits.
-impl fmt::Debug for ContentHash {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        hex::write(&self.0[..4], formatter)
-    }
-}
+hex::impl_fmt!(ContentHash);
 
 /// The type of a blob, as a hint before it is fetched.
 #[derive(

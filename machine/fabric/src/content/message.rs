@@ -49,7 +49,7 @@ impl Kind for ContentMessage {
 }
 
 /// A request to a node.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize, Kind)]
 pub enum ContentRequest {
     /// Stores a blob.
     Put(Arc<[u8]>),
@@ -59,17 +59,6 @@ pub enum ContentRequest {
     Refer(BTreeSet<ContentHash>),
     /// Reads the errors since the last such request.
     Errors,
-}
-
-impl Kind for ContentRequest {
-    fn kind(&self) -> &'static str {
-        match self {
-            ContentRequest::Put(_) => "Put",
-            ContentRequest::Get(_) => "Get",
-            ContentRequest::Refer(_) => "Refer",
-            ContentRequest::Errors => "Errors",
-        }
-    }
 }
 
 /// The response to a request.
@@ -125,21 +114,14 @@ pub enum ContentError {
 }
 
 /// The timers of the content plane.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, Kind,
+)]
 pub enum ContentTimer {
     /// Starts a round of advertising and fetching.
     Sync,
     /// Starts garbage collection.
     Collect,
-}
-
-impl Kind for ContentTimer {
-    fn kind(&self) -> &'static str {
-        match self {
-            ContentTimer::Sync => "Sync",
-            ContentTimer::Collect => "Collect",
-        }
-    }
 }
 
 /// A durable record.

@@ -183,8 +183,7 @@ impl Content {
         }
         if let Err(error) = self.verify(from, hash, &bytes) {
             self.wants.request_failed(from, hash);
-            self.report(error);
-            return;
+            return self.report(error);
         }
         env.persist(ContentRecord::Stored(bytes.clone()));
         self.blobs.store(hash, bytes, env.now());

@@ -138,11 +138,8 @@ impl FaceRuntime {
     /// Adds or replaces a resource.
     pub fn apply(&mut self, resource: Resource) {
         let known = self.resources.insert(resource.key.clone(), resource.body.clone());
-        let event = match known {
-            None => Event::Added(resource.clone()),
-            Some(_) => Event::Modified(resource.clone()),
-        };
-        self.notify(&resource.key, &event);
+        let event = if known.is_some() { Event::Modified } else { Event::Added };
+        self.notify(&resource.key, &event(resource.clone()));
     }
 
     /// Reads a resource.

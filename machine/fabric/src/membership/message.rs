@@ -76,21 +76,12 @@ impl Kind for MembershipMessage {
 }
 
 /// A request to a node.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize, Kind)]
 pub enum MembershipRequest {
     /// Lists the live members.
     View,
     /// Replaces the node's own record.
     Publish(Box<NodeRecord>),
-}
-
-impl Kind for MembershipRequest {
-    fn kind(&self) -> &'static str {
-        match self {
-            MembershipRequest::View => "View",
-            MembershipRequest::Publish(_) => "Publish",
-        }
-    }
 }
 
 /// The response to a request.
@@ -108,18 +99,12 @@ pub enum MembershipResponse {
 }
 
 /// The timer of the membership plane.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, Kind,
+)]
 pub enum MembershipTimer {
     /// Starts a round of gossip.
     Gossip,
-}
-
-impl Kind for MembershipTimer {
-    fn kind(&self) -> &'static str {
-        match self {
-            MembershipTimer::Gossip => "Gossip",
-        }
-    }
 }
 
 /// The durable record: the start of a life.

@@ -25,55 +25,31 @@ pub(super) struct Buffers {
 
 /// A part of the node: each of its effects has a counterpart among the node's.
 trait Part: Machine {
-    fn message(message: Self::Message) -> FabricMessage;
-    fn timer(timer: Self::Timer) -> FabricTimer;
-    fn record(record: Self::Record) -> FabricRecord;
-    fn response(response: Self::Response) -> FabricResponse;
+    const MESSAGE: fn(Self::Message) -> FabricMessage;
+    const TIMER: fn(Self::Timer) -> FabricTimer;
+    const RECORD: fn(Self::Record) -> FabricRecord;
+    const RESPONSE: fn(Self::Response) -> FabricResponse;
 }
 
 impl Part for Membership {
-    fn message(message: Self::Message) -> FabricMessage {
-        FabricMessage::Membership(message)
-    }
-    fn timer(timer: Self::Timer) -> FabricTimer {
-        FabricTimer::Membership(timer)
-    }
-    fn record(record: Self::Record) -> FabricRecord {
-        FabricRecord::Membership(record)
-    }
-    fn response(response: Self::Response) -> FabricResponse {
-        FabricResponse::Membership(response)
-    }
+    const MESSAGE: fn(Self::Message) -> FabricMessage = FabricMessage::Membership;
+    const TIMER: fn(Self::Timer) -> FabricTimer = FabricTimer::Membership;
+    const RECORD: fn(Self::Record) -> FabricRecord = FabricRecord::Membership;
+    const RESPONSE: fn(Self::Response) -> FabricResponse = FabricResponse::Membership;
 }
 
 impl Part for Content {
-    fn message(message: Self::Message) -> FabricMessage {
-        FabricMessage::Content(message)
-    }
-    fn timer(timer: Self::Timer) -> FabricTimer {
-        FabricTimer::Content(timer)
-    }
-    fn record(record: Self::Record) -> FabricRecord {
-        FabricRecord::Content(record)
-    }
-    fn response(response: Self::Response) -> FabricResponse {
-        FabricResponse::Content(response)
-    }
+    const MESSAGE: fn(Self::Message) -> FabricMessage = FabricMessage::Content;
+    const TIMER: fn(Self::Timer) -> FabricTimer = FabricTimer::Content;
+    const RECORD: fn(Self::Record) -> FabricRecord = FabricRecord::Content;
+    const RESPONSE: fn(Self::Response) -> FabricResponse = FabricResponse::Content;
 }
 
 impl Part for Raft<RoleMachine> {
-    fn message(message: Self::Message) -> FabricMessage {
-        FabricMessage::Consensus(message)
-    }
-    fn timer(timer: Self::Timer) -> FabricTimer {
-        FabricTimer::Consensus(timer)
-    }
-    fn record(record: Self::Record) -> FabricRecord {
-        FabricRecord::Consensus(record)
-    }
-    fn response(response: Self::Response) -> FabricResponse {
-        FabricResponse::Consensus(response)
-    }
+    const MESSAGE: fn(Self::Message) -> FabricMessage = FabricMessage::Consensus;
+    const TIMER: fn(Self::Timer) -> FabricTimer = FabricTimer::Consensus;
+    const RECORD: fn(Self::Record) -> FabricRecord = FabricRecord::Consensus;
+    const RESPONSE: fn(Self::Response) -> FabricResponse = FabricResponse::Consensus;
 }
 
 /// Passes an effect on. A part's checkpoint replaces only the records of that part, so for the node
@@ -81,12 +57,12 @@ impl Part for Raft<RoleMachine> {
 #[inline]
 fn forward<P: Part>(effect: Effect<P>, env: &mut Env<'_, FabricNode>) {
     match effect {
-        Effect::Send { to, message } => env.send(to, P::message(message)),
-        Effect::SetTimer { timer, after } => env.set_timer(P::timer(timer), after),
-        Effect::CancelTimer { timer } => env.cancel_timer(P::timer(timer)),
-        Effect::Write(record) | Effect::Checkpoint(record) => env.write(P::record(record)),
+        Effect::Send { to, message } => env.send(to, P::MESSAGE(message)),
+        Effect::SetTimer { timer, after } => env.set_timer(P::TIMER(timer), after),
+        Effect::CancelTimer { timer } => env.cancel_timer(P::TIMER(timer)),
+        Effect::Write(record) | Effect::Checkpoint(record) => env.write(P::RECORD(record)),
         Effect::Flush => env.flush(),
-        Effect::Respond { id, response } => env.respond(id, P::response(response)),
+        Effect::Respond { id, response } => env.respond(id, P::RESPONSE(response)),
     }
 }
 

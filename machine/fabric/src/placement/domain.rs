@@ -27,6 +27,14 @@ impl Domain {
         }
     }
 
+    /// Number of known domains among these nodes.
+    pub(super) fn distinct<'a>(self, nodes: impl Iterator<Item = &'a NodeFacts>) -> u32 {
+        let mut names: Vec<_> = nodes.filter_map(|facts| self.name(facts)).collect();
+        names.sort_unstable();
+        names.dedup();
+        names.len() as u32
+    }
+
     /// Number of replicas in the domain of a member. Members without a domain count as one.
     fn count(self, choice: &Choice<'_>, at: usize) -> usize {
         let name = self.name(choice.facts(at));
@@ -38,10 +46,7 @@ impl Domain {
     #[flawed_by(UnknownZoneCounts)]
     pub(crate) fn covered(self, choice: &Choice<'_>) -> u32 {
         let used = choice.all().filter(|at| choice.count(*at) > 0);
-        let mut names: Vec<_> = used.filter_map(|at| self.name(choice.facts(at))).collect();
-        names.sort_unstable();
-        names.dedup();
-        names.len() as u32
+        self.distinct(used.map(|at| choice.facts(at)))
     }
 
     /// The member for the next replica: in the domain with the fewest, the member with the fewest.
@@ -82,10 +87,7 @@ impl Domain {
             DomainKind::Rack => Shortage::Racks,
         };
         let used = choice.all().filter(|at| choice.count(*at) > 0);
-        let mut names: Vec<_> =
-            used.chain(choice.with_room()).filter_map(|at| self.name(choice.facts(at))).collect();
-        names.sort_unstable();
-        names.dedup();
-        Unplaceable { reason, needed, available: names.len() as u32 }
+        let available = self.distinct(used.chain(choice.with_room()).map(|at| choice.facts(at)));
+        Unplaceable { reason, needed, available }
     }
 }

@@ -1,5 +1,3 @@
-use alloc::vec::Vec;
-
 use stormglass_machine::flawed_by;
 
 use super::choice::Choice;
@@ -146,9 +144,6 @@ impl Placer {
             return false;
         }
         let Some((domain, distinct)) = self.domain() else { return true };
-        let mut names: Vec<_> = placed.iter().filter_map(|id| domain.name(facts(id)?)).collect();
-        names.sort_unstable();
-        names.dedup();
-        distinct <= 1 || names.len() >= distinct as usize
+        distinct <= 1 || domain.distinct(placed.iter().filter_map(facts)) >= distinct
     }
 }

@@ -3,7 +3,7 @@ use alloc::vec::Vec;
 
 use stormglass_machine::flawed_by;
 
-use super::table::{LocalState, Table, TopologyRole, Transition};
+use super::table::{LocalState, Table, Transition};
 use super::topology::Topology;
 use crate::bug::Planted;
 use crate::member::MemberId;
@@ -138,11 +138,7 @@ impl Reactor {
 impl Transition {
     /// True if it makes a node a voter.
     pub(crate) const fn is_to_voter(self) -> bool {
-        matches!(
-            self,
-            Transition::Promote(_, TopologyRole::Master | TopologyRole::Bootstrap)
-                | Transition::Reassign(_, TopologyRole::Master | TopologyRole::Bootstrap)
-        )
+        self.leads_to().is_voting()
     }
 }
 

@@ -106,20 +106,6 @@ impl<O: Observer> Faction<O> {
         }
     }
 
-    /// Restores the state that a record holds.
-    pub(crate) fn reinstate(
-        &mut self,
-        peer_state: PeerState,
-        is_pinging_completed: bool,
-        pinging_peers: Vec<PeerId>,
-        collecting_peers: Vec<PeerId>,
-    ) {
-        self.view.peer_state = peer_state;
-        self.view.is_pinging_completed = is_pinging_completed;
-        self.view.pinging_peers = pinging_peers;
-        self.view.collecting_peers = collecting_peers;
-    }
-
     #[flawed_by(DeadlineReopensBootstrapped, ReadyReopensTimedOut)]
     fn accepts(&self, command: Command) -> bool {
         self.view.peer_state.admits(command)
@@ -187,10 +173,7 @@ impl<O: Observer> Faction<O> {
     }
 
     fn conclude(&mut self, mode: Conclusion) -> Outcome {
-        self.view.peer_state = match mode {
-            Conclusion::Bootstrapped => PeerState::Bootstrapped,
-            Conclusion::TimedOut => PeerState::TimedOut,
-        };
+        self.view.peer_state = mode.state();
         Outcome::Concluded { mode }
     }
 

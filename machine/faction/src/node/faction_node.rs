@@ -342,27 +342,20 @@ impl Machine for FactionNode {
 
     #[flawed_by(ReadyForgottenOnRestart, ConclusionForgottenOnRestart)]
     fn restore(&mut self, record: Record) {
-        match record {
+        let (state, completed, pinging, collecting) = match record {
             Record::Ready { pinging_peers, collecting_peers } => {
-                self.has_announced_ready = true;
-                let state = PeerState::Collecting;
-                self.machine.reinstate(state, true, pinging_peers, collecting_peers);
+                (PeerState::Collecting, true, pinging_peers, collecting_peers)
             }
             Record::Concluded {
                 conclusion,
                 is_pinging_completed,
                 pinging_peers,
                 collecting_peers,
-            } => {
-                self.has_announced_ready = is_pinging_completed;
-                let state = match conclusion {
-                    Conclusion::TimedOut => PeerState::TimedOut,
-                    Conclusion::Bootstrapped => PeerState::Bootstrapped,
-                };
-                let completed = is_pinging_completed;
-                self.machine.reinstate(state, completed, pinging_peers, collecting_peers);
-            }
-        }
+            } => (conclusion.state(), is_pinging_completed, pinging_peers, collecting_peers),
+        };
+        self.has_announced_ready = completed;
+        let required = self.view().required_count();
+        self.machine.view = ClusterView::new(state, completed, pinging, collecting, required);
     }
 
     fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {

@@ -39,14 +39,8 @@ impl Visited {
     }
 
     pub(super) fn insert(&mut self, state: PeerState, command: Command) {
-        let row = match state {
-            PeerState::Fresh => 0,
-            PeerState::Pinging => 1,
-            PeerState::Collecting => 2,
-            PeerState::Bootstrapped => 3,
-            PeerState::TimedOut => 4,
-        };
-        self.0 |= 1 << (row * Command::KINDS + command.kind_index());
+        // The rows are in the order of the variants.
+        self.0 |= 1 << (state as usize * Command::KINDS + command.kind_index());
     }
 }
 

@@ -1,10 +1,11 @@
 //! Transitions, with their tag calls, events and counters.
 
 use stormglass_replica::{
-    Coordinator, CoordinatorError, Metrics, ObserverEvent, Outcome, Planted, Role, Signal, TagCall,
-    Trace, TransitionError,
+    Coordinator, CoordinatorError, Metrics, ObserverEvent, Outcome, Role, Signal, TagCall, Trace,
+    TransitionError,
 };
 
+#[derive(Default)]
 struct Fixture {
     coordinator: Coordinator,
     metrics: Metrics,
@@ -22,11 +23,7 @@ const RELINQUISH: Transition = (Role::Idle, Signal::GracefulRelinquish);
 const CLOSE: Transition = (Role::Idle, Signal::ChannelClose);
 
 fn after(path: &[Transition]) -> Fixture {
-    let mut fixture = Fixture {
-        coordinator: Coordinator::new(Planted::default()),
-        metrics: Metrics::default(),
-        trace: Trace::default(),
-    };
+    let mut fixture = Fixture::default();
     for step in path {
         assert_eq!(fixture.go(*step), Ok(Outcome::Changed));
     }
