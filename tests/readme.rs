@@ -27,15 +27,16 @@ fn assert_shows(document: &str, code: &str) {
 }
 
 #[test]
-fn the_readme_shows_whole_files_that_compile() {
+fn the_first_pages_show_whole_files_that_compile() {
     assert_shows("README.md", &shown("tests/rumours.rs"));
-    assert_shows("README.md", &shown("examples/rumours.rs"));
+    assert_shows("docs/guide/first-test.md", &shown("tests/rumours.rs"));
+    assert_shows("docs/guide/campaigns.md", &shown("examples/rumours.rs"));
     assert!(shown("tests/rumours.rs").lines().count() <= 50, "the first test is long");
 }
 
 #[test]
-fn the_page_on_oracles_shows_a_whole_file_that_compiles() {
-    assert_shows("docs/reference/checks.md", &shown("tests/clients.rs"));
+fn the_page_on_linearizability_shows_a_whole_file_that_compiles() {
+    assert_shows("docs/guide/histories.md", &shown("tests/clients.rs"));
 }
 
 #[test]
@@ -128,5 +129,7 @@ fn the_readme_shows_a_real_failure() {
     assert_eq!((found.seed, size.after.deviations), (0, 2), "the text around it says so");
     let summary = found.summary.as_ref().expect("it was shrunk");
     let summary = format!("```text\n{summary}\n```\n");
-    stormglass_generated::check_section(path("README.md"), "summary", &summary);
+    for page in ["README.md", "docs/guide/first-test.md"] {
+        stormglass_generated::check_section(path(page), "summary", &summary);
+    }
 }
