@@ -1,4 +1,4 @@
-//! The example of a history in docs/reference/checks.md.
+//! The example of a history in docs/guide/histories.md.
 
 use stormglass::history::Bounds;
 use stormglass::history::models::register::{Register, RegisterOperation, RegisterResult};

@@ -6,7 +6,7 @@ use stormglass_simulator::{Deviation, RequestOf, Scenario, Size};
 use crate::candidates::closure;
 use crate::item::simpler;
 
-/// The rank of a list: the lower, the simpler. `docs/results/shrinking.md` describes it.
+/// The rank of a list: the lower, the simpler. `docs/reference/shrinking.md` describes it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Rank {
     deviations: usize,

@@ -1,4 +1,4 @@
-//! Mutation testing of a simulated machine: `docs/results/mutants.md` is the manual.
+//! Mutation testing of a simulated machine: `docs/guide/mutants.md` is the manual.
 //!
 //! [`find`] lists the mutants of a package. [`sources`] writes a copy with all of them, each behind a switch (mutant
 //! schemata). [`cargo`] builds the user's command with that copy, [`trial`] runs its campaigns with one mutant at a

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::{Fate, Shape};
 
-/// Sums of the values of deviations, the most important first. `docs/results/shrinking.md` describes the
+/// Sums of the values of deviations, the most important first. `docs/reference/shrinking.md` describes the
 /// order.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
