@@ -53,32 +53,25 @@ fn from_copies<S: Scenario>(bencher: Bencher, scenario: &S, events: u64) {
 /// Within how many events.
 const EVENTS: [u64; 3] = [50, 200, 1_000];
 
-#[divan::bench(args = EVENTS)]
-fn raft_from_the_start(bencher: Bencher, events: u64) {
-    from_the_start(bencher, &Replicated::new(RAFT[1]), events);
+/// Declares both benchmarks of a scenario, in a module.
+macro_rules! compare {
+    ($machine:ident, $scenario:expr) => {
+        mod $machine {
+            use super::*;
+
+            #[divan::bench(args = EVENTS)]
+            fn from_the_start(bencher: Bencher, events: u64) {
+                super::from_the_start(bencher, &$scenario, events);
+            }
+
+            #[divan::bench(args = EVENTS)]
+            fn from_copies(bencher: Bencher, events: u64) {
+                super::from_copies(bencher, &$scenario, events);
+            }
+        }
+    };
 }
 
-#[divan::bench(args = EVENTS)]
-fn raft_from_copies(bencher: Bencher, events: u64) {
-    from_copies(bencher, &Replicated::new(RAFT[1]), events);
-}
-
-#[divan::bench(args = EVENTS)]
-fn replica_from_the_start(bencher: Bencher, events: u64) {
-    from_the_start(bencher, &Replication::new(REPLICA[0], Mode::Hardened), events);
-}
-
-#[divan::bench(args = EVENTS)]
-fn replica_from_copies(bencher: Bencher, events: u64) {
-    from_copies(bencher, &Replication::new(REPLICA[0], Mode::Hardened), events);
-}
-
-#[divan::bench(args = EVENTS)]
-fn faction_from_the_start(bencher: Bencher, events: u64) {
-    from_the_start(bencher, &Churn::default(), events);
-}
-
-#[divan::bench(args = EVENTS)]
-fn faction_from_copies(bencher: Bencher, events: u64) {
-    from_copies(bencher, &Churn::default(), events);
-}
+compare!(raft, Replicated::new(RAFT[1]));
+compare!(replica, Replication::new(REPLICA[0], Mode::Hardened));
+compare!(faction, Churn::default());

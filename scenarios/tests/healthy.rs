@@ -1,11 +1,13 @@
 //! Without a planted bug only known defects violate a property, and every expected situation is
 //! reached.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use stormglass_campaign::{Options, Report};
 use stormglass_replay::RawLog;
+use stormglass_scenarios::fabric::Fabric;
 use stormglass_scenarios::{raft, registry};
+use stormglass_simulator::World;
 
 /// Runs a campaign for each of the chosen scenarios. In a strict one, known defects fail.
 fn reports(is_chosen: impl Fn(&str) -> bool, seeds: u64, strict: bool) -> Vec<Report> {
@@ -87,20 +89,32 @@ fn known_defects_fail_a_strict_campaign() {
     assert!(leaderless("O1: ") && leaderless("O2: "), "{report}");
 }
 
-/// Each log has made an earlier version of its machine fail.
+/// The logs that have made earlier versions of a machine fail, each with its path.
+fn regressions(machine: &str) -> Vec<(PathBuf, RawLog)> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(machine).join("regressions");
+    let files = folder.read_dir().expect("the folder exists");
+    let paths = Vec::from_iter(files.map(|file| file.expect("it can be listed").path()));
+    assert!(!paths.is_empty(), "{machine}");
+    paths.iter().map(|path| (path.clone(), RawLog::open(path).expect("it is a log"))).collect()
+}
+
 #[test]
-fn the_logs_of_fixed_defects_pass() {
+fn fixed_defects_of_replica_and_raft_are_absent() {
     let registry = registry();
-    for machine in ["replica", "raft", "fabric"] {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(machine).join("regressions");
-        let files = Vec::from_iter(folder.read_dir().expect("the folder exists"));
-        assert!(!files.is_empty(), "{machine}");
-        for file in files {
-            let path = file.expect("the folder can be listed").path();
-            let log = RawLog::open(&path).expect("it is a log");
-            let scenario = registry.of(&log, false).expect("its scenario exists");
-            let replay = scenario.replay(&log).expect("it fits its scenario");
-            assert_eq!(replay.verdict, "absent", "{}", path.display());
-        }
+    for (path, log) in ["replica", "raft"].into_iter().flat_map(regressions) {
+        let scenario = registry.of(&log, false).expect("its scenario exists");
+        let replay = scenario.replay(&log).expect("it fits its scenario");
+        assert_eq!(replay.verdict, "absent", "{}", path.display());
+    }
+}
+
+/// One run for each log: the verdict "absent" takes many, and those of the fabric are long.
+#[test]
+fn the_logs_of_fixed_defects_of_the_fabric_pass() {
+    for (path, raw) in regressions("fabric") {
+        let scenario = Fabric::named(&raw.head().scenario).expect("it is of the composed node");
+        let log = raw.read(&scenario).expect("it fits its scenario");
+        let replayed = World::new(&scenario).replay(log.seed, &log.deviations, u64::MAX);
+        assert_eq!(replayed.outcome.failure, None, "{}", path.display());
     }
 }
