@@ -45,6 +45,28 @@ pub fn value(entries: &[Entry], id: u64) -> Option<u64> {
     entries.iter().find(|entry| entry.id == id).map(|entry| entry.value)
 }
 
+/// An item that has only a time.
+#[derive(Clone, Debug, Hash, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Moment(pub u64);
+
+impl Item for Moment {
+    fn labels(&self, labels: &mut Vec<u64>) {
+        labels.push(self.0 % 3);
+    }
+
+    fn simpler(&self) -> Vec<Moment> {
+        smaller(self.0).map(Moment).collect()
+    }
+
+    fn at(&self) -> Option<u64> {
+        Some(self.0)
+    }
+
+    fn moved_to(&self, at: u64) -> Moment {
+        Moment(at)
+    }
+}
+
 /// Shrinks a list without a practical limit. Checks that no list is tried twice, that all calls are
 /// counted, and that the result is 1-minimal.
 pub fn shrunk<T: Item + Ord + std::fmt::Debug>(

@@ -1,27 +1,8 @@
 //! The lists that a test may try ahead.
 
-use stormglass_shrinker::{Budget, Item, shrink, shrink_with_lookahead, smaller};
+use stormglass_shrinker::{Budget, shrink, shrink_with_lookahead};
 
-#[derive(Clone, Debug, Hash, PartialEq)]
-struct Moment(u64);
-
-impl Item for Moment {
-    fn labels(&self, labels: &mut Vec<u64>) {
-        labels.push(self.0 % 3);
-    }
-
-    fn simpler(&self) -> Vec<Moment> {
-        smaller(self.0).map(Moment).collect()
-    }
-
-    fn at(&self) -> Option<u64> {
-        Some(self.0)
-    }
-
-    fn moved_to(&self, at: u64) -> Moment {
-        Moment(at)
-    }
-}
+use crate::entry::Moment;
 
 /// Eight moments are more than 100 apart.
 fn fails(list: &[Moment]) -> bool {

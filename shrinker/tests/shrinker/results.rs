@@ -1,8 +1,8 @@
 //! Exact results for typical failures.
 
-use stormglass_shrinker::{Item, smaller};
+use stormglass_shrinker::Item;
 
-use crate::entry::{Entry, entries, entry, has, shrunk, value};
+use crate::entry::{Entry, Moment, entries, entry, has, shrunk, value};
 
 /// Shrinks entries 0 to 99 of value 1000, and compares the ids and values of the result.
 fn check(test: impl Fn(&[Entry]) -> bool, expected: &[(u64, u64)]) {
@@ -137,26 +137,6 @@ fn a_long_sequence_of_small_steps_takes_few_attempts() {
     let shrunk = shrunk(vec![Countdown(100_000)], |items| items.iter().any(|item| item.0 >= 77));
     assert_eq!(shrunk.items, [Countdown(77)]);
     assert!(shrunk.attempts < 52, "{} attempts", shrunk.attempts);
-}
-
-/// An item that has only a time.
-#[derive(Clone, Debug, Hash, PartialEq, Eq, PartialOrd, Ord)]
-struct Moment(u64);
-
-impl Item for Moment {
-    fn labels(&self, _labels: &mut Vec<u64>) {}
-
-    fn simpler(&self) -> Vec<Moment> {
-        smaller(self.0).map(Moment).collect()
-    }
-
-    fn at(&self) -> Option<u64> {
-        Some(self.0)
-    }
-
-    fn moved_to(&self, at: u64) -> Moment {
-        Moment(at)
-    }
 }
 
 #[test]

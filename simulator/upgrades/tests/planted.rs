@@ -4,9 +4,11 @@ use std::time::Duration;
 
 use stormglass_campaign::shrink;
 use stormglass_machine::NodeId;
-use stormglass_replay::{Verdict, replay};
+use stormglass_replay::{Log, Verdict, replay};
 use stormglass_shrinker::Budget;
-use stormglass_simulator::{Deviation, Plain, Settings, Upgrade, World, ensure};
+use stormglass_simulator::{
+    Deviation, Plain, RequestOf, Scenario, Settings, Upgrade, World, ensure,
+};
 use stormglass_upgrades::{COMPATIBLE, compatible, versions};
 
 use crate::releases::{
@@ -60,14 +62,19 @@ pub fn with_other_records() -> Plain<Node> {
     registers(|_| Node::OtherRecords(Register::default().into()))
 }
 
+/// The shrunk log of the first seed that fails.
+pub fn shrunk_failure<S: Scenario>(scenario: &S) -> Log<RequestOf<S>> {
+    let mut world = World::new(scenario);
+    let seed = (0..2_000).find(|seed| world.search(*seed).failure.is_some()).expect("it is found");
+    let list = world.record(seed).deviations;
+    shrink(scenario, seed, list, Budget::new(2_000)).expect("it fails").log
+}
+
 /// Finds and shrinks a failure. Besides requests, only changes to these versions are left, all of one
 /// node, and the violation contains this text.
 #[track_caller]
 fn finds(scenario: &Plain<Node>, property: &str, versions: &[&str], text: &str) {
-    let mut world = World::new(scenario);
-    let seed = (0..2_000).find(|seed| world.search(*seed).failure.is_some()).expect("it is found");
-    let list = world.record(seed).deviations;
-    let log = shrink(scenario, seed, list, Budget::new(2_000)).expect("it fails").log;
+    let log = shrunk_failure(scenario);
     assert_eq!(replay(scenario, &log).verdict, Verdict::Exact);
     assert_eq!(log.expected.property, property);
     assert!(log.expected.detail.contains(text), "{}", log.expected.detail);

@@ -2,14 +2,12 @@
 
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
-use stormglass_campaign::shrink;
 use stormglass_machine::NodeId;
-use stormglass_shrinker::Budget;
-use stormglass_simulator::{Deviation, Plain, Script, Upgrade, World};
+use stormglass_simulator::{Deviation, Plain, Script, Upgrade};
 use stormglass_upgrades::{Versioned, compatible, versions};
 
-use crate::releases::{First, Message, NODES, Register, Release, Stored, Write};
+use crate::planted::shrunk_failure;
+use crate::releases::{First, Message, NODES, Nested, Register, Release, Stored, Write};
 
 /// Reads both forms of records, and rewrites them in the new one.
 enum Second {}
@@ -26,24 +24,7 @@ enum Third {}
 
 impl Release for Third {
     type Message = Message<Write>;
-    type Record = Migrated;
-}
-
-#[derive(Clone, Hash, Debug, Serialize, Deserialize)]
-struct Migrated {
-    write: Write,
-}
-
-impl From<Write> for Migrated {
-    fn from(write: Write) -> Self {
-        Migrated { write }
-    }
-}
-
-impl From<Migrated> for Write {
-    fn from(record: Migrated) -> Self {
-        record.write
-    }
+    type Record = Nested;
 }
 
 versions! {
@@ -68,11 +49,7 @@ fn registers() -> Plain<Node> {
 
 #[test]
 fn a_skipped_migration_is_found() {
-    let scenario = registers();
-    let mut world = World::new(&scenario);
-    let seed = (0..2_000).find(|seed| world.search(*seed).failure.is_some()).expect("it is found");
-    let list = world.record(seed).deviations;
-    let log = shrink(&scenario, seed, list, Budget::new(2_000)).expect("it fails").log;
+    let log = shrunk_failure(&registers());
     let text = "version 3 cannot read a record of version 1: missing field `write`";
     assert!(log.expected.detail.contains(text), "{}", log.expected.detail);
     let mut faults = log.deviations;
