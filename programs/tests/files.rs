@@ -13,7 +13,7 @@ use stormglass_process::faults::{
     SPLIT_SEGMENT, THREAD_ORDER,
 };
 use stormglass_process::{Programs, fault, publish};
-use stormglass_simulator::{Faults, ensure};
+use stormglass_simulator::{Faults, World, ensure};
 use tokio::fs::{self, File};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};

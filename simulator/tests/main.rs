@@ -1,7 +1,9 @@
-//! Tests of worlds, faults, oracles, scripts and clients.
+//! Tests of worlds, faults, checks, scripts and clients.
 
 mod allocation;
 mod builder;
+mod candidates;
+mod checks;
 mod clients;
 mod clock_origin;
 mod clones;
@@ -14,17 +16,15 @@ mod futures;
 mod gossip;
 mod large;
 mod law;
-mod menu;
 mod network;
 mod only;
-mod oracles;
 mod ping_pong;
 mod recorded;
 mod restarts;
 mod same_run;
 mod script;
-mod script_calm;
 mod script_disks;
+mod script_recovery;
 mod settled;
 mod to_itself;
 mod toy;

@@ -33,6 +33,7 @@ impl Picture {
     }
 
     /// The same in a world without types.
+    #[doc(hidden)]
     pub fn of_log(world: &dyn AnyWorld, log: &Log) -> Picture {
         let Comparison { verdict, seed, deviations, .. } = world.replay_log(log);
         let Traced { replayed, trace, .. } = world.trace(seed, &deviations, Until::END, None);
