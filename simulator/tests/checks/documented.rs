@@ -33,7 +33,7 @@ fn the_table_of_oracles_is_that_of_the_code() {
 #[test]
 fn each_oracle_that_claims_to_find_something_has_a_test() {
     for oracle in ORACLES.iter().filter(|oracle| !oracle.only_finds.is_empty()) {
-        let file = format!("tests/oracles/{}.rs", oracle.name.replace(' ', "_"));
+        let file = format!("tests/checks/{}.rs", oracle.name.replace(' ', "_"));
         assert!(Path::new(PACKAGE).join(&file).is_file(), "{file} is not there");
     }
 }
