@@ -50,10 +50,20 @@ impl Error for Found {
 type Never = Impossible<Infallible, Found>;
 type Name<T = Infallible> = Result<T, Found>;
 
+/// Methods for values without a name.
 macro_rules! unnamed {
-    ($($method:ident: $type:ty,)*) => {
-        $(fn $method(self, _: $type) -> Name {
+    ($ok:ty: $($method:ident($($type:ty)?))*) => {
+        $(fn $method(self $(, _: $type)?) -> Name<$ok> {
             Err(Found(""))
+        })*
+    };
+}
+
+/// Methods that get the name as the parameter `$name`.
+macro_rules! named {
+    ($name:ident: $($method:ident($($parameter:tt: $type:ty),*) -> $ok:ty;)*) => {
+        $(fn $method(self, $($parameter: $type),*) -> Name<$ok> {
+            Err(Found($name))
         })*
     };
 }
@@ -69,31 +79,28 @@ impl Serializer for Finder {
     type SerializeStruct = Never;
     type SerializeStructVariant = Never;
 
-    unnamed! {
-        serialize_bool: bool, serialize_i8: i8, serialize_i16: i16, serialize_i32: i32,
-        serialize_i64: i64, serialize_u8: u8, serialize_u16: u16, serialize_u32: u32,
-        serialize_u64: u64, serialize_f32: f32, serialize_f64: f64, serialize_char: char,
-        serialize_str: &str, serialize_bytes: &[u8],
+    unnamed! { Infallible:
+        serialize_bool(bool) serialize_i8(i8) serialize_i16(i16) serialize_i32(i32)
+        serialize_i64(i64) serialize_u8(u8) serialize_u16(u16) serialize_u32(u32)
+        serialize_u64(u64) serialize_f32(f32) serialize_f64(f64) serialize_char(char)
+        serialize_str(&str) serialize_bytes(&[u8]) serialize_none() serialize_unit()
     }
 
-    fn serialize_none(self) -> Name {
-        Err(Found(""))
+    unnamed! { Never:
+        serialize_seq(Option<usize>) serialize_tuple(usize) serialize_map(Option<usize>)
+    }
+
+    named! { name:
+        serialize_unit_struct(name: &'static str) -> Infallible;
+        serialize_tuple_struct(name: &'static str, _: usize) -> Never;
+        serialize_struct(name: &'static str, _: usize) -> Never;
+        serialize_unit_variant(_: &'static str, _: u32, name: &'static str) -> Infallible;
+        serialize_tuple_variant(_: &'static str, _: u32, name: &'static str, _: usize) -> Never;
+        serialize_struct_variant(_: &'static str, _: u32, name: &'static str, _: usize) -> Never;
     }
 
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Name {
         value.serialize(self)
-    }
-
-    fn serialize_unit(self) -> Name {
-        Err(Found(""))
-    }
-
-    fn serialize_unit_struct(self, name: &'static str) -> Name {
-        Err(Found(name))
-    }
-
-    fn serialize_unit_variant(self, _: &'static str, _: u32, variant: &'static str) -> Name {
-        Err(Found(variant))
     }
 
     fn serialize_newtype_struct<T: Serialize + ?Sized>(self, name: &'static str, _: &T) -> Name {
@@ -107,46 +114,6 @@ impl Serializer for Finder {
         variant: &'static str,
         _: &T,
     ) -> Name {
-        Err(Found(variant))
-    }
-
-    fn serialize_seq(self, _: Option<usize>) -> Name<Never> {
-        Err(Found(""))
-    }
-
-    fn serialize_tuple(self, _: usize) -> Name<Never> {
-        Err(Found(""))
-    }
-
-    fn serialize_tuple_struct(self, name: &'static str, _: usize) -> Name<Never> {
-        Err(Found(name))
-    }
-
-    fn serialize_tuple_variant(
-        self,
-        _: &'static str,
-        _: u32,
-        variant: &'static str,
-        _: usize,
-    ) -> Name<Never> {
-        Err(Found(variant))
-    }
-
-    fn serialize_map(self, _: Option<usize>) -> Name<Never> {
-        Err(Found(""))
-    }
-
-    fn serialize_struct(self, name: &'static str, _: usize) -> Name<Never> {
-        Err(Found(name))
-    }
-
-    fn serialize_struct_variant(
-        self,
-        _: &'static str,
-        _: u32,
-        variant: &'static str,
-        _: usize,
-    ) -> Name<Never> {
         Err(Found(variant))
     }
 

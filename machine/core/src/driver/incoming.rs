@@ -73,13 +73,13 @@ impl Incoming {
         let open = Arc::new(Mutex::new(Connections::default()));
         let reader = Reader {
             node,
-            known: Arc::new(known),
+            known,
             transport,
             clock: Clock::start(),
             open: open.clone(),
             handle: handle.clone(),
         };
-        let thread = spawn("listener", move || reader.listen(&listener))?;
+        let thread = spawn("listener", move || Arc::new(reader).listen(&listener))?;
         Ok(Incoming { address, open, thread: Some(thread) })
     }
 
@@ -111,24 +111,11 @@ impl Drop for Incoming {
 /// The state that the threads of all connections share.
 struct Reader<M: Machine> {
     node: NodeId,
-    known: Arc<BTreeSet<NodeId>>,
+    known: BTreeSet<NodeId>,
     transport: Arc<dyn Transport>,
     clock: Clock,
     open: Arc<Mutex<Connections>>,
     handle: Handle<M>,
-}
-
-impl<M: Machine> Clone for Reader<M> {
-    fn clone(&self) -> Self {
-        Reader {
-            node: self.node,
-            known: self.known.clone(),
-            transport: self.transport.clone(),
-            clock: self.clock,
-            open: self.open.clone(),
-            handle: self.handle.clone(),
-        }
-    }
 }
 
 impl<M> Reader<M>
@@ -138,7 +125,7 @@ where
     M::Request: Send,
     M::Response: Send,
 {
-    fn listen(&self, listener: &TcpListener) {
+    fn listen(self: &Arc<Self>, listener: &TcpListener) {
         let mut threads: Vec<JoinHandle<()>> = Vec::new();
         while !lock(&self.open).stopping {
             match listener.accept() {
@@ -154,7 +141,7 @@ where
 
     /// Starts a thread for a new connection. Closes the connection instead if there are too many,
     /// if resources are short, or if the node is stopping. The peer will try again.
-    fn admit(&self, stream: TcpStream) -> Option<JoinHandle<()>> {
+    fn admit(self: &Arc<Self>, stream: TcpStream) -> Option<JoinHandle<()>> {
         let serial = {
             let mut open = lock(&self.open);
             if open.stopping || open.unidentified.len() >= MAX_UNIDENTIFIED {

@@ -158,9 +158,8 @@ impl Store {
         self.unflushed.clear();
         // Earlier failures concern the old file.
         (self.must_rewrite, self.failure) = (false, None);
-        match self.create_next() {
-            Ok(()) => {}
-            Err(error) => self.fail(error),
+        if let Err(error) = self.create_next() {
+            self.fail(error);
         }
         // The file is renamed only after it is durable up to the end of this record.
         self.append(&header(self.node, (HEADER_BYTES + frame.len()) as u64));

@@ -80,14 +80,6 @@ pub(super) fn state<E>(
     append(bytes, STATE, encode)
 }
 
-/// Appends the content of the data file.
-pub(super) fn disk(bytes: &mut Vec<u8>, content: &[u8]) {
-    let Ok(()) = append(bytes, DISK, |bytes| {
-        bytes.extend(content);
-        Ok::<(), Infallible>(())
-    });
-}
-
 /// Appends an input, as written by `encode`.
 pub(super) fn input<E>(
     bytes: &mut Vec<u8>,
@@ -102,32 +94,28 @@ pub(super) fn input<E>(
     })
 }
 
-/// Appends an entry of a few numbers.
+/// Appends an entry that needs no encoding.
 pub(super) fn plain(bytes: &mut Vec<u8>, entry: Entry<'_>) {
-    let mut fields = [0; 9];
-    let (kind, length) = match entry {
-        Entry::Stepped(digest) => {
-            fields[..4].copy_from_slice(&digest.to_le_bytes());
-            (STEPPED, 4)
-        }
+    let mut put = |kind, fields: &[&[u8]]| {
+        let Ok(()) = append(bytes, kind, |bytes| {
+            fields.iter().for_each(|field| bytes.extend(*field));
+            Ok::<(), Infallible>(())
+        });
+    };
+    match entry {
+        Entry::Disk(content) => put(DISK, &[content]),
+        Entry::Stepped(digest) => put(STEPPED, &[&digest.to_le_bytes()]),
         Entry::Flushed { now, error } => {
-            fields[..8].copy_from_slice(&now.as_nanos().to_le_bytes());
-            fields[8] = match error {
+            let error = match error {
                 None => 0,
                 Some(FlushError::Io) => 1,
                 Some(FlushError::Full) => 2,
             };
-            (FLUSHED, 9)
+            put(FLUSHED, &[&now.as_nanos().to_le_bytes(), &[error]]);
         }
-        Entry::Stopped => (STOPPED, 0),
-        Entry::State(_) | Entry::Disk(_) | Entry::Input { .. } => {
-            unreachable!("they have functions of their own")
-        }
-    };
-    let Ok(()) = append(bytes, kind, |bytes| {
-        bytes.extend(&fields[..length]);
-        Ok::<(), Infallible>(())
-    });
+        Entry::Stopped => put(STOPPED, &[]),
+        Entry::State(_) | Entry::Input { .. } => unreachable!("they have functions of their own"),
+    }
 }
 
 /// The entries of a segment, from the bytes after its header. Ends before the first entry that is
@@ -203,7 +191,7 @@ mod tests {
             }
         };
         let Ok(()) = state(&mut bytes, text(b"state"));
-        disk(&mut bytes, b"disk");
+        plain(&mut bytes, Entry::Disk(b"disk"));
         let Ok(()) = input(&mut bytes, time(7), time(u64::MAX), text(b"input"));
         let entries = [
             Entry::State(b"state"),

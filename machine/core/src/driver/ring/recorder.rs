@@ -76,7 +76,7 @@ impl<M: Machine> Recorder<M> {
         }
         // The recording is of use without it.
         if let Ok(disk) = disk {
-            entry::disk(&mut self.buffer, &disk);
+            entry::plain(&mut self.buffer, Entry::Disk(&disk));
         }
         let state = self.buffer.len();
         if u32::try_from(state).is_err() {

@@ -1,28 +1,38 @@
 use alloc::vec;
+use core::fmt::Debug;
+use core::hash::Hash;
 use std::fs::{self, File, OpenOptions};
 #[cfg(unix)]
 use std::os::unix::fs::symlink;
+use std::path::PathBuf;
+
+use tempfile::TempDir;
 
 use super::format::{FRAME_BYTES, frame_at};
 use super::*;
 use crate::{AfterFlush, AfterGap, Env, FlushError, Gap, Input};
 
-/// Collects the restored records, with markers for gaps. Retries a failed flush twice, then stops.
-#[derive(Default)]
-struct Numbers {
+/// Collects a number for each restored record, with markers for gaps. Retries a failed flush twice,
+/// then stops.
+struct Numbers<R> {
+    number: fn(R) -> u64,
     restored: Vec<u64>,
     failures: u32,
 }
 
-impl Machine for Numbers {
+fn numbers() -> Numbers<u64> {
+    Numbers { number: |record| record, restored: Vec::new(), failures: 0 }
+}
+
+impl<R: Clone + Hash + Debug> Machine for Numbers<R> {
     type Message = ();
     type Request = ();
     type Response = ();
     type Timer = ();
-    type Record = u64;
+    type Record = R;
 
-    fn restore(&mut self, record: u64) {
-        self.restored.push(record);
+    fn restore(&mut self, record: R) {
+        self.restored.push((self.number)(record));
     }
 
     fn restore_gap(&mut self, gap: Gap) -> AfterGap {
@@ -47,16 +57,29 @@ const TORN: u64 = 100;
 const DAMAGED: u64 = 101;
 
 fn open(path: &Path) -> (Store, Vec<u64>) {
-    let mut numbers = Numbers::default();
+    let mut numbers = numbers();
     let store = Store::open(path, NodeId(0), &mut numbers);
     (store.expect("the file opens"), numbers.restored)
 }
 
-#[test]
-fn a_retried_flush_rewrites_all_data_since_the_last_one() {
+/// A new store in a folder of its own, and its path.
+fn create() -> (TempDir, PathBuf, Store) {
     let folder = tempfile::tempdir().expect("there is room for a folder");
     let path = folder.path().join("data");
-    let (mut store, _) = open(&path);
+    let (store, _) = open(&path);
+    (folder, path, store)
+}
+
+/// Flushes and closes the store. Returns the records of the next start.
+fn reopen(mut store: Store, path: &Path) -> Vec<u64> {
+    store.flush().expect("it is durable");
+    drop(store);
+    open(path).1
+}
+
+#[test]
+fn a_retried_flush_rewrites_all_data_since_the_last_one() {
+    let (_folder, path, mut store) = create();
     store.write(&1_u64).expect("it is written");
     store.flush().expect("it is durable");
     store.write(&2_u64).expect("it is written");
@@ -70,22 +93,18 @@ fn a_retried_flush_rewrites_all_data_since_the_last_one() {
     }
     store.file = OpenOptions::new().append(true).open(&path).expect("the file opens");
     store.write(&4_u64).expect("it is written");
-    store.flush().expect("it is durable");
-    drop(store);
-    assert_eq!(open(&path).1, [1, 2, 3, 4]);
+    assert_eq!(reopen(store, &path), [1, 2, 3, 4]);
 }
 
 #[test]
 fn the_machine_decides_about_retries_if_a_start_cannot_flush() {
-    let folder = tempfile::tempdir().expect("there is room for a folder");
-    let path = folder.path().join("data");
-    let (mut store, _) = open(&path);
+    let (_folder, path, mut store) = create();
     store.write(&1_u64).expect("it is written");
     store.flush().expect("it is durable");
     drop(store);
     let location = Location::lock(&path).expect("no other node has it");
     let read_only = File::open(&path).expect("the file can be read");
-    let mut machine = Numbers::default();
+    let mut machine = numbers();
     let started = Store::recover(location, NodeId(0), read_only, &mut machine);
     assert!(matches!(started, Err(DriverError::File { action: "repair", .. })), "{started:?}");
     assert_eq!(machine.failures, 3);
@@ -93,9 +112,7 @@ fn the_machine_decides_about_retries_if_a_start_cannot_flush() {
 
 #[test]
 fn a_checkpoint_that_could_not_create_its_file_can_be_retried() {
-    let folder = tempfile::tempdir().expect("there is room for a folder");
-    let path = folder.path().join("data");
-    let (mut store, _) = open(&path);
+    let (_folder, path, mut store) = create();
     let next = store.location.next();
     fs::create_dir(&next).expect("a folder can take the name of the file");
     store.checkpoint(&1_u64).expect("the next flush reports the failure");
@@ -104,16 +121,12 @@ fn a_checkpoint_that_could_not_create_its_file_can_be_retried() {
         assert!(matches!(store.flush(), Err(DriverError::File { action: "create", .. })));
     }
     fs::remove_dir(&next).expect("the folder can be removed");
-    store.flush().expect("it is durable");
-    drop(store);
-    assert_eq!(open(&path).1, [1, 2]);
+    assert_eq!(reopen(store, &path), [1, 2]);
 }
 
 #[test]
 fn a_machine_that_accepts_damage_gets_all_intact_records_at_every_start() {
-    let folder = tempfile::tempdir().expect("there is room for a folder");
-    let path = folder.path().join("data");
-    let (mut store, _) = open(&path);
+    let (_folder, path, mut store) = create();
     for record in 1..=4_u64 {
         store.write(&record).expect("it is written");
         store.flush().expect("it is durable");
@@ -132,16 +145,12 @@ fn a_machine_that_accepts_damage_gets_all_intact_records_at_every_start() {
     let Recovery { records, torn_bytes, damaged_bytes } = store.recovery();
     assert_eq!((records, torn_bytes, damaged_bytes), (2, bytes(1), bytes(2)));
     store.write(&6_u64).expect("it is written");
-    store.flush().expect("it is durable");
-    drop(store);
-    assert_eq!(open(&path).1, [1, DAMAGED, 4, 6]);
+    assert_eq!(reopen(store, &path), [1, DAMAGED, 4, 6]);
 }
 
 #[test]
 fn an_unflushed_checkpoint_does_not_replace_the_data_file() {
-    let folder = tempfile::tempdir().expect("there is room for a folder");
-    let path = folder.path().join("data");
-    let (mut store, _) = open(&path);
+    let (_folder, path, mut store) = create();
     store.write(&3_u64).expect("it is written");
     store.flush().expect("it is durable");
     store.checkpoint(&4_u64).expect("it is written");
@@ -154,29 +163,21 @@ fn an_unflushed_checkpoint_does_not_replace_the_data_file() {
     store.write(&6_u64).expect("it is written");
     store.checkpoint(&7_u64).expect("it is written");
     store.write(&8_u64).expect("it is written");
-    store.flush().expect("it is durable");
-    drop(store);
-    assert_eq!(open(&path).1, [7, 8]);
+    assert_eq!(reopen(store, &path), [7, 8]);
 }
 
 #[test]
 fn a_second_checkpoint_before_the_flush_replaces_the_first() {
-    let folder = tempfile::tempdir().expect("there is room for a folder");
-    let path = folder.path().join("data");
-    let (mut store, _) = open(&path);
+    let (_folder, path, mut store) = create();
     store.checkpoint(&1_u64).expect("it is written");
     store.checkpoint(&2_u64).expect("it is written");
-    store.flush().expect("it is durable");
-    drop(store);
-    assert_eq!(open(&path).1, [2]);
+    assert_eq!(reopen(store, &path), [2]);
 }
 
 /// This number distinguishes a torn tail from damage.
 #[test]
 fn each_record_contains_the_number_of_durable_bytes_before_it() {
-    let folder = tempfile::tempdir().expect("there is room for a folder");
-    let path = folder.path().join("data");
-    let (mut store, _) = open(&path);
+    let (_folder, path, mut store) = create();
     store.write(&1_u64).expect("it is written");
     store.write(&1_u64).expect("it is written");
     store.flush().expect("it is durable");
@@ -191,33 +192,6 @@ fn each_record_contains_the_number_of_durable_bytes_before_it() {
     assert_eq!([durable(0), durable(1), durable(2)], [first, first, first + 2 * length]);
 }
 
-/// Collects the lengths of the restored records, with zeros for gaps.
-#[derive(Default)]
-struct Lengths(Vec<usize>);
-
-impl Machine for Lengths {
-    type Message = ();
-    type Request = ();
-    type Response = ();
-    type Timer = ();
-    type Record = Vec<u8>;
-
-    fn restore(&mut self, record: Vec<u8>) {
-        self.0.push(record.len());
-    }
-
-    fn restore_gap(&mut self, _: Gap) -> AfterGap {
-        self.0.push(0);
-        AfterGap::Continue
-    }
-
-    fn step(&mut self, _: Input<Self>, _: &mut Env<'_, Self>) {}
-
-    fn state(&self) -> &'static str {
-        "Restoring"
-    }
-}
-
 /// Holes in the file simulate data that is only in the page cache: they can be read as zeros, but
 /// take no space on the disk until they are written.
 #[cfg(unix)]
@@ -229,9 +203,10 @@ fn a_start_rewrites_all_intact_records_and_leaves_damage_unchanged() {
     let folder = tempfile::tempdir().expect("there is room for a folder");
     let path = folder.path().join("data");
     let open = || {
-        let mut lengths = Lengths::default();
+        let number = |record: Vec<u8>| record.len() as u64;
+        let mut lengths = Numbers { number, restored: Vec::new(), failures: 0 };
         let store = Store::open(&path, NodeId(0), &mut lengths).expect("the file opens");
-        (store, lengths.0)
+        (store, lengths.restored)
     };
     let (mut store, _) = open();
     for _ in 0..3 {
@@ -255,7 +230,7 @@ fn a_start_rewrites_all_intact_records_and_leaves_damage_unchanged() {
         file.metadata().expect("the file exists").blocks() as usize * 512
     };
     assert!(on_disk() < LONG, "the file system does not support holes");
-    assert_eq!(open().1, [LONG, 0, LONG]);
+    assert_eq!(open().1, [LONG as u64, DAMAGED, LONG as u64]);
     assert!((2 * LONG..3 * LONG).contains(&on_disk()), "{} bytes", on_disk());
     assert_eq!(fs::read(&path).expect("the file can be read"), bytes);
 }
@@ -276,7 +251,7 @@ fn a_file_is_locked_under_all_of_its_names() {
     fs::hard_link(place("disk/data"), place("hard link")).expect("a link can be created");
 
     let is_locked = |name: &str| {
-        let store = Store::open(&place(name), NodeId(0), &mut Numbers::default());
+        let store = Store::open(&place(name), NodeId(0), &mut numbers());
         matches!(store, Err(DriverError::Locked { .. }))
     };
     let names =
@@ -305,7 +280,7 @@ fn the_lock_of_an_earlier_version_is_respected() {
     let lock = folder.path().join("link.lock");
     let earlier = File::create(&lock).expect("the file can be created");
     earlier.lock().expect("the file can be locked");
-    let error = Store::open(&link, NodeId(0), &mut Numbers::default());
+    let error = Store::open(&link, NodeId(0), &mut numbers());
     assert!(matches!(error, Err(DriverError::Locked { .. })));
 
     drop(earlier);
@@ -357,9 +332,8 @@ fn a_checkpoint_keeps_links_owner_and_permissions() {
 fn a_start_syncs_the_folder() {
     use rustix::fs::inotify;
 
-    let folder = tempfile::tempdir().expect("there is room for a folder");
-    let path = folder.path().join("data");
-    drop(open(&path));
+    let (folder, path, store) = create();
+    drop(store);
     let watcher = inotify::init(inotify::CreateFlags::NONBLOCK).expect("folders can be watched");
     inotify::add_watch(&watcher, folder.path(), inotify::WatchFlags::OPEN).expect("it exists");
     drop(open(&path));
