@@ -140,14 +140,19 @@ impl Cluster {
             let folder = tempfile::tempdir().expect("there is room");
             let mut cluster = Cluster { addresses: addresses(count), folder, nodes: Vec::new() };
             for id in 1..=count as u32 {
-                match Node::start(id, &cluster.addresses, &cluster.data(id)) {
-                    Ok(node) => cluster.nodes.push(Some(node)),
-                    Err(error) if error.contains("free port") => return None,
-                    Err(error) => panic!("node {id}: {error}"),
-                }
+                cluster.nodes.push(Some(cluster.try_start(id)?));
             }
             Some(cluster)
         })
+    }
+
+    /// Starts a node, unless one of its ports is taken.
+    fn try_start(&self, id: u32) -> Option<Node> {
+        match Node::start(id, &self.addresses, &self.data(id)) {
+            Ok(node) => Some(node),
+            Err(error) if error.contains("free port") => None,
+            Err(error) => panic!("node {id}: {error}"),
+        }
     }
 
     fn data(&self, id: u32) -> PathBuf {
@@ -160,13 +165,7 @@ impl Cluster {
 
     /// Retries while a connection of another program uses the port.
     fn restart(&mut self, id: u32) {
-        let node = wait_for("the node's own port", || {
-            match Node::start(id, &self.addresses, &self.data(id)) {
-                Ok(node) => Some(node),
-                Err(error) if error.contains("free port") => None,
-                Err(error) => panic!("node {id}: {error}"),
-            }
-        });
+        let node = wait_for("the node's own port", || self.try_start(id));
         self.nodes[id as usize - 1] = Some(node);
     }
 
@@ -201,9 +200,7 @@ impl Cluster {
     fn leader(&self) -> u32 {
         wait_for("a leader", || {
             let leads = |status: &Option<Status>| status.as_ref().is_some_and(|one| one.leads);
-            let leaders: Vec<_> = self.status().iter().map(leads).collect();
-            let position = leaders.iter().position(|leads| *leads)?;
-            Some(position as u32 + 1)
+            Some(self.status().iter().position(leads)? as u32 + 1)
         })
     }
 

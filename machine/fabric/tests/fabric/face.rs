@@ -29,7 +29,7 @@ fn every_protocol_has_a_stable_json_format_and_a_store() {
         FaceKind::PureRaft,
         FaceKind::BareMetalSupervisor,
     ];
-    for (kind, text) in kinds.into_iter().zip(FACES) {
+    for (kind, text) in kinds.iter().cloned().zip(FACES) {
         let face = FabricFace { name: "x".into(), kind };
         assert_eq!(serde_json::to_string(&face).expect("it can be written"), text);
         assert_eq!(serde_json::from_str::<FabricFace>(text).expect("it can be read"), face);
@@ -42,10 +42,7 @@ fn every_protocol_has_a_stable_json_format_and_a_store() {
     }
     let prescribed = FabricFace::kubernetes();
     assert_eq!(prescribed.name, "k8s-v1.34");
-    assert_eq!(
-        prescribed.kind,
-        FaceKind::Kubernetes { version: "1.34".into(), certified_cncf: true }
-    );
+    assert_eq!(prescribed.kind, kinds[0]);
 }
 
 #[test]
@@ -135,9 +132,7 @@ fn the_events_of_a_slow_watcher_are_bounded_across_restores() {
     assert!(events.len() <= 1_024, "{}", events.len());
     let (reset, added) = events[events.len() - 51..].split_first().expect("51 events");
     assert_eq!(reset, &Event::Reset);
-    assert!(
-        added.iter().eq(&face.list("Pod", None).into_iter().map(Event::Added).collect::<Vec<_>>())
-    );
+    assert_eq!(added, Vec::from_iter(face.list("Pod", None).into_iter().map(Event::Added)));
 }
 
 #[test]

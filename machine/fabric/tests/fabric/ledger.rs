@@ -141,8 +141,7 @@ fn a_truncated_chain_goes_on_as_the_whole_one_does_also_after_a_restart() {
         let (mut whole, mut cut) = (sealed(Seals::default()), sealed(Seals::default()));
         cut.truncate(kept);
         assert_eq!(commands(&cut), Vec::from_iter(dropped + 1..=12), "{kept}");
-        let mut restarted = ledger(Planted::default());
-        cut.records().into_iter().for_each(|record| restarted.restore(record));
+        let mut restarted = restarted(&cut.records(), Planted::default());
         assert_eq!((restarted.chain(), restarted.seals()), (cut.chain(), cut.seals()));
         for one in [&mut whole, &mut restarted] {
             one.attest(vec![applied(14)], 0);
@@ -153,10 +152,8 @@ fn a_truncated_chain_goes_on_as_the_whole_one_does_also_after_a_restart() {
         assert_eq!(restarted.seals().verify(restarted.chain(), signer(1).id()), Ok(()));
         let json = serde_json::to_string(restarted.chain()).expect("it can be written");
         assert_eq!(json.starts_with('['), dropped == 0);
-        assert_eq!(
-            &serde_json::from_str::<Chain>(&json).expect("it can be read"),
-            restarted.chain()
-        );
+        let read: Chain = serde_json::from_str(&json).expect("it can be read");
+        assert_eq!(&read, restarted.chain());
     }
 }
 

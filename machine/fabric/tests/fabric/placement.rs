@@ -1,5 +1,7 @@
 //! Placement: the five policies, by a table and by exhaustive search.
 
+use std::collections::BTreeSet;
+
 use proptest::prelude::*;
 use stormglass_fabric::placement::{Decision, NodeFacts, Placer, Shortage, Unplaceable};
 use stormglass_fabric::strategy::PlacementPolicy;
@@ -114,18 +116,14 @@ fn the_greatest_number_of_free_slots_does_not_overflow() {
 
 #[test]
 fn unknown_zones_and_latencies_qualify_only_with_a_bug() {
-    let with = |bug, policy, replicas| {
+    for (bug, policy, wrong) in [
+        (Bug::UnknownZoneCounts, ZoneAware { min_zones: 3 }, members([2, 3, 4])),
+        (Bug::UnknownLatencyFits, LatencyAware { max_p99_ms: 5 }, members([3, 4, 2, 1])),
+    ] {
+        assert!(!Placer::new(policy.clone()).accepts(&wrong, &zones()), "{bug:?}");
         let placer = Placer { policy, planted: Planted::new(bug) };
-        placer.place(replicas, &[], &zones())
-    };
-    let zones_bug = with(Bug::UnknownZoneCounts, ZoneAware { min_zones: 3 }, 3);
-    assert_eq!(zones_bug, placed(&[2, 3, 4]));
-    let Decision::Placed(wrong) = zones_bug else { unreachable!() };
-    assert!(!Placer::new(ZoneAware { min_zones: 3 }).accepts(&wrong, &zones()));
-    let latency_bug = with(Bug::UnknownLatencyFits, LatencyAware { max_p99_ms: 5 }, 4);
-    assert_eq!(latency_bug, placed(&[3, 4, 2, 1]));
-    let Decision::Placed(wrong) = latency_bug else { unreachable!() };
-    assert!(!Placer::new(LatencyAware { max_p99_ms: 5 }).accepts(&wrong, &zones()));
+        assert_eq!(placer.place(wrong.len() as u32, &[], &zones()), Decision::Placed(wrong));
+    }
 }
 
 fn any_policy() -> impl Strategy<Value = PlacementPolicy> {
@@ -152,6 +150,11 @@ fn any_nodes() -> impl Strategy<Value = Vec<NodeFacts>> {
     })
 }
 
+/// Number of replicas on a member.
+fn count(list: &[MemberId], id: MemberId) -> u32 {
+    list.iter().filter(|one| **one == id).count() as u32
+}
+
 /// All placements that the policy permits.
 fn all_permitted(
     placer: &Placer,
@@ -166,7 +169,6 @@ fn all_permitted(
         });
         all = longer.collect();
     }
-    let count = |list: &[MemberId], id| list.iter().filter(|one| **one == id).count() as u32;
     all.retain(|list| {
         let has_room =
             |one: &NodeFacts| count(list, one.id) <= count(existing, one.id) + one.free_slots;
@@ -182,17 +184,9 @@ fn all_permitted(
 }
 
 /// Number of replicas that have moved, in any order.
-fn moved(from: &[MemberId], to: &[MemberId]) -> usize {
-    let mut left = from.to_vec();
-    to.iter()
-        .filter(|one| match left.iter().position(|other| other == *one) {
-            Some(at) => {
-                left.remove(at);
-                false
-            }
-            None => true,
-        })
-        .count()
+fn moved(from: &[MemberId], to: &[MemberId]) -> u32 {
+    let members = BTreeSet::from_iter(to.iter().copied());
+    members.into_iter().map(|id| count(to, id).saturating_sub(count(from, id))).sum()
 }
 
 /// Checks that a placement is permitted, and that no permitted one moves fewer replicas.
@@ -252,7 +246,6 @@ proptest! {
         let existing = members(existing);
         let decision = Placer::new(Spread).place(replicas, &existing, &nodes);
         let Decision::Placed(chosen) = decision else { return Ok(()) };
-        let count = |list: &[MemberId], id| list.iter().filter(|one| **one == id).count() as u32;
         let usable = nodes.iter().filter(|one| one.is_alive && !one.is_quarantined);
         let most = usable.clone().map(|one| count(&chosen, one.id)).max().unwrap_or(0);
         for one in usable {
@@ -277,7 +270,6 @@ proptest! {
         prop_assert_eq!(&placer.place(3, &existing, &doubled), &decision);
         // A second placement moves nothing.
         if let Decision::Placed(chosen) = decision {
-            let count = |list: &[MemberId], id| list.iter().filter(|one| **one == id).count() as u32;
             let mut after = nodes;
             for one in &mut after {
                 let slots = count(&existing, one.id) + one.free_slots;

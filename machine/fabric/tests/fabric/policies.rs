@@ -13,7 +13,7 @@ use stormglass_fabric::{Bug, MemberId, Planted};
 
 use super::keys::{member, members};
 use super::placement::facts;
-use super::roles::{any_command, machine, promote, quarantine, submit};
+use super::roles::{any_command, promote, quarantine, sound, submit};
 use super::topology::any_topology;
 
 use NodeRole::{ApiServer, ControllerManager, Etcd, Quarantined, Scheduler, Worker};
@@ -22,7 +22,7 @@ pub const ALL: [NodeRole; 4] = NodeRole::CONTROL_PLANE;
 
 /// The shape after these commands.
 pub fn shape(commands: impl IntoIterator<Item = Command>) -> MeshShape {
-    machine(Planted::default(), commands).shape().clone()
+    sound(commands).shape().clone()
 }
 
 /// The shape after further commands.
@@ -227,17 +227,9 @@ fn a_workload_gets_the_slots_that_a_later_one_frees_in_the_same_plan() {
     assert!(unplaceable.is_empty(), "{unplaceable:?}");
 }
 
-fn is_about_roles(command: &Command) -> bool {
-    matches!(
-        command,
-        Command::Promote { .. }
-            | Command::Demote { .. }
-            | Command::Quarantine { .. }
-            | Command::Restore { .. }
-    )
-}
-
 fn any_past() -> impl Strategy<Value = Vec<Command>> {
+    use Command::{Place, Submit, Withdraw};
+    let is_about_roles = |one: &_| !matches!(one, Submit { .. } | Withdraw { .. } | Place { .. });
     proptest::collection::vec(any_command().prop_filter("roles", is_about_roles), 0..20)
 }
 

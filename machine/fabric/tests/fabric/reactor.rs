@@ -16,15 +16,15 @@ fn reactor(topology: Topology, planted: Planted) -> Reactor {
     Reactor { topology, planted }
 }
 
+/// The known members that are not among these.
+fn others(table: &Table, these: &[MemberId]) -> Vec<MemberId> {
+    table.entries().iter().map(|(node, _)| *node).filter(|one| !these.contains(one)).collect()
+}
+
 /// Observes the live members; all other known ones have failed.
 fn observe(reactor: Reactor, table: &mut Table, alive: &[u8]) -> Reaction {
     let eligible = members(alive.iter().copied());
-    let failed: Vec<MemberId> = table
-        .entries()
-        .iter()
-        .map(|(node, _)| *node)
-        .filter(|one| !eligible.contains(one))
-        .collect();
+    let failed = others(table, &eligible);
     let voters: Vec<_> = table.voters().collect();
     let witness = NoQuorum::check(&voters, &eligible);
     let reaction =
@@ -35,13 +35,10 @@ fn observe(reactor: Reactor, table: &mut Table, alive: &[u8]) -> Reaction {
 
 fn masters_after(reactor: Reactor, schedule: &[&[u8]]) -> usize {
     let mut table = Table::default();
-    for alive in schedule {
-        observe(reactor, &mut table, alive);
-    }
-    // From here on nothing changes.
+    // After the schedule nothing changes.
     let last = schedule.last().expect("something happens");
-    for _ in 0..4 {
-        observe(reactor, &mut table, last);
+    for alive in schedule.iter().chain([last; 4]) {
+        observe(reactor, &mut table, alive);
     }
     table.voters().count()
 }
@@ -90,10 +87,8 @@ fn both_halves_of_a_partition_promote_only_with_a_bug() {
         halves.map(|half| {
             let mut table = begun();
             let reaction = observe(reactor(Topology::Quorum3m, planted), &mut table, half);
-            let voters: Vec<_> = table
-                .voters()
-                .filter(|node| members(half.iter().copied()).contains(node))
-                .collect();
+            let inside = members(half.iter().copied());
+            let voters: Vec<_> = table.voters().filter(|node| inside.contains(node)).collect();
             (voters, reaction.withheld)
         })
     };
@@ -147,8 +142,7 @@ proptest! {
         let reactor = reactor(topology, Planted::default());
         prop_assume!(alive.len() >= topology.min_nodes());
         let eligible = members(alive.iter().copied());
-        let failed: Vec<MemberId> =
-            before.entries().iter().map(|one| one.0).filter(|one| !eligible.contains(one)).collect();
+        let failed = others(&before, &eligible);
         let seen = Observation { eligible: &eligible, failed: &failed, witness: Ok(()) };
         let mut table = before;
         // A departing node is not admitted again.

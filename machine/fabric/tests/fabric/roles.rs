@@ -51,6 +51,11 @@ pub fn machine(planted: Planted, commands: impl IntoIterator<Item = Command>) ->
     machine
 }
 
+/// The machine without bugs after these commands.
+pub fn sound(commands: impl IntoIterator<Item = Command>) -> RoleMachine {
+    machine(Planted::default(), commands)
+}
+
 /// The roles of all members.
 fn assigned(machine: &RoleMachine) -> Vec<(MemberId, Vec<NodeRole>)> {
     let all = machine.shape().assignments.iter();
@@ -78,7 +83,7 @@ fn commands_match_the_table() {
         (restore(9), vec![(1, vec![ApiServer, Etcd]), (2, vec![Worker])]),
     ];
     for (command, expected) in table {
-        let machine = machine(Planted::default(), begin().into_iter().chain([command.clone()]));
+        let machine = sound(begin().into_iter().chain([command.clone()]));
         let expected: Vec<_> = expected.into_iter().map(|(n, all)| (member(n), all)).collect();
         assert_eq!(assigned(&machine), expected, "{command:?}");
     }
@@ -87,17 +92,15 @@ fn commands_match_the_table() {
 #[test]
 fn members_without_roles_have_no_entry_unless_the_bug_is_planted() {
     let commands = || vec![promote(1, &[]), quarantine(2), restore(2)];
-    assert_eq!(assigned(&machine(Planted::default(), commands())), []);
+    assert_eq!(assigned(&sound(commands())), []);
     let kept = machine(Planted::new(Bug::EmptyEntriesKept), commands());
     assert_eq!(assigned(&kept), [(member(1), vec![]), (member(2), vec![])]);
 }
 
 #[test]
 fn a_quarantine_keeps_the_roles_and_ends_only_by_command() {
-    let machine = machine(
-        Planted::default(),
-        [promote(1, &[Etcd]), quarantine(1), demote(1, &[Etcd]), promote(1, &[Worker])],
-    );
+    let machine =
+        sound([promote(1, &[Etcd]), quarantine(1), demote(1, &[Etcd]), promote(1, &[Worker])]);
     assert_eq!(assigned(&machine), [(member(1), vec![Worker, Quarantined])]);
     assert_eq!(machine.shape().holders(Quarantined), BTreeSet::from([member(1)]));
 }
@@ -108,16 +111,13 @@ fn later_grants_have_greater_tokens() {
         machine.shape().assignment(member(node)).and_then(|one| one.token(role))
     };
     let at = |index| Some(FencingToken { term: 1, index });
-    let machine = machine(
-        Planted::default(),
-        [
-            promote(1, &[ApiServer]),
-            promote(1, &[ApiServer, Etcd]),
-            demote(1, &[ApiServer]),
-            promote(2, &[ApiServer]),
-            promote(1, &[ApiServer]),
-        ],
-    );
+    let machine = sound([
+        promote(1, &[ApiServer]),
+        promote(1, &[ApiServer, Etcd]),
+        demote(1, &[ApiServer]),
+        promote(2, &[ApiServer]),
+        promote(1, &[ApiServer]),
+    ]);
     assert_eq!(token(&machine, 1, Etcd), at(2));
     assert_eq!(token(&machine, 2, ApiServer), at(4));
     assert_eq!(token(&machine, 1, ApiServer), at(5));
@@ -140,7 +140,7 @@ fn a_fence_refuses_former_holders_of_a_role() {
 
 #[test]
 fn a_proposal_for_another_shape_has_no_effect() {
-    let mut machine = machine(Planted::default(), [promote(1, &[Etcd])]);
+    let mut machine = sound([promote(1, &[Etcd])]);
     let late = Proposal { command: demote(1, &[Etcd]), expected: Some(0), at_ms: 5 };
     let outcome = machine.apply_at(1, 2, &late);
     let superseded = Outcome::Superseded { expected: 0, actual: 1 };
@@ -169,7 +169,7 @@ fn the_replicated_clock_never_decreases() {
 #[test]
 fn only_submitted_workloads_can_be_placed() {
     let place = |id| Command::Place { workload: WorkloadId(id), nodes: members([1, 2]) };
-    let machine = machine(Planted::default(), [submit(7, 2), place(7), place(8)]);
+    let machine = sound([submit(7, 2), place(7), place(8)]);
     let placements: Vec<_> = machine.shape().placements.keys().copied().collect();
     assert_eq!(placements, [WorkloadId(7)]);
     let RoleResponse::Placement(Some(placement)) =
@@ -188,7 +188,7 @@ fn only_submitted_workloads_can_be_placed() {
 #[test]
 fn the_journal_is_bounded_and_keeps_the_latest() {
     let many = JOURNAL_MAX as u64 + 10;
-    let machine = machine(Planted::default(), (0..many).map(|_| restore(1)));
+    let machine = sound((0..many).map(|_| restore(1)));
     let kept: Vec<_> = machine.applied_after(0).map(|one| one.index).collect();
     assert_eq!((kept.len(), kept.first(), kept.last()), (JOURNAL_MAX, Some(&11), Some(&many)));
 }
@@ -215,9 +215,9 @@ pub fn any_command() -> impl Strategy<Value = Command> {
 proptest! {
     #[test]
     fn a_snapshot_is_the_whole_state(commands in proptest::collection::vec(any_command(), 0..30), cut in 0..30_usize) {
-        let whole = machine(Planted::default(), commands.clone());
+        let whole = sound(commands.clone());
         let cut = cut.min(commands.len());
-        let early = machine(Planted::default(), commands[..cut].to_vec());
+        let early = sound(commands[..cut].to_vec());
         let mut late = RoleMachine::default();
         late.restore(&early.snapshot()).expect("it is a snapshot");
         prop_assert_eq!(late.snapshot(), early.snapshot(), "what is installed can be told on");
@@ -232,7 +232,7 @@ proptest! {
 
 #[test]
 fn an_invalid_snapshot_changes_nothing() {
-    let mut machine = machine(Planted::default(), [promote(1, &[Etcd])]);
+    let mut machine = sound([promote(1, &[Etcd])]);
     let before = machine.shape().clone();
     for nonsense in [&b""[..], b"{}", b"[]", b"\xff"] {
         assert_eq!(machine.restore(nonsense), Err(CorruptSnapshot));
@@ -242,7 +242,7 @@ fn an_invalid_snapshot_changes_nothing() {
 
 #[test]
 fn a_snapshot_with_a_duplicate_member_is_refused() {
-    let full = machine(Planted::default(), [promote(1, &[Etcd])]).snapshot();
+    let full = sound([promote(1, &[Etcd])]).snapshot();
     let text = String::from_utf8(full).expect("it is JSON");
     let begin = text.find("[[").expect("a list of pairs") + 1;
     let end = text.find("]],").expect("the end of the list") + 1;
@@ -255,7 +255,6 @@ fn a_snapshot_with_a_duplicate_member_is_refused() {
 #[test]
 fn commands_have_a_stable_json_format() {
     let id = serde_json::to_string(&member(1)).expect("it can be written");
-    let node_id = member(1);
     let reasons = [
         (Reason::ReplacingFailed, "replacing_failed"),
         (Reason::ScalingUp, "scaling_up"),
@@ -264,12 +263,10 @@ fn commands_have_a_stable_json_format() {
         (Reason::Operator, "operator"),
         (Reason::Rebalance, "rebalance"),
     ];
-    for (reason, name) in reasons {
+    let quarantines = reasons.map(|(reason, name)| {
         let text = format!(r#"{{"kind":"quarantine","node_id":{id},"reason":"{name}"}}"#);
-        let command = Command::Quarantine { node_id, reason };
-        assert_eq!(serde_json::to_string(&command).expect("it can be written"), text);
-        assert_eq!(serde_json::from_str::<Command>(&text).expect("it can be read"), command);
-    }
+        (Command::Quarantine { node_id: member(1), reason }, text)
+    });
     let every = [ApiServer, Etcd, NodeRole::Scheduler, NodeRole::ControllerManager, Worker];
     let every = [&every[..], &[Quarantined, NodeRole::Observer]].concat();
     let names = r#"["api_server","etcd","scheduler","controller_manager","worker","quarantined","observer"]"#;
@@ -286,7 +283,7 @@ fn commands_have_a_stable_json_format() {
         ),
         (restore(1), format!(r#"{{"kind":"restore","node_id":{id}}}"#)),
     ];
-    for (command, text) in table {
+    for (command, text) in table.into_iter().chain(quarantines) {
         assert_eq!(serde_json::to_string(&command).expect("it can be written"), text);
         assert_eq!(serde_json::from_str::<Command>(&text).expect("it can be read"), command);
     }
@@ -335,21 +332,12 @@ fn the_consensus_assigns_positions_to_commands() {
         let request = Request::ClientCommand { command, session: None };
         step(&mut raft, Input::Request { id: RequestId(node.into()), request });
     }
-    let tokens: Vec<_> = responses
-        .iter()
-        .map(|response| match response {
-            Response::Applied {
-                response: RoleResponse::Outcome(Outcome::Applied(token)),
-                index,
-            } => {
-                assert_eq!(token.index, *index);
-                (token.term, token.index)
-            }
-            other => panic!("not applied: {other:?}"),
-        })
-        .collect();
+    let applied = |index| {
+        let outcome = Outcome::Applied(FencingToken { term: 1, index });
+        Response::Applied { index, response: RoleResponse::Outcome(outcome) }
+    };
     // The first entry of a term is blank.
-    assert_eq!(tokens, [(1, 2), (1, 3), (1, 4), (1, 5)]);
+    assert_eq!(responses, [2, 3, 4, 5].map(applied));
     assert!(raft.snapshot().is_some(), "the threshold was reached");
 
     let mut again = Raft::new(options, RoleMachine::default());

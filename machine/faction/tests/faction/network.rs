@@ -99,8 +99,13 @@ impl Network {
             adjust(&mut config);
             config
         };
-        let mut network = Network::new((0..size).map(config).collect(), Planted::default(), 0);
-        for node in 0..size as usize {
+        Network::with_started((0..size).map(config).collect(), size as usize)
+    }
+
+    /// These nodes without bugs, of which the first `count` start at once.
+    pub fn with_started(configs: Vec<NodeConfig>, count: usize) -> Network {
+        let mut network = Network::new(configs, Planted::default(), 0);
+        for node in 0..count {
             network.start(node, Duration::ZERO);
         }
         network
@@ -151,10 +156,7 @@ impl Network {
     pub fn run(&mut self, duration: Duration) -> Result<(), &'static str> {
         let end = self.now + duration;
         let mut events = 0;
-        while let Some(entry) = self.queue.first_entry() {
-            if entry.key().0 > end {
-                break;
-            }
+        while let Some(entry) = self.queue.first_entry().filter(|entry| entry.key().0 <= end) {
             let ((time, _), event) = entry.remove_entry();
             self.now = time;
             events += 1;

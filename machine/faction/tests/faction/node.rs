@@ -15,7 +15,16 @@ fn seconds(count: u64) -> Duration {
     Duration::from_secs(count)
 }
 
-fn assert_all_bootstrapped(network: &Network) {
+/// Runs the network, which must keep its invariants.
+#[track_caller]
+fn run(network: &mut Network, duration: Duration) {
+    network.run(duration).expect("every invariant holds");
+}
+
+/// Runs the network, after which all nodes must be up and bootstrapped.
+#[track_caller]
+fn assert_all_bootstrap(network: &mut Network, within: Duration) {
+    run(network, within);
     assert_eq!(network.up().count(), network.slots.len());
     assert!(network.up().all(|(node, _)| network.state(node) == Bootstrapped));
 }
@@ -25,8 +34,7 @@ fn a_fault_free_cluster_bootstraps_and_falls_silent() {
     for size in 2..=7 {
         for quorum in 1..=size as usize {
             let mut network = Network::started(size, quorum, |_| {});
-            network.run(seconds(1)).expect("every invariant holds");
-            assert_all_bootstrapped(&network);
+            assert_all_bootstrap(&mut network, seconds(1));
             assert!(network.is_silent());
         }
     }
@@ -39,8 +47,7 @@ fn a_restart_at_every_effect_changes_nothing_in_the_end() {
         for effect in 0.. {
             let mut network = Network::started(3, 3, |_| {});
             network.slots[node].crash_at = Some(effect);
-            network.run(seconds(20)).expect("every invariant holds");
-            assert_all_bootstrapped(&network);
+            assert_all_bootstrap(&mut network, seconds(20));
             assert!(network.is_silent());
             if network.slots[node].crash_at.is_some() {
                 break;
@@ -59,8 +66,7 @@ fn two_restarts_at_any_two_effects_change_nothing_in_the_end() {
             let mut network = Network::started(2, 2, |_| {});
             network.slots[0].crash_at = Some(first);
             network.slots[1].crash_at = Some(second);
-            network.run(seconds(20)).expect("every invariant holds");
-            assert_all_bootstrapped(&network);
+            assert_all_bootstrap(&mut network, seconds(20));
         }
     }
 }
@@ -69,57 +75,51 @@ fn two_restarts_at_any_two_effects_change_nothing_in_the_end() {
 fn readiness_and_conclusion_are_durable() {
     let mut network = Network::started(3, 3, |_| {});
     network.isolate(2);
-    network.run(seconds(1)).expect("every invariant holds");
+    run(&mut network, seconds(1));
     assert_eq!(network.state(0), Collecting);
     assert!(matches!(network.slots[0].disk[..], [Record::Ready { .. }]));
     network.cuts.clear();
-    network.run(seconds(10)).expect("every invariant holds");
+    run(&mut network, seconds(10));
     assert!(matches!(network.slots[0].disk[..], [Record::Concluded { .. }]));
 }
 
 #[test]
 fn lost_announcements_are_requested_again() {
     let mut network = Network::started(3, 3, |_| {});
-    network.run(Duration::from_millis(499)).expect("every invariant holds");
+    run(&mut network, Duration::from_millis(499));
     network.isolate(0);
-    network.run(seconds(1)).expect("every invariant holds");
+    run(&mut network, seconds(1));
     assert!((0..3).all(|node| network.state(node) == Collecting));
     network.cuts.clear();
-    network.run(seconds(3)).expect("every invariant holds");
-    assert_all_bootstrapped(&network);
+    assert_all_bootstrap(&mut network, seconds(3));
 }
 
 #[test]
 fn a_latecomer_catches_up_with_a_silent_cluster() {
     let configs = (0..4).map(|id| NodeConfig::of_cluster(id, 4, 3)).collect();
-    let mut network = Network::new(configs, Default::default(), 0);
-    for node in 0..3 {
-        network.start(node, Duration::ZERO);
-    }
-    network.run(seconds(60)).expect("every invariant holds");
+    let mut network = Network::with_started(configs, 3);
+    run(&mut network, seconds(60));
     assert!(network.is_silent());
     network.start(3, Duration::ZERO);
-    network.run(seconds(1)).expect("every invariant holds");
-    assert_all_bootstrapped(&network);
+    assert_all_bootstrap(&mut network, seconds(1));
 }
 
 #[test]
 fn an_isolated_node_neither_begins_nor_gives_up() {
     let mut network = Network::started(3, 1, |config| config.deadline = Some(seconds(3)));
     network.isolate(0);
-    network.run(seconds(30)).expect("every invariant holds");
+    run(&mut network, seconds(30));
     assert_eq!(network.state(0), Fresh);
     network.cuts.clear();
-    network.run(seconds(3)).expect("every invariant holds");
-    assert_all_bootstrapped(&network);
+    assert_all_bootstrap(&mut network, seconds(3));
 }
 
 #[test]
 fn a_node_that_is_isolated_after_its_first_contact_times_out() {
     let mut network = Network::started(3, 3, |config| config.deadline = Some(seconds(3)));
-    network.run(Duration::from_millis(100)).expect("every invariant holds");
+    run(&mut network, Duration::from_millis(100));
     network.isolate(0);
-    network.run(seconds(3)).expect("every invariant holds");
+    run(&mut network, seconds(3));
     assert!((0..3).all(|node| network.state(node) == TimedOut));
     assert!(network.is_silent());
 }
@@ -128,10 +128,10 @@ fn a_node_that_is_isolated_after_its_first_contact_times_out() {
 fn a_deadline_that_expires_in_isolation_is_set_again() {
     let mut network = Network::started(3, 3, |config| config.deadline = Some(seconds(3)));
     network.isolate(0);
-    network.run(seconds(5)).expect("every invariant holds");
+    run(&mut network, seconds(5));
     assert_eq!([network.state(0), network.state(1)], [Fresh, TimedOut]);
     network.cuts.clear();
-    network.run(seconds(3)).expect("every invariant holds");
+    run(&mut network, seconds(3));
     assert!(network.view(0).is_concluded());
 }
 
@@ -140,14 +140,14 @@ fn a_deadline_that_expires_in_isolation_is_set_again() {
 fn a_node_that_has_timed_out_still_counts_as_ready() {
     let mut network = Network::started(3, 3, |_| {});
     network.isolate(2);
-    network.run(seconds(1)).expect("every invariant holds");
+    run(&mut network, seconds(1));
     network.ask(0, Request::ExpireDeadline, Duration::ZERO);
-    network.run(seconds(1)).expect("every invariant holds");
+    run(&mut network, seconds(1));
     network.cuts.clear();
-    network.run(seconds(5)).expect("every invariant holds");
+    run(&mut network, seconds(5));
     assert_eq!([0, 1, 2].map(|node| network.state(node)), [TimedOut, Bootstrapped, Bootstrapped]);
     network.crash(0, Duration::ZERO);
-    network.run(seconds(1)).expect("every invariant holds");
+    run(&mut network, seconds(1));
     assert_eq!(network.state(0), TimedOut);
 }
 
@@ -155,8 +155,7 @@ fn a_node_that_has_timed_out_still_counts_as_ready() {
 fn a_lone_node_bootstraps_alone() {
     for quorum in [0, 1] {
         let mut network = Network::started(1, quorum, |_| {});
-        network.run(seconds(1)).expect("every invariant holds");
-        assert_all_bootstrapped(&network);
+        assert_all_bootstrap(&mut network, seconds(1));
         assert!(network.is_silent());
     }
 }
@@ -164,33 +163,32 @@ fn a_lone_node_bootstraps_alone() {
 #[test]
 fn a_lone_node_with_a_quorum_out_of_reach_times_out() {
     let mut network = Network::started(1, 2, |config| config.deadline = Some(seconds(2)));
-    network.run(seconds(1)).expect("every invariant holds");
+    run(&mut network, seconds(1));
     assert_eq!(network.state(0), Collecting);
     network.crash(0, Duration::ZERO);
-    network.run(seconds(3)).expect("every invariant holds");
+    run(&mut network, seconds(3));
     assert_eq!(network.state(0), TimedOut);
 }
 
 #[test]
 fn without_a_window_an_operator_completes_the_participation() {
     let mut network = Network::started(2, 2, |config| config.collection_window = None);
-    network.run(seconds(30)).expect("every invariant holds");
+    run(&mut network, seconds(30));
     assert_eq!([network.state(0), network.state(1)], [Pinging, Pinging]);
     assert!(network.is_silent());
     for node in 0..2 {
         network.ask(node, Request::CompleteLocalParticipation, Duration::ZERO);
     }
-    network.run(seconds(1)).expect("every invariant holds");
-    assert_all_bootstrapped(&network);
+    assert_all_bootstrap(&mut network, seconds(1));
 }
 
 #[test]
 fn retries_back_off_while_a_peer_is_missing() {
     let mut network = Network::started(3, 3, |_| {});
     network.isolate(2);
-    network.run(seconds(30)).expect("every invariant holds");
+    run(&mut network, seconds(30));
     let early = network.sent.len();
-    network.run(seconds(30)).expect("every invariant holds");
+    run(&mut network, seconds(30));
     let asked = network.sent.iter().skip(early);
     let to_2 = asked.filter(|(from, to, _)| (*from, *to) == (0, 2)).count();
     assert_eq!(to_2, 15, "once every two seconds");
@@ -200,11 +198,8 @@ fn retries_back_off_while_a_peer_is_missing() {
 fn a_stranger_is_neither_counted_nor_answered() {
     let mut configs: Vec<_> = (0..3).map(|id| NodeConfig::of_cluster(id, 3, 3)).collect();
     configs.push(NodeConfig::new(Config::new(3, vec![0, 1, 2, 3], QuorumPolicy::new(2))));
-    let mut network = Network::new(configs, Default::default(), 0);
-    for node in 0..4 {
-        network.start(node, Duration::ZERO);
-    }
-    network.run(seconds(5)).expect("every invariant holds");
+    let mut network = Network::with_started(configs, 4);
+    run(&mut network, seconds(5));
     assert!((0..3).all(|node| network.view(node).collecting_peers().len() == 3));
     let answered = |message| matches!(message, Message::Ready { .. } | Message::Bootstrapped);
     assert!(!network.sent.iter().any(|&(_, to, message)| to == 3 && answered(message)));
@@ -299,7 +294,7 @@ fn responses_carry_the_result_of_the_machine() {
     for request in [Request::CompleteLocalParticipation, Request::ExpireDeadline, Request::Probe] {
         network.ask(0, request, Duration::ZERO);
     }
-    network.run(seconds(1)).expect("every invariant holds");
+    run(&mut network, seconds(1));
     let kinds = network.responses.iter().map(|(_, response)| match response {
         ProcessResult::Accepted { .. } => "accepted",
         ProcessResult::Rejected { .. } => "rejected",

@@ -10,20 +10,13 @@ use crate::checked::{COMPLETION, DEADLINE, PROBE, participation, ready};
 /// Computes the expected results from the history of accepted commands.
 #[derive(Clone, Debug)]
 pub struct Reference {
-    self_id: PeerId,
-    members: Vec<PeerId>,
-    quorum: usize,
+    config: Config,
     accepted: Vec<Command>,
 }
 
 impl Reference {
     pub fn new(config: &Config) -> Reference {
-        Reference {
-            self_id: config.peer_id(),
-            members: config.peers().to_vec(),
-            quorum: config.required_count(),
-            accepted: Vec::new(),
-        }
+        Reference { config: config.clone(), accepted: Vec::new() }
     }
 
     pub fn process(&mut self, command: Command) -> ProcessResult {
@@ -65,32 +58,33 @@ impl Reference {
 
     /// The history holds accepted commands only, so a conclusion can only be at its end.
     pub fn view(&self) -> ClusterView {
-        let completed = self.accepted.contains(&COMPLETION);
+        let (completed, quorum) =
+            (self.accepted.contains(&COMPLETION), self.config.required_count());
         let pinging = self.firsts(|command| match command {
             Command::ParticipationObserved { peer_id } if self.is_member(peer_id) => Some(peer_id),
             _ => None,
         });
         let collecting = self.firsts(|command| match command {
             Command::ReadyObserved { peer_id } if self.is_member(peer_id) => Some(peer_id),
-            Command::LocalParticipationCompleted => Some(self.self_id),
+            Command::LocalParticipationCompleted => Some(self.config.peer_id()),
             _ => None,
         });
         let state = if self.accepted.is_empty() {
             PeerState::Fresh
         } else if self.accepted.contains(&DEADLINE) {
             PeerState::TimedOut
-        } else if completed && collecting.len() >= self.quorum {
+        } else if completed && collecting.len() >= quorum {
             PeerState::Bootstrapped
         } else if completed {
             PeerState::Collecting
         } else {
             PeerState::Pinging
         };
-        ClusterView::new(state, completed, pinging, collecting, self.quorum)
+        ClusterView::new(state, completed, pinging, collecting, quorum)
     }
 
     fn is_member(&self, peer_id: PeerId) -> bool {
-        self.members.contains(&peer_id)
+        self.config.peers().contains(&peer_id)
     }
 
     /// The peers that commands add, in the order of their first occurrence.
@@ -116,18 +110,16 @@ pub type Cell = (&'static str, &'static str, &'static str);
 pub fn cell(config: &Config, view: &ClusterView, command: Command) -> Cell {
     let category = match command {
         Command::ParticipationObserved { peer_id } => {
-            category(config, peer_id, view.pinging_peers().contains(&peer_id))
+            category(config, peer_id, view.pinging_peers())
         }
-        Command::ReadyObserved { peer_id } => {
-            category(config, peer_id, view.collecting_peers().contains(&peer_id))
-        }
+        Command::ReadyObserved { peer_id } => category(config, peer_id, view.collecting_peers()),
         _ => "-",
     };
     (view.peer_state().name(), command.kind(), category)
 }
 
-fn category(config: &Config, peer_id: PeerId, known: bool) -> &'static str {
-    match (config.is_member(peer_id), config.peer_id() == peer_id, known) {
+fn category(config: &Config, peer_id: PeerId, known: &[PeerId]) -> &'static str {
+    match (config.is_member(peer_id), config.peer_id() == peer_id, known.contains(&peer_id)) {
         (true, true, false) => "self, new",
         (true, true, true) => "self, known",
         (true, false, false) => "member, new",

@@ -5,8 +5,8 @@ use std::fmt::Write as _;
 
 use stormglass_machine::{Kind, Machine, NodeId};
 use stormglass_raft::{
-    ConfigurationChange, Entry, LogIndex, Message, Options, Payload, Record, Request, Response,
-    Role, Term, Timer,
+    ConfigurationChange, Entry, LogIndex, Message, Options, Payload, PreVoteResponse, Record,
+    Request, RequestVoteResponse, Response, Role, Term, Timer,
 };
 
 use super::cluster::{MILLISECOND, Output};
@@ -98,13 +98,14 @@ impl Interpreter {
         if (1..=count).contains(&node) { Ok(node - 1) } else { Err(format!("no node {node}")) }
     }
 
+    fn nodes(&mut self, words: &[&str]) -> Result<Vec<usize>, Invalid> {
+        words.iter().map(|word| self.node(&[word])).collect()
+    }
+
     fn live_node(&mut self, words: &[&str]) -> Result<usize, Invalid> {
         let node = self.node(words)?;
-        if self.group()?.cluster.is_up(node) {
-            Ok(node)
-        } else {
-            Err(format!("node {} is down", name(node)))
-        }
+        let is_up = self.group()?.cluster.is_up(node);
+        if is_up { Ok(node) } else { Err(format!("node {} is down", name(node))) }
     }
 
     /// Creates the group: `nodes 5` or `nodes 5 voters 3`, with any of `pre-vote`, `entries 1` and
@@ -138,7 +139,7 @@ impl Interpreter {
         self.group = Some(Group::new(nodes as usize, voters, 1, adjust));
         self.in_flight.clear();
         self.seen = vec![Seen::default(); nodes as usize];
-        self.look_at_all();
+        (0..nodes as usize).for_each(|node| self.look(node));
         self.output.clear();
         Ok(())
     }
@@ -153,10 +154,9 @@ impl Interpreter {
                 self.after(node, outputs);
             }
             "elect" => {
-                let node = self.live_node(rest)?;
+                self.live_node(rest)?;
                 self.wait(300)?;
-                let outputs = self.group()?.cluster.fire(node, Timer::Election);
-                self.after(node, outputs);
+                self.act("timeout", rest)?;
                 self.deliver(&[], false)?;
             }
             "propose" | "read" | "change" | "transfer" => self.ask(verb, rest)?,
@@ -234,10 +234,7 @@ impl Interpreter {
     }
 
     fn change(&mut self, what: &str, nodes: &[&str]) -> Result<ConfigurationChange, Invalid> {
-        let mut named = Vec::new();
-        for node in nodes {
-            named.push(NodeId(self.node(&[*node])? as u32));
-        }
+        let named: Vec<_> = self.nodes(nodes)?.into_iter().map(|one| NodeId(one as u32)).collect();
         match (what, named.as_slice()) {
             ("add", [node]) => Ok(ConfigurationChange::AddServer(*node)),
             ("learner", [node]) => Ok(ConfigurationChange::AddLearner(*node)),
@@ -301,16 +298,8 @@ impl Interpreter {
 
     /// `cut 1 2 | 3 4 5`
     fn cut(&mut self, words: &[&str]) -> Result<(), Invalid> {
-        let mut sides = vec![Vec::new()];
-        for word in words {
-            match *word {
-                "|" => sides.push(Vec::new()),
-                node => {
-                    let node = self.node(&[node])?;
-                    sides.last_mut().expect("there is one").push(node);
-                }
-            }
-        }
+        let sides = words.split(|word| *word == "|").map(|side| self.nodes(side));
+        let sides = sides.collect::<Result<Vec<_>, _>>()?;
         let cluster = &mut self.group()?.cluster;
         for (position, left) in sides.iter().enumerate() {
             sides[position + 1..].iter().for_each(|right| cluster.split(left, right));
@@ -323,13 +312,8 @@ impl Interpreter {
         match what {
             "mail" => {
                 for InFlight { from, to, message } in &self.in_flight {
-                    let _ = writeln!(
-                        text,
-                        "{} -> {}: {}",
-                        name(*from),
-                        name(*to),
-                        message_text(message)
-                    );
+                    let (from, to) = (name(*from), name(*to));
+                    let _ = writeln!(text, "{from} -> {to}: {}", message_text(message));
                 }
             }
             "logs" | "members" | "lists" => {
@@ -365,10 +349,6 @@ impl Interpreter {
                 Output::Flushed => {}
             }
         }
-    }
-
-    fn look_at_all(&mut self) {
-        (0..self.seen.len()).for_each(|node| self.look(node));
     }
 
     /// Prints the changes of a node since the last call.
@@ -460,11 +440,9 @@ fn message_text(message: &RaftMessage) -> String {
             let (before, count) = (append.prev_log_index, append.entries.len());
             format!("{kind} of term {term}, {count} behind {before}")
         }
-        Message::RequestVoteResponse(vote) => {
-            format!("{kind} of term {term}, {}", if vote.vote_granted { "yes" } else { "no" })
-        }
-        Message::PreVoteResponse(vote) => {
-            format!("{kind} of term {term}, {}", if vote.vote_granted { "yes" } else { "no" })
+        Message::RequestVoteResponse(RequestVoteResponse { vote_granted, .. })
+        | Message::PreVoteResponse(PreVoteResponse { vote_granted, .. }) => {
+            format!("{kind} of term {term}, {}", if *vote_granted { "yes" } else { "no" })
         }
         Message::AppendEntriesResponse(response) => {
             format!("{kind} of term {term}, {:?}", response.outcome)

@@ -119,11 +119,8 @@ proptest! {
                 reached = reached.max(first + count);
             }
             for (index, entry) in (1..=reached).zip(log.entries()) {
-                let command = match &entry.payload {
-                    Payload::Command { command, .. } => **command,
-                    other => panic!("never sent: {other:?}"),
-                };
-                prop_assert_eq!((entry.term, command), (2, 200 + index));
+                let sent = Payload::Command { command: (200 + index).into(), session: None };
+                prop_assert_eq!((entry.term, &entry.payload), (2, &sent));
             }
             prop_assert!(log.last_index() >= reached);
         }

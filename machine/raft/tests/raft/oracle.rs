@@ -1,6 +1,7 @@
 //! Checks the safety properties of a group after every step, with global knowledge that no node
 //! has.
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 use stormglass_machine::{Machine, NodeId};
@@ -87,10 +88,7 @@ impl Oracle {
     fn check_messages(&mut self, cluster: &Cluster<Node>, node: usize, outputs: &[Output<Node>]) {
         // Effects happen in order, and flushes take no time. So at the end of the step the disk has
         // at least the records that it had at the time of each message.
-        let restored = outputs
-            .iter()
-            .any(|one| matches!(one, Output::Sent { .. }))
-            .then(|| cluster.restored(node));
+        let restored = LazyCell::new(|| cluster.restored(node));
         for one in outputs {
             match one {
                 Output::Sent { to, message: Message::TimeoutNow { term } }
@@ -102,10 +100,7 @@ impl Oracle {
                         self.report("transfer", (node, to, term, has));
                     }
                 }
-                Output::Sent { to, message } => {
-                    let restored = restored.as_ref().expect("something was sent");
-                    self.check_promise(node, *to, message, restored);
-                }
+                Output::Sent { to, message } => self.check_promise(node, *to, message, &restored),
                 Output::Answered { id, response: Response::Read { index, .. } } => {
                     let asked = self.reads.get(&id.0).copied().unwrap_or(0);
                     if *index < asked {
@@ -227,15 +222,10 @@ impl Oracle {
         for index in before + 1..=raft.commit_index() {
             let Some(entry) = raft.log().entry(index) else { continue };
             let fact = (entry.term, entry.payload.clone());
-            match self.committed.get(&index) {
-                Some(known) if *known != fact => {
-                    let details = (node, index, known.clone(), fact);
-                    self.report("state-machine-safety", details);
-                }
-                Some(_) => {}
-                None => {
-                    self.committed.insert(index, fact);
-                }
+            let known = self.committed.entry(index).or_insert_with(|| fact.clone());
+            if *known != fact {
+                let details = (node, index, known.clone(), fact);
+                self.report("state-machine-safety", details);
             }
         }
         let snapshot_index = raft.snapshot().map_or(0, |one| one.metadata.last_included_index);
@@ -287,12 +277,8 @@ impl Oracle {
         if let Some(snapshot) = raft.snapshot() {
             let metadata = &snapshot.metadata;
             let index = metadata.last_included_index;
-            let bytes: Vec<u8> = match self.states.get(&index) {
-                Some(state) => {
-                    state.iter().rev().flat_map(|element| element.to_le_bytes()).collect()
-                }
-                None => return,
-            };
+            let Some(state) = self.states.get(&index) else { return };
+            let bytes: Vec<u8> = state.iter().rev().flat_map(|one| one.to_le_bytes()).collect();
             if *snapshot.data != *bytes {
                 self.report("snapshot-exact", (raft.id(), index, "state"));
             }
