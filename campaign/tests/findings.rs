@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use stormglass_campaign::{Options, Report, ResumeError, Runnable, campaign};
-use stormglass_machine::{Dice, Env, Input, NodeId};
+use stormglass_machine::{Env, Input, NodeId, Rng};
 use stormglass_simulator::{Asked, Cluster, Event, Facts, Property, Scenario, World, ensure};
 use tempfile::TempDir;
 
@@ -51,7 +51,7 @@ impl Scenario for Largests {
         Node::new(remembers)
     }
 
-    fn requests(&self, _: u32, dice: &mut Dice, asked: &mut Vec<Asked<u64>>) {
+    fn requests(&self, _: u32, dice: &mut Rng, asked: &mut Vec<Asked<u64>>) {
         for _ in 0..3 {
             let at = Duration::from_millis(dice.below(9_000));
             let node = NodeId(dice.below(2) as u32);

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use stormglass_campaign::{Found, Options, Runnable, shrink};
-use stormglass_machine::{Dice, Input};
+use stormglass_machine::{Input, Rng};
 use stormglass_replay::RawLog;
 use stormglass_shrinker::Budget;
 use stormglass_simulator::{Faults, Plain, World, ensure};
@@ -11,7 +11,7 @@ use stormglass_simulator::{Faults, Plain, World, ensure};
 use crate::support::{Node, nodes, only, options, run_with};
 
 /// Twenty requests, whose sum must stay below a limit. The node draws that at its start, and keeps it as its count.
-fn scenario(request: fn(&mut Dice) -> u64, limit: fn(&mut Dice) -> u64) -> Plain<Node> {
+fn scenario(request: fn(&mut Rng) -> u64, limit: fn(&mut Rng) -> u64) -> Plain<Node> {
     let sum = nodes("sum", 1, move |node, input, env| match input {
         Input::Request { request, .. } => node.value += request,
         _ => node.count = limit(env.rng()),

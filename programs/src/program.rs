@@ -16,7 +16,7 @@ use stormglass_kernel::faults::{
 use stormglass_kernel::files::{Change, Files};
 use stormglass_kernel::{Action, Classifier, DiskCall, Kernel, Packet};
 use stormglass_machine::{
-    CaughtPanic, Dice, Effect, Env, Input, Kind, Machine, NodeId, Point, RequestId, Time,
+    CaughtPanic, Effect, Env, Input, Kind, Machine, NodeId, Point, RequestId, Rng, Time,
 };
 use stormglass_simulator::LoggedRequest;
 use stormglass_symbols::{Process, new_files};
@@ -144,8 +144,8 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         &self.printed
     }
 
-    fn start(&mut self, rng: &mut Dice) -> Process {
-        let kernel = Kernel::new(self.node, self.nodes, Dice::new(rng.next_u64(), "program", 0));
+    fn start(&mut self, rng: &mut Rng) -> Process {
+        let kernel = Kernel::new(self.node, self.nodes, Rng::new(rng.next_u64(), "program", 0));
         let kernel = kernel.with_files(self.files.take().unwrap_or_else(new_files));
         let kernel = kernel.with_classifiers(std::mem::take(&mut self.classifiers));
         self.spawn(kernel.with_disk_errors(self.disk_errors.clone()), Duration::ZERO)

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use stormglass_kernel::faults::{FAILING_SYNC, FULL_DISK};
 use stormglass_kernel::{Classifier, DiskCall, plane_of};
-use stormglass_machine::{Dice, FaultSwitch, Kind, NodeId};
+use stormglass_machine::{FaultSwitch, Kind, NodeId, Rng};
 use stormglass_simulator::builder::{Checks, Draw, Receivers, Setup, Workload};
 use stormglass_simulator::{
     Checker, Clients, Isolation, Knob, Knobs, LoggedRequest, MachineInfo, Property, Reply,
@@ -228,7 +228,7 @@ where
     pub fn ask_numbered(
         self,
         times: u32,
-        request: impl Fn(u64, &mut Dice) -> Q + Send + Sync + 'static,
+        request: impl Fn(u64, &mut Rng) -> Q + Send + Sync + 'static,
     ) -> Self {
         self.drawing(times, Draw::closure(request))
     }

@@ -12,7 +12,7 @@ use std::ops::RangeInclusive;
 
 use allocation_counter::measure;
 use serde::{Deserialize, Serialize};
-use stormglass_machine::{Dice, Effect, Env, Input, Kind, Machine, NodeId};
+use stormglass_machine::{Effect, Env, Input, Kind, Machine, NodeId, Rng};
 use stormglass_scenarios::faction::Faction;
 use stormglass_scenarios::raft::{Many, Replicated};
 use stormglass_scenarios::replica::{Mode, Replication};
@@ -86,7 +86,7 @@ impl<M: Machine> Machine for Metered<M> {
         };
         let (node, now, wall) = (env.node(), env.now(), env.wall());
         let Metered { machine, effects } = self;
-        own(|| machine.step(input, &mut Env::new(node, now, wall, env.dice(), effects)));
+        own(|| machine.step(input, &mut Env::new(node, now, wall, env.rng(), effects)));
         // The list of the world's own grows out here.
         let mut effects = effects.drain(..);
         while let Some(effect) = effects.next() {
@@ -153,7 +153,7 @@ impl<S: Scenario> Scenario for Meter<'_, S> {
         self.scenario.settings()
     }
 
-    fn requests(&self, count: u32, dice: &mut Dice, asked: &mut Vec<Asked<Request<S>>>) {
+    fn requests(&self, count: u32, dice: &mut Rng, asked: &mut Vec<Asked<Request<S>>>) {
         let mut all = Vec::new();
         own(|| self.scenario.requests(count, dice, &mut all));
         asked.extend(all.into_iter().map(|Asked { client, at, node, request }| Asked {

@@ -7,7 +7,7 @@
 use fasm::actions as fasm_actions;
 use serde::{Deserialize, Serialize};
 use stormglass_campaign::{Options, Report, campaign};
-use stormglass_machine::{Dice, Kind};
+use stormglass_machine::{Kind, Rng};
 use stormglass_simulator::{Attempt, Clients, Plain, Reply, ensure};
 use stormglass_workflow::fasm::{Adaptable, Adapter, Tracked};
 use stormglass_workflow::{Config, Execute, External, InMemory, Node, Request, Response};
@@ -151,7 +151,7 @@ impl External<Tracked<CoffeeShop>, &'static str> for Shop {
 const POINTS: u32 = 100;
 
 /// Runs a campaign in which a user taps on the app.
-fn campaign_with(name: &'static str, tap: fn(&mut Dice) -> Request<Tap>) -> Report {
+fn campaign_with(name: &'static str, tap: fn(&mut Rng) -> Request<Tap>) -> Report {
     let clients = Clients::<Node<Adapter<CoffeeShop>>>::new(|_, response| match response {
         Response::Consumed { .. } => Reply::Done,
         Response::Stale => Reply::Failed,

@@ -59,7 +59,7 @@
 //! # Invariants of this crate
 //!
 //! * One thread, one event queue ordered by time and insertion, integer nanoseconds. No real clock,
-//!   no random numbers but those of [`Dice`](stormglass_machine::Dice) streams, no map that is read
+//!   no random numbers but those of [`Rng`](stormglass_machine::Rng) streams, no map that is read
 //!   in the order of its hashes.
 //! * A search records nothing, formats nothing, and allocates nothing per event once it is warm.
 //!   Only machines and the scenario's own checks allocate.

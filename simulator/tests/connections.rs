@@ -4,7 +4,7 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use stormglass_machine::{Dice, Effect, Env, Input, Kind, Machine, NodeId};
+use stormglass_machine::{Effect, Env, Input, Kind, Machine, NodeId, Rng};
 use stormglass_simulator::{
     Asked, Breakage, Broken, Cluster, Copies, Crash, Cut, Deviation, Event, Fate, MessageFault,
     Pause, Property, Recorded, Scenario, Shape, Watch, World,
@@ -110,7 +110,7 @@ impl Scenario for Pair {
         Peer::default()
     }
 
-    fn requests(&self, _: u32, rng: &mut Dice, asked: &mut Vec<Asked<u64>>) {
+    fn requests(&self, _: u32, rng: &mut Rng, asked: &mut Vec<Asked<u64>>) {
         asked.extend((0..40).map(|client| {
             let (at, node) = (MS * rng.below(9_000) as u32, NodeId(rng.below(2) as u32));
             Asked { client, at, node, request: 1 + rng.below(3) }

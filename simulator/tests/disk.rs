@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use stormglass_machine::{AfterFlush, AfterGap, Dice, Effect, FlushError, Gap, NodeId};
+use stormglass_machine::{AfterFlush, AfterGap, Effect, FlushError, Gap, NodeId, Rng};
 use stormglass_simulator::{
     Asked, Cluster, Crash, Deviation, DiskFault, Event, FailedWriteBack, FailingFlush, FullDisk,
     LostFlush, MisdirectedWrite, Property, ReadError, Redundancy, ReplacedDisk, RottenRecord,
@@ -89,7 +89,7 @@ impl Scenario for Keepers {
         vec![Redundancy { holders, losable: (self.losable)(count) }]
     }
 
-    fn requests(&self, count: u32, dice: &mut Dice, asked: &mut Vec<Asked<u64>>) {
+    fn requests(&self, count: u32, dice: &mut Rng, asked: &mut Vec<Asked<u64>>) {
         for request in 1..=200 {
             let at = Duration::from_millis(dice.below(10_000));
             let node = NodeId(dice.below(u64::from(count)) as u32);

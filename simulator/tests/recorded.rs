@@ -1,6 +1,6 @@
 //! Clusters that repeat recorded events, and run on in the simulator.
 
-use stormglass_machine::{Dice, NodeId, Time};
+use stormglass_machine::{NodeId, Rng, Time};
 use stormglass_simulator::{Happened, Process, Settings, World, ensure};
 
 use crate::toy::{Behaviour, Input, SECOND, Toy, from_fn, toys};
@@ -28,7 +28,7 @@ fn a_node_that_runs_on_hears_no_recorded_message_to_itself_again() {
     });
     let process = Process {
         machine: Toy::new(counter()),
-        rng: Dice::new(0, "recorded", 0),
+        rng: Rng::new(0, "recorded", 0),
         timers: Vec::new(),
         records: Vec::new(),
     };

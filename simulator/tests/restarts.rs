@@ -1,7 +1,7 @@
 //! Restarts that an operator makes happen as they are planned, whatever the faults.
 
 use allocation_counter::measure;
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_simulator::{Cluster, Crash, Deviation, Event, Faults, Watch, World};
 
 use crate::gossip::{Gossip, Rumours};
@@ -9,7 +9,7 @@ use crate::toy::{MS, SECOND};
 
 /// One node after the other is restarted.
 fn upgrade() -> Rumours {
-    let restarts = |count, rng: &mut Dice| {
+    let restarts = |count, rng: &mut Rng| {
         let (down, after_effects) = (rng.below(900) as u32 * MS, None);
         let restart = |node: u32| Crash {
             nodes: vec![NodeId(node)],

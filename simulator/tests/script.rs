@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_simulator::{Deviation, Knob, Knobs, Plain, Script, Settings, Shape, ensure};
 
 use crate::gossip::Rumours;
@@ -260,7 +260,7 @@ fn a_step_is_one_event() {
 }
 
 /// Does anything at all, a few dozen times.
-fn improvise(cluster: &mut Script<'_, Rumours>, dice: &mut Dice) {
+fn improvise(cluster: &mut Script<'_, Rumours>, dice: &mut Rng) {
     let (mut held, mut doomed) = (None, BTreeSet::new());
     for _ in 0..40 {
         let node = NodeId(dice.below(4) as u32);
@@ -329,7 +329,7 @@ fn whatever_is_done_is_the_same_run_as_the_replay_of_its_list() {
     let (mut kinds, mut chains) = (Vec::new(), Vec::new());
     for number in 0..100 {
         let mut cluster = Script::new(&scenario, 4);
-        improvise(&mut cluster, &mut Dice::new(number, "improvise", 0));
+        improvise(&mut cluster, &mut Rng::new(number, "improvise", 0));
         cluster.finish();
         chains.push(assert_replayable(&cluster).chain);
         kinds.extend(cluster.deviations().iter().map(std::mem::discriminant));

@@ -1,7 +1,7 @@
 //! `campaign --part` and `merge`.
 
 use serde_json::Value;
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 
 use crate::project::Project;
 
@@ -14,7 +14,7 @@ fn twenty_parts_in_any_order_and_some_twice_give_the_report_of_one_thread() {
     for nth in 1..=20 {
         project.run(&format!("{campaign} --part {nth}/20 --out parts")).exits(0);
     }
-    let mut rng = Dice::new(0, "order", 0);
+    let mut rng = Rng::new(0, "order", 0);
     for _ in 0..3 {
         let mut files: Vec<_> =
             (0..25).map(|nth| format!("parts/{}-of-20.part", nth % 20 + 1)).collect();

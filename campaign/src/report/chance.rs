@@ -65,7 +65,7 @@ pub(crate) fn ranks(count: u64, quantile: f64) -> (u64, u64) {
 
 #[cfg(test)]
 mod tests {
-    use stormglass_machine::Dice;
+    use stormglass_machine::Rng;
 
     use super::*;
 
@@ -100,7 +100,7 @@ mod tests {
     #[test]
     fn a_quantile_is_between_its_ranks() {
         assert_eq!(ranks(10, 0.5), (0, 11));
-        let mut dice = Dice::new(0, "quantiles", 0);
+        let mut dice = Rng::new(0, "quantiles", 0);
         for (count, quantile, percent) in [(200, 0.5, 50), (1_000, 0.5, 50), (5_000, 0.99, 99)] {
             let (lower, upper) = ranks(count, quantile);
             assert!(0 < lower && upper <= count, "{lower} {upper} of {count}");

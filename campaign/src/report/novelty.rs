@@ -42,7 +42,7 @@ impl Novelty {
 mod tests {
     use std::collections::BTreeMap;
 
-    use stormglass_machine::Dice;
+    use stormglass_machine::Rng;
 
     use super::*;
 
@@ -50,7 +50,7 @@ mod tests {
     fn showed(seeds: std::ops::Range<u64>) -> BTreeMap<u64, Seeds> {
         let mut showed = BTreeMap::<_, Seeds>::new();
         for seed in seeds {
-            let mut rng = Dice::new(seed, "behaviour", 0);
+            let mut rng = Rng::new(seed, "behaviour", 0);
             let mut kinds: Vec<_> =
                 (0..20).map(|_| rng.below(5_000) * rng.below(5_000) / 5_000).collect();
             kinds.sort_unstable();

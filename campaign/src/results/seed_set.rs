@@ -109,7 +109,7 @@ impl fmt::Display for SeedSet {
 
 #[cfg(test)]
 mod tests {
-    use stormglass_machine::Dice;
+    use stormglass_machine::Rng;
 
     use super::*;
 
@@ -119,7 +119,7 @@ mod tests {
 
     #[test]
     fn operations_agree_with_those_of_bit_sets() {
-        let mut rng = Dice::new(0, "sets", 0);
+        let mut rng = Rng::new(0, "sets", 0);
         for _ in 0..500 {
             let (one, other) = (rng.next_u64() >> rng.below(64), rng.next_u64() | rng.next_u64());
             assert_eq!(of(one).len(), u64::from(one.count_ones()));

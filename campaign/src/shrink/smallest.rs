@@ -6,7 +6,7 @@
 
 use std::cell::Cell;
 
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 use stormglass_replay::most_events;
 use stormglass_shrinker::{Budget, Item, Verdict, shrink_with_lookahead};
 use stormglass_simulator::{Deviation, Signature};
@@ -140,7 +140,7 @@ impl Search<'_> {
             self.most_events = self.most_events.max(most_events(recorded.outcome.events));
             found.extend(self.thinned(FailingRun { seed, plan: recorded.deviations }));
         }
-        let mut rng = Dice::new(first.seed, "witness", 0);
+        let mut rng = Rng::new(first.seed, "witness", 0);
         while !self.tally.is_small() && self.budget.allows(self.attempts) {
             found.sort_by_key(|run| run.plan.len());
             // Each gets half as many runs as the next smaller one.
@@ -193,7 +193,7 @@ impl Item for Removable<'_> {
 /// A run with a part of the deviations of a failing run, at other times or with other random numbers.
 ///
 /// Like the shrinker, it only removes faults and moves them earlier. So the scenario still tolerates them.
-fn smaller_world(run: &FailingRun, rng: &mut Dice) -> FailingRun {
+fn smaller_world(run: &FailingRun, rng: &mut Rng) -> FailingRun {
     let mut plan = run.plan.clone();
     let chosen = plan.remove(rng.below(plan.len() as u64) as usize);
     match rng.below(4) {
@@ -211,7 +211,7 @@ fn smaller_world(run: &FailingRun, rng: &mut Dice) -> FailingRun {
 }
 
 /// Shortens the fault phase: cuts out a part of the time between two successive deviations.
-fn shorten(plan: &mut [Deviation], rng: &mut Dice) {
+fn shorten(plan: &mut [Deviation], rng: &mut Rng) {
     let times: Vec<_> = plan.iter().filter_map(Deviation::at).collect();
     if times.is_empty() {
         return;

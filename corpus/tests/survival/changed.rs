@@ -172,7 +172,7 @@ impl<M: Machine> Changed<M> {
                     let mut jitter = Duration::ZERO;
                     if self.change == Change::Jitter {
                         let most = after.as_nanos() as u64 / 20;
-                        jitter = Duration::from_nanos(env.dice().below(most + 1));
+                        jitter = Duration::from_nanos(env.rng().below(most + 1));
                     }
                     env.set_timer(self.timer(timer, jitter), after + jitter);
                 }
@@ -230,7 +230,7 @@ impl<M: Machine> Machine for Changed<M> {
         }
         let (Some(inside), Some(input)) = (&mut self.inside, Self::input(&input)) else { return };
         if self.change == Change::DrawMore {
-            env.dice().next_u64();
+            env.rng().next_u64();
         }
         let mut effects = Vec::new();
         inside.step(input, &mut env.part(&mut effects));

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::ops::RangeInclusive;
 
 use stormglass_campaign::{Entry, Registry};
-use stormglass_machine::{Dice, Machine, NodeId};
+use stormglass_machine::{Machine, NodeId, Rng};
 use stormglass_scenarios::fabric::{self, Gossip};
 use stormglass_scenarios::faction::Faction;
 use stormglass_scenarios::raft::{Many, Replicated};
@@ -125,11 +125,11 @@ where
         self.unchanged.tolerates(self.members(count))
     }
 
-    fn requests(&self, count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RequestOf<Self>>>) {
+    fn requests(&self, count: u32, dice: &mut Rng, asked: &mut Vec<Asked<RequestOf<Self>>>) {
         self.unchanged.requests(self.members(count), dice, asked);
     }
 
-    fn restarts(&self, count: u32, dice: &mut Dice) -> Vec<Crash> {
+    fn restarts(&self, count: u32, dice: &mut Rng) -> Vec<Crash> {
         self.unchanged.restarts(self.members(count), dice)
     }
 

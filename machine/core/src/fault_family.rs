@@ -3,7 +3,7 @@ use alloc::format;
 use alloc::string::String;
 use core::ops::RangeInclusive;
 
-use crate::Dice;
+use crate::Rng;
 
 /// The values of the parameters of a fault. Unused ones are zero.
 pub(crate) type Values = [u64; 4];
@@ -156,7 +156,7 @@ impl Point {
     }
 
     /// Draws each parameter: in half of the cases an end of its range, else a value of any magnitude.
-    pub(crate) fn draw(&self, rng: &mut Dice) -> Values {
+    pub(crate) fn draw(&self, rng: &mut Rng) -> Values {
         let mut values = self.lowest;
         for (value, highest) in values.iter_mut().zip(self.highest).take(self.parameters) {
             let width = highest - *value;
@@ -217,7 +217,7 @@ mod tests {
 
     #[test]
     fn values_of_all_magnitudes_are_drawn_within_their_ranges() {
-        let mut rng = Dice::new(0, "test", 0);
+        let mut rng = Rng::new(0, "test", 0);
         let drawn = [(); 5_000].map(|()| LATE.0.draw(&mut rng));
         assert_eq!(BTreeSet::from(drawn.map(|values| values[0])), BTreeSet::from([1, 2, 3]));
         assert_eq!(BTreeSet::from(drawn.map(|values| values[1].leading_zeros())).len(), 65);

@@ -15,7 +15,7 @@
 //! first does not prevent this, since other nodes may not know of the removal.
 //!
 //! ```
-//! use stormglass_machine::{Dice, Effect, Env, Input, Machine, NodeId, RequestId, Time};
+//! use stormglass_machine::{Rng, Effect, Env, Input, Machine, NodeId, RequestId, Time};
 //! use stormglass_raft::{CorruptSnapshot, Options, Raft, Request, Response, StateMachine, Timer};
 //!
 //! #[derive(Default)]
@@ -44,7 +44,7 @@
 //!
 //! // A group of one elects itself when its timer fires, and commits what it is asked at once.
 //! let mut raft = Raft::new(Options::new(NodeId(0), vec![NodeId(0)]), Sum::default());
-//! let (mut rng, mut effects) = (Dice::new(7, "node", 0), Vec::new());
+//! let (mut rng, mut effects) = (Rng::new(7, "node", 0), Vec::new());
 //! let command = Request::ClientCommand { command: 4, session: None };
 //! for input in [
 //!     Input::Start,

@@ -19,7 +19,7 @@ impl Replica {
         if self.backoff.pauses(leader, env.now()) {
             return;
         }
-        let request_id = env.dice().next_u64();
+        let request_id = env.rng().next_u64();
         let bounded = self.hardening.registry_bound;
         self.outstanding.insert(leader, request_id, env.now(), bounded);
         let since_seq = self.tail();

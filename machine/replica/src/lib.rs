@@ -10,12 +10,12 @@
 //! lack of a quorum.
 //!
 //! ```
-//! use stormglass_machine::{Dice, Env, Input, Machine, NodeId, Time};
+//! use stormglass_machine::{Rng, Env, Input, Machine, NodeId, Time};
 //! use stormglass_replica::{Config, Replica};
 //!
 //! let members = vec![NodeId(0), NodeId(1), NodeId(2)];
 //! let mut replica = Replica::new(Config::hardened(NodeId(0), members));
-//! let (mut rng, mut effects) = (Dice::new(7, "example", 0), Vec::new());
+//! let (mut rng, mut effects) = (Rng::new(7, "example", 0), Vec::new());
 //! let mut env = Env::new(NodeId(0), Time::ZERO, Time::ZERO, &mut rng, &mut effects);
 //! replica.step(Input::Start, &mut env);
 //! assert!(!effects.is_empty(), "it sets its timer");

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Dice, Time};
+use stormglass_machine::{Rng, Time};
 
 use crate::faults::{FAILING_SYNC, FULL_DISK};
 use crate::{Action, Errno, Kernel, Wait};
@@ -104,7 +104,7 @@ impl Kernel {
     /// healthy disk, to which it first writes all files.
     #[must_use]
     pub fn restarted(&mut self) -> Kernel {
-        let rng = Dice::new(self.rng.next_u64(), "program", 0);
+        let rng = Rng::new(self.rng.next_u64(), "program", 0);
         let mut next = Kernel::new(self.node(), self.nodes, rng)
             .with_files(self.files.reopened())
             .with_classifiers(self.classifiers.clone())

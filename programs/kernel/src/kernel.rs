@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
-use stormglass_machine::{Dice, NodeId, Time};
+use stormglass_machine::{NodeId, Rng, Time};
 
 use crate::address::{address_of, node_at};
 use crate::buffer::{Buffer, Pipe};
@@ -28,7 +28,7 @@ pub struct Kernel {
     pub(crate) wall: Time,
     /// Number of clock readings of this step.
     readings: u32,
-    pub(crate) rng: Dice,
+    pub(crate) rng: Rng,
     pub(crate) descriptors: Descriptors,
     pub(crate) connections: BTreeMap<Key, Connection>,
     pub(crate) next_port: u16,
@@ -72,7 +72,7 @@ const READING: Duration = Duration::from_micros(1);
 impl Kernel {
     /// Starts the operating system of a node in a cluster of `nodes` nodes. Programs get random bytes
     /// from `rng`.
-    pub fn new(node: NodeId, nodes: u32, rng: Dice) -> Self {
+    pub fn new(node: NodeId, nodes: u32, rng: Rng) -> Self {
         Kernel {
             address: address_of(node),
             nodes,

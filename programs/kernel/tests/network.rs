@@ -3,14 +3,14 @@
 use std::net::{Ipv4Addr, SocketAddrV4};
 
 use stormglass_kernel::{Action, Errno, Interest, Kernel, Packet, Readiness, address_of};
-use stormglass_machine::{Dice, Kind as _, NodeId, Time};
+use stormglass_machine::{Kind as _, NodeId, Rng, Time};
 
 /// Two nodes.
 struct Network([Kernel; 2]);
 
 impl Network {
     fn new() -> Self {
-        Network([0, 1].map(|node| Kernel::new(NodeId(node), 2, Dice::new(7, "node", node.into()))))
+        Network([0, 1].map(|node| Kernel::new(NodeId(node), 2, Rng::new(7, "node", node.into()))))
     }
 
     /// Takes the packets that a node has sent.
@@ -135,7 +135,7 @@ fn a_killed_process_closes_its_connections_and_a_new_one_does_not_know_them() {
     network.0[1].kill();
     assert_eq!(network.deliver(), ["end from 80"]);
     assert_eq!(read(&mut network.0[0], client), Ok(Vec::new()));
-    network.0[1] = Kernel::new(NodeId(1), 2, Dice::new(8, "node", 1));
+    network.0[1] = Kernel::new(NodeId(1), 2, Rng::new(8, "node", 1));
     network.0[0].write(client, b"hello?").unwrap();
     network.deliver();
     assert_eq!(network.0[0].take_error(client), Ok(Some(Errno::EPIPE)));
@@ -216,7 +216,7 @@ fn a_node_talks_to_itself_without_the_network() {
 #[test]
 fn a_client_that_starts_again_with_its_old_port_breaks_the_old_connection_only() {
     let (mut network, _, old) = Network::connected();
-    network.0[0] = Kernel::new(NodeId(0), 2, Dice::new(8, "node", 0));
+    network.0[0] = Kernel::new(NodeId(0), 2, Rng::new(8, "node", 0));
     let socket = network.0[0].stream_socket().unwrap();
     assert_eq!(network.0[0].connect(socket, service(80)), Err(Errno::EINPROGRESS));
     network.deliver();

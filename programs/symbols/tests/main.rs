@@ -14,7 +14,7 @@ use std::sync::RwLock;
 use std::time::Duration;
 
 use stormglass_kernel::{Action, Kernel};
-use stormglass_machine::{Dice, NodeId, Time};
+use stormglass_machine::{NodeId, Rng, Time};
 use stormglass_symbols::Process;
 
 const LATENCY: Duration = Duration::from_millis(10);
@@ -23,7 +23,7 @@ const LATENCY: Duration = Duration::from_millis(10);
 static REAL_SOCKETS: RwLock<()> = RwLock::new(());
 
 fn kernel(node: u32, nodes: u32) -> Kernel {
-    Kernel::new(NodeId(node), nodes, Dice::new(7, "node", node.into()))
+    Kernel::new(NodeId(node), nodes, Rng::new(7, "node", node.into()))
 }
 
 /// Runs the processes of all nodes until none has anything to do. Returns the time, and the actions of

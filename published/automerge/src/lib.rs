@@ -9,7 +9,7 @@ use automerge::{ActorId, AutoCommit, ObjId, ObjType, ROOT, ReadDoc};
 use links::{Links, Packet};
 use stormglass_campaign::Registry;
 use stormglass_checkers::{Crdt, Replica, digest};
-use stormglass_machine::{Dice, Env, Input, Kind, Machine, NodeId};
+use stormglass_machine::{Env, Input, Kind, Machine, NodeId, Rng};
 
 /// Adds the scenarios of this crate.
 pub fn scenarios(registry: Registry) -> Registry {
@@ -54,7 +54,7 @@ impl Document {
         Document { doc, list, text, starts: 0, links, peers, heads: 0, numbers }
     }
 
-    fn add(&mut self, number: u64, rng: &mut Dice) -> Result<(), automerge::AutomergeError> {
+    fn add(&mut self, number: u64, rng: &mut Rng) -> Result<(), automerge::AutomergeError> {
         let Document { doc, list, text, .. } = self;
         doc.insert(&*list, rng.below(doc.length(&*list) as u64 + 1) as usize, number)?;
         let length = doc.length(&*text) as u64;

@@ -8,7 +8,7 @@ use raft::storage::MemStorage;
 use raft::{Config, RawNode, SnapshotStatus, StateRole};
 use stormglass_campaign::Registry;
 use stormglass_checkers::{Entry, Log, ReplicatedLog};
-use stormglass_machine::{Dice, Env, Foreign, Input, Machine, NodeId, RequestId};
+use stormglass_machine::{Env, Foreign, Input, Machine, NodeId, RequestId, Rng};
 use stormglass_simulator::{Faults, Reply, Settings};
 
 /// Adds the scenarios of this crate.
@@ -84,7 +84,7 @@ impl Server {
     /// Handles what is ready, as the documentation of the crate describes it.
     fn finish(&mut self, env: &mut Env<'_, Self>) {
         // The crate draws its timeouts from the operating system. This is one for each term and role.
-        let mut rng = Dice::new(self.seed, self.state(), self.raft().raft.term);
+        let mut rng = Rng::new(self.seed, self.state(), self.raft().raft.term);
         let timeout = (ELECTION + rng.below(ELECTION)) as usize;
         self.raft().raft.set_randomized_election_timeout(timeout);
         while self.raft().has_ready() {

@@ -1,7 +1,7 @@
 //! A document with an array, a text and a map.
 
 use stormglass_checkers::digest;
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 use yrs::updates::decoder::Decode;
 use yrs::{Array, ArrayRef, Doc, GetString, Map, MapRef, Text, TextRef, Transact, Update};
 
@@ -34,7 +34,7 @@ impl Document {
     /// Deletes some text, or inserts the number into all parts. Returns the update.
     pub fn edit(&mut self, number: u64) -> Vec<u8> {
         // Each edit has its own random numbers, so that it stays similar when shrinking removes others.
-        let mut rng = Dice::new(self.client, "edit", number);
+        let mut rng = Rng::new(self.client, "edit", number);
         let mut change = self.doc.transact_mut();
         let length = u64::from(self.text.len(&change));
         let start = rng.below(length + 1);

@@ -133,7 +133,7 @@ mod tests {
     fn any_text_fits() {
         let words =
             ["(", ")", "{ ", " }", "ä", "Id", "7", ": None", ", ", ": ", " {", "→", "abcdef0"];
-        let mut rng = stormglass_machine::Dice::new(0, "texts", 0);
+        let mut rng = stormglass_machine::Rng::new(0, "texts", 0);
         for most in (0..2_000).map(|nth| nth % 50) {
             let text: String = (0..30).map(|_| *rng.pick(&words)).collect();
             assert!(abridged(&text, most).chars().count() <= most + 2, "{text}");

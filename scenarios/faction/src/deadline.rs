@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use stormglass_faction::{Bug, NodeConfig, Request};
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_simulator::{Asked, Faults};
 
 use super::ghost::Judged;
@@ -61,7 +61,7 @@ fn config(node: NodeId, count: u32) -> NodeConfig {
     config
 }
 
-fn ask(count: u32, rng: &mut Dice, asked: &mut Vec<Asked<Request>>) {
+fn ask(count: u32, rng: &mut Rng, asked: &mut Vec<Asked<Request>>) {
     setup::operators(&setup::REQUESTS, 8, count, rng, asked);
     if rng.per_million(750_000) {
         let (node, request) = (NodeId(count - 1), Request::CompleteLocalParticipation);

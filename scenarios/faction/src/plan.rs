@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use stormglass_faction::{Bug, FactionNode, NodeConfig, Planted, Request};
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_simulator::{
     Asked, Cluster, Event, Facts, Faults, Knob, Knobs, MachineInfo, Property, Scenario, Settings,
     World,
@@ -24,7 +24,7 @@ pub(crate) struct Plan<S: Scenario> {
     /// The configuration of a node, given the number of nodes.
     pub config: fn(NodeId, u32) -> NodeConfig,
     /// Draws the requests of operators.
-    pub ask: fn(u32, &mut Dice, &mut Vec<Asked<Request>>),
+    pub ask: fn(u32, &mut Rng, &mut Vec<Asked<Request>>),
     /// The properties besides the safety properties of all scenarios.
     pub properties: fn() -> Vec<Property<S>>,
     /// True if knobs vary every option, and each message and timer is checked.
@@ -113,7 +113,7 @@ macro_rules! scenario {
                 setup::settings(self.plan().faults.clone())
             }
 
-            fn requests(&self, count: u32, rng: &mut Dice, asked: &mut Vec<Asked<Request>>) {
+            fn requests(&self, count: u32, rng: &mut Rng, asked: &mut Vec<Asked<Request>>) {
                 (self.plan().ask)(count, rng, asked);
             }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use stormglass_faction::{Config, FactionNode, NodeConfig, PeerId, QuorumPolicy, Request};
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_simulator::{Asked, Facts, Faults, MachineInfo, Settings, World};
 
 use super::ghost::Judged;
@@ -60,7 +60,7 @@ pub fn operators(
     kinds: &[Request],
     most: u64,
     count: u32,
-    dice: &mut Dice,
+    dice: &mut Rng,
     asked: &mut Vec<Asked<Request>>,
 ) {
     if dice.per_million(500_000) {
@@ -74,7 +74,7 @@ pub fn operators(
 }
 
 /// A time within the fault phase, with a logarithmic distribution: each halving is equally likely.
-pub fn moment(dice: &mut Dice) -> Duration {
+pub fn moment(dice: &mut Rng) -> Duration {
     let latest = STORM.as_millis() as u64 >> dice.below(10);
     Duration::from_millis(dice.below(latest))
 }

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 use stormglass_raft::{Bug, Options, Role};
 use stormglass_simulator::{
     Asked, Faults, Property, Scenario as _, Settings, Verdict, World, ensure,
@@ -73,7 +73,7 @@ fn configure_beyond(options: Options, _: u32) -> Options {
     options.with_lease_duration(Some(longest))
 }
 
-fn ask_beyond(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
+fn ask_beyond(count: u32, dice: &mut Rng, asked: &mut Vec<Asked<RaftRequest>>) {
     let mut workload = Workload::new(count, dice, asked, plan::FAULT_PHASE * 2);
     workload.operations(9);
     // Nodes with fast clocks win the elections. Only transfers let a node with a slow clock lead.

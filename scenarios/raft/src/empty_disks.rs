@@ -1,6 +1,6 @@
 //! Members lose their disks at any time, while leaders and members change. No operator helps them.
 
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 use stormglass_raft::Options;
 use stormglass_simulator::{Asked, Faults, Property};
 
@@ -57,7 +57,7 @@ fn configure(options: Options, count: u32) -> Options {
     }
 }
 
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
+fn ask(count: u32, dice: &mut Rng, asked: &mut Vec<Asked<RaftRequest>>) {
     let mut workload = Workload::new(count, dice, asked, plan::REQUESTS_END);
     workload.operations(6);
     workload.to = plan::FAULT_PHASE;

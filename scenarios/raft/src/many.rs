@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use stormglass_history::Bounds;
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_raft::{
     Bug, GroupId, MultiRaft, MultiRequest, Options, Request, Response, UnknownGroup,
 };
@@ -124,7 +124,7 @@ impl Scenario for Many {
         Settings { storm, faults: Faults::ALL, ..plan::settings() }
     }
 
-    fn requests(&self, count: u32, dice: &mut Dice, asked: &mut Vec<Asked<Ask>>) {
+    fn requests(&self, count: u32, dice: &mut Rng, asked: &mut Vec<Asked<Ask>>) {
         let mut of_one = Vec::new();
         Workload::new(count, dice, &mut of_one, plan::REQUESTS_END / 2).operations(6);
         // All clients are known in each group, since each client first opens its sessions.

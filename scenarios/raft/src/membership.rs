@@ -1,7 +1,7 @@
 //! The membership changes under all faults, one node at a time and by joint consensus. Two
 //! operators do not coordinate.
 
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_raft::{Bug, Options};
 use stormglass_simulator::{Asked, Faults, Property};
 
@@ -38,7 +38,7 @@ fn configure(options: Options, count: u32) -> Options {
     Options { initial_voters, ..(plan::PLAN.configure)(options, count) }
 }
 
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
+fn ask(count: u32, dice: &mut Rng, asked: &mut Vec<Asked<RaftRequest>>) {
     let mut workload = Workload::new(count, dice, asked, plan::REQUESTS_END);
     workload.operations(5);
     workload.to = plan::FAULT_PHASE;

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_raft::Options;
 use stormglass_simulator::{Asked, Faults, Knob, Knobs, Property, Settings};
 
@@ -98,7 +98,7 @@ fn settings() -> Settings {
     Settings { faults: Faults::ALL, latency, storm: FAULT_PHASE, ..plan::settings() }
 }
 
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
+fn ask(count: u32, dice: &mut Rng, asked: &mut Vec<Asked<RaftRequest>>) {
     let mut workload = Workload::new(count, dice, asked, FAULT_PHASE);
     workload.operations(7);
     workload.registrations(3);

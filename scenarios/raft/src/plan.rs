@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use stormglass_history::Bounds;
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_raft::{Bug, Options, Planted};
 use stormglass_simulator::{
     Asked, Clients, Cluster, Crash, Event, Facts, Faults, Knob, Knobs, MachineInfo, Property,
@@ -39,12 +39,12 @@ pub struct Plan {
     /// Adjusts the options of a node, given the number of nodes.
     pub configure: fn(Options, u32) -> Options,
     /// Draws the requests of clients and operators.
-    pub ask: fn(u32, &mut Dice, &mut Vec<Asked<RaftRequest>>),
+    pub ask: fn(u32, &mut Rng, &mut Vec<Asked<RaftRequest>>),
     /// Time after which a client repeats a request without a response. With `None`, clients send
     /// each request once, and do not wait for responses.
     pub patience: Option<Duration>,
     /// Draws the restarts by an operator.
-    pub restarts: fn(u32, &mut Dice) -> Vec<Crash>,
+    pub restarts: fn(u32, &mut Rng) -> Vec<Crash>,
     /// States that a campaign must reach, and further properties of this scenario.
     pub sometimes: fn() -> Vec<Property<Replicated>>,
     /// True if the clock drift is within the bound that leases rely on.
@@ -148,7 +148,7 @@ pub fn under(faults: Faults) -> Settings {
 /// Draws up to `2^DOUBLINGS` operations of clients, and no requests of operators.
 pub fn operations<const DOUBLINGS: u64>(
     count: u32,
-    rng: &mut Dice,
+    rng: &mut Rng,
     asked: &mut Vec<Asked<RaftRequest>>,
 ) {
     Workload::new(count, rng, asked, REQUESTS_END).operations(DOUBLINGS);
@@ -218,11 +218,11 @@ impl Scenario for Replicated {
         self.replaces_members || recovery::is_expendable(world, node)
     }
 
-    fn requests(&self, count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
+    fn requests(&self, count: u32, dice: &mut Rng, asked: &mut Vec<Asked<RaftRequest>>) {
         (self.plan.ask)(count, dice, asked);
     }
 
-    fn restarts(&self, count: u32, dice: &mut Dice) -> Vec<Crash> {
+    fn restarts(&self, count: u32, dice: &mut Rng) -> Vec<Crash> {
         (self.plan.restarts)(count, dice)
     }
 

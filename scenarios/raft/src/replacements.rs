@@ -5,7 +5,7 @@
 //! ([`Scenario::replaceable`](stormglass_simulator::Scenario::replaceable)). In `raft-empty-disks`,
 //! members lose theirs.
 
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 use stormglass_raft::Bug;
 use stormglass_simulator::{Asked, Faults, Property};
 
@@ -37,7 +37,7 @@ const FAULTS: Faults = Faults {
     ..Faults::NONE
 };
 
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
+fn ask(count: u32, dice: &mut Rng, asked: &mut Vec<Asked<RaftRequest>>) {
     let mut workload = Workload::new(count, dice, asked, plan::REQUESTS_END);
     workload.operations(5);
     workload.to = plan::FAULT_PHASE;

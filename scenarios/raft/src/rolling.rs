@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_simulator::{Crash, Faults, Property, Settings};
 
 use super::plan::{self, Plan, Replicated};
@@ -31,7 +31,7 @@ fn settings() -> Settings {
 }
 
 /// Restarts one node after the other, with a pause after each.
-fn restarts(count: u32, dice: &mut Dice) -> Vec<Crash> {
+fn restarts(count: u32, dice: &mut Rng) -> Vec<Crash> {
     let down = Duration::from_millis(dice.below(400));
     let pause = Duration::from_millis(1 + dice.below(600));
     let first = dice.below(count.into()) as u32;

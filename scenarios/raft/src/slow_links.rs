@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 use stormglass_raft::Options;
 use stormglass_simulator::{Asked, Faults, Property, Settings};
 
@@ -48,7 +48,7 @@ fn configure(options: Options, count: u32) -> Options {
 }
 
 /// A burst after the faults leaves each distant follower behind the leader's snapshot.
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
+fn ask(count: u32, dice: &mut Rng, asked: &mut Vec<Asked<RaftRequest>>) {
     let mut workload = Workload::new(count, dice, asked, plan::REQUESTS_END);
     workload.operations(5);
     workload.burst(plan::FAULT_PHASE + LAST_RECOVERY, 36);

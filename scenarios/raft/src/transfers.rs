@@ -1,6 +1,6 @@
 //! Frequent leadership transfers to random nodes, under load and network faults.
 
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 use stormglass_raft::Bug;
 use stormglass_simulator::{Asked, Faults, Property};
 
@@ -33,7 +33,7 @@ const FAULTS: Faults = Faults {
     ..Faults::NONE
 };
 
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<RaftRequest>>) {
+fn ask(count: u32, dice: &mut Rng, asked: &mut Vec<Asked<RaftRequest>>) {
     let mut workload = Workload::new(count, dice, asked, plan::REQUESTS_END);
     workload.operations(6);
     workload.transfers(24);

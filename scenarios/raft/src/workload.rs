@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Dice, Machine, NodeId};
+use stormglass_machine::{Machine, NodeId, Rng};
 use stormglass_raft::{
     ClientError, ClientId, ConfigError, ConfigurationChange, ReadError, Request, Response, Stamp,
     TransferError,
@@ -21,7 +21,7 @@ const OPERATOR: u32 = CLIENTS;
 /// Draws the requests of clients and operators.
 pub struct Workload<'a> {
     pub count: u32,
-    pub dice: &'a mut Dice,
+    pub dice: &'a mut Rng,
     pub asked: &'a mut Vec<Asked<RaftRequest>>,
     pub to: Duration,
     values: u32,
@@ -39,7 +39,7 @@ impl<'a> Workload<'a> {
     /// A workload for `count` nodes, which ends at `to`.
     pub fn new(
         count: u32,
-        dice: &'a mut Dice,
+        dice: &'a mut Rng,
         asked: &'a mut Vec<Asked<RaftRequest>>,
         to: Duration,
     ) -> Self {

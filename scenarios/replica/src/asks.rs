@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_replica::{Request, Role, Signal};
 use stormglass_simulator::Asked;
 
@@ -23,7 +23,7 @@ const NAME: usize = 2;
 /// Adds random requests to random nodes, at times within a range.
 pub struct Asker<'a> {
     pub count: u32,
-    pub dice: &'a mut Dice,
+    pub dice: &'a mut Rng,
     pub asked: &'a mut Vec<Asked<Request>>,
     pub from: Duration,
     pub to: Duration,
@@ -35,7 +35,7 @@ pub struct Asker<'a> {
 impl<'a> Asker<'a> {
     pub fn new(
         count: u32,
-        dice: &'a mut Dice,
+        dice: &'a mut Rng,
         asked: &'a mut Vec<Asked<Request>>,
         to: Duration,
     ) -> Self {

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 use stormglass_replica::{BandwidthClass, Bug, Config, Request, Retention, Storage};
 use stormglass_simulator::{Asked, Faults, Property, Settings};
 
@@ -75,7 +75,7 @@ fn configure(config: Config, _: u32) -> Config {
     }
 }
 
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<Request>>) {
+fn ask(count: u32, dice: &mut Rng, asked: &mut Vec<Asked<Request>>) {
     let mut asker = Asker::new(count, dice, asked, STORM);
     asker.appends(5, 24);
     asker.sweeps(8);

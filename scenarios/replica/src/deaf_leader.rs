@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_replica::{Bug, Config, Request, Role, Storage};
 use stormglass_simulator::{Asked, Faults, Property, Settings};
 
@@ -39,7 +39,7 @@ fn configure(config: Config, _: u32) -> Config {
     Config { storage: Storage::Heap, ..config }
 }
 
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<Request>>) {
+fn ask(count: u32, dice: &mut Rng, asked: &mut Vec<Asked<Request>>) {
     let mut asker = Asker::new(count, dice, asked, STORM);
     asker.appends(5, 16);
     asker.operator();

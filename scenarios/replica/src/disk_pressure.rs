@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 use stormglass_replica::constants::RESPONSE_BYTES_MAX;
 use stormglass_replica::{Bug, Config, OnUnderCapacity, Request, Retention, Role, Storage};
 use stormglass_simulator::{Asked, Faults, Property, Settings};
@@ -67,7 +67,7 @@ fn configure(config: Config, _: u32) -> Config {
     }
 }
 
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<Request>>) {
+fn ask(count: u32, dice: &mut Rng, asked: &mut Vec<Asked<Request>>) {
     let mut asker = Asker::new(count, dice, asked, STORM);
     asker.appends(6, 24);
     asker.sweeps(4);

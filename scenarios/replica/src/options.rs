@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_replica::{
     BandwidthClass, ChannelId, Config, FsyncPolicy, Hardening, Message, NackCode, OnUnderCapacity,
     Request, Retention, Storage,
@@ -205,7 +205,7 @@ pub fn corrupt(message: &Message, value: u64) -> Option<Message> {
     Some(message)
 }
 
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<Request>>, storm: Duration) {
+fn ask(count: u32, dice: &mut Rng, asked: &mut Vec<Asked<Request>>, storm: Duration) {
     let mut asker = Asker::new(count, dice, asked, storm);
     asker.appends(5, 24);
     asker.sweeps(8);

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_replica::{Bug, Config, Request, Role, Storage};
 use stormglass_simulator::{Asked, Faults, Property, Settings};
 
@@ -64,7 +64,7 @@ fn configure(mut config: Config, count: u32) -> Config {
     Config { storage: Storage::Heap, ..config }
 }
 
-fn ask(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<Request>>) {
+fn ask(count: u32, dice: &mut Rng, asked: &mut Vec<Asked<Request>>) {
     let mut asker = Asker::new(count, dice, asked, STORM);
     asker.appends(6, 16);
     asker.operated = if count == 4 { 3 } else { count };

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_replica::{Bug, Config, Hardening, Replica, Request};
 use stormglass_simulator::{
     Asked, Cluster, Event, Facts, Faults, Knob, Knobs, MachineInfo, Property, Scenario, Settings,
@@ -41,7 +41,7 @@ pub struct Plan {
     /// value, since the other one may need a fix.
     pub tuning: Option<Tuning>,
     /// Adds the requests of clients and operators.
-    pub ask: fn(u32, &mut Dice, &mut Vec<Asked<Request>>),
+    pub ask: fn(u32, &mut Rng, &mut Vec<Asked<Request>>),
     /// Situations that a campaign must reach.
     pub sometimes: fn() -> Vec<Property<Replication>>,
     /// The bugs to be found in this scenario, each with the property that must find it.
@@ -214,7 +214,7 @@ impl Scenario for Replication {
         (self.plan.settings)()
     }
 
-    fn requests(&self, count: u32, dice: &mut Dice, asked: &mut Vec<Asked<Request>>) {
+    fn requests(&self, count: u32, dice: &mut Rng, asked: &mut Vec<Asked<Request>>) {
         (self.plan.ask)(count, dice, asked);
     }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::{Dice, Kind};
+use stormglass_machine::{Kind, Rng};
 use stormglass_workflow::{
     Action, Actions, ActionsContainer, Bug as Runtime, CommitOf, Execute, External, Input,
     KeyValue, LedgerOf, NoRoom, Outcome, SnapshotOf, StateMachine, TrackedActionTypes, Workflow,
@@ -162,7 +162,7 @@ impl Example for Counter {
         Listener
     }
 
-    fn input(_rng: &mut Dice) -> Increment {
+    fn input(_rng: &mut Rng) -> Increment {
         Increment
     }
 

@@ -2,7 +2,7 @@ use std::fmt::Debug;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 use stormglass_workflow::{
     ActionOf, CommitOf, EntryOf, IdOf, LedgerOf, ResultOf, SnapshotOf, Workflow,
 };
@@ -64,7 +64,7 @@ pub trait Example:
     fn external(bug: Option<Self::Bug>) -> Self::External;
 
     /// Draws an input of a client.
-    fn input(rng: &mut Dice) -> Self::Input;
+    fn input(rng: &mut Rng) -> Self::Input;
 
     /// Simpler inputs for the shrinker to try in place of one.
     fn simpler(_input: &Self::Input) -> Vec<Self::Input> {

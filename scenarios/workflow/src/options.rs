@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Dice, Machine};
+use stormglass_machine::{Machine, Rng};
 use stormglass_simulator::{Asked, Attempt, Knob, Knobs};
 use stormglass_workflow::{Config, Message, Node, Request};
 
@@ -45,7 +45,7 @@ pub fn config(knobs: &Knobs) -> Config {
 
 /// Draws a request. Not inlined, since it is large and has several callers.
 #[inline(never)]
-pub fn request<E: Example>(rng: &mut Dice) -> Request<E::Input> {
+pub fn request<E: Example>(rng: &mut Rng) -> Request<E::Input> {
     Request::new(E::input(rng))
 }
 
@@ -53,7 +53,7 @@ pub fn request<E: Example>(rng: &mut Dice) -> Request<E::Input> {
 /// response, or after later inputs of its session.
 pub fn requests<E: Example>(
     end: Duration,
-    rng: &mut Dice,
+    rng: &mut Rng,
     asked: &mut Vec<Asked<Request<E::Input>>>,
 ) {
     let (most, latest) = (4 << rng.below(4), end.as_millis() as u64 >> rng.below(8));

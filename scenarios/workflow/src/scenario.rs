@@ -2,7 +2,7 @@ use std::marker::PhantomData;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_simulator::{
     Asked, Attempt, Clients, Cluster, Event, Facts, Fate, Faults, Knob, Knobs, MachineInfo,
     Property, Reply, Scenario, Settings, World,
@@ -156,7 +156,7 @@ impl<E: Example> Scenario for Flow<E> {
         }
     }
 
-    fn requests(&self, _count: u32, rng: &mut Dice, asked: &mut Vec<Asked<Request<E::Input>>>) {
+    fn requests(&self, _count: u32, rng: &mut Rng, asked: &mut Vec<Asked<Request<E::Input>>>) {
         if self.has_options {
             return options::requests::<E>(FAULT_PHASE, rng, asked);
         }

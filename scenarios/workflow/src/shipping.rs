@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::{Dice, Kind};
+use stormglass_machine::{Kind, Rng};
 use stormglass_workflow::{
     Action, Actions, ActionsContainer, Cause, CommitOf, Execute, External, Input, KeyValue,
     LedgerOf, NoRoom, SnapshotOf, StateMachine, TrackedActionTypes, Workflow,
@@ -162,7 +162,7 @@ impl Example for Shipping {
         Warehouse
     }
 
-    fn input(_rng: &mut Dice) -> Order {
+    fn input(_rng: &mut Rng) -> Order {
         Order
     }
 

@@ -2,7 +2,7 @@ use std::cmp::Reverse;
 use std::time::Duration;
 
 use stormglass_history::isolation::{Data, Level, Step, check};
-use stormglass_machine::{Dice, Machine, NodeId};
+use stormglass_machine::{Machine, NodeId, Rng};
 use stormglass_simulator::{
     Checker, Cluster, Event, Holds, LoggedRequest, Plain, Property, Reply, Scenario, Verdict,
     Violation,
@@ -78,7 +78,7 @@ impl Transactions {
 
     /// Draws the transaction with this number, from 1. The first `times` have random steps, and later
     /// ones read all keys. The values of transaction 7 are 71, 72 and so on.
-    pub fn draw(data: Data, number: u64, times: u32, rng: &mut Dice) -> Vec<Step> {
+    pub fn draw(data: Data, number: u64, times: u32, rng: &mut Rng) -> Vec<Step> {
         if number > u64::from(times) {
             return (0..KEYS).map(Step::Read).collect();
         }

@@ -100,7 +100,7 @@ impl Distribution {
 
 #[cfg(test)]
 mod tests {
-    use stormglass_machine::Dice;
+    use stormglass_machine::Rng;
 
     use super::*;
 
@@ -121,7 +121,7 @@ mod tests {
 
     #[test]
     fn percentiles_are_those_of_the_sorted_list_to_within_two_percent() {
-        let mut rng = Dice::new(0, "spans", 0);
+        let mut rng = Rng::new(0, "spans", 0);
         for size in [1, 2, 10, 1_000] {
             let mut nanos: Vec<u64> =
                 (0..size).map(|_| rng.next_u64() >> rng.within(20..=60)).collect();

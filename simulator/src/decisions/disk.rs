@@ -4,7 +4,7 @@ use std::mem::{Discriminant, discriminant};
 use std::time::Duration;
 
 use smallvec::SmallVec;
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 
 use super::Table;
 use crate::decisions::deviation::Deviation;
@@ -41,7 +41,7 @@ impl FlushOutcome {
 #[derive(Default)]
 pub(super) struct Chance {
     per_million: u32,
-    rng: Option<Dice>,
+    rng: Option<Rng>,
 }
 
 impl Chance {
@@ -50,7 +50,7 @@ impl Chance {
         if !allowed {
             return Chance::default();
         }
-        let mut rng = Dice::new(seed, stream, 0);
+        let mut rng = Rng::new(seed, stream, 0);
         match rng.per_million(500_000) {
             true => Chance { per_million: 1_000 << rng.below(10), rng: Some(rng) },
             false => Chance::default(),
@@ -60,7 +60,7 @@ impl Chance {
     /// With these odds.
     #[cfg(test)]
     pub(super) fn of(seed: u64, stream: &str, per_million: u32) -> Self {
-        Chance { per_million, rng: Some(Dice::new(seed, stream, 0)) }
+        Chance { per_million, rng: Some(Rng::new(seed, stream, 0)) }
     }
 
     /// The same chance, but every second time if at all: for rare events.
@@ -69,7 +69,7 @@ impl Chance {
     }
 
     /// The random numbers for the details, if the fault is applied this time.
-    pub(super) fn strike(&mut self) -> Option<&mut Dice> {
+    pub(super) fn strike(&mut self) -> Option<&mut Rng> {
         let rng = self.rng.as_mut()?;
         rng.per_million(self.per_million).then_some(rng)
     }
@@ -78,12 +78,12 @@ impl Chance {
 struct FlushChance {
     chance: Chance,
     destroys: bool,
-    draw: fn(&mut Dice) -> FlushOutcome,
+    draw: fn(&mut Rng) -> FlushOutcome,
 }
 
 struct RecordChance {
     chance: Chance,
-    draw: fn(&mut Dice) -> RecordOutcome,
+    draw: fn(&mut Rng) -> RecordOutcome,
 }
 
 /// Draws the outcomes of flushes and records. Has only the families that this seed draws.

@@ -14,7 +14,7 @@ use std::hash::BuildHasherDefault;
 use std::time::Duration;
 
 use hashbrown::HashMap;
-use stormglass_machine::{Dice, FiredPoint, NodeId, Sites};
+use stormglass_machine::{FiredPoint, NodeId, Rng, Sites};
 
 use crate::decisions::deviation::Deviation;
 use crate::faults::{Change, ENTRIES, Fate, Odds};
@@ -121,10 +121,10 @@ pub(crate) struct Search {
     odds: Odds,
     /// Number of messages in a million that do not simply arrive.
     faulty: u32,
-    network: Dice,
-    garbage: Dice,
-    timers: Dice,
-    disks: Dice,
+    network: Rng,
+    garbage: Rng,
+    timers: Rng,
+    disks: Rng,
     disk_faults: DiskChances,
     client_links: ClientChances,
     pub(crate) sites: Option<Box<Sites>>,
@@ -140,7 +140,7 @@ impl Search {
         client_links: ClientChances,
         mut sites: Option<Box<Sites>>,
     ) -> Self {
-        let rng = |purpose| Dice::new(seed, purpose, 0);
+        let rng = |purpose| Rng::new(seed, purpose, 0);
         let (network, timers, disks) = (rng("network"), rng("timers"), rng("disks"));
         let (garbage, faulty) =
             (rng("garbage"), odds.drop + odds.duplicate + odds.delay + odds.corrupt);
@@ -169,7 +169,7 @@ impl Search {
 }
 
 /// A delay from a microsecond to the longest. Each power of two is as likely as the next.
-fn long_tailed(rng: &mut Dice, longest: Duration) -> Duration {
+fn long_tailed(rng: &mut Rng, longest: Duration) -> Duration {
     let micros = (longest.as_micros() as u64 >> rng.below(8)).max(1);
     Duration::from_micros(1 + rng.below(micros))
 }

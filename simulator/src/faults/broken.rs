@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 
 use super::shape::{Handling, Impairment, Links};
 use super::{
@@ -110,7 +110,7 @@ impl Episodes<'_> {
     fn broken(&mut self) {
         let core = self.scenario.core(self.count).filter(|core| *core < self.count);
         let Some(core) = core.filter(|_| self.settings.faults.core) else { return };
-        self.rng = Dice::new(self.seed, "swarm-core", 0);
+        self.rng = Rng::new(self.seed, "swarm-core", 0);
         if self.rng.below(8) > 0 {
             return;
         }

@@ -1,6 +1,6 @@
 //! How a family is documented, drawn, recorded and offered to the shrinker.
 
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 
 use super::{Change, Episodes, Family, Faults};
 use crate::decisions::FlushOutcome;
@@ -31,14 +31,14 @@ pub(crate) enum Drawn {
         allowed: fn(&Faults) -> bool,
         /// It destroys durable data.
         destroys: bool,
-        draw: fn(&mut Dice) -> FlushOutcome,
+        draw: fn(&mut Rng) -> FlushOutcome,
     },
     /// As outcomes of records, on nodes that may lose data. The first family that has one decides.
     Records {
         /// Names the stream of random numbers.
         stream: &'static str,
         allowed: fn(&Faults) -> bool,
-        draw: fn(&mut Dice) -> RecordOutcome,
+        draw: fn(&mut Rng) -> RecordOutcome,
     },
     /// By code of its own in the planner or in the search.
     Otherwise,

@@ -1,7 +1,7 @@
 //! A flush fails, and only the page cache keeps the records.
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 
 use super::{
     Change, Drawn, Entry, Family, Fault, Faults, Fields, Nonsense, Onset, Size, Words, ordinal,
@@ -60,7 +60,7 @@ fn allowed(faults: &Faults) -> bool {
     faults.failing_flush && faults.failed_write_back
 }
 
-fn draw(rng: &mut Dice) -> FlushOutcome {
+fn draw(rng: &mut Rng) -> FlushOutcome {
     FlushOutcome { cached: 1 << rng.below(4), ..FlushOutcome::default() }
 }
 

@@ -1,7 +1,7 @@
 //! A flush fails.
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 
 use super::{Change, Drawn, Entry, Family, Fault, Fields, Nonsense, Onset, Size, Words, ordinal};
 use crate::Deviation;
@@ -54,7 +54,7 @@ pub struct FailingFlush {
     pub lose: u32,
 }
 
-fn draw(rng: &mut Dice) -> FlushOutcome {
+fn draw(rng: &mut Rng) -> FlushOutcome {
     let fails = 1 << rng.below(4);
     let lose = [0, 1, 2, 1_000][rng.below(4) as usize];
     FlushOutcome { fails, lose, ..FlushOutcome::default() }

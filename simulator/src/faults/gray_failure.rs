@@ -4,7 +4,7 @@ use std::slice;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 
 use super::shape::{Handling, Impairment, Links, arrows, in_order};
 use super::{
@@ -175,7 +175,7 @@ impl Episodes<'_> {
     fn gray_failures(&mut self) {
         let core = self.scenario.core(self.count).filter(|core| *core < self.count);
         let Some(core) = core.filter(|_| self.settings.faults.gray_failure) else { return };
-        self.rng = Dice::new(self.seed, "gray-failure", 0);
+        self.rng = Rng::new(self.seed, "gray-failure", 0);
         if self.rng.below(4) > 0 {
             return;
         }

@@ -1,7 +1,7 @@
 //! A tunable of the machines is not at its usual value.
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 
 use super::{Drawn, Entry, Episodes, Family, Fault, Fields, Onset, Setting, Size, Words};
 use crate::Deviation;
@@ -61,7 +61,7 @@ impl Episodes<'_> {
         if !self.settings.faults.knobs || self.knobs.declared().len() == 0 {
             return;
         }
-        let mut rng = Dice::new(self.seed, "swarm-knobs", 0);
+        let mut rng = Rng::new(self.seed, "swarm-knobs", 0);
         if rng.per_million(500_000) {
             return;
         }

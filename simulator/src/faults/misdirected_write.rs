@@ -1,7 +1,7 @@
 //! A record is written in the place of another.
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 
 use super::{Change, Drawn, Entry, Family, Fault, Fields, Onset, Size, Words, ordinal};
 use crate::Deviation;
@@ -47,7 +47,7 @@ pub struct MisdirectedWrite {
 }
 
 /// Short distances are as likely as long ones.
-fn draw(rng: &mut Dice) -> RecordOutcome {
+fn draw(rng: &mut Rng) -> RecordOutcome {
     let longest = 1 << rng.below(7);
     RecordOutcome::Misdirected { back: 1 + rng.below(longest) as u32 }
 }

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 
 use super::{Crash, Drawn, ENTRIES, Entry, Fault as _, Faults, Fields, LONGEST_DELAY, Shape};
 use crate::decisions::deviation::Deviation;
@@ -57,7 +57,7 @@ impl Planner {
         ask: &mut dyn FnMut(u32, &mut Vec<Asked<RequestNumber>>),
     ) -> Odds {
         plan.drain(..).for_each(|deviation| self.recycle(deviation));
-        let mut rng = Dice::new(seed, "swarm", 0);
+        let mut rng = Rng::new(seed, "swarm", 0);
         let nodes = scenario.nodes();
         let count = rng.within(u64::from(*nodes.start())..=u64::from(*nodes.end())) as u32;
         if count > *nodes.start() {
@@ -71,9 +71,9 @@ impl Planner {
         let odds = draw_odds(seed, &mut rng, faults, settings);
         ask(count, &mut self.asked);
         plan_requests(&mut self.asked, count, plan);
-        let restarts = scenario.restarts(count, &mut Dice::new(seed, "restarts", 0));
+        let restarts = scenario.restarts(count, &mut Rng::new(seed, "restarts", 0));
         self.plan_restarts(restarts, count, plan);
-        let episode_rng = Dice::new(seed, "episodes", 0);
+        let episode_rng = Rng::new(seed, "episodes", 0);
         let mut episodes = Episodes {
             rng: episode_rng,
             seed,
@@ -84,7 +84,7 @@ impl Planner {
             planner: self,
             plan,
         };
-        let several = |rng: &mut Dice, allowed: bool| match allowed && rng.per_million(500_000) {
+        let several = |rng: &mut Rng, allowed: bool| match allowed && rng.per_million(500_000) {
             true => 1 << rng.below(5),
             false => 0,
         };
@@ -125,7 +125,7 @@ impl Planner {
             let mut candidates = self.sides.pop().unwrap_or_default();
             candidates.clear();
             candidates.extend((0..count).map(NodeId));
-            Dice::new(seed, "victims", 0).shuffle(&mut candidates);
+            Rng::new(seed, "victims", 0).shuffle(&mut candidates);
             candidates.iter().for_each(|node| admit(&mut self.victims, *node, redundancies));
             self.sides.push(candidates);
         }
@@ -243,13 +243,13 @@ fn may_destroy_data(faults: &Faults) -> bool {
     faults.replaced_disk || ENTRIES.iter().any(destroys)
 }
 
-fn draw_odds(seed: u64, rng: &mut Dice, faults: &Faults, settings: &Settings) -> Odds {
+fn draw_odds(seed: u64, rng: &mut Rng, faults: &Faults, settings: &Settings) -> Odds {
     // From one in a thousand to about every second, each power of two as likely as the next.
-    let some = |rng: &mut Dice, allowed: bool| match allowed && rng.per_million(500_000) {
+    let some = |rng: &mut Rng, allowed: bool| match allowed && rng.per_million(500_000) {
         true => 1_000 << rng.below(10),
         false => 0,
     };
-    let corrupt = some(&mut Dice::new(seed, "swarm-corrupt", 0), faults.corrupt) / 2;
+    let corrupt = some(&mut Rng::new(seed, "swarm-corrupt", 0), faults.corrupt) / 2;
     let mut odds = |allowed| some(rng, allowed);
     let drop = odds(faults.drop) / 2;
     Odds {
@@ -287,7 +287,7 @@ fn plan_requests(asked: &mut Vec<Asked<RequestNumber>>, count: u32, plan: &mut V
 
 /// Draws the episodes of one run.
 pub(crate) struct Episodes<'a> {
-    pub(super) rng: Dice,
+    pub(super) rng: Rng,
     pub(super) seed: u64,
     pub(super) scenario: &'a dyn AnyScenario,
     pub(super) settings: &'a Settings,
@@ -304,7 +304,7 @@ impl Episodes<'_> {
         if !allowed {
             return;
         }
-        self.rng = Dice::new(self.seed, stream, 0);
+        self.rng = Rng::new(self.seed, stream, 0);
         if self.rng.per_million(500_000) {
             (0..1_u32 << self.rng.below(5)).for_each(|_| episode(self));
         }
@@ -367,7 +367,7 @@ mod tests {
     fn a_loss_that_is_asked_for_is_the_same_with_every_seed_and_changes_nothing_else() {
         let settings = Settings::default();
         let odds = |seed, faults: &Faults| {
-            draw_odds(seed, &mut Dice::new(seed, "swarm", 0), faults, &settings)
+            draw_odds(seed, &mut Rng::new(seed, "swarm", 0), faults, &settings)
         };
         for seed in 0..100 {
             let quiet = odds(seed, &Faults { loss_ppm: 10_000, ..Faults::NONE });

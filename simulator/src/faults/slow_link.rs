@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 
 use super::shape::{Handling, Impairment, Links, simpler_spells};
 use super::{
@@ -98,7 +98,7 @@ impl Episodes<'_> {
         if !self.settings.faults.slow_link {
             return;
         }
-        self.rng = Dice::new(self.seed, "slow-link", 0);
+        self.rng = Rng::new(self.seed, "slow-link", 0);
         if self.rng.below(2) == 0 {
             return;
         }

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{AfterFlush, Dice, FlushError, Input, Machine, NodeId, Time};
+use stormglass_machine::{AfterFlush, FlushError, Input, Machine, NodeId, Rng, Time};
 
 use super::Run;
 use crate::decisions::deviation::Deviation;
@@ -41,7 +41,7 @@ pub struct Process<M: Machine> {
     /// Its machine.
     pub machine: M,
     /// Its random number generator.
-    pub rng: Dice,
+    pub rng: Rng,
     /// The timers that are set, with the time until they fire.
     pub timers: Vec<(M::Timer, Duration)>,
     /// The records on its disk, oldest first.

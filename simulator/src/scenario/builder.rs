@@ -88,7 +88,7 @@ macro_rules! builder_methods {
         pub fn $ask(
             self,
             times: u32,
-            request: impl Fn(&mut Dice) -> $request + Send + Sync + 'static,
+            request: impl Fn(&mut Rng) -> $request + Send + Sync + 'static,
         ) -> Self {
             self.drawing(times, Draw::closure(move |_, rng| request(rng)))
         }
@@ -262,7 +262,7 @@ macro_rules! scenario_methods {
             self.setup.core
         }
 
-        fn requests(&self, count: u32, rng: &mut Dice, asked: &mut Vec<$crate::Asked<$request>>) {
+        fn requests(&self, count: u32, rng: &mut Rng, asked: &mut Vec<$crate::Asked<$request>>) {
             self.workload.requests(&self.setup.settings, count, rng, asked);
         }
 

@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 
 use crate::decisions::simpler::smaller;
 
@@ -77,7 +77,7 @@ impl Knob {
     }
 
     /// Draws one of the other values. A range may include the usual one.
-    pub(crate) fn draw(&self, rng: &mut Dice) -> u64 {
+    pub(crate) fn draw(&self, rng: &mut Rng) -> u64 {
         match &self.others {
             Others::Listed(others) => *rng.pick(others),
             Others::Within(range) => match rng.below(3) {
@@ -191,7 +191,7 @@ mod tests {
     #[test]
     fn every_value_is_drawn_and_the_ends_most_often() {
         let knob = Knob::within("wait", 10, 8..=14);
-        let mut rng = Dice::new(0, "test", 0);
+        let mut rng = Rng::new(0, "test", 0);
         let mut counts = [0; 7];
         for _ in 0..700 {
             counts[knob.draw(&mut rng) as usize - 8] += 1;

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use stormglass_machine::{Dice, FaultSwitch, Machine, NodeId, Time};
+use stormglass_machine::{FaultSwitch, Machine, NodeId, Rng, Time};
 
 use crate::decisions::span::LONGEST;
 use crate::faults::Crash;
@@ -118,7 +118,7 @@ pub trait Scenario: Sized + Sync {
 
     /// Draws the requests of clients and operators: adds them to `asked` in any order, for the
     /// nodes from 0 to `count` - 1, within a year.
-    fn requests(&self, _count: u32, _dice: &mut Dice, _asked: &mut Vec<Asked<RequestOf<Self>>>) {}
+    fn requests(&self, _count: u32, _dice: &mut Rng, _asked: &mut Vec<Asked<RequestOf<Self>>>) {}
 
     /// Behaviour of clients that wait for answers. If given, each request is an operation of its
     /// client. The client begins it when it is due and the previous one is over, asks the given
@@ -130,7 +130,7 @@ pub trait Scenario: Sized + Sync {
 
     /// Restarts by an operator, such as a rolling upgrade. They happen even if crashes are no
     /// allowed fault. Each is a crash of nodes from 0 to `count` - 1 during the fault phase.
-    fn restarts(&self, _count: u32, _dice: &mut Dice) -> Vec<Crash> {
+    fn restarts(&self, _count: u32, _dice: &mut Rng) -> Vec<Crash> {
         Vec::new()
     }
 

@@ -2,7 +2,7 @@ use std::ops::RangeInclusive;
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
-use stormglass_machine::{Dice, FaultSwitch, Machine, NodeId, Time};
+use stormglass_machine::{FaultSwitch, Machine, NodeId, Rng, Time};
 
 use crate::scenario::builder::{Checks, Draw, Receivers, Setup, Workload};
 use crate::scenario::closures::Stored;
@@ -127,14 +127,14 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Plain<M, C> {
     /// Lets clients send requests to random nodes at random times of the fault phase. `request`
     /// draws each.
     #[must_use]
-    pub fn ask(self, times: u32, request: fn(&mut Dice) -> M::Request) -> Self {
+    pub fn ask(self, times: u32, request: fn(&mut Rng) -> M::Request) -> Self {
         self.drawing(times, Draw::Any(request))
     }
 
     /// Like [`ask`](Plain::ask), for requests that must differ: `request` also gets the number of
     /// each, from 1.
     #[must_use]
-    pub fn ask_numbered(self, times: u32, request: fn(u64, &mut Dice) -> M::Request) -> Self {
+    pub fn ask_numbered(self, times: u32, request: fn(u64, &mut Rng) -> M::Request) -> Self {
         self.drawing(times, Draw::Numbered(request))
     }
 

@@ -3,7 +3,7 @@
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 
 use crate::scenario::closures::Stored;
 use crate::scenario::{Asked, Settings};
@@ -48,22 +48,22 @@ pub enum Receivers {
 #[non_exhaustive]
 pub enum Draw<R> {
     /// It gets only random numbers.
-    Any(fn(&mut Dice) -> R),
+    Any(fn(&mut Rng) -> R),
     /// It also gets the number of the request, from 1.
-    Numbered(fn(u64, &mut Dice) -> R),
+    Numbered(fn(u64, &mut Rng) -> R),
     /// The same, as a closure.
     Closure(Stored<DrawClosure<R>>),
 }
 
-type DrawClosure<R> = dyn Fn(u64, &mut Dice) -> R + Send + Sync;
+type DrawClosure<R> = dyn Fn(u64, &mut Rng) -> R + Send + Sync;
 
 impl<R> Draw<R> {
     /// Stores a closure.
-    pub fn closure(draw: impl Fn(u64, &mut Dice) -> R + Send + Sync + 'static) -> Self {
+    pub fn closure(draw: impl Fn(u64, &mut Rng) -> R + Send + Sync + 'static) -> Self {
         Draw::Closure(AssertUnwindSafe(Box::new(draw)))
     }
 
-    fn request(&self, number: u64, rng: &mut Dice) -> R {
+    fn request(&self, number: u64, rng: &mut Rng) -> R {
         match self {
             Draw::Any(draw) => draw(rng),
             Draw::Numbered(draw) => draw(number, rng),
@@ -103,12 +103,12 @@ impl<R> Workload<R> {
         &self,
         settings: &Settings,
         count: u32,
-        rng: &mut Dice,
+        rng: &mut Rng,
         asked: &mut Vec<Asked<R>>,
     ) {
         let Some(draw) = &self.draw else { return };
         let Settings { storm, latency, .. } = *settings;
-        let draw_client = |rng: &mut Dice| self.clients.map_or(0, |n| rng.below(n.into()) as u32);
+        let draw_client = |rng: &mut Rng| self.clients.map_or(0, |n| rng.below(n.into()) as u32);
         let mut begun = Duration::ZERO;
         for index in 0..self.times + self.later.unwrap_or(0) {
             let begins_burst = index % self.burst.unwrap_or(1) == 0;

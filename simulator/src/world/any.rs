@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 
 use crate::{Crash, Isolation, Knob, Redundancy, Scenario, Settings};
 
@@ -26,7 +26,7 @@ pub trait AnyScenario: Sync {
     /// See [`Scenario::tolerates`].
     fn tolerates(&self, count: u32) -> Vec<Redundancy>;
     /// See [`Scenario::restarts`].
-    fn restarts(&self, count: u32, rng: &mut Dice) -> Vec<Crash>;
+    fn restarts(&self, count: u32, rng: &mut Rng) -> Vec<Crash>;
     /// See [`MachineInfo::planes`](crate::MachineInfo::planes).
     fn planes(&self) -> &[&'static str];
     /// See [`Scenario::domains`].
@@ -70,7 +70,7 @@ impl<S: Scenario> AnyScenario for S {
         Scenario::tolerates(self, count)
     }
 
-    fn restarts(&self, count: u32, rng: &mut Dice) -> Vec<Crash> {
+    fn restarts(&self, count: u32, rng: &mut Rng) -> Vec<Crash> {
         Scenario::restarts(self, count, rng)
     }
 

@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use stormglass_machine::{Dice, NodeId, Time};
+use stormglass_machine::{NodeId, Rng, Time};
 
 /// Reading of all wall clocks at the start of a run, without their offsets: 2024-01-01 00:00:00
 /// UTC.
@@ -32,7 +32,7 @@ const MILLION: u64 = 1_000_000;
 /// A function of the seed, the node and the life. It is part of the fault-free run: clocks that
 /// disagree are no fault, and a bug that needs them still shows when no deviation is left.
 pub(crate) fn first_reading(seed: u64, node: NodeId, boot: u32) -> Time {
-    let mut rng = Dice::new(seed, "monotonic clock", u64::from(node.0) << 32 | u64::from(boot));
+    let mut rng = Rng::new(seed, "monotonic clock", u64::from(node.0) << 32 | u64::from(boot));
     let milliseconds = match rng.below(4) {
         0 => 0,
         _ => rng.next_u64() >> rng.within(34..=63),

@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use smallvec::SmallVec;
 use stormglass_history::History;
-use stormglass_machine::{Dice, Effect, FiredPoint, Kind as _, Machine, NodeId, RequestId, Time};
+use stormglass_machine::{Effect, FiredPoint, Kind as _, Machine, NodeId, RequestId, Rng, Time};
 
 use crate::checks::coverage::KindId;
 use crate::decisions::FlushOutcome;
@@ -61,7 +61,7 @@ pub(crate) struct Node<M: Machine> {
     /// The kind of its latest input in this run.
     pub(crate) latest_kind: KindId,
     pub(crate) flushing: bool,
-    pub(crate) rng: Dice,
+    pub(crate) rng: Rng,
     pub(crate) disk: Disk<M::Record>,
     /// Effects that wait for a flush, the last one first.
     pub(crate) waiting: Vec<Effect<M>>,
@@ -305,8 +305,8 @@ impl<M: Machine> Node<M> {
 
 /// The random numbers of a process. They depend only on the seed, the node and the number of its
 /// starts.
-pub(crate) fn node_rng(seed: u64, node: NodeId, boot: u32) -> Dice {
-    Dice::new(seed, "node", u64::from(node.0) << 32 | u64::from(boot))
+pub(crate) fn node_rng(seed: u64, node: NodeId, boot: u32) -> Rng {
+    Rng::new(seed, "node", u64::from(node.0) << 32 | u64::from(boot))
 }
 
 /// The id of a client's nth request.

@@ -1,7 +1,7 @@
 //! The ways to run a world: search a seed, record it, or replay a plan.
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::{Dice, Machine, Time};
+use stormglass_machine::{Machine, Rng, Time};
 
 use crate::checks::property::{BOUNDED_EVENTS, Failure};
 use crate::decisions::deviation::Deviation;
@@ -232,7 +232,7 @@ impl<'s, S: Scenario> World<'s, S> {
         let Cluster { plan, knobs, requests, clients, .. } = &mut self.cluster;
         let mut ask =
             |count, asked: &mut Vec<Asked<RequestNumber>>| {
-                scenario.requests(count, &mut Dice::new(seed, "clients", 0), &mut self.asked);
+                scenario.requests(count, &mut Rng::new(seed, "clients", 0), &mut self.asked);
                 requests.begin_seed();
                 asked.extend(self.asked.drain(..).map(|Asked { client, at, node, request }| {
                     Asked { client, at, node, request: requests.add(request) }

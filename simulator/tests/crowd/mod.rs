@@ -19,7 +19,7 @@ pub struct Clocked {
 impl Clocked {
     /// A pause of any length up to the longest, then the next message.
     fn wait(env: &mut Env<Self>) {
-        let nanos = env.dice().below(LONGEST_PAUSE.as_nanos() as u64);
+        let nanos = env.rng().below(LONGEST_PAUSE.as_nanos() as u64);
         env.set_timer((), Duration::from_nanos(nanos));
     }
 }
@@ -38,7 +38,7 @@ impl Machine for Clocked {
             Input::Start => Clocked::wait(env),
             Input::Timer(()) => {
                 self.time += 1;
-                let to = NodeId(env.dice().below(u64::from(self.count)) as u32);
+                let to = NodeId(env.rng().below(u64::from(self.count)) as u32);
                 env.send(to, self.time);
                 Clocked::wait(env);
             }

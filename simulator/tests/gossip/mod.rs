@@ -4,7 +4,7 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use stormglass_machine::{Dice, Effect, Env, Input, Machine, NodeId};
+use stormglass_machine::{Effect, Env, Input, Machine, NodeId, Rng};
 use stormglass_simulator::{
     Asked, Cluster, Crash, Event, Faults, Property, Scenario, Settings, ensure,
 };
@@ -46,7 +46,7 @@ impl Machine for Gossip {
         match input {
             Input::Start => env.set_timer((), Duration::from_millis(50)),
             Input::Timer(()) => {
-                let to = NodeId(env.dice().below(u64::from(self.count)) as u32);
+                let to = NodeId(env.rng().below(u64::from(self.count)) as u32);
                 env.send(to, self.best);
                 env.set_timer((), Duration::from_millis(50));
             }
@@ -67,7 +67,7 @@ pub struct Rumours {
     pub nodes: RangeInclusive<u32>,
     pub settings: Settings,
     pub properties: Vec<Property<Rumours>>,
-    pub restarts: fn(u32, &mut Dice) -> Vec<Crash>,
+    pub restarts: fn(u32, &mut Rng) -> Vec<Crash>,
     pub forgets: bool,
     pub panics_at: Option<u64>,
 }
@@ -76,7 +76,7 @@ impl Rumours {
     /// Two to five correct nodes under these faults.
     pub fn under(faults: Faults) -> Self {
         let settings = Settings { faults, ..Settings::default() };
-        let (properties, restarts) = (properties(), |_, _: &mut Dice| Vec::new());
+        let (properties, restarts) = (properties(), |_, _: &mut Rng| Vec::new());
         Rumours { nodes: 2..=5, settings, properties, restarts, forgets: false, panics_at: None }
     }
 }
@@ -111,7 +111,7 @@ impl Scenario for Rumours {
         self.settings.clone()
     }
 
-    fn requests(&self, count: u32, dice: &mut Dice, asked: &mut Vec<Asked<u64>>) {
+    fn requests(&self, count: u32, dice: &mut Rng, asked: &mut Vec<Asked<u64>>) {
         for _ in 0..3 {
             let at = Duration::from_millis(dice.below(5_000));
             let node = NodeId(dice.below(u64::from(count)) as u32);
@@ -119,7 +119,7 @@ impl Scenario for Rumours {
         }
     }
 
-    fn restarts(&self, count: u32, rng: &mut Dice) -> Vec<Crash> {
+    fn restarts(&self, count: u32, rng: &mut Rng) -> Vec<Crash> {
         (self.restarts)(count, rng)
     }
 

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use serde::Serialize;
 use stormglass_campaign::{Found, Options, Runnable};
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 use stormglass_raft::Bug;
 use stormglass_replay::RawLog;
 use stormglass_scenarios::raft::{PLANS, Plan, Replicated};
@@ -38,7 +38,7 @@ struct Row {
 
 /// Runs campaigns with random sets of bugs, and prints a table of their causes.
 pub fn run(arguments: &Causes) -> Result<(), String> {
-    let mut rng = Dice::new(arguments.seed, "causes", 0);
+    let mut rng = Rng::new(arguments.seed, "causes", 0);
     let sets_of = |plan: &'static Plan| {
         subsets(plan.bugs, arguments.bugs).into_iter().map(move |bugs| (plan, bugs))
     };

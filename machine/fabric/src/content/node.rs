@@ -105,7 +105,7 @@ impl Content {
     }
 
     fn start(&mut self, env: &mut Env<'_, Self>) {
-        self.life = life::next(self.life, self.has_gap, env.dice());
+        self.life = life::next(self.life, self.has_gap, env.rng());
         env.persist(ContentRecord::Life(self.life));
         self.blobs.start(env.now());
         env.set_timer(ContentTimer::Sync, self.options.sync_cadence);

@@ -141,7 +141,7 @@ impl Membership {
 
     #[flawed_by(IncarnationFromClock)]
     fn begin_next_life(&mut self, env: &mut Env<'_, Self>) {
-        let next = life::next(self.incarnation, self.has_gap, env.dice());
+        let next = life::next(self.incarnation, self.has_gap, env.rng());
         self.begin_life(next, env);
     }
 
@@ -174,7 +174,7 @@ impl Membership {
             dead.extend(unknown);
         }
         let seeds = others(self.options.seeds.clone());
-        for partner in partners(&others(live), &others(dead), &seeds, env.dice()) {
+        for partner in partners(&others(live), &others(dead), &seeds, env.rng()) {
             let (cluster, digest) = (self.options.cluster.clone(), self.digest(env));
             env.send(partner, MembershipMessage::Syn { cluster, digest });
         }

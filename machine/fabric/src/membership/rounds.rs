@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 
 /// Maximal number of live partners in a round.
 const LIVE_MAX: usize = 3;
@@ -13,7 +13,7 @@ pub(super) fn partners(
     live: &[NodeId],
     dead: &[NodeId],
     seeds: &[NodeId],
-    dice: &mut Dice,
+    dice: &mut Rng,
 ) -> Vec<NodeId> {
     let mut chosen = if live.is_empty() { dead.to_vec() } else { live.to_vec() };
     dice.shuffle(&mut chosen);

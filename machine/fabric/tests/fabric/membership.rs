@@ -13,7 +13,7 @@ use stormglass_fabric::membership::{
 use stormglass_fabric::roles::NodeRole;
 use stormglass_fabric::strategy::FabricStrategy;
 use stormglass_fabric::{Bug, MemberId, Planted};
-use stormglass_machine::{AfterGap, Dice, Env, Gap, Input, Machine as _, NodeId, Time};
+use stormglass_machine::{AfterGap, Env, Gap, Input, Machine as _, NodeId, Rng, Time};
 
 use super::keys::{id, key, record};
 use super::nodes::Nodes;
@@ -168,7 +168,7 @@ fn a_node_with_an_empty_disk_starts_a_later_life_than_any_known_one() {
 #[test]
 fn a_node_that_lost_the_number_of_its_life_draws_a_later_one() {
     let drawn = |seed: u64| {
-        let (mut dice, mut effects) = (Dice::new(seed, "node", 0), Vec::new());
+        let (mut dice, mut effects) = (Rng::new(seed, "node", 0), Vec::new());
         let mut env = Env::new(NodeId(0), Time::ZERO, Time::ZERO, &mut dice, &mut effects);
         let mut membership = Membership::new(options(0, Planted::default()));
         membership.restore(MembershipRecord { incarnation: 3 });

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use stormglass_machine::{Dice, Effect, Env, Input, Machine, NodeId, RequestId, Time};
+use stormglass_machine::{Effect, Env, Input, Machine, NodeId, RequestId, Rng, Time};
 
 const DELAY: Duration = Duration::from_millis(5);
 
@@ -14,7 +14,7 @@ pub struct Nodes<M: Machine> {
     build: Box<dyn Fn(u32) -> M>,
     machines: Vec<Option<M>>,
     disks: Vec<Vec<M::Record>>,
-    dice: Vec<Dice>,
+    dice: Vec<Rng>,
     queue: BTreeMap<(Time, u64), Due<M>>,
     now: Time,
     sequence: u64,
@@ -40,7 +40,7 @@ impl<M: Machine> Nodes<M> {
             build: Box::new(build),
             machines: (0..count).map(|_| None).collect(),
             disks: (0..count).map(|_| Vec::new()).collect(),
-            dice: (0..count).map(|node| Dice::new(1, "node", node.into())).collect(),
+            dice: (0..count).map(|node| Rng::new(1, "node", node.into())).collect(),
             queue: BTreeMap::new(),
             now: Time::ZERO,
             sequence: 0,

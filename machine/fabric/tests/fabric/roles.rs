@@ -8,7 +8,7 @@ use stormglass_fabric::roles::{
     Reason, RoleMachine, RoleQuery, RoleResponse, Workload, WorkloadId,
 };
 use stormglass_fabric::{Bug, MemberId, Planted};
-use stormglass_machine::{Dice, Effect, Env, Input, Machine, NodeId, RequestId, Time};
+use stormglass_machine::{Effect, Env, Input, Machine, NodeId, RequestId, Rng, Time};
 use stormglass_raft::{CorruptSnapshot, Options, Raft, Request, Response, StateMachine, Timer};
 
 use super::keys::{member, members};
@@ -311,7 +311,7 @@ fn snapshots_with_a_bug_lose_the_shape() {
 fn the_consensus_assigns_positions_to_commands() {
     let options = Options { snapshot_threshold: 3, ..Options::new(NodeId(0), vec![NodeId(0)]) };
     let mut raft = Raft::new(options.clone(), RoleMachine::default());
-    let (mut dice, mut disk) = (Dice::new(1, "node", 0), Vec::new());
+    let (mut dice, mut disk) = (Rng::new(1, "node", 0), Vec::new());
     let mut responses = Vec::new();
     let mut step = |raft: &mut Raft<RoleMachine>, input| {
         let mut effects = Vec::new();

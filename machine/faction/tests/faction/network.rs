@@ -9,7 +9,7 @@ use stormglass_faction::{
     ClusterView, FactionNode, Message, NodeConfig, PeerState, Planted, ProcessResult, Record,
     Request, Timer, Visited,
 };
-use stormglass_machine::{Dice, Effect, Env, Input, Machine, NodeId, RequestId, Time};
+use stormglass_machine::{Effect, Env, Input, Machine, NodeId, RequestId, Rng, Time};
 
 use crate::invariants::{Ghosts, check};
 
@@ -57,7 +57,7 @@ pub struct Network {
     pub restart_after: Duration,
     queue: BTreeMap<(Time, u64), Event>,
     scheduled: u64,
-    dice: Dice,
+    dice: Rng,
     planted: Planted,
 }
 
@@ -87,7 +87,7 @@ impl Network {
             restart_after: Duration::from_millis(50),
             queue: BTreeMap::new(),
             scheduled: 0,
-            dice: Dice::new(seed, "network", 0),
+            dice: Rng::new(seed, "network", 0),
             planted,
         }
     }
@@ -214,7 +214,7 @@ impl Network {
     fn step(&mut self, node: usize, input: Input<FactionNode>) -> Result<(), &'static str> {
         let Some(machine) = self.slots[node].node.as_mut() else { return Ok(()) };
         let before = machine.view().clone();
-        let (mut effects, mut dice) = (vec![], Dice::new(0, "node", 0));
+        let (mut effects, mut dice) = (vec![], Rng::new(0, "node", 0));
         let id = NodeId(node as u32);
         let mut env = Env::new(id, self.now, self.now, &mut dice, &mut effects);
         machine.step(input.clone(), &mut env);

@@ -7,7 +7,7 @@ use stormglass_faction::{
     Config, FactionNode, Message, NodeConfig, ProcessResult, QuorumPolicy, Record, Request, Timer,
     Visited,
 };
-use stormglass_machine::{Dice, Effect, Env, Input, Machine, NodeId, Time};
+use stormglass_machine::{Effect, Env, Input, Machine, NodeId, Rng, Time};
 
 use crate::network::Network;
 
@@ -311,7 +311,7 @@ fn message(from: u32, message: Message) -> Input<FactionNode> {
 
 /// Steps node 0 by hand.
 fn step(node: &mut FactionNode, input: Input<FactionNode>) -> Vec<Effect<FactionNode>> {
-    let (mut effects, mut dice) = (vec![], Dice::new(0, "node", 0));
+    let (mut effects, mut dice) = (vec![], Rng::new(0, "node", 0));
     node.step(input, &mut Env::new(NodeId(0), Time::ZERO, Time::ZERO, &mut dice, &mut effects));
     effects
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use stormglass_faction::{Conclusion, Config, NodeConfig, Planted, QuorumPolicy, Request, Visited};
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 
 use crate::network::{MessageFaults, Network};
 
@@ -24,7 +24,7 @@ struct Plan {
     may_expire: bool,
 }
 
-fn plan(dice: &mut Dice) -> Plan {
+fn plan(dice: &mut Rng) -> Plan {
     let deadline = dice.per_million(300_000).then_some(Duration::from_secs(3));
     let has_stranger = dice.per_million(150_000);
     let members = SIZE - usize::from(has_stranger);
@@ -38,7 +38,7 @@ fn plan(dice: &mut Dice) -> Plan {
     }
 }
 
-fn moment(dice: &mut Dice, until: Duration) -> Duration {
+fn moment(dice: &mut Rng, until: Duration) -> Duration {
     Duration::from_nanos(dice.below(until.as_nanos() as u64))
 }
 
@@ -54,10 +54,10 @@ fn network(plan: &Plan, planted: Planted, seed: u64) -> Network {
 /// Runs one seed: a fault phase and a recovery phase. Returns the visited cells of the transition
 /// table, or the violated property. Each family of faults is off in half of the seeds.
 pub fn run(seed: u64, planted: Planted) -> Result<Visited, &'static str> {
-    let dice = &mut Dice::new(seed, "storm", 0);
+    let dice = &mut Rng::new(seed, "storm", 0);
     let plan = plan(dice);
     let mut network = network(&plan, planted, seed);
-    let has = |dice: &mut Dice| dice.per_million(500_000);
+    let has = |dice: &mut Rng| dice.per_million(500_000);
     network.restart_after = Duration::from_millis(dice.within(0..=2_000));
     network.faults = MessageFaults {
         drop_per_million: if has(dice) { dice.below(600_000) as u32 } else { 0 },

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use stormglass_machine::{Dice, Effect, Env, Input, Kind, Machine, NodeId, RequestId, Time};
+use stormglass_machine::{Effect, Env, Input, Kind, Machine, NodeId, RequestId, Rng, Time};
 
 pub const MILLISECOND: u64 = 1_000_000;
 
@@ -25,7 +25,7 @@ pub struct Process<M: Machine> {
     timers: Vec<(M::Timer, u64)>,
     disk: Vec<M::Record>,
     unflushed: Vec<Written<M::Record>>,
-    dice: Dice,
+    dice: Rng,
     /// Clock drift in parts per million.
     pub fast_per_million: i64,
     /// Offset of the wall clock.
@@ -49,7 +49,7 @@ pub struct Cluster<M: Machine> {
     queue: BTreeMap<(u64, u64), Event<M>>,
     sequence: u64,
     pub now: u64,
-    pub chance: Dice,
+    pub chance: Rng,
     pub loss_per_million: u32,
     pub duplicate_per_million: u32,
     pub delay_max: u64,
@@ -72,7 +72,7 @@ impl<M: Machine> Cluster<M> {
             timers: Vec::new(),
             disk: Vec::new(),
             unflushed: Vec::new(),
-            dice: Dice::new(seed, "node", node as u64),
+            dice: Rng::new(seed, "node", node as u64),
             fast_per_million: 0,
             wall_ahead: 0,
             crash_after: None,
@@ -83,7 +83,7 @@ impl<M: Machine> Cluster<M> {
             queue: BTreeMap::new(),
             sequence: 0,
             now: 1_000 * MILLISECOND,
-            chance: Dice::new(seed, "chance", 0),
+            chance: Rng::new(seed, "chance", 0),
             loss_per_million: 0,
             duplicate_per_million: 0,
             delay_max: 5 * MILLISECOND,
@@ -121,7 +121,7 @@ impl<M: Machine> Cluster<M> {
         process.machine = Some(machine);
         process.boot += 1;
         process.timers.clear();
-        process.dice = Dice::new(self.seed, "node", node as u64 * 1_000 + u64::from(process.boot));
+        process.dice = Rng::new(self.seed, "node", node as u64 * 1_000 + u64::from(process.boot));
         self.step(node, Input::Start)
     }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use stormglass_machine::{Dice, Effect, Env, Input, Machine, NodeId, Time};
+use stormglass_machine::{Effect, Env, Input, Machine, NodeId, Rng, Time};
 use stormglass_raft::{
     AppendEntries, Entry, GroupId, Message, MultiMessage, MultiRaft, MultiRequest, Options,
     Payload, Raft, Request, Response, Role, StateMachine, UnknownGroup,
@@ -84,7 +84,7 @@ fn heartbeats_of_all_groups_share_messages() {
 
 /// The effects of one node after messages from node 0.
 fn hear(node: &mut Node, said: Vec<(GroupId, Message<u64, Answer>)>) -> Vec<Effect<Node>> {
-    let (mut dice, mut effects) = (Dice::new(0, "one step", 0), Vec::new());
+    let (mut dice, mut effects) = (Rng::new(0, "one step", 0), Vec::new());
     let mut env = Env::new(NodeId(1), Time::ZERO, Time::ZERO, &mut dice, &mut effects);
     node.step(Input::Message { from: NodeId(0), message: MultiMessage(said) }, &mut env);
     effects
@@ -147,7 +147,7 @@ fn groups_share_one_disk_that_is_compacted() {
 #[test]
 fn answered_commands_of_all_groups_survive_crashes() {
     for seed in 0..40 {
-        let mut chance = Dice::new(seed, "crashes", 0);
+        let mut chance = Rng::new(seed, "crashes", 0);
         let mut cluster = Cluster::new(3, seed, move |node| {
             let part = |group| (GroupId(group), options(node as u32, 3), List::default());
             MultiRaft::new((0..4).map(part))

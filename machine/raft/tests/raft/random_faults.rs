@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_raft::{ClientId, ConfigurationChange, Options, Request, Response};
 
 use super::cluster::MILLISECOND;
@@ -10,7 +10,7 @@ use super::group::{Group, ids};
 
 pub struct RandomFaults {
     pub group: Group,
-    chance: Dice,
+    chance: Rng,
     /// The last sequence number and command of each client.
     clients: Vec<(u64, u64)>,
     /// Each request with its node, and the number of starts of that node.
@@ -19,7 +19,7 @@ pub struct RandomFaults {
 
 impl RandomFaults {
     pub fn new(seed: u64, adjust: impl Fn(Options) -> Options + 'static) -> RandomFaults {
-        let mut chance = Dice::new(seed, "weather", 0);
+        let mut chance = Rng::new(seed, "weather", 0);
         let voters = chance.within(1..=5) as u32;
         let nodes = voters as usize + chance.below(3) as usize;
         let threshold = *chance.pick(&[3, 10, 1_000]);

@@ -1,6 +1,6 @@
 //! Linearizable reads, by rounds and by leases.
 
-use stormglass_machine::{Dice, Effect, Env, Input, Machine, NodeId, Time};
+use stormglass_machine::{Effect, Env, Input, Machine, NodeId, Rng, Time};
 use stormglass_raft::{
     AppendEntries, AppendOutcome, Message, Options, Raft, ReadError, Record, Request, Response,
     Role,
@@ -148,7 +148,7 @@ fn follower_reads_use_the_index_of_the_leader() {
 fn a_response_to_an_earlier_term_confirms_no_round() {
     let mut raft = Raft::new(Options::new(NodeId(1), vec![NodeId(0), NodeId(1)]), List::default());
     raft.restore(Record::Ballot { term: 5, voted_for: Some(NodeId(0)) });
-    let (mut dice, mut effects) = (Dice::new(7, "node", 0), Vec::new());
+    let (mut dice, mut effects) = (Rng::new(7, "node", 0), Vec::new());
     let append = AppendEntries {
         term: 3,
         prev_log_index: 0,

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use stormglass_machine::{Dice, Effect, Env, Input, Kind, Machine, NodeId, RequestId, Time};
+use stormglass_machine::{Effect, Env, Input, Kind, Machine, NodeId, RequestId, Rng, Time};
 use stormglass_replica::{Config, Message, Record, Replica, Request, Response, Role, Timer};
 
 pub const MILLISECOND: u64 = 1_000_000;
@@ -30,7 +30,7 @@ pub struct Cluster {
     queue: BTreeMap<(u64, u64), Event>,
     sequence: u64,
     pub now: u64,
-    pub chance: Dice,
+    pub chance: Rng,
     pub loss_per_million: u32,
     pub delay_max: u64,
     /// Links that are cut, by sender and receiver.
@@ -49,7 +49,7 @@ impl Cluster {
             queue: BTreeMap::new(),
             sequence: 0,
             now: 0,
-            chance: Dice::new(seed, "chance", 0),
+            chance: Rng::new(seed, "chance", 0),
             loss_per_million: 0,
             delay_max: 10 * MILLISECOND,
             cut: Vec::new(),
@@ -137,7 +137,7 @@ impl Cluster {
         let process = &mut self.processes[node];
         let replica = process.replica.as_mut().expect("the node is up");
         let boot = u64::from(process.boot) << 32 | node as u64;
-        let mut dice = Dice::new(self.seed ^ self.sequence << 20, "node", boot);
+        let mut dice = Rng::new(self.seed ^ self.sequence << 20, "node", boot);
         let mut effects = Vec::new();
         let now = Time::from_nanos(self.now - process.started_at);
         let wall = Time::from_nanos(1_000_000_000_000 + self.now);

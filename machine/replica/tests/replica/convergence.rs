@@ -1,7 +1,7 @@
 //! Clusters under random faults: their invariants, their final states, and the failures without
 //! hardening.
 
-use stormglass_machine::{Dice, Effect};
+use stormglass_machine::{Effect, Rng};
 use stormglass_replica::{
     Config, CoordinatorError, Hardening, Message, Replica, Request, Role, Signal, Storage,
     check_transition,
@@ -69,7 +69,7 @@ pub fn configs(nodes: u32, hardening: Hardening, storage: Storage) -> Vec<Config
 }
 
 /// Four seconds of random faults, with clients that write to any node.
-fn inject_faults(cluster: &mut Cluster, dice: &mut Dice) {
+fn inject_faults(cluster: &mut Cluster, dice: &mut Rng) {
     let nodes = cluster.configs.len() as u64;
     cluster.loss_per_million = dice.below(300_000) as u32;
     cluster.delay_max = dice.within(2..=120) * MILLISECOND;
@@ -124,7 +124,7 @@ pub fn unsettled(cluster: &Cluster) -> Option<String> {
 /// A cluster this many intervals after the end of its random faults.
 pub fn after_faults(configs: Vec<Config>, seed: u64, intervals: u64) -> Cluster {
     let mut cluster = Cluster::start(configs, seed);
-    inject_faults(&mut cluster, &mut Dice::new(seed, "storm", 0));
+    inject_faults(&mut cluster, &mut Rng::new(seed, "storm", 0));
     heal(&mut cluster);
     cluster.run_for(intervals * INTERVAL);
     cluster

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Dice, Effect, Env, Input, Machine, NodeId, RequestId, Time};
+use stormglass_machine::{Effect, Env, Input, Machine, NodeId, RequestId, Rng, Time};
 use stormglass_replica::{
     Config, Entry, Heartbeat, Message, NackCode, ObserverEvent, Record, Replica, Request, Response,
     Role, Signal, Stamp, Storage, SyncAction, SyncNack, SyncRequest, SyncResponse, Timer,
@@ -73,7 +73,7 @@ pub struct Node {
     pub replica: Replica,
     pub now: Time,
     pub wall: Time,
-    dice: Dice,
+    dice: Rng,
     requests: u64,
 }
 
@@ -110,7 +110,7 @@ impl Node {
             replica.restore(record);
         }
         let wall = Time::from_nanos(1_000_000_000_000);
-        let dice = Dice::new(1, "node", 0);
+        let dice = Rng::new(1, "node", 0);
         let mut node = Node { replica, now, wall, dice, requests: 0 };
         node.step(Input::Start);
         node

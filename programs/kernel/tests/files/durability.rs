@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use stormglass_kernel::files::{Change, Edit};
-use stormglass_machine::{Dice, Time};
+use stormglass_machine::{Rng, Time};
 
 use super::dump::dump;
 use super::operations::{Operation, SLOTS};
@@ -12,7 +12,7 @@ use super::{at, create, empty, load, rename, save};
 #[test]
 fn every_prefix_of_the_changes_restores_the_tree_of_that_time() {
     for seed in 0..50 {
-        let mut rng = Dice::new(seed, "files", 0);
+        let mut rng = Rng::new(seed, "files", 0);
         let (mut files, mut open, mut restored) = (empty(), [None; SLOTS], empty());
         for step in 0..200 {
             files.set_time(Time::ZERO + Duration::from_secs(step));

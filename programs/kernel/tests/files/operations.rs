@@ -6,7 +6,7 @@ use stormglass_kernel::files::{
     O_WRONLY, S_IFDIR, S_IFMT, SEEK_CUR, SEEK_END, SEEK_SET,
 };
 use stormglass_kernel::{Errno, Result};
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 
 use super::at;
 
@@ -59,19 +59,19 @@ pub enum Answer {
 }
 
 /// Draws a path that goes up four times at most.
-fn path(rng: &mut Dice) -> String {
+fn path(rng: &mut Rng) -> String {
     let parts = ["a", "b", "c", "a", "b", "c", ".", ".."];
     let parts: Vec<_> =
         (0..rng.within(1..=4).min(rng.within(1..=4))).map(|_| *rng.pick(&parts)).collect();
     parts.join("/") + if rng.below(8) == 0 { "/" } else { "" }
 }
 
-fn data(rng: &mut Dice) -> Data {
+fn data(rng: &mut Rng) -> Data {
     Data(rng.within(1..=255) as u8, *rng.pick(&[0, 1, 100, 5_000]))
 }
 
 impl Operation {
-    pub fn draw(rng: &mut Dice) -> Operation {
+    pub fn draw(rng: &mut Rng) -> Operation {
         use Operation::*;
         let slot = rng.below(SLOTS as u64) as usize;
         let offset = *rng.pick(&[0, 1, 50, 4_096, 10_000]);

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use stormglass_kernel::files::{Change, FileId, LockKind, LockOwner};
 use stormglass_kernel::{Action, DiskCall, Interest, Kernel, Packet, Segment, Wait, address_of};
-use stormglass_machine::{Dice, NodeId, Time};
+use stormglass_machine::{NodeId, Rng, Time};
 
 use super::operations::{Operation, SLOTS};
 use super::{at, empty};
@@ -29,12 +29,12 @@ struct Node {
     accepted: Vec<i32>,
 }
 
-fn kernel(id: NodeId, rng: &mut Dice) -> Kernel {
-    Kernel::new(id, 2, Dice::new(rng.next_u64(), "kernel", 0))
+fn kernel(id: NodeId, rng: &mut Rng) -> Kernel {
+    Kernel::new(id, 2, Rng::new(rng.next_u64(), "kernel", 0))
         .with_disk_errors(vec![DiskCall::Write, DiskCall::Sync])
 }
 
-fn address(rng: &mut Dice) -> SocketAddrV4 {
+fn address(rng: &mut Rng) -> SocketAddrV4 {
     let ip = match rng.below(8) {
         0 => Ipv4Addr::LOCALHOST,
         1 => Ipv4Addr::UNSPECIFIED,
@@ -45,8 +45,8 @@ fn address(rng: &mut Dice) -> SocketAddrV4 {
 }
 
 /// Random bytes, or the beginning of a protocol that the kernel reads.
-fn bytes(rng: &mut Dice) -> Vec<u8> {
-    let byte = |rng: &mut Dice| rng.next_u32() as u8 >> *rng.pick(&[0, 0, 6]);
+fn bytes(rng: &mut Rng) -> Vec<u8> {
+    let byte = |rng: &mut Rng| rng.next_u32() as u8 >> *rng.pick(&[0, 0, 6]);
     let noise: Vec<u8> = (0..rng.below(12)).map(|_| byte(rng)).collect();
     let headers = [0, 0, noise.len() as u8, 1, *rng.pick(&[4, 4, 0, 0x2c]), 0, 0, 0, 1];
     let start: &[u8] = match rng.below(16) {
@@ -63,7 +63,7 @@ fn bytes(rng: &mut Dice) -> Vec<u8> {
 }
 
 impl Node {
-    fn new(id: NodeId, rng: &mut Dice) -> Node {
+    fn new(id: NodeId, rng: &mut Rng) -> Node {
         Node {
             id,
             kernel: kernel(id, rng),
@@ -77,12 +77,12 @@ impl Node {
     }
 
     /// A descriptor, mostly a recent one. It may be closed, or of an earlier process.
-    fn descriptor(&self, rng: &mut Dice) -> i32 {
+    fn descriptor(&self, rng: &mut Rng) -> i32 {
         let back = rng.below(self.descriptors.len() as u64).min(rng.below(12));
         self.descriptors[self.descriptors.len() - 1 - back as usize]
     }
 
-    fn create(&mut self, rng: &mut Dice) {
+    fn create(&mut self, rng: &mut Rng) {
         let (old, kernel) = (self.descriptor(rng), &mut self.kernel);
         let created = match rng.below(16) {
             0..=2 => kernel.stream_socket().inspect(|new| {
@@ -119,7 +119,7 @@ impl Node {
         }
     }
 
-    fn call(&mut self, rng: &mut Dice) {
+    fn call(&mut self, rng: &mut Rng) {
         let (one, other) = (self.descriptor(rng), self.descriptor(rng));
         let interest = Interest { events: rng.next_u32(), data: 0 };
         let (kernel, flag) = (&mut self.kernel, rng.below(2) == 0);
@@ -147,7 +147,7 @@ impl Node {
         };
     }
 
-    fn call_files(&mut self, rng: &mut Dice) {
+    fn call_files(&mut self, rng: &mut Rng) {
         let (file, kernel) = (self.descriptor(rng), &mut self.kernel);
         let (offset, length) = (*rng.pick(&OFFSETS), *rng.pick(&OFFSETS));
         let (mode, data) = (*rng.pick(&[0, 1, 2, 3, 4, 16]), bytes(rng));
@@ -169,7 +169,7 @@ impl Node {
     }
 
     /// Lets a new thread wait. Some wait for the disk, which may fail then.
-    fn wait(&mut self, rng: &mut Dice) {
+    fn wait(&mut self, rng: &mut Rng) {
         let change = self.kernel.change_of(self.descriptor(rng)).unwrap_or(Wait::Sleep);
         let on = *rng.pick(&[change, Wait::Disk(DiskCall::Write), Wait::Disk(DiskCall::Sync)]);
         let thread = self.kernel.create_thread();
@@ -180,7 +180,7 @@ impl Node {
     }
 
     /// Takes a packet, which a middlebox may have changed.
-    fn receive(&mut self, from: NodeId, mut packet: Packet, rng: &mut Dice) {
+    fn receive(&mut self, from: NodeId, mut packet: Packet, rng: &mut Rng) {
         match (rng.below(24), &mut packet.segment) {
             (0, _) => self.kernel.reset(from, &packet),
             (1, _) => self.kernel.forget(from, &packet),
@@ -202,7 +202,7 @@ impl Node {
     }
 
     /// Ends a step, now and then with a crash. Returns the packets that leave.
-    fn end_step(&mut self, rng: &mut Dice) -> Vec<(NodeId, Packet)> {
+    fn end_step(&mut self, rng: &mut Rng) -> Vec<(NodeId, Packet)> {
         self.kernel.deliver_rest();
         if rng.below(200) == 0 {
             self.kernel.kill();
@@ -254,7 +254,7 @@ impl Node {
 
 /// Runs two nodes on a network that reorders and repeats packets. Returns true if a server has read a request.
 fn run(seed: u64) -> bool {
-    let rng = &mut Dice::new(seed, "calls", 0);
+    let rng = &mut Rng::new(seed, "calls", 0);
     let mut nodes = [0, 1].map(|id| Node::new(NodeId(id), rng));
     let mut network: Vec<(NodeId, Packet)> = Vec::new();
     for step in 0..200 {

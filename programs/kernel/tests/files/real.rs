@@ -7,7 +7,7 @@ use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt, symlink};
 
 use stormglass_kernel::Errno;
 use stormglass_kernel::files::{LockKind, O_ACCMODE, O_RDONLY, O_WRONLY, SEEK_CUR, SEEK_SET};
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 
 use super::operations::{Answer, Operation, SLOTS};
 use super::{at, empty};
@@ -148,7 +148,7 @@ fn compare(seed: u64) {
     }
     files.chdir(at(&folder)).expect("it exists");
 
-    let mut rng = Dice::new(seed, "files", 0);
+    let mut rng = Rng::new(seed, "files", 0);
     let mut done = Vec::new();
     for _ in 0..300 {
         let operation = Operation::draw(&mut rng);

@@ -2,14 +2,14 @@
 
 use stormglass_kernel::files::{Change, Files, O_CREAT, O_RDONLY, O_RDWR};
 use stormglass_kernel::{Action, Errno, Kernel};
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 
 use super::dump::dump;
 use super::operations::{Operation, SLOTS};
 use super::{at, empty, load, rename};
 
 fn kernel() -> Kernel {
-    Kernel::new(NodeId(0), 1, Dice::new(0, "kernel", 0))
+    Kernel::new(NodeId(0), 1, Rng::new(0, "kernel", 0))
 }
 
 fn write(kernel: &mut Kernel, path: &str, text: &str) -> i32 {
@@ -99,7 +99,7 @@ fn a_process_that_is_killed_in_a_step_leaves_what_it_has_written_so_far() {
 fn disk_and_page_cache_together_have_all_changes() {
     let mut cached = 0;
     for seed in 0..50 {
-        let mut rng = Dice::new(seed, "files", 0);
+        let mut rng = Rng::new(seed, "files", 0);
         let (mut kernel, mut open, mut disk) = (kernel(), [None; SLOTS], empty());
         for step in 0..200 {
             let _ = kernel.files(|files| Operation::draw(&mut rng).run(files, &mut open));

@@ -34,7 +34,7 @@ use stormglass_fabric::node::{FabricNode, FabricRequest};
 use stormglass_fabric::reconciliation::{Target, Topology};
 use stormglass_fabric::strategy::FabricStrategy;
 use stormglass_fabric::{Bug, Planted as Bugs};
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_replay::{Catalogue, bug_called};
 use stormglass_simulator::{
     Asked, Clients, Cluster, Crash, Event, Facts, Knob, Knobs, MachineInfo, Property, Scenario,
@@ -74,7 +74,7 @@ pub struct Plan {
     /// Range of the number of requests.
     pub asked: RangeInclusive<u64>,
     /// The nodes that an operator restarts.
-    pub restarts: fn(u32, &mut Dice) -> Vec<Crash>,
+    pub restarts: fn(u32, &mut Rng) -> Vec<Crash>,
     /// The defects of the original that are expected to show. If there are any, nodes have all
     /// defects, which are counted instead of reported.
     pub defects: &'static [Bug],
@@ -218,7 +218,7 @@ impl Scenario for Fabric {
         Settings { calm, max_events: most_events, ..usual }
     }
 
-    fn requests(&self, count: u32, dice: &mut Dice, asked: &mut Vec<Asked<FabricRequest>>) {
+    fn requests(&self, count: u32, dice: &mut Rng, asked: &mut Vec<Asked<FabricRequest>>) {
         setup::requests(count, self.plan.asked.clone(), dice, asked);
         if self.plan.is(&operators::OPERATORS) {
             operators::requests(count, dice, asked);
@@ -235,7 +235,7 @@ impl Scenario for Fabric {
         Some(setup::clients())
     }
 
-    fn restarts(&self, count: u32, dice: &mut Dice) -> Vec<Crash> {
+    fn restarts(&self, count: u32, dice: &mut Rng) -> Vec<Crash> {
         (self.plan.restarts)(count, dice)
     }
 

@@ -9,7 +9,7 @@ use stormglass_fabric::membership::MembershipRequest;
 use stormglass_fabric::node::{FabricMessage, FabricRequest};
 use stormglass_fabric::roles::{Command, NodeRole, Reason, RoleQuery, Workload, WorkloadId};
 use stormglass_fabric::strategy::{FabricStrategy, PlacementPolicy};
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_simulator::{Asked, Faults, Knob, Knobs, Settings};
 
 use super::super::members::{member, signer};
@@ -102,8 +102,8 @@ pub fn spread(asked: &mut [Asked<FabricRequest>]) {
 }
 
 /// Draws commands that are usually the leader's, and queries.
-pub fn requests(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<FabricRequest>>) {
-    let any_node = |dice: &mut Dice| NodeId(dice.below(count.into()) as u32);
+pub fn requests(count: u32, dice: &mut Rng, asked: &mut Vec<Asked<FabricRequest>>) {
+    let any_node = |dice: &mut Rng| NodeId(dice.below(count.into()) as u32);
     for _ in 0..dice.within(0..=12) {
         let (node_id, reason) = (member(any_node(dice)), Reason::Operator);
         let roles = any_roles(dice);
@@ -132,7 +132,7 @@ pub fn requests(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<FabricRequest
 }
 
 /// Draws one role, or any part of the control plane.
-fn any_roles(dice: &mut Dice) -> BTreeSet<NodeRole> {
+fn any_roles(dice: &mut Rng) -> BTreeSet<NodeRole> {
     match dice.below(4) {
         0 => [*dice.pick(&[NodeRole::Worker, NodeRole::Worker, NodeRole::Observer])].into(),
         1 => [*dice.pick(&NodeRole::CONTROL_PLANE)].into(),
@@ -141,7 +141,7 @@ fn any_roles(dice: &mut Dice) -> BTreeSet<NodeRole> {
 }
 
 /// Draws workloads with more replicas than there are members.
-pub fn large_workloads(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<FabricRequest>>) {
+pub fn large_workloads(count: u32, dice: &mut Rng, asked: &mut Vec<Asked<FabricRequest>>) {
     for _ in 0..dice.within(0..=4) {
         let (id, replicas) = (WorkloadId(dice.below(setup::WORKLOADS)), dice.within(4..=9) as u32);
         let workload = Workload { id, replicas, content: BTreeSet::new() };

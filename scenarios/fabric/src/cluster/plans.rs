@@ -7,7 +7,7 @@ use stormglass_fabric::reconciliation::{Target, Topology};
 use stormglass_fabric::strategy::{
     ConsensusKind, FabricStrategy, PhiThreshold, PlacementPolicy, ReconciliationCadence,
 };
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_simulator::{Crash, Faults, Knob, Settings};
 
 use super::{Plan, setup};
@@ -225,7 +225,7 @@ static ROLLING: Plan = Plan {
 };
 
 /// Restarts the nodes one after the other, each for a while and with a pause.
-fn restarts(count: u32, dice: &mut Dice) -> Vec<Crash> {
+fn restarts(count: u32, dice: &mut Rng) -> Vec<Crash> {
     let down = Duration::from_millis(dice.below(600));
     let pause = Duration::from_millis(100 + dice.below(500));
     let first = dice.below(count.into()) as u32;

@@ -14,7 +14,7 @@ use stormglass_fabric::reconciliation::Topology;
 use stormglass_fabric::roles::{Command, NodeRole, Reason, Workload, WorkloadId};
 use stormglass_fabric::strategy::{FabricStrategy, PlacementPolicy};
 use stormglass_fabric::{MemberId, Planted};
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_raft::{ClientError, Response};
 use stormglass_simulator::{Asked, Clients, Reply, Settings};
 
@@ -168,10 +168,10 @@ pub const WORKLOADS: u64 = 3;
 pub fn requests(
     count: u32,
     so_many: RangeInclusive<u64>,
-    dice: &mut Dice,
+    dice: &mut Rng,
     asked: &mut Vec<Asked<FabricRequest>>,
 ) {
-    let anybody = |dice: &mut Dice| NodeId(dice.below(count.into()) as u32);
+    let anybody = |dice: &mut Rng| NodeId(dice.below(count.into()) as u32);
     for _ in 0..dice.within(so_many) {
         let request = match dice.below(10) {
             0..=3 => {

@@ -11,7 +11,7 @@ use std::ops::RangeInclusive;
 
 use stormglass_fabric::membership::{Membership, MembershipRequest};
 use stormglass_fabric::{Bug, Planted as Bugs};
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_replay::{Catalogue, bug_called};
 use stormglass_simulator::{
     Asked, Cluster, Event, Facts, Faults, Knob, Knobs, MachineInfo, Property, Redundancy, Scenario,
@@ -144,7 +144,7 @@ impl Scenario for Gossip {
         vec![Redundancy { holders: (0..count).map(NodeId).collect(), losable: count - 1 }]
     }
 
-    fn requests(&self, count: u32, dice: &mut Dice, asked: &mut Vec<Asked<MembershipRequest>>) {
+    fn requests(&self, count: u32, dice: &mut Rng, asked: &mut Vec<Asked<MembershipRequest>>) {
         setup::operators(count, dice, asked);
     }
 

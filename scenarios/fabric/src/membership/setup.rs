@@ -9,7 +9,7 @@ use stormglass_fabric::membership::{
 };
 use stormglass_fabric::roles::NodeRole;
 use stormglass_fabric::strategy::FabricStrategy;
-use stormglass_machine::{Dice, NodeId};
+use stormglass_machine::{NodeId, Rng};
 use stormglass_simulator::{Asked, Faults, Settings};
 
 use super::super::members::{plain_record, signer};
@@ -59,7 +59,7 @@ pub fn options(node: NodeId, count: u32, planted: Planted) -> MembershipOptions 
 }
 
 /// In half of the seeds, some nodes publish new records.
-pub fn operators(count: u32, dice: &mut Dice, asked: &mut Vec<Asked<MembershipRequest>>) {
+pub fn operators(count: u32, dice: &mut Rng, asked: &mut Vec<Asked<MembershipRequest>>) {
     if dice.per_million(500_000) {
         return;
     }

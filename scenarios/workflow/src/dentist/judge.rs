@@ -1,6 +1,6 @@
 //! The oracle of the appointments: they do not overlap, and each has its hold.
 
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 use stormglass_workflow::{ActionOf, Cause, CommitOf, LedgerOf};
 
 use super::machine::{
@@ -47,7 +47,7 @@ impl Example for Dentist {
         Processor
     }
 
-    fn input(rng: &mut Dice) -> Ask {
+    fn input(rng: &mut Rng) -> Ask {
         let user = rng.below(10) as u32;
         let kind = *rng.pick(&Appointment::ALL);
         // One morning only, so that many requests compete for a slot.

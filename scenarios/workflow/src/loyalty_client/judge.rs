@@ -1,6 +1,6 @@
 //! The oracle of the app: it takes exactly the points that the server has taken.
 
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 use stormglass_workflow::{ActionOf, Cause, CommitOf, LedgerOf, SnapshotOf};
 
 use super::machine::{
@@ -44,7 +44,7 @@ impl Example for LoyaltyClient {
         Server
     }
 
-    fn input(rng: &mut Dice) -> Ask {
+    fn input(rng: &mut Rng) -> Ask {
         match rng.below(3) {
             0 => Ask::CancelOrder,
             _ => Ask::RedeemPoints { points: rng.within(1..=100) as u32 },

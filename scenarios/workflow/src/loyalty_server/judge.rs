@@ -1,6 +1,6 @@
 //! The oracle of the loyalty points: none appears or disappears.
 
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 use stormglass_workflow::{ActionOf, Bug as Runtime, Cause, CommitOf, EntryOf, LedgerOf};
 
 use super::machine::{
@@ -61,7 +61,7 @@ impl Example for LoyaltyServer {
         Till { bug }
     }
 
-    fn input(rng: &mut Dice) -> Ask {
+    fn input(rng: &mut Rng) -> Ask {
         let user = rng.below(2) as u32;
         match rng.below(10) {
             0 | 1 => Ask::CreateAccount { user },

@@ -1,6 +1,6 @@
 //! The oracle of payments: no money appears or disappears.
 
-use stormglass_machine::Dice;
+use stormglass_machine::Rng;
 use stormglass_workflow::{ActionOf, Bug as Runtime, Cause, CommitOf, LedgerOf};
 
 use super::machine::{Answer, Ask, Bug, Notice, Payment, Payments, RECEIPTS, State};
@@ -57,7 +57,7 @@ impl Example for Payments {
         Processor { bug }
     }
 
-    fn input(rng: &mut Dice) -> Ask {
+    fn input(rng: &mut Rng) -> Ask {
         let (user, cents) = (rng.below(2) as u32, rng.within(1..=100));
         match rng.below(5) {
             0 if rng.below(8) == 0 => Ask::Deposit { user, cents: u64::MAX / 2 },

@@ -5,7 +5,7 @@ use std::hash::{Hash, Hasher};
 use std::time::Duration;
 
 use stormglass_history::{CallId, ClientId, History};
-use stormglass_machine::{Dice, Machine, NodeId, Time};
+use stormglass_machine::{Machine, NodeId, Rng, Time};
 
 use super::{Attempt, Clients, Reply};
 
@@ -57,7 +57,7 @@ pub(crate) struct Open {
     doubtful: u64,
     /// A bit for each attempt that was answered.
     answered: u64,
-    rng: Dice,
+    rng: Rng,
 }
 
 /// The next step of a client.
@@ -150,7 +150,7 @@ impl<M: Machine> Driver<M> {
         Attempt { client, nth, attempt }: Attempt,
         node: NodeId,
     ) {
-        let rng = Dice::new(seed, "client", u64::from(client) << 32 | u64::from(nth));
+        let rng = Rng::new(seed, "client", u64::from(client) << 32 | u64::from(nth));
         let open =
             Open { position, nth, attempt, node, pausing: false, doubtful: 0, answered: 0, rng };
         self.state(client).open = Some(open);

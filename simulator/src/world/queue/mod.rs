@@ -119,7 +119,7 @@ impl<T> EventQueue<T> {
 mod tests {
     use std::collections::BTreeMap;
 
-    use stormglass_machine::Dice;
+    use stormglass_machine::Rng;
 
     use super::*;
 
@@ -139,7 +139,7 @@ mod tests {
     /// are near the latency, so that the ring and the heap have many items of the same time.
     #[test]
     fn agrees_with_an_ordered_map() {
-        let mut rng = Dice::new(0, "events", 0);
+        let mut rng = Rng::new(0, "events", 0);
         let mut queue = EventQueue::new();
         for round in 0..400 {
             let mut twin = BTreeMap::new();

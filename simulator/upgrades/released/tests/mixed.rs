@@ -3,7 +3,7 @@
 use std::cell::{RefCell, RefMut};
 use std::ops::RangeInclusive;
 
-use stormglass_machine::{Dice, Machine, NodeId};
+use stormglass_machine::{Rng, Machine, NodeId};
 use stormglass_simulator::{
     Asked, Clients, Cluster, Crash, Event, Faults, Knob, Knobs, Mirror, Property, Redundancy,
     RequestOf, Scenario, Settings, Verdict, World,
@@ -186,11 +186,11 @@ impl<S: Scenario<Machine = R::Today>, R: Release> Scenario for Mixed<S, R> {
         self.inner.tolerates(count)
     }
 
-    fn requests(&self, count: u32, rng: &mut Dice, asked: &mut Vec<Asked<RequestOf<Self>>>) {
+    fn requests(&self, count: u32, rng: &mut Rng, asked: &mut Vec<Asked<RequestOf<Self>>>) {
         self.inner.requests(count, rng, asked);
     }
 
-    fn restarts(&self, count: u32, rng: &mut Dice) -> Vec<Crash> {
+    fn restarts(&self, count: u32, rng: &mut Rng) -> Vec<Crash> {
         self.inner.restarts(count, rng)
     }
 

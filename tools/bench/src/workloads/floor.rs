@@ -8,7 +8,7 @@ mod radix_heap;
 use std::ops::Range;
 use std::time::Duration;
 
-use stormglass_machine::{Dice, NodeId, Time};
+use stormglass_machine::{NodeId, Rng, Time};
 
 use self::radix_heap::RadixHeap;
 use super::{Work, Workload};
@@ -40,7 +40,7 @@ impl Floor {
 
     /// Runs a seed, and returns the time of its last event.
     fn play(&mut self, seed: u64) -> Time {
-        let mut rng = Dice::new(seed, "floor", 0);
+        let mut rng = Rng::new(seed, "floor", 0);
         self.queue.clear_at(Time::ZERO);
         for from in 0..self.nodes {
             let ball = Ball { from: NodeId(from), to: NodeId((from + 1) % self.nodes), number: 0 };

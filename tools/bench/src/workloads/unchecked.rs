@@ -1,6 +1,6 @@
 use std::ops::RangeInclusive;
 
-use stormglass_machine::{Dice, Machine, NodeId};
+use stormglass_machine::{Machine, NodeId, Rng};
 use stormglass_simulator::{Asked, Faults, Property, Scenario, Settings};
 
 /// A scenario without its checks: the same machines in the same world, but no properties, ghost
@@ -50,7 +50,7 @@ impl<S: Scenario> Scenario for Unchecked<S> {
         self.settings.clone()
     }
 
-    fn requests(&self, count: u32, dice: &mut Dice, asked: &mut Vec<Asked<Request<S>>>) {
+    fn requests(&self, count: u32, dice: &mut Rng, asked: &mut Vec<Asked<Request<S>>>) {
         self.scenario.requests(count, dice, asked);
     }
 }

@@ -125,7 +125,7 @@ fn commands_dropped_from_the_journal_are_not_attested_as_blank() {
 
 #[test]
 fn a_single_voter_writes_the_log_before_the_chain() {
-    let (mut dice, mut effects) = (Dice::new(1, "node", 0), Vec::new());
+    let (mut dice, mut effects) = (Rng::new(1, "node", 0), Vec::new());
     let mut node = FabricNode::new(FabricOptions {
         voters: vec![NodeId(0)],
         ..options(0, 3, Planted::default())

@@ -124,7 +124,7 @@ fn bugs_of_the_consensus_are_planted_in_raft() {
 #[test]
 fn a_cadence_of_zero_reaches_the_timer_only_with_the_bug() {
     let shortest = |planted| {
-        let (mut dice, mut effects) = (Dice::new(1, "node", 0), Vec::new());
+        let (mut dice, mut effects) = (Rng::new(1, "node", 0), Vec::new());
         let mut env = Env::new(NodeId(0), Time::ZERO, Time::ZERO, &mut dice, &mut effects);
         let mut options = options(0, 3, planted);
         options.strategy.membership.gossip_cadence_ms = 0;
@@ -145,7 +145,7 @@ fn a_cadence_of_zero_reaches_the_timer_only_with_the_bug() {
 #[test]
 fn a_node_with_an_unreadable_last_record_draws_an_unused_life() {
     let begun = |seed: u64| {
-        let (mut dice, mut effects) = (Dice::new(seed, "node", 0), Vec::new());
+        let (mut dice, mut effects) = (Rng::new(seed, "node", 0), Vec::new());
         let mut env = Env::new(NodeId(0), Time::ZERO, Time::ZERO, &mut dice, &mut effects);
         let mut node = FabricNode::new(options(0, 3, Planted::default()));
         let inside = Gap { records: 1, at_end: false };

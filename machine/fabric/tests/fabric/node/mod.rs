@@ -26,7 +26,7 @@ use stormglass_fabric::strategy::{
 };
 use stormglass_fabric::{Bug, MemberId, Planted};
 use stormglass_machine::{
-    AfterGap, Dice, Effect, Env, Gap, Input, Kind as _, Machine as _, NodeId, RequestId, Time,
+    AfterGap, Effect, Env, Gap, Input, Kind as _, Machine as _, NodeId, RequestId, Rng, Time,
 };
 use stormglass_raft::{Entry, Message, Payload, ReadError, Record, Response, Role};
 

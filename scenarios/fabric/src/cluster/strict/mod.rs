@@ -13,7 +13,7 @@ use stormglass_fabric::MemberId;
 use stormglass_fabric::attestation::Head;
 use stormglass_fabric::content::ContentMessage;
 use stormglass_fabric::node::{FabricMessage, FabricNode, FabricTimer};
-use stormglass_machine::{Dice, Effect, Env, Input, Machine, NodeId, Time};
+use stormglass_machine::{Effect, Env, Input, Machine, NodeId, Rng, Time};
 use stormglass_raft::{Message, Timer};
 use stormglass_simulator::{Cluster, Event};
 
@@ -88,7 +88,7 @@ pub fn observe(ghost: &mut Ghost, cluster: &Cluster<FabricNode>, event: Event<'_
 
 /// Steps a machine outside of the run, and returns its effects.
 pub fn probe<M: Machine>(machine: &mut M, node: NodeId, input: Input<M>) -> Vec<Effect<M>> {
-    let (mut rng, mut effects) = (Dice::new(0, "probe", 0), Vec::new());
+    let (mut rng, mut effects) = (Rng::new(0, "probe", 0), Vec::new());
     machine.step(input, &mut Env::new(node, Time::ZERO, Time::ZERO, &mut rng, &mut effects));
     effects
 }
