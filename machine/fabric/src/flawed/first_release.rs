@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 
 use stormglass_raft::{Options, Raft};
 
+use crate::membership::Membership;
 use crate::node::FabricNode;
 use crate::reconciliation::Controller;
 use crate::roles::Command;
@@ -19,9 +20,17 @@ impl FabricNode {
         self.raft = Raft::new(options, self.raft.state_machine().clone());
         self.raft.imitate_first_release();
         self.imitates_first_release = true;
-        self.membership.imitates_first_release = true;
+        self.membership.imitate_first_release();
         self.controller.imitates_first_release = true;
         self.kept_blocks = usize::MAX;
+    }
+}
+
+impl Membership {
+    /// Like [`FabricNode::imitate_first_release`], for this plane alone.
+    #[doc(hidden)]
+    pub fn imitate_first_release(&mut self) {
+        self.imitates_first_release = true;
     }
 }
 

@@ -305,7 +305,7 @@ impl Membership {
     }
 
     /// Starts a life later than any known one if others know more of this node than it does: its
-    /// disk was replaced.
+    /// disk was replaced. Lives that only unreachable members know may be later still.
     #[flawed_by(IncarnationFromClock)]
     fn learn_own_record(&mut self, heartbeat: u64, record: &SignedRecord, env: &mut Env<'_, Self>) {
         let version = self.own.as_ref().map_or(0, |own| own.version);
@@ -315,7 +315,10 @@ impl Membership {
         if !is_ahead || !record.is_genuine(&self.options.cluster) {
             return;
         }
-        self.begin_life(record.incarnation.saturating_add(1), env);
+        let may_have_gap = true;
+        #[cfg(feature = "first-release")]
+        let may_have_gap = may_have_gap && !self.imitates_first_release;
+        self.begin_life(life::next(record.incarnation, may_have_gap, env.rng()), env);
         let own = self.own.as_ref().map_or(&self.options.record, |own| &own.record);
         self.publish(own.clone(), 1);
     }

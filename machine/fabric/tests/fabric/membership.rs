@@ -160,7 +160,8 @@ fn a_node_with_an_empty_disk_starts_a_later_life_than_any_known_one() {
     nodes.wipe(2);
     nodes.boot(2);
     assert_eq!(nodes.node(2).incarnation(), 1);
-    until(&mut nodes, 2_000, |nodes| nodes.node(2).incarnation() == 6);
+    until(&mut nodes, 2_000, |nodes| nodes.node(2).incarnation() > 5);
+    assert_ne!(nodes.node(2).incarnation(), 6, "an unreachable member may know that life");
     until(&mut nodes, 2_000, |nodes| all_see(nodes, &[0, 1, 2]));
 }
 
@@ -194,7 +195,7 @@ fn a_node_that_loses_its_disk_in_its_first_life_returns_soon() {
         until(&mut nodes, 2_000, |nodes| all_see(nodes, &[0, 1, 2, 3]));
         nodes.run(Duration::from_millis(500));
         assert!(all_see(&nodes, &[0, 1, 2, 3]));
-        assert_eq!(nodes.node(3).incarnation(), 2, "after {away} s");
+        assert!(nodes.node(3).incarnation() > 1, "after {away} s");
     }
 }
 

@@ -80,7 +80,8 @@ fn node_options(today: &FabricOptions) -> Result<old::node::FabricOptions, Strin
     }, today, [cluster voters seeds entries_per_message blob_bytes_max grace]))
 }
 
-fn member(today: Membership) -> Node<OldMember> {
+fn member(mut today: Membership) -> Node<OldMember> {
+    today.imitate_first_release();
     let options = member_options(today.options()).expect("the release reads today's options");
     Node::released(OldMember::new(options), today)
 }
