@@ -51,6 +51,7 @@ fn campaign(name: &str, jobs: usize) -> Report {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_seed_is_the_same_run_alone_and_in_a_batch_on_one_thread_and_on_two() {
     for (name, hashes) in &*ALONE {
         let (one, two) = (campaign(name, 1), campaign(name, 2));

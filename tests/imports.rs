@@ -64,7 +64,7 @@ fn resolve(modules: &Modules, from: &Name, path: &Name) -> Name {
             "crate" => module.clear(),
             "super" => drop(module.pop()),
             "self" => {}
-            _ if path.len() > 1 && modules.contains_key(&child) => module = child,
+            _ if modules.contains_key(&child) => module = child,
             _ if place == 0 => break,
             _ => {
                 let reexports = paths(&split(&modules[&module]).0);
@@ -80,7 +80,8 @@ fn resolve(modules: &Modules, from: &Name, path: &Name) -> Name {
 fn entangled(modules: &Modules) -> Vec<String> {
     let mut imports = BTreeSet::new();
     for (name, code) in modules {
-        let used = paths(&split(code).1).into_iter().map(|path| resolve(modules, name, &path));
+        let used = paths(&split(code).1).into_iter().filter(|path| path.len() > 1);
+        let used = used.map(|path| resolve(modules, name, &path));
         imports.extend(used.filter(|used| used != name).map(|used| (name.clone(), used)));
     }
     loop {

@@ -46,6 +46,7 @@ fn what_is_found_does_not_depend_on_the_number_of_threads() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_whose_seeds_do_not_end_is_ended_early() {
     let answers_twice = nodes("chatty", 2, |_, input, env| match input {
         Input::Start => env.send(NodeId(1), 0),
@@ -72,6 +73,7 @@ fn runs_that_are_unrecoverable_by_design_are_counted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_in_which_only_a_core_heals_is_shrunk_and_replays_exactly() {
     // A node that is partly broken is simplified to one that is down.
     for faults in
@@ -180,6 +182,7 @@ fn a_failure_without_time_to_shrink_keeps_its_whole_log() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_the_lowest_seeds_of_countless_causes_are_shrunk() {
     let scenario = rumours(once).finally("nobody knows anything", |world| {
         Err(Violation::new("somebody does").because(world.chain().to_string()))

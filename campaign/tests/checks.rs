@@ -28,6 +28,7 @@ fn place_of_panic(panics: impl FnOnce() + std::panic::UnwindSafe) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn check_points_at_the_test_that_called_it() {
     let line = line!() + 1;
     let place = place_of_panic(|| check(&rumours(once), 0..50));

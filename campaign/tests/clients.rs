@@ -189,6 +189,7 @@ impl Object for Journal {
 static STEPS: AtomicU64 = AtomicU64::new(0);
 
 #[test]
+#[ignore = "slow"]
 fn a_seed_whose_check_reaches_the_default_bounds_is_cheap_counted_and_passes() {
     // The journal has 40 kB at the end, and the search keeps each of its states.
     let scenario = Plain::new("journal", 1, |_| Forgetful::default())

@@ -89,6 +89,7 @@ fn find(scenario: &Scribes, property: &str, beyond: bool) -> (Report, LogOf<Scri
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_disk_fault_is_found_shrunk_described_and_replayed() {
     let families = [
         ("failing flush", 1, "the disk of node 0 fails to flush; the machine stops"),

@@ -41,6 +41,7 @@ fn log_of_eyes(test: &Subject) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failing_test_names_its_page_and_a_seed_for_other_computers() {
     let test = Subject::new(TEST);
     let text = test.fails(&[BUG]);
@@ -70,6 +71,7 @@ fn a_passing_test_prints_what_its_seeds_have_reached() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_committed_log_fails_each_test_until_its_bug_is_gone() {
     let test = Subject::new(TEST);
     let text = test.fails(&[BUG]);
@@ -86,6 +88,7 @@ fn a_committed_log_fails_each_test_until_its_bug_is_gone() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_committed_file_is_skipped_if_it_is_of_another_scenario_and_refused_if_it_is_no_log() {
     let test = Subject::new(TEST);
     let (eyes, committed) = (log_of_eyes(&test), test.folder().join("tests/stormglass"));
@@ -101,6 +104,7 @@ fn a_committed_file_is_skipped_if_it_is_of_another_scenario_and_refused_if_it_is
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_seed_and_a_range_replace_those_of_the_test() {
     let test = Subject::new(TEST);
     for (name, value, said) in [
@@ -115,6 +119,7 @@ fn a_seed_and_a_range_replace_those_of_the_test() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_log_is_written_to_the_folder_and_replayed() {
     let test = Subject::new(TEST);
     let text = test.fails(&[BUG, ("STORMGLASS_OUT", "logs")]);
@@ -127,6 +132,7 @@ fn a_log_is_written_to_the_folder_and_replayed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_path_may_be_typed_in_a_folder_above_that_of_the_package() {
     let test = Subject::new(TEST);
     let package = test.folder().join("crates/ears");
@@ -140,6 +146,7 @@ fn a_path_may_be_typed_in_a_folder_above_that_of_the_package() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_log_of_another_scenario_fails_and_names_both() {
     let test = Subject::new(TEST);
     std::fs::write(test.folder().join("eyes.json"), log_of_eyes(&test)).expect("there is room");

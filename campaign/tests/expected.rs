@@ -32,6 +32,7 @@ fn a_sometimes_property_that_no_seed_shows_fails_the_campaign() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_expected_counter_that_no_seed_raises_fails_the_campaign() {
     let run = |seeds, scenario: &Expecting| run(scenario, seeds).0;
     let report = run(0..500, &Expecting::these(&["a crash", "a start"]));

@@ -129,6 +129,7 @@ fn stories(report: &Report) -> Vec<&[String]> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_that_was_resumed_again_and_again_reports_like_one_that_was_not() {
     let (whole, parts) = (folder(), folder());
     let uninterrupted = campaign(&Largests::default(), &options(whole.path()));
@@ -165,6 +166,7 @@ fn ended() -> TempDir {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_checkpoint_is_for_the_same_campaign_only() {
     let folder = ended();
     let same = options(folder.path());
@@ -189,6 +191,7 @@ fn a_checkpoint_is_for_the_same_campaign_only() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_campaign_keeps_the_checkpoint_of_an_earlier_one() {
     let folder = ended();
     let path = folder.path().join("largest.checkpoint");

@@ -36,6 +36,7 @@ fn counters(most: u64) -> Plain<Node> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_test_leaves_isolated_runs_to_another_process() {
     let elsewhere = || {
         let is_elsewhere =

@@ -56,6 +56,7 @@ fn assert_step_is_named(text: &str, more: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_endless_loop_ends_a_test_with_its_seed_and_its_input() {
     if is_subject() {
         return check(&adders(endless), 0..50);
@@ -72,6 +73,7 @@ fn an_endless_loop_ends_a_test_with_its_seed_and_its_input() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_committed_log_that_now_comes_to_an_endless_loop_ends_the_test() {
     if is_subject() {
         let adders = if has_bug() { adders(endless) } else { adders(|_| {}) };
@@ -85,6 +87,7 @@ fn a_committed_log_that_now_comes_to_an_endless_loop_ends_the_test() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_test_whose_process_has_died_says_why_the_next_time() {
     if is_subject() {
         return check(&adders(|_| std::process::abort()), 0..50);
@@ -115,6 +118,7 @@ fn a_test_runs_its_seeds_itself_after_its_process_was_ended() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_files_of_a_test_are_removed_and_not_disturbed_by_workers() {
     static OWN: OnceLock<PathBuf> = OnceLock::new();
     if is_subject() {

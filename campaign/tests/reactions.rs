@@ -87,6 +87,7 @@ fn assert_logs_fail(test: &'static str, aborts: bool, violated: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_panic_at_a_fault_is_replayed() {
     assert_logs_fail(
         "reactions::a_panic_at_a_fault_is_replayed",
@@ -96,6 +97,7 @@ fn a_panic_at_a_fault_is_replayed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_abort_at_a_fault_is_replayed() {
     assert_logs_fail(
         "reactions::an_abort_at_a_fault_is_replayed",

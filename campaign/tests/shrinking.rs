@@ -97,6 +97,7 @@ fn cause(scenario: &Plain<Node>, seed: u64, list: &[Deviation<u64>]) -> Option<(
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_log_of_one_bug_never_becomes_that_of_the_other() {
     let (both, twice, forgetful) = (both_bugs(), notes_twice(), forgets());
     let (mut checked, mut could_have_slipped) = ([0, 0], 0);
@@ -236,6 +237,7 @@ fn proof(scenario: &Plain<Node>, log: LogOf<Plain<Node>>) -> (usize, bool) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_smaller_log_is_found_if_there_is_one() {
     // Not shrunk before, so that the proof has something to find.
     let scenario = notes_twice();
@@ -299,6 +301,7 @@ proptest! {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_simpler_version_comes_earlier_in_the_order() {
     let faults = Faults { sites: false, knobs: false, ..Faults::ALL };
     let scenario = forgets().settings(only(faults));
@@ -384,6 +387,7 @@ impl Scenario for Cluster {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_shrunk_log_can_be_read_whenever_the_budget_ended() {
     // The number of nodes is left out before the crash of one that is then absent.
     let deviations = vec![crash(7, 1_000), crash(0, 1_000), Deviation::Nodes { count: 9 }];

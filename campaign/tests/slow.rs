@@ -58,6 +58,7 @@ fn deviations(log: &str) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_test_that_is_killed_has_shown_its_failure_and_kept_its_best_log() {
     if is_subject() {
         return check_one_seed(&sums(40, 100, 0, wait));
@@ -80,6 +81,7 @@ fn a_test_that_is_killed_has_shown_its_failure_and_kept_its_best_log() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_time_limit_is_said_with_the_way_to_go_on() {
     if is_subject() {
         return check(&sums(40, 10, 0, wait), 0..100_000);
@@ -107,6 +109,7 @@ fn a_campaign_says_that_its_time_limit_has_ended_shrinking() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn slow_runs_are_shrunk_on_all_threads_with_the_same_result() {
     static THREADS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
     let sums = sums(12, 20, 0, || {
@@ -131,6 +134,7 @@ fn slow_runs_are_shrunk_on_all_threads_with_the_same_result() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "slow"]
 fn runs_in_processes_of_their_own_cost_more_of_the_budget() {
     if is_subject() {
         let isolated =

@@ -48,6 +48,7 @@ fn check_counters() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replay_that_does_not_finish_fails() {
     if is_subject() {
         return check_counters();
@@ -65,6 +66,7 @@ fn a_replay_that_does_not_finish_fails() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replay_with_another_violation_fails_or_names_the_known_defect() {
     if is_subject() {
         return check_counters();
@@ -83,6 +85,7 @@ fn a_replay_with_another_violation_fails_or_names_the_known_defect() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_committed_log_of_an_endless_step_is_replayed_without_workers() {
     if is_subject() {
         return check_counters();

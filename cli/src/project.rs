@@ -34,7 +34,13 @@ pub(crate) fn advice(session: &Session, log: &RawLog) -> String {
             return format!("your project has it: cargo run{place} --example {example} -- {line}");
         }
         if let Some(test) = target(&project.join("tests"), &[&name, "check("]) {
-            return format!("your test replays it: {replay}{place} --test {}", quoted(&test));
+            // Without automatic targets, the file may be a module of another one.
+            let text = fs::read_to_string(&manifest).unwrap_or_default();
+            let target = match text.contains("autotests") {
+                true => String::new(),
+                false => format!(" --test {}", quoted(&test)),
+            };
+            return format!("your test replays it: {replay}{place}{target}");
         }
     }
     format!("to replay it, run in the project that has it: {replay}")

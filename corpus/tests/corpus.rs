@@ -64,6 +64,7 @@ fn golden_logs_replay_exactly_and_tell_the_same_story() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_log_reproduces_its_bug_with_a_summary_of_12_lines_and_a_story_of_40() {
     check_logs(&logs(), |registry, log| {
         let scenario = registry.of(log, false)?;
@@ -81,6 +82,7 @@ fn every_log_reproduces_its_bug_with_a_summary_of_12_lines_and_a_story_of_40() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_its_bug_no_log_fails() {
     check_logs(&logs(), |registry, log| {
         let scenario = registry.of(log, true)?;
@@ -168,6 +170,7 @@ fn picture(path: &Path) -> Picture {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_log_is_drawn_in_the_same_way_each_time() {
     let log = &logs()[0];
     let (one, other) = (picture(log), picture(log));

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use stormglass_kernel::faults::{FAILING_SYNC, FULL_DISK};
 use stormglass_kernel::{Classifier, DiskCall, plane_of};
-use stormglass_machine::{FaultSwitch, Kind, NodeId, Rng};
+use stormglass_machine::{FaultFamily, FaultSwitch, Kind, NodeId, Rng};
 use stormglass_simulator::builder::{Checks, Draw, Receivers, Setup, Workload};
 use stormglass_simulator::{
     Checker, Clients, Isolation, Knob, Knobs, LoggedRequest, MachineInfo, Property, Reply,
@@ -395,10 +395,13 @@ where
             }
         };
         let faults = &self.setup.settings.faults;
-        let switches = &self.setup.switches;
+        let is_on = |family: FaultFamily| {
+            let is_its = |switch: &&FaultSwitch| [family.on(), family.off()].contains(switch);
+            self.setup.switches.iter().rfind(is_its) == Some(&family.on())
+        };
         let calls = [
-            (DiskCall::Write, faults.full_disk || switches.contains(&FULL_DISK.on())),
-            (DiskCall::Sync, faults.failing_flush || switches.contains(&FAILING_SYNC.on())),
+            (DiskCall::Write, faults.full_disk || is_on(FULL_DISK)),
+            (DiskCall::Sync, faults.failing_flush || is_on(FAILING_SYNC)),
         ];
         let failing = calls.into_iter().filter_map(|(call, fails)| fails.then_some(call));
         let Servers { classifiers, rules, .. } = &self.servers;

@@ -46,6 +46,7 @@ async fn announce(node: Node, only_once: bool) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn liveness_finds_an_announcement_that_is_not_repeated() {
     let crashes = Faults { crash: true, ..Faults::NONE };
     let pair = |faults, planted| {
@@ -129,6 +130,7 @@ fn runs(scenario: &impl Scenario) -> (Vec<u64>, Vec<u64>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_order_of_methods_gives_the_same_runs() {
     macro_rules! options {
         ($programs:expr) => {

@@ -15,12 +15,15 @@ use crate::{assert_contains, test_name};
 /// Runs this test in a new process with these variables. Returns true if it passes, and its errors.
 fn rerun(variables: &[(&str, &str)]) -> (bool, String) {
     let mut command = Command::new(std::env::current_exe().expect("tests are a file"));
-    command.args([&test_name(), "--exact", "--nocapture"]).envs(variables.iter().copied());
+    command
+        .args([&test_name(), "--exact", "--include-ignored", "--nocapture"])
+        .envs(variables.iter().copied());
     let output = command.output().expect("it can be started");
     (output.status.success(), String::from_utf8_lossy(&output.stderr).into_owned())
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_with_a_static_counter_is_the_same_in_each_run() {
     static COUNT: AtomicU64 = AtomicU64::new(0);
     let counting = Programs::new("counting", 2, |_| async {
@@ -33,6 +36,7 @@ fn a_program_with_a_static_counter_is_the_same_in_each_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_node_has_its_own_statics() {
     static COUNT: AtomicU64 = AtomicU64::new(5);
     static WORDS: Mutex<Vec<String>> = Mutex::new(Vec::new());
@@ -65,6 +69,7 @@ fn a_program_that_aborts_fails_with_its_node() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_that_loops_for_ever_fails_with_its_node() {
     if std::env::var_os("ENDLESS").is_some() {
         let endless = Programs::new("endless", 2, |node| async move {

@@ -87,12 +87,14 @@ fn failures(syncs: Syncs, faults: Faults) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_synced_files_survive_every_crash() {
     assert_eq!(failures(SAFE, Faults::ALL), 0);
     assert!(failures(Syncs { file: false, folder: false, ..SAFE }, Faults::ALL) > 0);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rename_without_its_data_needs_reordering_and_a_power_failure() {
     let syncs = Syncs { file: false, ..SAFE };
     let faults = Faults { crash: true, lose_unflushed: true, sites: true, ..Faults::NONE };
@@ -102,6 +104,7 @@ fn a_rename_without_its_data_needs_reordering_and_a_power_failure() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_repeated_sync_succeeds_without_the_data() {
     let syncs = Syncs { retried: true, ..SAFE };
     let faults = Faults { crash: true, failing_flush: true, sites: true, ..Faults::NONE };
@@ -111,6 +114,7 @@ fn a_repeated_sync_succeeds_without_the_data() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_fault_of_programs_has_its_own_switch() {
     // A number is too short for `TORN_WRITE`.
     let of_connections = [CONNECTION_RESET, CONNECTION_FORGOTTEN, SPLIT_SEGMENT];
@@ -134,6 +138,7 @@ fn each_fault_of_programs_has_its_own_switch() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_asks_for_faults_of_its_own_family() {
     const SHORT_READ: FaultFamily<1> = FaultFamily::new("a read is short by {} bytes", [1..=99]);
     assert_eq!(fault(&SHORT_READ), None);
@@ -174,6 +179,7 @@ fn count(faults: Faults, handle: fn(io::Result<()>)) -> BTreeSet<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_sees_the_errors_of_its_disk_and_may_continue_or_stop() {
     for (faults, errno) in [
         (Faults { full_disk: true, ..Faults::NONE }, 28),

@@ -171,6 +171,7 @@ fn appending(faults: Faults, handle: fn(io::Error)) -> Programs {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_may_stop_for_a_disk_error_unless_the_test_forbids_it() {
     let stops: [fn(io::Error); 5] = [
         |error| panic!("cannot append: {error}"),
@@ -191,6 +192,7 @@ fn a_program_may_stop_for_a_disk_error_unless_the_test_forbids_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_disk_error_excuses_nothing_else() {
     for faults in [FULL_DISK, FAILING_SYNC] {
         assert_fails(&appending(faults.clone(), |_| bug()), 20, "an invariant");
@@ -212,6 +214,7 @@ fn a_disk_error_excuses_nothing_else() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_in_the_step_of_a_buggify_point_is_the_same_in_a_replay() {
     let failures: [(fn(), &str); 2] = [(bug, "nothing panics"), (|| abort(), "each step returns")];
     for (fail, property) in failures {

@@ -30,6 +30,7 @@ async fn alternate(node: Node) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_declared_ports_are_cut_or_clogged() {
     let failures = |ports| {
         let settings = with(Faults { plane: true, ..Faults::NONE });

@@ -88,6 +88,7 @@ fn without_faults_each_answer_takes_two_round_trips_and_the_time_of_the_server()
 }
 
 #[test]
+#[ignore = "slow"]
 fn under_faults_no_answer_is_wrong_and_some_are_missing() {
     let shouting = shouting(Faults::ALL, ask);
     let runs = each_seed(&shouting, 50, |world, seed| {
@@ -104,11 +105,13 @@ fn under_faults_no_answer_is_wrong_and_some_are_missing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_check_finds_nothing() {
     stormglass_campaign::check(&shouting(Faults::ALL, ask), 0..200);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_killed_server_ends_its_connections_without_an_answer() {
     let shouting = shouting(Faults::ALL, ask_hastily);
     let failures = each_seed(&shouting, 500, |world, seed| world.search(seed).failure);

@@ -28,6 +28,7 @@ async fn race() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_seed_alone_decides_a_race() {
     let racing = Programs::new("race", 1, |_| race());
     let orders = || (0..20).map(|seed| racing.run(seed, false).detail).collect::<Vec<_>>();

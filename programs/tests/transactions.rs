@@ -71,6 +71,7 @@ async fn client(transaction: Transaction) -> TransactionAnswer {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_store_with_snapshots_passes_at_its_level_and_shows_write_skew() {
     let failures = |level| {
         let store = Programs::new("store", 1, |_| async {

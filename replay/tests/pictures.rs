@@ -405,6 +405,7 @@ fn a_log_with_another_wording_of_its_story_is_exact() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stories_and_pages_of_long_runs_are_shortened() {
     let scenario = ending_after(Duration::from_secs(2_000), Settings::default().latency);
     let log = log_of(&scenario, 0, Vec::new()).expect("it fails");

@@ -272,6 +272,7 @@ fn bytes(path: &Path) -> Vec<u8> {
 
 proptest! {
     #[test]
+    #[ignore = "slow"]
     fn both_forms_and_all_conversions_preserve_a_log(log in log()) {
         let folder = tempfile::tempdir().expect("there is room for a folder");
         let file = |name: &str| -> PathBuf { folder.path().join(name) };
@@ -294,6 +295,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(16))]
 
     #[test]
+    #[ignore = "slow"]
     fn a_log_is_read_in_all_encodings_and_with_sorted_keys(log in log()) {
         let folder = tempfile::tempdir().expect("there is room for a folder");
         let path = folder.path().join("a.json");

@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 
 use stormglass_campaign::{Options, Report};
 use stormglass_replay::RawLog;
-use stormglass_scenarios::fabric::Fabric;
+use stormglass_scenarios::fabric::{Fabric, Gossip};
 use stormglass_scenarios::{raft, registry};
-use stormglass_simulator::World;
+use stormglass_simulator::{Failure, Scenario, World};
 
 /// Runs a campaign for each of the chosen scenarios. In a strict one, known defects fail.
 fn reports(is_chosen: impl Fn(&str) -> bool, seeds: u64, strict: bool) -> Vec<Report> {
@@ -112,9 +112,15 @@ fn fixed_defects_of_replica_and_raft_are_absent() {
 #[test]
 fn the_logs_of_fixed_defects_of_the_fabric_pass() {
     for (path, raw) in regressions("fabric") {
-        let scenario = Fabric::named(&raw.head().scenario).expect("it is of the composed node");
-        let log = raw.read(&scenario).expect("it fits its scenario");
-        let replayed = World::new(&scenario).replay(log.seed, &log.deviations, u64::MAX);
-        assert_eq!(replayed.outcome.failure, None, "{}", path.display());
+        let failure = match Fabric::named(&raw.head().scenario) {
+            Some(composed) => failure_of(&composed, &raw),
+            None => failure_of(&Gossip::new(None), &raw),
+        };
+        assert_eq!(failure, None, "{}", path.display());
     }
+}
+
+fn failure_of(scenario: &impl Scenario, raw: &RawLog) -> Option<Failure> {
+    let log = raw.read(scenario).expect("it fits its scenario");
+    World::new(scenario).replay(log.seed, &log.deviations, u64::MAX).outcome.failure
 }

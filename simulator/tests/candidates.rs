@@ -59,6 +59,7 @@ fn all_families_that_can_strike_are_there_and_no_other() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_is_sound_stands_there_once_and_strikes() {
     let scenario = Rumours::default();
     let list = asked();

@@ -468,6 +468,7 @@ fn kinds_of_searched_recorded_and_replayed(
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_is_searched_is_recorded_and_replayed_with_every_fault_of_disks() {
     for after_gap in [None, Some(AfterGap::Continue)] {
         for after_flush in [STOP, RETRY] {

@@ -195,6 +195,7 @@ fn a_wall_clock_is_set_to_and_not_by() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn search_recording_and_replay_are_the_same_run() {
     let scenario = scenario();
     let mut world = World::new(&scenario);

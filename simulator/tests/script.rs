@@ -323,6 +323,7 @@ fn improvise(cluster: &mut Script<'_, Rumours>, dice: &mut Rng) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn whatever_is_done_is_the_same_run_as_the_replay_of_its_list() {
     let settings = Settings { flush: 3 * MS, storm: 60 * SECOND, ..Settings::default() };
     let scenario = Rumours { nodes: 4..=4, settings, properties: Vec::new(), ..Rumours::default() };

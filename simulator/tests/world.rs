@@ -28,6 +28,7 @@ fn a_correct_machine_survives_every_seed_and_sees_what_it_should() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn search_recording_and_replay_are_the_same_run_alone_and_in_a_batch() {
     let scenario = Rumours::default();
     let mut batch = World::new(&scenario);

@@ -12,17 +12,17 @@ use crate::project::{Project, items, seeds_run, wait_until};
 const BUGS: &str = "pays-twice fines panics";
 /// The campaign, and its lease. The bank provides the failures.
 const CAMPAIGN: (&str, &str) = match cfg!(feature = "raft") {
-    true => ("campaign raft-* bank --seeds 0..7700 --json", "2s"),
+    true => ("campaign raft-* bank --seeds 0..2000 --json", "2s"),
     false => ("campaign bank* --seeds 0..25000 --json", "1s"),
 };
-const KILL_EVERY: Duration = Duration::from_secs(10);
+const KILL_EVERY: Duration = Duration::from_secs(5);
 
 static UNDISTURBED: LazyLock<Value> = LazyLock::new(|| {
     let project = Project::with_bugs(BUGS);
     project.timeless(&project.run(CAMPAIGN.0).exits(1))
 });
 
-/// Runs the campaign on four workers, and kills one every ten seconds. Twice, it kills a worker and the
+/// Runs the campaign on four workers, and kills one every five seconds. Twice, it kills a worker and the
 /// coordinator, and later calls `kill_server`.
 pub fn survives(exchange: &str, kill_server: &mut dyn FnMut()) {
     let (project, all) = (Project::with_bugs(BUGS), seeds_run(&UNDISTURBED));

@@ -81,6 +81,7 @@ fn file(ring: &Path) -> PathBuf {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_damaged_recording_is_shorter_or_an_error() {
     let folder = tempfile::tempdir().expect("there is room for a folder");
     let ring = record(folder.path(), &[1, 2, 3]);

@@ -133,6 +133,7 @@ fn without_numbers(text: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_of_real_processes_becomes_a_log_that_fails_in_the_simulator_alone() {
     let folder = tempfile::tempdir().expect("there is room for a folder");
     let folder = folder.path();

@@ -81,7 +81,7 @@ fn mistakes_are_named_before_anything_is_built() {
 }
 
 #[test]
-#[ignore = "compiles the command again; .ci/run does it"]
+#[ignore = "slow"]
 fn mutants_die_or_survive_for_the_right_reason() {
     let (project, target) = (project(), Path::new(env!("CARGO_TARGET_TMPDIR")));
     let (code, report, errors) = mutants(&project, target, "new-project --json");

@@ -27,7 +27,10 @@ impl Subject {
     /// The command that runs the test. As by default, the harness captures what the test prints.
     pub fn command(&self, variables: &[(&str, &str)]) -> Command {
         let mut command = Command::new(std::env::current_exe().expect("tests are a file"));
-        command.args([self.test, "--exact"]).current_dir(self.folder()).env_remove(SHOWN.0);
+        command
+            .args([self.test, "--exact", "--include-ignored"])
+            .current_dir(self.folder())
+            .env_remove(SHOWN.0);
         for name in ["SEED", "SEEDS", "LOG", "SKIP"] {
             command.env_remove(format!("STORMGLASS_{name}"));
         }

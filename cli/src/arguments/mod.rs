@@ -392,7 +392,7 @@ Examples:
   stormglass shrink LOG --prove --prove-runs 5000000
 
 --prove then tries all smaller lists of deviations. If one of them fails, it is shrunk and \
-written; if none does, the log is as small as possible. docs/results/shrinking.md defines which lists are \
+written; if none does, the log is as small as possible. docs/reference/shrinking.md defines which lists are \
 tried.
 
 Ctrl-C ends the command with the smallest log so far. Without --out, the next call continues from \

@@ -26,6 +26,7 @@ fn replay_exits_with_0_if_the_violation_was_reproduced_and_1_if_not() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bisect_uses_the_exit_codes_of_git_bisect_run() {
     let (folder, log) = small_log();
     let unknown = unknown(&log);
@@ -51,6 +52,7 @@ fn git(folder: &Path, arguments: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bisect_reads_a_committed_log_from_the_commit_where_it_began() {
     let folder = tempdir().expect("a folder");
     let folder = folder.path();

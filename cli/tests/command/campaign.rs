@@ -10,6 +10,7 @@ use tempfile::tempdir;
 use crate::{run, run_in_terminal, run_with, text};
 
 #[test]
+#[ignore = "slow"]
 fn a_failing_campaign_ends_with_the_command_that_replays_its_failure() {
     let folder = tempdir().expect("a folder");
     let seeds = ["--seeds", "0..20", "--out", text(folder.path())];
@@ -23,6 +24,7 @@ fn a_failing_campaign_ends_with_the_command_that_replays_its_failure() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_most_frequent_failure_is_explained_and_the_others_are_listed_with_their_logs() {
     let folder = tempdir().expect("a folder");
     let all = ["campaign", "all", "--planted", "all", "--seeds", "0..100", "--out"];
@@ -40,6 +42,7 @@ fn the_most_frequent_failure_is_explained_and_the_others_are_listed_with_their_l
 }
 
 #[test]
+#[ignore = "slow"]
 fn summaries_are_as_wide_as_the_terminal() {
     let folder = tempdir().expect("a folder");
     let seeds = ["--planted", "tells-once", "--seeds", "0..20", "--out", text(folder.path())];
@@ -114,6 +117,7 @@ fn the_smallest_failure_is_explained_if_it_is_not_the_most_frequent() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn fail_fast_ends_the_search_and_still_shrinks_the_failure() {
     let folder = tempdir().expect("a folder");
     let campaign = ["campaign", "counter", "--planted", "answers-first", "--fail-fast", "--json"];

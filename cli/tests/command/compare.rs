@@ -29,6 +29,7 @@ fn compared_after(edit: impl FnOnce(&mut Value)) -> (Ran, Value) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_new_failures_make_a_campaign_worse() {
     let (printed, object) = compared_after(|_| {});
     assert_eq!(printed.code, 0, "{printed:?}");

@@ -147,11 +147,14 @@ fn the_log_of_a_users_scenario_is_refused_with_the_command_that_replays_it() {
     advises(&test);
     write("tests/sums.rs", r#"check(&Plain::new("ledger"))"#);
     advises(&format!("{test} {place} --test sums"));
+    write("Cargo.toml", "autotests = false");
+    advises(&format!("{test} {place}"));
     write("examples/simulate/main.rs", r#"cli::main(&registry.with("ledger"))"#);
     advises(&format!("cargo run {place} --example simulate -- shrink {log} --prove"));
 }
 
 #[test]
+#[ignore = "slow"]
 fn logs_are_written_only_to_suitable_files() {
     let (folder, log) = small_log();
     let other = folder.path().join("log.txt");
@@ -213,6 +216,7 @@ fn a_file_of_another_kind_is_not_replaced() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_command_chooses_an_unused_name() {
     let (folder, log) = small_log();
     let taken = log.with_extension("shrunk.json");

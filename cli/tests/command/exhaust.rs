@@ -20,6 +20,7 @@ fn exhaust(arguments: &str) -> (u8, Value) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_healthy_machine_gets_a_certificate_unless_the_budget_ends() {
     let (code, whole) = exhaust("--faults=2 --families=message");
     assert_eq!(

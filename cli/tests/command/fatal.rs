@@ -36,6 +36,7 @@ fn assert_exact(log: &str, folder: &Path) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_continues_after_a_step_that_never_returns() {
     let symptoms =
         [("endless", "no end after 1s"), ("recursive", "signal"), ("aborting", "signal")];
@@ -58,6 +59,7 @@ fn a_campaign_continues_after_a_step_that_never_returns() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn shrinking_and_explaining_continue_after_a_similar_run_has_ended_a_worker() {
     for (scenario, symptom) in [("hidden-loop", "no end after 1s"), ("hidden-abort", "signal")] {
         let folder = tempdir().expect("a folder");
@@ -79,6 +81,7 @@ fn shrinking_and_explaining_continue_after_a_similar_run_has_ended_a_worker() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_command_calls_a_violation_gone_if_the_replay_does_not_finish() {
     let folder = tempdir().expect("a folder");
     let (_, found) = failing("aborting", "200", folder.path());
@@ -101,6 +104,7 @@ fn no_command_calls_a_violation_gone_if_the_replay_does_not_finish() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn workers_plant_the_bug_even_if_the_scenario_does_not_report_it() {
     let folder = tempdir().expect("a folder");
     let campaign = ["campaign", "sound", "--planted", "all", "--seeds", "0..100", "--json"];

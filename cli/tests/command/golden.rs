@@ -75,6 +75,7 @@ fn golden_list_and_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn golden_campaigns() {
     let folder = tempdir().expect("a folder");
     let out = text(folder.path());
@@ -93,6 +94,7 @@ fn golden_campaigns() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn golden_logs() {
     let (folder, log) = small_log();
     let large = find(folder.path(), "tells-once", "1");

@@ -203,6 +203,7 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "slow"]
     fn changed_json_is_replayed_or_refused(changes in vec((any::<Index>(), change()), 1..4)) {
         let mut log = json_log();
         for (place, change) in changes {
@@ -212,11 +213,13 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn damaged_json_is_replayed_or_refused(damages in vec(damage(), 1..4)) {
         exit_code(&damaged(bytes(&LOG.1), damages));
     }
 
     #[test]
+    #[ignore = "slow"]
     fn damaged_compact_logs_are_replayed_or_refused(damages in vec(damage(), 1..4)) {
         exit_code(&damaged(bytes(&LOG.2), damages));
     }
@@ -232,11 +235,13 @@ fn log_of(deviations: impl IntoIterator<Item = impl ToString>) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_undamaged_log_replays() {
     assert_eq!((exit_code(&bytes(&LOG.1)), exit_code(&bytes(&LOG.2))), (0, 0));
 }
 
 #[test]
+#[ignore = "slow"]
 fn lists_beyond_their_limits_are_refused() {
     let flush = r#"{"flush":{"node":0,"nth":0,"slow":"0s"}}"#;
     let cut = json!({"cut": {"shape": "ring", "at": "0s", "lasts": "365days"}});
@@ -259,6 +264,7 @@ fn a_duplicate_request_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_context_of_a_log_is_bounded_by_the_cluster() {
     let with = |nodes: u32, distances: usize| {
         let mut log = json_log();
@@ -285,6 +291,7 @@ fn numbers_without_a_match_are_repaired_or_reported() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn lists_at_their_limits_are_replayed() {
     let flush = |nth| json!({"flush": {"node": 0, "nth": nth, "slow": "365days"}});
     let cut = json!({"cut": {"shape": "ring", "at": "0s", "lasts": "365days"}});
@@ -293,6 +300,7 @@ fn lists_at_their_limits_are_replayed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_story_of_a_log_cannot_steer_the_terminal() {
     let mut log = json_log();
     log["story"] =

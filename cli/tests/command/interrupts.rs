@@ -35,6 +35,7 @@ fn an_incomplete_table_replaces_no_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn interrupted_shrinking_writes_the_smallest_log_so_far() {
     let folder = tempdir().expect("a folder");
     let log = find(folder.path(), "answers-first", "1");

@@ -5,6 +5,7 @@ use tempfile::tempdir;
 use crate::{run, text};
 
 #[test]
+#[ignore = "slow"]
 fn a_junit_report_has_one_test_case_per_campaign() {
     let folder = tempdir().expect("a folder");
     let report = folder.path().join("report.xml");

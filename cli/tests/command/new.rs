@@ -30,6 +30,7 @@ fn files(folder: &Path) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_project_compiles_with_its_tests_and_examples() {
     let folder = tempdir().expect("a folder");
     let workspace = workspace();

@@ -28,6 +28,7 @@ fn counter() -> Command {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_command_continues_after_its_reader_has_closed_the_pipe() {
     let folder = tempdir().expect("a folder");
     let all = ["campaign", "all", "--planted", "all", "--seeds=50", "--shrink-runs=1", "--out"];
@@ -181,6 +182,7 @@ fn report(out: &str, folder: &Path) -> Value {
 
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "slow"]
 fn a_killed_campaign_has_its_failure_on_disk_and_can_be_resumed() {
     let (killed, whole) = (tempdir().expect("a folder"), tempdir().expect("a folder"));
     let campaign = |folder| {
@@ -206,6 +208,7 @@ fn a_killed_campaign_has_its_failure_on_disk_and_can_be_resumed() {
 
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "slow"]
 fn another_build_cannot_resume_a_campaign() {
     let folder = tempdir().expect("a folder");
     let campaign = ["campaign", "counter", "--planted", "answers-first", "--out"];

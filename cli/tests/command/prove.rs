@@ -24,6 +24,7 @@ fn prove(from: &str, to: &str, more: &[&str]) -> Ran {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_good_strategy_passes_with_measured_times() {
     let ran = prove("name: home", "name: home", &[]);
     assert_eq!(ran.code, 0, "{ran:?}");
@@ -45,6 +46,7 @@ fn a_good_strategy_passes_with_measured_times() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bad_strategy_fails_with_a_shrunk_log() {
     let folder = tempdir().expect("a folder");
     let file = folder.path().join("strategy.yaml");

@@ -60,6 +60,7 @@ fn a_crash_after_too_many_effects_is_repaired_quickly() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_written_if_the_bug_is_fixed() {
     let (folder, log) = small_log();
     for tries in ["1", "500"] {

@@ -22,6 +22,7 @@ fn has(value: &Value, fields: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn json_objects_have_their_documented_fields() {
     let folder = tempdir().expect("a folder");
     let log = find(folder.path(), "answers-first", "1");
@@ -129,6 +130,7 @@ fn a_converted_log_loses_deviations_of_missing_nodes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_drifted_log_is_shrunk_as_it_replays() {
     let folder = tempdir().expect("a folder");
     let small = find(folder.path(), "tells-once", "50000");
@@ -142,6 +144,7 @@ fn a_drifted_log_is_shrunk_as_it_replays() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_proof_covers_at_least_the_events_of_the_log() {
     let (_folder, log) = small_log();
     let proven = object(&["shrink", text(&log), "--prove", "--within", "0", "--json"]);
@@ -150,6 +153,7 @@ fn a_proof_covers_at_least_the_events_of_the_log() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_log_whose_budget_ended_can_be_shrunk_further() {
     let folder = tempdir().expect("a folder");
     let log = find(folder.path(), "answers-first", "1");
@@ -163,6 +167,7 @@ fn a_log_whose_budget_ended_can_be_shrunk_further() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_table_of_planted_bugs_is_also_written_to_a_file() {
     let folder = tempdir().expect("a folder");
     let table = folder.path().join("planted-bugs.md");

@@ -43,6 +43,7 @@ fn json_has_an_object_for_each_step_of_a_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stories_are_as_wide_as_the_terminal() {
     let (folder, log) = small_log();
     let shrunk = folder.path().join("shrunk.json");

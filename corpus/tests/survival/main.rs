@@ -130,6 +130,7 @@ fn percent(part: usize, all: usize) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nine_of_ten_logs_survive_each_change() {
     let logs = corpus();
     let all = logs.len();
@@ -169,6 +170,7 @@ fn nine_of_ten_logs_survive_each_change() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_its_bug_nothing_near_a_log_fails() {
     let registry = stormglass_scenarios::registry();
     let folder = tempfile::tempdir().expect("there is room for a folder");

@@ -210,6 +210,14 @@ impl Sites {
             return None;
         }
         let index = self.index_of(point);
+        let known = &self.sites[index].point;
+        // They would share the switch of the first that any seed reaches.
+        assert!(
+            (core::ptr::eq(known.family, point.family) || known.family == point.family)
+                && known.is_on_by_default == point.is_on_by_default,
+            "two fault families or buggify points are described as {:?}; reword one",
+            point.description
+        );
         if !self.sites[index].is_allowed {
             return None;
         }
@@ -381,6 +389,15 @@ mod tests {
             more.retain(|name| name != "new");
             assert_eq!(more, active(seed, &NAMES));
         }
+    }
+
+    #[test]
+    #[should_panic(expected = "described as \"early\"; reword one")]
+    fn two_families_with_one_description_are_refused() {
+        let mut sites = Sites::default();
+        sites.list([(NODES[0], "early".to_owned(), 0)]);
+        ask(&mut sites, NODES[0], "early");
+        sites.ask(NODES[0], crate::FaultFamily::new("other", []).described_as("early").point());
     }
 
     #[test]

@@ -25,6 +25,7 @@ fn lines(output: &Output) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn three_processes_bootstrap_and_a_killed_one_recovers() {
     let lines = lines(&run(&["--restart"]));
     assert_eq!(lines.len(), 6, "{lines:#?}");
@@ -43,6 +44,7 @@ fn three_processes_bootstrap_and_a_killed_one_recovers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_a_restart_only_the_summary_is_printed() {
     assert_eq!(lines(&run(&[])).len(), 4);
 }

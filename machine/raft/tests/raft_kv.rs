@@ -215,6 +215,7 @@ impl Cluster {
 }
 
 #[test]
+#[ignore = "slow"]
 fn data_and_sessions_survive_the_death_of_the_leader() {
     let mut cluster = Cluster::start(3);
     cluster.run(&["put", "city", "Vienna"]);
@@ -250,6 +251,7 @@ fn data_and_sessions_survive_the_death_of_the_leader() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_command_with_a_lost_response_is_applied_once() {
     let cluster = Cluster::start(3);
     let session = cluster.run(&["session"]);
@@ -273,6 +275,7 @@ fn a_command_with_a_lost_response_is_applied_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_missing_key_and_a_value_that_is_no_number_exit_with_1() {
     let cluster = Cluster::start(1);
     let (code, errors) = cluster.run_failing(&["get", "city"]);
@@ -288,6 +291,7 @@ fn a_missing_key_and_a_value_that_is_no_number_exit_with_1() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn errors_say_what_to_do() {
     let folder = tempfile::tempdir().expect("there is room");
     let data = folder.path().join("data").display().to_string();

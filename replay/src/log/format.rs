@@ -106,8 +106,18 @@ pub fn is_same_panic(one: (&str, &str), other: (&str, &str)) -> bool {
 fn panic_of<'p>((place, message): (&'p str, &'p str)) -> (Option<&'p str>, Vec<&'p str>) {
     let words = message.lines().next().unwrap_or_default().split(|c: char| c.is_ascii_digit());
     let file = place.rsplit_once(':').map(|(file, _)| file);
+    let file = MOVED.iter().find(|(now, _)| file == Some(now)).map(|(_, then)| *then).or(file);
     (file, words.filter(|word| !word.is_empty()).collect())
 }
+
+/// Files of Stormglass that panic at wrong arguments, and their names in logs of the first release.
+const MOVED: [(&str, &str); 5] = [
+    ("src/rng.rs", "src/dice.rs"),
+    ("world/cluster.rs", "src/cluster.rs"),
+    ("scenario/closures.rs", "src/closures.rs"),
+    ("scenario/knob.rs", "src/knob.rs"),
+    ("scenario/tolerance.rs", "src/tolerance.rs"),
+];
 
 /// Fails at the first deviation too many, before it takes more memory.
 fn read_deviations<'de, D, R>(from: D) -> Result<Vec<Deviation<R>>, D::Error>
@@ -314,6 +324,8 @@ mod tests {
         assert!(then.is_of(&failure(NO_PANIC, "src/log.rs:345", "index 11 of 9")));
         assert!(!then.is_of(&failure(NO_PANIC, "src/vote.rs:12", "index 7 of 3")));
         assert!(!then.is_of(&failure(NO_PANIC, "src/log.rs:13", "there is no leader")));
+        let then = expected(failure(NO_PANIC, "src/dice.rs:91", "nothing is below 0"));
+        assert!(then.is_of(&failure(NO_PANIC, "src/rng.rs:91", "nothing is below 0")));
         let then = expected(failure("order", "src/log.rs:12", "index 7 of 3"));
         assert!(!then.is_of(&failure("order", "src/log.rs:345", "index 11 of 9")));
     }

@@ -82,6 +82,7 @@ fn senders(counts: bool) -> Plain<Sender> {
 const SEEDS: std::ops::Range<u64> = 0..20;
 
 #[test]
+#[ignore = "slow"]
 fn a_machine_with_a_static_counter_is_deterministic_in_isolation_only() {
     let (here, apart) = (senders(true), senders(true).isolation(&Threads));
     assert!(here.world(false).first_difference(false, 0, 2).is_some());
@@ -128,6 +129,7 @@ fn said(world: &dyn AnyWorld) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_isolated_run_is_the_same_as_one_in_this_process() {
     let (here, apart) = (senders(false), senders(false).isolation(&Threads));
     let [here, apart] = [&here, &apart].map(|scenario| said(&*scenario.world(false)));

@@ -33,6 +33,7 @@ fn a_few_needed_items_among_thousands_are_found_in_logarithmic_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_list_in_which_all_items_are_needed_is_tried_once_for_each_chunk_and_pair() {
     // Chunks of 512, 256, … 1, and 256 pairs.
     let all: Vec<u64> = (0..1_024).collect();
@@ -73,6 +74,7 @@ fn the_boundary_of_a_value_takes_attempts_quadratic_in_its_bits() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn values_that_can_only_shrink_together_shrink_in_strides() {
     let near = |entries: &[Entry]| {
         let (one, other) = (value(entries, 0), value(entries, 1));

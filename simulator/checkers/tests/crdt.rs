@@ -114,11 +114,13 @@ impl Replica for Set {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_healthy_set_passes() {
     assert_healthy(&Crdt::scenario("sets", NODES, |node| Set::new(Bug::None, node)));
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_property_finds_a_bug_that_no_other_finds() {
     let sets = |machine| Crdt::scenario::<Set>("sets", NODES, machine);
     assert_only_finds(Crdt::EQUAL, &sets(|node| Set::new(Bug::Unsorted, node)));

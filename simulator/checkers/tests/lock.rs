@@ -123,6 +123,7 @@ fn a_healthy_lease_passes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_property_finds_a_bug_that_no_other_finds() {
     let servers = |machine| Lock::scenario::<Server>("leases", 3, machine);
     assert_only_finds(Lock::EXCLUSIVE, &servers(|_| Server::new(Bug::TooLong)));

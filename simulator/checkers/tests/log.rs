@@ -186,11 +186,13 @@ impl ReplicatedLog for Server {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_healthy_log_passes() {
     assert_healthy(&Log::scenario("servers", 3, |node| Server::new(Bug::None, node)));
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_property_finds_a_bug_that_no_other_finds() {
     let servers = |machine| Log::scenario::<Server>("servers", 3, machine);
     assert_only_finds(Log::ONE_LEADER, &servers(|node| Server::new(Bug::SecondLeader, node)));

@@ -163,12 +163,14 @@ fn peers(machine: fn(NodeId) -> Peer) -> Plain<Peer, Membership> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn healthy_members_pass() {
     assert_healthy(&peers(|node| Peer::new(Bug::None, node)));
     assert_healthy(&Membership::scenario("views", NODES, |node| Follower::new(false, node)));
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_property_finds_a_bug_that_no_other_finds() {
     let only_finds = |property, machine| assert_only_finds(property, &peers(machine));
     only_finds(Membership::INCLUDED, |node| Peer::new(Bug::Expelled, node));

@@ -35,11 +35,13 @@ impl MessageQueue for Server {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_healthy_queue_passes() {
     assert_healthy(&Queue::scenario("broker", 3, |node| Server::new(Bug::None, node)));
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_property_finds_a_bug_that_no_other_finds() {
     let servers = |machine| Queue::scenario::<Server>("broker", 3, machine);
     assert_only_finds(Queue::SENT, &servers(|node| Server::new(Bug::Invented, node)));

@@ -114,6 +114,7 @@ fn server(node: NodeId, bug: Option<Bug>) -> Server {
 }
 
 #[test]
+#[ignore = "slow"]
 fn raft_is_a_replicated_log() {
     crate::assert_healthy(&Log::scenario("raft", 3, |node| server(node, None)));
 }

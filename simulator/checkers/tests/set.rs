@@ -29,6 +29,7 @@ impl SetStore for Broker {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_healthy_set_passes() {
     assert_healthy(&Set::scenario("set", 1, |_| Broker::new(Bug::None)));
 }

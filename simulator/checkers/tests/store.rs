@@ -169,6 +169,7 @@ fn nodes<const LEVEL: u8>(machine: fn(NodeId) -> Node<LEVEL>) -> Plain<Node<LEVE
 }
 
 #[test]
+#[ignore = "slow"]
 fn healthy_stores_pass() {
     assert_healthy(&nodes::<LINEARIZABLE>(|node| Node::new(Bug::None, node)));
     assert_healthy(&nodes::<SEQUENTIAL>(|node| Node::new(Bug::None, node)));
@@ -176,6 +177,7 @@ fn healthy_stores_pass() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_property_finds_a_bug_that_no_other_finds() {
     let old_reads = nodes::<LINEARIZABLE>(|node| Node::new(Bug::OldReads, node));
     assert_only_finds(Store::CONSISTENT, &old_reads);

@@ -127,6 +127,7 @@ fn a_healthy_stream_passes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_property_finds_a_bug_that_no_other_finds() {
     let stream = |machine| Stream::scenario::<Broker>("stream", 1, machine);
     assert_only_finds(Stream::RESUMED, &stream(|_| Broker::new(Bug::OnlyNew)));

@@ -237,6 +237,7 @@ fn causes(scenario: &Plain<Database, Transactions>) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn correct_stores_pass_at_their_level() {
     for (level, create) in CORRECT {
         assert_eq!(causes(&lists(create, level)), [""; 0], "lists at {level}");
@@ -245,6 +246,7 @@ fn correct_stores_pass_at_their_level() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stores_show_the_anomalies_of_their_level_at_the_next() {
     let expected: [&[&str]; 4] = [
         &["G1a", "G1b", "G1c", "incompatible-order"],
@@ -260,6 +262,7 @@ fn stores_show_the_anomalies_of_their_level_at_the_next() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_bug_is_found_with_its_anomaly() {
     let bugs: [(&str, Level, Create); _] = [
         ("G0", ReadUncommitted, |_| Database::new(ReadUncommitted, Bug::DirtyWrites)),

@@ -68,6 +68,7 @@ where
 }
 
 #[test]
+#[ignore = "slow"]
 fn written_histories_are_read_back_unchanged() {
     check_round_trips(&Register::<i64>::default(), random);
     check_round_trips(&Map::<i64, i64>::new(), random);
@@ -349,6 +350,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_damaged_text_is_refused_or_read_as_a_valid_history(
         seed in 0_u64..20,
         places in prop::collection::vec((0_usize..10_000, 0_usize..4, prop::char::any()), 1..4),

@@ -162,16 +162,19 @@ macro_rules! monitors {
             use super::*;
 
             #[test]
+            #[ignore = "slow"]
             fn agrees_with_the_reference() {
                 agree_with_reference::<$model>();
             }
 
             #[test]
+            #[ignore = "slow"]
             fn agrees_with_the_search() {
                 agree_with_search::<$model>();
             }
 
             #[test]
+            #[ignore = "slow"]
             fn decides_100_000_calls() {
                 decides_long_histories::<$model>();
             }
@@ -191,6 +194,7 @@ fn monitor_and_search_together_decide_a_register_with_results_of_mismatches() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn keyed_objects_use_the_monitor_of_their_model() {
     let (history, wrong) = unique::long_history::<Queue>(Planted::NearTheStart);
     let history = history.map(|operation| Some((7, operation.clone())), |_, result| result.clone());

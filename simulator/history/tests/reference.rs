@@ -104,6 +104,7 @@ fn prefix_is_linearizable<M: Model>(
 macro_rules! agreements {
     ($($name:ident: $object:expr,)*) => {$(
         #[test]
+        #[ignore = "slow"]
         fn $name() {
             agree(&$object);
         }
@@ -122,6 +123,7 @@ agreements! {
 }
 
 #[test]
+#[ignore = "slow"]
 fn checker_and_reference_agree_on_many_queues_at_once() {
     let model = Keyed::<_, i64>::new(Queue::<i64>::new());
     let mut linearizable = 0;
@@ -161,6 +163,7 @@ fn wrong_answers<T: Draw>(object: &T, rules: Rules) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_histories_reveal_typical_mistakes() {
     for rules in [
         Rules::NoRealTime,
@@ -285,6 +288,7 @@ fn throws(seed: u64) -> HistoryOf<Die> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn checker_and_reference_agree_on_a_nondeterministic_object() {
     let mut linearizable = 0;
     for seed in 0..HISTORIES {

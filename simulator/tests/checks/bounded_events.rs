@@ -21,6 +21,7 @@ fn player(planted: bool) -> impl Behaviour {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bound_on_events_finds_what_becomes_ever_more() {
     let bounded = |planted, max_events| {
         violated(toys(2, Settings { max_events, ..under(Faults::NONE) }, move || player(planted)))

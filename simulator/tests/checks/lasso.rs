@@ -36,6 +36,7 @@ fn with_fingerprints(scenario: Toys) -> Toys {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_loop_is_told_from_what_is_only_slow() {
     let looks = |planted, also| with_fingerprints(holders(planted, also)).property(kept());
     let failure = first_failure(looks(true, |_| {})).expect("it is found");

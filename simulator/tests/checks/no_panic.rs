@@ -23,7 +23,7 @@ fn a_panic_is_a_violation_with_its_place() {
     };
     let failure = violated(true, 20).expect("it is found");
     assert_eq!((&*failure.property, &*failure.violation.detail), (NO_PANIC, "counted to 4"));
-    assert!(failure.violation.cause.starts_with("oracles/no_panic.rs:"), "{failure:?}");
+    assert!(failure.violation.cause.starts_with("checks/no_panic.rs:"), "{failure:?}");
     assert_eq!(violated(true, 3), None, "nobody asks often enough");
     assert_eq!(violated(false, 20), None);
 }

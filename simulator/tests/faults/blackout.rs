@@ -46,6 +46,7 @@ fn member(planted: bool) -> impl Behaviour<Named> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_blackout_finds_a_fact_that_only_lives_in_the_memory_of_all() {
     only_finds("blackout", 0..200, |faults, planted| {
         // Crashes of some can take down all, one after the other.

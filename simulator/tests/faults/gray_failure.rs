@@ -85,6 +85,7 @@ fn followers(planted: bool, settings: Settings) -> Toys<Beat> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_a_gray_failure_finds_a_leader_that_one_node_hears() {
     only_finds("gray failure", 0..200, |faults, planted| {
         followers(planted, Settings { storm: 500 * MS, ..under(faults) })

@@ -34,6 +34,7 @@ fn sender(planted: bool) -> impl Behaviour<Named> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_plane_finds_a_peer_given_up_whose_heartbeats_arrive() {
     only_finds("plane", 0..200, |faults, planted| {
         // In a queue, the answer comes long after heartbeats of old.

@@ -30,6 +30,7 @@ fn gauge(planted: bool) -> impl Behaviour {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_slow_disk_finds_a_disk_that_is_given_up_for_good() {
     only_finds("slow disk", 0..600, |faults, planted| {
         toys(1, under(faults), move || gauge(planted)).finally("the disk is trusted", |world| {

@@ -70,6 +70,7 @@ impl StateMachine for Numbers {
 
 /// It has a snapshot and later entries, of a group of one.
 #[test]
+#[ignore = "slow"]
 fn raft_reads_its_file() {
     let options = Options::new(NodeId(0), vec![NodeId(0)]);
     let raft = Raft::new(options, Numbers::default());

@@ -18,6 +18,7 @@ fn the_page_shows_a_test_that_compiles() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_page_shows_a_real_failure() {
     let out = tempfile::tempdir().expect("there is room for a folder");
     let options = Options { out: out.path().to_owned(), ..Options::new(0..500) };

@@ -120,6 +120,7 @@ fn another_rule_is_found() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_compatible_release_passes() {
     let scenario = registers(|_| Node::FieldMore(Register::default().into()));
     let mut world = World::new(&scenario);

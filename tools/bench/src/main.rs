@@ -1,6 +1,6 @@
 //! Measurements of this project: the cost of a run (docs/results/performance.md), how fast the search finds bugs
 //! (docs/results/planted-bugs.md), how well failures shrink (docs/results/shrinking.md), and how well they are grouped by cause
-//! (docs/guide/logs.md).
+//! (docs/results/planted-bugs.md).
 //!
 //! # Invariants
 //!

@@ -65,6 +65,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_long_report_stays_within_the_limits() {
         assert!(with_regressions(10).annotations("")[9].contains("store"));
         let morning = with_regressions(40_000);

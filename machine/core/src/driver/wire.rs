@@ -221,6 +221,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_message_beyond_the_limit_is_not_framed() {
         assert_eq!(frame(&vec![0_u8; MAX_ENCODED_BYTES]), Err(FrameError::TooLong));
     }

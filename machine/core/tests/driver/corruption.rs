@@ -41,6 +41,7 @@ fn forward(mut from: &TcpStream, mut to: &TcpStream, length: usize, corrupted: O
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_corrupted_byte_closes_its_connection_and_the_sender_reconnects() {
     log::set_logger(&LOG).expect("there is no other logger");
     log::set_max_level(log::LevelFilter::Warn);

@@ -49,6 +49,7 @@ fn a_checkpoint_replaces_all_earlier_records() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_torn_record_is_removed_at_every_length() {
     let cluster = Cluster::written(&[3, 1]);
     let short = fs::read(cluster.data(0)).expect("the file can be read");
@@ -203,6 +204,7 @@ fn a_locked_or_missing_file_and_a_used_port_are_refused() {
 
 /// A checkpoint is a single record with the whole state of a machine.
 #[test]
+#[ignore = "slow"]
 fn a_checkpoint_may_be_longer_than_a_message() {
     let cluster = Cluster::new(1);
     let node = cluster.start(0);

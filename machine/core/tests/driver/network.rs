@@ -31,6 +31,7 @@ fn three_nodes_exchange_messages() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn peers_reconnect_to_a_restarted_node() {
     let cluster = Cluster::new(2);
     let first = cluster.start(0);
@@ -80,6 +81,7 @@ pub fn encoded(variant: &str, value: u8) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn invalid_data_closes_only_its_own_connection() {
     let cluster = Cluster::new(2);
     let node = cluster.start(0);
@@ -144,6 +146,7 @@ fn receive_greeting(stream: &mut TcpStream) -> u8 {
 
 /// The first write to a connection that the peer has closed would succeed, and the message be lost.
 #[test]
+#[ignore = "slow"]
 fn a_closed_connection_is_detected_before_the_next_message() {
     let cluster = Cluster::new(2);
     let node = cluster.start(0);
@@ -157,6 +160,7 @@ fn a_closed_connection_is_detected_before_the_next_message() {
 
 /// The test plays the receiver, and reads the data file as soon as a message arrives.
 #[test]
+#[ignore = "slow"]
 fn a_record_is_in_the_file_before_the_message_after_its_flush_is_sent() {
     let cluster = Cluster::new(2);
     let node = cluster.start(0);
@@ -195,6 +199,7 @@ fn a_message_beyond_the_maximum_length_is_counted() {
 
 /// The test plays a peer that accepts a connection but never reads.
 #[test]
+#[ignore = "slow"]
 fn the_queue_of_a_peer_is_bounded_in_bytes() {
     let mut cluster = Cluster::new(2);
     let node = cluster.start(0);

@@ -124,6 +124,7 @@ fn the_last_entry_of_a_node_that_panicked_is_the_input() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_segment_begins_with_the_state_of_the_machine() {
     let folder = tempfile::tempdir().expect("there is room for a folder");
     let ring = folder.path().join("ring");

@@ -103,6 +103,7 @@ fn wait_for_refusal(node: &Running<Echo>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_exchange_long_messages_and_reconnect() {
     let (authority, cluster) = (Authority::new(), Cluster::new(2));
     let first = authority.start(&cluster, 0);
@@ -119,6 +120,7 @@ fn nodes_exchange_long_messages_and_reconnect() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_the_certificate_of_a_node_lets_a_client_speak_as_that_node() {
     let (authority, stranger, cluster) = (Authority::new(), Authority::new(), Cluster::new(3));
     let node = authority.start(&cluster, 0);

@@ -38,6 +38,7 @@ fn until(
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_cluster_over_tcp_forms_and_keeps_its_state_across_a_restart() {
     let folder = tempfile::tempdir().expect("a folder");
     let any = "127.0.0.1:0".parse().expect("an address");

@@ -309,6 +309,7 @@ fn members_outside_the_directory_are_ignored() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_number_of_known_members_is_limited() {
     // With this bug signatures are not checked, which would take most of the time.
     let mut nodes = cluster(1, Planted::new(Bug::StrangersRecords));

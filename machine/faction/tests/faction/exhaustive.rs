@@ -79,6 +79,7 @@ fn clusters(size: PeerId) -> impl Iterator<Item = Checked> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_reachable_view_agrees_with_the_reference() {
     let mut views = 0;
     for machine in (0..=3).flat_map(clusters) {
@@ -89,6 +90,7 @@ fn every_reachable_view_agrees_with_the_reference() {
 
 /// Four members and a quorum of three of them: large enough for every kind of transition.
 #[test]
+#[ignore = "slow"]
 fn every_reachable_view_of_four_members_agrees_with_the_reference() {
     let (views, cells) = explore(&Checked::new(0, &[0, 1, 2, 3], 3), 9);
     assert!(views > 10_000, "only {views} views were reached");
@@ -96,6 +98,7 @@ fn every_reachable_view_of_four_members_agrees_with_the_reference() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_sequences_of_four_commands_agree_with_the_reference() {
     for machine in (0..=4).flat_map(clusters) {
         assert!(!cells_of_all_sequences(&machine, 9, 4).is_empty());

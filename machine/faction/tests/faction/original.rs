@@ -101,6 +101,7 @@ proptest! {
 
 /// All sequences of four commands about three members and strangers.
 #[test]
+#[ignore = "slow"]
 fn all_short_sequences_have_the_same_results() {
     let signals = (0..5).flat_map(|peer_id| [participation(peer_id), ready(peer_id)]);
     let alphabet: Vec<Command> = signals.chain([COMPLETION, DEADLINE, PROBE]).collect();

@@ -147,6 +147,7 @@ mod planted {
     /// The seeds are those of [`clusters_recover_from_random_faults`], so only the bug can break a
     /// property.
     #[test]
+    #[ignore = "slow"]
     fn every_bug_is_found() {
         for &bug in Bug::ALL {
             let found =

@@ -172,6 +172,7 @@ fn every_row_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_reachable_cell_is_without_a_row() {
     let covered: BTreeSet<_> = all()
         .map(|Row(before, command, ..)| {

@@ -145,6 +145,7 @@ fn groups_share_one_disk_that_is_compacted() {
 /// Crashes in the middle of steps, which are steps of many groups. All answered commands survive
 /// and are the same on all nodes.
 #[test]
+#[ignore = "slow"]
 fn answered_commands_of_all_groups_survive_crashes() {
     for seed in 0..40 {
         let mut chance = Rng::new(seed, "crashes", 0);

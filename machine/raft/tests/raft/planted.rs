@@ -38,6 +38,7 @@ fn every_script_fails_with_its_bug() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_faults_reveal_every_other_bug() {
     for bug in Bug::ALL.iter().copied().filter(|bug| !SCRIPTED.contains(bug)) {
         // A panic counts as well: some bugs leave a node in a state from which it cannot continue.

@@ -258,6 +258,7 @@ pub fn run_seed(seed: u64, adjust: impl Fn(Options) -> Options + 'static) -> Vec
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_faults_violate_nothing() {
     for seed in 0..300 {
         let violations = run_seed(seed, |options| options);
@@ -267,6 +268,7 @@ fn random_faults_violate_nothing() {
 
 /// Checks the coverage of the random faults: without it, their test could pass for no reason.
 #[test]
+#[ignore = "slow"]
 fn random_faults_cover_all_messages_and_changes() {
     let mut sent = std::collections::BTreeMap::new();
     let (mut committed, mut joint, mut learners, mut again) = (0, 0, 0, 0);

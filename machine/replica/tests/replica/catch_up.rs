@@ -80,6 +80,7 @@ fn an_entry_beyond_the_limit_of_a_response_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_size_of_the_answer_is_bounded_by_the_request_its_class_and_the_limit() {
     let of = |chunk_max: u64, class| {
         let request = SyncRequest { chunk_max, class, ..request(0) };

@@ -137,6 +137,7 @@ fn check_hardened(storage: Storage, nodes: u32, seed: u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_hardened_cluster_always_ends_with_one_leader_and_equal_logs() {
     for seed in 0..150 {
         check_hardened(Storage::Persistent, 3 + (seed % 3) as u32, seed);

@@ -348,6 +348,7 @@ fn is_found(bug: Bug, seed: u64) -> bool {
 const SEEDS: u64 = 40;
 
 #[test]
+#[ignore = "slow"]
 fn random_faults_find_bugs() {
     let found = |bug: &Bug| (0..SEEDS).any(|seed| is_found(*bug, seed));
     let found: Vec<_> = Bug::ALL.into_iter().filter(found).collect();

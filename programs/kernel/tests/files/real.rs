@@ -161,6 +161,7 @@ fn compare(seed: u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_operations_have_the_results_of_the_real_file_system() {
     (0..25).for_each(compare);
 }

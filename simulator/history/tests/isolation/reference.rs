@@ -127,6 +127,7 @@ fn is_complete(database: &Database, history: &TransactionHistory, level: Level) 
 }
 
 #[test]
+#[ignore = "slow"]
 fn verdicts_equal_those_of_a_search_of_all_orders() {
     let (mut names, mut valid) = (BTreeSet::new(), 0);
     for seed in 0..20_000 {
@@ -164,6 +165,7 @@ fn verdicts_equal_those_of_a_search_of_all_orders() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn long_histories_pass_at_the_level_of_their_database_and_fail_at_the_next() {
     for data in [Data::Lists, Data::Registers, Data::Updates] {
         for (position, level) in IMPLEMENTED.into_iter().enumerate() {

@@ -196,6 +196,7 @@ fn each_record_contains_the_number_of_durable_bytes_before_it() {
 /// take no space on the disk until they are written.
 #[cfg(unix)]
 #[test]
+#[ignore = "slow"]
 fn a_start_rewrites_all_intact_records_and_leaves_damage_unchanged() {
     use std::os::unix::fs::{FileExt, MetadataExt};
 

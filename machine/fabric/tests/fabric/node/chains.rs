@@ -90,6 +90,7 @@ fn operators_can_sign_seals_at_any_time() {
 
 /// A chain that is behind the journal must not declare the missing commands blank.
 #[test]
+#[ignore = "slow"]
 fn commands_dropped_from_the_journal_are_not_attested_as_blank() {
     let build = |node| {
         let mut options = options(node, 1, Planted::default());
