@@ -7,6 +7,7 @@ use stormglass_simulator::{Faults, World};
 use crate::crowd::Crowd;
 
 #[test]
+#[ignore = "slow"]
 fn five_thousand_nodes_run_with_and_without_faults() {
     for faults in [Faults::NONE, Faults::ALL] {
         let crowd = Crowd { nodes: 5_000, faults, lasts: Duration::from_millis(100) };

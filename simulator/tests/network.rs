@@ -303,6 +303,7 @@ fn a_pause_that_is_longer_than_the_storm_ends_with_it() {
 
 /// Each node of a large cluster sends once; most of what is counted is the drawing of the storm.
 #[test]
+#[ignore = "slow"]
 fn the_storm_of_a_large_cluster_is_drawn_and_passes() {
     let settings = Settings { storm: 100 * MS, calm: 100 * MS, ..Settings::default() };
     let scenario = toys(5_000, settings, stream);

@@ -44,7 +44,8 @@ fn campaign(registry: &Registry, scenario: &str, bug: Option<&str>) -> Result<Re
 
 fn run_healthy(registry: &Registry) -> Result<()> {
     println!(
-        "1. Each seed is a cluster with its own partitions, delays, crashes, and faults of disks and clocks.\n"
+        "1. Each seed is a cluster with its own partitions, delays, crashes, and faults of disks and clocks.\n   \
+         This build is for a quick start: with --release, seeds run many times as fast.\n"
     );
     for scenario in HEALTHY {
         let report = campaign(registry, scenario, None)?;

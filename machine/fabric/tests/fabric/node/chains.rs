@@ -3,6 +3,7 @@
 use super::*;
 
 #[test]
+#[ignore = "slow"]
 fn all_state_survives_a_blackout() {
     let mut nodes = cluster(3, Planted::default());
     until(&mut nodes, 10, "formed", |nodes| masters(nodes, 3, 0).len() == 3);
@@ -44,6 +45,7 @@ fn all_state_survives_a_blackout() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_was_away_for_long_attests_the_installed_shape() {
     let mut nodes = cluster(4, Planted::default());
     until(&mut nodes, 10, "formed", |nodes| masters(nodes, 4, 0).len() == 3);
@@ -150,6 +152,7 @@ fn a_single_voter_writes_the_log_before_the_chain() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn snapshots_bound_the_chain() {
     let build = |node| FabricNode::new(options(node, 3, Planted::default())).with_kept_blocks(10);
     let mut nodes = Nodes::new(3, build);

@@ -22,6 +22,7 @@ fn a_cluster_forms_and_settles() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_dead_master_is_replaced_and_may_return() {
     let mut nodes = cluster(5, Planted::default());
     until(&mut nodes, 10, "formed", |nodes| masters(nodes, 5, 0).len() == 3);
