@@ -120,7 +120,7 @@ pub mod clients {
     pub use stormglass_simulator::{Attempt, ClientEvent, Clients, Reply};
 }
 
-/// The faults of a run. Each is a [`Deviation`](faults::Deviation) from the fault-free run.
+/// The faults of a run. Each is a `Deviation` from the fault-free run.
 ///
 /// [`Faults`] selects the families that seeds draw.
 pub mod faults {
@@ -163,7 +163,7 @@ pub mod runs {
     };
 }
 
-/// Many seeds on all cores, and the [`Registry`](campaigns::Registry) of scenarios for the command.
+/// Many seeds on all cores, and the `Registry` of scenarios for the command.
 ///
 /// In `cargo test`, use [`check`].
 pub mod campaigns {
@@ -176,7 +176,7 @@ pub mod campaigns {
     pub use stormglass_replay::{Build, Catalogue, Listed, Planted};
 }
 
-/// The [`Report`](reports::Report) of a campaign, and its comparison with an earlier one.
+/// The `Report` of a campaign, and its comparison with an earlier one.
 pub mod reports {
     pub use stormglass_campaign::{
         Between, Change, Changes, Coverage, Earlier, EarlierFailure, EarlierReports, Found,
@@ -184,7 +184,7 @@ pub mod reports {
     };
 }
 
-/// The [`Log`](logs::Log) of a failure: its file, its replay, its story and its explanation.
+/// The `Log` of a failure: its file, its replay, its story and its explanation.
 pub mod logs {
     // Files.
     pub use stormglass_replay::{
