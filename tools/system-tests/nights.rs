@@ -110,9 +110,9 @@ fn runs_continue_after_a_known_failure_and_its_consequences_are_new_once() {
 #[test]
 fn a_known_panic_is_not_shrunk_again_and_its_cost_is_reported() {
     let project = Project::with_bugs("panics");
-    assert!(project.run(NIGHT).exits(1).errors.contains("shrinks"));
+    assert!(project.run(NIGHT).exits(1).errors.contains("shrinking: "));
     let second = project.run(NIGHT).exits(0).prints("1 as before").prints("% of the runs");
-    assert!(!second.errors.contains("shrinks"));
+    assert!(!second.errors.contains("shrinking: "));
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::cell::{RefCell, RefMut};
 use std::ops::RangeInclusive;
 
-use stormglass_machine::{Rng, Machine, NodeId};
+use stormglass_machine::{Machine, NodeId, Rng};
 use stormglass_simulator::{
     Asked, Clients, Cluster, Crash, Event, Faults, Knob, Knobs, Mirror, Property, Redundancy,
     RequestOf, Scenario, Settings, Verdict, World,
