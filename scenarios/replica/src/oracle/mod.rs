@@ -1,7 +1,7 @@
 //! The ghost state of a run, and the oracles that check each step.
 //!
 //! Each oracle checks the promises of `docs/machines/replica.md` about one subject, from the inputs and
-//! effects of a node. Their numbers are in [`promised`](crate::promised).
+//! effects of a node. Their numbers are in the module `promised`.
 
 pub mod ages;
 pub mod answers;
