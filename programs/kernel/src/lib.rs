@@ -16,32 +16,23 @@
 //! it waits is one segment, so that other buffer sizes do not change the segments of a run.
 #![forbid(unsafe_code)]
 
-mod address;
-mod buffer;
-mod connections;
-mod datagrams;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+pub mod calls;
 mod descriptors;
 mod disk;
-mod disk_errors;
-mod epoll;
 mod errno;
 pub mod faults;
 pub mod files;
-mod http2;
 mod kernel;
-mod kinds;
-mod packet;
-mod streams;
-mod threads;
-mod watches;
-mod write_back;
+mod network;
+mod process;
 
-pub use address::{address_of, node_at, resolve};
-pub use descriptors::is_simulated;
-pub use disk_errors::DiskCall;
-pub use epoll::{Interest, Readiness, Reported};
+pub use descriptors::epoll::{Interest, Readiness, Reported};
+pub use descriptors::tables::is_simulated;
+pub use disk::errors::DiskCall;
 pub use errno::{Errno, Result};
 pub use kernel::{Action, Kernel};
-pub use kinds::{Classifier, StreamFaults, plane_of};
-pub use packet::{Packet, Segment};
-pub use threads::{ThreadId, Wait, Woken};
+pub use network::address::{address_of, node_at, resolve};
+pub use network::kinds::{Classifier, StreamFaults, plane_of};
+pub use network::packet::{Packet, Segment};
+pub use process::threads::{ThreadId, Wait, Woken};

@@ -1,29 +1,42 @@
 //! Descriptors, and the objects to which they refer.
 
+pub(crate) mod buffer;
+pub(crate) mod counters;
+pub(crate) mod epoll;
+mod io;
+mod lifetime;
+pub(crate) mod pipes;
+pub(crate) mod tables;
+pub(crate) mod watches;
+
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::Duration;
 
-use crate::connections::Listener;
-use crate::datagrams::Datagrams;
-use crate::epoll::Epoll;
+use self::counters::Counter;
+use self::epoll::Epoll;
+use self::pipes::Pipe;
+use self::tables::{Entry, Table};
+use crate::Result;
 use crate::files::FileId;
-use crate::streams::Stream;
-use crate::{Errno, Result};
+use crate::network::connections::Listener;
+use crate::network::datagrams::Datagrams;
+use crate::network::streams::Stream;
 
 /// An object that is open. Several descriptors may refer to it.
 pub(crate) struct Open {
     pub(crate) object: Object,
-    /// Calls that would wait return [`Errno::EAGAIN`] to the program.
+    /// Calls that would wait return [`EAGAIN`](crate::Errno::EAGAIN) to the program.
     pub(crate) is_nonblocking: bool,
-    /// Longest time that reading and writing may wait.
+    /// Longest time that writing and reading may wait.
     pub(crate) timeouts: [Option<Duration>; 2],
     /// The options of a socket that have no effect here, by level and name.
     pub(crate) options: BTreeMap<(i32, i32), i32>,
     /// Number of descriptors that refer to it.
     references: u32,
     /// The epoll objects that watch it, each with the descriptor by which they know it.
-    pub(crate) watchers: Vec<(ObjectId, i32)>,
+    watchers: Vec<(ObjectId, i32)>,
+    /// A thread in `poll` or `select` waits for it.
+    is_polled: bool,
 }
 
 pub(crate) enum Object {
@@ -33,53 +46,44 @@ pub(crate) enum Object {
     Listener(Listener),
     /// A UDP socket.
     Datagrams(Datagrams),
-    /// The counter of `eventfd(2)`.
-    Counter(u64),
+
     /// A file or a folder.
     File(FileId),
     /// The file `/dev/urandom`.
     Random,
-    /// An end of a pipe, or of a pair of sockets.
-    Pipe(crate::buffer::Pipe),
+    /// The file `/dev/null`.
+    Null,
+
+    /// The standard output and error of a node. See [`Kernel::take_printed`](crate::Kernel::take_printed).
+    Console,
+    Counter(Counter),
+    Pipe(Pipe),
     /// A set of watched descriptors.
     Epoll(Epoll),
-    /// An object of another process, whose descriptor this one has found in a static. Never ready.
+
+    /// An object of another node, whose descriptor this one has found in a static. Never ready.
     Foreign,
 }
 
-/// Place of an object in the table.
+/// Place of an object in the list of a node.
 pub(crate) type ObjectId = usize;
 
-/// The descriptors of a process. Their numbers differ from those of all other processes, since programs
-/// keep descriptors in statics, which nodes share and which outlive a crash.
+/// The open objects of a node, and the descriptors of the process that runs.
 pub(crate) struct Descriptors {
-    first: i32,
-    numbers: Vec<Option<ObjectId>>,
+    /// The other processes keep their tables, and exchange them with this one to run.
+    pub(crate) table: Table,
     objects: Vec<Option<Open>>,
 }
 
-/// Most descriptors of a process. Lower numbers are those of real files.
-const MOST: i32 = 1 << 16;
-
-/// True if the number is one of a simulated process, and not one of a real file.
-pub fn is_simulated(descriptor: i32) -> bool {
-    descriptor >= MOST
-}
-
-/// The first free place of a table, which grows if it has none.
-fn free_place<T>(table: &mut Vec<Option<T>>) -> usize {
-    table.iter().position(Option::is_none).unwrap_or_else(|| {
-        table.push(None);
-        table.len() - 1
-    })
-}
-
 impl Descriptors {
+    /// Opens an empty standard input, and the console as standard output and error.
     pub(crate) fn new() -> Self {
-        static PROCESSES: AtomicI32 = AtomicI32::new(0);
-        let earlier = PROCESSES.fetch_add(1, Ordering::Relaxed);
-        let first = MOST * (1 + earlier.rem_euclid(i32::MAX / MOST - 1));
-        Descriptors { first, numbers: Vec::new(), objects: Vec::new() }
+        let mut descriptors = Descriptors { table: Table::distinct(), objects: Vec::new() };
+        for (number, object) in (0..).zip([Object::Null, Object::Console, Object::Console]) {
+            let id = descriptors.add(object);
+            descriptors.refer_by(id, number).expect("the number is valid");
+        }
+        descriptors
     }
 
     /// Adds an object to which no descriptor refers yet.
@@ -91,32 +95,35 @@ impl Descriptors {
             options: BTreeMap::new(),
             references: 0,
             watchers: Vec::new(),
+            is_polled: false,
         };
-        let id = free_place(&mut self.objects);
+        let id = self.objects.iter().position(Option::is_none).unwrap_or_else(|| {
+            self.objects.push(None);
+            self.objects.len() - 1
+        });
         self.objects[id] = Some(open);
         id
     }
 
     /// Creates the lowest free descriptor for an object.
     pub(crate) fn refer(&mut self, id: ObjectId) -> Result<i32> {
-        let place = free_place(&mut self.numbers);
-        if place >= MOST as usize {
-            return Err(Errno::EMFILE);
-        }
-        self.numbers[place] = Some(id);
-        self.get_mut(id).references += 1;
-        Ok(self.first + place as i32)
+        self.refer_by(id, self.table.free(0)?)
     }
 
-    /// True if the number is one of another process.
-    pub(crate) fn is_foreign(&self, descriptor: i32) -> bool {
-        is_simulated(descriptor) && !(self.first..self.first + MOST).contains(&descriptor)
+    /// Lets a free number refer to an object.
+    fn refer_by(&mut self, id: ObjectId, descriptor: i32) -> Result<i32> {
+        *self.table.slot(descriptor)? = Some(Entry { object: id, closes_on_exec: false });
+        self.get_mut(id).references += 1;
+        Ok(descriptor)
     }
 
     pub(crate) fn find(&self, descriptor: i32) -> Result<ObjectId> {
-        let place =
-            descriptor.checked_sub(self.first).and_then(|place| usize::try_from(place).ok());
-        place.and_then(|place| *self.numbers.get(place)?).ok_or(Errno::EBADF)
+        Ok(self.table.get(descriptor)?.object)
+    }
+
+    /// The object of a descriptor.
+    pub(crate) fn object(&self, descriptor: i32) -> Result<&Object> {
+        Ok(&self.get(self.find(descriptor)?).object)
     }
 
     pub(crate) fn get(&self, id: ObjectId) -> &Open {
@@ -130,15 +137,6 @@ impl Descriptors {
     /// An object, if it is still open.
     pub(crate) fn object_mut(&mut self, id: ObjectId) -> Option<&mut Object> {
         self.objects.get_mut(id)?.as_mut().map(|open| &mut open.object)
-    }
-
-    /// Closes a descriptor. Returns its object, and true if it was the last one.
-    pub(crate) fn close(&mut self, descriptor: i32) -> Result<(ObjectId, bool)> {
-        let id = self.find(descriptor)?;
-        self.numbers[(descriptor - self.first) as usize] = None;
-        let open = self.get_mut(id);
-        open.references -= 1;
-        Ok((id, open.references == 0))
     }
 
     pub(crate) fn remove(&mut self, id: ObjectId) -> Open {

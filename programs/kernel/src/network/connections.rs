@@ -5,12 +5,12 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 
 use stormglass_machine::NodeId;
 
-use crate::address::{address_of, node_at};
-use crate::datagrams;
 use crate::descriptors::{Object, ObjectId};
-use crate::kinds::names_of;
-use crate::packet::Segment;
-use crate::streams::{Phase, Stream};
+use crate::network::address::{address_of, node_at};
+use crate::network::datagrams;
+use crate::network::kinds::names_of;
+use crate::network::packet::Segment;
+use crate::network::streams::{Phase, Stream};
 use crate::{Action, Errno, Kernel, Packet, Result};
 
 /// A TCP socket that listens.

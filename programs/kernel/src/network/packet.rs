@@ -2,7 +2,7 @@ use std::fmt;
 
 use stormglass_machine::Kind;
 
-use crate::kinds::{StreamFaults, faults_of};
+use crate::network::kinds::{StreamFaults, faults_of};
 
 /// A packet on the network between two nodes, whose addresses it lacks.
 #[derive(Clone, PartialEq, Eq, Hash)]

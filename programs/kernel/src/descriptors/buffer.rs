@@ -1,7 +1,5 @@
 use std::collections::VecDeque;
 
-use crate::descriptors::ObjectId;
-
 /// Bytes that wait to be read.
 #[derive(Default)]
 pub(crate) struct Buffer(VecDeque<u8>);
@@ -16,6 +14,10 @@ impl Buffer {
     }
 
     pub(crate) fn push(&mut self, bytes: Vec<u8>) {
+        self.0.extend(bytes);
+    }
+
+    pub(crate) fn extend(&mut self, bytes: &[u8]) {
         self.0.extend(bytes);
     }
 
@@ -34,25 +36,6 @@ impl Buffer {
         let count = self.peek(into);
         self.0.drain(..count);
         count
-    }
-}
-
-/// An end of a pipe, or of a pair of local sockets.
-pub(crate) struct Pipe {
-    /// What the other end has written.
-    pub(crate) buffer: Buffer,
-    /// The other end, unless it is closed.
-    pub(crate) other: Option<ObjectId>,
-    /// The other end writes no more.
-    pub(crate) is_ended: bool,
-}
-
-impl Pipe {
-    /// Most bytes that wait in a pipe.
-    pub(crate) const SIZE: usize = 64 * 1024;
-
-    pub(crate) fn has_ended(&self) -> bool {
-        self.is_ended || self.other.is_none()
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::net::SocketAddrV4;
 
-use crate::epoll::Readiness;
+use crate::descriptors::epoll::Readiness;
 use crate::{Errno, Result};
 
 /// Longest datagram over IPv4.

@@ -44,6 +44,19 @@ pub(crate) struct Threads {
     woken: Vec<Woken>,
     /// The second of two threads that can run will run first, once.
     pub(crate) swaps: bool,
+    /// By thread: the progress of the call in which it waits.
+    pub(crate) progress: Vec<Option<Progress>>,
+}
+
+/// The state of a call between its attempts.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Progress {
+    /// The end of its timeout.
+    pub(crate) until: Option<Time>,
+    /// Number of bytes or messages that it has transferred.
+    pub(crate) done: usize,
+    /// Number of its stages that are over.
+    pub(crate) stage: u8,
 }
 
 struct Waiting {
@@ -56,6 +69,7 @@ impl Threads {
     pub(crate) fn create(&mut self) -> ThreadId {
         let thread = ThreadId(self.woken.len() as u32);
         self.woken.push(Woken::Ready);
+        self.progress.push(None);
         self.runnable.push_back(thread);
         thread
     }

@@ -1,8 +1,11 @@
 //! The files of a process, and what the disk has to keep.
 
+pub(crate) mod errors;
+pub(crate) mod write_back;
+
 use crate::descriptors::Object;
+use crate::disk::write_back::Scope;
 use crate::files::{Change, FileId, Files, O_DSYNC, PathAt, S_IFDIR, S_IFMT};
-use crate::write_back::Scope;
 use crate::{Action, Errno, Kernel, Result, Wait};
 
 impl Kernel {

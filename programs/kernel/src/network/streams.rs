@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddrV4;
 
-use crate::buffer::Buffer;
-use crate::epoll::Readiness;
-use crate::http2::Http2;
-use crate::kinds::{Names, kind_of, kind_of_request, kind_of_response};
+use crate::descriptors::buffer::Buffer;
+use crate::descriptors::epoll::Readiness;
+use crate::network::http2::Http2;
+use crate::network::kinds::{Names, kind_of, kind_of_request, kind_of_response};
 use crate::{Errno, Result};
 
 /// Most bytes that one side writes before the other has read them.
@@ -235,7 +235,7 @@ impl Stream {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::kinds::names_of;
+    use crate::network::kinds::names_of;
 
     #[test]
     fn segments_are_put_in_order_and_repeated_ones_ignored() {

@@ -5,7 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use crate::Kernel;
 use crate::faults::{CONNECTION_FORGOTTEN, CONNECTION_RESET, SPLIT_SEGMENT};
-use crate::http2::Request;
+use crate::network::http2::Request;
 
 /// Names a datagram, or the bytes of one write to a connection. `None` leaves the usual name.
 pub type Classifier = fn(&[u8]) -> Option<&'static str>;

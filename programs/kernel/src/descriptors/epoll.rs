@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::{BitAnd, BitOr};
 
+use super::ObjectId;
 use crate::{Errno, Result};
 
 /// Operations of a descriptor that would not wait, by the flags of `epoll(7)`.
@@ -20,6 +21,15 @@ impl Readiness {
     /// These flags if the condition is true, otherwise none.
     pub(crate) fn when(self, condition: bool) -> Readiness {
         if condition { self } else { Readiness(0) }
+    }
+
+    /// The flags that a program gets if it asks for these. It always gets errors and hang-ups.
+    pub(crate) fn wanted(self, events: u32) -> Readiness {
+        const RDNORM: Readiness = Readiness(0x40);
+        const WRNORM: Readiness = Readiness(0x100);
+        let has = |flag| !(self & flag).is_none();
+        let all = self | RDNORM.when(has(Readiness::IN)) | WRNORM.when(has(Readiness::OUT));
+        all & (Readiness(events) | Readiness::ERR | Readiness::HUP)
     }
 
     /// True if no flag is set.
@@ -67,11 +77,14 @@ pub struct Reported {
     pub data: u64,
 }
 
+/// A watched descriptor with its object. The descriptors of other nodes have none.
+pub(crate) type Key = (i32, Option<ObjectId>);
+
 #[derive(Default)]
 pub(crate) struct Epoll {
-    interests: BTreeMap<i32, Watched>,
+    interests: BTreeMap<Key, Watched>,
     /// Descriptors that may be ready, the first one first.
-    ready: VecDeque<i32>,
+    ready: VecDeque<Key>,
 }
 
 struct Watched {
@@ -82,64 +95,71 @@ struct Watched {
 }
 
 impl Epoll {
-    pub(crate) fn add(&mut self, descriptor: i32, interest: Interest) -> Result<()> {
-        if self.interests.contains_key(&descriptor) {
+    pub(crate) fn add(&mut self, key: Key, interest: Interest) -> Result<()> {
+        if self.interests.contains_key(&key) {
             return Err(Errno::EEXIST);
         }
         let watched = Watched { interest, is_queued: false, is_muted: false };
-        self.interests.insert(descriptor, watched);
+        self.interests.insert(key, watched);
         Ok(())
     }
 
-    pub(crate) fn change(&mut self, descriptor: i32, interest: Interest) -> Result<()> {
-        let watched = self.interests.get_mut(&descriptor).ok_or(Errno::ENOENT)?;
+    pub(crate) fn change(&mut self, key: Key, interest: Interest) -> Result<()> {
+        let watched = self.interests.get_mut(&key).ok_or(Errno::ENOENT)?;
         (watched.interest, watched.is_muted) = (interest, false);
         Ok(())
     }
 
-    pub(crate) fn remove(&mut self, descriptor: i32) -> Result<()> {
-        self.interests.remove(&descriptor).ok_or(Errno::ENOENT)?;
-        self.ready.retain(|ready| *ready != descriptor);
+    pub(crate) fn remove(&mut self, key: Key) -> Result<()> {
+        self.interests.remove(&key).ok_or(Errno::ENOENT)?;
+        self.ready.retain(|ready| *ready != key);
         Ok(())
     }
 
     /// Notes that the readiness of a descriptor has changed. Returns true if a program that waits has
     /// to look.
-    pub(crate) fn changed(&mut self, descriptor: i32, readiness: Readiness) -> bool {
-        let Some(watched) = self.interests.get_mut(&descriptor) else { return false };
+    pub(crate) fn changed(&mut self, key: Key, readiness: Readiness) -> bool {
+        let Some(watched) = self.interests.get_mut(&key) else { return false };
         if watched.wanted(readiness).is_none() {
             return false;
         }
         if !std::mem::replace(&mut watched.is_queued, true) {
-            self.ready.push_back(descriptor);
+            self.ready.push_back(key);
         }
         true
     }
 
-    pub(crate) fn may_be_ready(&self) -> bool {
-        !self.ready.is_empty()
+    /// True if a watched descriptor is ready.
+    pub(crate) fn is_ready(&self, readiness: impl Fn(ObjectId) -> Readiness) -> bool {
+        let is_ready = |key: &Key, id| !self.interests[key].wanted(readiness(id)).is_none();
+        self.ready.iter().any(|key| key.1.is_some_and(|id| is_ready(key, id)))
+    }
+
+    /// The watched objects.
+    pub(crate) fn objects(&self) -> impl Iterator<Item = ObjectId> {
+        self.interests.keys().filter_map(|key| key.1)
     }
 
     /// Adds the descriptors that are ready to `reported`, at most so many.
     pub(crate) fn report(
         &mut self,
         most: usize,
-        readiness: impl Fn(i32) -> Readiness,
+        readiness: impl Fn(ObjectId) -> Readiness,
         reported: &mut Vec<Reported>,
     ) {
         for _ in 0..self.ready.len() {
             if reported.len() == most {
                 return;
             }
-            let Some(descriptor) = self.ready.pop_front() else { return };
-            let Some(watched) = self.interests.get_mut(&descriptor) else { continue };
-            let ready = watched.wanted(readiness(descriptor));
+            let Some(key) = self.ready.pop_front() else { return };
+            let Some(watched) = self.interests.get_mut(&key) else { continue };
+            let ready = watched.wanted(key.1.map(&readiness).unwrap_or_default());
             let events = watched.interest.events;
             watched.is_muted |= !ready.is_none() && events & ONCE != 0;
             // Without edges, it is reported again for as long as it is ready.
             watched.is_queued = !ready.is_none() && events & (EDGE | ONCE) == 0;
             if watched.is_queued {
-                self.ready.push_back(descriptor);
+                self.ready.push_back(key);
             }
             if !ready.is_none() {
                 reported.push(Reported { readiness: ready, data: watched.interest.data });
@@ -154,6 +174,6 @@ impl Watched {
         if self.is_muted {
             return Readiness(0);
         }
-        readiness & (Readiness(self.interest.events) | Readiness::ERR | Readiness::HUP)
+        readiness.wanted(self.interest.events)
     }
 }

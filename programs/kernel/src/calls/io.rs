@@ -1,0 +1,206 @@
+//! Reads and writes descriptors of any kind.
+
+use super::{Call, Done, Memory};
+use crate::descriptors::Object;
+use crate::{DiskCall, Errno, Kernel, Result, Wait};
+
+/// Most bytes that one call transfers.
+const MOST_BYTES: usize = 0x7fff_f000;
+/// Most buffers of one call.
+const MOST_BUFFERS: usize = 1024;
+/// Most bytes that are copied at a time, except to a file. A datagram is shorter.
+const CHUNK: usize = 256 * 1024;
+
+/// The buffers of a call in the memory of its program.
+#[derive(Clone, Copy)]
+pub(super) struct Buffers {
+    /// The address of the only buffer, or of the list.
+    address: u64,
+    /// Number of `iovec`s in the list. `None` without a list.
+    count: Option<usize>,
+    /// Their total length.
+    pub(super) length: usize,
+}
+
+impl Buffers {
+    pub(super) fn one(address: u64, length: usize) -> Buffers {
+        Buffers { address, count: None, length: length.min(MOST_BYTES) }
+    }
+
+    /// The buffers in a list of `iovec`s.
+    pub(super) fn list(memory: &mut dyn Memory, address: u64, count: usize) -> Result<Buffers> {
+        if count > MOST_BUFFERS {
+            return Err(Errno::EINVAL);
+        }
+        let mut buffers = Buffers { address, count: Some(count), length: 0 };
+        for nth in 0..count {
+            let (_, length) = buffers.part(memory, nth)?;
+            isize::try_from(length).map_err(|_| Errno::EINVAL)?;
+            buffers.length = (buffers.length + length).min(MOST_BYTES);
+        }
+        Ok(buffers)
+    }
+
+    fn part(self, memory: &mut dyn Memory, nth: usize) -> Result<(u64, usize)> {
+        if self.count.is_none() {
+            return Ok((self.address, self.length));
+        }
+        let [address, length] = memory.get::<[u64; 2]>(self.address + 16 * nth as u64)?;
+        Ok((address, length as usize))
+    }
+
+    /// Visits the pieces of `length` bytes after the first `skip`, with their addresses and positions.
+    fn pieces(
+        self,
+        memory: &mut dyn Memory,
+        (mut skip, length): (usize, usize),
+        mut visit: impl FnMut(&mut dyn Memory, u64, std::ops::Range<usize>) -> Result<()>,
+    ) -> Result<()> {
+        let mut done = 0;
+        for nth in 0..self.count.unwrap_or(1) {
+            if done == length {
+                break;
+            }
+            let (address, size) = self.part(memory, nth)?;
+            let taken = size.saturating_sub(skip).min(length - done);
+            if taken > 0 {
+                visit(memory, address + skip as u64, done..done + taken)?;
+            }
+            (skip, done) = (skip.saturating_sub(size), done + taken);
+        }
+        Ok(())
+    }
+}
+
+impl Call<'_> {
+    /// Lends the kernel's room for so many bytes.
+    fn with_scratch<T>(
+        &mut self,
+        length: usize,
+        work: impl FnOnce(&mut Self, &mut [u8]) -> T,
+    ) -> T {
+        let mut scratch = std::mem::take(&mut self.kernel.scratch);
+        if scratch.len() < length {
+            scratch.resize(length, 0);
+        }
+        let result = work(self, &mut scratch[..length]);
+        self.kernel.scratch = scratch;
+        result
+    }
+
+    /// Fills buffers after their first `skip` bytes, until `read` returns less than it was asked for. It also
+    /// gets the number of bytes that it has returned before. Returns the number of new bytes.
+    pub(super) fn scatter(
+        &mut self,
+        buffers: Buffers,
+        skip: usize,
+        mut read: impl FnMut(&mut Kernel, &mut [u8], usize) -> Result<usize>,
+    ) -> Result<usize> {
+        let mut done = 0;
+        loop {
+            let length = (buffers.length - skip - done).min(CHUNK);
+            let count = self.with_scratch(length, |call, bytes| {
+                let count = read(call.kernel, bytes, done)?;
+                let copy = |memory: &mut dyn Memory, to, range| memory.write(to, &bytes[range]);
+                buffers.pieces(call.memory, (skip + done, count), copy).map(|()| count)
+            });
+            match count {
+                Ok(CHUNK) if skip + done + CHUNK < buffers.length => done += CHUNK,
+                Ok(count) => return Ok(done + count),
+                Err(_) if done > 0 => return Ok(done),
+                Err(error) => return Err(error),
+            }
+        }
+    }
+
+    /// Passes at most `most` bytes of the buffers to `write`, after their first `skip` bytes.
+    pub(super) fn gather<T>(
+        &mut self,
+        buffers: Buffers,
+        (skip, most): (usize, usize),
+        write: impl FnOnce(&mut Kernel, &[u8]) -> Result<T>,
+    ) -> Result<T> {
+        let length = (buffers.length - skip).min(most);
+        self.with_scratch(length, |call, bytes| {
+            let copy = |memory: &mut dyn Memory, from, range| memory.read(from, &mut bytes[range]);
+            buffers.pieces(call.memory, (skip, length), copy)?;
+            write(call.kernel, bytes)
+        })
+    }
+
+    /// Lets the simulation decide whether this call fails, if the descriptor is that of a file.
+    pub(super) fn await_disk(&mut self, descriptor: i32, kind: DiskCall) -> Done {
+        if self.is_first() && self.kernel.may_fail(descriptor, kind) {
+            return self.wait(Wait::Disk(kind), None);
+        }
+        Ok(())
+    }
+}
+
+/// Reads, and waits for the first byte.
+fn read_into(call: &mut Call<'_>, descriptor: i32, buffers: Buffers) -> Done<usize> {
+    let object = call.kernel.descriptors.object(descriptor)?;
+    if buffers.length == 0 && matches!(object, Object::Stream(_) | Object::Datagrams(_)) {
+        return Ok(0);
+    }
+    match call.scatter(buffers, 0, |kernel, into, _| kernel.read(descriptor, into, false)) {
+        Err(Errno::EAGAIN) => call.block(descriptor, true),
+        read => Ok(read?),
+    }
+}
+
+/// Writes. If the descriptor blocks and `waits` is true, waits until all is written.
+pub(super) fn write_from(
+    call: &mut Call<'_>,
+    descriptor: i32,
+    buffers: Buffers,
+    waits: bool,
+) -> Done<usize> {
+    let write = |kernel: &mut Kernel, bytes: &[u8]| kernel.write(descriptor, bytes);
+    if call.kernel.file_of(descriptor).is_ok() {
+        call.await_disk(descriptor, DiskCall::Write)?;
+        return Ok(call.gather(buffers, (0, MOST_BYTES), write)?);
+    }
+    let waits = waits && !call.has_timed_out() && !call.kernel.is_nonblocking(descriptor)?;
+    loop {
+        match call.gather(buffers, (call.progress.done, CHUNK), write) {
+            Ok(count) => call.progress.done += count,
+            Err(Errno::EAGAIN) if waits => return call.block(descriptor, false),
+            Err(_) if call.progress.done > 0 => return Ok(call.progress.done),
+            Err(error) => return Err(error.into()),
+        }
+        // A counter takes one value of a longer buffer.
+        let is_counter = matches!(call.kernel.descriptors.object(descriptor)?, Object::Counter(_));
+        if call.progress.done == buffers.length || is_counter {
+            return Ok(call.progress.done);
+        }
+    }
+}
+
+pub(super) fn read(call: &mut Call<'_>, descriptor: i32, to: u64, length: usize) -> Done<usize> {
+    read_into(call, descriptor, Buffers::one(to, length))
+}
+
+pub(super) fn readv(call: &mut Call<'_>, descriptor: i32, list: u64, count: usize) -> Done<usize> {
+    let buffers = Buffers::list(call.memory, list, count)?;
+    read_into(call, descriptor, buffers)
+}
+
+pub(super) fn write(call: &mut Call<'_>, descriptor: i32, from: u64, length: usize) -> Done<usize> {
+    write_from(call, descriptor, Buffers::one(from, length), true)
+}
+
+pub(super) fn writev(call: &mut Call<'_>, descriptor: i32, list: u64, count: usize) -> Done<usize> {
+    let buffers = Buffers::list(call.memory, list, count)?;
+    write_from(call, descriptor, buffers, true)
+}
+
+pub(super) fn getrandom(call: &mut Call<'_>, to: u64, length: usize, flags: u32) -> Done<usize> {
+    if flags & !(libc::GRND_NONBLOCK | libc::GRND_RANDOM | libc::GRND_INSECURE) != 0 {
+        return Err(Errno::EINVAL.into());
+    }
+    Ok(call.scatter(Buffers::one(to, length), 0, |kernel, into, _| {
+        kernel.fill_random(into);
+        Ok(into.len())
+    })?)
+}

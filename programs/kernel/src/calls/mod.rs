@@ -1,0 +1,136 @@
+//! The system calls of Linux on x86-64, by number.
+//!
+//! Functions and executables reach the kernel in different ways. Each way passes the registers of a call and
+//! the program's [`Memory`] to [`Kernel::call`], and carries out the [`Outcome`]. A call never blocks: its
+//! thread waits in the kernel, and the caller repeats the call when the thread runs again.
+
+mod arguments;
+mod descriptors;
+mod io;
+mod memory;
+mod polls;
+mod table;
+
+use std::time::Duration;
+
+use stormglass_machine::Time;
+pub use syscalls::Sysno;
+
+pub use self::memory::{Map, Memory, Source, Value};
+use crate::process::threads::Progress;
+use crate::{Errno, Kernel, ThreadId, Wait, Woken};
+
+/// The result of one attempt of a system call.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Outcome {
+    /// The call returns this value. An error is its negated number.
+    Returned(i64),
+    /// The thread waits. Repeat the call when it runs again.
+    Waits,
+    /// A signal has interrupted the call. Run its handler, and then begin the call again.
+    Restarts,
+    /// The call concerns the registers or the code of a thread, as `clone` and `execve` do. The caller
+    /// carries it out.
+    Native(Sysno),
+    /// The thread never runs again: it has exited, or its process has.
+    Exited,
+    /// The call is not simulated. The text names it, with the operation if only that is missing.
+    Refused(String),
+}
+
+/// The reason for which a call returns no value.
+pub(crate) enum Stop {
+    Error(Errno),
+    /// Waits for this, at most until [`Progress::until`].
+    Wait(Wait),
+    Other(Outcome),
+}
+
+impl From<Errno> for Stop {
+    fn from(error: Errno) -> Stop {
+        Stop::Error(error)
+    }
+}
+
+/// The result of the function that implements a call.
+pub(crate) type Done<T = ()> = Result<T, Stop>;
+
+/// Refuses an operation of a call, such as `ioctl(0x5401)`.
+pub(crate) fn refuse<T>(name: impl Into<String>) -> Done<T> {
+    Err(Stop::Other(Outcome::Refused(name.into())))
+}
+
+/// One attempt of a system call.
+pub(crate) struct Call<'a> {
+    pub(crate) kernel: &'a mut Kernel,
+    pub(crate) memory: &'a mut dyn Memory,
+    pub(crate) thread: ThreadId,
+    arguments: [u64; 6],
+    /// The end of the last wait. `None` in the first attempt.
+    pub(crate) woken: Option<Woken>,
+    pub(crate) progress: Progress,
+}
+
+impl Call<'_> {
+    /// True if the call has not waited yet.
+    pub(crate) fn is_first(&self) -> bool {
+        self.woken.is_none()
+    }
+
+    /// True if the last wait has ended by its timeout.
+    pub(crate) fn has_timed_out(&self) -> bool {
+        self.woken == Some(Woken::TimedOut)
+    }
+
+    /// Waits for an event. The timeout counts from the first wait of the call.
+    pub(crate) fn wait<T>(&mut self, on: Wait, timeout: Option<Duration>) -> Done<T> {
+        let until = self.progress.until.or_else(|| Some(self.kernel.now() + timeout?));
+        self.wait_until(on, until)
+    }
+
+    /// Waits for an event, at most until a time of the monotonic clock.
+    pub(crate) fn wait_until<T>(&mut self, on: Wait, until: Option<Time>) -> Done<T> {
+        self.progress.until = until;
+        Err(Stop::Wait(on))
+    }
+
+    /// Waits for a change at a descriptor that is not ready. Fails with `EAGAIN` if the descriptor is
+    /// non-blocking, or its timeout is over.
+    pub(crate) fn block<T>(&mut self, descriptor: i32, is_reading: bool) -> Done<T> {
+        if self.has_timed_out() || self.kernel.is_nonblocking(descriptor)? {
+            return Err(Errno::EAGAIN.into());
+        }
+        self.wait(self.kernel.change_of(descriptor)?, self.kernel.timeout(descriptor, is_reading))
+    }
+}
+
+impl Kernel {
+    /// Makes one attempt of a system call of the running thread.
+    pub fn call(
+        &mut self,
+        thread: ThreadId,
+        number: u64,
+        arguments: [u64; 6],
+        memory: &mut dyn Memory,
+    ) -> Outcome {
+        let Some(name) = Sysno::new(number as usize) else {
+            return Outcome::Refused(number.to_string());
+        };
+        let progress = self.threads.progress[thread.0 as usize].take();
+        let (woken, progress) =
+            (progress.map(|_| self.woken(thread)), progress.unwrap_or_default());
+        let mut call = Call { kernel: self, memory, thread, arguments, woken, progress };
+        let (done, progress) = (table::dispatch(&mut call, name), call.progress);
+        match done {
+            Ok(value) => Outcome::Returned(value),
+            Err(Stop::Error(Errno(number))) => Outcome::Returned(-i64::from(number)),
+            Err(Stop::Wait(on)) => {
+                self.threads.progress[thread.0 as usize] = Some(progress);
+                self.wait(thread, on, progress.until);
+                Outcome::Waits
+            }
+            Err(Stop::Other(outcome)) => outcome,
+        }
+    }
+}

@@ -1,0 +1,218 @@
+//! Waits for any of several descriptors: epoll(7), poll(2) and select(2).
+
+use std::time::Duration;
+
+use super::descriptors::check_flags;
+use super::{Call, Done, Value};
+use crate::descriptors::Object;
+use crate::descriptors::tables::MOST;
+use crate::descriptors::watches::POLLED;
+use crate::{Errno, Interest, Readiness, Reported, Result, Wait};
+
+/// `epoll_event`: the flags and the program's data.
+type Event = (u32, u64);
+/// `pollfd`: the descriptor, and the wanted and the returned flags.
+type Polled = (i32, u16, u16);
+
+/// A timeout in milliseconds. A negative one never ends.
+fn millis(timeout: i32) -> Option<Duration> {
+    u64::try_from(timeout).ok().map(Duration::from_millis)
+}
+
+impl Call<'_> {
+    /// Returns the number of ready descriptors. Waits if there are none, until the timeout is over.
+    fn ready_or_wait(&mut self, count: usize, on: Wait, timeout: Option<Duration>) -> Done<usize> {
+        if count > 0 || self.has_timed_out() || timeout == Some(Duration::ZERO) {
+            return Ok(count);
+        }
+        self.wait(on, timeout)
+    }
+
+    /// Runs a wait that leaves the rest of its timeout at an address, in units of so many nanoseconds.
+    fn updating(
+        &mut self,
+        (at, unit): (u64, u32),
+        wait: impl FnOnce(&mut Self) -> Done<usize>,
+    ) -> Done<usize> {
+        let count = wait(self)?;
+        if let Some(until) = self.progress.until {
+            let now = self.kernel.now();
+            let left = until.since(now.min(until));
+            self.memory.put(at, [left.as_secs(), (left.subsec_nanos() / unit).into()])?;
+        }
+        Ok(count)
+    }
+}
+
+pub(super) fn epoll_create(call: &mut Call<'_>, size: i32) -> Done<i32> {
+    if size <= 0 { Err(Errno::EINVAL.into()) } else { epoll_create1(call, 0) }
+}
+
+pub(super) fn epoll_create1(call: &mut Call<'_>, flags: i32) -> Done<i32> {
+    check_flags(flags, libc::EPOLL_CLOEXEC)?;
+    let epoll = call.kernel.epoll()?;
+    call.created(epoll, flags)
+}
+
+pub(super) fn epoll_ctl(
+    call: &mut Call<'_>,
+    epoll: i32,
+    operation: i32,
+    descriptor: i32,
+    event: u64,
+) -> Done {
+    let Call { kernel, memory, .. } = call;
+    // These are always ready.
+    if let Ok(Object::File(_) | Object::Null) = kernel.descriptors.object(descriptor) {
+        return Err(Errno::EPERM.into());
+    }
+    let mut interest = || memory.get(event).map(|(events, data): Event| Interest { events, data });
+    Ok(match operation {
+        libc::EPOLL_CTL_ADD => kernel.watch(epoll, descriptor, interest()?),
+        libc::EPOLL_CTL_MOD => kernel.change_watch(epoll, descriptor, interest()?),
+        libc::EPOLL_CTL_DEL => kernel.unwatch(epoll, descriptor),
+        _ => Err(Errno::EINVAL),
+    }?)
+}
+
+pub(super) fn epoll_wait(
+    call: &mut Call<'_>,
+    epoll: i32,
+    events: u64,
+    most: i32,
+    timeout: i32,
+) -> Done<usize> {
+    wait_for_events(call, epoll, events, most, millis(timeout))
+}
+
+pub(super) fn epoll_pwait2(
+    call: &mut Call<'_>,
+    epoll: i32,
+    events: u64,
+    most: i32,
+    timeout: u64,
+) -> Done<usize> {
+    let timeout = call.memory.timespec(timeout)?;
+    wait_for_events(call, epoll, events, most, timeout)
+}
+
+fn wait_for_events(
+    call: &mut Call<'_>,
+    epoll: i32,
+    events: u64,
+    most: i32,
+    timeout: Option<Duration>,
+) -> Done<usize> {
+    let most = usize::try_from(most).ok().filter(|most| *most > 0).ok_or(Errno::EINVAL)?;
+    if call.has_timed_out() {
+        return Ok(0);
+    }
+    let mut reported = std::mem::take(&mut call.kernel.reported);
+    call.kernel.ready_of(epoll, most, &mut reported)?;
+    let count = reported.len();
+    for (to, Reported { readiness, data }) in
+        (events..).step_by(Event::SIZE).zip(reported.drain(..))
+    {
+        call.memory.put::<Event>(to, (readiness.0, data))?;
+    }
+    call.kernel.reported = reported;
+    call.ready_or_wait(count, call.kernel.change_of(epoll)?, timeout)
+}
+
+pub(super) fn poll(call: &mut Call<'_>, list: u64, count: u32, timeout: i32) -> Done<usize> {
+    wait_for_list(call, list, count, millis(timeout))
+}
+
+pub(super) fn ppoll(call: &mut Call<'_>, list: u64, count: u32, at: u64) -> Done<usize> {
+    let timeout = call.memory.timespec(at)?;
+    call.updating((at, 1), |call| wait_for_list(call, list, count, timeout))
+}
+
+fn wait_for_list(
+    call: &mut Call<'_>,
+    list: u64,
+    count: u32,
+    timeout: Option<Duration>,
+) -> Done<usize> {
+    if count > MOST as u32 {
+        return Err(Errno::EINVAL.into());
+    }
+    let mut ready = 0;
+    for at in (list..).step_by(Polled::SIZE).take(count as usize) {
+        let (descriptor, wanted, before) = call.memory.get::<Polled>(at)?;
+        let returned = match call.kernel.poll(descriptor) {
+            _ if descriptor < 0 => 0,
+            Ok(readiness) => readiness.wanted(wanted.into()).0 as u16,
+            Err(_) => libc::POLLNVAL as u16,
+        };
+        if returned != before {
+            call.memory.put::<Polled>(at, (descriptor, wanted, returned))?;
+        }
+        ready += usize::from(returned != 0);
+    }
+    call.ready_or_wait(ready, POLLED, timeout)
+}
+
+pub(super) fn select(
+    call: &mut Call<'_>,
+    count: i32,
+    reads: u64,
+    writes: u64,
+    errors: u64,
+    at: u64,
+) -> Done<usize> {
+    let timeout = call.memory.timeval(at)?;
+    call.updating((at, 1000), |call| wait_for_sets(call, count, [reads, writes, errors], timeout))
+}
+
+pub(super) fn pselect6(
+    call: &mut Call<'_>,
+    count: i32,
+    reads: u64,
+    writes: u64,
+    errors: u64,
+    at: u64,
+) -> Done<usize> {
+    let timeout = call.memory.timespec(at)?;
+    call.updating((at, 1), |call| wait_for_sets(call, count, [reads, writes, errors], timeout))
+}
+
+fn wait_for_sets(
+    call: &mut Call<'_>,
+    count: i32,
+    sets: [u64; 3],
+    timeout: Option<Duration>,
+) -> Done<usize> {
+    if count < 0 {
+        return Err(Errno::EINVAL.into());
+    }
+    // No object has urgent data, which is the third set.
+    let wanted = [
+        Readiness::IN | Readiness::HUP | Readiness::ERR,
+        Readiness::OUT | Readiness::ERR,
+        Readiness::default(),
+    ];
+    let words =
+        sets.into_iter().zip(wanted).filter(|(set, _)| *set != 0).flat_map(|(set, wanted)| {
+            (0..count).step_by(64).map(move |first| (set + first as u64 / 8, first, wanted))
+        });
+    let ready_bits =
+        |call: &mut Call<'_>, (at, first, wanted): (u64, i32, Readiness)| -> Result<u64> {
+            let (asked, mut ready) = (call.memory.get::<u64>(at)?, 0);
+            for bit in (0..64.min(count - first)).filter(|bit| asked >> bit & 1 == 1) {
+                ready |= u64::from(!(call.kernel.poll(first + bit)? & wanted).is_none()) << bit;
+            }
+            Ok(ready)
+        };
+    let mut ready = 0;
+    for word in words.clone() {
+        ready += ready_bits(call, word)?.count_ones() as usize;
+    }
+    // The sets are also the input of the next attempt.
+    call.ready_or_wait(ready, POLLED, timeout)?;
+    for word in words {
+        let bits = ready_bits(call, word)?;
+        call.memory.put(word.0, bits)?;
+    }
+    Ok(ready)
+}

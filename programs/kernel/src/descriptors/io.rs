@@ -1,0 +1,98 @@
+//! Reads and writes objects of any kind.
+
+use super::Object;
+use crate::{Errno, Kernel, Result, Segment, Wait};
+
+/// Most bytes of output that are kept until the simulation takes them.
+const MOST_PRINTED: usize = 64 * 1024;
+
+impl Kernel {
+    /// True if calls that would wait return [`Errno::EAGAIN`] to the program.
+    pub fn is_nonblocking(&self, descriptor: i32) -> Result<bool> {
+        let id = self.descriptors.find(descriptor)?;
+        Ok(self.descriptors.get(id).is_nonblocking)
+    }
+
+    /// Sets whether calls that would wait return [`Errno::EAGAIN`] to the program.
+    pub fn set_nonblocking(&mut self, descriptor: i32, is_nonblocking: bool) -> Result<()> {
+        let id = self.descriptors.find(descriptor)?;
+        self.descriptors.get_mut(id).is_nonblocking = is_nonblocking;
+        Ok(())
+    }
+
+    /// Reads bytes. Returns their number; 0 is the end. With `peek` they can be read again.
+    pub fn read(&mut self, descriptor: i32, into: &mut [u8], peek: bool) -> Result<usize> {
+        let id = self.descriptors.find(descriptor)?;
+        match &mut self.descriptors.get_mut(id).object {
+            Object::Stream(stream) => {
+                let count = stream.read(into, peek)?;
+                if let Some(bytes) = stream.report_read() {
+                    let (connection, kind) = (stream.connection, stream.names.read);
+                    self.transmit(id, Segment::Read { connection, bytes }, kind);
+                }
+                Ok(count)
+            }
+            Object::Datagrams(socket) => Ok(socket.read(into, peek)?.0.min(into.len())),
+            Object::Listener(_) => Err(Errno::ENOTCONN),
+
+            Object::File(_) => self.file(descriptor, |files, file| files.read(file, into)),
+            Object::Random => {
+                self.fill_random(into);
+                Ok(into.len())
+            }
+            Object::Null => Ok(0),
+
+            Object::Console => Err(Errno::EBADF),
+            Object::Counter(counter) => {
+                let count = counter.read(into)?;
+                // Writers may have waited for room.
+                self.wake(Wait::Object(id), usize::MAX);
+                Ok(count)
+            }
+            Object::Pipe(_) => self.read_pipe(id, into, peek),
+            Object::Epoll(_) => Err(Errno::EINVAL),
+
+            Object::Foreign => Err(Errno::EAGAIN),
+        }
+    }
+
+    /// Writes bytes. Returns the number of those that were taken.
+    pub fn write(&mut self, descriptor: i32, bytes: &[u8]) -> Result<usize> {
+        let id = self.descriptors.find(descriptor)?;
+        match &mut self.descriptors.get_mut(id).object {
+            Object::Stream(_) => self.write_stream(id, bytes),
+            Object::Datagrams(_) => self.send_to(descriptor, bytes, None),
+            Object::Listener(_) => Err(Errno::ENOTCONN),
+
+            Object::File(_) => self.file(descriptor, |files, file| files.write(file, bytes)),
+            Object::Random | Object::Null => Ok(bytes.len()),
+
+            Object::Console => {
+                self.print(bytes);
+                Ok(bytes.len())
+            }
+            Object::Counter(counter) => {
+                let count = counter.write(bytes)?;
+                self.changed(id);
+                Ok(count)
+            }
+            Object::Pipe(_) => self.write_pipe(id, bytes),
+            Object::Epoll(_) => Err(Errno::EINVAL),
+
+            Object::Foreign => Ok(bytes.len()),
+        }
+    }
+
+    /// Adds to the output of the node.
+    pub fn print(&mut self, bytes: &[u8]) {
+        let room = MOST_PRINTED.saturating_sub(self.printed.len());
+        self.printed.extend_from_slice(&bytes[..bytes.len().min(room)]);
+    }
+
+    /// Returns the output of the node since the last call, up to 64 KiB.
+    pub fn take_printed(&mut self) -> String {
+        let text = String::from_utf8_lossy(&self.printed).into_owned();
+        self.printed.clear();
+        text
+    }
+}

@@ -1,0 +1,151 @@
+//! Opens, duplicates and closes descriptors.
+
+use super::counters::Counter;
+use super::epoll::Epoll;
+use super::tables::{Entry, Table};
+use super::{Object, ObjectId};
+use crate::{Kernel, Result, Wait};
+
+impl Kernel {
+    /// Gives new descriptors the lowest free number, as Linux does. Otherwise their numbers are
+    /// [high](crate::is_simulated), and differ from those of all other nodes.
+    #[must_use]
+    pub fn with_low_descriptors(mut self) -> Self {
+        self.descriptors.table.count_from_zero();
+        self
+    }
+
+    pub(crate) fn open(&mut self, object: Object) -> Result<i32> {
+        let descriptor = self.descriptors.table.free(0)?;
+        let id = self.descriptors.add(object);
+        self.descriptors.refer_by(id, descriptor)
+    }
+
+    /// Creates the counter of `eventfd(2)`.
+    pub fn counter(&mut self, value: u64) -> Result<i32> {
+        self.open(Object::Counter(Counter { value, is_semaphore: false }))
+    }
+
+    /// Opens the random numbers of the node as a file.
+    pub fn random_source(&mut self) -> Result<i32> {
+        self.open(Object::Random)
+    }
+
+    /// Creates a set of watched descriptors.
+    pub fn epoll(&mut self) -> Result<i32> {
+        self.open(Object::Epoll(Epoll::default()))
+    }
+
+    /// Creates a further descriptor for the same object.
+    pub fn duplicate(&mut self, descriptor: i32) -> Result<i32> {
+        self.duplicate_from(descriptor, 0)
+    }
+
+    /// Like [`duplicate`](Kernel::duplicate), with a number from `least` on.
+    pub(crate) fn duplicate_from(&mut self, descriptor: i32, least: i32) -> Result<i32> {
+        if self.descriptors.table.is_foreign(descriptor) {
+            return self.open(Object::Foreign);
+        }
+        self.duplicate_to(descriptor, self.descriptors.table.free(least)?)
+    }
+
+    /// Lets another number refer to the object of a descriptor. Closes it first if it is open.
+    pub(crate) fn duplicate_to(&mut self, descriptor: i32, number: i32) -> Result<i32> {
+        let object = self.descriptors.find(descriptor)?;
+        let entry = Entry { object, closes_on_exec: false };
+        let replaced = self.descriptors.table.slot(number)?.replace(entry);
+        self.retain(object);
+        if let Some(replaced) = replaced {
+            self.release(replaced.object);
+        }
+        Ok(number)
+    }
+
+    /// Sets whether `execve` closes a descriptor.
+    pub(crate) fn set_close_on_exec(&mut self, descriptor: i32, closes: bool) -> Result<()> {
+        let entry = self.descriptors.table.get(descriptor)?;
+        *self.descriptors.table.slot(descriptor)? = Some(Entry { closes_on_exec: closes, ..entry });
+        Ok(())
+    }
+
+    /// Copies the descriptors of the running process for its child.
+    pub(crate) fn inherit_descriptors(&mut self) -> Table {
+        let table = self.descriptors.table.clone();
+        table.entries().for_each(|(_, entry)| self.retain(entry.object));
+        table
+    }
+
+    /// Closes a descriptor, and the object if it was the last one.
+    pub fn close(&mut self, descriptor: i32) -> Result<()> {
+        let id = self.descriptors.find(descriptor)?;
+        *self.descriptors.table.slot(descriptor)? = None;
+        self.release(id);
+        Ok(())
+    }
+
+    /// Closes the descriptors of the running process for which a condition holds.
+    pub(crate) fn close_where(&mut self, closes: impl Fn(i32, Entry) -> bool) {
+        for (descriptor, entry) in self.descriptors.table.clone().entries() {
+            if closes(descriptor, entry) {
+                self.close(descriptor).expect("the descriptor is open");
+            }
+        }
+    }
+
+    /// Counts a further reference to an object.
+    pub(crate) fn retain(&mut self, id: ObjectId) {
+        let open = self.descriptors.get_mut(id);
+        open.references += 1;
+        if let Object::File(file) = open.object {
+            self.files.dup(file).expect("the file is open");
+        }
+    }
+
+    /// Drops a reference to an object, and closes the object with the last one.
+    pub(crate) fn release(&mut self, id: ObjectId) {
+        let open = self.descriptors.get_mut(id);
+        open.references -= 1;
+        let is_last = open.references == 0;
+        if let Object::File(file) = open.object {
+            self.files.close(file).expect("the file is open");
+            self.wake(Wait::FileLock, usize::MAX);
+        }
+        if is_last {
+            self.close_object(id);
+        }
+    }
+
+    pub(crate) fn close_object(&mut self, id: ObjectId) {
+        if matches!(self.descriptors.get(id).object, Object::Stream(_)) {
+            self.close_stream(id);
+        }
+        let open = self.descriptors.remove(id);
+        for (epoll, descriptor) in open.watchers {
+            if let Object::Epoll(epoll) = &mut self.descriptors.get_mut(epoll).object {
+                epoll.remove((descriptor, Some(id))).expect("it is watched");
+            }
+        }
+        match open.object {
+            Object::Listener(listener) => {
+                listener.waiting.into_iter().for_each(|waiting| self.close_object(waiting));
+            }
+            Object::Pipe(pipe) => self.close_pipe(&pipe),
+            Object::Epoll(epoll) => {
+                for watched in epoll.objects() {
+                    self.descriptors.get_mut(watched).watchers.retain(|(epoll, _)| *epoll != id);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Closes all connections, as the operating system does after its processes were killed.
+    pub fn kill(&mut self) {
+        self.step += 1;
+        for id in self.descriptors.ids() {
+            if let Object::Stream(_) = self.descriptors.get(id).object {
+                self.close_stream(id);
+            }
+        }
+    }
+}

@@ -1,0 +1,121 @@
+//! Pipes: pipe(7).
+
+use super::buffer::Buffer;
+use super::{Object, ObjectId};
+use crate::files::{O_RDONLY, O_RDWR, O_WRONLY};
+use crate::{Errno, Kernel, Readiness, Result};
+
+/// An end of a pipe, or of a pair of local sockets.
+pub(crate) struct Pipe {
+    /// The bytes that the other end has written.
+    pub(crate) buffer: Buffer,
+    /// The other end, unless it is closed.
+    pub(crate) other: Option<ObjectId>,
+    /// The other end writes no more.
+    pub(crate) is_ended: bool,
+    /// The access mode of this end.
+    pub(crate) access: i32,
+}
+
+impl Pipe {
+    /// Most bytes that wait in a pipe.
+    pub(crate) const SIZE: usize = 64 * 1024;
+    /// Most bytes that are written whole or not at all.
+    const ATOMIC: usize = 4096;
+
+    fn has_ended(&self) -> bool {
+        self.is_ended || self.other.is_none()
+    }
+}
+
+impl Kernel {
+    /// Creates two connected ends, each of which can write to the other.
+    pub fn pair(&mut self) -> Result<(i32, i32)> {
+        self.connected([O_RDWR; 2])
+    }
+
+    /// Creates a pipe. Returns the ends for reading and for writing.
+    pub(crate) fn pipe(&mut self) -> Result<(i32, i32)> {
+        self.connected([O_RDONLY, O_WRONLY])
+    }
+
+    fn connected(&mut self, access: [i32; 2]) -> Result<(i32, i32)> {
+        let end = |other, access| {
+            Object::Pipe(Pipe { buffer: Buffer::default(), other, is_ended: false, access })
+        };
+        let first = self.descriptors.add(end(None, access[0]));
+        let second = self.descriptors.add(end(Some(first), access[1]));
+        self.descriptors.get_mut(first).object = end(Some(second), access[0]);
+        Ok((self.descriptors.refer(first)?, self.descriptors.refer(second)?))
+    }
+
+    fn pipe_of(&mut self, id: ObjectId) -> &mut Pipe {
+        match &mut self.descriptors.get_mut(id).object {
+            Object::Pipe(pipe) => pipe,
+            _ => unreachable!("the object is an end of a pipe"),
+        }
+    }
+
+    /// Number of bytes that an end can write.
+    fn room(&self, pipe: &Pipe) -> usize {
+        match pipe.other.map(|other| &self.descriptors.get(other).object) {
+            Some(Object::Pipe(other)) => Pipe::SIZE - other.buffer.len(),
+            _ => Pipe::SIZE,
+        }
+    }
+
+    pub(super) fn pipe_readiness(&self, pipe: &Pipe) -> Readiness {
+        let input = Readiness::IN.when(!pipe.buffer.is_empty());
+        let output = Readiness::OUT.when(self.room(pipe) >= Pipe::ATOMIC);
+        match pipe.access {
+            O_RDONLY => input | Readiness::HUP.when(pipe.other.is_none()),
+            O_WRONLY => output | Readiness::ERR.when(pipe.other.is_none()),
+            _ => {
+                let ended = (Readiness::IN | Readiness::RDHUP).when(pipe.has_ended());
+                input | output | ended | Readiness::HUP.when(pipe.other.is_none())
+            }
+        }
+    }
+
+    pub(super) fn read_pipe(&mut self, id: ObjectId, into: &mut [u8], peek: bool) -> Result<usize> {
+        let pipe = self.pipe_of(id);
+        if pipe.access == O_WRONLY {
+            return Err(Errno::EBADF);
+        }
+        if pipe.buffer.is_empty() && !pipe.has_ended() && !into.is_empty() {
+            return Err(Errno::EAGAIN);
+        }
+        let was_full = pipe.buffer.len() > Pipe::SIZE - Pipe::ATOMIC;
+        let count = if peek { pipe.buffer.peek(into) } else { pipe.buffer.read(into) };
+        if let Some(other) = pipe.other.filter(|_| was_full) {
+            self.changed(other);
+        }
+        Ok(count)
+    }
+
+    pub(super) fn write_pipe(&mut self, id: ObjectId, bytes: &[u8]) -> Result<usize> {
+        let pipe = self.pipe_of(id);
+        if pipe.access == O_RDONLY {
+            return Err(Errno::EBADF);
+        }
+        if bytes.is_empty() {
+            return Ok(0);
+        }
+        let other = pipe.other.ok_or(Errno::EPIPE)?;
+        let buffer = &mut self.pipe_of(other).buffer;
+        let count = bytes.len().min(Pipe::SIZE - buffer.len());
+        if count == 0 || count < bytes.len() && bytes.len() <= Pipe::ATOMIC {
+            return Err(Errno::EAGAIN);
+        }
+        buffer.extend(&bytes[..count]);
+        self.changed(other);
+        Ok(count)
+    }
+
+    pub(super) fn close_pipe(&mut self, pipe: &Pipe) {
+        if let Some(other) = pipe.other {
+            self.pipe_of(other).other = None;
+            self.changed(other);
+        }
+    }
+}

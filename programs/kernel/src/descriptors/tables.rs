@@ -1,0 +1,91 @@
+//! The descriptors of one process.
+
+use std::sync::atomic::{AtomicI32, Ordering};
+
+use super::ObjectId;
+use crate::{Errno, Result};
+
+/// Most descriptors of a process.
+pub(crate) const MOST: i32 = 1 << 16;
+
+/// True if the number is in the range of simulated functions, which no real file has.
+pub fn is_simulated(descriptor: i32) -> bool {
+    descriptor >= MOST
+}
+
+/// An open descriptor.
+#[derive(Clone, Copy)]
+pub(crate) struct Entry {
+    pub(crate) object: ObjectId,
+    pub(crate) closes_on_exec: bool,
+}
+
+/// The open descriptors of a process, by number.
+#[derive(Clone, Default)]
+pub(crate) struct Table {
+    /// The first number that new descriptors get.
+    first: i32,
+    /// The numbers from 0, and those from `first` if that is above them.
+    ranges: [Vec<Option<Entry>>; 2],
+}
+
+impl Table {
+    /// Creates a table whose new numbers differ from those of all other tables. Functions keep descriptors in
+    /// statics, which nodes may share and which may outlive a crash.
+    pub(super) fn distinct() -> Table {
+        static PROCESSES: AtomicI32 = AtomicI32::new(0);
+        let earlier = PROCESSES.fetch_add(1, Ordering::Relaxed);
+        let first = MOST * (1 + earlier.rem_euclid(i32::MAX / MOST - 1));
+        Table { first, ..Table::default() }
+    }
+
+    /// Gives new descriptors the lowest free number, as Linux does.
+    pub(super) fn count_from_zero(&mut self) {
+        self.first = 0;
+    }
+
+    /// The range and the position of a number.
+    fn place(&self, descriptor: i32) -> Result<(usize, usize)> {
+        match descriptor {
+            0..MOST => Ok((0, descriptor as usize)),
+            _ if (self.first..self.first + MOST).contains(&descriptor) => {
+                Ok((1, (descriptor - self.first) as usize))
+            }
+            _ => Err(Errno::EBADF),
+        }
+    }
+
+    /// True if the number is one of another node.
+    pub(crate) fn is_foreign(&self, descriptor: i32) -> bool {
+        self.first != 0 && is_simulated(descriptor) && self.place(descriptor).is_err()
+    }
+
+    pub(crate) fn get(&self, descriptor: i32) -> Result<Entry> {
+        let (range, place) = self.place(descriptor)?;
+        self.ranges[range].get(place).copied().flatten().ok_or(Errno::EBADF)
+    }
+
+    /// The entry of a valid number, open or not.
+    pub(crate) fn slot(&mut self, descriptor: i32) -> Result<&mut Option<Entry>> {
+        let (range, place) = self.place(descriptor)?;
+        let entries = &mut self.ranges[range];
+        if entries.len() <= place {
+            entries.resize(place + 1, None);
+        }
+        Ok(&mut entries[place])
+    }
+
+    /// The lowest free number for a new descriptor, from `least` on.
+    pub(crate) fn free(&self, least: i32) -> Result<i32> {
+        let mut numbers = least.max(self.first)..self.first + MOST;
+        numbers.find(|number| self.get(*number).is_err()).ok_or(Errno::EMFILE)
+    }
+
+    /// The open descriptors, in the order of their numbers.
+    pub(crate) fn entries(&self) -> impl Iterator<Item = (i32, Entry)> {
+        let numbered = [0, self.first].into_iter().zip(&self.ranges);
+        numbered.flat_map(|(first, entries)| {
+            (first..).zip(entries).filter_map(|(number, entry)| Some((number, (*entry)?)))
+        })
+    }
+}

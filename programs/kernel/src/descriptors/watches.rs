@@ -1,0 +1,142 @@
+//! The readiness of descriptors, and the threads and epoll sets that wait for it.
+
+use super::epoll::{Epoll, Key};
+use super::tables::is_simulated;
+use super::{Object, ObjectId};
+use crate::{Errno, Interest, Kernel, Readiness, Reported, Result, Wait};
+
+/// The reason of the threads that wait for any of the descriptors that they [poll](Kernel::poll).
+pub(crate) const POLLED: Wait = Wait::Object(ObjectId::MAX);
+
+impl Kernel {
+    /// True if a number is one of this process, and no open descriptor has it.
+    pub fn is_closed(&self, descriptor: i32) -> bool {
+        is_simulated(descriptor)
+            && !self.descriptors.table.is_foreign(descriptor)
+            && self.descriptors.find(descriptor).is_err()
+    }
+
+    /// The operations of a descriptor that would not wait.
+    pub fn readiness(&self, descriptor: i32) -> Readiness {
+        self.descriptors.find(descriptor).map_or(Readiness::default(), |id| self.ready(id))
+    }
+
+    /// Returns the readiness of a descriptor. Its next change wakes the threads that wait for [`POLLED`].
+    pub(crate) fn poll(&mut self, descriptor: i32) -> Result<Readiness> {
+        let Some(id) = self.key_of(descriptor)?.1 else { return Ok(Readiness::default()) };
+        self.descriptors.get_mut(id).is_polled = true;
+        Ok(self.ready(id))
+    }
+
+    fn ready(&self, id: ObjectId) -> Readiness {
+        match &self.descriptors.get(id).object {
+            Object::Stream(stream) => stream.readiness(),
+            Object::Listener(listener) => Readiness::IN.when(!listener.waiting.is_empty()),
+            Object::Datagrams(socket) => socket.readiness(),
+
+            Object::File(_) | Object::Random | Object::Null => Readiness::IN | Readiness::OUT,
+
+            Object::Console => Readiness::OUT,
+            Object::Counter(counter) => counter.readiness(),
+            Object::Pipe(pipe) => self.pipe_readiness(pipe),
+            Object::Epoll(epoll) => Readiness::IN.when(epoll.is_ready(|id| self.ready(id))),
+
+            Object::Foreign => Readiness::default(),
+        }
+    }
+
+    /// The name of a descriptor in epoll sets.
+    fn key_of(&self, descriptor: i32) -> Result<Key> {
+        if self.descriptors.table.is_foreign(descriptor) {
+            return Ok((descriptor, None));
+        }
+        Ok((descriptor, Some(self.descriptors.find(descriptor)?)))
+    }
+
+    /// Adds a descriptor to a set of watched ones. Descriptors of other nodes are never ready.
+    pub fn watch(&mut self, epoll: i32, descriptor: i32, interest: Interest) -> Result<()> {
+        let (id, key) = (self.descriptors.find(epoll)?, self.key_of(descriptor)?);
+        let Some(object) = key.1 else { return self.epoll_of(id)?.add(key, interest) };
+        if object == id {
+            return Err(Errno::EINVAL);
+        }
+        if self.is_watched_by(id, object) {
+            return Err(Errno::ELOOP);
+        }
+        self.epoll_of(id)?.add(key, interest)?;
+        self.descriptors.get_mut(object).watchers.push((id, descriptor));
+        self.notify(id, key, self.ready(object));
+        Ok(())
+    }
+
+    /// True if an epoll set watches an object, directly or through other sets.
+    fn is_watched_by(&self, id: ObjectId, epoll: ObjectId) -> bool {
+        let mut watchers = self.descriptors.get(id).watchers.iter();
+        watchers.any(|(watcher, _)| *watcher == epoll || self.is_watched_by(*watcher, epoll))
+    }
+
+    /// Changes the interest in a watched descriptor.
+    pub fn change_watch(&mut self, epoll: i32, descriptor: i32, interest: Interest) -> Result<()> {
+        let (id, key) = (self.descriptors.find(epoll)?, self.key_of(descriptor)?);
+        self.epoll_of(id)?.change(key, interest)?;
+        if let Some(object) = key.1 {
+            self.notify(id, key, self.ready(object));
+        }
+        Ok(())
+    }
+
+    /// Removes a descriptor from a set of watched ones.
+    pub fn unwatch(&mut self, epoll: i32, descriptor: i32) -> Result<()> {
+        let (id, key) = (self.descriptors.find(epoll)?, self.key_of(descriptor)?);
+        self.epoll_of(id)?.remove(key)?;
+        if let Some(object) = key.1 {
+            let watchers = &mut self.descriptors.get_mut(object).watchers;
+            watchers.retain(|watcher| *watcher != (id, descriptor));
+        }
+        Ok(())
+    }
+
+    /// Adds the watched descriptors that are ready to `reported`, at most so many.
+    pub fn ready_of(
+        &mut self,
+        epoll: i32,
+        most: usize,
+        reported: &mut Vec<Reported>,
+    ) -> Result<()> {
+        let id = self.descriptors.find(epoll)?;
+        let mut set = std::mem::take(self.epoll_of(id)?);
+        set.report(most, |id| self.ready(id), reported);
+        *self.epoll_of(id)? = set;
+        Ok(())
+    }
+
+    fn epoll_of(&mut self, id: ObjectId) -> Result<&mut Epoll> {
+        match &mut self.descriptors.get_mut(id).object {
+            Object::Epoll(epoll) => Ok(epoll),
+            _ => Err(Errno::EINVAL),
+        }
+    }
+
+    /// Notes that the readiness of an object has changed, and wakes the threads that wait for it.
+    pub(crate) fn changed(&mut self, id: ObjectId) {
+        for nth in 0..self.descriptors.get(id).watchers.len() {
+            let (epoll, descriptor) = self.descriptors.get(id).watchers[nth];
+            self.notify(epoll, (descriptor, Some(id)), self.ready(id));
+        }
+        self.wake(Wait::Object(id), usize::MAX);
+        if std::mem::take(&mut self.descriptors.get_mut(id).is_polled) {
+            self.wake(POLLED, usize::MAX);
+        }
+    }
+
+    fn notify(&mut self, epoll: ObjectId, key: Key, readiness: Readiness) {
+        if self.epoll_of(epoll).is_ok_and(|set| set.changed(key, readiness)) {
+            self.changed(epoll);
+        }
+    }
+
+    /// The reason of a thread that waits until something changes at a descriptor.
+    pub fn change_of(&self, descriptor: i32) -> Result<Wait> {
+        self.descriptors.find(descriptor).map(Wait::Object)
+    }
+}

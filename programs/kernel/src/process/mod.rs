@@ -1,0 +1,3 @@
+//! The processes of a node, with their threads and signals.
+
+pub(crate) mod threads;
