@@ -11,9 +11,13 @@ use std::ops::Range;
 use std::sync::Once;
 
 use libc::{c_int, siginfo_t, ucontext_t};
-use syscalls::Sysno;
+use stormglass_kernel::Errno;
+use stormglass_kernel::calls::{Outcome, Sysno};
 
-use crate::process::{Ended, is_simulated, stop, with};
+use crate::calls::{ask, returned};
+use crate::fiber::Fiber;
+use crate::memory::Own;
+use crate::process::{Ended, current, is_simulated, stop, suspend, with};
 use crate::{attributes, clocks, fiber, files, locks, paths, polls, real, sockets, threads};
 
 const PR_SET_SYSCALL_USER_DISPATCH: c_int = 59;
@@ -133,7 +137,24 @@ pub(crate) unsafe fn call(number: usize, [a, b, c, d, e, f]: [usize; 6]) -> isiz
             $module::$function($($argument as _),*) as isize
         };
     }
-    let Some(name) = Sysno::new(number) else { return escaped(&number.to_string()) };
+    let registers = [a, b, c, d, e, f].map(|value| value as u64);
+    // SAFETY: the current fiber is alive.
+    let thread = unsafe { (*Fiber::current()).id };
+    let refused = loop {
+        match ask(|kernel| kernel.call(thread, number as u64, registers, &mut Own)) {
+            Outcome::Returned(error @ -4095..0) => {
+                return returned::<()>(Err(Errno(-error as i32)));
+            }
+            Outcome::Returned(value) => return value as isize,
+            // SAFETY: no reference to the state exists.
+            Outcome::Waits => unsafe { suspend(current()) },
+            Outcome::Restarts => {}
+            Outcome::Exited => stop(),
+            Outcome::Refused(name) => break name,
+            _ => break Sysno::new(number).map(|name| name.to_string()).unwrap_or_default(),
+        }
+    };
+    let Some(name) = Sysno::new(number) else { return escaped(&refused) };
     // SAFETY: the caller's. The functions take the arguments of the calls.
     unsafe {
         match name {
@@ -231,7 +252,7 @@ pub(crate) unsafe fn call(number: usize, [a, b, c, d, e, f]: [usize; 6]) -> isiz
             | Sysno::getegid
             | Sysno::uname
             | Sysno::prlimit64 => real::syscall(number, [a, b, c, d, e, f]),
-            _ => escaped(name.name()),
+            _ => escaped(&refused),
         }
     }
 }

@@ -21,6 +21,7 @@ mod files;
 mod folders;
 mod fork;
 mod locks;
+mod memory;
 mod names;
 mod options;
 mod panics;

@@ -415,7 +415,7 @@ pub(crate) fn stop() -> ! {
 /// # Safety
 ///
 /// The thread belongs to this state, to which no reference exists.
-unsafe fn suspend(state: *mut State) {
+pub(crate) unsafe fn suspend(state: *mut State) {
     let panicking = u32::from(std::thread::panicking());
     // SAFETY: the caller's.
     unsafe {

@@ -1,0 +1,169 @@
+//! Runs a function on real Linux and as a node.
+
+use std::fmt::{Debug, Write as _};
+use std::io::{Read, Write};
+use std::os::unix::fs::PermissionsExt;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, mpsc};
+use std::time::Duration;
+
+use stormglass_kernel::Action;
+use stormglass_machine::{NodeId, Time};
+use stormglass_symbols::{Process, new_files};
+
+use crate::{REAL_SOCKETS, kernel};
+
+/// The real time after which a child process is killed.
+const PATIENCE: Duration = Duration::from_secs(60);
+/// The virtual time after which a node counts as stuck.
+const DAY: Duration = Duration::from_secs(86_400);
+/// The wall clock of a node at its start.
+const DATE: Duration = Duration::from_secs(1_750_000_000);
+const NOBODY: u32 = 65_534;
+/// The last line of a test that has returned.
+const END: &str = "returns";
+
+/// The observations of a test, one in each line. Threads share it by clones.
+#[derive(Clone, Default)]
+pub(crate) struct Seen(Arc<Mutex<String>>);
+
+impl Seen {
+    pub(crate) fn note(&self, name: &str, value: impl Debug) {
+        self.line(format_args!("{} = {value:?}", name.replace('\n', " ")));
+    }
+
+    fn line(&self, line: impl std::fmt::Display) {
+        writeln!(self.0.lock().unwrap(), "{line}").unwrap();
+    }
+}
+
+/// The result of a C function, or the negated `errno` if it is -1.
+pub(crate) fn or_errno(result: impl TryInto<i64, Error: Debug>) -> i64 {
+    match result.try_into().unwrap() {
+        -1 => -i64::from(std::io::Error::last_os_error().raw_os_error().unwrap()),
+        value => value,
+    }
+}
+
+/// Fails unless the test returns and observes the same on both sides.
+#[track_caller]
+pub(crate) fn same(test: impl Fn(&Seen) + Clone + 'static) {
+    let (linux, node) = (on_linux(test.clone()), as_node(test));
+    assert_eq!(linux.lines().last(), Some(END), "on Linux:\n{linux}");
+    let mut differences = String::new();
+    let mut lines = node.lines();
+    for expected in linux.lines() {
+        let line = lines.next();
+        if line != Some(expected) {
+            writeln!(differences, "Linux: {expected}\n node: {}", line.unwrap_or("")).unwrap();
+        }
+        if line.is_none() {
+            break;
+        }
+    }
+    lines.for_each(|line| writeln!(differences, " node: {line}").unwrap());
+    assert!(differences.is_empty(), "the node differs:\n{differences}");
+}
+
+fn on_linux(test: impl Fn(&Seen)) -> String {
+    in_child(|seen| match catch_unwind(AssertUnwindSafe(|| test(seen))) {
+        Ok(()) => seen.line(END),
+        Err(payload) => {
+            let text = payload.downcast_ref::<String>().map(String::as_str);
+            seen.note("panic", text.or(payload.downcast_ref::<&str>().copied()));
+        }
+    })
+}
+
+/// The observations of a test as a node. The last line tells how it has ended.
+pub(crate) fn as_node(test: impl Fn(&Seen) + Clone + 'static) -> String {
+    in_child(|seen| {
+        let (test, inside) = (test.clone(), seen.clone());
+        let has_returned = Arc::new(AtomicBool::new(false));
+        let flag = has_returned.clone();
+        let process = Process::new(kernel(0, 1).with_files(new_files()), move || {
+            std::env::set_current_dir("/tmp").unwrap();
+            test(&inside);
+            flag.store(true, Ordering::Relaxed);
+        });
+        seen.line(run(process, &has_returned));
+    })
+}
+
+/// Runs a node without faults. Describes its end.
+fn run(mut process: Process, has_returned: &AtomicBool) -> String {
+    let (mut now, mut packets) = (Time::ZERO, Vec::new());
+    while now < Time::ZERO + DAY {
+        process.kernel().begin_step(now, now + DATE);
+        packets.drain(..).for_each(|packet| process.kernel().deliver(NodeId(0), packet));
+        loop {
+            if let Err(ended) = process.run() {
+                return format!("{ended:?}");
+            }
+            if !process.kernel().resume_disk_call(|_| false) {
+                break;
+            }
+        }
+        if has_returned.load(Ordering::Relaxed) {
+            return END.to_owned();
+        }
+        for action in process.kernel().actions() {
+            if let Action::Send { to: NodeId(0), packet } = action {
+                packets.push(packet);
+            }
+        }
+        if packets.is_empty() {
+            let Some(deadline) = process.kernel().deadline() else { break };
+            now = now.max(deadline);
+        }
+    }
+    "waits for ever".to_owned()
+}
+
+/// Calls a function in a child process that can harm nothing, in a temporary folder.
+fn in_child(work: impl Fn(&Seen)) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::set_permissions(&folder, PermissionsExt::from_mode(0o777)).unwrap();
+    let (mut alone, mut text) = (Some(REAL_SOCKETS.write()), String::new());
+    let mut child = |out: &mut dyn Write| {
+        out.write_all(&std::process::id().to_le_bytes()).unwrap();
+        std::env::set_current_dir(&folder).unwrap();
+        give_up_rights();
+        let seen = Seen::default();
+        work(&seen);
+        out.write_all(seen.0.lock().unwrap().as_bytes()).unwrap();
+    };
+    let mut parent = |from: &mut dyn Read| {
+        alone.take();
+        let mut id = [0; 4];
+        from.read_exact(&mut id).unwrap();
+        let (done, waits) = mpsc::channel();
+        let watch = std::thread::spawn(move || {
+            if waits.recv_timeout(PATIENCE).is_err() {
+                unsafe { libc::kill(i32::from_le_bytes(id), libc::SIGKILL) };
+            }
+        });
+        from.read_to_string(&mut text).unwrap();
+        let _ = done.send(());
+        watch.join().unwrap();
+    };
+    let status = stormglass_symbols::fork(&mut child, &mut parent).unwrap();
+    if status.success() { text } else { format!("{text}{status}\n") }
+}
+
+fn give_up_rights() {
+    unsafe {
+        libc::setsid();
+        libc::umask(0o022);
+        if libc::geteuid() == 0 {
+            libc::chown(c".".as_ptr(), NOBODY, NOBODY);
+            libc::setgroups(0, std::ptr::null());
+            libc::setgid(NOBODY);
+            libc::setuid(NOBODY);
+            // A change of the user resets both.
+            libc::prctl(libc::PR_SET_DUMPABLE, 1);
+            libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL);
+        }
+    }
+}

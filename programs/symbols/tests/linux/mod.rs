@@ -1,0 +1,30 @@
+//! Each test here runs on real Linux and as a node, and both must observe the same.
+//!
+//! Both sides run in a child process with a session of its own and without the rights of root. Use relative
+//! paths, and loopback addresses with port 0.
+#![allow(unsafe_code, clippy::undocumented_unsafe_blocks, reason = "the tests make system calls")]
+
+/// Notes the value of an expression. It may call unsafe functions.
+macro_rules! see {
+    ($seen:expr, $value:expr) => {{
+        #[allow(unused_unsafe, clippy::macro_metavars_in_unsafe)]
+        let value = unsafe { $value };
+        $seen.note(&format!("{}: {}", line!(), stringify!($value)), &value);
+        value
+    }};
+}
+
+/// Makes a system call by its number: `sys!(SYS_close, file)`. Returns its value, or the negated error.
+macro_rules! sys {
+    ($call:ident $(, $argument:expr)* $(,)?) => {{
+        #[allow(unused_unsafe, clippy::macro_metavars_in_unsafe)]
+        let value = unsafe { libc::syscall(libc::$call $(, $argument as usize)*) };
+        $crate::linux::or_errno(value)
+    }};
+}
+
+mod harness;
+
+mod descriptors;
+
+pub(crate) use harness::{Seen, as_node, or_errno, same};
