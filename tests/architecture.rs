@@ -132,6 +132,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         ],
     ),
     ("stormglass-kernel", &["stormglass-machine"]),
+    ("stormglass-host", &["stormglass-machine", "stormglass-kernel"]),
     ("stormglass-symbols", &["stormglass-machine", "stormglass-kernel"]),
     (
         "stormglass-process",
