@@ -33,6 +33,8 @@ pub struct Kernel {
     pub(crate) synced: u64,
     pub(crate) write_back: WriteBack,
     pub(crate) disk_errors: DiskErrors,
+    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    pub(crate) maps: crate::maps::Maps,
     /// The classifiers of the user, by the port of the service.
     pub(crate) classifiers: Vec<(u16, Classifier)>,
     /// What the program has done in this step.
@@ -89,6 +91,8 @@ impl Kernel {
             synced: 0,
             write_back: WriteBack::default(),
             disk_errors: DiskErrors::default(),
+            #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+            maps: crate::maps::Maps::default(),
             classifiers: Vec::new(),
             actions: Vec::new(),
             step: 0,

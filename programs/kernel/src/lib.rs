@@ -24,6 +24,8 @@ mod errno;
 pub mod faults;
 pub mod files;
 mod kernel;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod maps;
 mod network;
 mod process;
 

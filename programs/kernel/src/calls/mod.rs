@@ -7,8 +7,10 @@
 mod arguments;
 mod descriptors;
 mod io;
+mod maps;
 mod memory;
 mod polls;
+mod syncs;
 mod table;
 
 use std::time::Duration;

@@ -3,6 +3,7 @@
 use super::arguments::Handler as _;
 use super::{Call, Done, Outcome, Stop, Sysno, refuse};
 use super::{descriptors, io, polls};
+use super::{maps, syncs};
 use crate::Errno;
 
 /// Calls the function that implements a system call.
@@ -44,8 +45,21 @@ pub(super) fn dispatch(call: &mut Call<'_>, name: Sysno) -> Done<i64> {
         // Paths and attributes.
 
         // Syncs.
+        Sysno::fsync | Sysno::fdatasync => syncs::fsync.handle(call),
+        Sysno::sync => syncs::sync.handle(call),
+        Sysno::syncfs => syncs::syncfs.handle(call),
+        Sysno::sync_file_range => syncs::sync_file_range.handle(call),
 
         // Memory.
+        Sysno::mmap => maps::mmap.handle(call),
+        Sysno::brk | Sysno::munmap | Sysno::mprotect | Sysno::mremap | Sysno::madvise => {
+            maps::change(call, name)
+        }
+        Sysno::mincore => maps::mincore.handle(call),
+        // No page is ever swapped out.
+        Sysno::mlock | Sysno::mlock2 | Sysno::mlockall | Sysno::munlock | Sysno::munlockall => {
+            Ok(0)
+        }
 
         // Clocks and timers.
 
