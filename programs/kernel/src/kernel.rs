@@ -11,10 +11,12 @@ use crate::files::{Change, Files};
 use crate::network::address::{address_of, node_at};
 use crate::network::connections::{Connection, FIRST_FREE, Key};
 use crate::network::kinds::Classifier;
+use crate::process::Processes;
 use crate::process::threads::Threads;
+use crate::process::timers::Timer;
 use crate::{Packet, Reported, ThreadId, Wait, Woken};
 
-/// The operating system of a node, for the life of one process.
+/// The operating system of a node, with all its processes, until the node stops.
 pub struct Kernel {
     pub(crate) address: Ipv4Addr,
     /// Number of nodes of the cluster.
@@ -27,7 +29,9 @@ pub struct Kernel {
     pub(crate) descriptors: Descriptors,
     pub(crate) connections: BTreeMap<Key, Connection>,
     pub(crate) next_port: u16,
+    pub(crate) processes: Processes,
     pub(crate) threads: Threads,
+    pub(crate) timers: Vec<Timer>,
     pub(crate) files: Files,
     /// Number of changes of files before the last flush.
     pub(crate) synced: u64,
@@ -86,7 +90,9 @@ impl Kernel {
             descriptors: Descriptors::new(),
             connections: BTreeMap::new(),
             next_port: FIRST_FREE,
+            processes: Processes::new(node),
             threads: Threads::default(),
+            timers: Vec::new(),
             files: Files::new(&[]),
             synced: 0,
             write_back: WriteBack::default(),
@@ -111,12 +117,13 @@ impl Kernel {
     /// Begins a step at this time: threads whose time has come can run.
     pub fn begin_step(&mut self, now: Time, wall: Time) {
         // Readings of the last step may have been later.
-        let last = self.now + READING * self.readings.saturating_sub(SAME_READINGS);
+        let last = self.time();
         (self.now, self.wall, self.readings) = (now.max(last), wall, 0);
         self.step += 1;
         self.threads.swaps = false;
         self.disk_errors.is_recent = false;
         self.threads.expire(now);
+        self.fire_timers();
         self.end_full_disk(now);
     }
 
@@ -129,21 +136,32 @@ impl Kernel {
 
     /// The time at which the program continues without any other event.
     pub fn deadline(&self) -> Option<Time> {
-        self.threads.deadline()
+        [self.threads.deadline(), self.timer_deadline()].into_iter().flatten().min()
     }
 
     /// Reads the monotonic clock.
     pub fn now(&mut self) -> Time {
-        self.now + self.delay()
+        self.readings += 1;
+        self.time()
     }
 
     /// Reads the wall clock.
     pub fn wall(&mut self) -> Time {
+        self.readings += 1;
+        self.wall_time()
+    }
+
+    /// The time of the monotonic clock, without a reading by the program.
+    pub(crate) fn time(&self) -> Time {
+        self.now + self.delay()
+    }
+
+    /// The time of the wall clock, without a reading by the program.
+    pub(crate) fn wall_time(&self) -> Time {
         self.wall + self.delay()
     }
 
-    fn delay(&mut self) -> Duration {
-        self.readings += 1;
+    fn delay(&self) -> Duration {
         READING * self.readings.saturating_sub(SAME_READINGS)
     }
 
@@ -154,14 +172,17 @@ impl Kernel {
         }
     }
 
-    /// Creates a thread, which can run.
-    pub fn create_thread(&mut self) -> ThreadId {
-        self.threads.create()
-    }
-
-    /// The thread that runs next, if one can.
+    /// The thread that runs next, if one can. Its process becomes the running one.
     pub fn next_runnable(&mut self) -> Option<ThreadId> {
-        self.threads.next_runnable()
+        loop {
+            let thread = self.threads.next_runnable()?;
+            if let Some(held) = &mut self.processes[self.threads[thread].process].stopped {
+                held.push(thread);
+            } else {
+                self.switch_to_thread(thread);
+                return Some(thread);
+            }
+        }
     }
 
     /// Lets the running thread wait, for ever or until a time.
@@ -186,6 +207,6 @@ impl Kernel {
 
     /// Wakes at most so many threads that wait for this. Returns their number.
     pub fn wake(&mut self, on: Wait, most: usize) -> usize {
-        self.threads.wake(on, most)
+        self.threads.wake(self.processes.running, on, most)
     }
 }

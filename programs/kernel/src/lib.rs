@@ -37,4 +37,6 @@ pub use kernel::{Action, Kernel};
 pub use network::address::{address_of, node_at, resolve};
 pub use network::kinds::{Classifier, StreamFaults, plane_of};
 pub use network::packet::{Packet, Segment};
+pub use process::delivery::{AlternateStack, Delivery};
 pub use process::threads::{ThreadId, Wait, Woken};
+pub use process::{Launch, ProcessId};

@@ -17,7 +17,7 @@ fn reading(clock: clockid_t) -> Time {
             ask(|kernel| kernel.wall())
         }
         libc::CLOCK_PROCESS_CPUTIME_ID | libc::CLOCK_THREAD_CPUTIME_ID => Time::ZERO,
-        _ => ask(|kernel| kernel.now()),
+        _ => ask(|kernel| kernel.read_clock(libc::CLOCK_MONOTONIC).expect("it exists")),
     }
 }
 

@@ -23,6 +23,11 @@ pub trait Memory {
 
     /// Makes a call that only changes the address space: `brk`, `munmap`, `mprotect`, `mremap` or `madvise`.
     fn change(&mut self, call: Sysno, arguments: [u64; 6]) -> Result<u64>;
+
+    /// The stack pointer of the calling thread, if it may run on an alternate stack for signals.
+    fn stack_pointer(&self) -> Option<u64> {
+        None
+    }
 }
 
 /// A request for a mapping, with the arguments of `mmap(2)`.

@@ -5,13 +5,22 @@
 //! thread waits in the kernel, and the caller repeats the call when the thread runs again.
 
 mod arguments;
+mod attempts;
+mod clocks;
 mod descriptors;
+mod futexes;
+mod identity;
 mod io;
 mod maps;
 mod memory;
 mod polls;
+mod processes;
+mod signals;
 mod syncs;
 mod table;
+mod threads;
+mod timers;
+mod waits;
 
 use std::time::Duration;
 
@@ -119,20 +128,15 @@ impl Kernel {
         let Some(name) = Sysno::new(number as usize) else {
             return Outcome::Refused(number.to_string());
         };
-        let progress = self.threads.progress[thread.0 as usize].take();
+        if let Some(value) = self.threads[thread].postponed.take() {
+            return Outcome::Returned(value);
+        }
+        self.switch_to_thread(thread);
+        let progress = self.threads[thread].progress.take();
         let (woken, progress) =
             (progress.map(|_| self.woken(thread)), progress.unwrap_or_default());
         let mut call = Call { kernel: self, memory, thread, arguments, woken, progress };
-        let (done, progress) = (table::dispatch(&mut call, name), call.progress);
-        match done {
-            Ok(value) => Outcome::Returned(value),
-            Err(Stop::Error(Errno(number))) => Outcome::Returned(-i64::from(number)),
-            Err(Stop::Wait(on)) => {
-                self.threads.progress[thread.0 as usize] = Some(progress);
-                self.wait(thread, on, progress.until);
-                Outcome::Waits
-            }
-            Err(Stop::Other(outcome)) => outcome,
-        }
+        let done = table::dispatch(&mut call, name);
+        call.conclude(name, done)
     }
 }

@@ -22,7 +22,9 @@ fn millis(timeout: i32) -> Option<Duration> {
 impl Call<'_> {
     /// Returns the number of ready descriptors. Waits if there are none, until the timeout is over.
     fn ready_or_wait(&mut self, count: usize, on: Wait, timeout: Option<Duration>) -> Done<usize> {
-        if count > 0 || self.has_timed_out() || timeout == Some(Duration::ZERO) {
+        let is_over = self.has_timed_out() || timeout == Some(Duration::ZERO);
+        // Unlike `epoll_wait`, `poll` and `select` prefer a signal to their timeout.
+        if count > 0 || is_over && !(on == POLLED && self.is_interrupted()) {
             return Ok(count);
         }
         self.wait(on, timeout)
@@ -34,13 +36,15 @@ impl Call<'_> {
         (at, unit): (u64, u32),
         wait: impl FnOnce(&mut Self) -> Done<usize>,
     ) -> Done<usize> {
-        let count = wait(self)?;
-        if let Some(until) = self.progress.until {
+        let count = wait(self);
+        if let Some(until) = self.progress.until
+            && (count.is_ok() || self.is_interrupted())
+        {
             let now = self.kernel.now();
             let left = until.since(now.min(until));
             self.memory.put(at, [left.as_secs(), (left.subsec_nanos() / unit).into()])?;
         }
-        Ok(count)
+        count
     }
 }
 
@@ -85,14 +89,30 @@ pub(super) fn epoll_wait(
     wait_for_events(call, epoll, events, most, millis(timeout))
 }
 
+pub(super) fn epoll_pwait(
+    call: &mut Call<'_>,
+    epoll: i32,
+    events: u64,
+    most: i32,
+    timeout: i32,
+    mask: u64,
+    size: usize,
+) -> Done<usize> {
+    call.mask_signals(mask, size)?;
+    epoll_wait(call, epoll, events, most, timeout)
+}
+
 pub(super) fn epoll_pwait2(
     call: &mut Call<'_>,
     epoll: i32,
     events: u64,
     most: i32,
     timeout: u64,
+    mask: u64,
+    size: usize,
 ) -> Done<usize> {
     let timeout = call.memory.timespec(timeout)?;
+    call.mask_signals(mask, size)?;
     wait_for_events(call, epoll, events, most, timeout)
 }
 
@@ -123,8 +143,16 @@ pub(super) fn poll(call: &mut Call<'_>, list: u64, count: u32, timeout: i32) -> 
     wait_for_list(call, list, count, millis(timeout))
 }
 
-pub(super) fn ppoll(call: &mut Call<'_>, list: u64, count: u32, at: u64) -> Done<usize> {
+pub(super) fn ppoll(
+    call: &mut Call<'_>,
+    list: u64,
+    count: u32,
+    at: u64,
+    mask: u64,
+    size: usize,
+) -> Done<usize> {
     let timeout = call.memory.timespec(at)?;
+    call.mask_signals(mask, size)?;
     call.updating((at, 1), |call| wait_for_list(call, list, count, timeout))
 }
 
@@ -172,8 +200,11 @@ pub(super) fn pselect6(
     writes: u64,
     errors: u64,
     at: u64,
+    signals: u64,
 ) -> Done<usize> {
     let timeout = call.memory.timespec(at)?;
+    let [mask, size] = call.memory.get_optional::<[u64; 2]>(signals)?.unwrap_or_default();
+    call.mask_signals(mask, size as usize)?;
     call.updating((at, 1), |call| wait_for_sets(call, count, [reads, writes, errors], timeout))
 }
 

@@ -51,6 +51,8 @@ impl Kernel {
             }
             Object::Pipe(_) => self.read_pipe(id, into, peek),
             Object::Epoll(_) => Err(Errno::EINVAL),
+            &mut Object::Signals(set) => self.read_signals(set, into),
+            Object::Timer => self.read_timer(id, into),
 
             Object::Foreign => Err(Errno::EAGAIN),
         }
@@ -77,7 +79,7 @@ impl Kernel {
                 Ok(count)
             }
             Object::Pipe(_) => self.write_pipe(id, bytes),
-            Object::Epoll(_) => Err(Errno::EINVAL),
+            Object::Epoll(_) | Object::Signals(_) | Object::Timer => Err(Errno::EINVAL),
 
             Object::Foreign => Ok(bytes.len()),
         }

@@ -4,6 +4,7 @@ use super::counters::Counter;
 use super::epoll::Epoll;
 use super::tables::{Entry, Table};
 use super::{Object, ObjectId};
+use crate::process::timers::Owner;
 use crate::{Kernel, Result, Wait};
 
 impl Kernel {
@@ -130,6 +131,7 @@ impl Kernel {
                 listener.waiting.into_iter().for_each(|waiting| self.close_object(waiting));
             }
             Object::Pipe(pipe) => self.close_pipe(&pipe),
+            Object::Timer => self.remove_timer(Owner::Descriptor(id)),
             Object::Epoll(epoll) => {
                 for watched in epoll.objects() {
                     self.descriptors.get_mut(watched).watchers.retain(|(epoll, _)| *epoll != id);

@@ -60,6 +60,10 @@ pub(crate) enum Object {
     Pipe(Pipe),
     /// A set of watched descriptors.
     Epoll(Epoll),
+    /// The pending signals of a set: signalfd(2).
+    Signals(u64),
+    /// A timer of `timerfd_create(2)`. The kernel keeps its state with the other timers.
+    Timer,
 
     /// An object of another node, whose descriptor this one has found in a static. Never ready.
     Foreign,

@@ -25,6 +25,8 @@ pub(crate) struct Entry {
 pub(crate) struct Table {
     /// The first number that new descriptors get.
     first: i32,
+    /// The soft limit of `RLIMIT_NOFILE`, if it is not [`MOST`].
+    pub(crate) limit: Option<i32>,
     /// The numbers from 0, and those from `first` if that is above them.
     ranges: [Vec<Option<Entry>>; 2],
 }
@@ -77,7 +79,7 @@ impl Table {
 
     /// The lowest free number for a new descriptor, from `least` on.
     pub(crate) fn free(&self, least: i32) -> Result<i32> {
-        let mut numbers = least.max(self.first)..self.first + MOST;
+        let mut numbers = least.max(self.first)..self.first + self.limit.unwrap_or(MOST);
         numbers.find(|number| self.get(*number).is_err()).ok_or(Errno::EMFILE)
     }
 

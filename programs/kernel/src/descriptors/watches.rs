@@ -40,6 +40,8 @@ impl Kernel {
             Object::Counter(counter) => counter.readiness(),
             Object::Pipe(pipe) => self.pipe_readiness(pipe),
             Object::Epoll(epoll) => Readiness::IN.when(epoll.is_ready(|id| self.ready(id))),
+            Object::Signals(set) => Readiness::IN.when(self.has_pending(*set)),
+            Object::Timer => Readiness::IN.when(self.has_expired(id)),
 
             Object::Foreign => Readiness::default(),
         }

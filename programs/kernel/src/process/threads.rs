@@ -1,12 +1,15 @@
-//! The threads of a process: which of them can run, and what the others wait for.
+//! The threads of a node: which of them can run, and what the others wait for.
 
 use std::collections::VecDeque;
+use std::ops::{Index, IndexMut};
 
 use stormglass_machine::Time;
 
-use crate::DiskCall;
+use super::pace::Pace;
+use super::{FIRST_PID, ProcessId};
+use crate::{AlternateStack, DiskCall};
 
-/// A thread of the process, by the order of creation.
+/// A thread of a node, by the order of creation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ThreadId(pub u32);
 
@@ -15,7 +18,7 @@ pub struct ThreadId(pub u32);
 pub enum Wait {
     /// Until its time has come.
     Sleep,
-    /// Until another thread wakes those that wait at this address.
+    /// Until another thread wakes those that wait at this address of its process.
     Futex(usize),
     /// Until something changes at an open object: see [`Kernel::change_of`](crate::Kernel::change_of).
     Object(usize),
@@ -36,16 +39,38 @@ pub enum Woken {
     TimedOut,
 }
 
-#[derive(Default)]
-pub(crate) struct Threads {
-    runnable: VecDeque<ThreadId>,
-    /// In the order in which they began to wait.
-    waiting: Vec<Waiting>,
-    woken: Vec<Woken>,
-    /// The second of two threads that can run will run first, once.
-    pub(crate) swaps: bool,
-    /// By thread: the progress of the call in which it waits.
-    pub(crate) progress: Vec<Option<Progress>>,
+/// Marks a [`Wait::Futex`] as an offset in the shared memory of the node.
+pub(crate) const SHARED: usize = 1 << (usize::BITS - 1);
+// No futex has these addresses, since they are not aligned.
+/// The reason of a thread that waits until a child of its process changes its state.
+pub(crate) const CHILDREN: Wait = Wait::Futex(2);
+/// The reason of a thread that waits until its process has a further pending signal.
+pub(crate) const SIGNALS: Wait = Wait::Futex(3);
+/// The reason of a thread that waits in `vfork(2)`.
+pub(crate) const VFORK: Wait = Wait::Futex(5);
+
+/// The mask of the processors that programs see. There are several, so that they use threads.
+pub(crate) const PROCESSORS: u8 = 0b11;
+
+/// A [`Wait`] in a form that has an order, and that differs between the futexes of two processes.
+type Key = (u8, ProcessId, usize);
+
+fn key_of(process: ProcessId, on: Wait) -> Key {
+    let (kind, number) = match on {
+        Wait::Futex(address) if address & SHARED == 0 => return (0, process, address),
+        Wait::Futex(offset) => (1, offset),
+        Wait::Object(id) => (2, id),
+        Wait::Sleep => (3, 0),
+        Wait::FileLock => (4, 0),
+        Wait::Disk(call) => (5, call as usize),
+        Wait::Thread(thread) => (6, thread.0 as usize),
+    };
+    (kind, ProcessId::FIRST, number)
+}
+
+/// The name of a thread: at most 15 bytes of a text, and zeros.
+pub(crate) fn name_of(text: &[u8]) -> [u8; 16] {
+    std::array::from_fn(|place| text.get(place).copied().filter(|_| place < 15).unwrap_or(0))
 }
 
 /// The state of a call between its attempts.
@@ -59,19 +84,116 @@ pub(crate) struct Progress {
     pub(crate) stage: u8,
 }
 
-struct Waiting {
-    thread: ThreadId,
-    on: Wait,
-    until: Option<Time>,
+#[derive(Default)]
+pub(crate) struct Thread {
+    pub(crate) process: ProcessId,
+    pub(crate) tid: i32,
+    pub(crate) name: [u8; 16],
+    pub(crate) has_ended: bool,
+
+    /// The reason and the end of its wait.
+    pub(crate) waits: Option<(Wait, Option<Time>)>,
+    has_timed_out: bool,
+    /// A signal has ended its last wait.
+    pub(crate) was_interrupted: bool,
+    /// The wakes of a futex that end its wait.
+    pub(crate) bitset: u32,
+
+    /// The progress of the call in which it waits.
+    pub(crate) progress: Option<Progress>,
+    /// The number and the first argument of that call.
+    pub(crate) call: (u64, u64),
+    /// The result of a call that is complete, and returns when the thread runs again.
+    pub(crate) postponed: Option<i64>,
+    pub(crate) pace: Pace,
+
+    /// The blocked signals.
+    pub(crate) mask: u64,
+    /// The mask from before a call that has its own, such as `ppoll(2)`.
+    pub(crate) saved_mask: Option<u64>,
+    pub(crate) alternate_stack: AlternateStack,
+
+    /// The address of `set_tid_address(2)`, or 0.
+    pub(crate) clear_tid: u64,
+    /// The address of `set_robust_list(2)`, or 0.
+    pub(crate) robust_list: u64,
+    pub(crate) scheduling: Scheduling,
+}
+
+/// Settings that read back, and do not change the order of threads.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Scheduling {
+    /// The mask of the [`PROCESSORS`] that the thread has given up.
+    pub(crate) avoided: u8,
+    pub(crate) nice: i32,
+    pub(crate) policy: i32,
+}
+
+impl Thread {
+    pub(super) fn new(process: ProcessId, name: [u8; 16]) -> Thread {
+        Thread { process, name, ..Thread::default() }
+    }
+
+    /// A new thread that inherits from this one.
+    pub(super) fn child(&self, process: ProcessId) -> Thread {
+        Thread { mask: self.mask, scheduling: self.scheduling, ..Thread::new(process, self.name) }
+    }
+
+    /// Forgets all addresses of the old program.
+    pub(super) fn begin_program(&mut self, tid: i32, name: [u8; 16]) {
+        *self = Thread { tid, name, ..self.child(self.process) };
+    }
+
+    /// True if it is in a wait that a signal can end.
+    pub(crate) fn is_interruptible(&self) -> bool {
+        self.progress.is_some() && self.waits.is_some_and(|(on, _)| !matches!(on, Wait::Disk(_)))
+    }
+}
+
+/// Threads in the order of a key. Those with equal keys are in the order of their arrival.
+#[derive(Default)]
+struct Queue<K>(Vec<(K, ThreadId)>);
+
+impl<K: Copy + Ord> Queue<K> {
+    fn insert(&mut self, key: K, thread: ThreadId) {
+        self.0.insert(self.0.partition_point(|entry| entry.0 <= key), (key, thread));
+    }
+
+    /// The threads with a key, and their places.
+    fn at(&self, key: K) -> impl Iterator<Item = (usize, ThreadId)> {
+        let first = self.0.partition_point(|entry| entry.0 < key);
+        let equal = self.0[first..].iter().take_while(move |entry| entry.0 == key);
+        (first..).zip(equal.map(|entry| entry.1))
+    }
+
+    fn remove(&mut self, key: K, thread: ThreadId) {
+        let found = self.at(key).find(|entry| entry.1 == thread);
+        self.0.remove(found.expect("the thread is in the queue").0);
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct Threads {
+    all: Vec<Thread>,
+    runnable: VecDeque<ThreadId>,
+    waiting: Queue<Key>,
+    timeouts: Queue<Time>,
+    /// The second of two threads that can run will run first, once.
+    pub(crate) swaps: bool,
 }
 
 impl Threads {
-    pub(crate) fn create(&mut self) -> ThreadId {
-        let thread = ThreadId(self.woken.len() as u32);
-        self.woken.push(Woken::Ready);
-        self.progress.push(None);
-        self.runnable.push_back(thread);
-        thread
+    pub(super) fn create(&mut self, thread: Thread) -> ThreadId {
+        let id = ThreadId(self.all.len() as u32);
+        self.all.push(Thread { tid: FIRST_PID + id.0 as i32, ..thread });
+        self.runnable.push_back(id);
+        id
+    }
+
+    pub(super) fn end(&mut self, thread: ThreadId) {
+        self.dequeue(thread);
+        self.runnable.retain(|other| *other != thread);
+        self[thread].has_ended = true;
     }
 
     pub(crate) fn next_runnable(&mut self) -> Option<ThreadId> {
@@ -84,46 +206,116 @@ impl Threads {
 
     /// Lets the thread that runs go to the end of the queue.
     pub(crate) fn give_way(&mut self, thread: ThreadId) {
-        self.runnable.push_back(thread);
+        if !self[thread].has_ended {
+            self.runnable.push_back(thread);
+        }
     }
 
     pub(crate) fn wait(&mut self, thread: ThreadId, on: Wait, until: Option<Time>) {
-        self.waiting.push(Waiting { thread, on, until });
+        if self[thread].has_ended {
+            return;
+        }
+        self.dequeue(thread);
+        self[thread].waits = Some((on, until));
+        self.waiting.insert(key_of(self[thread].process, on), thread);
+        if let Some(until) = until {
+            self.timeouts.insert(until, thread);
+        }
+    }
+
+    /// Removes a thread from the queues of waiting threads. Returns false if it does not wait.
+    fn dequeue(&mut self, thread: ThreadId) -> bool {
+        let Some((on, until)) = self[thread].waits.take() else { return false };
+        self.waiting.remove(key_of(self[thread].process, on), thread);
+        if let Some(until) = until {
+            self.timeouts.remove(until, thread);
+        }
+        true
+    }
+
+    /// Ends the wait of a thread, if it waits.
+    pub(super) fn resume(&mut self, thread: ThreadId) {
+        if self.dequeue(thread) {
+            (self[thread].has_timed_out, self[thread].was_interrupted) = (false, false);
+            self.runnable.push_back(thread);
+        }
+    }
+
+    /// Ends the wait of a thread for a signal, if it is interruptible.
+    pub(super) fn interrupt(&mut self, thread: ThreadId) {
+        if self[thread].is_interruptible() {
+            self.resume(thread);
+            self[thread].was_interrupted = true;
+        }
     }
 
     pub(crate) fn woken(&self, thread: ThreadId) -> Woken {
-        self.woken[thread.0 as usize]
+        if self[thread].has_timed_out { Woken::TimedOut } else { Woken::Ready }
     }
 
-    /// Wakes at most so many threads that wait for this, the first one first.
-    pub(crate) fn wake(&mut self, on: Wait, most: usize) -> usize {
-        let mut count = 0;
-        while count < most
-            && let Some(place) = self.waiting.iter().position(|waiting| waiting.on == on)
-        {
-            let Waiting { thread, .. } = self.waiting.remove(place);
-            self.woken[thread.0 as usize] = Woken::Ready;
-            self.runnable.push_back(thread);
-            count += 1;
+    /// Wakes at most so many threads that wait for this, the first one first. A futex is one of `process`.
+    pub(crate) fn wake(&mut self, process: ProcessId, on: Wait, most: usize) -> usize {
+        self.wake_where(process, on, most, |_| true)
+    }
+
+    /// Like [`wake`](Threads::wake), for the threads for which a condition holds.
+    pub(crate) fn wake_where(
+        &mut self,
+        process: ProcessId,
+        on: Wait,
+        most: usize,
+        is_meant: impl Fn(&Thread) -> bool,
+    ) -> usize {
+        let key = key_of(process, on);
+        for count in 0..most {
+            let found = self.waiting.at(key).find(|(_, thread)| is_meant(&self[*thread]));
+            let Some((_, thread)) = found else { return count };
+            self.resume(thread);
         }
-        count
+        most
+    }
+
+    /// Lets at most so many threads wait for another futex, with the same timeouts. Returns their number.
+    pub(crate) fn requeue(
+        &mut self,
+        process: ProcessId,
+        [from, to]: [Wait; 2],
+        most: usize,
+    ) -> usize {
+        let moved: Vec<_> = self.waiting.at(key_of(process, from)).take(most).collect();
+        for (_, thread) in &moved {
+            self.wait(*thread, to, self[*thread].waits.and_then(|(_, until)| until));
+        }
+        moved.len()
     }
 
     /// Wakes the threads whose time has come, the earliest first.
     pub(crate) fn expire(&mut self, now: Time) {
-        while let Some(until) = self.deadline()
+        while let Some(&(until, thread)) = self.timeouts.0.first()
             && until <= now
         {
-            let place = self.waiting.iter().position(|waiting| waiting.until == Some(until));
-            let Waiting { thread, .. } = self.waiting.remove(place.expect("it has this deadline"));
-            self.woken[thread.0 as usize] = Woken::TimedOut;
-            self.runnable.push_back(thread);
+            self.resume(thread);
+            self[thread].has_timed_out = true;
         }
     }
 
     /// The earliest time at which a thread runs again without any other event.
     pub(crate) fn deadline(&self) -> Option<Time> {
-        self.waiting.iter().filter_map(|waiting| waiting.until).min()
+        self.timeouts.0.first().map(|(until, _)| *until)
+    }
+}
+
+impl Index<ThreadId> for Threads {
+    type Output = Thread;
+
+    fn index(&self, id: ThreadId) -> &Thread {
+        &self.all[id.0 as usize]
+    }
+}
+
+impl IndexMut<ThreadId> for Threads {
+    fn index_mut(&mut self, id: ThreadId) -> &mut Thread {
+        &mut self.all[id.0 as usize]
     }
 }
 
@@ -134,7 +326,7 @@ mod tests {
     #[test]
     fn the_order_of_two_threads_is_swapped_once() {
         let mut threads = Threads { swaps: true, ..Threads::default() };
-        let [a, b, c] = [(); 3].map(|()| threads.create());
+        let [a, b, c] = [(); 3].map(|()| threads.create(Thread::default()));
         assert_eq!([(); 3].map(|()| threads.next_runnable()), [Some(b), Some(a), Some(c)]);
         assert!(!threads.swaps);
     }
@@ -146,7 +338,7 @@ mod tests {
     #[test]
     fn threads_wake_in_order_and_know_why() {
         let mut threads = Threads::default();
-        let [a, b, c, d] = [(); 4].map(|()| threads.create());
+        let [a, b, c, d] = [(); 4].map(|()| threads.create(Thread::default()));
         assert_eq!(
             std::iter::from_fn(|| threads.next_runnable()).collect::<Vec<_>>(),
             [a, b, c, d]
@@ -155,13 +347,19 @@ mod tests {
         threads.wait(b, Wait::Futex(8), None);
         threads.wait(c, Wait::Sleep, Some(time(5)));
         threads.wait(d, Wait::Futex(8), Some(time(7)));
-        assert_eq!(threads.wake(Wait::Futex(8), 1), 1);
+        assert_eq!(threads.wake(ProcessId::FIRST, Wait::Futex(8), 1), 1);
         assert_eq!((threads.next_runnable(), threads.woken(a)), (Some(a), Woken::Ready));
         assert_eq!(threads.deadline(), Some(time(5)));
         threads.expire(time(7));
         assert_eq!([threads.next_runnable(), threads.next_runnable()], [Some(c), Some(d)]);
         assert_eq!(threads.woken(d), Woken::TimedOut);
-        assert_eq!((threads.wake(Wait::Futex(16), 9), threads.wake(Wait::Futex(8), 9)), (0, 1));
+        assert_eq!(
+            (
+                threads.wake(ProcessId::FIRST, Wait::Futex(16), 9),
+                threads.wake(ProcessId::FIRST, Wait::Futex(8), 9)
+            ),
+            (0, 1)
+        );
         assert_eq!((threads.next_runnable(), threads.deadline()), (Some(b), None));
     }
 }

@@ -1,0 +1,145 @@
+//! The end of an attempt of a call: its wait, its interruption by a signal, or a pause after it.
+
+use std::time::Duration;
+
+use super::{Call, Done, Outcome, Stop, Sysno};
+use crate::process::pace::{Activity, PAUSE};
+use crate::process::signals::Info;
+use crate::process::threads::Thread;
+use crate::{Errno, Result, Wait};
+
+/// A wait with a shorter timeout is a poll. Linux rounds timeouts up by as much.
+const SHORTEST_WAIT: Duration = Duration::from_micros(50);
+
+impl Call<'_> {
+    /// The state of the calling thread.
+    pub(super) fn caller(&mut self) -> &mut Thread {
+        &mut self.kernel.threads[self.thread]
+    }
+
+    /// True if the thread has a handler to run, so that the call fails in place of its next wait.
+    pub(super) fn is_interrupted(&self) -> bool {
+        self.kernel.next_action(self.thread).is_some()
+    }
+
+    /// Uses the signal mask at an address until the call returns, unless the address is 0.
+    pub(super) fn mask_signals(&mut self, address: u64, size: usize) -> Result<()> {
+        if self.is_first() && address != 0 {
+            let mask = self.signal_set(address, size)?;
+            self.caller().saved_mask = Some(self.caller().mask);
+            self.kernel.set_mask(self.thread, mask);
+        }
+        Ok(())
+    }
+
+    /// Reads a set of signals.
+    pub(super) fn signal_set(&mut self, address: u64, size: usize) -> Result<u64> {
+        if size == size_of::<u64>() { self.memory.get(address) } else { Err(Errno::EINVAL) }
+    }
+
+    /// Ends an attempt with the result of its function.
+    pub(super) fn conclude(&mut self, name: Sysno, done: Done<i64>) -> Outcome {
+        let value = match done {
+            _ if self.caller().has_ended => return Outcome::Exited,
+            Ok(value) => value,
+            Err(Stop::Error(error)) => negated(error),
+            Err(Stop::Other(outcome)) => return outcome,
+            Err(Stop::Wait(on)) => return self.wait_or_interrupt(name, on),
+        };
+        if value == negated(Errno::EPIPE) && self.signals_broken_pipe(name) {
+            let info = Info::from_process(libc::SIGPIPE, self.kernel.pid());
+            self.kernel.send_signal(self.kernel.processes.running, Some(self.thread), info);
+        }
+        if let Some(mask) = self.caller().saved_mask.take() {
+            self.kernel.set_mask(self.thread, mask);
+        }
+        self.return_or_postpone(name, value)
+    }
+
+    /// Returns a value, at once or when the thread runs again.
+    fn return_or_postpone(&mut self, name: Sysno, value: i64) -> Outcome {
+        if self.caller().has_ended {
+            return Outcome::Exited;
+        }
+        let now = self.kernel.time();
+        if activity(name, value).is_some_and(|activity| self.caller().pace.count(activity, now)) {
+            self.kernel.wait(self.thread, Wait::Sleep, Some(now + PAUSE));
+        } else if name == Sysno::sched_yield || self.kernel.process().stopped.is_some() {
+            self.kernel.give_way(self.thread);
+        } else {
+            return Outcome::Returned(value);
+        }
+        self.caller().postponed = Some(value);
+        Outcome::Waits
+    }
+
+    fn wait_or_interrupt(&mut self, name: Sysno, on: Wait) -> Outcome {
+        if !matches!(on, Wait::Disk(_))
+            && let Some(action) = self.kernel.next_action(self.thread)
+        {
+            // The mask of the call stays until the handler begins.
+            return match self.progress.done {
+                0 if action.has(libc::SA_RESTART as u64) && self.restarts(name) => {
+                    Outcome::Restarts
+                }
+                0 => Outcome::Returned(negated(Errno::EINTR)),
+                done => Outcome::Returned(done as i64),
+            };
+        }
+        let (now, mut until) = (self.kernel.time(), self.progress.until);
+        if until.is_some_and(|until| until < now + SHORTEST_WAIT)
+            && self.caller().pace.count(Activity::Poll, now)
+        {
+            until = Some(now + PAUSE);
+        }
+        self.caller().progress = Some(self.progress);
+        self.caller().call = (name.id() as u64, self.arguments[0]);
+        self.kernel.wait(self.thread, on, until);
+        Outcome::Waits
+    }
+
+    /// True if `SA_RESTART` applies to this call. It does not apply to any call with a timeout.
+    fn restarts(&self, name: Sysno) -> bool {
+        let awaits_signal =
+            matches!(name, Sysno::pause | Sysno::rt_sigsuspend | Sysno::rt_sigtimedwait);
+        self.progress.until.is_none() && !awaits_signal && !awaits_descriptors(name)
+    }
+
+    /// True if `SIGPIPE` accompanies an `EPIPE` of this call.
+    fn signals_broken_pipe(&self, name: Sysno) -> bool {
+        let flags = match name {
+            Sysno::sendmsg => self.arguments[2],
+            Sysno::sendto | Sysno::sendmmsg => self.arguments[3],
+            Sysno::write | Sysno::writev | Sysno::pwritev2 | Sysno::sendfile | Sysno::splice => 0,
+            _ => return false,
+        };
+        flags as i32 & libc::MSG_NOSIGNAL == 0
+    }
+}
+
+fn negated(error: Errno) -> i64 {
+    -i64::from(error.0)
+}
+
+pub(super) fn awaits_descriptors(name: Sysno) -> bool {
+    use Sysno::{epoll_pwait, epoll_pwait2, epoll_wait, poll, ppoll, pselect6, select};
+    [epoll_wait, epoll_pwait, epoll_pwait2, poll, ppoll, select, pselect6].contains(&name)
+}
+
+/// The kind of a call with this result. `None` for the calls of an allocator, which functions share with the
+/// simulator: their number differs between runs.
+fn activity(name: Sysno, value: i64) -> Option<Activity> {
+    Some(match name {
+        Sysno::brk
+        | Sysno::mmap
+        | Sysno::munmap
+        | Sysno::mremap
+        | Sysno::mprotect
+        | Sysno::madvise => return None,
+        Sysno::clock_gettime | Sysno::gettimeofday | Sysno::time => Activity::Reading,
+        Sysno::sched_yield => Activity::Poll,
+        _ if value == negated(Errno::EAGAIN) => Activity::Poll,
+        _ if value == 0 && (name == Sysno::wait4 || awaits_descriptors(name)) => Activity::Poll,
+        _ => Activity::Work,
+    })
+}

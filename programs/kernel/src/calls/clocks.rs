@@ -1,0 +1,133 @@
+//! Clocks and sleeps.
+
+use std::time::Duration;
+
+use stormglass_machine::Time;
+
+use super::{Call, Done, refuse};
+use crate::{Errno, Kernel, Result, Wait};
+
+/// The monotonic clock of programs at the start of a run. Go's runtime does not accept zero.
+const UPTIME: Duration = Duration::from_secs(1000);
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Clock {
+    Wall,
+    Monotonic,
+    /// The processor time of a process or a thread. It stands still, since work takes no time.
+    Processor,
+}
+
+impl Clock {
+    pub(super) fn of(id: i32) -> Result<Clock> {
+        match id {
+            libc::CLOCK_REALTIME
+            | libc::CLOCK_REALTIME_COARSE
+            | libc::CLOCK_REALTIME_ALARM
+            | libc::CLOCK_TAI => Ok(Clock::Wall),
+            libc::CLOCK_MONOTONIC
+            | libc::CLOCK_MONOTONIC_RAW
+            | libc::CLOCK_MONOTONIC_COARSE
+            | libc::CLOCK_BOOTTIME
+            | libc::CLOCK_BOOTTIME_ALARM => Ok(Clock::Monotonic),
+            libc::CLOCK_PROCESS_CPUTIME_ID | libc::CLOCK_THREAD_CPUTIME_ID => Ok(Clock::Processor),
+            // Negative numbers name a process or a thread, unless their low bits say that they name a device.
+            ..0 if id & 3 != 3 => Ok(Clock::Processor),
+            _ => Err(Errno::EINVAL),
+        }
+    }
+}
+
+impl Kernel {
+    /// Reads a clock of `clock_gettime(2)`. The monotonic ones are a fixed time ahead of [`now`](Kernel::now).
+    pub fn read_clock(&mut self, clock: i32) -> Result<Time> {
+        Ok(match Clock::of(clock)? {
+            Clock::Wall => self.wall(),
+            Clock::Monotonic => self.now() + UPTIME,
+            Clock::Processor => Time::ZERO,
+        })
+    }
+
+    /// The time since the node's boot, as programs see it.
+    pub(crate) fn uptime(&self) -> Duration {
+        self.time().since(Time::ZERO) + UPTIME
+    }
+
+    /// The time at which a clock will show a reading, if it is not set meanwhile. Not before the present.
+    pub(super) fn time_of(&self, clock: Clock, reading: Duration) -> Time {
+        let present = match clock {
+            Clock::Wall => self.wall_time().since(Time::ZERO),
+            _ => self.uptime(),
+        };
+        self.time() + reading.saturating_sub(present)
+    }
+}
+
+/// The fields of a `timespec`.
+pub(super) fn timespec(span: Duration) -> [u64; 2] {
+    [span.as_secs(), span.subsec_nanos().into()]
+}
+
+/// The fields of a `timeval`.
+pub(super) fn timeval(span: Duration) -> [u64; 2] {
+    [span.as_secs(), span.subsec_micros().into()]
+}
+
+pub(super) fn clock_gettime(call: &mut Call<'_>, clock: i32, to: u64) -> Done {
+    let reading = call.kernel.read_clock(clock)?.since(Time::ZERO);
+    Ok(call.memory.put(to, timespec(reading))?)
+}
+
+pub(super) fn clock_getres(call: &mut Call<'_>, clock: i32, to: u64) -> Done {
+    Clock::of(clock)?;
+    Ok(call.memory.put_optional(to, timespec(Duration::from_nanos(1)))?)
+}
+
+pub(super) fn gettimeofday(call: &mut Call<'_>, to: u64, zone: u64) -> Done {
+    call.memory.put_optional(to, timeval(call.kernel.wall().since(Time::ZERO)))?;
+    Ok(call.memory.put_optional(zone, [0_i32; 2])?)
+}
+
+pub(super) fn time(call: &mut Call<'_>, to: u64) -> Done<u64> {
+    let seconds = call.kernel.wall().since(Time::ZERO).as_secs();
+    call.memory.put_optional(to, seconds)?;
+    Ok(seconds)
+}
+
+pub(super) fn times(call: &mut Call<'_>, to: u64) -> Done<u64> {
+    call.memory.put_optional(to, [0_u64; 4])?;
+    // There are 100 ticks in a second.
+    Ok(call.kernel.uptime().as_millis() as u64 / 10)
+}
+
+pub(super) fn nanosleep(call: &mut Call<'_>, span: u64, left: u64) -> Done {
+    clock_nanosleep(call, libc::CLOCK_MONOTONIC, 0, span, left)
+}
+
+pub(super) fn clock_nanosleep(
+    call: &mut Call<'_>,
+    clock: i32,
+    flags: i32,
+    span: u64,
+    left: u64,
+) -> Done {
+    if call.has_timed_out() {
+        return Ok(());
+    }
+    let (clock, now) = (Clock::of(clock)?, call.kernel.time());
+    if clock == Clock::Processor {
+        return refuse("clock_nanosleep(a clock of processor time)");
+    }
+    let is_absolute = flags & libc::TIMER_ABSTIME != 0;
+    let until = match call.progress.until {
+        Some(until) => until,
+        None => {
+            let span = call.memory.timespec(span)?.ok_or(Errno::EFAULT)?;
+            if is_absolute { call.kernel.time_of(clock, span) } else { now + span }
+        }
+    };
+    if !is_absolute && call.is_interrupted() {
+        call.memory.put_optional(left, timespec(until.since(now)))?;
+    }
+    call.wait_until(Wait::Sleep, Some(until))
+}

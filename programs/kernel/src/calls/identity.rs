@@ -1,0 +1,182 @@
+//! The user, the limits and the options of a process, and the description of its computer.
+
+use super::signals::MOST_PENDING;
+use super::{Call, Done, refuse};
+use crate::descriptors::tables::MOST;
+use crate::process::USER;
+use crate::process::signals::LAST_SIGNAL;
+use crate::process::threads::name_of;
+use crate::{Errno, Kernel, ProcessId};
+
+/// The memory of a node in bytes, as programs see it.
+pub(crate) const MEMORY: u64 = 4 << 30;
+/// The release of Linux that programs see.
+pub(crate) const RELEASE: &str = "6.1.0";
+/// The `rusage` of all processes.
+pub(super) const NO_USAGE: [u64; 18] = [0; 18];
+
+const UNLIMITED: u64 = u64::MAX;
+const RESOURCES: u32 = 16;
+
+impl Kernel {
+    /// The soft and the hard limit of a resource.
+    pub(crate) fn limit(&self, process: ProcessId, resource: u32) -> [u64; 2] {
+        let changed = self.processes[process].inherited.limits.get(&resource);
+        changed.copied().unwrap_or(match resource {
+            libc::RLIMIT_NOFILE => [MOST as u64; 2],
+            libc::RLIMIT_STACK => [8 << 20, UNLIMITED],
+            libc::RLIMIT_CORE => [0, UNLIMITED],
+            libc::RLIMIT_SIGPENDING => [MOST_PENDING; 2],
+            libc::RLIMIT_NICE | libc::RLIMIT_RTPRIO => [0; 2],
+            _ => [UNLIMITED; 2],
+        })
+    }
+}
+
+pub(super) fn getrlimit(call: &mut Call<'_>, resource: u32, to: u64) -> Done {
+    prlimit64(call, 0, resource, 0, to)
+}
+
+pub(super) fn setrlimit(call: &mut Call<'_>, resource: u32, from: u64) -> Done {
+    prlimit64(call, 0, resource, from, 0)
+}
+
+pub(super) fn prlimit64(call: &mut Call<'_>, pid: i32, resource: u32, new: u64, old: u64) -> Done {
+    let process = call.process_or_caller(pid)?;
+    let before = call.kernel.limit(process, resource);
+    match call.memory.get_optional::<[u64; 2]>(new)? {
+        _ if resource >= RESOURCES => return Err(Errno::EINVAL.into()),
+        None => {}
+        Some([soft, hard]) if soft > hard => return Err(Errno::EINVAL.into()),
+        Some([_, hard]) if hard > before[1] => return Err(Errno::EPERM.into()),
+        Some([soft, _]) if soft != UNLIMITED && resource == libc::RLIMIT_FSIZE => {
+            return refuse("setrlimit(RLIMIT_FSIZE)");
+        }
+        Some(limits @ [soft, _]) => {
+            call.kernel.processes[process].inherited.limits.insert(resource, limits);
+            if resource == libc::RLIMIT_NOFILE {
+                call.kernel.within((process, None), |kernel| {
+                    kernel.descriptors.table.limit = Some(soft as i32);
+                });
+            }
+        }
+    }
+    Ok(call.memory.put_optional(old, before)?)
+}
+
+pub(super) fn getrusage(call: &mut Call<'_>, who: i32, to: u64) -> Done {
+    if !(libc::RUSAGE_CHILDREN..=libc::RUSAGE_THREAD).contains(&who) {
+        return Err(Errno::EINVAL.into());
+    }
+    Ok(call.memory.put(to, NO_USAGE)?)
+}
+
+pub(super) fn uname(call: &mut Call<'_>, to: u64) -> Done {
+    let mut fields = [[0_u8; 65]; 6];
+    let texts = ["Linux", &call.kernel.launch().host_name, RELEASE, "#1 SMP", "x86_64", "(none)"];
+    for (field, text) in fields.iter_mut().zip(texts) {
+        field[..64].iter_mut().zip(text.bytes()).for_each(|(to, byte)| *to = byte);
+    }
+    Ok(call.memory.put(to, fields)?)
+}
+
+pub(super) fn sysinfo(call: &mut Call<'_>, to: u64) -> Done {
+    let [uptime, total, free, processes, unit] = [0, 4, 5, 10, 13];
+    let mut fields = [0_u64; 14];
+    fields[uptime] = call.kernel.uptime().as_secs();
+    (fields[total], fields[free], fields[unit]) = (MEMORY, MEMORY, 1);
+    fields[processes] = call.kernel.processes.listed.len() as u64;
+    Ok(call.memory.put(to, fields)?)
+}
+
+/// Also `getresgid`.
+pub(super) fn getresuid(call: &mut Call<'_>, real: u64, effective: u64, saved: u64) -> Done {
+    Ok([real, effective, saved].into_iter().try_for_each(|to| call.memory.put(to, USER))?)
+}
+
+/// Sets so many ids of the user or the group. Without privileges they can only stay as they are.
+pub(super) fn set_ids(call: &Call<'_>, count: usize) -> Done<i64> {
+    let stays = |id: &u64| [USER, u32::MAX].contains(&(*id as u32));
+    if call.arguments[..count].iter().all(stays) { Ok(0) } else { Err(Errno::EPERM.into()) }
+}
+
+pub(super) fn getgroups(call: &mut Call<'_>, room: i32, to: u64) -> Done<i32> {
+    match room {
+        ..0 => return Err(Errno::EINVAL.into()),
+        0 => {}
+        1.. => call.memory.put(to, USER)?,
+    }
+    Ok(1)
+}
+
+pub(super) fn capget(call: &mut Call<'_>, header: u64, to: u64) -> Done {
+    const VERSIONS: [u32; 3] = [0x1998_0330, 0x2007_1026, 0x2008_0522];
+    let version = call.memory.get::<u32>(header)?;
+    if version == VERSIONS[0] {
+        Ok(call.memory.put_optional(to, [0_u32; 3])?)
+    } else if VERSIONS.contains(&version) {
+        Ok(call.memory.put_optional(to, [0_u32; 6])?)
+    } else {
+        call.memory.put(header, VERSIONS[2])?;
+        if to == 0 { Ok(()) } else { Err(Errno::EINVAL.into()) }
+    }
+}
+
+pub(super) fn personality(_: &mut Call<'_>, persona: u32) -> Done {
+    if [0, u32::MAX].contains(&persona) {
+        Ok(())
+    } else {
+        refuse(format!("personality({persona:#x})"))
+    }
+}
+
+/// The options of `prctl` that only read back: the one that sets, the one that gets, and the first value.
+const OPTIONS: [(i32, i32, u64); 5] = [
+    (libc::PR_SET_DUMPABLE, libc::PR_GET_DUMPABLE, 1),
+    (libc::PR_SET_KEEPCAPS, libc::PR_GET_KEEPCAPS, 0),
+    (libc::PR_SET_NO_NEW_PRIVS, libc::PR_GET_NO_NEW_PRIVS, 0),
+    (libc::PR_SET_THP_DISABLE, libc::PR_GET_THP_DISABLE, 0),
+    (libc::PR_SET_TIMERSLACK, libc::PR_GET_TIMERSLACK, 50_000),
+];
+
+pub(super) fn prctl(call: &mut Call<'_>, option: i32, value: u64) -> Done<u64> {
+    const LAST_CAPABILITY: u64 = 40;
+    let process = call.kernel.process_mut();
+    match option {
+        libc::PR_SET_NAME => call.caller().name = read_name(call, value)?,
+        libc::PR_GET_NAME => call.memory.put(value, call.kernel.threads[call.thread].name)?,
+        libc::PR_SET_PDEATHSIG if value <= LAST_SIGNAL as u64 => {
+            process.death_signal = value as i32
+        }
+        libc::PR_GET_PDEATHSIG => call.memory.put(value, process.death_signal)?,
+        libc::PR_SET_CHILD_SUBREAPER => process.is_subreaper = value != 0,
+        libc::PR_GET_CHILD_SUBREAPER => call.memory.put(value, i32::from(process.is_subreaper))?,
+        libc::PR_GET_SECCOMP | libc::PR_GET_SECUREBITS => {}
+        libc::PR_CAPBSET_READ if value <= LAST_CAPABILITY => return Ok(1),
+        // The last two are optional features of Linux.
+        libc::PR_SET_PDEATHSIG
+        | libc::PR_CAPBSET_READ
+        | libc::PR_SET_VMA
+        | libc::PR_SET_PTRACER => {
+            return Err(Errno::EINVAL.into());
+        }
+        _ => {
+            let known = OPTIONS.iter().find(|(set, get, _)| [*set, *get].contains(&option));
+            let Some(&(set, _, first)) = known else { return refuse(format!("prctl({option})")) };
+            let stored = process.inherited.options.entry(set).or_insert(first);
+            if option != set {
+                return Ok(*stored);
+            }
+            *stored = value;
+        }
+    }
+    Ok(0)
+}
+
+/// Reads the name of a thread, and shortens a long one.
+fn read_name(call: &mut Call<'_>, address: u64) -> Done<[u8; 16]> {
+    match call.memory.text(address, 16) {
+        Err(Errno::ENAMETOOLONG) => Ok(name_of(&call.memory.get::<[u8; 16]>(address)?)),
+        text => Ok(name_of(&text?)),
+    }
+}

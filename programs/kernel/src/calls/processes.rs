@@ -1,0 +1,147 @@
+//! Waits for children, and the groups and sessions of processes.
+
+use libc::{WCONTINUED, WEXITED, WNOHANG, WNOWAIT, WSTOPPED};
+
+use super::descriptors::check_flags;
+use super::identity::NO_USAGE;
+use super::{Call, Done, refuse};
+use crate::process::Process;
+use crate::process::signals::{CONTINUED, Info, STOPPED};
+use crate::process::threads::CHILDREN;
+use crate::{Errno, ProcessId, Result};
+
+/// Flags that select children by their creator and their exit signal.
+const KINDS: i32 = libc::__WALL | libc::__WCLONE | libc::__WNOTHREAD;
+
+/// The children for which a call waits.
+#[derive(Clone, Copy)]
+enum Children {
+    All,
+    Pid(i32),
+    /// 0 is the group of the caller.
+    Group(i32),
+}
+
+impl Call<'_> {
+    /// The process with a pid. 0 is the caller.
+    pub(super) fn process_or_caller(&self, pid: i32) -> Result<ProcessId> {
+        let processes = &self.kernel.processes;
+        if pid == 0 { Ok(processes.running) } else { processes.find(pid).ok_or(Errno::ESRCH) }
+    }
+
+    /// Waits until a child changes its state. Returns its pid and its status, or `None` for `WNOHANG`.
+    fn wait_for(&mut self, children: Children, flags: i32) -> Done<Option<(i32, i32)>> {
+        let (processes, own_group) =
+            (&self.kernel.processes, self.kernel.process().inherited.group);
+        let is_meant = |child: &Process| match children {
+            // All children report their end with `SIGCHLD`.
+            _ if flags & (libc::__WALL | libc::__WCLONE) == libc::__WCLONE => false,
+            _ if child.parent != Some(processes.running) => false,
+            Children::All => true,
+            Children::Pid(pid) => child.pid == pid,
+            Children::Group(0) => child.inherited.group == own_group,
+            Children::Group(group) => child.inherited.group == group,
+        };
+        processes.select(is_meant).next().ok_or(Errno::ECHILD)?;
+        let found = processes.select(is_meant).find_map(|id| {
+            let status = processes[id].unreported?;
+            let flag = match status {
+                CONTINUED => WCONTINUED,
+                _ if status & 0xff == STOPPED => WSTOPPED,
+                _ => WEXITED,
+            };
+            (flags & flag != 0).then_some((id, status))
+        });
+        let Some((id, status)) = found else {
+            return if flags & WNOHANG == 0 { self.wait(CHILDREN, None) } else { Ok(None) };
+        };
+        let processes = &mut self.kernel.processes;
+        if flags & WNOWAIT == 0 {
+            processes[id].unreported = None;
+            if processes[id].has_ended {
+                processes.reap(id);
+            }
+        }
+        Ok(Some((processes[id].pid, status)))
+    }
+}
+
+pub(super) fn wait4(call: &mut Call<'_>, pid: i32, to: u64, flags: i32, usage: u64) -> Done<i32> {
+    check_flags(flags, WNOHANG | WSTOPPED | WCONTINUED | KINDS)?;
+    let children = match pid {
+        -1 => Children::All,
+        1.. => Children::Pid(pid),
+        _ => Children::Group(pid.wrapping_neg()),
+    };
+    let Some((pid, status)) = call.wait_for(children, flags | WEXITED)? else { return Ok(0) };
+    call.memory.put_optional(to, status)?;
+    call.memory.put_optional(usage, NO_USAGE)?;
+    Ok(pid)
+}
+
+pub(super) fn waitid(
+    call: &mut Call<'_>,
+    kind: u32,
+    id: i32,
+    to: u64,
+    flags: i32,
+    usage: u64,
+) -> Done {
+    check_flags(flags, WNOHANG | WNOWAIT | WEXITED | WSTOPPED | WCONTINUED | KINDS)?;
+    let children = match kind {
+        _ if flags & (WEXITED | WSTOPPED | WCONTINUED) == 0 => return Err(Errno::EINVAL.into()),
+        libc::P_ALL => Children::All,
+        libc::P_PID if id > 0 => Children::Pid(id),
+        libc::P_PGID if id >= 0 => Children::Group(id),
+        libc::P_PIDFD => return refuse("waitid(P_PIDFD)"),
+        _ => return Err(Errno::EINVAL.into()),
+    };
+    let found = call.wait_for(children, flags)?;
+    let info = found.map_or([0; 128], |(pid, status)| Info::from_child(pid, status).encode());
+    call.memory.put_optional(to, info)?;
+    Ok(call.memory.put_optional(usage, NO_USAGE)?)
+}
+
+pub(super) fn getpgid(call: &mut Call<'_>, pid: i32) -> Done<i32> {
+    Ok(call.kernel.processes[call.process_or_caller(pid)?].inherited.group)
+}
+
+pub(super) fn getsid(call: &mut Call<'_>, pid: i32) -> Done<i32> {
+    Ok(call.kernel.processes[call.process_or_caller(pid)?].inherited.session)
+}
+
+pub(super) fn setpgid(call: &mut Call<'_>, pid: i32, group: i32) -> Done {
+    if group < 0 {
+        return Err(Errno::EINVAL.into());
+    }
+    let (id, processes) = (call.process_or_caller(pid)?, &call.kernel.processes);
+    let (process, session) = (&processes[id], call.kernel.process().inherited.session);
+    let group = if group == 0 { process.pid } else { group };
+    let is_member =
+        |other: &Process| (other.inherited.group, other.inherited.session) == (group, session);
+    let is_child = process.parent == Some(processes.running);
+    if !is_child && id != processes.running {
+        return Err(Errno::ESRCH.into());
+    }
+    if process.inherited.session != session || process.pid == session {
+        return Err(Errno::EPERM.into());
+    }
+    if is_child && process.has_executed {
+        return Err(Errno::EACCES.into());
+    }
+    if group != process.pid && processes.select(is_member).next().is_none() {
+        return Err(Errno::EPERM.into());
+    }
+    call.kernel.processes[id].inherited.group = group;
+    Ok(())
+}
+
+pub(super) fn setsid(call: &mut Call<'_>) -> Done<i32> {
+    let pid = call.kernel.pid();
+    if call.kernel.processes.select(|other| other.inherited.group == pid).next().is_some() {
+        return Err(Errno::EPERM.into());
+    }
+    let inherited = &mut call.kernel.process_mut().inherited;
+    (inherited.group, inherited.session) = (pid, pid);
+    Ok(pid)
+}

@@ -1,0 +1,177 @@
+//! Creates and ends threads and processes.
+
+use std::sync::Arc;
+
+use super::signals::{Info, SA_NOCLDSTOP, SA_NOCLDWAIT, SIGCHLD};
+use super::threads::{CHILDREN, Thread, VFORK};
+use super::timers::Owner;
+use super::{Launch, Process, ProcessId};
+use crate::{Kernel, ThreadId};
+
+impl Kernel {
+    /// Creates a thread of the running process, which can run. It inherits from the running thread.
+    pub fn create_thread(&mut self) -> ThreadId {
+        let process = self.processes.running;
+        let thread = match self.processes.thread {
+            Some(parent) => self.threads[parent].child(process),
+            None => Thread::new(process, self.launch().thread_name()),
+        };
+        self.add_thread(thread)
+    }
+
+    /// Creates a thread in the process of `parent`. Unless `clear_tid` is 0, its `exit` writes 0 to that address
+    /// and wakes the futex there.
+    pub fn clone_thread(&mut self, parent: ThreadId, clear_tid: u64) -> ThreadId {
+        let thread = self.add_thread(self.threads[parent].child(self.process_of(parent)));
+        self.set_clear_tid(thread, clear_tid);
+        thread
+    }
+
+    /// Sets the address of `set_tid_address(2)` for a thread.
+    pub fn set_clear_tid(&mut self, thread: ThreadId, address: u64) {
+        self.threads[thread].clear_tid = address;
+    }
+
+    fn add_thread(&mut self, thread: Thread) -> ThreadId {
+        let process = thread.process;
+        let id = self.threads.create(thread);
+        self.processes[process].threads.push(id);
+        id
+    }
+
+    /// Creates a child of the process of `parent`. Returns its only thread, which can run.
+    pub fn fork(&mut self, parent: ThreadId) -> ThreadId {
+        self.switch_to_thread(parent);
+        let id = ProcessId(self.processes.all.len() as u32);
+        let child = Process {
+            parent: Some(self.processes.running),
+            table: self.inherit_descriptors(),
+            inherited: self.process().inherited.clone(),
+            signals: self.process().signals.inherited(),
+            ..Process::default()
+        };
+        self.processes.all.push(child);
+        self.processes.listed.push(id);
+        let thread = self.add_thread(self.threads[parent].child(id));
+        self.threads[thread].alternate_stack = self.threads[parent].alternate_stack;
+        self.processes[id].pid = self.tid(thread);
+        thread
+    }
+
+    /// Like [`fork`](Kernel::fork), but `parent` waits until the child executes a program or ends.
+    pub fn vfork(&mut self, parent: ThreadId) -> ThreadId {
+        let thread = self.fork(parent);
+        let child = self.process_of(thread);
+        self.processes[child].suspended_parent = Some(parent);
+        self.wait(parent, VFORK, None);
+        thread
+    }
+
+    /// Lets the process of a thread begin another program. Its other threads end, and this one continues to run.
+    pub fn exec(
+        &mut self,
+        thread: ThreadId,
+        executable: Vec<u8>,
+        arguments: Vec<Vec<u8>>,
+        environment: Vec<Vec<u8>>,
+    ) {
+        self.switch_to_thread(thread);
+        let id = self.processes.running;
+        while let Some(other) = self.process().threads.iter().find(|other| **other != thread) {
+            self.remove_thread(*other);
+        }
+        self.close_where(|_, entry| entry.closes_on_exec);
+        self.timers.retain(|timer| !matches!(timer.owner, Owner::Created(owner, _) if owner == id));
+        let Launch { working_folder, host_name, .. } = self.launch().clone();
+        let launch = Launch { executable, arguments, environment, working_folder, host_name };
+        let pid = self.pid();
+        self.threads[thread].begin_program(pid, launch.thread_name());
+        let process = self.process_mut();
+        process.inherited.launch = Arc::new(launch);
+        process.has_executed = true;
+        process.signals.reset_handlers();
+        self.resume_parent(id);
+        self.route_signals(id);
+    }
+
+    fn resume_parent(&mut self, child: ProcessId) {
+        if let Some(parent) = self.processes[child].suspended_parent.take() {
+            self.threads.resume(parent);
+        }
+    }
+
+    /// Ends a thread whose code has finished. Its process lives on, even without threads.
+    pub fn end_thread(&mut self, thread: ThreadId) {
+        self.remove_thread(thread);
+        self.route_signals(self.process_of(thread));
+    }
+
+    fn remove_thread(&mut self, thread: ThreadId) {
+        self.threads.end(thread);
+        let process = &mut self.processes[self.threads[thread].process];
+        process.threads.retain(|other| *other != thread);
+        process.signals.pending.retain(|pending| pending.thread != Some(thread));
+    }
+
+    /// True if a thread never runs again. Any signal can have that effect.
+    pub fn has_ended(&self, thread: ThreadId) -> bool {
+        self.threads[thread].has_ended
+    }
+
+    /// Ends a process with a status of `wait4(2)`, unless it has ended already.
+    pub fn end_process(&mut self, id: ProcessId, status: i32) {
+        let process = &mut self.processes[id];
+        if std::mem::replace(&mut process.has_ended, true) {
+            return;
+        }
+        (process.signals, process.stopped) = Default::default();
+        for thread in std::mem::take(&mut process.threads) {
+            self.threads.end(thread);
+        }
+        self.processes.ended.push_back((id, status));
+        self.timers.retain(|timer| timer.owner.process() != Some(id));
+        self.within((id, None), |kernel| kernel.close_where(|_, _| true));
+        self.resume_parent(id);
+        self.leave_children(id);
+        self.report_to_parent(id, status);
+    }
+
+    /// Returns the next process that has ended, with its status of `wait4(2)`.
+    pub fn take_ended(&mut self) -> Option<(ProcessId, i32)> {
+        self.processes.ended.pop_front()
+    }
+
+    /// Gives the children of a process that ends to the nearest subreaper, or to init.
+    fn leave_children(&mut self, id: ProcessId) {
+        let processes = &self.processes;
+        let heir = std::iter::successors(processes[id].parent, |id| processes[*id].parent)
+            .find(|id| processes[*id].is_subreaper && !processes[*id].has_ended);
+        let children: Vec<_> = processes.select(|child| child.parent == Some(id)).collect();
+        for child in children {
+            let process = &mut self.processes[child];
+            process.parent = heir;
+            let signal = process.death_signal;
+            if let Some(status) = process.unreported.filter(|_| process.has_ended) {
+                self.report_to_parent(child, status);
+            } else if signal != 0 {
+                self.send_signal(child, None, Info::from_process(signal, self.processes[id].pid));
+            }
+        }
+    }
+
+    /// Informs the parent that a process has ended, stopped or continued.
+    pub(super) fn report_to_parent(&mut self, id: ProcessId, status: i32) {
+        let child = &mut self.processes[id];
+        child.unreported = Some(status);
+        let (pid, has_ended, parent) = (child.pid, child.has_ended, child.parent);
+        let action = parent.map(|parent| self.processes[parent].signals.action(SIGCHLD));
+        if has_ended && action.is_none_or(|action| action.ignores() || action.has(SA_NOCLDWAIT)) {
+            self.processes.reap(id);
+        }
+        let Some((parent, action)) = parent.zip(action) else { return };
+        self.threads.wake(parent, CHILDREN, usize::MAX);
+        if !action.ignores() && (has_ended || !action.has(SA_NOCLDSTOP)) {
+            self.send_signal(parent, None, Info::from_child(pid, status));
+        }
+    }
+}

@@ -1,0 +1,294 @@
+//! The actions and the pending signals of processes: signal(7).
+
+use std::collections::BTreeMap;
+
+use super::threads::SIGNALS;
+use super::{INIT, ProcessId, USER};
+use crate::descriptors::Object;
+use crate::{Errno, Kernel, Result, ThreadId};
+
+pub(crate) const SIGKILL: i32 = 9;
+pub(crate) const SIGALRM: i32 = 14;
+pub(crate) const SIGCHLD: i32 = 17;
+const SIGCONT: i32 = 18;
+const SIGSTOP: i32 = 19;
+const SIGURG: i32 = 23;
+const SIGWINCH: i32 = 28;
+/// The first real-time signal. From here on, signals of one number queue up.
+pub(crate) const FIRST_QUEUED: i32 = 32;
+pub(crate) const LAST_SIGNAL: i32 = 64;
+
+/// The signals that stop a process by default: `SIGSTOP`, `SIGTSTP`, `SIGTTIN` and `SIGTTOU`.
+const STOPPING: u64 = 0b1111 * bit(SIGSTOP);
+/// The signals that no program can block, ignore or handle.
+pub(crate) const FORCED: u64 = bit(SIGKILL) | bit(SIGSTOP);
+
+pub(super) const SA_NOCLDSTOP: u64 = 1;
+pub(super) const SA_NOCLDWAIT: u64 = 2;
+
+/// The status of `wait4(2)` for a process that has continued.
+pub(crate) const CONTINUED: i32 = 0xffff;
+/// The low byte of the status of a process that has stopped.
+pub(crate) const STOPPED: i32 = 0x7f;
+
+/// The set with one signal.
+pub(crate) const fn bit(signal: i32) -> u64 {
+    1 << (signal - 1)
+}
+
+/// The action of a process for a signal, as in `sigaction(2)`.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct SignalAction {
+    pub(crate) handler: u64,
+    pub(crate) flags: u64,
+    pub(crate) restorer: u64,
+    pub(crate) mask: u64,
+}
+
+impl SignalAction {
+    const DEFAULT: u64 = 0;
+    const IGNORE: u64 = 1;
+
+    pub(super) fn ignores(&self) -> bool {
+        self.handler == SignalAction::IGNORE
+    }
+
+    pub(crate) fn has(&self, flag: u64) -> bool {
+        self.flags & flag != 0
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Effect {
+    Nothing,
+    Ends,
+    Stops,
+    RunsHandler,
+}
+
+/// A signal with its cause: `siginfo_t`.
+#[derive(Clone, Copy)]
+pub(crate) struct Info {
+    pub(crate) signal: i32,
+    pub(crate) code: i32,
+    /// The start of the union. Its meaning depends on the signal and the code.
+    pub(crate) fields: [u64; 2],
+}
+
+impl Info {
+    pub(crate) const SI_TIMER: i32 = -2;
+    pub(crate) const SI_KERNEL: i32 = 0x80;
+
+    /// A signal of `kill(2)`.
+    pub(crate) fn from_process(signal: i32, pid: i32) -> Info {
+        Info { signal, code: 0, fields: [pid as u64 | u64::from(USER) << 32, 0] }
+    }
+
+    /// The `SIGCHLD` for a status of `wait4(2)`.
+    pub(crate) fn from_child(pid: i32, status: i32) -> Info {
+        let [exited, killed, stopped, continued] = [1, 2, 5, 6];
+        let (code, value) = match status & 0x7f {
+            _ if status == CONTINUED => (continued, SIGCONT),
+            0 => (exited, status >> 8),
+            STOPPED => (stopped, status >> 8),
+            signal => (killed, signal),
+        };
+        let sender = Info::from_process(SIGCHLD, pid).fields[0];
+        Info { signal: SIGCHLD, code, fields: [sender, value as u64] }
+    }
+
+    /// The bytes of `siginfo_t`.
+    pub(crate) fn encode(&self) -> [u8; 128] {
+        let mut bytes = [0; 128];
+        bytes[..4].copy_from_slice(&self.signal.to_le_bytes());
+        bytes[8..12].copy_from_slice(&self.code.to_le_bytes());
+        bytes[16..32].copy_from_slice(self.fields.map(u64::to_le_bytes).as_flattened());
+        bytes
+    }
+
+    /// The bytes of `signalfd_siginfo`.
+    fn encode_for_descriptor(&self) -> [u8; 128] {
+        let ([first, second], mut bytes) = (self.fields, [0; 128]);
+        let mut put = |at: usize, field: &[u8]| bytes[at..at + field.len()].copy_from_slice(field);
+        put(0, &self.signal.to_le_bytes());
+        put(8, &self.code.to_le_bytes());
+        let (low, high) = if self.code == Info::SI_TIMER { (24, 32) } else { (12, 16) };
+        put(low, &first.to_le_bytes()[..4]);
+        put(high, &first.to_le_bytes()[4..]);
+        if self.code < 0 {
+            put(44, &second.to_le_bytes()[..4]);
+            put(48, &second.to_le_bytes());
+        } else {
+            put(40, &second.to_le_bytes()[..4]);
+        }
+        bytes
+    }
+}
+
+/// A signal that was sent and not delivered yet.
+#[derive(Clone, Copy)]
+pub(crate) struct Pending {
+    pub(crate) info: Info,
+    /// The thread to which it was sent. `None` if it was sent to the process.
+    pub(crate) thread: Option<ThreadId>,
+    /// The thread that was chosen to run the handler. `None` if any may.
+    pub(super) taker: Option<ThreadId>,
+}
+
+#[derive(Default)]
+pub(crate) struct Signals {
+    actions: BTreeMap<i32, SignalAction>,
+    /// In the order of their arrival.
+    pub(crate) pending: Vec<Pending>,
+}
+
+impl Signals {
+    pub(crate) fn action(&self, signal: i32) -> SignalAction {
+        self.actions.get(&signal).copied().unwrap_or_default()
+    }
+
+    pub(crate) fn set_action(&mut self, signal: i32, action: SignalAction) {
+        self.actions.insert(signal, action);
+        if self.effect(signal) == Effect::Nothing {
+            self.discard(bit(signal));
+        }
+    }
+
+    pub(super) fn effect(&self, signal: i32) -> Effect {
+        match self.action(signal).handler {
+            SignalAction::DEFAULT => match signal {
+                SIGCHLD | SIGCONT | SIGURG | SIGWINCH => Effect::Nothing,
+                _ if bit(signal) & STOPPING != 0 => Effect::Stops,
+                _ => Effect::Ends,
+            },
+            SignalAction::IGNORE => Effect::Nothing,
+            _ => Effect::RunsHandler,
+        }
+    }
+
+    fn discard(&mut self, set: u64) {
+        self.pending.retain(|pending| bit(pending.info.signal) & set == 0);
+    }
+
+    /// The signals of a child.
+    pub(super) fn inherited(&self) -> Signals {
+        Signals { actions: self.actions.clone(), pending: Vec::new() }
+    }
+
+    /// Keeps only the actions that ignore their signal.
+    pub(super) fn reset_handlers(&mut self) {
+        self.actions.retain(|_, action| action.ignores());
+    }
+
+    /// The place of the first pending signal in a set that a thread can take. Those of the thread precede
+    /// those of the process, and low numbers precede high ones.
+    pub(super) fn first(
+        &self,
+        (thread, set): (Option<ThreadId>, u64),
+        is_meant: impl Fn(&Pending) -> bool,
+    ) -> Option<usize> {
+        let candidates = self.pending.iter().enumerate().filter(|(_, pending)| {
+            bit(pending.info.signal) & set != 0
+                && (pending.thread.is_none() || pending.thread == thread)
+                && is_meant(pending)
+        });
+        let first =
+            candidates.min_by_key(|(_, pending)| (pending.thread.is_none(), pending.info.signal));
+        first.map(|(place, _)| place)
+    }
+}
+
+impl Kernel {
+    /// Sends a signal to the first process, as the service manager of the node would.
+    ///
+    /// # Panics
+    ///
+    /// If the number is not in `1..=64`.
+    pub fn signal_node(&mut self, signal: i32) {
+        assert!((1..=LAST_SIGNAL).contains(&signal), "{signal} is not the number of a signal");
+        self.send_signal(ProcessId::FIRST, None, Info::from_process(signal, INIT));
+    }
+
+    /// Lets the running process ignore a signal, as Rust's runtime does with `SIGPIPE`.
+    ///
+    /// # Panics
+    ///
+    /// If the number is not in `1..=64`, or no program can ignore that signal.
+    pub fn ignore_signal(&mut self, signal: i32) {
+        let can_ignore = (1..=LAST_SIGNAL).contains(&signal) && bit(signal) & FORCED == 0;
+        assert!(can_ignore, "{signal} is not the number of a signal that can be ignored");
+        let action = SignalAction { handler: SignalAction::IGNORE, ..SignalAction::default() };
+        self.process_mut().signals.set_action(signal, action);
+    }
+
+    /// Sends a signal to a process, or to one of its threads.
+    pub(crate) fn send_signal(&mut self, id: ProcessId, thread: Option<ThreadId>, info: Info) {
+        match info.signal {
+            SIGKILL => return self.end_process(id, SIGKILL),
+            SIGCONT => self.continue_process(id),
+            signal if bit(signal) & STOPPING != 0 => {
+                self.processes[id].signals.discard(bit(SIGCONT));
+            }
+            _ => {}
+        }
+        let process = &mut self.processes[id];
+        let is_same = |other: &Pending| other.info.signal == info.signal && other.thread == thread;
+        let pending = &mut process.signals.pending;
+        if process.has_ended || info.signal < FIRST_QUEUED && pending.iter().any(is_same) {
+            return;
+        }
+        pending.push(Pending { info, thread, taker: None });
+        self.route_signals(id);
+        if !self.processes[id].signals.pending.is_empty() {
+            self.threads.wake(id, SIGNALS, usize::MAX);
+            self.within((id, thread), Kernel::notify_signal_descriptors);
+        }
+    }
+
+    fn notify_signal_descriptors(&mut self) {
+        let objects = self.descriptors.table.entries().map(|(_, entry)| entry.object);
+        let reads_signals = |id: &_| matches!(self.descriptors.get(*id).object, Object::Signals(_));
+        for id in objects.filter(reads_signals).collect::<Vec<_>>() {
+            self.changed(id);
+        }
+    }
+
+    pub(super) fn stop_process(&mut self, id: ProcessId, signal: i32) {
+        self.processes[id].stopped = Some(Vec::new());
+        self.report_to_parent(id, signal << 8 | STOPPED);
+    }
+
+    fn continue_process(&mut self, id: ProcessId) {
+        self.processes[id].signals.discard(STOPPING);
+        if let Some(held) = self.processes[id].stopped.take() {
+            held.into_iter().for_each(|thread| self.threads.give_way(thread));
+            self.report_to_parent(id, CONTINUED);
+            self.route_signals(id);
+        }
+    }
+
+    /// True if a signal of a set is pending for the running thread.
+    pub(crate) fn has_pending(&self, set: u64) -> bool {
+        self.process().signals.first((self.processes.thread, set), |_| true).is_some()
+    }
+
+    /// Takes a pending signal of a set for the running thread, without its action.
+    pub(crate) fn accept_signal(&mut self, set: u64) -> Option<Info> {
+        let place = self.process().signals.first((self.processes.thread, set), |_| true)?;
+        Some(self.process_mut().signals.pending.remove(place).info)
+    }
+
+    /// Reads from a descriptor of `signalfd(2)`.
+    pub(crate) fn read_signals(&mut self, set: u64, into: &mut [u8]) -> Result<usize> {
+        let (records, mut count) = (into.as_chunks_mut().0, 0);
+        if records.is_empty() {
+            return Err(Errno::EINVAL);
+        }
+        for record in records {
+            let Some(info) = self.accept_signal(set) else { break };
+            *record = info.encode_for_descriptor();
+            count += record.len();
+        }
+        if count == 0 { Err(Errno::EAGAIN) } else { Ok(count) }
+    }
+}
