@@ -13,8 +13,8 @@ use stormglass_kernel::{Classifier, DiskCall, plane_of};
 use stormglass_machine::{FaultFamily, FaultSwitch, Kind, NodeId, Rng};
 use stormglass_simulator::builder::{Checks, Draw, Receivers, Setup, Workload};
 use stormglass_simulator::{
-    Checker, Clients, Isolation, Knob, Knobs, LoggedRequest, MachineInfo, Property, Reply,
-    Scenario, Settings, Verdict, World, ensure,
+    Asked, Checker, Clients, Cluster, Event, Isolation, Knob, Knobs, LoggedRequest, MachineInfo,
+    Property, Reply, Scenario, Settings, Verdict, World, ensure,
 };
 use stormglass_symbols::{fix_addresses, fork, publish, try_to_fix_addresses};
 
@@ -353,7 +353,20 @@ where
     type Machine = Program<Q, A>;
     type Ghost = C;
 
-    stormglass_simulator::scenario_methods!(Program<Q, A>, Q);
+    stormglass_simulator::scenario_methods!();
+
+    fn requests(&self, count: u32, rng: &mut Rng, asked: &mut Vec<Asked<Q>>) {
+        self.workload.requests(&self.setup.settings, count, rng, asked);
+    }
+
+    fn observe(
+        &self,
+        checker: &mut C,
+        cluster: &Cluster<Program<Q, A>>,
+        event: Event<'_, Program<Q, A>>,
+    ) {
+        checker.observe(cluster, event);
+    }
 
     fn nodes(&self) -> std::ops::RangeInclusive<u32> {
         let all = self.setup.nodes + self.workload.clients.unwrap_or(0);

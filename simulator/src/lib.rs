@@ -110,6 +110,8 @@ pub use decisions::span::LONGEST as LONGEST_SPAN;
 pub use faults::*;
 pub use run::{Happened, Process};
 #[doc(hidden)]
+pub use scenario::USUAL_STEP_LIMIT;
+#[doc(hidden)]
 pub use scenario::builder;
 #[doc(hidden)]
 pub use scenario::closures::Closures;
@@ -130,6 +132,8 @@ pub use world::checkpoints::Checkpoints;
 pub use world::checkpoints::Copies;
 pub use world::clients::{Attempt, ClientEvent, Clients, Reply};
 pub use world::clock::MAX_DRIFT_PPM;
+#[doc(hidden)]
+pub use world::clock::USUAL_START_DATE;
 pub use world::cluster::Cluster;
 pub use world::event::{DiskFault, Event};
 #[cfg(feature = "mirror")]

@@ -14,7 +14,7 @@ use crate::search::{Deadline, USUAL_LIMIT, search, triage};
 use crate::tested::Tested;
 use crate::words::counted;
 use crate::worker::{
-    Answer, Launch, Order, Polled, Shown, Task, Worker, serve_check, step_limit, task,
+    Answer, Launch, Order, Polled, Shown, Task, Worker, serve_check, step_limit_of, task,
 };
 
 mod context;
@@ -50,7 +50,8 @@ use second_run::SecondRun;
 /// Other processes run the first seeds a second time, and shrink failures. Such a process runs the test up
 /// to this call, after the seeds have been run here, and then ends it like a panic. If a test sets up
 /// something that must exist only once, it asks [`is_worker`](crate::is_worker). A step that takes longer
-/// than `STORMGLASS_STEP_LIMIT` (5 s) ends the process, after a report with its seed, node and input.
+/// than `STORMGLASS_STEP_LIMIT` (5 s, or [that of the scenario](Scenario::step_limit)) ends
+/// the process, after a report with its seed, node and input.
 /// Under a debugger there is no such limit.
 ///
 /// If the seeds miss a `sometimes` property or an expected counter, the following ones are run as well, until it
@@ -60,7 +61,8 @@ use second_run::SecondRun;
 ///
 /// # Panics
 ///
-/// If the scenario fails; if a `sometimes` property or an expected counter is never seen, or most client
+/// If the scenario fails, or cannot be [prepared](Scenario::prepare);
+/// if a `sometimes` property or an expected counter is never seen, or most client
 /// histories could not be judged; if there are no seeds; if a log cannot be read, or the one of
 /// `STORMGLASS_LOG` is of another scenario; or if a variable has no valid value. A test that checks several
 /// scenarios replays a log of a later one with `STORMGLASS_SKIP=NAME`, the name of the one before.
@@ -94,7 +96,7 @@ fn run_elsewhere(
     seeds: &Range<u64>,
     nth: u64,
 ) -> Option<Result<String, String>> {
-    let (launch, limit) = (Launch::of_test(nth)?, step_limit().ok()?);
+    let (launch, limit) = (Launch::of_test(nth)?, step_limit_of(scenario).ok()?);
     let mut worker = Worker::start(&launch, &Task::of(scenario, false), limit, Shown::Errors)?;
     worker.order(&Order::Check { seeds: seeds.clone(), nth });
     loop {
@@ -114,13 +116,14 @@ pub(crate) fn run_check(
     nth: u64,
 ) -> Result<String, String> {
     let (chosen, shrink_for) = (environment::chosen()?, environment::shrink_for()?);
+    scenario.prepare().map_err(|error| format!("{}: {error}", scenario.name()))?;
     let mut check = Check {
         scenario,
         nth,
         test: this_test(),
         launch: Launch::of_test(nth),
         out: environment::out(),
-        limit: step_limit()?,
+        limit: step_limit_of(scenario)?,
         deadline: Deadline::new(shrink_for.unwrap_or(USUAL_LIMIT)),
         running: None,
     };

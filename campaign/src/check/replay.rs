@@ -32,7 +32,7 @@ impl Check<'_> {
         let replayed = world.read(&raw).and_then(|log| self.replay_traced(world, path, &log));
         let Replayed { comparison, not_deterministic } =
             replayed.map_err(|error| error.to_string())?;
-        let story = comparison.story.join("\n");
+        let story = story_of(&comparison);
         if not_deterministic {
             return Err(format!(
                 "\n{story}\n\nThe run differs in another process: the machine is not deterministic.\n"
@@ -139,7 +139,7 @@ impl Check<'_> {
             "\n{}: VIOLATED: {}\n\n{}\n\n{}Again:\n{}{page}",
             self.scenario.name(),
             shown(&failure.signature().to_string()),
-            comparison.story.join("\n"),
+            story_of(comparison),
             compared(comparison, path),
             self.replays(path),
         ))
@@ -158,6 +158,15 @@ fn logs(folder: &Path) -> Result<Vec<PathBuf>, LogError> {
     paths.retain(|path| path.extension().is_some_and(|form| form == "json" || form == "bin"));
     paths.sort();
     Ok(paths)
+}
+
+/// The story of a replay, and the inputs that have changed.
+fn story_of(comparison: &Comparison) -> String {
+    let story = comparison.story.join("\n");
+    match comparison.drift.changed_inputs() {
+        Some(changed) => format!("{story}\n\n{}", shown(&changed)),
+        None => story,
+    }
 }
 
 /// A sentence that compares a run that fails with its log.

@@ -3,7 +3,7 @@ use super::journal::Journal;
 use crate::options::Options;
 use crate::progress::note;
 use crate::tested::Tested;
-use crate::worker::{Launch, Processes, Task, step_limit};
+use crate::worker::{Launch, Processes, Task, step_limit_of};
 
 /// A running campaign: all that its search and the shrinking of its failures share.
 pub(crate) struct Campaign<'c> {
@@ -18,7 +18,7 @@ pub(crate) struct Campaign<'c> {
 impl<'c> Campaign<'c> {
     /// A campaign of a program. It has workers if that is a command.
     pub(crate) fn new(scenario: Tested<'c>, options: &'c Options, journal: Journal<'c>) -> Self {
-        let limit = step_limit().unwrap_or_else(|error| panic!("{error}"));
+        let limit = step_limit_of(scenario).unwrap_or_else(|error| panic!("{error}"));
         let (task, launch) = (Task::of_campaign(scenario, options), Launch::of_command());
         let processes = Processes::new(task, launch, launch, limit);
         Campaign { scenario, options, journal, processes, deadline: None }

@@ -20,7 +20,8 @@ use crate::tested::Tested;
 /// # Panics
 ///
 /// If there are no seeds: that would be a pass without a run. If it is to be resumed from a checkpoint
-/// that is not its own: see [`Runnable::can_resume`](crate::Runnable::can_resume).
+/// that is not its own: see [`Runnable::can_resume`](crate::Runnable::can_resume). If the scenario cannot be
+/// [prepared](Scenario::prepare).
 #[track_caller]
 pub fn campaign<S: Scenario>(scenario: &S, options: &Options) -> Report {
     search_all(Tested::new(scenario), options)
@@ -31,6 +32,9 @@ pub fn campaign<S: Scenario>(scenario: &S, options: &Options) -> Report {
 pub(crate) fn search_all(scenario: Tested<'_>, options: &Options) -> Report {
     let Range { start, end } = options.seeds;
     assert!(start < end, "a campaign over the seeds {start}..{end} would run none");
+    if let Err(error) = scenario.prepare() {
+        panic!("{}: {error}", scenario.name());
+    }
     let campaign = Campaign::open(scenario, options);
     let searched = search(&campaign, &(0..0), &|seed| campaign.note_stall(seed));
     let (failures, known) = triage(&campaign, &searched.part.share.hits);

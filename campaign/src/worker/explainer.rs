@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use stormglass_replay::Summary;
 
-use super::launch::{Launch, Task, step_limit};
+use super::launch::{Launch, Task, step_limit_of};
 use super::process::{Polled, Shown, Worker};
 use super::protocol::{Answer, Order};
 use crate::explain::{Content, Explanation, FailingLog, Reasons, Section};
@@ -26,7 +26,7 @@ pub(crate) struct Explainer<'l> {
 impl Explainer<'_> {
     /// Uses the workers of the command, if this program is one.
     pub(crate) fn of_command(scenario: Tested<'_>) -> Self {
-        let (launch, limit) = Launch::of_command().zip(step_limit().ok()).unzip();
+        let (launch, limit) = Launch::of_command().zip(step_limit_of(scenario).ok()).unzip();
         let task = Task::of(scenario, false);
         Explainer { launch, task, limit: limit.unwrap_or_default(), worker: None }
     }

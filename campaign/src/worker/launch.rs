@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_replay::AnyWorld;
-use stormglass_simulator::Signature;
+use stormglass_simulator::{Signature, USUAL_STEP_LIMIT};
 
 use crate::build::this_program;
 use crate::options::Options;
@@ -18,7 +18,6 @@ const TASK: &str = "STORMGLASS_WORKER";
 
 /// The variable with the limit of the real time of a step.
 const STEP_LIMIT: &str = "STORMGLASS_STEP_LIMIT";
-const USUAL_STEP_LIMIT: Duration = Duration::from_secs(5);
 
 /// The scenario that a worker runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -121,6 +120,11 @@ impl Launch {
 /// If `STORMGLASS_STEP_LIMIT` is no time.
 pub fn step_limit() -> Result<Duration, String> {
     Ok(time_variable(STEP_LIMIT)?.unwrap_or(USUAL_STEP_LIMIT))
+}
+
+/// [`step_limit`] for a scenario, which may have another default.
+pub(crate) fn step_limit_of(scenario: Tested<'_>) -> Result<Duration, String> {
+    Ok(time_variable(STEP_LIMIT)?.unwrap_or_else(|| scenario.step_limit()))
 }
 
 /// The time in a variable, if that is set and not empty.

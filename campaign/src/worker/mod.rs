@@ -33,6 +33,7 @@ mod traced;
 
 pub(crate) use examine::Examined;
 pub(crate) use explainer::Explainer;
+pub(crate) use launch::step_limit_of;
 pub(crate) use launch::{Launch, Task, task, time_variable};
 pub use launch::{is_worker, step_limit};
 pub(crate) use process::{Polled, Shown, Worker};

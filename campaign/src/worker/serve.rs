@@ -75,6 +75,14 @@ pub(crate) fn serve_check(scenario: Tested<'_>, task: &Task, nth_check: u64, che
 }
 
 fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: RunCheck) {
+    if scenario.prepare().is_err() {
+        // It has no world, and only a check can report the reason.
+        answer(&Answer::Ready);
+        if let Ok(Order::Check { seeds, nth }) = orders.recv() {
+            answer(&Answer::Checked(check(scenario, seeds, nth)));
+        }
+        return;
+    }
     let (mut world, mut counted) = (task.world(scenario), Stopwatch::start());
     let mut is_second = task.again;
     answer(&Answer::Ready);

@@ -6,7 +6,7 @@ use stormglass_replay::{AnyWorld, Comparison, Log, LogError, RawLog, RunOf};
 use stormglass_simulator::{Deviation, Failure, NO_PANIC, STEP_RETURNS, panic_stack};
 
 use super::examine::{Examined, examine};
-use super::launch::{Launch, Task, step_limit};
+use super::launch::{Launch, Task, step_limit_of};
 use super::protocol::Subject;
 use crate::debugger;
 use crate::progress::note;
@@ -119,7 +119,9 @@ pub(crate) fn read_finishing(
 
 /// Traces a run in another process, if one can be started.
 pub(crate) fn trace(scenario: Tested<'_>, subject: Subject, launch: Option<&Launch>) -> Examined {
-    let (Some(launch), Ok(limit)) = (launch, step_limit()) else { return Examined::Unknown };
+    let (Some(launch), Ok(limit)) = (launch, step_limit_of(scenario)) else {
+        return Examined::Unknown;
+    };
     examine(launch, &Task::of(scenario, false), subject, limit, &|| true)
 }
 

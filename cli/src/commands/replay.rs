@@ -155,6 +155,10 @@ fn write_drift(text: &mut String, replay: &campaign::Replay) {
             let _ = write_line!(text, "        → {}", shortened(effect));
         }
     }
+    if let Some(changed) = replay.drift.changed_inputs() {
+        let _ = write_line!(text, "  {changed}");
+    }
+    let moved: Vec<_> = moved.iter().filter(|moved| moved.input().is_none()).collect();
     for Moved { then, now } in moved.iter().take(LISTED) {
         let (then, now) = (shown(then), shown(now));
         let _ =

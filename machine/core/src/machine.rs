@@ -77,6 +77,15 @@ pub trait Machine: Sized {
         None
     }
 
+    /// True if the process has ended by itself. It starts again like one that was killed.
+    ///
+    /// Simulators call it after each step. The process ends after the effects of the step, unless these wait
+    /// for the disk: then it gets a further input first.
+    #[inline]
+    fn has_stopped(&self) -> bool {
+        false
+    }
+
     /// Handles one input and writes the effects to `env`.
     ///
     /// Must depend only on `self`, `input` and `env`.

@@ -76,6 +76,8 @@ pub struct Traced {
     pub(crate) replayed: Replayed,
     pub(crate) trace: Trace,
     pub(crate) steps: Steps,
+    /// See [`Scenario::inputs`](stormglass_simulator::Scenario::inputs).
+    pub(crate) inputs: Vec<(String, String)>,
 }
 
 impl Run {
@@ -92,7 +94,7 @@ impl Traced {
         let replayed = observe(&mut observers);
         let (recorder, steps) = observers;
         let trace = recorder.end(replayed.outcome.failure.as_ref(), replayed.outcome.time);
-        Traced { replayed, trace, steps }
+        Traced { replayed, trace, steps, inputs: Vec::new() }
     }
 }
 

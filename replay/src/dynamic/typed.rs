@@ -223,6 +223,9 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
         digests: Option<&str>,
     ) -> Traced {
         let recorder = Recorder::new(self.world.borrow().scenario(), plan);
-        Traced::of(recorder, digests, &|observer| self.observe(seed, Some(plan), until, observer))
+        let traced = Traced::of(recorder, digests, &|observer| {
+            self.observe(seed, Some(plan), until, observer)
+        });
+        Traced { inputs: self.world.borrow().scenario().inputs(), ..traced }
     }
 }

@@ -37,7 +37,8 @@ pub struct Log<R = RequestNumber> {
     pub planted: Option<String>,
     /// The seed of the nodes' own random numbers.
     pub seed: u64,
-    /// The program that wrote it, and its version.
+    /// The program that wrote it, and its version. Further lines have the start date of the run and its
+    /// [inputs](crate::RawLog::input).
     pub made_by: String,
     /// The failure.
     pub expected: Expected,

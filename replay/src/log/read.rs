@@ -15,6 +15,7 @@ use crate::files::limits::{LARGEST, MOST_DEVIATIONS};
 use crate::files::read::{LOG, check_kind, decode, read_bounded};
 use crate::log::compact::{self, MAGIC};
 use crate::log::format::{FORMAT, Head, Log, LogOf, Misfit};
+use crate::log::inputs::inputs_in;
 use crate::log::requests::try_map_requests;
 use crate::text::escape::misleads;
 
@@ -106,6 +107,27 @@ impl RawLog {
         &self.path
     }
 
+    /// The value of one of the [inputs](Scenario::inputs) of the log's run, if it has one of this name.
+    ///
+    /// # Errors
+    ///
+    /// If the log is invalid.
+    pub fn input(&self, name: &str) -> Result<Option<String>, LogError> {
+        #[derive(Deserialize)]
+        struct Maker {
+            made_by: String,
+        }
+        let made_by = match self.is_compact() {
+            true => {
+                let mut cursor = Cursor::new(&self.bytes[..]);
+                cursor.set_position(self.body as u64);
+                self.take::<(Head, u64, String)>(&mut cursor)?.2
+            }
+            false => self.json::<Maker>()?.made_by,
+        };
+        Ok(inputs_in(&made_by).find(|(other, _)| other == name).map(|(_, value)| value))
+    }
+
     /// Parses the whole log of this scenario and checks it.
     ///
     /// # Errors
@@ -124,10 +146,11 @@ impl RawLog {
     ) -> Result<Log<R>, LogError> {
         let requests = RefCell::new(Vec::new());
         let keep = |request| requests.borrow_mut().push(request);
-        let log =
+        let mut log =
             self.read_unchecked(&|text| json(text).map(keep), &|from| compact(from).map(keep))?;
         log.check(scenario)
             .map_err(|Misfit { place, problem }| self.malformed(&place, &problem))?;
+        log.keep_start_date(scenario.start_date());
         // All formats have the same meaning, except that older ones lack some fields.
         Ok(Log { format: FORMAT, ..log }.with_requests(requests.into_inner()))
     }

@@ -6,6 +6,7 @@ use stormglass_simulator::{Deviation, Difference, Step, ordinal};
 
 use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
+use crate::log::inputs::inputs_in;
 use crate::log::name::Sort;
 use crate::matching::places::about;
 use crate::story::deviations::in_words;
@@ -17,7 +18,7 @@ pub struct Drift {
     /// The first step that differs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub step: Option<StepNow>,
-    /// Deviations that were moved to their places in the current run.
+    /// Deviations that were moved to their places in the current run, and [inputs](Moved::input) that have changed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub moved: Vec<Moved>,
     /// Deviations that had no effect.
@@ -56,6 +57,16 @@ pub struct Moved {
     pub now: String,
 }
 
+/// Precedes the name of a changed input in [`Moved::then`].
+const INPUT: &str = "the input ";
+
+impl Moved {
+    /// The name of the [input](stormglass_simulator::Scenario::inputs) that has changed, if this is no deviation.
+    pub fn input(&self) -> Option<&str> {
+        self.then.strip_prefix(INPUT)
+    }
+}
+
 /// A deviation that had no effect.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Unmatched {
@@ -66,6 +77,23 @@ pub struct Unmatched {
 }
 
 impl Drift {
+    /// Adds the inputs that both runs have, with different values.
+    pub(crate) fn compare_inputs(&mut self, log: &Log, inputs: &[(String, String)]) {
+        for (name, then) in inputs_in(&log.made_by) {
+            if inputs.iter().any(|(other, now)| *other == name && *now != then) {
+                self.moved
+                    .push(Moved { then: format!("{INPUT}{name}"), now: "changed".to_owned() });
+            }
+        }
+    }
+
+    /// A line that names the inputs that have changed since the log was written, if there are any.
+    pub fn changed_inputs(&self) -> Option<String> {
+        let names: Vec<_> = self.moved.iter().filter_map(Moved::input).collect();
+        (!names.is_empty())
+            .then(|| format!("changed since the log was written: {}", names.join(", ")))
+    }
+
     /// Compares the run of these deviations with that of the log.
     pub(crate) fn of(
         world: &dyn AnyWorld,

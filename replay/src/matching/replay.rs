@@ -4,6 +4,7 @@ use crate::dynamic::runs::{Traced, Until};
 use crate::dynamic::world::AnyWorld;
 use crate::log::context::Context;
 use crate::log::format::{Expected, FORMAT, Log};
+use crate::log::inputs::made_by;
 use crate::matching::adapter::adapt;
 use crate::matching::drift::Drift;
 use crate::matching::verdict::{Verdict, verdict};
@@ -64,7 +65,8 @@ impl dyn AnyWorld + '_ {
         fatal: Option<&FatalStep>,
     ) -> Comparison {
         let digests = log.context.as_ref().map(|context| &*context.steps);
-        let Traced { replayed, trace, steps } = self.trace(seed, &plan, Until::of(fatal), digests);
+        let Traced { replayed, trace, steps, inputs } =
+            self.trace(seed, &plan, Until::of(fatal), digests);
         let (outcome, story) = (replayed.outcome, lines::render(&trace, Form::default()));
         let mut verdict = verdict(&log.expected, &outcome);
         if verdict == Verdict::Exact && (seed, &plan) != (log.seed, &log.deviations) {
@@ -73,7 +75,8 @@ impl dyn AnyWorld + '_ {
         let matched = replayed.matched.iter().enumerate();
         let unmatched = matched.filter(|(_, matched)| !**matched).map(|(position, _)| position);
         let unmatched: Vec<_> = unmatched.collect();
-        let drift = Drift::of(self, log, seed, &plan, &unmatched, steps);
+        let mut drift = Drift::of(self, log, seed, &plan, &unmatched, steps);
+        drift.compare_inputs(log, &inputs);
         let first_difference = match verdict {
             Verdict::Exact => None,
             _ => first_different_line(&log.story, &story),
@@ -124,7 +127,8 @@ impl dyn AnyWorld + '_ {
         let fewest = *scenario.nodes().start();
         let count = Deviation::cluster_size(&plan).unwrap_or(fewest);
         plan.retain(|one| one.last_node().is_none_or(|node| node.0 < count));
-        let Traced { replayed, trace, steps } = self.trace(seed, &plan, Until::of(fatal), None);
+        let Traced { replayed, trace, steps, inputs } =
+            self.trace(seed, &plan, Until::of(fatal), None);
         let outcome = replayed.outcome;
         let context = Context::of(fewest, &plan, &steps);
         let Failure { property, violation, event } = outcome.failure?;
@@ -140,7 +144,7 @@ impl dyn AnyWorld + '_ {
             scenario: scenario.name().to_owned(),
             planted: scenario.planted().map(str::to_owned),
             seed,
-            made_by: concat!("stormglass ", env!("CARGO_PKG_VERSION")).to_owned(),
+            made_by: made_by(scenario.start_date(), &inputs),
             expected,
             deviations: plan,
             context: Some(context),

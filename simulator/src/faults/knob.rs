@@ -1,7 +1,9 @@
 //! A tunable of the machines is not at its usual value.
 
+use std::time::{Duration, UNIX_EPOCH};
+
 use serde::{Deserialize, Serialize};
-use stormglass_machine::Rng;
+use stormglass_machine::{Rng, Time};
 
 use super::{Drawn, Entry, Episodes, Family, Fault, Fields, Onset, Setting, Size, Words};
 use crate::Deviation;
@@ -32,6 +34,23 @@ pub struct Tuned {
     pub value: u64,
 }
 
+/// The knob that no scenario declares and no seed turns: the start date, in nanoseconds since the Unix epoch.
+const START_DATE: &str = "start date of the run";
+
+impl Tuned {
+    /// Replaces the scenario's [start date](crate::Scenario::start_date), so that a log keeps its own.
+    #[doc(hidden)]
+    pub fn starting_on(date: Time) -> Tuned {
+        Tuned { name: START_DATE.to_owned(), value: date.as_nanos() }
+    }
+
+    /// The date of [`starting_on`](Tuned::starting_on).
+    #[doc(hidden)]
+    pub fn start_date(&self) -> Option<Time> {
+        (self.name == START_DATE).then_some(Time::from_nanos(self.value))
+    }
+}
+
 impl Fault for Tuned {
     fn onset(&self) -> Onset<'_> {
         Onset::Start(Setting::Knob(self))
@@ -50,7 +69,13 @@ impl Fault for Tuned {
     fn measure(&self, _: &mut Size) {}
 
     fn words(&self) -> Words {
-        let begins = format!("knob {:?} is at {}", self.name, self.value);
+        let begins = match self.start_date() {
+            Some(date) => {
+                let date = UNIX_EPOCH + Duration::from_nanos(date.as_nanos());
+                format!("the run starts on {}", humantime::format_rfc3339(date))
+            }
+            None => format!("knob {:?} is at {}", self.name, self.value),
+        };
         Words::Episode { begins, ends: None }
     }
 }

@@ -317,7 +317,8 @@ impl Episodes<'_> {
     }
 
     pub(super) fn at(&mut self) -> Duration {
-        Duration::from_millis(self.rng.below(millis(self.settings.storm)))
+        let warm_up = self.scenario.warm_up();
+        warm_up + Duration::from_millis(self.rng.below(millis(self.settings.storm - warm_up)))
     }
 
     /// A duration within the rest of the fault phase. Short ones are as likely as long ones.

@@ -102,7 +102,8 @@ impl Episodes<'_> {
         if self.rng.below(2) == 0 {
             return;
         }
-        let lasts = self.settings.storm;
+        let at = self.scenario.warm_up();
+        let lasts = self.settings.storm - at;
         // A few of a large cluster's links make no difference.
         let most = if self.count > LARGE { 1 } else { MOST };
         for _ in 0..(self.count.saturating_mul(self.count - 1) / 2).min(most) {
@@ -113,7 +114,7 @@ impl Episodes<'_> {
             list.push(link);
             let by = self.delay(LONGEST);
             let shape = Shape::Links(list);
-            self.plan.push(Deviation::SlowLink(SlowLink { shape, at: Duration::ZERO, lasts, by }));
+            self.plan.push(Deviation::SlowLink(SlowLink { shape, at, lasts, by }));
         }
     }
 }

@@ -41,6 +41,7 @@ impl<S: Scenario> Run<'_, '_, S> {
         let nth = self.cluster.nodes[node.index()].disk.next_number();
         let outcome = self.decisions.record(node, nth);
         let fault = match outcome {
+            _ if self.cluster.is_warming_up() => return RecordOutcome::Sound,
             // The start that cannot read the record reports the gap.
             RecordOutcome::Sound | RecordOutcome::Cached | RecordOutcome::Misread => {
                 return outcome;
@@ -62,7 +63,10 @@ impl<S: Scenario> Run<'_, '_, S> {
         let due = self.cluster.now + self.settings.flush;
         let mut outcome = FlushOutcome::default();
         if self.cluster.in_fault_phase() {
-            outcome = self.decisions.flush(node, losable);
+            let decided = self.decisions.flush(node, losable);
+            if !self.cluster.is_warming_up() {
+                outcome = decided;
+            }
             if !self.cluster.bad_disks.is_empty() {
                 outcome.slow += self.cluster.disk_delay(node);
             }
@@ -153,8 +157,8 @@ impl<S: Scenario> Run<'_, '_, S> {
         after
     }
 
-    /// Ends a process whose machine stops after a failed flush.
-    fn stop(&mut self, node: NodeId) {
+    /// Ends a process whose machine stops by itself.
+    pub(super) fn stop(&mut self, node: NodeId) {
         let ended = self.go_down(node, self.settings.restart, 0);
         self.crashed(node, ended);
     }

@@ -18,6 +18,9 @@ impl<S: Scenario> Run<'_, '_, S> {
     /// Begins an episode, or makes a request. Returns the request if the node takes it now.
     pub(super) fn planned(&mut self, position: usize) -> Option<(NodeId, Input<S::Machine>)> {
         let cluster = &mut self.world.cluster;
+        if cluster.is_warming_up() {
+            return None;
+        }
         if let Deviation::Request { client, nth, node, ref request, .. } = cluster.plan[position] {
             if cluster.clients.clients.is_some() {
                 self.operation_is_due(position);

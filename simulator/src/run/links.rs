@@ -53,6 +53,9 @@ impl<S: Scenario> Run<'_, '_, S> {
         mut arrives: Time,
         mut fate: Fate,
     ) {
+        if self.cluster.is_warming_up() {
+            fate = Fate::Dull;
+        }
         if !matches!(fate, Fate::Dull) {
             fate = fate.at_most(self.cluster.until_heal(arrives, Duration::MAX));
             if message.is_retransmitted() {
@@ -149,10 +152,13 @@ impl<S: Scenario> Run<'_, '_, S> {
         slot.next_token += 1;
         slot.timers.push((timer, token));
         let due = cluster.now + slot.clock.true_span(after);
-        let late = match cluster.in_fault_phase() {
+        let mut late = match cluster.in_fault_phase() {
             true => cluster.until_heal(due, self.decisions.timer(node, timer.kind())),
             false => Duration::ZERO,
         };
+        if cluster.is_warming_up() {
+            late = Duration::ZERO;
+        }
         if !late.is_zero() {
             self.emit(Event::Late { node, timer, by: late });
         }

@@ -281,15 +281,16 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         input.hash(&mut self.world.chain);
 
         let World { cluster, coverage, effects, .. } = &mut *self.world;
-        let now = cluster.now;
+        let (now, is_warming_up) = (cluster.now, cluster.is_warming_up());
         let slot = &mut cluster.nodes[node.index()];
         let machine = slot.machine.as_mut().expect("only a running machine gets inputs");
         coverage.count(&mut slot.latest_kind, machine.state(), input.kind());
         let (local, wall) = slot.clock.readings(now);
-        let mut points = self.decisions.sites();
+        let mut points = self.decisions.sites().filter(|_| !is_warming_up);
         let env = Env::new(node, local, wall, &mut slot.rng, effects);
         machine.step(input, &mut env.with_sites(points.as_deref_mut()));
         let fired = points.is_some_and(|points| points.has_fired());
+        let has_stopped = machine.has_stopped();
         if let Some(caught) = machine.take_panic()
             && self.ends_with_panic(node, caught)
         {
@@ -312,6 +313,9 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
             self.points_fired();
         }
         self.carry_out(node, crash);
+        if has_stopped && self.cluster.nodes[node.index()].takes_input() {
+            self.stop(node);
+        }
         self.world.check(node);
     }
 

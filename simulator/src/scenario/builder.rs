@@ -237,7 +237,7 @@ macro_rules! builder_methods {
 #[doc(hidden)]
 #[macro_export]
 macro_rules! scenario_methods {
-    ($machine:ty, $request:ty) => {
+    () => {
         fn name(&self) -> &str {
             self.setup.name
         }
@@ -262,10 +262,6 @@ macro_rules! scenario_methods {
             self.setup.core
         }
 
-        fn requests(&self, count: u32, rng: &mut Rng, asked: &mut Vec<$crate::Asked<$request>>) {
-            self.workload.requests(&self.setup.settings, count, rng, asked);
-        }
-
         fn properties(&self) -> Vec<Property<Self>> {
             self.checks.properties.clone()
         }
@@ -280,15 +276,6 @@ macro_rules! scenario_methods {
 
         fn settled(&self, world: &World<'_, Self>) -> bool {
             self.setup.ends_early || self.checks.settled.is_some_and(|settled| settled(world))
-        }
-
-        fn observe(
-            &self,
-            checker: &mut Self::Ghost,
-            cluster: &$crate::Cluster<$machine>,
-            event: $crate::Event<'_, $machine>,
-        ) {
-            checker.observe(cluster, event);
         }
 
         fn has_findings(&self, checker: &Self::Ghost) -> bool {

@@ -20,11 +20,15 @@ use crate::decisions::span::LONGEST;
 use crate::faults::Crash;
 use crate::faults::LONGEST_DELAY;
 use crate::scenario::machine_info::MessageOf;
-use crate::world::clock::MAX_DRIFT_PPM;
+use crate::world::clock::{MAX_DRIFT_PPM, USUAL_START_DATE};
 use crate::{
     Clients, Closures, Cluster, Copies, Counters, Event, Faults, Isolation, Knob, Knobs,
     MachineInfo, Property, Redundancy, RequestOf, World,
 };
+
+/// The default of [`Scenario::step_limit`].
+#[doc(hidden)]
+pub const USUAL_STEP_LIMIT: Duration = Duration::from_secs(5);
 
 /// Describes a world and the properties that must hold in it.
 ///
@@ -101,6 +105,18 @@ pub trait Scenario: Sized + Sync {
     /// Latencies, durations, bounds and allowed faults.
     fn settings(&self) -> Settings {
         Settings::default()
+    }
+
+    /// The first part of the fault phase, in which the nodes start. Faults and requests have no effect in it,
+    /// except for wrong clocks and knobs. By default there is none.
+    fn warm_up(&self) -> Duration {
+        Duration::ZERO
+    }
+
+    /// Reading of correct wall clocks at the start of a run, as time since the Unix epoch. The default is
+    /// 2024-01-01 00:00:00 UTC. A log keeps the date of its run.
+    fn start_date(&self) -> Time {
+        USUAL_START_DATE
     }
 
     /// Redundancies of a cluster of `count` nodes. Faults that destroy durable data affect at most
@@ -211,6 +227,28 @@ pub trait Scenario: Sized + Sync {
     /// not.
     fn isolation(&self) -> Option<&dyn Isolation> {
         None
+    }
+
+    /// Does the work that all runs share, and that may fail. Tests and campaigns call it before their first run,
+    /// in each of their processes, and maybe more than once.
+    ///
+    /// # Errors
+    ///
+    /// The reason for which no run can be made, for people.
+    fn prepare(&self) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// Names and versions of the inputs on which runs depend, such as executables and their hashes. Called
+    /// after a run, in its process. A log stores them, and a replay reports those that have changed.
+    fn inputs(&self) -> Vec<(String, String)> {
+        Vec::new()
+    }
+
+    /// Real time after which a step counts as one that never returns. The default is 5 s. The variable
+    /// `STORMGLASS_STEP_LIMIT` overrides it.
+    fn step_limit(&self) -> Duration {
+        USUAL_STEP_LIMIT
     }
 
     /// Name of the planted bug, if there is one. Logs contain it.

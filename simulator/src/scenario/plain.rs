@@ -7,8 +7,8 @@ use stormglass_machine::{FaultSwitch, Machine, NodeId, Rng, Time};
 use crate::scenario::builder::{Checks, Draw, Receivers, Setup, Workload};
 use crate::scenario::closures::Stored;
 use crate::{
-    Checker, Clients, Isolation, Knob, Knobs, LoggedRequest, MachineInfo, Property, Redundancy,
-    Scenario, Settings, Verdict, World,
+    Asked, Checker, Clients, Cluster, Event, Isolation, Knob, Knobs, LoggedRequest, MachineInfo,
+    Property, Redundancy, Scenario, Settings, Verdict, World,
 };
 
 /// A scenario for tests of a few lines: all nodes have the same machine, and the only ghost state
@@ -240,7 +240,15 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Scenario for Plain<M, C>
     type Machine = M;
     type Ghost = C;
 
-    crate::scenario_methods!(M, M::Request);
+    crate::scenario_methods!();
+
+    fn requests(&self, count: u32, rng: &mut Rng, asked: &mut Vec<Asked<M::Request>>) {
+        self.workload.requests(&self.setup.settings, count, rng, asked);
+    }
+
+    fn observe(&self, checker: &mut C, cluster: &Cluster<M>, event: Event<'_, M>) {
+        checker.observe(cluster, event);
+    }
 
     fn nodes(&self) -> RangeInclusive<u32> {
         self.setup.nodes..=self.setup.nodes

@@ -1,10 +1,13 @@
 //! Scenarios without the types of their machines, for code that is compiled once.
 
 use std::ops::RangeInclusive;
+use std::time::Duration;
 
-use stormglass_machine::{NodeId, Rng};
+use stormglass_machine::{NodeId, Rng, Time};
 
-use crate::{Crash, Isolation, Knob, Redundancy, Scenario, Settings};
+use crate::{
+    Crash, Isolation, Knob, Redundancy, Scenario, Settings, USUAL_START_DATE, USUAL_STEP_LIMIT,
+};
 
 /// The methods of a scenario that do not depend on the type of its machine. Every [`Scenario`]
 /// implements it.
@@ -35,6 +38,22 @@ pub trait AnyScenario: Sync {
     fn core(&self, count: u32) -> Option<u32>;
     /// See [`Scenario::expected_counters`].
     fn expected_facts(&self) -> Vec<String>;
+    /// See [`Scenario::warm_up`].
+    fn warm_up(&self) -> Duration {
+        Duration::ZERO
+    }
+    /// See [`Scenario::start_date`].
+    fn start_date(&self) -> Time {
+        USUAL_START_DATE
+    }
+    /// See [`Scenario::prepare`].
+    fn prepare(&self) -> Result<(), String> {
+        Ok(())
+    }
+    /// See [`Scenario::step_limit`].
+    fn step_limit(&self) -> Duration {
+        USUAL_STEP_LIMIT
+    }
 }
 
 impl<S: Scenario> AnyScenario for S {
@@ -88,5 +107,21 @@ impl<S: Scenario> AnyScenario for S {
 
     fn expected_facts(&self) -> Vec<String> {
         Scenario::expected_counters(self)
+    }
+
+    fn warm_up(&self) -> Duration {
+        Scenario::warm_up(self)
+    }
+
+    fn start_date(&self) -> Time {
+        Scenario::start_date(self)
+    }
+
+    fn prepare(&self) -> Result<(), String> {
+        Scenario::prepare(self)
+    }
+
+    fn step_limit(&self) -> Duration {
+        Scenario::step_limit(self)
     }
 }

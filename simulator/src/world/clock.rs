@@ -6,6 +6,10 @@ use stormglass_machine::{NodeId, Rng, Time};
 /// UTC.
 const WALL_AT_START: u64 = 1_704_067_200_000_000_000;
 
+/// The default [start date](crate::Scenario::start_date).
+#[doc(hidden)]
+pub const USUAL_START_DATE: Time = Time::from_nanos(WALL_AT_START);
+
 /// The largest drift of a clock, in parts per million.
 pub const MAX_DRIFT_PPM: i32 = 500_000;
 
@@ -51,6 +55,12 @@ impl Clock {
             origin_ns: monotonic.as_nanos().wrapping_sub(now),
             ..Clock::default()
         }
+    }
+
+    /// Moves the wall clock from the usual start date to this one.
+    pub(crate) fn start_on(&mut self, date: Time) {
+        let later = date.as_nanos().wrapping_sub(WALL_AT_START) as i64;
+        self.ahead_ns = self.ahead_ns.saturating_add(later);
     }
 
     /// Starts the monotonic clock of a new process.

@@ -21,6 +21,8 @@ use crate::world::queue::EventQueue;
 pub struct Cluster<M: Machine> {
     pub(crate) now: Time,
     pub(crate) heal: Time,
+    /// The end of the [warm-up](crate::Scenario::warm_up).
+    pub(crate) warm: Time,
     pub(crate) nodes: Vec<Node<M>>,
     pub(crate) queue: EventQueue<QueuedEvent<M>>,
     /// The deviations of this run: episodes and requests, and in a replay all others.
@@ -318,6 +320,7 @@ impl<M: Machine> Cluster<M> {
     pub(crate) fn new(clients: Option<Clients<M>>, knobs: Knobs) -> Self {
         Cluster {
             now: Time::ZERO,
+            warm: Time::ZERO,
             heal: Time::MAX,
             nodes: Vec::new(),
             queue: EventQueue::new(),
@@ -463,6 +466,11 @@ impl<M: Machine> Cluster<M> {
     /// True during the fault phase.
     pub(crate) fn in_fault_phase(&self) -> bool {
         self.now < self.heal
+    }
+
+    /// True while deviations have no effect yet. Messages, timers and flushes have their numbers all the same.
+    pub(crate) fn is_warming_up(&self) -> bool {
+        self.now < self.warm
     }
 
     /// Limits a delay, so that the event happens at the end of the fault phase at the latest.

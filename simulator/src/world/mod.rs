@@ -159,6 +159,9 @@ impl<'s, S: Scenario> World<'s, S> {
             overlooked: Vec::new(),
             known: Vec::new(),
         };
+        let warm_up = scenario.warm_up();
+        assert!(warm_up <= world.settings.storm, "the warm-up is a part of the fault phase");
+        world.cluster.warm = Time::ZERO + warm_up;
         let mut names = std::collections::BTreeSet::new();
         for property in scenario.properties() {
             let name = property.name;
@@ -306,6 +309,7 @@ impl<'s, S: Scenario> World<'s, S> {
         for node in self.cluster.ids() {
             self.cluster.queue.push(Time::ZERO, QueuedEvent::Start { node, boot: 0 });
         }
+        let mut date = self.scenario.start_date();
         for (position, deviation) in self.cluster.plan.iter().enumerate() {
             // A list for a larger cluster may name nodes that do not exist.
             if deviation.last_node().is_some_and(|node| node.0 >= count) {
@@ -322,7 +326,9 @@ impl<'s, S: Scenario> World<'s, S> {
                     continue;
                 }
                 (_, Some(Onset::Start(Setting::Knob(knob)))) => {
-                    self.applied[position] = self.cluster.knobs.turn(&knob.name, knob.value);
+                    date = knob.start_date().unwrap_or(date);
+                    self.applied[position] = knob.start_date().is_some()
+                        || self.cluster.knobs.turn(&knob.name, knob.value);
                     continue;
                 }
                 (_, Some(Onset::Heal(nodes, _))) => {
@@ -339,6 +345,7 @@ impl<'s, S: Scenario> World<'s, S> {
             };
             self.cluster.queue.push(Time::ZERO + at, QueuedEvent::Planned(position));
         }
+        self.cluster.nodes.iter_mut().for_each(|node| node.clock.start_on(date));
         self.cluster.queue.push(Time::ZERO + self.settings.whole(), QueuedEvent::End);
     }
 
