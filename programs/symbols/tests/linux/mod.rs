@@ -26,5 +26,9 @@ macro_rules! sys {
 mod harness;
 
 mod descriptors;
+mod futexes;
+mod identity;
+mod signals;
+mod time;
 
 pub(crate) use harness::{Seen, as_node, or_errno, same};
