@@ -133,6 +133,9 @@ pub(super) fn fcntl(call: &mut Call<'_>, descriptor: i32, command: i32, value: u
             Object::Pipe(_) => Ok(Pipe::SIZE as i32),
             _ => Err(Errno::EBADF.into()),
         },
+        libc::F_GETLK..=libc::F_SETLKW | libc::F_OFD_GETLK..=libc::F_OFD_SETLKW => {
+            super::locks::control(call, descriptor, command, value).map(|()| 0)
+        }
         _ => refuse(format!("fcntl({command})")),
     }
 }
@@ -149,6 +152,8 @@ pub(super) fn ioctl(call: &mut Call<'_>, descriptor: i32, request: u32, at: u64)
         libc::FIONREAD => {
             let count = match object {
                 Object::Pipe(pipe) => pipe.buffer.len(),
+                Object::Inotify(inotify) => inotify.unread(),
+                Object::File(file) => call.kernel.files.unread(*file)?,
                 _ => return Err(Errno::ENOTTY.into()),
             };
             Ok(call.memory.put(at, count as i32)?)

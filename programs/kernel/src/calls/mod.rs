@@ -6,13 +6,18 @@
 
 mod arguments;
 mod attempts;
+mod attributes;
 mod clocks;
+mod copies;
 mod descriptors;
+mod files;
 mod futexes;
-mod identity;
+pub(crate) mod identity;
 mod io;
+mod locks;
 mod maps;
 mod memory;
+mod paths;
 mod polls;
 mod processes;
 mod signals;

@@ -2,6 +2,7 @@
 
 use super::arguments::Handler as _;
 use super::{Call, Done, Outcome, Stop, Sysno, refuse};
+use super::{attributes, copies, files, locks, paths};
 use super::{clocks, futexes, identity, processes, signals, threads, timers};
 use super::{descriptors, io, polls};
 use super::{maps, syncs};
@@ -44,8 +45,88 @@ pub(super) fn dispatch(call: &mut Call<'_>, name: Sysno) -> Done<i64> {
         // Sockets.
 
         // Open files.
+        Sysno::open => files::open.handle(call),
+        Sysno::openat => files::openat.handle(call),
+        Sysno::creat => files::creat.handle(call),
+        Sysno::memfd_create => files::memfd_create.handle(call),
+        Sysno::pread64 => files::pread64.handle(call),
+        Sysno::pwrite64 => files::pwrite64.handle(call),
+        Sysno::preadv => files::preadv.handle(call),
+        Sysno::pwritev => files::pwritev.handle(call),
+        Sysno::preadv2 => files::preadv2.handle(call),
+        Sysno::pwritev2 => files::pwritev2.handle(call),
+        Sysno::lseek => files::lseek.handle(call),
+        Sysno::truncate => files::truncate.handle(call),
+        Sysno::ftruncate => files::ftruncate.handle(call),
+        Sysno::fallocate => files::fallocate.handle(call),
+        Sysno::fadvise64 => files::fadvise64.handle(call),
+        Sysno::readahead => files::readahead.handle(call),
+        Sysno::getdents64 => files::getdents64.handle(call),
+        Sysno::inotify_init => files::inotify_init.handle(call),
+        Sysno::inotify_init1 => files::inotify_init1.handle(call),
+        Sysno::inotify_add_watch => files::inotify_add_watch.handle(call),
+        Sysno::inotify_rm_watch => files::inotify_rm_watch.handle(call),
+        Sysno::sendfile => copies::sendfile.handle(call),
+        Sysno::copy_file_range => copies::copy_file_range.handle(call),
+        Sysno::splice => copies::splice.handle(call),
+        Sysno::flock => locks::flock.handle(call),
+        Sysno::openat2 => Err(Errno::ENOSYS.into()),
 
         // Paths and attributes.
+        Sysno::mkdir => paths::mkdir.handle(call),
+        Sysno::mkdirat => paths::mkdirat.handle(call),
+        Sysno::mknod => paths::mknod.handle(call),
+        Sysno::mknodat => paths::mknodat.handle(call),
+        Sysno::rmdir => paths::rmdir.handle(call),
+        Sysno::unlink => paths::unlink.handle(call),
+        Sysno::unlinkat => paths::unlinkat.handle(call),
+        Sysno::rename => paths::rename.handle(call),
+        Sysno::renameat => paths::renameat.handle(call),
+        Sysno::renameat2 => paths::renameat2.handle(call),
+        Sysno::link => paths::link.handle(call),
+        Sysno::linkat => paths::linkat.handle(call),
+        Sysno::symlink => paths::symlink.handle(call),
+        Sysno::symlinkat => paths::symlinkat.handle(call),
+        Sysno::readlink => paths::readlink.handle(call),
+        Sysno::readlinkat => paths::readlinkat.handle(call),
+        Sysno::chdir => paths::chdir.handle(call),
+        Sysno::fchdir => paths::fchdir.handle(call),
+        Sysno::getcwd => paths::getcwd.handle(call),
+        Sysno::umask => paths::umask.handle(call),
+        Sysno::stat => attributes::stat.handle(call),
+        Sysno::lstat => attributes::lstat.handle(call),
+        Sysno::fstat => attributes::fstat.handle(call),
+        Sysno::newfstatat => attributes::newfstatat.handle(call),
+        Sysno::statx => attributes::statx.handle(call),
+        Sysno::statfs => attributes::statfs.handle(call),
+        Sysno::fstatfs => attributes::fstatfs.handle(call),
+        Sysno::access => attributes::access.handle(call),
+        Sysno::faccessat => attributes::faccessat.handle(call),
+        Sysno::faccessat2 => attributes::faccessat2.handle(call),
+        Sysno::chmod => attributes::chmod.handle(call),
+        Sysno::fchmod => attributes::fchmod.handle(call),
+        Sysno::fchmodat => attributes::fchmodat.handle(call),
+        Sysno::fchmodat2 => attributes::fchmodat2.handle(call),
+        Sysno::chown => attributes::chown.handle(call),
+        Sysno::lchown => attributes::lchown.handle(call),
+        Sysno::fchown => attributes::fchown.handle(call),
+        Sysno::fchownat => attributes::fchownat.handle(call),
+        Sysno::utime => attributes::utime.handle(call),
+        Sysno::utimes => attributes::utimes.handle(call),
+        Sysno::futimesat => attributes::futimesat.handle(call),
+        Sysno::utimensat => attributes::utimensat.handle(call),
+        Sysno::getxattr
+        | Sysno::lgetxattr
+        | Sysno::fgetxattr
+        | Sysno::setxattr
+        | Sysno::lsetxattr
+        | Sysno::fsetxattr
+        | Sysno::listxattr
+        | Sysno::llistxattr
+        | Sysno::flistxattr
+        | Sysno::removexattr
+        | Sysno::lremovexattr
+        | Sysno::fremovexattr => attributes::extended(call, name),
 
         // Syncs.
         Sysno::fsync | Sysno::fdatasync => syncs::fsync.handle(call),

@@ -41,6 +41,11 @@ impl Kernel {
                 Ok(into.len())
             }
             Object::Null => Ok(0),
+            Object::Zeros | Object::Full => {
+                into.fill(0);
+                Ok(into.len())
+            }
+            Object::Inotify(inotify) => inotify.read(into),
 
             Object::Console => Err(Errno::EBADF),
             Object::Counter(counter) => {
@@ -67,7 +72,9 @@ impl Kernel {
             Object::Listener(_) => Err(Errno::ENOTCONN),
 
             Object::File(_) => self.file(descriptor, |files, file| files.write(file, bytes)),
-            Object::Random | Object::Null => Ok(bytes.len()),
+            Object::Random | Object::Null | Object::Zeros => Ok(bytes.len()),
+            Object::Full => Err(Errno::ENOSPC),
+            Object::Inotify(_) => Err(Errno::EBADF),
 
             Object::Console => {
                 self.print(bytes);

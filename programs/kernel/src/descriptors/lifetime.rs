@@ -109,6 +109,7 @@ impl Kernel {
         let is_last = open.references == 0;
         if let Object::File(file) = open.object {
             self.files.close(file).expect("the file is open");
+            self.deliver_notices();
             self.wake(Wait::FileLock, usize::MAX);
         }
         if is_last {
@@ -130,6 +131,7 @@ impl Kernel {
             Object::Listener(listener) => {
                 listener.waiting.into_iter().for_each(|waiting| self.close_object(waiting));
             }
+            Object::Inotify(_) => self.files.watches.close(id),
             Object::Pipe(pipe) => self.close_pipe(&pipe),
             Object::Timer => self.remove_timer(Owner::Descriptor(id)),
             Object::Epoll(epoll) => {

@@ -18,6 +18,7 @@ use self::pipes::Pipe;
 use self::tables::{Entry, Table};
 use crate::Result;
 use crate::files::FileId;
+use crate::files::watches::Inotify;
 use crate::network::connections::Listener;
 use crate::network::datagrams::Datagrams;
 use crate::network::streams::Stream;
@@ -53,6 +54,12 @@ pub(crate) enum Object {
     Random,
     /// The file `/dev/null`.
     Null,
+    /// The file `/dev/zero`.
+    Zeros,
+    /// The file `/dev/full`.
+    Full,
+    /// The events of watched files.
+    Inotify(Inotify),
 
     /// The standard output and error of a node. See [`Kernel::take_printed`](crate::Kernel::take_printed).
     Console,

@@ -34,7 +34,10 @@ impl Kernel {
             Object::Listener(listener) => Readiness::IN.when(!listener.waiting.is_empty()),
             Object::Datagrams(socket) => socket.readiness(),
 
-            Object::File(_) | Object::Random | Object::Null => Readiness::IN | Readiness::OUT,
+            Object::File(_) | Object::Random | Object::Null | Object::Zeros | Object::Full => {
+                Readiness::IN | Readiness::OUT
+            }
+            Object::Inotify(inotify) => inotify.readiness(),
 
             Object::Console => Readiness::OUT,
             Object::Counter(counter) => counter.readiness(),

@@ -5,14 +5,15 @@ pub(crate) mod write_back;
 
 use crate::descriptors::Object;
 use crate::disk::write_back::Scope;
-use crate::files::{Change, FileId, Files, O_DSYNC, PathAt, S_IFDIR, S_IFMT};
-use crate::{Action, Errno, Kernel, Result, Wait};
+use crate::files::{Change, FileId, Files, O_DSYNC, S_IFDIR, S_IFMT};
+use crate::{Action, Errno, Kernel, Result};
 
 impl Kernel {
     /// Starts with these files, which an earlier process has left.
     #[must_use]
     pub fn with_files(mut self, files: Files) -> Self {
         self.files = files;
+        self.enter_files();
         self
     }
 
@@ -24,6 +25,7 @@ impl Kernel {
             self.disk_errors.note(Errno::ENOSPC);
         }
         self.actions.extend(self.files.take_changes().into_iter().map(Action::Write));
+        self.deliver_notices();
         result
     }
 
@@ -48,23 +50,6 @@ impl Kernel {
             Object::File(file) => Ok(file),
             _ => Err(Errno::ESPIPE),
         }
-    }
-
-    /// Opens a file.
-    pub fn open_file(&mut self, path: PathAt<'_>, flags: i32, mode: u32) -> Result<i32> {
-        let file = self.files(|files| files.open(path, flags, mode))?;
-        self.open(Object::File(file))
-    }
-
-    /// Changes a lock on a file, which may let others have theirs.
-    pub fn lock_file(
-        &mut self,
-        descriptor: i32,
-        call: impl FnOnce(&mut Files, FileId) -> Result<()>,
-    ) -> Result<()> {
-        self.file(descriptor, call)?;
-        self.wake(Wait::FileLock, usize::MAX);
-        Ok(())
     }
 
     /// Makes all changes of files durable. What the program does next has no effect before.

@@ -1,6 +1,7 @@
 use stormglass_machine::Time;
 
 use super::content::PAGE;
+use super::lower::Handle;
 use super::path::Follow;
 use super::tree::{Inode, Node};
 use super::{Edit, FileId, Files, Ino, PathAt};
@@ -14,6 +15,12 @@ pub const S_IFDIR: u32 = 0o040_000;
 pub const S_IFREG: u32 = 0o100_000;
 /// Type of a symbolic link.
 pub const S_IFLNK: u32 = 0o120_000;
+/// Type of a character device.
+pub const S_IFCHR: u32 = 0o020_000;
+/// Type of a pipe.
+pub const S_IFIFO: u32 = 0o010_000;
+/// Type of a socket.
+pub const S_IFSOCK: u32 = 0o140_000;
 
 /// The attributes of an inode that programs can set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -51,7 +58,7 @@ pub struct Stat {
 
 impl Node {
     /// The type, as a part of the mode.
-    pub(super) fn file_type(&self) -> u32 {
+    fn file_type(&self) -> u32 {
         match self {
             Node::File(_) => S_IFREG,
             Node::Folder(_) => S_IFDIR,
@@ -69,6 +76,12 @@ impl Node {
 }
 
 impl Inode {
+    /// The type and the permissions.
+    pub(super) fn mode(&self) -> u32 {
+        let mode = self.attributes.mode;
+        if mode & S_IFMT == 0 { mode | self.node.file_type() } else { mode }
+    }
+
     /// Number of hard links. A folder has one in its parent, itself, and one in each subfolder.
     fn links(&self) -> u32 {
         match &self.node {
@@ -81,17 +94,24 @@ impl Inode {
 impl Files {
     /// Attributes of a file. `follow` says whether a symbolic link stands for its target.
     pub fn stat(&self, path: PathAt<'_>, follow: bool) -> Result<Stat> {
-        self.stat_inode(self.resolve(path, Follow::at_end(follow))?)
+        self.stat_handle(&self.resolve(path, Follow::at_end(follow))?)
     }
 
     /// Attributes of an open file.
     pub fn fstat(&self, file: FileId) -> Result<Stat> {
-        self.stat_inode(self.file(file)?.inode)
+        self.stat_handle(&self.file(file)?.handle)
+    }
+
+    pub(super) fn stat_handle(&self, file: &Handle) -> Result<Stat> {
+        match file {
+            Handle::Own(inode) => self.stat_inode(*inode),
+            Handle::Lower(lower) => Ok(lower.stat),
+        }
     }
 
     pub(super) fn stat_inode(&self, number: Ino) -> Result<Stat> {
         let inode = self.tree.inode(number)?;
-        let mode = inode.attributes.mode | inode.node.file_type();
+        let mode = inode.mode();
         Ok(Stat {
             inode: number,
             attributes: Attributes { mode, ..inode.attributes },
@@ -110,8 +130,7 @@ impl Files {
         follow: bool,
         change: impl FnOnce(&mut Attributes),
     ) -> Result<()> {
-        let inode = self.resolve(path, Follow::at_end(follow))?;
-        self.edit_attributes(inode, change)
+        self.edit_attributes(&self.resolve(path, Follow::at_end(follow))?, change)
     }
 
     /// Changes attributes of an open file: `fchmod`, `fchown` and `futimens`.
@@ -120,13 +139,19 @@ impl Files {
         file: FileId,
         change: impl FnOnce(&mut Attributes),
     ) -> Result<()> {
-        self.edit_attributes(self.file(file)?.inode, change)
+        self.edit_attributes(&self.file(file)?.usable()?.clone(), change)
     }
 
-    fn edit_attributes(&mut self, inode: Ino, change: impl FnOnce(&mut Attributes)) -> Result<()> {
+    pub(crate) fn edit_attributes(
+        &mut self,
+        file: &Handle,
+        change: impl FnOnce(&mut Attributes),
+    ) -> Result<()> {
+        let inode = self.own(file)?;
         let mut attributes = self.tree.inode(inode)?.attributes;
+        let file_type = attributes.mode & S_IFMT;
         change(&mut attributes);
-        attributes.mode &= 0o7777;
+        attributes.mode = attributes.mode & 0o7777 | file_type;
         self.edit(Edit::SetAttributes { inode, attributes });
         Ok(())
     }

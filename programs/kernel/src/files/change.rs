@@ -23,13 +23,15 @@ pub enum Change {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[expect(missing_docs, reason = "the fields are named for what they are")]
 pub enum Edit {
-    /// Creates an inode with its first name.
+    /// Creates an inode with its first name. The mode has a type only for a socket, and for the mark of a
+    /// removed real file.
     Create { folder: Ino, name: Bytes, inode: Ino, node: NewNode, mode: u32 },
     /// Gives an inode a further name.
     Link { folder: Ino, name: Bytes, inode: Ino },
     /// Removes a name, and its inode with the last one.
     Unlink { folder: Ino, name: Bytes },
-    /// Moves a name, which may replace another one.
+    /// Moves a name, which may replace another one. With a slash before `new_name`, the two names exchange
+    /// their inodes.
     Rename { folder: Ino, name: Bytes, new_folder: Ino, new_name: Bytes },
     /// Writes to a file.
     Write { inode: Ino, at: u64, data: Bytes },

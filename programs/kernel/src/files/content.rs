@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::iter;
 use std::ops::Range;
-use std::sync::Arc;
+
+use super::shared::Shared;
 
 /// Size of a page in bytes.
 pub(super) const PAGE: u64 = 4096;
@@ -16,7 +17,7 @@ type Page = [u8; PAGE as usize];
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct Content {
     length: u64,
-    pages: BTreeMap<u64, Arc<Page>>,
+    pages: BTreeMap<u64, Shared<Page>>,
 }
 
 impl Content {
@@ -43,8 +44,8 @@ impl Content {
 
     pub(super) fn write(&mut self, at: u64, data: &[u8]) {
         for (page, inside, part) in parts(at, data.len()) {
-            let page = self.pages.entry(page).or_insert_with(|| Arc::new([0; PAGE as usize]));
-            Arc::make_mut(page)[inside].copy_from_slice(&data[part]);
+            let page = self.pages.entry(page).or_insert_with(|| Shared::new([0; PAGE as usize]));
+            page.make_mut()[inside].copy_from_slice(&data[part]);
         }
         self.length = self.length.max(at + data.len() as u64);
     }
@@ -81,7 +82,7 @@ impl Content {
 
     /// Fills the holes in a range with pages of zeros. Does not change the length.
     pub(super) fn allocate(&mut self, range: &Range<u64>) {
-        let zeros = Arc::new([0; PAGE as usize]);
+        let zeros = Shared::new([0; PAGE as usize]);
         for page in range.start / PAGE..range.end.div_ceil(PAGE) {
             self.pages.entry(page).or_insert_with(|| zeros.clone());
         }
@@ -109,7 +110,7 @@ impl Content {
             && let Some(page) = self.pages.get_mut(&(start / PAGE))
         {
             let inside = (start % PAGE) as usize;
-            Arc::make_mut(page)[inside..inside + (end - start) as usize].fill(0);
+            page.make_mut()[inside..inside + (end - start) as usize].fill(0);
         }
     }
 

@@ -20,7 +20,7 @@ pub enum LockKind {
 /// The owner of a record lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LockOwner {
-    /// The process of the node: `F_SETLK`.
+    /// A process: `F_SETLK`.
     Process,
     /// An open file: `F_OFD_SETLK`.
     File(FileId),
@@ -42,7 +42,17 @@ pub struct RangeLock {
 pub(super) struct Locks {
     whole: Vec<(FileId, LockKind)>,
     /// Ordered by start. Those of one owner do not overlap.
-    ranges: Vec<RangeLock>,
+    ranges: Vec<Held>,
+}
+
+/// An owner of record locks, with its number if it is a process.
+type Owner = (LockOwner, Option<i32>);
+
+#[derive(Clone, Debug)]
+struct Held {
+    owner: Owner,
+    kind: LockKind,
+    range: Range<u64>,
 }
 
 impl LockKind {
@@ -52,7 +62,7 @@ impl LockKind {
 }
 
 impl Locks {
-    fn conflict(&self, owner: LockOwner, range: &Range<u64>, kind: LockKind) -> Option<&RangeLock> {
+    fn conflict(&self, owner: Owner, range: &Range<u64>, kind: LockKind) -> Option<&Held> {
         self.ranges.iter().find(|lock| {
             let overlaps = lock.range.start < range.end && range.start < lock.range.end;
             lock.owner != owner && overlaps && lock.kind.excludes(kind)
@@ -60,7 +70,7 @@ impl Locks {
     }
 
     /// Removes a range from the locks of an owner, which may split one.
-    fn release(&mut self, owner: LockOwner, range: &Range<u64>) {
+    fn release(&mut self, owner: Owner, range: &Range<u64>) {
         let locks = std::mem::take(&mut self.ranges);
         self.ranges.extend(locks.into_iter().flat_map(|lock| {
             let Range { start, end } = lock.range;
@@ -69,12 +79,12 @@ impl Locks {
                 false => [start..end, 0..0],
             };
             let parts = parts.into_iter().filter(|part| !part.is_empty());
-            parts.map(move |range| RangeLock { range, ..lock })
+            parts.map(move |range| Held { range, ..lock })
         }));
     }
 
     /// Adds a lock, merged with those beside it.
-    fn add(&mut self, owner: LockOwner, mut range: Range<u64>, kind: LockKind) {
+    fn add(&mut self, owner: Owner, mut range: Range<u64>, kind: LockKind) {
         self.ranges.retain(|lock| {
             let touches = lock.range.end == range.start || lock.range.start == range.end;
             let merges = lock.owner == owner && lock.kind == kind && touches;
@@ -83,16 +93,20 @@ impl Locks {
             }
             !merges
         });
-        self.ranges.push(RangeLock { owner, kind, range });
+        self.ranges.push(Held { owner, kind, range });
         self.ranges.sort_by_key(|lock| lock.range.start);
     }
 }
 
 impl Files {
+    fn owner(&self, owner: LockOwner) -> Owner {
+        (owner, (owner == LockOwner::Process).then_some(self.process.pid))
+    }
+
     /// Locks a whole file, or unlocks it. Fails with `EAGAIN` if another open file has a lock that
     /// excludes this one; an own lock of another kind is lost then.
     pub fn flock(&mut self, file: FileId, kind: Option<LockKind>) -> Result<()> {
-        let inode = self.file(file)?.inode;
+        let inode = self.file(file)?.usable()?.inode();
         let locks = self.locks.entry(inode).or_default();
         if kind.is_some_and(|kind| locks.whole.contains(&(file, kind))) {
             return Ok(());
@@ -124,7 +138,7 @@ impl Files {
         if !allowed {
             return Err(Errno::EBADF);
         }
-        let inode = open.inode;
+        let (inode, owner) = (open.usable()?.inode(), self.owner(owner));
         let locks = self.locks.entry(inode).or_default();
         if kind.is_some_and(|kind| locks.conflict(owner, &range, kind).is_some()) {
             return Err(Errno::EAGAIN);
@@ -144,8 +158,22 @@ impl Files {
         range: &Range<u64>,
         kind: LockKind,
     ) -> Result<Option<RangeLock>> {
-        let locks = self.locks.get(&self.file(file)?.inode);
-        Ok(locks.and_then(|locks| locks.conflict(owner, range, kind)).cloned())
+        Ok(self.find_lock_and_process(file, owner, range, kind)?.map(|(lock, _)| lock))
+    }
+
+    /// Like [`find_lock`](Files::find_lock), with the number of the process if one owns the lock.
+    pub(crate) fn find_lock_and_process(
+        &self,
+        file: FileId,
+        owner: LockOwner,
+        range: &Range<u64>,
+        kind: LockKind,
+    ) -> Result<Option<(RangeLock, Option<i32>)>> {
+        let locks = self.locks.get(&self.file(file)?.usable()?.inode());
+        let found = locks.and_then(|locks| locks.conflict(self.owner(owner), range, kind)).cloned();
+        Ok(found.map(|Held { owner, kind, range }| {
+            (RangeLock { owner: owner.0, kind, range }, owner.1)
+        }))
     }
 
     /// The range that a `struct flock` describes.
@@ -167,8 +195,8 @@ impl Files {
     pub(super) fn release_locks(&mut self, inode: Ino, file: Option<FileId>) {
         let Some(locks) = self.locks.get_mut(&inode) else { return };
         locks.ranges.retain(|lock| match lock.owner {
-            LockOwner::Process => false,
-            LockOwner::File(owner) => Some(owner) != file,
+            (LockOwner::Process, pid) => pid != Some(self.process.pid),
+            (LockOwner::File(owner), _) => Some(owner) != file,
         });
         locks.whole.retain(|(owner, _)| Some(*owner) != file);
         if locks.ranges.is_empty() && locks.whole.is_empty() {

@@ -8,41 +8,68 @@
 //! change is complete in itself, so a crash may lose any number of the last ones. Open files, locks
 //! and files without a name do not survive a restart.
 //!
-//! Parts of the real disk can be visible, see [`Files::new`]. Calls that lead there fail with
-//! [`EROFS`](Errno::EROFS), which has no other cause, and [`Files::real_path`] returns the path with
-//! which the real system can answer those that only read.
+//! The tree lies over real and generated files, which never change: see [`Layout`].
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
+use std::ops::Range;
 use std::sync::Arc;
 
 use stormglass_machine::Time;
 
-use crate::{Errno, Result};
+use crate::Errno;
+use crate::process::USER;
 
 mod attributes;
 mod bytes;
 mod change;
 mod content;
+mod data;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod generated;
+mod layout;
+mod listing;
 mod locks;
+mod lower;
 mod names;
 mod open;
+mod overlay;
 mod path;
+mod processes;
+mod real;
+mod shared;
+mod system;
 mod tree;
+pub(crate) mod watches;
 
-pub use attributes::{Attributes, S_IFDIR, S_IFLNK, S_IFMT, S_IFREG, Stat};
+pub use attributes::{
+    Attributes, S_IFCHR, S_IFDIR, S_IFIFO, S_IFLNK, S_IFMT, S_IFREG, S_IFSOCK, Stat,
+};
 pub use bytes::Bytes;
 pub use change::{Change, Edit, NewNode};
+pub(crate) use data::{DIRECT_ALIGNMENT, Mappable};
+pub use layout::Layout;
+pub use listing::Entry;
 pub use locks::{LockKind, LockOwner, RangeLock};
-pub use names::{Entry, RENAME_NOREPLACE};
+pub(crate) use lower::Handle;
+pub use names::{RENAME_EXCHANGE, RENAME_NOREPLACE};
 pub use open::*;
 pub use path::PathAt;
+pub use system::{Image, ImageContent};
+pub(crate) use system::{Mounted, Status};
 pub use tree::{Ino, Tree};
 
 use content::PAGE;
 use locks::Locks;
-use path::Follow;
+use processes::Process;
+use real::RealDisk;
 use tree::ROOT;
+use watches::Watches;
+
+/// The user and the group of new files.
+const OWNER: (u32, u32) = (USER, USER);
+/// Number of pages that fit into `/dev/shm` and the other volatile files.
+const VOLATILE_PAGES: u64 = (4 << 30) / PAGE;
 
 /// Maximum length of a name in bytes.
 pub const NAME_MAX: usize = 255;
@@ -61,13 +88,27 @@ const CHECKPOINT_MIN: u64 = 1 << 20;
 #[derive(Clone, Debug)]
 pub struct Files {
     tree: Tree,
-    /// Absolute paths of folders of the real disk.
+    /// With it, there are also generated files.
+    real: Option<Arc<RealDisk>>,
+    /// A [`Layout`] makes the changes, and so they may hide any real file.
+    is_given: bool,
+    /// Absolute paths of folders that the caller reads by itself.
     outside: Vec<Bytes>,
     open: BTreeMap<FileId, OpenFile>,
     next_file: FileId,
     locks: BTreeMap<Ino, Locks>,
-    working_folder: Ino,
-    umask: u32,
+    /// The inodes that stay without a name and a descriptor, once for each reason.
+    held: Vec<Ino>,
+    /// The files without a name that can get their first one.
+    linkable: BTreeSet<Ino>,
+    /// The process that runs.
+    process: Process,
+    others: Vec<Process>,
+    /// Decides the order of the entries of folders.
+    salt: u64,
+    /// The addresses of the first stack of each process.
+    stack: Range<u64>,
+    pub(crate) watches: Watches,
     now: Time,
     /// Number of pages that fit on the disk.
     capacity: u64,
@@ -81,17 +122,26 @@ pub struct Files {
 }
 
 impl Files {
-    /// Creates an empty file system. Paths inside the folders `outside` lead to the real disk, which
-    /// can only be read, and which [`list`](Files::list) does not show.
+    /// Creates an empty file system, without the real and generated files of a [`Layout`].
+    ///
+    /// Calls that lead into the folders `outside` fail with [`EROFS`](Errno::EROFS), and
+    /// [`real_path`](Files::real_path) returns the path to which they lead.
     pub fn new(outside: &[&str]) -> Files {
         Files {
             tree: Tree::new(),
+            real: None,
+            is_given: false,
             outside: outside.iter().map(|path| Bytes::from(path.as_bytes())).collect(),
             open: BTreeMap::new(),
             next_file: FileId(0),
             locks: BTreeMap::new(),
-            working_folder: ROOT,
-            umask: 0o022,
+            held: Vec::new(),
+            linkable: BTreeSet::new(),
+            process: Process::default(),
+            others: Vec::new(),
+            salt: 0,
+            stack: 0..0,
+            watches: Watches::default(),
             now: Time::ZERO,
             capacity: (16 << 30) / PAGE,
             lacked_space: false,
@@ -118,11 +168,16 @@ impl Files {
 
     /// Free space on the disk in bytes.
     pub fn free(&self) -> u64 {
-        self.free_pages() * PAGE
+        self.free_pages(ROOT) * PAGE
     }
 
-    fn free_pages(&self) -> u64 {
-        self.capacity.saturating_sub(self.tree.pages())
+    /// Number of pages that fit on the device of an inode.
+    fn total_pages(&self, inode: Ino) -> u64 {
+        if inode.is_volatile() { VOLATILE_PAGES } else { self.capacity }
+    }
+
+    fn free_pages(&self, inode: Ino) -> u64 {
+        self.total_pages(inode).saturating_sub(self.tree.pages(inode))
     }
 
     /// The error of a call that needs more space.
@@ -140,10 +195,14 @@ impl Files {
     /// makes the next restart much faster.
     pub fn take_changes(&mut self) -> Vec<Change> {
         if self.weight > CHECKPOINT_MIN.max(CHECKPOINT_RATIO * self.tree.weight()) {
-            self.changes.push(self.checkpoint());
-            (self.changed, self.weight) = (self.changed + 1, 0);
+            self.record_checkpoint();
         }
         mem::take(&mut self.changes)
+    }
+
+    fn record_checkpoint(&mut self) {
+        self.changes.push(self.checkpoint());
+        (self.changed, self.weight) = (self.changed + 1, 0);
     }
 
     /// The change that replaces all earlier ones.
@@ -153,7 +212,8 @@ impl Files {
 
     /// The same files for another process, which has none of them open.
     pub(crate) fn reopened(&self) -> Files {
-        Files { tree: self.tree.named(), outside: self.outside.clone(), ..Files::new(&[]) }
+        let (real, outside) = (self.real.clone(), self.outside.clone());
+        Files { tree: self.tree.named(), real, outside, ..Files::new(&[]) }
     }
 
     /// Applies a change that the disk has kept. Called for each of them, oldest first, before any
@@ -177,43 +237,56 @@ impl Files {
 
     /// Applies a change and records it.
     fn edit(&mut self, edit: Edit) {
-        let unnamed = self.tree.apply(&edit, self.now);
-        let is_named = |inode| self.tree.inode(inode).is_ok_and(|inode| inode.names > 0);
-        if edit.inode().is_none_or(is_named) {
+        self.apply(&edit);
+        let is_durable = match edit {
+            Edit::Create { folder, .. }
+            | Edit::Link { folder, .. }
+            | Edit::Unlink { folder, .. }
+            | Edit::Rename { folder, .. } => !folder.is_volatile(),
+            _ => edit.inode().is_some_and(|inode| !inode.is_volatile() && self.is_named(inode)),
+        };
+        if is_durable {
             self.weight += edit.weight();
             self.changed += 1;
             self.changes.push(Change::Edit { time: self.now, edit });
         }
-        if let Some(inode) = unnamed {
+    }
+
+    /// Applies a change without recording it.
+    fn apply(&mut self, edit: &Edit) {
+        self.notice_edit(edit);
+        if let Some(inode) = self.tree.apply(edit, self.now) {
             self.remove_unused(inode);
         }
     }
 
-    /// Removes an inode that has no name and is not open.
-    fn remove_unused(&mut self, inode: Ino) {
-        let is_named = self.tree.inode(inode).is_ok_and(|inode| inode.names > 0);
-        let is_open = self.open.values().any(|file| file.inode == inode);
-        if !is_named && !is_open && self.working_folder != inode {
-            self.tree.remove(inode);
+    fn is_named(&self, inode: Ino) -> bool {
+        self.tree.inode(inode).is_ok_and(|inode| inode.names > 0)
+    }
+
+    /// Keeps an inode, even without a name and a descriptor, until [`let_go`](Files::let_go).
+    pub(crate) fn hold(&mut self, inode: Ino) {
+        self.held.push(inode);
+    }
+
+    pub(crate) fn let_go(&mut self, inode: Ino) {
+        if let Some(place) = self.held.iter().position(|held| *held == inode) {
+            self.held.swap_remove(place);
+            self.remove_unused(inode);
         }
     }
 
-    /// Changes the working folder.
-    pub fn chdir(&mut self, path: PathAt<'_>) -> Result<()> {
-        let folder = self.resolve(path, Follow::Always)?;
-        self.tree.folder(folder)?;
-        let left = mem::replace(&mut self.working_folder, folder);
-        self.remove_unused(left);
-        Ok(())
-    }
-
-    /// The absolute path of the working folder.
-    pub fn getcwd(&self) -> Result<Vec<u8>> {
-        self.tree.path(self.working_folder)
-    }
-
-    /// Sets the permissions that new files do not get. Returns the previous ones.
-    pub fn umask(&mut self, mask: u32) -> u32 {
-        mem::replace(&mut self.umask, mask & 0o777)
+    /// Removes an inode that has no name and is not in use.
+    fn remove_unused(&mut self, inode: Ino) {
+        let is_used = inode.is_lower()
+            || self.is_named(inode)
+            || self.held.contains(&inode)
+            || self.open.values().any(|file| file.handle.inode() == inode)
+            || self.processes().any(|process| process.working_folder.inode() == inode);
+        if !is_used {
+            self.notice_removal(inode);
+            self.linkable.remove(&inode);
+            self.tree.remove(inode);
+        }
     }
 }

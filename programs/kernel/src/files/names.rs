@@ -1,73 +1,99 @@
-//! The names in folders: created, moved, removed and listed.
+//! The names in folders: created, moved and removed.
 
 use std::iter;
 
-use super::path::{Follow, check_length};
+use super::lower::{Handle, join};
+use super::path::{Follow, Located, check_length};
 use super::tree::Node;
-use super::{Bytes, Edit, FileId, Files, Ino, NewNode, PathAt};
+use super::{Bytes, Edit, Files, Ino, NewNode, PathAt, S_IFDIR, S_IFSOCK};
 use crate::{Errno, Result};
 
 /// Flag of `renameat2`: does not replace a file.
 pub const RENAME_NOREPLACE: u32 = 1;
+/// Flag of `renameat2`: the two names exchange their files.
+pub const RENAME_EXCHANGE: u32 = 2;
 
 /// Maximum number of names of a file.
 const LINKS_MAX: u32 = 65_000;
-
-/// An entry of a folder.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
-    /// The name.
-    pub name: Bytes,
-    /// Number of the inode.
-    pub inode: Ino,
-    /// The type, one of [`S_IFREG`](super::S_IFREG), [`S_IFDIR`](super::S_IFDIR) and
-    /// [`S_IFLNK`](super::S_IFLNK).
-    pub file_type: u32,
-}
 
 impl Files {
     /// Creates a folder.
     pub fn mkdir(&mut self, path: PathAt<'_>, mode: u32) -> Result<()> {
         let (folder, name) = self.vacant(path, true)?;
-        if self.free_pages() == 0 {
+        if self.free_pages(folder) == 0 {
             return Err(self.no_space());
         }
-        self.create(folder, name, NewNode::Folder, mode & 0o1777 & !self.umask).map(drop)
+        self.create(folder, name, NewNode::Folder, mode & 0o1777 & !self.process.umask);
+        Ok(())
     }
 
     /// Creates a symbolic link.
     pub fn symlink(&mut self, target: &[u8], path: PathAt<'_>) -> Result<()> {
         check_length(target)?;
         let (folder, name) = self.vacant(path, false)?;
-        self.create(folder, name, NewNode::Symlink(target.into()), 0o777).map(drop)
+        self.create(folder, name, NewNode::Symlink(target.into()), 0o777);
+        Ok(())
+    }
+
+    /// Creates the name of a Unix socket.
+    pub(crate) fn create_socket(&mut self, path: PathAt<'_>) -> Result<Ino> {
+        self.mknod(path, S_IFSOCK | 0o777)
+    }
+
+    /// Creates a socket or, if the mode has no type, a regular file.
+    pub(crate) fn mknod(&mut self, path: PathAt<'_>, mode: u32) -> Result<Ino> {
+        let (folder, name) = self.vacant(path, false)?;
+        Ok(self.create(folder, name, NewNode::File, mode & !self.process.umask))
+    }
+
+    /// The inode of a Unix socket. Fails with `ECONNREFUSED` for other files.
+    pub(crate) fn socket_at(&self, path: PathAt<'_>) -> Result<Ino> {
+        let file = self.resolve(path, Follow::Always)?;
+        if self.file_type(&file)? == S_IFSOCK { Ok(file.inode()) } else { Err(Errno::ECONNREFUSED) }
     }
 
     /// Gives a file a further name. `follow` says whether a symbolic link stands for its target.
     pub fn link(&mut self, old: PathAt<'_>, new: PathAt<'_>, follow: bool) -> Result<()> {
-        let inode = self.resolve(old, Follow::at_end(follow))?;
+        self.link_handle(&self.resolve(old, Follow::at_end(follow))?, new)
+    }
+
+    pub(crate) fn link_handle(&mut self, file: &Handle, new: PathAt<'_>) -> Result<()> {
         let (folder, name) = self.vacant(new, false)?;
-        match self.tree.inode(inode)? {
-            old if old.node.is_folder() => Err(Errno::EPERM),
-            old if old.names == LINKS_MAX => Err(Errno::EMLINK),
-            _ => {
-                self.edit(Edit::Link { folder, name, inode });
-                Ok(())
-            }
+        if self.check_writable(file).is_err() || file.inode().is_volatile() != folder.is_volatile()
+        {
+            return Err(Errno::EXDEV);
         }
+        if self.file_type(file)? == S_IFDIR {
+            return Err(Errno::EPERM);
+        }
+        let inode = self.own(file)?;
+        let edit = Edit::Link { folder, name, inode };
+        match self.tree.inode(inode)?.names {
+            LINKS_MAX => return Err(Errno::EMLINK),
+            // The disk knows nothing of a file that has never had a name.
+            0 if self.linkable.remove(&inode) => {
+                self.apply(&edit);
+                self.record_checkpoint();
+            }
+            0 => return Err(Errno::ENOENT),
+            _ => self.edit(edit),
+        }
+        Ok(())
     }
 
     /// Removes the name of a file, and the file with the last name and when it is closed.
     pub fn unlink(&mut self, path: PathAt<'_>) -> Result<()> {
         let place = self.locate(path, Follow::Never)?;
         let name = place.name().ok_or(Errno::EISDIR)?;
-        match self.tree.inode(place.found.ok_or(Errno::ENOENT)?)?.node {
-            Node::Folder(_) => Err(Errno::EISDIR),
-            _ if place.slash => Err(Errno::ENOTDIR),
-            _ => {
-                self.edit(Edit::Unlink { folder: place.folder, name });
-                Ok(())
-            }
+        let file = place.occupant().ok_or(Errno::ENOENT)?;
+        if self.file_type(file)? == S_IFDIR {
+            return Err(Errno::EISDIR);
         }
+        if place.slash {
+            return Err(Errno::ENOTDIR);
+        }
+        self.check_writable(file)?;
+        self.remove_name(&place.folder, name)
     }
 
     /// Removes an empty folder.
@@ -78,49 +104,76 @@ impl Files {
             b".." => Errno::ENOTEMPTY,
             _ => Errno::EBUSY,
         })?;
-        match &self.tree.inode(place.found.ok_or(Errno::ENOENT)?)?.node {
-            Node::Folder(folder) if !folder.entries.is_empty() => Err(Errno::ENOTEMPTY),
-            Node::Folder(_) => {
-                self.edit(Edit::Unlink { folder: place.folder, name });
-                Ok(())
-            }
-            _ => Err(Errno::ENOTDIR),
+        let folder = place.occupant().ok_or(Errno::ENOENT)?;
+        if self.is_fixed(&place) {
+            return Err(Errno::EROFS);
         }
+        if !self.tree.folder(folder.inode()).map_err(|_| Errno::ENOTDIR)?.entries.is_empty() {
+            return Err(Errno::ENOTEMPTY);
+        }
+        self.remove_name(&place.folder, name)
     }
 
-    /// Moves a file or a folder, which may replace a file or an empty folder. The only flag is
-    /// [`RENAME_NOREPLACE`].
+    /// True if the name is that of a real or generated folder. It cannot be moved, removed or replaced.
+    fn is_fixed(&self, place: &Located<'_>) -> bool {
+        let hidden = self.hidden(&place.folder, place.last());
+        hidden.is_some_and(|hidden| self.file_type(&hidden) == Ok(S_IFDIR))
+    }
+
+    /// Moves a file or a folder, which may replace a file or an empty folder. The flag may be
+    /// [`RENAME_NOREPLACE`] or [`RENAME_EXCHANGE`].
     pub fn rename(&mut self, old: PathAt<'_>, new: PathAt<'_>, flags: u32) -> Result<()> {
-        if flags & !RENAME_NOREPLACE != 0 {
+        if !matches!(flags, 0 | RENAME_NOREPLACE | RENAME_EXCHANGE) {
             return Err(Errno::EINVAL);
         }
-        let keep = flags & RENAME_NOREPLACE != 0;
+        let (keep, exchanges) = (flags == RENAME_NOREPLACE, flags == RENAME_EXCHANGE);
         let (old, new) = (self.locate(old, Follow::Never)?, self.locate(new, Follow::Never)?);
+        if old.folder.inode().is_volatile() != new.folder.inode().is_volatile() {
+            return Err(Errno::EXDEV);
+        }
         let name = old.name().ok_or(Errno::EBUSY)?;
         let new_name = new.name().ok_or(if keep { Errno::EEXIST } else { Errno::EBUSY })?;
-        let moved = old.found.ok_or(Errno::ENOENT)?;
-        if keep && new.found.is_some() {
-            return Err(Errno::EEXIST);
+        let moved = old.occupant().ok_or(Errno::ENOENT)?;
+        match new.occupant() {
+            Some(_) if keep => return Err(Errno::EEXIST),
+            Some(_) if exchanges => drop(self.target(&new)?),
+            None if exchanges => return Err(Errno::ENOENT),
+            _ => {}
         }
-        if !self.tree.inode(moved)?.node.is_folder() && (old.slash || new.slash) {
+        if self.file_type(moved)? != S_IFDIR && (old.slash || new.slash && !exchanges) {
             return Err(Errno::ENOTDIR);
         }
-        if self.is_within(new.folder, moved) {
+        let touched = [Some(moved), new.occupant(), Some(&new.folder)];
+        touched.into_iter().flatten().try_for_each(|file| self.check_writable(file))?;
+        if self.is_fixed(&old) || self.is_fixed(&new) {
+            return Err(Errno::EXDEV);
+        }
+        let (folder, new_folder) = (self.own(&old.folder)?, self.own(&new.folder)?);
+        let moved = self.own(moved)?;
+        if self.is_within(new_folder, moved) {
             return Err(Errno::EINVAL);
         }
-        if let Some(replaced) = new.found {
-            if self.is_within(old.folder, replaced) {
-                return Err(Errno::ENOTEMPTY);
+        if let Some(replaced) = new.occupant() {
+            let replaced = self.own(replaced)?;
+            if self.is_within(folder, replaced) {
+                return Err(if exchanges { Errno::EINVAL } else { Errno::ENOTEMPTY });
             }
             if replaced == moved {
                 return Ok(());
             }
+            if exchanges {
+                let new_name = join(b"/", &new_name)[..].into();
+                self.edit(Edit::Rename { folder, name, new_folder, new_name });
+                return Ok(());
+            }
             self.check_replacement(moved, replaced)?;
         }
-        self.check_alive(new.folder)?;
-        let (folder, new_folder) = (old.folder, new.folder);
-        self.edit(Edit::Rename { folder, name, new_folder, new_name });
-        Ok(())
+        self.check_alive(new_folder)?;
+        self.edit(Edit::Rename { folder, name: name.clone(), new_folder, new_name });
+        match self.hidden(&old.folder, &name) {
+            Some(_) => self.remove_name(&Handle::Own(folder), name),
+            None => Ok(()),
+        }
     }
 
     fn check_replacement(&self, moved: Ino, replaced: Ino) -> Result<()> {
@@ -144,52 +197,34 @@ impl Files {
 
     /// The target of a symbolic link.
     pub fn readlink(&self, path: PathAt<'_>) -> Result<Bytes> {
-        match &self.tree.inode(self.resolve(path, Follow::BeforeSlash)?)?.node {
-            Node::Symlink(target) => Ok(target.clone()),
-            _ => Err(Errno::EINVAL),
-        }
+        self.link_text(&self.resolve(path, Follow::BeforeSlash)?).ok_or(Errno::EINVAL)
     }
 
     /// The absolute path without symbolic links.
     pub fn realpath(&self, path: PathAt<'_>) -> Result<Vec<u8>> {
-        let place = self.locate(path, Follow::Always)?;
-        let inode = self.target(&place)?;
-        let Some(name) = place.name() else { return self.tree.path(inode) };
-        let mut path = self.tree.path(place.folder)?;
-        if path != b"/" {
-            path.push(b'/');
+        let file = self.resolve(path, Follow::Always)?;
+        // A file of the tree may have other names.
+        if let Ok(place) = self.locate(path, Follow::Always)
+            && let Some(name) = place.name().filter(|_| place.found.is_some())
+        {
+            return Ok(join(&self.path_of(&place.folder)?, &name));
         }
-        path.extend_from_slice(&name);
-        Ok(path)
-    }
-
-    /// The entries of an open folder in the order of their names, after `.` and `..`.
-    pub fn list(&self, folder: FileId) -> Result<Vec<Entry>> {
-        let inode = self.file(folder)?.inode;
-        let entries = &self.tree.folder(inode)?.entries;
-        let parent = self.tree.inode(inode)?.place.0;
-        let own = [(&b"."[..], inode), (&b".."[..], parent)];
-        let own =
-            own.map(|(name, inode)| Entry { name: name.into(), inode, file_type: super::S_IFDIR });
-        let others = entries.iter().map(|(name, inode)| {
-            let file_type = self.tree.inode(*inode)?.node.file_type();
-            Ok(Entry { name: name.clone(), inode: *inode, file_type })
-        });
-        own.into_iter().map(Ok).chain(others).collect()
+        self.path_of(&file)
     }
 
     /// The folder and the name for a new entry.
-    pub(super) fn vacant(&self, path: PathAt<'_>, is_folder: bool) -> Result<(Ino, Bytes)> {
+    fn vacant(&mut self, path: PathAt<'_>, is_folder: bool) -> Result<(Ino, Bytes)> {
         let place = self.locate(path, Follow::Never)?;
         let name = place.name().ok_or(Errno::EEXIST)?;
-        if place.found.is_some() {
+        if place.occupant().is_some() {
             return Err(Errno::EEXIST);
         }
         if place.slash && !is_folder {
             return Err(Errno::ENOENT);
         }
-        self.check_alive(place.folder)?;
-        Ok((place.folder, name))
+        let folder = self.own(&place.folder)?;
+        self.check_alive(folder)?;
+        Ok((folder, name))
     }
 
     /// Refuses new entries in a folder that was removed.
@@ -198,15 +233,9 @@ impl Files {
     }
 
     /// Creates an inode under a vacant name.
-    pub(super) fn create(
-        &mut self,
-        folder: Ino,
-        name: Bytes,
-        node: NewNode,
-        mode: u32,
-    ) -> Result<Ino> {
-        let inode = self.tree.next();
+    pub(super) fn create(&mut self, folder: Ino, name: Bytes, node: NewNode, mode: u32) -> Ino {
+        let inode = self.tree.next(folder);
         self.edit(Edit::Create { folder, name, inode, node, mode });
-        Ok(inode)
+        inode
     }
 }

@@ -1,10 +1,12 @@
-//! Open files: what is read, written and cut off.
+//! Opens and closes files.
 
-use std::ops::Range;
+use std::fs::File;
+use std::sync::Arc;
 
-use super::path::Follow;
-use super::tree::Node;
-use super::{Edit, Files, Ino, LENGTH_MAX, NewNode, PathAt};
+use super::lower::{Body, Handle};
+use super::path::{Follow, Generate, Located};
+use super::tree::SHM;
+use super::{Edit, Entry, Files, NewNode, PathAt, S_IFDIR, S_IFLNK, S_IFSOCK, real, watches};
 use crate::{Errno, Result};
 
 macro_rules! constants {
@@ -25,12 +27,12 @@ constants! {
     O_APPEND = 0o2000, "Writes to the end of the file only.";
     O_NONBLOCK = 0o4000, "Has no effect on files.";
     O_DSYNC = 0o10_000, "Makes each write durable.";
-    O_DIRECT = 0o40_000, "Has no effect, since there is no page cache.";
+    O_DIRECT = 0o40_000, "Offsets and lengths must be multiples of 512.";
     O_DIRECTORY = 0o200_000, "Opens folders only.";
     O_NOFOLLOW = 0o400_000, "Does not open the target of a symbolic link.";
     O_NOATIME = 0o1_000_000, "Has no effect, since reading never changes the access time.";
-    O_PATH = 0o10_000_000, "Not supported.";
-    O_TMPFILE = 0o20_000_000, "Not supported. In C the constant includes `O_DIRECTORY`.";
+    O_PATH = 0o10_000_000, "Opens a file only to refer to it.";
+    O_TMPFILE = 0o20_000_000, "Creates a file without a name. In C the constant includes `O_DIRECTORY`.";
     SEEK_SET = 0, "Offset from the start of the file.";
     SEEK_CUR = 1, "Offset from the position of the open file.";
     SEEK_END = 2, "Offset from the end of the file.";
@@ -50,75 +52,143 @@ pub struct FileId(pub(super) u64);
 
 #[derive(Clone, Debug)]
 pub(super) struct OpenFile {
-    pub(super) inode: Ino,
-    flags: i32,
-    position: u64,
+    pub(super) handle: Handle,
+    pub(super) flags: i32,
+    pub(super) position: u64,
     /// Number of descriptors.
     descriptors: u32,
+    /// The real file, if it is one.
+    pub(super) real: Option<Arc<File>>,
+    /// The entries of a folder, as they were when the program began to read them.
+    pub(super) entries: Option<Vec<Entry>>,
 }
 
 impl OpenFile {
     pub(super) fn is_readable(&self) -> bool {
-        matches!(self.flags & O_ACCMODE, O_RDONLY | O_RDWR)
+        matches!(self.flags & (O_ACCMODE | O_PATH), O_RDONLY | O_RDWR)
     }
 
     pub(super) fn is_writable(&self) -> bool {
         matches!(self.flags & O_ACCMODE, O_WRONLY | O_RDWR)
     }
+
+    /// The file, unless it was opened with [`O_PATH`].
+    pub(super) fn usable(&self) -> Result<&Handle> {
+        if self.flags & O_PATH == 0 { Ok(&self.handle) } else { Err(Errno::EBADF) }
+    }
+}
+
+/// The file that `open` is about to open.
+pub(super) enum Opening<'a> {
+    Existing(Handle),
+    New(Located<'a>),
+}
+
+/// The flags of `open` that have an effect.
+pub(super) fn effective(flags: i32) -> i32 {
+    if flags & O_PATH == 0 { flags } else { flags & (O_PATH | O_DIRECTORY | O_NOFOLLOW) }
 }
 
 impl Files {
     /// Opens a file, and creates it if the flags say so.
     pub fn open(&mut self, path: PathAt<'_>, flags: i32, mode: u32) -> Result<FileId> {
-        let creates = flags & O_CREAT != 0;
-        if flags & O_TMPFILE != 0 {
-            return Err(Errno::EOPNOTSUPP);
-        }
-        if flags & O_PATH != 0 || creates && flags & O_DIRECTORY != 0 {
+        let flags = effective(flags);
+        let opening = self.opening(path, flags, None)?;
+        self.finish_opening(opening, flags, mode)
+    }
+
+    pub(super) fn opening<'a>(
+        &self,
+        path: PathAt<'a>,
+        flags: i32,
+        generate: Generate<'_>,
+    ) -> Result<Opening<'a>> {
+        let (creates, follows) = (flags & O_CREAT != 0, flags & O_NOFOLLOW == 0);
+        let is_folder = flags & O_DIRECTORY != 0;
+        let is_writing = flags & O_ACCMODE != O_RDONLY;
+        if creates && is_folder || flags & O_TMPFILE != 0 && !(is_folder && is_writing) {
             return Err(Errno::EINVAL);
         }
-        let exclusive = creates && flags & O_EXCL != 0;
-        let follow = match flags & O_NOFOLLOW == 0 && !exclusive {
-            follow if !creates => Follow::at_end(follow),
-            true => Follow::WithoutSlash,
-            false => Follow::Never,
-        };
-        let place = self.locate(path, follow)?;
-        let inode = match (place.found, place.name()) {
-            (_, Some(_)) if creates && place.slash => return Err(Errno::EISDIR),
-            (Some(_), _) if exclusive => return Err(Errno::EEXIST),
-            (Some(_), _) => {
-                let inode = self.target(&place)?;
-                self.open_existing(inode, flags)?;
-                inode
+        if !creates {
+            return self.find(path, Follow::at_end(follows), generate).map(Opening::Existing);
+        }
+        let exclusive = flags & O_EXCL != 0;
+        let follow = if follows && !exclusive { Follow::WithoutSlash } else { Follow::Never };
+        let place = self.locate_with(path, follow, generate)?;
+        match (place.occupant(), place.name()) {
+            (_, Some(_)) if place.slash => Err(Errno::EISDIR),
+            (None, Some(_)) => Ok(Opening::New(place)),
+            _ if exclusive => Err(Errno::EEXIST),
+            _ => self.target(&place).map(Opening::Existing),
+        }
+    }
+
+    pub(super) fn finish_opening(
+        &mut self,
+        opening: Opening<'_>,
+        flags: i32,
+        mode: u32,
+    ) -> Result<FileId> {
+        let mode = mode & 0o7777 & !self.process.umask;
+        let handle = match opening {
+            Opening::New(place) => {
+                let folder = self.own(&place.folder)?;
+                self.check_alive(folder)?;
+                Handle::Own(self.create(folder, place.last().into(), NewNode::File, mode))
             }
-            (None, Some(name)) if creates => {
-                self.check_alive(place.folder)?;
-                self.create(place.folder, name, NewNode::File, mode & 0o7777 & !self.umask)?
-            }
-            (None, _) => return Err(Errno::ENOENT),
+            Opening::Existing(file) => self.open_existing(file, flags, mode)?,
         };
+        let real = match handle.body() {
+            Some(Body::RealFile(path)) if flags & O_PATH == 0 => Some(Arc::new(real::open(path)?)),
+            _ => None,
+        };
+        Ok(self.add_open(handle, flags, real))
+    }
+
+    fn add_open(&mut self, handle: Handle, flags: i32, real: Option<Arc<File>>) -> FileId {
         let file = self.next_file;
         self.next_file.0 += 1;
-        self.open.insert(file, OpenFile { inode, flags, position: 0, descriptors: 1 });
-        Ok(file)
+        if flags & O_PATH == 0 {
+            self.notice(handle.inode(), watches::IN_OPEN);
+        }
+        let open = OpenFile { handle, flags, position: 0, descriptors: 1, real, entries: None };
+        self.open.insert(file, open);
+        file
     }
 
     /// Checks whether a file can be opened with these flags, and removes its content if they say so.
-    fn open_existing(&mut self, inode: Ino, flags: i32) -> Result<()> {
-        let writes = flags & O_ACCMODE != O_RDONLY || flags & (O_CREAT | O_TRUNC) != 0;
-        match self.tree.inode(inode)?.node {
-            Node::Folder(_) if writes => Err(Errno::EISDIR),
-            Node::Folder(_) => Ok(()),
+    fn open_existing(&mut self, file: Handle, flags: i32, mode: u32) -> Result<Handle> {
+        let writes = flags & O_ACCMODE != O_RDONLY || flags & O_TRUNC != 0;
+        match self.file_type(&file)? {
+            S_IFDIR if flags & O_TMPFILE != 0 => {
+                let folder = self.own(&file)?;
+                let inode = self.tree.next(folder);
+                self.tree.create(inode, &NewNode::File, mode, self.now);
+                self.linkable.extend((flags & O_EXCL == 0).then_some(inode));
+                Ok(Handle::Own(inode))
+            }
+            S_IFDIR if writes || flags & O_CREAT != 0 => Err(Errno::EISDIR),
+            S_IFDIR => Ok(file),
             _ if flags & O_DIRECTORY != 0 => Err(Errno::ENOTDIR),
-            Node::Symlink(_) => Err(Errno::ELOOP),
-            _ => {
+            _ if flags & O_PATH != 0 => Ok(file),
+            S_IFLNK => Err(Errno::ELOOP),
+            S_IFSOCK => Err(Errno::ENXIO),
+            _ if writes => {
+                let inode = self.own(&file)?;
                 if flags & O_TRUNC != 0 {
                     self.edit(Edit::SetLength { inode, length: 0 });
                 }
-                Ok(())
+                Ok(Handle::Own(inode))
             }
+            _ => Ok(file),
         }
+    }
+
+    /// Opens a new file that has no name and is only in memory.
+    pub(crate) fn open_volatile(&mut self) -> FileId {
+        let inode = self.tree.next(SHM);
+        self.tree.create(inode, &NewNode::File, 0o777, self.now);
+        self.add_open(Handle::Own(inode), O_RDWR, None)
     }
 
     /// Adds a descriptor to an open file.
@@ -132,8 +202,13 @@ impl Files {
     pub fn close(&mut self, file: FileId) -> Result<()> {
         let open = self.file_mut(file)?;
         open.descriptors -= 1;
-        let (inode, last) = (open.inode, open.descriptors == 0);
-        self.release_locks(inode, last.then_some(file));
+        let (inode, last) = (open.handle.inode(), open.descriptors == 0);
+        let event =
+            if open.is_writable() { watches::IN_CLOSE_WRITE } else { watches::IN_CLOSE_NOWRITE };
+        if open.usable().is_ok() {
+            self.release_locks(inode, last.then_some(file));
+            self.notice(inode, if last { event } else { 0 });
+        }
         if last {
             self.open.remove(&file);
             self.remove_unused(inode);
@@ -141,11 +216,16 @@ impl Files {
         Ok(())
     }
 
+    /// The file that is open.
+    pub(crate) fn handle(&self, file: FileId) -> Result<&Handle> {
+        Ok(&self.file(file)?.handle)
+    }
+
     pub(super) fn file(&self, file: FileId) -> Result<&OpenFile> {
         self.open.get(&file).ok_or(Errno::EBADF)
     }
 
-    fn file_mut(&mut self, file: FileId) -> Result<&mut OpenFile> {
+    pub(super) fn file_mut(&mut self, file: FileId) -> Result<&mut OpenFile> {
         self.open.get_mut(&file).ok_or(Errno::EBADF)
     }
 
@@ -160,160 +240,4 @@ impl Files {
         open.flags = open.flags & !CHANGEABLE | flags & CHANGEABLE;
         Ok(())
     }
-
-    /// Reads from the position of the open file, and moves it.
-    pub fn read(&mut self, file: FileId, into: &mut [u8]) -> Result<usize> {
-        let position = self.file(file)?.position;
-        let length = self.read_at(file, into, position)?;
-        self.file_mut(file)?.position += length as u64;
-        Ok(length)
-    }
-
-    /// Reads at an offset.
-    pub fn pread(&self, file: FileId, into: &mut [u8], offset: i64) -> Result<usize> {
-        self.read_at(file, into, unsigned(offset)?)
-    }
-
-    fn read_at(&self, file: FileId, into: &mut [u8], at: u64) -> Result<usize> {
-        let open = self.file(file)?;
-        if !open.is_readable() {
-            return Err(Errno::EBADF);
-        }
-        Ok(self.tree.content(open.inode)?.read(at, into))
-    }
-
-    /// Writes at the position of the open file, or at the end with [`O_APPEND`], and moves the
-    /// position. Returns less than the length of the data if the disk becomes full.
-    pub fn write(&mut self, file: FileId, data: &[u8]) -> Result<usize> {
-        let position = self.file(file)?.position;
-        let (at, length) = self.write_at(file, data, position)?;
-        if length > 0 {
-            self.file_mut(file)?.position = at + length as u64;
-        }
-        Ok(length)
-    }
-
-    /// Writes at an offset. With [`O_APPEND`] Linux ignores the offset.
-    pub fn pwrite(&mut self, file: FileId, data: &[u8], offset: i64) -> Result<usize> {
-        Ok(self.write_at(file, data, unsigned(offset)?)?.1)
-    }
-
-    /// Returns the place and the number of the written bytes.
-    fn write_at(&mut self, file: FileId, data: &[u8], at: u64) -> Result<(u64, usize)> {
-        let open = self.writable(file)?;
-        let (inode, appends) = (open.inode, open.flags & O_APPEND != 0);
-        let content = self.tree.content(inode)?;
-        let at = if appends { content.length() } else { at };
-        if data.is_empty() {
-            return Ok((at, 0));
-        }
-        let length = LENGTH_MAX.saturating_sub(at).min(data.len() as u64) as usize;
-        if length == 0 {
-            return Err(Errno::EFBIG);
-        }
-        let length = content.fitting(at, length, self.free_pages());
-        if length == 0 {
-            return Err(self.no_space());
-        }
-        self.edit(Edit::Write { inode, at, data: data[..length].into() });
-        Ok((at, length))
-    }
-
-    fn writable(&self, file: FileId) -> Result<&OpenFile> {
-        self.file(file)
-            .and_then(|open| if open.is_writable() { Ok(open) } else { Err(Errno::EBADF) })
-    }
-
-    /// Moves the position of an open file. Returns the new one.
-    pub fn lseek(&mut self, file: FileId, offset: i64, whence: i32) -> Result<u64> {
-        let position = match whence {
-            SEEK_DATA | SEEK_HOLE => {
-                let content = self.tree.content(self.file(file)?.inode)?;
-                let at = u64::try_from(offset).map_err(|_| Errno::ENXIO)?;
-                let next =
-                    if whence == SEEK_DATA { content.next_data(at) } else { content.next_hole(at) };
-                next.ok_or(Errno::ENXIO)?
-            }
-            _ => {
-                let position = self.origin(file, whence)?.checked_add(offset);
-                unsigned(position.ok_or(Errno::EINVAL)?)?
-            }
-        };
-        if position > LENGTH_MAX {
-            return Err(Errno::EINVAL);
-        }
-        self.file_mut(file)?.position = position;
-        Ok(position)
-    }
-
-    /// The place from which an offset counts.
-    pub(super) fn origin(&self, file: FileId, whence: i32) -> Result<i64> {
-        let open = self.file(file)?;
-        match whence {
-            SEEK_SET => Ok(0),
-            SEEK_CUR => Ok(open.position as i64),
-            SEEK_END => Ok(self.stat_inode(open.inode)?.length as i64),
-            _ => Err(Errno::EINVAL),
-        }
-    }
-
-    /// Cuts a file off, or extends it with zeros.
-    pub fn ftruncate(&mut self, file: FileId, length: i64) -> Result<()> {
-        let length = unsigned(length)?;
-        // Linux has this error instead of EBADF.
-        let inode = self.file(file)?.inode;
-        self.writable(file).map_err(|_| Errno::EINVAL)?;
-        if length > LENGTH_MAX {
-            return Err(Errno::EFBIG);
-        }
-        self.edit(Edit::SetLength { inode, length });
-        Ok(())
-    }
-
-    /// Reserves space, or removes a range. Supports [`FALLOC_FL_KEEP_SIZE`],
-    /// [`FALLOC_FL_PUNCH_HOLE`] and [`FALLOC_FL_ZERO_RANGE`].
-    pub fn fallocate(&mut self, file: FileId, mode: i32, offset: i64, length: i64) -> Result<()> {
-        let at = unsigned(offset)?;
-        let end = match unsigned(length)? {
-            0 => return Err(Errno::EINVAL),
-            length => at + length,
-        };
-        let keeps = mode & FALLOC_FL_KEEP_SIZE != 0;
-        let punches = match mode & !FALLOC_FL_KEEP_SIZE {
-            0 => false,
-            FALLOC_FL_PUNCH_HOLE if keeps => true,
-            FALLOC_FL_ZERO_RANGE => true,
-            _ => return Err(Errno::EOPNOTSUPP),
-        };
-        let inode = self.writable(file)?.inode;
-        if end > LENGTH_MAX {
-            return Err(Errno::EFBIG);
-        }
-        if punches {
-            self.edit(Edit::Punch { inode, at, end });
-        }
-        if mode & FALLOC_FL_PUNCH_HOLE != 0 {
-            return Ok(());
-        }
-        self.allocate(inode, at..end, keeps)
-    }
-
-    fn allocate(
-        &mut self,
-        inode: Ino,
-        Range { start, end }: Range<u64>,
-        keeps: bool,
-    ) -> Result<()> {
-        if self.tree.content(inode)?.missing(&(start..end)) > self.free_pages() {
-            return Err(self.no_space());
-        }
-        let length = if keeps { 0 } else { end };
-        self.edit(Edit::Allocate { inode, at: start, end, length });
-        Ok(())
-    }
-}
-
-/// Refuses negative offsets and lengths.
-fn unsigned(number: i64) -> Result<u64> {
-    u64::try_from(number).map_err(|_| Errno::EINVAL)
 }

@@ -3,8 +3,9 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
-use super::tree::{Node, ROOT};
-use super::{Bytes, FileId, Files, Ino, NAME_MAX, PATH_MAX, Tree};
+use super::lower::{Body, Handle, is_inside, join};
+use super::tree::ROOT;
+use super::{Bytes, FileId, Files, PATH_MAX, S_IFDIR};
 use crate::{Errno, Result};
 
 /// Maximum number of symbolic links on the way to an inode.
@@ -24,6 +25,9 @@ impl<'a, T: AsRef<[u8]> + ?Sized> From<&'a T> for PathAt<'a> {
         PathAt { folder: None, path: path.as_ref() }
     }
 }
+
+/// Returns the generated file at an absolute path. Without it, such paths fail with `EROFS`.
+pub(super) type Generate<'a> = Option<&'a dyn Fn(&[u8]) -> Option<Body>>;
 
 /// The symbolic links that are followed at the end of a path.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -45,8 +49,8 @@ impl Follow {
 
 /// The place to which a path leads.
 pub(super) struct Located<'a> {
-    pub(super) folder: Ino,
-    pub(super) found: Option<Ino>,
+    pub(super) folder: Handle,
+    pub(super) found: Option<Handle>,
     /// The path ends with a slash.
     pub(super) slash: bool,
     text: Cow<'a, [u8]>,
@@ -54,6 +58,11 @@ pub(super) struct Located<'a> {
 }
 
 impl Located<'_> {
+    /// The file that keeps a new one from getting the name.
+    pub(super) fn occupant(&self) -> Option<&Handle> {
+        self.found.as_ref().filter(|found| !matches!(found.body(), Some(Body::Way)))
+    }
+
     /// The last part of the path: a name, `.`, `..`, or nothing for the root folder.
     pub(super) fn last(&self) -> &[u8] {
         &self.text[self.last.clone()]
@@ -82,13 +91,27 @@ impl From<Errno> for Stop {
 impl Files {
     /// Follows a path up to its last part, which need not exist.
     pub(super) fn locate<'a>(&self, path: PathAt<'a>, follow: Follow) -> Result<Located<'a>> {
-        self.walk(path, follow).map_err(|stop| match stop {
+        self.locate_with(path, follow, None)
+    }
+
+    pub(super) fn locate_with<'a>(
+        &self,
+        path: PathAt<'a>,
+        follow: Follow,
+        generate: Generate<'_>,
+    ) -> Result<Located<'a>> {
+        self.walk(path, follow, generate).map_err(|stop| match stop {
             Stop::Error(error) => error,
             Stop::Outside(_) => Errno::EROFS,
         })
     }
 
-    fn walk<'a>(&self, path: PathAt<'a>, follow: Follow) -> std::result::Result<Located<'a>, Stop> {
+    fn walk<'a>(
+        &self,
+        path: PathAt<'a>,
+        follow: Follow,
+        generate: Generate<'_>,
+    ) -> std::result::Result<Located<'a>, Stop> {
         check_length(path.path)?;
         let mut folder = self.start(path)?;
         let (mut text, mut from, mut links) = (Cow::Borrowed(path.path), 0, 0);
@@ -103,9 +126,14 @@ impl Files {
                 Follow::WithoutSlash => !ends || !slash,
                 Follow::Never => !ends,
             };
-            let found = self.tree.look_up(folder, &text[last.clone()])?;
-            let Some(inode) = found else {
-                if let Some(path) = self.path_outside(folder, &text[last.start..]) {
+            let mut found = self.look_up(&folder, &text[last.clone()], generate)?;
+            if let Some(Body::Descriptor(_, file)) = found.as_ref().and_then(Handle::body)
+                && follows
+            {
+                found = Some(self.current(file));
+            }
+            let Some(file) = &found else {
+                if let Some(path) = self.path_outside(&folder, &text[last.start..]) {
                     return Err(Stop::Outside(path));
                 }
                 if ends {
@@ -113,61 +141,88 @@ impl Files {
                 }
                 return Err(Errno::ENOENT.into());
             };
-            match &self.tree.inode(inode)?.node {
-                Node::Symlink(target) if follows => {
+            match self.link_text(file) {
+                Some(target) if follows => {
                     links += 1;
                     if links > LINKS_MAX {
                         return Err(Errno::ELOOP.into());
                     }
                     if target.starts_with(b"/") {
-                        folder = ROOT;
+                        folder = Handle::Own(ROOT);
                     }
-                    (text, from) = (Cow::Owned([target, rest].concat()), 0);
+                    (text, from) = (Cow::Owned([&target[..], rest].concat()), 0);
                 }
                 _ if ends => return Ok(Located { folder, found, slash, text, last }),
-                Node::Folder(_) => (folder, from) = (inode, last.end),
-                _ => return Err(Errno::ENOTDIR.into()),
+                _ => (folder, from) = (file.clone(), last.end),
             }
         }
     }
 
     /// The folder in which a path begins.
-    fn start(&self, path: PathAt<'_>) -> Result<Ino> {
+    fn start(&self, path: PathAt<'_>) -> Result<Handle> {
         match path.folder {
-            _ if path.path.starts_with(b"/") => Ok(ROOT),
-            Some(folder) => Ok(self.file(folder)?.inode),
-            None => Ok(self.working_folder),
+            _ if path.path.starts_with(b"/") => Ok(Handle::Own(ROOT)),
+            Some(folder) => Ok(self.current(&self.file(folder)?.handle)),
+            None => Ok(self.current(&self.process.working_folder)),
         }
     }
 
-    /// The inode to which a path leads.
-    pub(super) fn resolve(&self, path: PathAt<'_>, follow: Follow) -> Result<Ino> {
-        self.target(&self.locate(path, follow)?)
+    /// The file to which a path leads, unless it is generated.
+    pub(super) fn resolve(&self, path: PathAt<'_>, follow: Follow) -> Result<Handle> {
+        self.find(path, follow, None)
     }
 
-    /// The inode at the end of a path. It is a folder if the path ends with a slash.
-    pub(super) fn target(&self, place: &Located<'_>) -> Result<Ino> {
-        let inode = place.found.ok_or(Errno::ENOENT)?;
-        if place.slash && !self.tree.inode(inode)?.node.is_folder() {
+    /// The file to which a path leads.
+    pub(super) fn find(
+        &self,
+        path: PathAt<'_>,
+        follow: Follow,
+        generate: Generate<'_>,
+    ) -> Result<Handle> {
+        let find = |path| self.target(&self.locate_with(path, follow, generate)?);
+        match find(path) {
+            Err(Errno::ENOENT) => {
+                let path = self.in_package(path).ok_or(Errno::ENOENT)?;
+                let place = self.locate_with((&path).into(), follow, generate);
+                place.and_then(|place| self.target(&place)).map_err(|_| Errno::ENOENT)
+            }
+            found => found,
+        }
+    }
+
+    /// The path in the package that stands for a relative one, if the tree lacks its first part.
+    fn in_package(&self, PathAt { folder, path }: PathAt<'_>) -> Option<Vec<u8>> {
+        let package = self.real.as_ref()?.package.as_ref()?;
+        let first = path.split(|byte| *byte == b'/').find(|part| *part != b".")?;
+        let is_in_root = folder.is_none() && self.process.working_folder.inode() == ROOT;
+        let is_lacking =
+            !first.is_empty() && !self.tree.folder(ROOT).ok()?.entries.contains_key(first);
+        (is_in_root && is_lacking).then(|| join(package, path))
+    }
+
+    /// The file at the end of a path. It is a folder if the path ends with a slash.
+    pub(super) fn target(&self, place: &Located<'_>) -> Result<Handle> {
+        let file = place.found.clone().ok_or(Errno::ENOENT)?;
+        if place.slash && self.file_type(&file)? != S_IFDIR {
             return Err(Errno::ENOTDIR);
         }
-        Ok(inode)
+        Ok(file)
     }
 
-    /// The path of the real disk to which a path leads, if any. For calls that only read.
+    /// The path to which a path leads in the folders that were given to [`Files::new`], if any.
     pub fn real_path(&self, path: PathAt<'_>) -> Option<Vec<u8>> {
-        match self.walk(path, Follow::Always) {
+        match self.walk(path, Follow::Always, None) {
             Err(Stop::Outside(path)) => Some(path),
             _ => None,
         }
     }
 
     /// The path of the real disk to which a path leads from a folder that lacks its first part.
-    fn path_outside(&self, folder: Ino, rest: &[u8]) -> Option<Vec<u8>> {
+    fn path_outside(&self, folder: &Handle, rest: &[u8]) -> Option<Vec<u8>> {
         if self.outside.is_empty() {
             return None;
         }
-        let path = self.tree.path(folder).ok()?;
+        let path = self.path_of(folder).ok()?;
         let mut parts = Vec::new();
         for part in path.split(|byte| *byte == b'/').chain(rest.split(|byte| *byte == b'/')) {
             match part {
@@ -177,39 +232,7 @@ impl Files {
             }
         }
         let path = [b"/", &parts.join(&b'/')[..]].concat();
-        let is_inside = |outside: &Bytes| {
-            let rest = path.strip_prefix(&outside[..]);
-            rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(b"/"))
-        };
-        self.outside.iter().any(is_inside).then_some(path)
-    }
-}
-
-impl Tree {
-    fn look_up(&self, folder: Ino, name: &[u8]) -> Result<Option<Ino>> {
-        let entries = &self.folder(folder)?.entries;
-        match name {
-            b"" | b"." => Ok(Some(folder)),
-            b".." => Ok(Some(self.inode(folder)?.place.0)),
-            _ if name.len() > NAME_MAX => Err(Errno::ENAMETOOLONG),
-            _ => Ok(entries.get(name).copied()),
-        }
-    }
-
-    /// The absolute path of an inode. With several names, it is the one given last.
-    pub(super) fn path(&self, mut inode: Ino) -> Result<Vec<u8>> {
-        let mut names = Vec::new();
-        while inode != ROOT {
-            let (folder, name) = &self.inode(inode)?.place;
-            if self.folder(*folder)?.entries.get(name) != Some(&inode) {
-                return Err(Errno::ENOENT);
-            }
-            names.push(&name[..]);
-            inode = *folder;
-        }
-        names.push(b"");
-        names.reverse();
-        Ok(if names.len() == 1 { b"/".to_vec() } else { names.join(&b'/') })
+        self.outside.iter().any(|outside| is_inside(&path, outside)).then_some(path)
     }
 }
 

@@ -6,7 +6,9 @@ use std::fmt;
 use stormglass_machine::Time;
 
 use super::content::{Content, PAGE};
-use super::{Attributes, Bytes, Edit, NewNode};
+use super::overlay::SHM_PATH;
+use super::shared::Shared;
+use super::{Attributes, Bytes, Edit, NewNode, OWNER};
 use crate::{Errno, Result};
 
 /// Number of an inode. It is not used again after the inode is removed.
@@ -15,14 +17,39 @@ pub struct Ino(pub u64);
 
 /// The root folder. The number is that of ext4.
 pub(super) const ROOT: Ino = Ino(2);
+/// The folder `/dev/shm`. The inodes from this one on are volatile.
+pub(super) const SHM: Ino = Ino(1 << 48);
+
+impl Ino {
+    /// True if the inode is only in memory, so that no change of it is recorded.
+    pub(crate) fn is_volatile(self) -> bool {
+        self >= SHM && !self.is_lower()
+    }
+}
 
 /// All inodes of a file system.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Tree {
-    inodes: BTreeMap<Ino, Inode>,
+    durable: Inodes,
+    volatile: Inodes,
+}
+
+/// The inodes of one device.
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct Inodes {
+    all: Shared<BTreeMap<Ino, Shared<Inode>>>,
     next: Ino,
-    /// Number of pages that all inodes occupy.
+    /// Number of pages that they occupy.
     pages: u64,
+}
+
+impl Inodes {
+    /// Creates a device with an empty folder.
+    fn new(root: Ino, mode: u32) -> Inodes {
+        let folder = Inode { names: 1, ..Inode::new(root, &NewNode::Folder, mode, Time::ZERO) };
+        let all = Shared::new(BTreeMap::from([(root, Shared::new(folder))]));
+        Inodes { all, next: Ino(root.0 + 1), pages: 1 }
+    }
 }
 
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -51,6 +78,20 @@ pub(super) struct Folder {
     pub(super) folders: u32,
 }
 
+impl Inode {
+    fn new(number: Ino, node: &NewNode, mode: u32, time: Time) -> Inode {
+        let (uid, gid) = OWNER;
+        Inode {
+            node: Node::new(node),
+            attributes: Attributes { mode, uid, gid, accessed: time, modified: time },
+            changed: time,
+            created: time,
+            names: 0,
+            place: (number, Bytes::from(&b""[..])),
+        }
+    }
+}
+
 impl Node {
     fn new(new: &NewNode) -> Node {
         match new {
@@ -77,29 +118,38 @@ impl Node {
 impl Tree {
     /// Creates a tree with an empty root folder.
     pub(super) fn new() -> Tree {
-        let mut tree = Tree { inodes: BTreeMap::new(), next: ROOT, pages: 0 };
-        tree.create(ROOT, &NewNode::Folder, 0o755, Time::ZERO);
-        tree.inodes.get_mut(&ROOT).expect("it was created").names = 1;
-        tree
+        Tree { durable: Inodes::new(ROOT, 0o755), volatile: Inodes::new(SHM, 0o1777) }
     }
 
-    /// The number of the next new inode.
-    pub(super) fn next(&self) -> Ino {
-        self.next
+    fn device(&self, inode: Ino) -> &Inodes {
+        if inode.is_volatile() { &self.volatile } else { &self.durable }
     }
 
-    /// Number of pages that are occupied.
-    pub(super) fn pages(&self) -> u64 {
-        self.pages
+    fn device_mut(&mut self, inode: Ino) -> &mut Inodes {
+        if inode.is_volatile() { &mut self.volatile } else { &mut self.durable }
+    }
+
+    /// The number of the next new inode on the device of a folder.
+    pub(super) fn next(&self, folder: Ino) -> Ino {
+        self.device(folder).next
+    }
+
+    /// Number of pages that are occupied on the device of an inode.
+    pub(super) fn pages(&self, inode: Ino) -> u64 {
+        self.device(inode).pages
     }
 
     /// Approximate size in bytes.
     pub(super) fn weight(&self) -> u64 {
-        self.pages * PAGE + (self.inodes.len() * size_of::<Inode>()) as u64
+        self.durable.pages * PAGE + (self.durable.all.len() * size_of::<Inode>()) as u64
     }
 
     pub(super) fn inode(&self, inode: Ino) -> Result<&Inode> {
-        self.inodes.get(&inode).ok_or(Errno::ENOENT)
+        self.device(inode).all.get(&inode).map(|inode| &**inode).ok_or(Errno::ENOENT)
+    }
+
+    fn inode_mut(&mut self, inode: Ino) -> Option<&mut Inode> {
+        self.device_mut(inode).all.make_mut().get_mut(&inode).map(Shared::make_mut)
     }
 
     pub(super) fn folder(&self, inode: Ino) -> Result<&Folder> {
@@ -118,12 +168,28 @@ impl Tree {
         }
     }
 
-    /// A copy without the files that have no name.
+    /// A copy without the files that have no name or are volatile.
     pub(super) fn named(&self) -> Tree {
-        let mut tree = self.clone();
-        tree.inodes.retain(|_, inode| inode.names > 0);
-        tree.pages = tree.inodes.values().map(|inode| inode.node.pages()).sum();
+        let mut tree = Tree { durable: self.durable.clone(), ..Tree::new() };
+        let unnamed = self.durable.all.iter().filter(|(_, inode)| inode.names == 0);
+        unnamed.for_each(|(inode, _)| tree.remove(*inode));
         tree
+    }
+
+    /// The absolute path of an inode. With several names, it is the one given last.
+    pub(super) fn path(&self, mut inode: Ino) -> Result<Vec<u8>> {
+        let mut names = Vec::new();
+        while inode != ROOT && inode != SHM {
+            let (folder, name) = &self.inode(inode)?.place;
+            if self.folder(*folder).ok().and_then(|it| it.entries.get(name)) != Some(&inode) {
+                return Err(Errno::ENOENT);
+            }
+            names.push(&name[..]);
+            inode = *folder;
+        }
+        names.push(if inode == SHM { SHM_PATH } else { b"" });
+        names.reverse();
+        Ok(if names == [b""] { b"/".to_vec() } else { names.join(&b'/') })
     }
 
     /// Applies a change. Returns the inode that it leaves without a name, if any.
@@ -139,11 +205,17 @@ impl Tree {
             Edit::Unlink { folder, name } => self.detach(*folder, name, time),
             Edit::Rename { folder, name, new_folder, new_name } => {
                 let inode = *self.folder(*folder).ok()?.entries.get(name)?;
+                if let Some(new_name) = new_name.strip_prefix(b"/") {
+                    let other = *self.folder(*new_folder).ok()?.entries.get(new_name)?;
+                    self.attach(*folder, name, other, time);
+                    self.attach(*new_folder, &new_name.into(), inode, time);
+                    return None;
+                }
                 self.detach(*folder, name, time);
                 self.attach(*new_folder, new_name, inode, time)
             }
             Edit::SetAttributes { inode, attributes } => {
-                let inode = self.inodes.get_mut(inode)?;
+                let inode = self.inode_mut(*inode)?;
                 (inode.attributes, inode.changed) = (*attributes, time);
                 None
             }
@@ -157,8 +229,8 @@ impl Tree {
         }
     }
 
-    fn edit_content(&mut self, inode: Ino, edit: &Edit, time: Time) {
-        let Some(inode) = self.inodes.get_mut(&inode) else { return };
+    fn edit_content(&mut self, number: Ino, edit: &Edit, time: Time) {
+        let Some(inode) = self.inode_mut(number) else { return };
         let Node::File(content) = &mut inode.node else { return };
         let before = content.pages();
         match edit {
@@ -171,28 +243,25 @@ impl Tree {
             Edit::Punch { at, end, .. } => content.punch(*at..*end),
             _ => {}
         }
-        self.pages = self.pages - before + content.pages();
+        let after = content.pages();
         (inode.attributes.modified, inode.changed) = (time, time);
+        let device = self.device_mut(number);
+        device.pages = device.pages - before + after;
     }
 
-    fn create(&mut self, number: Ino, node: &NewNode, mode: u32, time: Time) {
-        let inode = Inode {
-            node: Node::new(node),
-            attributes: Attributes { mode, uid: 0, gid: 0, accessed: time, modified: time },
-            changed: time,
-            created: time,
-            names: 0,
-            place: (number, Bytes::from(&b""[..])),
-        };
-        self.next = self.next.max(Ino(number.0 + 1));
-        self.pages += inode.node.pages();
-        self.inodes.insert(number, inode);
+    /// Creates an inode without a name.
+    pub(super) fn create(&mut self, number: Ino, node: &NewNode, mode: u32, time: Time) {
+        let (inode, device) = (Inode::new(number, node, mode, time), self.device_mut(number));
+        device.next = device.next.max(Ino(number.0 + 1));
+        device.pages += inode.node.pages();
+        device.all.make_mut().insert(number, Shared::new(inode));
     }
 
     /// Removes an inode without a name.
     pub(super) fn remove(&mut self, inode: Ino) {
-        if let Some(inode) = self.inodes.remove(&inode) {
-            self.pages -= inode.node.pages();
+        let device = self.device_mut(inode);
+        if let Some(inode) = device.all.make_mut().remove(&inode) {
+            device.pages -= inode.node.pages();
         }
     }
 
@@ -204,7 +273,7 @@ impl Tree {
         let Some(entries) = self.edit_folder(folder, time) else { return Some(inode) };
         entries.entries.insert(name.clone(), inode);
         entries.folders += u32::from(is_folder);
-        let inode = self.inodes.get_mut(&inode)?;
+        let inode = self.inode_mut(inode)?;
         inode.names += 1;
         (inode.place, inode.changed) = ((folder, name.clone()), time);
         replaced
@@ -213,7 +282,7 @@ impl Tree {
     /// Removes a name. Returns the inode if it was the last one.
     fn detach(&mut self, folder: Ino, name: &Bytes, time: Time) -> Option<Ino> {
         let number = *self.folder(folder).ok()?.entries.get(name)?;
-        let inode = self.inodes.get_mut(&number)?;
+        let inode = self.inode_mut(number)?;
         inode.names -= 1;
         inode.changed = time;
         let (is_folder, unnamed) = (inode.node.is_folder(), inode.names == 0);
@@ -224,7 +293,7 @@ impl Tree {
     }
 
     fn edit_folder(&mut self, folder: Ino, time: Time) -> Option<&mut Folder> {
-        let inode = self.inodes.get_mut(&folder)?;
+        let inode = self.inode_mut(folder)?;
         let Node::Folder(folder) = &mut inode.node else { return None };
         (inode.attributes.modified, inode.changed) = (time, time);
         Some(folder)
@@ -233,6 +302,6 @@ impl Tree {
 
 impl fmt::Debug for Tree {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{} inodes with {} pages", self.inodes.len(), self.pages)
+        write!(formatter, "{} inodes with {} pages", self.durable.all.len(), self.durable.pages)
     }
 }

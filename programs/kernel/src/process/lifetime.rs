@@ -55,6 +55,7 @@ impl Kernel {
         let thread = self.add_thread(self.threads[parent].child(id));
         self.threads[thread].alternate_stack = self.threads[parent].alternate_stack;
         self.processes[id].pid = self.tid(thread);
+        self.files.fork(self.tid(thread));
         thread
     }
 
@@ -131,6 +132,7 @@ impl Kernel {
         self.processes.ended.push_back((id, status));
         self.timers.retain(|timer| timer.owner.process() != Some(id));
         self.within((id, None), |kernel| kernel.close_where(|_, _| true));
+        self.files.exit(self.processes[id].pid);
         self.resume_parent(id);
         self.leave_children(id);
         self.report_to_parent(id, status);

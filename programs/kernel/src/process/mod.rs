@@ -170,6 +170,7 @@ impl Kernel {
         }
         self.processes.first_launch = Arc::new(launch);
         self.process_mut().inherited.launch = self.processes.first_launch.clone();
+        self.enter_files();
         self
     }
 
@@ -214,6 +215,15 @@ impl Kernel {
         &self.processes[self.processes.running]
     }
 
+    /// The descriptors of any process.
+    pub(crate) fn descriptors_of(&self, id: ProcessId) -> &Table {
+        if id == self.processes.running {
+            &self.descriptors.table
+        } else {
+            &self.processes[id].table
+        }
+    }
+
     pub(crate) fn process_mut(&mut self) -> &mut Process {
         let running = self.processes.running;
         &mut self.processes[running]
@@ -233,6 +243,7 @@ impl Kernel {
             // The first exchange stores the state of the last process, and the second loads the next one.
             self.exchange_state(last);
             self.exchange_state(next);
+            self.files.switch_to(self.processes[next].pid);
         }
     }
 

@@ -26,7 +26,7 @@ fn flags_decide_which_files_can_be_opened() {
         ("folder", O_RDONLY | O_TRUNC, Errno::EISDIR),
         ("folder", O_RDONLY | O_CREAT, Errno::EISDIR),
         ("new/", O_RDWR | O_CREAT, Errno::EISDIR),
-        ("folder", O_RDWR | O_DIRECTORY | O_TMPFILE, Errno::EOPNOTSUPP),
+        ("folder", O_RDONLY | O_DIRECTORY | O_TMPFILE, Errno::EINVAL),
         ("folder", O_CREAT | O_DIRECTORY, Errno::EINVAL),
     ] {
         assert_eq!(files.open(at(path), flags, 0o644), Err(error), "{path} {flags:o}");

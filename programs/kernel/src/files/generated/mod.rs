@@ -1,0 +1,127 @@
+//! The generated files of `/dev`, `/etc`, `/proc` and `/sys`. None of them depends on the real computer.
+
+mod computer;
+mod processes;
+
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+
+use super::lower::{Body, Device};
+use crate::Kernel;
+use crate::process::USER;
+
+const DEVICES: [(&str, Device); 5] = [
+    ("full", Device::Full),
+    ("null", Device::Null),
+    ("random", Device::Random),
+    ("urandom", Device::Urandom),
+    ("zero", Device::Zero),
+];
+const DEVICE_LINKS: [(&str, &str); 4] = [
+    ("fd", "/proc/self/fd"),
+    ("stderr", "/proc/self/fd/2"),
+    ("stdin", "/proc/self/fd/0"),
+    ("stdout", "/proc/self/fd/1"),
+];
+
+/// Generates the content of a file.
+type Generator = fn(&Kernel) -> String;
+
+fn text(text: impl AsRef<[u8]>) -> Body {
+    Body::Text(text.as_ref().into())
+}
+
+fn link(target: impl AsRef<[u8]>) -> Body {
+    Body::Link(target.as_ref().into())
+}
+
+fn folder<T: ToString>(names: impl IntoIterator<Item = T>) -> Body {
+    Body::Names(names.into_iter().map(|name| name.to_string()).collect())
+}
+
+impl Kernel {
+    /// The generated file at an absolute path.
+    pub(super) fn generated(&self, path: &[u8]) -> Option<Body> {
+        let path = str::from_utf8(path).ok()?;
+        match path.split('/').skip(1).collect::<Vec<_>>()[..] {
+            ["dev"] => {
+                let devices = DEVICES.iter().map(|(name, _)| *name);
+                Some(folder(devices.chain(DEVICE_LINKS.map(|(name, _)| name)).chain(["shm"])))
+            }
+            ["dev", name] => {
+                let device = DEVICES.iter().find(|it| it.0 == name).map(|it| Body::Device(it.1));
+                device.or_else(|| DEVICE_LINKS.iter().find(|it| it.0 == name).map(|it| link(it.1)))
+            }
+            ["etc", name] => self.setting(name),
+            ["proc", "self"] => Some(link(self.pid().to_string())),
+            ["proc", "thread-self"] => {
+                Some(link(format!("{}/task/{}", self.pid(), self.tid(self.processes.thread?))))
+            }
+            ["proc", "mounts"] => Some(link("self/mounts")),
+            ["proc", pid, ref rest @ ..] if pid.starts_with(|it: char| it.is_ascii_digit()) => {
+                self.file_of_process(self.processes.find(pid.parse().ok()?)?, rest)
+            }
+            _ => self.file_of_computer(path),
+        }
+    }
+
+    fn file_of_computer(&self, path: &str) -> Option<Body> {
+        let rests = computer::FILES
+            .iter()
+            .filter_map(|(name, generate)| Some((name.strip_prefix(path)?, generate)));
+        let mut names = BTreeSet::new();
+        for (rest, generate) in rests {
+            if rest.is_empty() {
+                return Some(text(generate(self)));
+            }
+            names.extend(rest.strip_prefix('/').and_then(|rest| rest.split('/').next()));
+        }
+        let mut names: Vec<_> = names.into_iter().map(str::to_owned).collect();
+        if path == "/proc" {
+            names.extend(["mounts", "self", "thread-self"].map(str::to_owned));
+            names
+                .extend(self.processes.listed.iter().map(|id| self.processes[*id].pid.to_string()));
+        }
+        (!names.is_empty()).then_some(Body::Names(names))
+    }
+
+    /// A file of `/etc`.
+    fn setting(&self, name: &str) -> Option<Body> {
+        Some(match name {
+            "gai.conf" => text(""),
+            "group" => text(format!("root:x:0:\nuser:x:{USER}:\nnogroup:x:65534:\n")),
+            "host.conf" => text("multi on\n"),
+            "hostname" => text(format!("{}\n", self.launch().host_name)),
+            "hosts" => text(self.hosts_file()),
+            "localtime" => text(universal_time()),
+            "nsswitch.conf" => {
+                let databases = ["passwd", "group", "hosts", "networks", "protocols", "services"];
+                text(databases.map(|database| format!("{database}: files\n")).concat())
+            }
+            "passwd" => text(format!(
+                "root:x:0:0:root:/root:/bin/sh\nuser:x:{USER}:{USER}:user:/:/bin/sh\n\
+                 nobody:x:65534:65534:nobody:/:/bin/false\n"
+            )),
+            // No server listens there. All names are in `hosts`.
+            "resolv.conf" => text("nameserver 127.0.0.1\noptions timeout:1 attempts:1\n"),
+            "timezone" => text("Etc/UTC\n"),
+            _ => return None,
+        })
+    }
+
+    fn hosts_file(&self) -> String {
+        let mut lines = String::from("127.0.0.1 localhost\n");
+        for node in (0..self.nodes).map(stormglass_machine::NodeId) {
+            writeln!(lines, "{} node-{}", crate::address_of(node), node.0).expect("a text grows");
+        }
+        lines
+    }
+}
+
+/// The time zone UTC in the format of RFC 8536.
+fn universal_time() -> Vec<u8> {
+    // One type of local time with a name of four bytes, and no transitions.
+    let counts = [0_u32, 0, 0, 0, 1, 4].map(u32::to_be_bytes);
+    let block = [&b"TZif2"[..], &[0; 15], counts.as_flattened(), &[0; 6], b"UTC\0"].concat();
+    [&block[..], &block, b"\nUTC0\n"].concat()
+}

@@ -1,0 +1,199 @@
+//! The folders of processes and threads in `/proc`: proc_pid(5).
+
+use std::ops::Range;
+
+use super::computer::sizes;
+use super::{folder, link, text};
+use crate::files::lower::Body;
+use crate::files::{Handle, PathAt};
+use crate::process::{INIT, USER};
+use crate::{Kernel, ProcessId, ThreadId};
+
+const NAMES: [&str; 18] = [
+    "cgroup",
+    "cmdline",
+    "comm",
+    "cwd",
+    "environ",
+    "exe",
+    "fd",
+    "io",
+    "limits",
+    "maps",
+    "mountinfo",
+    "mounts",
+    "root",
+    "smaps",
+    "stat",
+    "statm",
+    "status",
+    "task",
+];
+
+/// The path and the type of each file system.
+const MOUNTS: [(&str, &str); 5] =
+    [("/", "ext4"), ("/dev", "tmpfs"), ("/dev/shm", "tmpfs"), ("/proc", "proc"), ("/sys", "sysfs")];
+
+/// The memory that each process seems to use, in bytes. The true size would differ between runs.
+const USED: u64 = 16 << 20;
+const PAGE: u64 = 4096;
+
+impl Kernel {
+    /// Sets the addresses of the first stack of each process. The C library finds them in `/proc/self/maps`.
+    pub fn set_stack(&mut self, stack: Range<u64>) {
+        self.files.stack = stack;
+    }
+
+    pub(super) fn file_of_process(&self, id: ProcessId, path: &[&str]) -> Option<Body> {
+        let threads = &self.processes[id].threads;
+        match path {
+            ["task"] => Some(folder(threads.iter().map(|thread| self.tid(*thread)))),
+            ["task", tid, rest @ ..] => {
+                let tid = tid.parse::<i32>().ok()?;
+                let thread = threads.iter().find(|thread| self.tid(**thread) == tid)?;
+                self.file_of_thread(id, Some(*thread), rest)
+            }
+            _ => self.file_of_thread(id, threads.first().copied(), path),
+        }
+    }
+
+    fn file_of_thread(
+        &self,
+        id: ProcessId,
+        thread: Option<ThreadId>,
+        path: &[&str],
+    ) -> Option<Body> {
+        let (process, table) = (&self.processes[id], self.descriptors_of(id));
+        let launch = &process.inherited.launch;
+        Some(match path {
+            [] => folder(NAMES),
+            ["cgroup"] => text("0::/\n"),
+            ["cmdline"] => text(terminated(&launch.arguments)),
+            ["comm"] => text(self.name_of(thread) + "\n"),
+            ["cwd"] => self.link_to(self.files.working_folder_of(process.pid)?.clone()),
+            ["environ"] => text(terminated(&launch.environment)),
+            ["exe"] => self.link_to_executable(&launch.executable)?,
+            ["fd"] => folder(table.entries().map(|(descriptor, _)| descriptor)),
+            ["fd", number] => {
+                let object = table.get(number.parse().ok()?).ok()?.object;
+                self.link_to(self.handle_of_object(object).ok()?)
+            }
+            ["io"] => {
+                let names = ["rchar", "wchar", "syscr", "syscw", "read_bytes", "write_bytes"];
+                text(
+                    names.map(|name| format!("{name}: 0\n")).concat()
+                        + "cancelled_write_bytes: 0\n",
+                )
+            }
+            ["limits"] => text(self.limits(id)),
+            ["maps"] => text(self.stack_line()),
+            ["mountinfo"] => text(mounts(|number, path, kind| {
+                format!("{number} 1 0:{number} / {path} rw - {kind} {kind} rw\n")
+            })),
+            ["mounts"] => text(mounts(|_, path, kind| format!("{kind} {path} {kind} rw 0 0\n"))),
+            ["root"] => link("/"),
+            ["smaps"] => text(self.stack_line() + &sizes(&[("Rss", USED), ("Private_Dirty", 0)])),
+            ["stat"] => text(self.stat_line(id, thread)),
+            ["statm"] => text(format!("{0} {0} 0 0 0 {0} 0\n", USED / PAGE)),
+            ["status"] => text(self.status_lines(id, thread)),
+            _ => return None,
+        })
+    }
+
+    fn link_to(&self, file: Handle) -> Body {
+        let path = self.files.path_of(&file).unwrap_or_else(|_| b"/ (deleted)".to_vec());
+        Body::Descriptor(path[..].into(), file)
+    }
+
+    /// A function has no executable of its own, and runs in that of the test.
+    fn link_to_executable(&self, path: &[u8]) -> Option<Body> {
+        if !path.starts_with(b"/") {
+            return Some(link(self.files.real.as_ref()?.executable.as_deref()?));
+        }
+        Some(link(self.files.realpath(PathAt::from(path)).as_deref().unwrap_or(path)))
+    }
+
+    fn name_of(&self, thread: Option<ThreadId>) -> String {
+        let name = thread.map(|thread| self.threads[thread].name).unwrap_or_default();
+        String::from_utf8_lossy(name.split(|byte| *byte == 0).next().unwrap_or_default()).into()
+    }
+
+    fn state_of(&self, id: ProcessId, thread: Option<ThreadId>) -> &'static str {
+        match thread {
+            None => "Z (zombie)",
+            Some(_) if self.processes[id].stopped.is_some() => "T (stopped)",
+            Some(thread) if self.threads[thread].waits.is_some() => "S (sleeping)",
+            Some(_) => "R (running)",
+        }
+    }
+
+    /// The numbers of a thread, its process and its parent.
+    fn numbers_of(&self, id: ProcessId, thread: Option<ThreadId>) -> [i32; 3] {
+        let process = &self.processes[id];
+        let parent = process.parent.map_or(INIT, |parent| self.processes[parent].pid);
+        [thread.map_or(process.pid, |thread| self.tid(thread)), process.pid, parent]
+    }
+
+    fn stat_line(&self, id: ProcessId, thread: Option<ThreadId>) -> String {
+        let (process, [tid, _, parent]) = (&self.processes[id], self.numbers_of(id, thread));
+        let (name, state) = (self.name_of(thread), &self.state_of(id, thread)[..1]);
+        let (group, session) = (process.inherited.group, process.inherited.session);
+        let (threads, stack) = (process.threads.len(), self.files.stack.end.saturating_sub(PAGE));
+        format!(
+            "{tid} ({name}) {state} {parent} {group} {session} 0 -1 0 0 0 0 0 0 0 0 0 20 0 {threads} 0 0 \
+             {USED} {} {} 0 0 {stack} 0 0 0 0 0 0 0 0 0 17{}\n",
+            USED / PAGE,
+            u64::MAX,
+            " 0".repeat(14),
+        )
+    }
+
+    fn status_lines(&self, id: ProcessId, thread: Option<ThreadId>) -> String {
+        let [tid, pid, parent] = self.numbers_of(id, thread);
+        let (name, state) = (self.name_of(thread), self.state_of(id, thread));
+        let (user, threads) = (format!("\t{USER}").repeat(4), self.processes[id].threads.len());
+        let used = ["VmPeak", "VmSize", "VmHWM", "VmRSS", "RssAnon", "VmData"];
+        let memory = sizes(&used.map(|name| (name, USED))) + &sizes(&[("VmSwap", 0)]);
+        format!(
+            "Name:\t{name}\nState:\t{state}\nTgid:\t{pid}\nPid:\t{tid}\nPPid:\t{parent}\nTracerPid:\t0\n\
+             Uid:{user}\nGid:{user}\nGroups:\t{USER}\n{memory}Threads:\t{threads}\n\
+             Cpus_allowed:\t3\nCpus_allowed_list:\t0-1\nMems_allowed:\t1\nMems_allowed_list:\t0\n"
+        )
+    }
+
+    fn limits(&self, id: ProcessId) -> String {
+        let line = |name: &str, [soft, hard]: [&str; 2], unit: &str| {
+            format!("{name:25} {soft:20} {hard:20} {unit:10}\n")
+        };
+        let limits = [
+            ("Max stack size", libc::RLIMIT_STACK, "bytes"),
+            ("Max processes", libc::RLIMIT_NPROC, "processes"),
+            ("Max open files", libc::RLIMIT_NOFILE, "files"),
+            ("Max address space", libc::RLIMIT_AS, "bytes"),
+        ];
+        let lines = limits.map(|(name, resource, unit)| {
+            let print =
+                |limit| if limit == u64::MAX { "unlimited".into() } else { format!("{limit}") };
+            let [soft, hard] = self.limit(id, resource).map(print);
+            line(name, [&soft, &hard], unit)
+        });
+        line("Limit", ["Soft Limit", "Hard Limit"], "Units") + &lines.concat()
+    }
+
+    /// The only mapping that is listed.
+    fn stack_line(&self) -> String {
+        match &self.files.stack {
+            stack if stack.is_empty() => String::new(),
+            Range { start, end } => format!("{start:x}-{end:x} rw-p 00000000 00:00 0 [stack]\n"),
+        }
+    }
+}
+
+/// Texts with a zero byte after each.
+fn terminated(texts: &[Vec<u8>]) -> Vec<u8> {
+    texts.iter().flat_map(|text| text.iter().copied().chain([0])).collect()
+}
+
+fn mounts(line: impl Fn(u32, &str, &str) -> String) -> String {
+    (1..).zip(MOUNTS).map(|(number, (path, kind))| line(number, path, kind)).collect()
+}

@@ -1,0 +1,210 @@
+//! The files with which nodes start.
+
+use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
+use std::{env, fs};
+
+use super::lower::split;
+use super::path::Follow;
+use super::real::{Mount, RealDisk};
+use super::shared::hash_of;
+use super::{Bytes, Files, O_CREAT, O_TRUNC, O_WRONLY, Tree};
+use crate::{Errno, Result};
+
+/// The real folders with programs, libraries and their settings.
+const SYSTEM: [&str; 8] = ["/bin", "/etc", "/lib", "/lib64", "/nix", "/opt", "/sbin", "/usr"];
+/// Maximum length of a chain of symbolic links that becomes visible.
+const LINKS_MAX: usize = 40;
+
+/// The files of a new node: real ones, generated ones, and those that a test gives or prepares.
+///
+/// No call of a node changes a real file. Clones share the given files, and all that they have learnt
+/// about real ones.
+///
+/// ```
+/// use stormglass_kernel::files::Layout;
+///
+/// let layout = Layout::system().file("/etc/api.conf", "port = 80", 0o644)?;
+/// assert_eq!(layout.files().load("/etc/api.conf".into())?, b"port = 80");
+/// # Ok::<(), stormglass_kernel::Errno>(())
+/// ```
+#[derive(Clone, Debug)]
+pub struct Layout {
+    real: Arc<RealDisk>,
+    tree: Tree,
+}
+
+impl Default for Layout {
+    fn default() -> Layout {
+        Layout::new()
+    }
+}
+
+impl Layout {
+    /// An empty folder `/tmp`, and the generated files in `/dev`, `/etc`, `/proc` and `/sys`.
+    pub fn new() -> Layout {
+        let mut files = Files::new(&[]);
+        files.umask(0);
+        files.mkdir("/tmp".into(), 0o1777).expect("the folder is new");
+        Layout { real: Arc::default(), tree: files.tree }
+    }
+
+    /// Like [`new`](Layout::new). The system folders, such as `/usr`, and the running executable are
+    /// [visible](Layout::visible).
+    pub fn system() -> Layout {
+        let mut layout = SYSTEM.iter().fold(Layout::new(), Layout::visible);
+        if let Ok(executable) = env::current_exe() {
+            layout = layout.visible(&executable);
+            layout.real_mut().executable = bytes_of(&executable);
+        }
+        layout
+    }
+
+    /// Lets nodes read a real file or folder at its own path. Changes fail with `EROFS`. A path that
+    /// does not exist has no effect.
+    #[must_use]
+    pub fn visible(mut self, real: impl AsRef<Path>) -> Layout {
+        let Ok(mut path) = std::path::absolute(real) else { return self };
+        for _ in 0..LINKS_MAX {
+            let Some(real) = without_links_on_the_way(&path) else { break };
+            if !path.components().any(|part| part == Component::ParentDir) {
+                self.add(&path, &real, false);
+            }
+            self.add(&real, &real, false);
+            let Ok(target) = fs::read_link(&real) else { break };
+            path = real.with_file_name(target);
+        }
+        self
+    }
+
+    /// Makes a real folder [visible](Layout::visible). A node that works in `/` also reads there the
+    /// relative paths that it lacks.
+    #[must_use]
+    pub fn package(self, real: impl AsRef<Path>) -> Layout {
+        let Ok(real) = fs::canonicalize(real) else { return self };
+        if real == Path::new("/") || real == Path::new("/tmp") {
+            return self;
+        }
+        let mut layout = self.visible(&real);
+        layout.real_mut().package = bytes_of(&real);
+        layout
+    }
+
+    /// Shows a real file or folder at another path. Each node can change it, and sees only its own changes.
+    /// Real folders cannot be moved or removed. A real path that does not exist has no effect.
+    #[must_use]
+    pub fn mount(mut self, path: impl AsRef<Path>, real: impl AsRef<Path>) -> Layout {
+        if let Ok(real) = fs::canonicalize(real) {
+            self.add(&Path::new("/").join(path), &real, true);
+        }
+        self
+    }
+
+    /// [Mounts](Layout::mount) a real folder as `/`, such as an unpacked container image. Hides all real
+    /// files that were visible before.
+    #[must_use]
+    pub fn root(mut self, real: impl AsRef<Path>) -> Layout {
+        self.real = Arc::default();
+        self.mount("/", real)
+    }
+
+    fn add(&mut self, at: &Path, real: &Path, is_writable: bool) {
+        let Some(at) = bytes_of(at) else { return };
+        let mounts = &mut self.real_mut().mounts;
+        mounts.retain(|mount| mount.at != at);
+        mounts.push(Mount { at, real: real.to_owned(), is_writable });
+    }
+
+    fn real_mut(&mut self) -> &mut RealDisk {
+        let real = Arc::make_mut(&mut self.real);
+        real.forget();
+        real
+    }
+
+    /// Gives nodes a folder in which they can create files, and the folders above it.
+    pub fn folder(self, path: impl AsRef<[u8]>) -> Result<Layout> {
+        self.give(|files| files.give_folder(path.as_ref()))
+    }
+
+    /// Gives nodes a file with these permissions, and the folders above it. It hides a real or generated
+    /// file of the same name. Fails with `EROFS` in `/dev`, `/proc` and `/sys`.
+    pub fn file(
+        self,
+        path: impl AsRef<[u8]>,
+        content: impl AsRef<[u8]>,
+        mode: u32,
+    ) -> Result<Layout> {
+        let path = [b"/", path.as_ref()].concat();
+        self.give(|files| {
+            files.give_folder(split(&path).0)?;
+            match files.unlink((&path).into()) {
+                Ok(()) | Err(Errno::ENOENT) => {}
+                Err(error) => return Err(error),
+            }
+            let file = files.open((&path).into(), O_WRONLY | O_CREAT | O_TRUNC, mode)?;
+            if files.write(file, content.as_ref())? < content.as_ref().len() {
+                return Err(Errno::ENOSPC);
+            }
+            files.close(file)
+        })
+    }
+
+    fn give(mut self, change: impl FnOnce(&mut Files) -> Result<()>) -> Result<Layout> {
+        let mut files = self.files();
+        files.is_given = true;
+        files.umask(0);
+        change(&mut files)?;
+        self.tree = files.tree.named();
+        Ok(self)
+    }
+
+    /// Starts with the files that another node has left, instead of those that were given so far. Nodes
+    /// share them until they change them.
+    #[must_use]
+    pub fn prepared(mut self, files: &Files) -> Layout {
+        self.tree = files.tree.named();
+        // Processes that are forked later inherit the hashes.
+        hash_of(&self.tree);
+        self
+    }
+
+    /// The real paths that its nodes have looked up, whether they exist or not. Each comes with true if it is
+    /// a folder that was listed.
+    pub fn consulted(&self) -> Vec<(PathBuf, bool)> {
+        self.real.consulted()
+    }
+
+    /// Creates the files of a node. Copies none of them.
+    pub fn files(&self) -> Files {
+        Files { tree: self.tree.clone(), real: Some(self.real.clone()), ..Files::new(&[]) }
+    }
+}
+
+impl Files {
+    fn give_folder(&mut self, path: &[u8]) -> Result<()> {
+        let path = [b"/", path, b"/"].concat();
+        for end in (1..path.len()).filter(|end| path[*end] == b'/') {
+            let folder = (&path[..=end]).into();
+            match self.resolve(folder, Follow::Always) {
+                Ok(found) if found.inode().is_volatile() => return Err(Errno::EROFS),
+                Ok(found) => drop(self.own(&found)?),
+                Err(_) => self.mkdir(folder, 0o755)?,
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The path of an existing file with no symbolic link before its last part.
+fn without_links_on_the_way(path: &Path) -> Option<PathBuf> {
+    fs::symlink_metadata(path).ok()?;
+    match path.parent().zip(path.file_name()) {
+        Some((folder, name)) => Some(fs::canonicalize(folder).ok()?.join(name)),
+        None => fs::canonicalize(path).ok(),
+    }
+}
+
+/// A path without needless slashes and dots.
+fn bytes_of(path: &Path) -> Option<Bytes> {
+    Some(path.components().collect::<PathBuf>().to_str()?.as_bytes().into())
+}

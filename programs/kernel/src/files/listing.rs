@@ -1,0 +1,107 @@
+//! The entries of folders.
+
+use std::collections::BTreeMap;
+
+use super::lower::{Body, Handle, join};
+use super::path::{Follow, Generate};
+use super::shared::hash_of;
+use super::tree::ROOT;
+use super::{Bytes, FileId, Files, Ino, S_IFDIR, Stat};
+use crate::{Errno, Result};
+
+/// An entry of a folder.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Entry {
+    /// The name.
+    pub name: Bytes,
+    /// Number of the inode.
+    pub inode: Ino,
+    /// The type, such as [`S_IFREG`](super::S_IFREG), [`S_IFDIR`] or [`S_IFLNK`](super::S_IFLNK).
+    pub file_type: u32,
+}
+
+impl Files {
+    /// The entries of an open folder in the order of their names, after `.` and `..`.
+    pub fn list(&self, folder: FileId) -> Result<Vec<Entry>> {
+        self.entries(&self.current(&self.file(folder)?.handle), None)
+    }
+
+    fn entries(&self, folder: &Handle, generate: Generate<'_>) -> Result<Vec<Entry>> {
+        let entry = |name: &[u8]| {
+            let found = self.look_up(folder, name, generate).ok()??;
+            let file_type = self.file_type(&found).ok()?;
+            Some(Entry { name: name.into(), inode: found.inode(), file_type })
+        };
+        if self.file_type(folder)? != S_IFDIR {
+            return Err(Errno::ENOTDIR);
+        }
+        let mut entries = BTreeMap::new();
+        let lower = self.real.as_ref().and_then(|real| real.find(&self.path_of(folder).ok()?));
+        let real = self.real.iter().zip(&lower).flat_map(|(real, lower)| real.entries(lower));
+        let mut add = |name: &[u8]| entries.extend(entry(name).map(|it| (it.name.clone(), it)));
+        real.for_each(|entry| add(&entry.name));
+        if let Handle::Own(inode) = folder {
+            self.tree.folder(*inode)?.entries.keys().for_each(|name| add(name));
+        }
+        // The names that the folder had when it was found may be out of date.
+        if let (Some(Body::Names(_)), Some(generate)) = (folder.body(), generate)
+            && let Some(Body::Names(names)) = generate(&self.path_of(folder)?)
+        {
+            names.iter().for_each(|name| add(name.as_bytes()));
+        }
+        Ok([entry(b"."), entry(b"..")].into_iter().flatten().chain(entries.into_values()).collect())
+    }
+
+    /// The entries of an open folder in the order of `getdents`. In the tree it is that of a salted hash, as
+    /// in ext4.
+    pub(super) fn list_unsorted(
+        &self,
+        folder: FileId,
+        generate: Generate<'_>,
+    ) -> Result<Vec<Entry>> {
+        let folder = self.current(self.file(folder)?.usable()?);
+        let mut entries = self.entries(&folder, generate)?;
+        if let (Handle::Own(inode), Some(named)) = (folder, entries.get_mut(2..)) {
+            if self.tree.inode(inode)?.names == 0 {
+                return Err(Errno::ENOENT);
+            }
+            named.sort_by_cached_key(|entry| hash_of((self.salt, &entry.name)));
+        }
+        Ok(entries)
+    }
+
+    /// The paths and attributes of all files that the node has created, changed or was given. A folder
+    /// comes before its entries, and they come in the order of their names.
+    pub fn all(&self) -> Vec<(Vec<u8>, Stat)> {
+        let (mut all, mut left) = (Vec::new(), vec![(b"/".to_vec(), ROOT)]);
+        while let Some((path, inode)) = left.pop() {
+            let entries = self.tree.folder(inode).into_iter().flat_map(|it| &it.entries).rev();
+            let entries = entries.filter(|(_, inode)| !self.is_whiteout(**inode));
+            left.extend(entries.map(|(name, inode)| (join(&path, name), *inode)));
+            all.extend(self.stat_inode(inode).map(|stat| (path, stat)));
+        }
+        all
+    }
+
+    /// The whole content of a file.
+    pub fn load(&self, path: super::PathAt<'_>) -> Result<Vec<u8>> {
+        self.load_handle(&self.resolve(path, Follow::Always)?)
+    }
+
+    pub(super) fn load_handle(&self, file: &Handle) -> Result<Vec<u8>> {
+        match file.body() {
+            None => {
+                let content = self.tree.content(file.inode())?;
+                let mut bytes = Vec::new();
+                bytes.try_reserve_exact(content.length() as usize).map_err(|_| Errno::ENOMEM)?;
+                bytes.resize(content.length() as usize, 0);
+                content.read(0, &mut bytes);
+                Ok(bytes)
+            }
+            Some(Body::RealFile(path)) => super::real::load(path),
+            Some(Body::Text(text)) => Ok(text.to_vec()),
+            Some(Body::RealFolder(..) | Body::Way | Body::Names(_)) => Err(Errno::EISDIR),
+            Some(_) => Err(Errno::EINVAL),
+        }
+    }
+}

@@ -1,0 +1,180 @@
+//! The visible parts of the real disk. No other module touches it, and this one only reads.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File, Metadata};
+use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::time::UNIX_EPOCH;
+
+use stormglass_machine::Time;
+
+use super::content::PAGE;
+use super::lower::{Body, Lower, is_inside, join, split};
+use super::{Bytes, Entry, OWNER, S_IFREG};
+use crate::{Errno, Result};
+
+/// The folders that the real kernel generates. They are never visible.
+const OF_THE_KERNEL: [&str; 3] = ["/dev", "/proc", "/sys"];
+
+/// A real file or folder, and its path in a node.
+#[derive(Clone, Debug)]
+pub(super) struct Mount {
+    pub(super) at: Bytes,
+    /// Only its last part may be a symbolic link.
+    pub(super) real: PathBuf,
+    pub(super) is_writable: bool,
+}
+
+/// The real files of all nodes that have the same [`Layout`](super::Layout).
+#[derive(Debug, Default)]
+pub(super) struct RealDisk {
+    pub(super) mounts: Vec<Mount>,
+    /// The folder of the node in which relative paths are looked up that the tree lacks.
+    pub(super) package: Option<Bytes>,
+    /// The path of the running executable, if it is visible.
+    pub(super) executable: Option<Bytes>,
+    /// By path in the node. Each real file is looked at once.
+    known: Mutex<BTreeMap<Bytes, Option<Arc<Lower>>>>,
+}
+
+impl Clone for RealDisk {
+    /// The copy is about to get other mounts, so it knows no files.
+    fn clone(&self) -> RealDisk {
+        let (mounts, package) = (self.mounts.clone(), self.package.clone());
+        RealDisk { mounts, package, executable: self.executable.clone(), known: Mutex::default() }
+    }
+}
+
+impl RealDisk {
+    /// Forgets the files that were looked at.
+    pub(super) fn forget(&mut self) {
+        self.known = Mutex::default();
+    }
+
+    /// The file at an absolute path of the node. Follows no symbolic link.
+    pub(super) fn find(&self, path: &[u8]) -> Option<Arc<Lower>> {
+        let is_related = |mount: &Mount| is_inside(path, &mount.at) || is_inside(&mount.at, path);
+        if !self.mounts.iter().any(is_related) {
+            return None;
+        }
+        let known = || self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(found) = known().get(path) {
+            return found.clone();
+        }
+        let found = self.look_at(path).or_else(|| self.way(path)).map(Arc::new);
+        known().insert(path.into(), found.clone());
+        found
+    }
+
+    fn look_at(&self, path: &[u8]) -> Option<Lower> {
+        if let Some(mount) = self.mounts.iter().rfind(|mount| *mount.at == *path) {
+            return describe(path, mount.real.clone(), mount.is_writable);
+        }
+        let (folder, name) = split(path);
+        let folder = self.find((!name.is_empty()).then_some(folder)?)?;
+        let Body::RealFolder(real, _) = &folder.body else { return None };
+        describe(path, real.join(str::from_utf8(name).ok()?), folder.is_writable)
+    }
+
+    fn way(&self, path: &[u8]) -> Option<Lower> {
+        let leads_on = |mount: &Mount| *mount.at != *path && is_inside(&mount.at, path);
+        let way = || Lower { is_writable: true, ..Lower::new(path, Body::Way) };
+        self.mounts.iter().any(leads_on).then(way)
+    }
+
+    /// The real paths that were looked up, whether they exist or not, each with true if it was listed.
+    pub(super) fn consulted(&self) -> Vec<(PathBuf, bool)> {
+        let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let consulted = known.iter().filter_map(|(path, found)| {
+            let mounts = self.mounts.iter().filter(|mount| is_inside(path, &mount.at));
+            let mount = mounts.max_by_key(|mount| mount.at.len())?;
+            let rest = str::from_utf8(&path[mount.at.len()..]).ok()?;
+            let mut real = mount.real.clone();
+            real.extend(rest.split('/').filter(|part| !part.is_empty()));
+            let body = found.as_ref().map(|found| &found.body);
+            Some((real, matches!(body, Some(Body::RealFolder(_, list)) if list.get().is_some())))
+        });
+        consulted.collect()
+    }
+
+    /// The entries of a real folder.
+    pub(super) fn entries<'a>(&self, folder: &'a Lower) -> &'a [Entry] {
+        let Body::RealFolder(real, entries) = &folder.body else { return &[] };
+        entries.get_or_init(|| {
+            let entry = |entry: fs::DirEntry| {
+                let name = Bytes::from(entry.file_name().to_str()?.as_bytes());
+                let found = self.find(&join(&folder.path, &name))?;
+                Some(Entry { name, inode: found.stat.inode, file_type: found.file_type() })
+            };
+            fs::read_dir(real).into_iter().flatten().flatten().filter_map(entry).collect()
+        })
+    }
+}
+
+/// Describes a real file without the attributes that differ between copies of it. Devices, pipes and
+/// sockets stay hidden.
+fn describe(path: &[u8], real: PathBuf, is_writable: bool) -> Option<Lower> {
+    if OF_THE_KERNEL.iter().any(|folder| real.starts_with(folder)) {
+        return None;
+    }
+    let metadata = fs::symlink_metadata(&real).ok()?;
+    let body = match metadata.file_type() {
+        kind if kind.is_file() => Body::RealFile(real),
+        kind if kind.is_dir() => Body::RealFolder(real, OnceLock::new()),
+        _ => Body::Link(fs::read_link(real).ok()?.to_str()?.as_bytes().into()),
+    };
+    let mut lower = Lower { is_writable, ..Lower::new(path, body) };
+    let stat = &mut lower.stat;
+    if is_writable {
+        (stat.attributes.uid, stat.attributes.gid) = OWNER;
+    }
+    if metadata.is_file() {
+        let age = metadata.modified().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+        let time = Time::ZERO + age.unwrap_or_default();
+        (stat.attributes.accessed, stat.attributes.modified) = (time, time);
+        (stat.changed, stat.created) = (time, time);
+        stat.attributes.mode = S_IFREG | permissions(&metadata);
+        (stat.length, stat.blocks) = (metadata.len(), metadata.len().div_ceil(PAGE) * (PAGE / 512));
+    }
+    Some(lower)
+}
+
+#[cfg(unix)]
+fn permissions(metadata: &Metadata) -> u32 {
+    std::os::unix::fs::MetadataExt::mode(metadata) & 0o777
+}
+
+#[cfg(not(unix))]
+fn permissions(_: &Metadata) -> u32 {
+    0o755
+}
+
+/// Opens a real file for reading.
+pub(super) fn open(real: &Path) -> Result<File> {
+    File::open(real).map_err(errno_of)
+}
+
+/// Reads until the buffer is full or the file ends.
+pub(super) fn read(mut file: &File, at: u64, into: &mut [u8]) -> Result<usize> {
+    file.seek(SeekFrom::Start(at)).map_err(errno_of)?;
+    let mut done = 0;
+    while done < into.len() {
+        match file.read(&mut into[done..]) {
+            Ok(0) => break,
+            Ok(count) => done += count,
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            Err(error) => return Err(errno_of(error)),
+        }
+    }
+    Ok(done)
+}
+
+/// Reads a whole file.
+pub(super) fn load(real: &Path) -> Result<Vec<u8>> {
+    fs::read(real).map_err(errno_of)
+}
+
+fn errno_of(error: io::Error) -> Errno {
+    error.raw_os_error().map_or(Errno::EIO, Errno)
+}

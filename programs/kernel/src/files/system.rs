@@ -1,0 +1,226 @@
+//! The files as the processes of a kernel see them: with descriptors, devices and generated files.
+
+use std::path::PathBuf;
+
+use super::lower::{Body, Device, Handle, Lower, is_inside};
+use super::open::{Opening, effective};
+use super::path::Follow;
+use super::*;
+use crate::descriptors::{Object, ObjectId};
+use crate::{Errno, Kernel, Result, Wait};
+
+/// An executable file.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Image {
+    /// Its absolute path in the node, without symbolic links.
+    pub path: Vec<u8>,
+    /// Its content.
+    pub content: ImageContent,
+}
+
+/// The place of the bytes of an [`Image`].
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum ImageContent {
+    /// A file of the real disk.
+    Real(PathBuf),
+    /// A copy of a file of the node.
+    Bytes(Vec<u8>),
+}
+
+/// A file system. The value is its device number.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Mounted {
+    Disk = 1,
+    Memory,
+    Real,
+    Proc,
+    Sys,
+    /// The objects without a name.
+    Objects,
+}
+
+/// The attributes of a file of any kind.
+pub(crate) struct Status {
+    pub(crate) stat: Stat,
+    pub(crate) mounted: Mounted,
+    /// The major and the minor number of a device.
+    pub(crate) device: [u32; 2],
+}
+
+impl Kernel {
+    /// Prepares the files for the first process. Called whenever they or its launch are replaced.
+    pub(crate) fn enter_files(&mut self) {
+        // The program's random numbers stay as they are.
+        self.files.salt = self.rng.clone().next_u64();
+        let folder = self.launch().working_folder.clone();
+        if let Ok(folder) = self.find_file((&folder).into(), true) {
+            self.files.work_in(folder).ok();
+        }
+    }
+
+    #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+    fn generated(&self, _: &[u8]) -> Option<Body> {
+        None
+    }
+
+    /// The file to which a path leads. `follow` says whether a symbolic link stands for its target.
+    pub(crate) fn find_file(&self, path: PathAt<'_>, follow: bool) -> Result<Handle> {
+        self.files.find(path, Follow::at_end(follow), Some(&|path| self.generated(path)))
+    }
+
+    /// The file behind a descriptor of any kind.
+    pub(crate) fn handle_of(&self, descriptor: i32) -> Result<Handle> {
+        self.handle_of_object(self.descriptors.find(descriptor)?)
+    }
+
+    pub(super) fn handle_of_object(&self, id: ObjectId) -> Result<Handle> {
+        let device = |path: &str, device| Lower::new(path.as_bytes(), Body::Device(device)).into();
+        let anonymous = |kind| (0, id, Some(kind));
+        let (file_type, number, kind) = match &self.descriptors.get(id).object {
+            Object::File(file) => return self.files.handle(*file).cloned(),
+            Object::Null => return Ok(device("/dev/null", Device::Null)),
+            Object::Zeros => return Ok(device("/dev/zero", Device::Zero)),
+            Object::Full => return Ok(device("/dev/full", Device::Full)),
+            Object::Random => return Ok(device("/dev/urandom", Device::Urandom)),
+            Object::Pipe(pipe) if pipe.access != O_RDWR => {
+                (S_IFIFO, pipe.other.map_or(id, |other| other.min(id)), None)
+            }
+            Object::Console => (S_IFIFO, id, None),
+            Object::Counter(_) => anonymous("[eventfd]"),
+            Object::Epoll(_) => anonymous("[eventpoll]"),
+            Object::Signals(_) => anonymous("[signalfd]"),
+            Object::Timer => anonymous("[timerfd]"),
+            Object::Inotify(_) => anonymous("inotify"),
+            _ => (S_IFSOCK, id, None),
+        };
+        let inode = number as u64 + 1;
+        let (name, mode) = match kind {
+            Some(kind) => (format!("anon_inode:{kind}"), 0o600),
+            None if file_type == S_IFIFO => (format!("pipe:[{inode}]"), 0o600),
+            None => (format!("socket:[{inode}]"), 0o777),
+        };
+        let mut lower = Lower::new(name.as_bytes(), Body::Object(id));
+        let attributes = &mut lower.stat.attributes;
+        (attributes.mode, (attributes.uid, attributes.gid)) = (file_type | mode, OWNER);
+        Ok(lower.into())
+    }
+
+    pub(crate) fn status(&self, file: &Handle) -> Result<Status> {
+        let (mut stat, mut device) = (self.files.stat_handle(file)?, [0; 2]);
+        let mounted = match file {
+            Handle::Own(inode) if inode.is_volatile() => Mounted::Memory,
+            Handle::Own(_) => Mounted::Disk,
+            Handle::Lower(lower) => match lower.body {
+                Body::Device(minor) => {
+                    device = [1, minor as u32];
+                    Mounted::Memory
+                }
+                Body::Object(_) => Mounted::Objects,
+                _ if is_inside(&lower.path, b"/proc") => Mounted::Proc,
+                _ if is_inside(&lower.path, b"/sys") => Mounted::Sys,
+                Body::Text(ref text) => {
+                    stat.length = text.len() as u64;
+                    Mounted::Real
+                }
+                _ => Mounted::Real,
+            },
+        };
+        Ok(Status { stat, mounted, device })
+    }
+
+    /// The size and the free space of a file system, in pages.
+    pub(crate) fn space(&self, mounted: Mounted) -> [u64; 2] {
+        let inode = match mounted {
+            Mounted::Disk | Mounted::Real => ROOT,
+            Mounted::Memory => tree::SHM,
+            Mounted::Proc | Mounted::Sys | Mounted::Objects => return [0; 2],
+        };
+        [self.files.total_pages(inode), self.files.free_pages(inode)]
+    }
+
+    /// Fails unless a file can be changed.
+    pub(crate) fn check_writable(&self, file: &Handle) -> Result<()> {
+        if file.is_special() { Ok(()) } else { self.files.check_writable(file) }
+    }
+
+    /// Opens a file.
+    pub fn open_file(&mut self, path: PathAt<'_>, flags: i32, mode: u32) -> Result<i32> {
+        let flags = effective(flags);
+        self.descriptors.table.free(0)?;
+        let opening = self.files.opening(path, flags, Some(&|path| self.generated(path)))?;
+        if let Opening::Existing(file) = &opening
+            && flags & O_DIRECTORY == 0
+        {
+            match file.body() {
+                Some(Body::Device(Device::Null)) => return self.open(Object::Null),
+                Some(Body::Device(Device::Zero)) => return self.open(Object::Zeros),
+                Some(Body::Device(Device::Full)) => return self.open(Object::Full),
+                Some(Body::Device(_)) => return self.open(Object::Random),
+                Some(Body::Object(id)) if self.files.file_type(file)? == S_IFIFO => {
+                    return self.descriptors.refer(*id);
+                }
+                Some(Body::Object(_)) => return Err(Errno::ENXIO),
+                _ => {}
+            }
+        }
+        let file = self.files(|files| files.finish_opening(opening, flags, mode))?;
+        self.open(Object::File(file))
+    }
+
+    /// Finds the file that `execve` runs. Fails with `EACCES` unless it is a regular file that may be
+    /// executed.
+    pub fn open_executable(&self, path: &[u8]) -> Result<Image> {
+        let file = self.find_file(path.into(), true)?;
+        let mode = self.files.stat_handle(&file)?.attributes.mode;
+        if mode & S_IFMT != S_IFREG || mode & 0o111 == 0 {
+            return Err(Errno::EACCES);
+        }
+        let content = match file.body() {
+            Some(Body::RealFile(real)) => ImageContent::Real(real.clone()),
+            _ => ImageContent::Bytes(self.files.load_handle(&file)?),
+        };
+        Ok(Image { path: self.files.path_of(&file).unwrap_or_else(|_| path.to_vec()), content })
+    }
+
+    /// Passes the next entries of an open folder to `takes`, each with the position after it, until it
+    /// returns false. Returns true if it has refused one.
+    pub(crate) fn read_folder(
+        &mut self,
+        folder: FileId,
+        mut takes: impl FnMut(&Entry, u64) -> bool,
+    ) -> Result<bool> {
+        let open = self.files.file(folder)?;
+        if open.position == 0 || open.entries.is_none() {
+            let entries = self.files.list_unsorted(folder, Some(&|path| self.generated(path)))?;
+            self.files.file_mut(folder)?.entries = Some(entries);
+        }
+        let open = self.files.file_mut(folder)?;
+        for entry in open.entries.iter().flatten().skip(open.position as usize) {
+            if !takes(entry, open.position + 1) {
+                return Ok(true);
+            }
+            open.position += 1;
+        }
+        Ok(false)
+    }
+
+    /// Changes a lock on a file, which may let others have theirs.
+    pub fn lock_file(
+        &mut self,
+        descriptor: i32,
+        call: impl FnOnce(&mut Files, FileId) -> Result<()>,
+    ) -> Result<()> {
+        self.file(descriptor, call)?;
+        self.wake(Wait::FileLock, usize::MAX);
+        Ok(())
+    }
+}
+
+impl Handle {
+    /// True for devices and for objects without a name.
+    pub(crate) fn is_special(&self) -> bool {
+        matches!(self.body(), Some(Body::Device(_) | Body::Object(_)))
+    }
+}

@@ -1,0 +1,282 @@
+//! Reports changes of files to the programs that watch them: inotify(7).
+
+use std::collections::VecDeque;
+
+use super::{Bytes, Edit, Files, Ino, NewNode, S_IFCHR};
+use crate::descriptors::{Object, ObjectId};
+use crate::{Errno, Kernel, Readiness, Result};
+
+pub(super) const IN_ACCESS: u32 = 0x1;
+const IN_MODIFY: u32 = 0x2;
+const IN_ATTRIB: u32 = 0x4;
+pub(super) const IN_CLOSE_WRITE: u32 = 0x8;
+pub(super) const IN_CLOSE_NOWRITE: u32 = 0x10;
+pub(super) const IN_OPEN: u32 = 0x20;
+const IN_MOVED_FROM: u32 = 0x40;
+const IN_MOVED_TO: u32 = 0x80;
+const IN_CREATE: u32 = 0x100;
+const IN_DELETE: u32 = 0x200;
+const IN_DELETE_SELF: u32 = 0x400;
+const IN_MOVE_SELF: u32 = 0x800;
+const IN_ALL_EVENTS: u32 = 0xfff;
+const IN_Q_OVERFLOW: u32 = 0x4000;
+const IN_IGNORED: u32 = 0x8000;
+const IN_EXCL_UNLINK: u32 = 0x400_0000;
+const IN_MASK_CREATE: u32 = 0x1000_0000;
+const IN_MASK_ADD: u32 = 0x2000_0000;
+const IN_ISDIR: u32 = 0x4000_0000;
+const IN_ONESHOT: u32 = 0x8000_0000;
+
+/// Most events that wait to be read.
+pub(super) const MOST_EVENTS: usize = 16_384;
+/// Size of an event without its name. Names are padded to a multiple of it.
+const HEADER: usize = 16;
+
+/// The object behind a descriptor of `inotify_init`.
+#[derive(Default)]
+pub(crate) struct Inotify {
+    events: VecDeque<Event>,
+    /// The number of its newest watch.
+    last: i32,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Event {
+    watch: i32,
+    mask: u32,
+    /// The two events of a rename have the same one.
+    cookie: u32,
+    name: Option<Bytes>,
+}
+
+#[derive(Clone, Debug)]
+struct Watch {
+    object: ObjectId,
+    number: i32,
+    inode: Ino,
+    mask: u32,
+}
+
+/// The watches of all processes.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Watches {
+    all: Vec<Watch>,
+    /// The events on their way to the objects.
+    pending: Vec<(ObjectId, Event)>,
+    renames: u32,
+}
+
+impl Event {
+    fn size(&self) -> usize {
+        HEADER + self.name.as_ref().map_or(0, |name| (name.len() + 1).next_multiple_of(HEADER))
+    }
+}
+
+impl Inotify {
+    pub(crate) fn readiness(&self) -> Readiness {
+        Readiness::IN.when(!self.events.is_empty())
+    }
+
+    /// Number of bytes that can be read.
+    pub(crate) fn unread(&self) -> usize {
+        self.events.iter().map(Event::size).sum()
+    }
+
+    /// Reads whole events.
+    pub(crate) fn read(&mut self, into: &mut [u8]) -> Result<usize> {
+        let mut done = 0;
+        while let Some(event) = self.events.pop_front_if(|event| done + event.size() <= into.len())
+        {
+            let (header, name) = into[done..done + event.size()].split_at_mut(HEADER);
+            let fields = [event.watch as u32, event.mask, event.cookie, name.len() as u32];
+            header.copy_from_slice(fields.map(u32::to_le_bytes).as_flattened());
+            let text = event.name.as_deref().unwrap_or_default();
+            name.fill(0);
+            name[..text.len()].copy_from_slice(text);
+            done += event.size();
+        }
+        match done {
+            0 if self.events.is_empty() => Err(Errno::EAGAIN),
+            0 => Err(Errno::EINVAL),
+            _ => Ok(done),
+        }
+    }
+
+    fn push(&mut self, mut event: Event) {
+        if self.events.len() >= MOST_EVENTS {
+            event = Event { watch: -1, mask: IN_Q_OVERFLOW, cookie: 0, name: None };
+        }
+        if self.events.back() != Some(&event) {
+            self.events.push_back(event);
+        }
+    }
+}
+
+impl Watches {
+    /// Reports an event of an inode or, with a name, of an entry of this folder.
+    fn report(&mut self, inode: Ino, mask: u32, cookie: u32, name: Option<&[u8]>) {
+        self.report_where(|watch| watch.inode == inode, mask, cookie, name);
+    }
+
+    fn report_where(
+        &mut self,
+        is_meant: impl Fn(&Watch) -> bool,
+        mask: u32,
+        cookie: u32,
+        name: Option<&[u8]>,
+    ) {
+        let wants = |watch: &Watch| is_meant(watch) && watch.mask & mask & IN_ALL_EVENTS != 0;
+        for watch in self.all.iter().filter(|watch| wants(watch)) {
+            let event = Event { watch: watch.number, mask, cookie, name: name.map(Bytes::from) };
+            self.pending.push((watch.object, event));
+        }
+        self.remove(|watch| wants(watch) && watch.mask & IN_ONESHOT != 0);
+    }
+
+    /// Removes watches, and reports that. Returns their number.
+    fn remove(&mut self, is_meant: impl Fn(&Watch) -> bool) -> usize {
+        let before = self.pending.len();
+        for Watch { object, number, .. } in self.all.extract_if(.., |watch| is_meant(watch)) {
+            let event = Event { watch: number, mask: IN_IGNORED, cookie: 0, name: None };
+            self.pending.push((object, event));
+        }
+        self.pending.len() - before
+    }
+
+    /// Removes the watches of an object that is closed.
+    pub(crate) fn close(&mut self, object: ObjectId) {
+        self.all.retain(|watch| watch.object != object);
+        self.pending.retain(|(receiver, _)| *receiver != object);
+    }
+
+    /// Lets the watches of a real file follow its copy.
+    pub(super) fn follow(&mut self, old: Ino, new: Ino) {
+        self.all.iter_mut().filter(|watch| watch.inode == old).for_each(|watch| watch.inode = new);
+    }
+}
+
+impl Files {
+    /// [`IN_ISDIR`] for a folder.
+    fn kind_of(&self, inode: Ino) -> u32 {
+        if self.tree.folder(inode).is_ok() { IN_ISDIR } else { 0 }
+    }
+
+    fn entry(&self, folder: Ino, name: &[u8]) -> Option<Ino> {
+        self.tree.folder(folder).ok()?.entries.get(name).copied()
+    }
+
+    /// Reports an event to the watches of a file and of its folder.
+    pub(super) fn notice(&mut self, inode: Ino, event: u32) {
+        if self.watches.all.is_empty() {
+            return;
+        }
+        let mask = event | self.kind_of(inode);
+        if let Ok(file) = self.tree.inode(inode)
+            && file.place.0 != inode
+        {
+            let (folder, name) = &file.place;
+            let is_meant = |watch: &Watch| {
+                watch.inode == *folder && (file.names > 0 || watch.mask & IN_EXCL_UNLINK == 0)
+            };
+            self.watches.report_where(is_meant, mask, 0, Some(name));
+        }
+        self.watches.report(inode, mask, 0, None);
+    }
+
+    /// Reports a change that is about to be applied.
+    pub(super) fn notice_edit(&mut self, edit: &Edit) {
+        if self.watches.all.is_empty() {
+            return;
+        }
+        match edit {
+            Edit::Create { folder, name, node, mode, .. } => {
+                let kind = if *node == NewNode::Folder { IN_ISDIR } else { 0 };
+                let event = if *mode == S_IFCHR { IN_DELETE } else { IN_CREATE };
+                self.watches.report(*folder, event | kind, 0, Some(name));
+            }
+            Edit::Link { folder, name, inode } => {
+                self.watches.report(*inode, IN_ATTRIB, 0, None);
+                self.watches.report(*folder, IN_CREATE, 0, Some(name));
+            }
+            Edit::Unlink { folder, name } => {
+                let Some(inode) = self.entry(*folder, name) else { return };
+                let kind = self.kind_of(inode);
+                self.watches.report(inode, if kind == 0 { IN_ATTRIB } else { 0 }, 0, None);
+                self.watches.report(*folder, IN_DELETE | kind, 0, Some(name));
+            }
+            Edit::Rename { folder, name, new_folder, new_name } => {
+                let (old, other) = ((*folder, &name[..]), new_name.strip_prefix(b"/"));
+                let new = (*new_folder, other.unwrap_or(new_name));
+                self.notice_move(old, new);
+                if other.is_some() {
+                    self.notice_move(new, old);
+                } else if let Some(replaced) = self.entry(new.0, new.1) {
+                    self.watches.report(replaced, IN_ATTRIB | self.kind_of(replaced), 0, None);
+                }
+            }
+            Edit::SetAttributes { inode, .. } => self.notice(*inode, IN_ATTRIB),
+            Edit::Write { inode, .. }
+            | Edit::SetLength { inode, .. }
+            | Edit::Allocate { inode, .. }
+            | Edit::Punch { inode, .. } => self.notice(*inode, IN_MODIFY),
+        }
+    }
+
+    fn notice_move(&mut self, old: (Ino, &[u8]), new: (Ino, &[u8])) {
+        let Some(inode) = self.entry(old.0, old.1) else { return };
+        self.watches.renames = self.watches.renames.wrapping_add(1);
+        let (kind, cookie) = (self.kind_of(inode), self.watches.renames);
+        self.watches.report(old.0, IN_MOVED_FROM | kind, cookie, Some(old.1));
+        self.watches.report(new.0, IN_MOVED_TO | kind, cookie, Some(new.1));
+        self.watches.report(inode, IN_MOVE_SELF, 0, None);
+    }
+
+    pub(super) fn notice_removal(&mut self, inode: Ino) {
+        self.watches.report(inode, IN_DELETE_SELF, 0, None);
+        self.watches.remove(|watch| watch.inode == inode);
+    }
+}
+
+impl Kernel {
+    fn inotify(&mut self, id: ObjectId) -> Result<&mut Inotify> {
+        match self.descriptors.object_mut(id) {
+            Some(Object::Inotify(inotify)) => Ok(inotify),
+            _ => Err(Errno::EINVAL),
+        }
+    }
+
+    /// Watches an inode, or changes its watch. Returns the number of the watch.
+    pub(crate) fn add_watch(&mut self, object: ObjectId, inode: Ino, mask: u32) -> Result<i32> {
+        let number = self.inotify(object)?.last + 1;
+        let watches = &mut self.files.watches.all;
+        match watches.iter_mut().find(|watch| (watch.object, watch.inode) == (object, inode)) {
+            Some(_) if mask & IN_MASK_CREATE != 0 => Err(Errno::EEXIST),
+            Some(watch) => {
+                watch.mask = if mask & IN_MASK_ADD == 0 { mask } else { watch.mask | mask };
+                Ok(watch.number)
+            }
+            None => {
+                watches.push(Watch { object, number, inode, mask });
+                self.inotify(object)?.last = number;
+                Ok(number)
+            }
+        }
+    }
+
+    pub(crate) fn remove_watch(&mut self, object: ObjectId, number: i32) -> Result<()> {
+        let is_meant = |watch: &Watch| (watch.object, watch.number) == (object, number);
+        let removed = self.files.watches.remove(is_meant);
+        self.deliver_notices();
+        if removed == 0 { Err(Errno::EINVAL) } else { Ok(()) }
+    }
+
+    /// Passes the new events of files to the objects that watch them.
+    pub(crate) fn deliver_notices(&mut self) {
+        for (object, event) in std::mem::take(&mut self.files.watches.pending) {
+            if let Ok(inotify) = self.inotify(object) {
+                inotify.push(event);
+                self.changed(object);
+            }
+        }
+    }
+}
