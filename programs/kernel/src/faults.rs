@@ -27,11 +27,43 @@ pub const TORN_WRITE: FaultFamily =
 pub const LATE_NAME: FaultFamily =
     FaultFamily::new("a change of a folder stays in the page cache", []);
 
+/// Like [`LATE_WRITE`], also for a new length. A power failure may keep all later changes, even the newest.
+pub const OVERTAKEN_WRITE: FaultFamily = FaultFamily::new("later changes overtake a write", []);
+
+/// Like [`OVERTAKEN_WRITE`], for a new, changed or removed name.
+pub const OVERTAKEN_NAME: FaultFamily =
+    FaultFamily::new("later changes overtake a change of a folder", []);
+
+/// Like [`OVERTAKEN_WRITE`], for some sectors of a write. Each bit of the mask stands for an eighth of them,
+/// and the lowest for the first.
+pub const SCATTERED_WRITE: FaultFamily<1> =
+    FaultFamily::new("parts of a write stay in the page cache (mask {})", [1..=254]);
+
+/// A write makes its file longer on the disk, and its data stays in the page cache.
+pub const EARLY_LENGTH: FaultFamily =
+    FaultFamily::new("the length of a file overtakes its data", []);
+
+/// A changed page of a mapped file reaches the disk without a sync. The number counts them from the last one.
+pub const EARLY_PAGE: FaultFamily<1> =
+    FaultFamily::new("a page of a mapped file is written early (number {})", [0..=63]);
+
+/// A sync takes time, and only its thread waits. It does not cover the writes of that time.
+pub const SLOW_SYNC: FaultFamily<1> = FaultFamily::new("a sync takes {} ms", [1..=100]);
+
+/// A program stops after [`FAILING_SYNC`]. Its next start reads the data that the disk has not got, and a sync
+/// does not write it.
+pub const UNWRITTEN_PAGES: FaultFamily =
+    FaultFamily::new("the data of a failed sync is still unwritten after a restart", [])
+        .at_most_one_in(1);
+
 /// For 500 ms, calls that need more space fail with `ENOSPC`. Off by default if `Faults::full_disk` is off.
 pub const FULL_DISK: FaultFamily = FaultFamily::new("the disk fills up", []);
 
 /// A sync fails with `EIO`. Off by default if `Faults::failing_flush` is off.
 pub const FAILING_SYNC: FaultFamily = FaultFamily::new("a sync fails", []);
+
+/// The description of [`FAILING_SYNC`] for a write with `O_DSYNC`.
+pub(crate) const FAILING_SYNCHRONOUS_WRITE: &str = "in a write, a sync fails";
 
 /// The family of a fault of the disk, which the kernel asks for by name.
 ///

@@ -6,6 +6,7 @@ use stormglass_machine::{NodeId, Rng, Time};
 
 use crate::descriptors::{Descriptors, ObjectId};
 use crate::disk::errors::DiskErrors;
+use crate::disk::syncs::Syncs;
 use crate::disk::write_back::WriteBack;
 use crate::files::{Change, Files};
 use crate::network::address::{address_of, node_at};
@@ -37,6 +38,7 @@ pub struct Kernel {
     pub(crate) synced: u64,
     pub(crate) write_back: WriteBack,
     pub(crate) disk_errors: DiskErrors,
+    pub(crate) syncs: Syncs,
     #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
     pub(crate) maps: crate::maps::Maps,
     /// The classifiers of the user, by the port of the service.
@@ -97,6 +99,7 @@ impl Kernel {
             synced: 0,
             write_back: WriteBack::default(),
             disk_errors: DiskErrors::default(),
+            syncs: Syncs::default(),
             #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
             maps: crate::maps::Maps::default(),
             classifiers: Vec::new(),
@@ -129,8 +132,7 @@ impl Kernel {
 
     /// Returns what the program has done in this step, in order.
     pub fn actions(&mut self) -> impl Iterator<Item = Action> {
-        self.write_back.syncs.clear();
-        self.write_back.lost.clear();
+        self.write_back.end_step();
         self.actions.drain(..)
     }
 

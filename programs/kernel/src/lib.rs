@@ -32,6 +32,7 @@ mod process;
 pub use descriptors::epoll::{Interest, Readiness, Reported};
 pub use descriptors::tables::is_simulated;
 pub use disk::errors::DiskCall;
+pub use disk::order::CrashModel;
 pub use errno::{Errno, Result};
 pub use kernel::{Action, Kernel};
 pub use network::address::{address_of, node_at, resolve};

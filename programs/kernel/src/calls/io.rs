@@ -2,7 +2,7 @@
 
 use super::{Call, Done, Memory};
 use crate::descriptors::Object;
-use crate::{DiskCall, Errno, Kernel, Result, Wait};
+use crate::{DiskCall, Errno, Kernel, Result};
 
 /// Most bytes that one call transfers.
 const MOST_BYTES: usize = 0x7fff_f000;
@@ -126,14 +126,6 @@ impl Call<'_> {
             buffers.pieces(call.memory, (skip, length), copy)?;
             write(call.kernel, bytes)
         })
-    }
-
-    /// Lets the simulation decide whether this call fails, if the descriptor is that of a file.
-    pub(super) fn await_disk(&mut self, descriptor: i32, kind: DiskCall) -> Done {
-        if self.is_first() && self.kernel.may_fail(descriptor, kind) {
-            return self.wait(Wait::Disk(kind), None);
-        }
-        Ok(())
     }
 }
 

@@ -20,6 +20,7 @@ mod memory;
 mod paths;
 mod polls;
 mod processes;
+mod segments;
 mod signals;
 mod syncs;
 mod table;

@@ -1,12 +1,49 @@
 //! Makes changes of files durable.
 
 use super::{Call, Done};
-use crate::{DiskCall, Errno};
+use crate::disk::syncs::Target;
+use crate::files::O_DSYNC;
+use crate::{DiskCall, Errno, Wait};
+
+impl Call<'_> {
+    /// Lets the simulation decide whether this call fails or is slow, if the descriptor is that of a file.
+    pub(super) fn await_disk(&mut self, descriptor: i32, kind: DiskCall) -> Done {
+        let Ok(file) = self.kernel.file_of(descriptor) else { return Ok(()) };
+        self.await_error(kind)?;
+        if self.kernel.files.flags(file)? & O_DSYNC != 0 {
+            self.await_sync(None)?;
+        }
+        Ok(())
+    }
+
+    fn await_error(&mut self, kind: DiskCall) -> Done {
+        if self.is_first() && self.kernel.disk_errors.allows(kind) {
+            return self.wait(Wait::Disk(kind), None);
+        }
+        Ok(())
+    }
+
+    fn await_sync(&mut self, target: Option<Target>) -> Done {
+        if self.progress.stage == 0 && self.kernel.ask_about_sync(self.thread, target) {
+            self.progress.stage = 1;
+            return self.wait(Wait::Disk(DiskCall::Sync), None);
+        }
+        Ok(())
+    }
+
+    /// Syncs a file or a folder. Other threads run while that takes time.
+    pub(super) fn sync(&mut self, target: Target) -> Done {
+        if !target.inode.is_volatile() {
+            self.await_error(DiskCall::Sync)?;
+            self.await_sync(Some(target))?;
+        }
+        Ok(self.kernel.sync_target(target, Some(self.thread))?)
+    }
+}
 
 pub(super) fn fsync(call: &mut Call<'_>, descriptor: i32) -> Done {
     call.kernel.descriptors.find(descriptor)?;
-    call.await_disk(descriptor, DiskCall::Sync)?;
-    Ok(call.kernel.sync_file(descriptor)?)
+    call.sync(call.kernel.target_of(descriptor)?)
 }
 
 pub(super) fn syncfs(call: &mut Call<'_>, descriptor: i32) -> Done {

@@ -5,7 +5,7 @@ use super::{Call, Done, Outcome, Stop, Sysno, refuse};
 use super::{attributes, copies, files, locks, paths};
 use super::{clocks, futexes, identity, processes, signals, threads, timers};
 use super::{descriptors, io, polls};
-use super::{maps, syncs};
+use super::{maps, segments, syncs};
 use crate::Errno;
 use crate::process::USER;
 
@@ -136,10 +136,21 @@ pub(super) fn dispatch(call: &mut Call<'_>, name: Sysno) -> Done<i64> {
 
         // Memory.
         Sysno::mmap => maps::mmap.handle(call),
-        Sysno::brk | Sysno::munmap | Sysno::mprotect | Sysno::mremap | Sysno::madvise => {
-            maps::change(call, name)
-        }
+        Sysno::munmap => maps::munmap.handle(call),
+        Sysno::mprotect => maps::mprotect.handle(call),
+        Sysno::mremap => maps::mremap.handle(call),
+        Sysno::madvise => maps::madvise.handle(call),
+        Sysno::msync => maps::msync.handle(call),
+        Sysno::brk => maps::brk.handle(call),
+        Sysno::shmget => segments::shmget.handle(call),
+        Sysno::shmat => segments::shmat.handle(call),
+        Sysno::shmdt => segments::shmdt.handle(call),
+        Sysno::shmctl => segments::shmctl.handle(call),
         Sysno::mincore => maps::mincore.handle(call),
+        // As on a kernel without NUMA and protection keys.
+        Sysno::mbind | Sysno::get_mempolicy | Sysno::set_mempolicy | Sysno::pkey_alloc => {
+            Err(Errno::ENOSYS.into())
+        }
         // No page is ever swapped out.
         Sysno::mlock | Sysno::mlock2 | Sysno::mlockall | Sysno::munlock | Sysno::munlockall => {
             Ok(0)

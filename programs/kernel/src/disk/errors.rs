@@ -5,10 +5,10 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{Rng, Time};
+use stormglass_machine::Time;
 
 use crate::faults::{FAILING_SYNC, FULL_DISK};
-use crate::{Action, Errno, Kernel, Wait};
+use crate::{Errno, Kernel, Wait};
 
 /// Time for which a disk stays full.
 const FULL_FOR: Duration = Duration::from_millis(500);
@@ -25,7 +25,7 @@ pub enum DiskCall {
 #[derive(Default)]
 pub(crate) struct DiskErrors {
     /// The calls that may fail.
-    allowed: Vec<DiskCall>,
+    pub(super) allowed: Vec<DiskCall>,
     pub(crate) next_sync_fails: bool,
     /// The time at which a full disk has space again, and its capacity then.
     full: Option<(Time, u64)>,
@@ -36,6 +36,10 @@ pub(crate) struct DiskErrors {
 }
 
 impl DiskErrors {
+    pub(crate) fn allows(&self, call: DiskCall) -> bool {
+        self.allowed.contains(&call)
+    }
+
     pub(crate) fn is_full(&self) -> bool {
         self.full.is_some()
     }
@@ -53,30 +57,39 @@ impl Kernel {
     /// Lets these calls fail.
     #[must_use]
     pub fn with_disk_errors(mut self, calls: Vec<DiskCall>) -> Self {
+        if calls.contains(&DiskCall::Sync) {
+            self.write_back.written.keep_changes();
+        }
         self.disk_errors.allowed = calls;
         self
     }
 
     /// True if a thread must wait with [`Wait::Disk`] before this call.
     pub fn may_fail(&self, descriptor: i32, call: DiskCall) -> bool {
-        self.disk_errors.allowed.contains(&call) && self.file_of(descriptor).is_ok()
+        self.disk_errors.allows(call) && self.file_of(descriptor).is_ok()
     }
 
     /// Wakes one thread that waits before a call. Returns false if there is none. `fires` gets the name of a
     /// fault, and returns true if it happens.
     pub fn resume_disk_call(&mut self, fires: impl FnOnce(&'static str) -> bool) -> bool {
-        if self.wake(Wait::Disk(DiskCall::Write), 1) > 0 {
+        if self.wake_undecided(DiskCall::Write) {
             if fires(FULL_DISK.name()) && self.disk_errors.full.is_none() {
                 let capacity = self.files.capacity();
                 self.files.set_capacity(capacity - self.files.free());
                 self.disk_errors.full = Some((self.now() + FULL_FOR, capacity));
             }
-        } else if self.wake(Wait::Disk(DiskCall::Sync), 1) > 0 {
+        } else if self.wake_undecided(DiskCall::Sync) {
             self.disk_errors.next_sync_fails = fires(FAILING_SYNC.name());
         } else {
             return false;
         }
         true
+    }
+
+    /// Wakes one thread that waits for a decision. A thread with a timeout is in a slow sync.
+    fn wake_undecided(&mut self, call: DiskCall) -> bool {
+        let (process, on) = (self.processes.running, Wait::Disk(call));
+        self.threads.wake_where(process, on, 1, |thread| thread.waits == Some((on, None))) > 0
     }
 
     pub(crate) fn end_full_disk(&mut self, now: Time) {
@@ -98,22 +111,5 @@ impl Kernel {
     /// The different errors with which calls of this process have failed because of a fault of the disk.
     pub fn disk_errors(&self) -> &[Errno] {
         &self.disk_errors.returned
-    }
-
-    /// The kernel of the next process, after this one was [killed](Kernel::kill) in the same step. It has a
-    /// healthy disk, to which it first writes all files.
-    #[must_use]
-    pub fn restarted(&mut self) -> Kernel {
-        let rng = Rng::new(self.rng.next_u64(), "program", 0);
-        let mut next = Kernel::new(self.node(), self.nodes, rng)
-            .with_files(self.files.reopened())
-            .with_launch(crate::Launch::clone(&self.processes.first_launch))
-            .with_classifiers(self.classifiers.clone())
-            .with_disk_errors(self.disk_errors.allowed.clone());
-        next.begin_step(self.now(), self.wall);
-        next.write_back = std::mem::take(&mut self.write_back);
-        next.actions = std::mem::take(&mut self.actions);
-        next.actions.extend([Action::Write(next.files.checkpoint()), Action::Flush]);
-        next
     }
 }

@@ -1,19 +1,30 @@
 //! The files of a process, and what the disk has to keep.
 
+pub(crate) mod cache;
 pub(crate) mod errors;
+pub(crate) mod order;
+mod parts;
+mod restarts;
+pub(crate) mod syncs;
+mod unwritten;
 pub(crate) mod write_back;
+mod written;
+
+use stormglass_machine::Point;
 
 use crate::descriptors::Object;
-use crate::disk::write_back::Scope;
-use crate::files::{Change, FileId, Files, O_DSYNC, S_IFDIR, S_IFMT};
-use crate::{Action, Errno, Kernel, Result};
+use crate::faults::{EARLY_PAGE, LATE_NAME, LATE_WRITE, TORN_WRITE};
+use crate::files::{FileId, Files, O_DSYNC};
+use crate::{Action, CrashModel, Errno, Kernel, Result};
 
 impl Kernel {
-    /// Starts with these files, which an earlier process has left.
+    /// Sets the guarantees of the file system. Each sync then waits for
+    /// [`decide_disk_call`](Kernel::decide_disk_call).
+    #[doc(hidden)]
     #[must_use]
-    pub fn with_files(mut self, files: Files) -> Self {
-        self.files = files;
-        self.enter_files();
+    pub fn with_crash_model(mut self, model: CrashModel) -> Self {
+        self.write_back.set_model(model);
+        self.syncs.may_be_slow = true;
         self
     }
 
@@ -52,46 +63,25 @@ impl Kernel {
         }
     }
 
-    /// Makes all changes of files durable. What the program does next has no effect before.
-    pub fn sync(&mut self) {
-        self.flush(Scope::All);
-    }
-
-    /// Makes the content of a file durable, or the names in a folder. Other changes become durable, too,
-    /// unless they are [reordered](Kernel::reorder_writes).
-    pub fn sync_file(&mut self, descriptor: i32) -> Result<()> {
-        let fails = std::mem::take(&mut self.disk_errors.next_sync_fails);
-        let file = self.file_of(descriptor).map_err(|_| Errno::EINVAL)?;
-        let stat = self.files.fstat(file)?;
-        if fails {
-            self.write_back.lose_unsynced(stat.inode, &self.actions);
-            self.disk_errors.note(Errno::EIO);
-            return Err(Errno::EIO);
-        }
-        let is_folder = stat.attributes.mode & S_IFMT == S_IFDIR;
-        self.flush(if is_folder { Scope::Folder(stat.inode) } else { Scope::File(stat.inode) });
-        Ok(())
-    }
-
-    fn flush(&mut self, scope: Scope) {
-        self.write_back.syncs.push((self.actions.len(), scope));
-        if self.files.changed() > self.synced {
-            self.synced = self.files.changed();
-            self.actions.push(Action::Flush);
-        }
-        // Nothing that is written later joins a segment from before.
-        self.step += 1;
-    }
-
     /// Keeps some changes of files in the page cache until they are synced. Called at the end of each step,
     /// before [`actions`](Kernel::actions). `fires` gets the name of a fault, and returns true if it happens.
     pub fn reorder_writes(&mut self, mut fires: impl FnMut(&'static str) -> bool) {
-        self.write_back.reorder(&mut self.actions, &mut fires);
+        let known = [LATE_WRITE, TORN_WRITE, LATE_NAME].map(|family| family.name());
+        self.write_back(&mut |point| {
+            (known.contains(&point.description) && fires(point.description)).then_some([0; 4])
+        });
     }
 
-    /// The changes in the page cache, which outlive a killed process. The last `undone` writes and packets
-    /// of its last step have not happened.
-    pub fn cached_writes(&self, undone: usize) -> impl Iterator<Item = Change> {
-        self.write_back.left(undone)
+    /// Like [`reorder_writes`](Kernel::reorder_writes), with all faults of a crash model. `fires` returns the
+    /// parameters of a fault that happens.
+    #[doc(hidden)]
+    pub fn write_back(&mut self, fires: &mut dyn FnMut(&Point) -> Option<[u64; 4]>) {
+        if self.files.stored_files().next().is_some()
+            && let Some([nth, ..]) = fires(EARLY_PAGE.point())
+        {
+            self.files(|files| files.collect_one(nth));
+            self.write_back.writes_early = true;
+        }
+        self.write_back.reorder(&mut self.actions, &self.files, fires);
     }
 }

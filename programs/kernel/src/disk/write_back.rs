@@ -4,207 +4,323 @@
 //! deviation keeps a change in the page cache until its own file or folder is synced. Later changes
 //! overtake it, unless they depend on it. A power failure loses it, and a crash of the process does not.
 
+use std::collections::BTreeMap;
 use std::mem;
+use std::ops::Range;
 
-use crate::Action;
-use crate::faults::{LATE_NAME, LATE_WRITE, TORN_WRITE};
-use crate::files::{Change, Edit, Ino};
+use stormglass_machine::{FaultFamily, Point};
 
-/// A disk writes this number of bytes atomically.
-const SECTOR: u64 = 512;
+use super::cache::{Cache, Hold, Left, Pending};
+use super::order::{CrashModel, Scope};
+use super::parts;
+use super::unwritten::Unwritten;
+use super::written::{Serial, Written};
+use crate::faults::{
+    EARLY_LENGTH, LATE_NAME, LATE_WRITE, OVERTAKEN_NAME, OVERTAKEN_WRITE, SCATTERED_WRITE,
+    TORN_WRITE, UNWRITTEN_PAGES,
+};
+use crate::files::{Change, Edit, Files, Ino};
+use crate::{Action, ThreadId};
+
 /// With more cached changes, all are written without a sync.
 const MOST_CACHED: usize = 64;
 
-/// The changes that a sync makes durable.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Scope {
-    /// The content and the attributes of a file, but not its name.
-    File(Ino),
-    /// The attributes of a folder, and the names in all folders, since they share a journal.
-    Folder(Ino),
-    All,
+/// Decides a fault. Returns its parameters if it happens.
+pub(crate) type Fires<'a> = dyn FnMut(&Point) -> Option<[u64; 4]> + 'a;
+
+/// A call that decides which changes are durable.
+#[derive(Clone, Copy)]
+pub(super) enum Event {
+    /// A thread begins a slow sync of a file or folder. That does not cover later changes.
+    SyncBegins(ThreadId, Ino),
+    /// A sync succeeds. A slow one has its thread.
+    Synced(Scope, Option<ThreadId>),
+    SyncFails(Ino),
+    /// The program has ended, and a checkpoint follows.
+    Restart,
 }
 
-impl Scope {
-    fn covers(self, edit: &Edit) -> bool {
-        match self {
-            Scope::File(file) => edit.inode() == Some(file),
-            Scope::Folder(folder) => edit.inode().is_none_or(|inode| inode == folder),
-            Scope::All => true,
-        }
-    }
-}
-
-/// The changes that only the page cache has.
 #[derive(Default)]
 pub(crate) struct WriteBack {
-    /// Oldest first. Includes those that the last step has written, since a crash may cut that step.
-    cached: Vec<Cached>,
-    /// The syncs of this step, each with the number of actions before it.
-    pub(crate) syncs: Vec<(usize, Scope)>,
-    /// The positions of the writes among the actions of this step that a failed sync has lost.
-    pub(crate) lost: Vec<usize>,
+    /// The events of this step, each with the number of actions before it.
+    pub(super) events: Vec<(usize, Event)>,
+    /// This step writes a change that a power failure may keep, even if it is the newest.
+    pub(super) writes_early: bool,
+    /// A file on the disk has had a shared and writable mapping.
+    pub(crate) has_stores: bool,
+    cache: Cache,
+    unwritten: Unwritten,
+    pub(super) written: Written,
+    /// The number of the last change.
+    serial: Serial,
+    /// By file, and for all files: the last change that a failed sync cannot lose. It was synced, or a later
+    /// change has removed some of its data.
+    synced: BTreeMap<Option<Ino>, Serial>,
+    /// The slow syncs that have begun, each with the last change before it.
+    running: Vec<(ThreadId, Ino, Serial)>,
     /// Number of writes and packets of the last step.
     count: usize,
 }
 
-struct Cached {
-    change: Change,
-    /// False if it only waits for an earlier change.
-    needs_sync: bool,
-    /// Number of writes and packets of the last step before the program made the change.
-    made: usize,
-    /// Number of those before it was written.
-    written: Option<usize>,
-}
-
 impl WriteBack {
-    /// Moves the writes among the actions of a step. `fires` decides each fault.
-    pub(crate) fn reorder(
-        &mut self,
-        actions: &mut Vec<Action>,
-        fires: &mut dyn FnMut(&'static str) -> bool,
-    ) {
-        self.cached.retain(|cached| cached.written.is_none());
-        self.cached.iter_mut().for_each(|cached| cached.made = 0);
-        let only_sends = actions.iter().all(|action| matches!(action, Action::Send { .. }));
-        if only_sends && self.syncs.is_empty() {
-            self.count = actions.len();
-            return;
-        }
-        self.count = 0;
-        let mut syncs = mem::take(&mut self.syncs).into_iter().peekable();
-        let ordered = mem::take(actions).into_iter().map(Some).chain([None]);
-        for (position, action) in ordered.enumerate() {
-            let before = self.count;
-            while let Some((_, scope)) = syncs.next_if(|(at, _)| *at == position) {
-                self.write_out(scope, actions);
-            }
-            if self.count > before && action != Some(Action::Flush) {
-                actions.push(Action::Flush);
-            }
-            match action {
-                Some(_) if self.lost.contains(&position) => {}
-                Some(Action::Write(change)) => self.write(change, actions, fires),
-                Some(other) => self.push(other, actions),
-                None => {}
-            }
-        }
+    pub(super) fn set_model(&mut self, model: CrashModel) {
+        self.cache.model = model;
     }
 
-    /// Loses the data of a file that a sync after these actions would have to write.
-    pub(crate) fn lose_unsynced(&mut self, file: Ino, actions: &[Action]) {
-        let is_unsynced = |change: &Change, next: usize| {
-            edit_of(change).is_some_and(|edit| {
-                matches!(edit, Edit::Write { inode, .. } if *inode == file)
-                    && !self.syncs.iter().any(|(at, scope)| *at >= next && scope.covers(edit))
-            })
-        };
-        self.cached.retain(|cached| !is_unsynced(&cached.change, 0));
-        for (position, action) in actions.iter().enumerate() {
-            if matches!(action, Action::Write(change) if is_unsynced(change, position + 1)) {
-                self.lost.push(position);
-            }
+    /// Takes over the page cache of a killed process.
+    pub(super) fn inherit(&mut self, left: &Left, files: &mut Files) {
+        for pending in &left.0 {
+            files.restore(&pending.change);
+            self.written.made(pending.edit());
+            self.cache.add(Pending { serial: 0, ..pending.clone() }, 0);
         }
     }
 
     /// The cached changes if the last `undone` writes and packets of the last step have not happened.
-    pub(crate) fn left(&self, undone: usize) -> impl Iterator<Item = Change> {
-        let done = self.count.saturating_sub(undone);
-        let is_left = move |cached: &&Cached| {
-            cached.made <= done && cached.written.is_none_or(|written| written >= done)
-        };
-        self.cached.iter().filter(is_left).map(|cached| cached.change.clone())
+    pub(super) fn left(&self, undone: usize) -> impl Iterator<Item = &Pending> {
+        self.cache.after(self.count.saturating_sub(undone))
     }
 
-    fn push(&mut self, action: Action, actions: &mut Vec<Action>) {
-        self.count += usize::from(action != Action::Flush);
-        actions.push(action);
+    pub(crate) fn end_step(&mut self) {
+        self.events.clear();
+        self.writes_early = false;
     }
 
-    fn write(
+    /// Moves the writes among the actions of a step.
+    pub(super) fn reorder(
         &mut self,
-        change: Change,
         actions: &mut Vec<Action>,
-        fires: &mut dyn FnMut(&'static str) -> bool,
+        files: &Files,
+        fires: &mut Fires<'_>,
     ) {
-        let waiting = self.cached.iter().filter(|cached| cached.written.is_none());
-        if edit_of(&change).is_none() || waiting.count() >= MOST_CACHED {
-            self.write_out(Scope::All, actions);
+        self.cache.begin_step();
+        let only_sends = actions.iter().all(|action| matches!(action, Action::Send { .. }));
+        if only_sends && self.events.is_empty() {
+            self.count = actions.len();
+            return;
         }
+        self.count = 0;
+        let (events, made) = (mem::take(&mut self.events), mem::take(actions));
+        let exists = &|inode| files.is_named(inode);
+        Step { state: self, actions, fires, exists, doomed: Vec::new() }.run(made, &events);
+    }
+}
+
+/// The write-back at the end of one step.
+struct Step<'a, 'f> {
+    state: &'a mut WriteBack,
+    /// The actions in their new order.
+    actions: &'a mut Vec<Action>,
+    fires: &'a mut Fires<'f>,
+    exists: &'a dyn Fn(Ino) -> bool,
+    /// The writes that a failed sync later in the step loses.
+    doomed: Vec<(Serial, Change)>,
+}
+
+impl Step<'_, '_> {
+    fn run(&mut self, made: Vec<Action>, mut events: &[(usize, Event)]) {
+        let has_failure = events.iter().any(|(_, event)| matches!(event, Event::SyncFails(_)));
+        for (position, action) in made.into_iter().map(Some).chain([None]).enumerate() {
+            let (before, mut keeps_cache) = (self.state.count, false);
+            while let [(at, event), rest @ ..] = events
+                && *at == position
+            {
+                match *event {
+                    Event::SyncBegins(thread, inode) => {
+                        self.state.running.push((thread, inode, self.state.serial));
+                    }
+                    Event::Synced(scope, thread) => self.sync(scope, thread),
+                    Event::SyncFails(inode) => self.fail(inode),
+                    Event::Restart => keeps_cache = self.restart(),
+                }
+                events = rest;
+            }
+            if self.state.count > before && action != Some(Action::Flush) {
+                self.actions.push(Action::Flush);
+            }
+            match action {
+                Some(Action::Write(Change::Checkpoint(_))) if keeps_cache => {}
+                Some(Action::Write(change)) if has_failure && is_doomed(&change, events) => {
+                    self.state.serial += 1;
+                    self.state.written.made(change.as_edit().expect("it is a write"));
+                    self.doomed.push((self.state.serial, change));
+                }
+                Some(Action::Write(change)) => self.write(change),
+                Some(other) => self.push(other),
+                None => {}
+            }
+        }
+        self.pad();
+    }
+
+    fn ask<const N: usize>(&mut self, family: &FaultFamily<N>) -> Option<[u64; 4]> {
+        (self.fires)(family.point())
+    }
+
+    fn push(&mut self, action: Action) {
+        self.state.count += usize::from(action != Action::Flush);
+        self.actions.push(action);
+    }
+
+    /// Gives a change to the disk.
+    fn emit(&mut self, serial: Serial, change: Change) {
+        self.state.written.add(serial, &change);
+        self.push(Action::Write(change));
+    }
+
+    /// A power failure takes at least the newest record. So an empty one follows the changes that overtake.
+    fn pad(&mut self) {
+        let overtakes = self.state.writes_early
+            || self.state.cache.waiting().any(|pending| pending.hold == Hold::Overtaken);
+        let last = self.actions.iter().rfind(|action| !matches!(action, Action::Send { .. }));
+        if overtakes && matches!(last, Some(Action::Write(Change::Edit { .. }))) {
+            self.push(Action::Write(Change::empty()));
+        }
+    }
+
+    fn write(&mut self, change: Change) {
+        if change == Change::empty() {
+            return self.push(Action::Write(change));
+        }
+        if change.as_edit().is_none() || self.state.cache.waiting().count() >= MOST_CACHED {
+            self.write_out(Scope::All, Serial::MAX);
+        }
+        self.state.serial += 1;
         let Change::Edit { time, ref edit } = change else {
-            return self.push(Action::Write(change), actions);
+            self.state.unwritten = Unwritten::default();
+            self.state.synced = [(None, self.state.serial)].into();
+            return self.emit(self.state.serial, change);
         };
-        let is_late =
-            fires(if edit.inode().is_some() { LATE_WRITE.name() } else { LATE_NAME.name() });
-        if let Edit::Write { inode, at, ref data } = *edit
-            && let Some(border) = sector_border(at, data.len())
-            && fires(TORN_WRITE.name())
-        {
-            let (first, second) = data.split_at((border - at) as usize);
-            for (at, data, is_late) in [(at, first, is_late), (border, second, true)] {
-                let edit = Edit::Write { inode, at, data: data.into() };
-                self.add(Change::Edit { time, edit }, is_late, actions);
+        let length = self.state.written.made(edit).unwrap_or(0);
+        let mut hold = self.hold_of(edit);
+        for touched in self.state.unwritten.take_touched(edit) {
+            self.add(touched, hold, false);
+        }
+        let Edit::Write { inode, at, ref data } = *edit else {
+            let shortens = matches!(*edit, Edit::SetLength { length: new, .. } if new < length);
+            if shortens || matches!(edit, Edit::Punch { .. }) {
+                self.state.synced.insert(edit.inode(), self.state.serial);
             }
+            return self.add(change, hold, shortens);
+        };
+        let end = at + data.len() as u64;
+        if end > length && self.ask(&EARLY_LENGTH).is_some() {
+            let edit = Edit::SetLength { inode, length: end };
+            self.add(Change::Edit { time, edit }, Hold::None, false);
+            hold = Hold::Overtaken;
+        }
+        let Some(parts) = self.tear(at..end) else { return self.add(change, hold, false) };
+        for (Range { start, end }, own) in parts {
+            let data = data[(start - at) as usize..(end - at) as usize].into();
+            let edit = Edit::Write { inode, at: start, data };
+            self.add(Change::Edit { time, edit }, hold.max(own), false);
+        }
+    }
+
+    /// Decides whether a whole change stays in the page cache.
+    fn hold_of(&mut self, edit: &Edit) -> Hold {
+        let families = if edit.inode().is_some() {
+            [LATE_WRITE, OVERTAKEN_WRITE]
         } else {
-            self.add(change, is_late, actions);
+            [LATE_NAME, OVERTAKEN_NAME]
+        };
+        // Each is asked each time, so that their numbers do not depend on each other.
+        let [is_late, is_overtaken] = families.map(|family| self.ask(&family).is_some());
+        let misses_sync = self.state.running.iter().any(|sync| edit.inode() == Some(sync.1));
+        match (is_overtaken || misses_sync, is_late) {
+            (true, _) => Hold::Overtaken,
+            (false, true) => Hold::Late,
+            (false, false) => Hold::None,
         }
     }
 
-    fn add(&mut self, change: Change, needs_sync: bool, actions: &mut Vec<Action>) {
-        if needs_sync || waits_for(&change, &self.cached) {
-            self.cached.push(Cached { change, needs_sync, made: self.count, written: None });
+    /// Decides whether a write reaches the disk in parts.
+    fn tear(&mut self, bytes: Range<u64>) -> Option<Vec<(Range<u64>, Hold)>> {
+        let sector = self.state.cache.model.sector();
+        let middle = parts::middle(&bytes, sector)?;
+        let is_torn = self.ask(&TORN_WRITE).is_some();
+        if let Some([mask, ..]) = self.ask(&SCATTERED_WRITE) {
+            let hold = |(part, stays)| (part, if stays { Hold::Overtaken } else { Hold::None });
+            return Some(parts::scattered(&bytes, sector, mask).into_iter().map(hold).collect());
+        }
+        is_torn.then(|| vec![(bytes.start..middle, Hold::None), (middle..bytes.end, Hold::Late)])
+    }
+
+    fn add(&mut self, change: Change, hold: Hold, shortens: bool) {
+        let pending = Pending { change, serial: self.state.serial, hold, shortens };
+        if hold != Hold::None || self.state.cache.blocks(pending.edit(), self.exists) {
+            self.state.cache.add(pending, self.state.count);
         } else {
-            self.push(Action::Write(change), actions);
+            self.emit(pending.serial, pending.change);
         }
     }
 
-    /// Writes the changes that a sync covers, and those that have waited for them.
-    fn write_out(&mut self, scope: Scope, actions: &mut Vec<Action>) {
-        for position in 0..self.cached.len() {
-            let (earlier, rest) = self.cached.split_at_mut(position);
-            let Cached { change, needs_sync, written, .. } = &mut rest[0];
-            *needs_sync &= !edit_of(change).is_some_and(|edit| scope.covers(edit));
-            if written.is_none() && !*needs_sync && !waits_for(change, earlier) {
-                *written = Some(self.count);
-                let write = Action::Write(change.clone());
-                self.push(write, actions);
-            }
+    fn write_out(&mut self, scope: Scope, end: Serial) {
+        for pending in self.state.cache.sync((scope, end), self.state.count, self.exists) {
+            self.emit(pending.serial, pending.change);
         }
     }
-}
 
-fn edit_of(change: &Change) -> Option<&Edit> {
-    match change {
-        Change::Edit { edit, .. } => Some(edit),
-        Change::Checkpoint(_) => None,
+    fn sync(&mut self, scope: Scope, thread: Option<ThreadId>) {
+        let began = self.state.running.extract_if(.., |sync| Some(sync.0) == thread).last();
+        let last = began.map_or(self.state.serial, |sync| sync.2);
+        self.write_out(scope, last + 1);
+        let file = match scope {
+            Scope::File(file) => Some(file),
+            Scope::All => None,
+            Scope::Folder(_) => return,
+        };
+        let synced = self.state.synced.entry(file).or_default();
+        *synced = last.max(*synced);
     }
-}
 
-/// A border of two sectors near the middle of a write, if it crosses one.
-fn sector_border(at: u64, length: usize) -> Option<u64> {
-    let (first, last) = (at / SECTOR, (at + length as u64).saturating_sub(1) / SECTOR);
-    (first < last).then(|| (first + last).div_ceil(2) * SECTOR)
-}
-
-/// True if a change cannot overtake all earlier ones that are not written yet.
-fn waits_for(change: &Change, earlier: &[Cached]) -> bool {
-    let waiting = earlier.iter().filter(|cached| cached.written.is_none());
-    let mut pairs = waiting.filter_map(|cached| edit_of(change).zip(edit_of(&cached.change)));
-    pairs.any(|(edit, earlier)| depends_on(edit, earlier))
-}
-
-fn depends_on(edit: &Edit, earlier: &Edit) -> bool {
-    match (edit, earlier) {
-        (Edit::Write { inode, at, data }, Edit::Write { inode: other, at: from, data: old }) => {
-            // The page cache has one version of a sector, which contains the earlier write.
-            let sectors =
-                |at: u64, length: usize| at / SECTOR..(at + length as u64).div_ceil(SECTOR);
-            let (new, old) = (sectors(*at, data.len()), sectors(*from, old.len()));
-            inode == other && new.start < old.end && old.start < new.end
+    /// Loses the writes to a file since its last sync.
+    fn fail(&mut self, file: Ino) {
+        let synced = [Some(file), None].map(|file| self.state.synced.get(&file).copied());
+        let synced = synced.into_iter().flatten().max().unwrap_or(0);
+        let is_lost =
+            |serial: Serial, change: &Change| serial > synced && written_file(change) == Some(file);
+        let cached = self.state.cache.remove(|pending| is_lost(pending.serial, &pending.change));
+        let (mut lost, checkpoint) = self.state.written.take_back(is_lost).unzip();
+        let lost = lost.get_or_insert_default();
+        lost.extend(cached.into_iter().map(|pending| (pending.serial, pending.change)));
+        let doomed = self.doomed.extract_if(.., |(_, change)| written_file(change) == Some(file));
+        lost.extend(doomed.filter(|(serial, _)| *serial > synced));
+        lost.sort_by_key(|(serial, _)| *serial);
+        lost.iter().for_each(|(_, change)| self.state.unwritten.add(change));
+        if let Some(checkpoint) = checkpoint {
+            self.push(Action::Write(checkpoint));
         }
-        (_, Edit::Create { inode, .. }) if edit.inode() == Some(*inode) => true,
-        // Changes of names have no inode, and so they stay in order.
-        _ => edit.inode() == earlier.inode(),
     }
+
+    /// Returns true if the page cache keeps changes over a restart, in place of a checkpoint.
+    fn restart(&mut self) -> bool {
+        self.state.running.clear();
+        if !self.state.unwritten.is_empty() && self.ask(&UNWRITTEN_PAGES).is_some() {
+            return true;
+        }
+        if self.state.cache.waiting().next().is_none() {
+            return false;
+        }
+        for change in self.state.unwritten.take_all() {
+            self.add(change, Hold::None, false);
+        }
+        true
+    }
+}
+
+fn written_file(change: &Change) -> Option<Ino> {
+    if let Edit::Write { inode, .. } = change.as_edit()? { Some(*inode) } else { None }
+}
+
+/// True if a change is a write, and the next sync of its file among these events fails.
+fn is_doomed(change: &Change, events: &[(usize, Event)]) -> bool {
+    let Some(file) = written_file(change) else { return false };
+    let fails = |(_, event): &(usize, Event)| match *event {
+        Event::SyncFails(inode) if inode == file => Some(true),
+        Event::Synced(Scope::File(inode), _) if inode == file => Some(false),
+        Event::Synced(Scope::All, _) => Some(false),
+        _ => None,
+    };
+    events.iter().find_map(fails) == Some(true)
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use stormglass_machine::Time;
 
 use super::{Attributes, Bytes, Ino, Tree};
+use crate::disk::cache::Left;
 
 /// A record of the node's disk. It takes effect completely or not at all.
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -56,6 +57,28 @@ pub enum NewNode {
     Symlink(Bytes),
 }
 
+impl Change {
+    /// A record without any effect, since no inode has the number 0.
+    pub(crate) fn empty() -> Change {
+        Change::Edit { time: Time::ZERO, edit: Edit::SetLength { inode: Ino(0), length: 0 } }
+    }
+
+    /// The record for the page cache of a killed process. It is no checkpoint, and only has the form of one.
+    pub(crate) fn page_cache(left: Left) -> Change {
+        let mut tree = Tree::new();
+        tree.page_cache = Some(Arc::new(left));
+        Change::Checkpoint(Arc::new(tree))
+    }
+
+    pub(super) fn as_page_cache(&self) -> Option<&Arc<Left>> {
+        if let Change::Checkpoint(tree) = self { tree.page_cache.as_ref() } else { None }
+    }
+
+    pub(crate) fn as_edit(&self) -> Option<&Edit> {
+        if let Change::Edit { edit, .. } = self { Some(edit) } else { None }
+    }
+}
+
 impl Edit {
     /// The inode whose content or attributes change. None for changes of names.
     pub fn inode(&self) -> Option<Ino> {
@@ -81,6 +104,8 @@ impl Edit {
 impl fmt::Debug for Change {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            _ if *self == Change::empty() => formatter.write_str("Padding"),
+            _ if self.as_page_cache().is_some() => formatter.write_str("PageCache"),
             Change::Edit { edit, .. } => edit.fmt(formatter),
             Change::Checkpoint(tree) => write!(formatter, "Checkpoint of {tree:?}"),
         }

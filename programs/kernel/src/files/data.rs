@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::lower::{Body, Handle};
 use super::open::*;
-use super::{Edit, Files, Ino, LENGTH_MAX, S_IFDIR, S_IFREG, real, watches};
+use super::{Edit, Files, Ino, LENGTH_MAX, S_IFDIR, S_IFREG, WHOLE, real, watches};
 use crate::{Errno, Result};
 
 /// Offsets and lengths of direct reads and writes are multiples of this.
@@ -67,12 +67,11 @@ impl Files {
 
     /// Reads a file of the tree, whether it is open or not.
     pub(crate) fn read_inode(&self, inode: Ino, at: u64, into: &mut [u8]) -> Result<usize> {
-        Ok(self.tree.content(inode)?.read(at, into))
-    }
-
-    /// Writes to a file of the tree, whether it is open or not, even if the disk is full.
-    pub(crate) fn write_inode(&mut self, inode: Ino, at: u64, data: &[u8]) {
-        self.edit(Edit::Write { inode, at, data: data.into() });
+        let length = self.tree.content(inode)?.read(at, into);
+        if let Some(pages) = self.stored_pages(inode) {
+            pages.read(at, &mut into[..length]);
+        }
+        Ok(length)
     }
 
     /// The length of a file of the tree.
@@ -145,7 +144,9 @@ impl Files {
                 if whence == SEEK_DATA { at } else { length }
             }
             SEEK_DATA | SEEK_HOLE => {
-                let content = self.tree.content(handle.inode())?;
+                let inode = handle.inode();
+                self.collect(inode, WHOLE);
+                let content = self.tree.content(inode)?;
                 let at = u64::try_from(offset).map_err(|_| Errno::ENXIO)?;
                 let next =
                     if whence == SEEK_DATA { content.next_data(at) } else { content.next_hole(at) };

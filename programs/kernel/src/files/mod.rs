@@ -18,6 +18,7 @@ use std::sync::Arc;
 use stormglass_machine::Time;
 
 use crate::Errno;
+use crate::disk::cache::Left;
 use crate::process::USER;
 
 mod attributes;
@@ -31,6 +32,7 @@ mod layout;
 mod listing;
 mod locks;
 mod lower;
+mod mapped;
 mod names;
 mod open;
 mod overlay;
@@ -52,6 +54,7 @@ pub use layout::Layout;
 pub use listing::Entry;
 pub use locks::{LockKind, LockOwner, RangeLock};
 pub(crate) use lower::Handle;
+pub(crate) use mapped::{Pages, WHOLE};
 pub use names::{RENAME_EXCHANGE, RENAME_NOREPLACE};
 pub use open::*;
 pub use path::PathAt;
@@ -61,6 +64,7 @@ pub use tree::{Ino, Tree};
 
 use content::PAGE;
 use locks::Locks;
+use mapped::Mapped;
 use processes::Process;
 use real::RealDisk;
 use tree::ROOT;
@@ -99,6 +103,9 @@ pub struct Files {
     locks: BTreeMap<Ino, Locks>,
     /// The inodes that stay without a name and a descriptor, once for each reason.
     held: Vec<Ino>,
+    mapped: BTreeMap<Ino, Mapped>,
+    /// The page cache of a killed process, if it is the last restored record.
+    page_cache: Option<Arc<Left>>,
     /// The files without a name that can get their first one.
     linkable: BTreeSet<Ino>,
     /// The process that runs.
@@ -136,6 +143,8 @@ impl Files {
             next_file: FileId(0),
             locks: BTreeMap::new(),
             held: Vec::new(),
+            mapped: BTreeMap::new(),
+            page_cache: None,
             linkable: BTreeSet::new(),
             process: Process::default(),
             others: Vec::new(),
@@ -219,7 +228,9 @@ impl Files {
     /// Applies a change that the disk has kept. Called for each of them, oldest first, before any
     /// file is opened.
     pub fn restore(&mut self, change: &Change) {
+        self.page_cache = change.as_page_cache().cloned();
         match change {
+            _ if self.page_cache.is_some() => {}
             Change::Edit { time, edit } => {
                 self.weight += edit.weight();
                 if let Some(inode) = self.tree.apply(edit, *time) {
@@ -230,6 +241,10 @@ impl Files {
         }
     }
 
+    pub(crate) fn take_page_cache(&mut self) -> Option<Arc<Left>> {
+        self.page_cache.take()
+    }
+
     /// Number of changes since the start. `sync` has to wait until so many are durable.
     pub fn changed(&self) -> u64 {
         self.changed
@@ -237,6 +252,12 @@ impl Files {
 
     /// Applies a change and records it.
     fn edit(&mut self, edit: Edit) {
+        self.write_through(&edit);
+        self.record(edit);
+    }
+
+    /// Like [`edit`](Files::edit), if the mapped pages have the change already.
+    fn record(&mut self, edit: Edit) {
         self.apply(&edit);
         let is_durable = match edit {
             Edit::Create { folder, .. }
@@ -260,7 +281,7 @@ impl Files {
         }
     }
 
-    fn is_named(&self, inode: Ino) -> bool {
+    pub(crate) fn is_named(&self, inode: Ino) -> bool {
         self.tree.inode(inode).is_ok_and(|inode| inode.names > 0)
     }
 

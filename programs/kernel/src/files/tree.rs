@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
 
 use stormglass_machine::Time;
 
@@ -9,6 +11,7 @@ use super::content::{Content, PAGE};
 use super::overlay::SHM_PATH;
 use super::shared::Shared;
 use super::{Attributes, Bytes, Edit, NewNode, OWNER};
+use crate::disk::cache::Left;
 use crate::{Errno, Result};
 
 /// Number of an inode. It is not used again after the inode is removed.
@@ -28,10 +31,18 @@ impl Ino {
 }
 
 /// All inodes of a file system.
-#[derive(Clone, PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct Tree {
     durable: Inodes,
     volatile: Inodes,
+    /// Only in the empty tree of [`Change::page_cache`](super::Change::page_cache).
+    pub(super) page_cache: Option<Arc<Left>>,
+}
+
+impl Hash for Tree {
+    fn hash<H: Hasher>(&self, into: &mut H) {
+        (&self.durable, &self.volatile).hash(into);
+    }
 }
 
 /// The inodes of one device.
@@ -118,7 +129,11 @@ impl Node {
 impl Tree {
     /// Creates a tree with an empty root folder.
     pub(super) fn new() -> Tree {
-        Tree { durable: Inodes::new(ROOT, 0o755), volatile: Inodes::new(SHM, 0o1777) }
+        Tree {
+            durable: Inodes::new(ROOT, 0o755),
+            volatile: Inodes::new(SHM, 0o1777),
+            page_cache: None,
+        }
     }
 
     fn device(&self, inode: Ino) -> &Inodes {

@@ -1,16 +1,82 @@
 //! Memory that processes share with each other, or with a file.
+//!
+//! All of it is in one sparse memory file. Each mapped file, each shared anonymous mapping and each segment of
+//! System V has a region there. The kernel tracks the mappings of regions, and no private memory.
 
+mod memory_file;
+pub(crate) mod segments;
+
+use std::collections::BTreeMap;
 use std::fs::File;
+use std::ops::Range;
 use std::os::fd::{AsFd, BorrowedFd};
+use std::sync::Arc;
 
-use rustix::fs::{MemfdFlags, memfd_create};
+pub(crate) use self::memory_file::REGION;
+use self::memory_file::{MOST_REGIONS, Window};
+use self::segments::Segments;
+use crate::disk::syncs::Target;
+use crate::files::{Ino, Pages as _};
+use crate::{Errno, Kernel, ProcessId, Result};
 
-use crate::Kernel;
+/// A range of addresses that shows a part of a region.
+#[derive(Clone, Copy)]
+pub(crate) struct Mapping {
+    pub(crate) length: u64,
+    /// Its position in the memory file.
+    pub(crate) offset: u64,
+    /// Other processes and the file see its stores.
+    pub(crate) is_shared: bool,
+    /// False if it is shared, and its file or segment is open for reading only.
+    pub(crate) may_write: bool,
+    pub(crate) file: Option<Target>,
+}
+
+impl Mapping {
+    pub(crate) fn region(&self) -> usize {
+        (self.offset / REGION) as usize
+    }
+
+    /// The part of a file that it shows.
+    pub(crate) fn target(&self) -> Option<Target> {
+        let start = self.offset % REGION;
+        Some(Target { start, end: start + self.length, ..self.file? })
+    }
+
+    /// The part at these addresses, if the mapping begins at `start`.
+    fn part(self, start: u64, addresses: Range<u64>) -> Option<(u64, Mapping)> {
+        let (first, end) = (addresses.start.max(start), addresses.end.min(start + self.length));
+        let part =
+            || Mapping { length: end - first, offset: self.offset + (first - start), ..self };
+        (first < end).then(|| (first, part()))
+    }
+}
+
+#[derive(Clone, Copy, Default)]
+struct Region {
+    /// Number of its mappings and other users. It is free without any.
+    references: u32,
+    inode: Option<Ino>,
+}
 
 /// The mappings of a node.
 #[derive(Default)]
 pub(crate) struct Maps {
-    file: Option<File>,
+    file: Option<Arc<File>>,
+    regions: Vec<Region>,
+    /// By process and first address.
+    mappings: BTreeMap<(ProcessId, u64), Mapping>,
+    pub(crate) segments: Segments,
+}
+
+impl Maps {
+    fn file(&mut self) -> &Arc<File> {
+        self.file.get_or_insert_with(memory_file::create)
+    }
+
+    fn window(&mut self, region: usize) -> Window {
+        Window { file: self.file().clone(), start: region as u64 * REGION }
+    }
 }
 
 impl Kernel {
@@ -20,13 +86,111 @@ impl Kernel {
     ///
     /// If the computer cannot create it.
     pub fn memory_file(&mut self) -> BorrowedFd<'_> {
-        let create = || memfd_create("stormglass", MemfdFlags::CLOEXEC).expect("it can be created");
-        File::as_fd(self.maps.file.get_or_insert_with(|| create().into()))
+        self.maps.file().as_fd()
     }
 
     /// The place in the [memory file](Kernel::memory_file) that the running process has mapped at an
     /// address. `None` for private memory.
-    pub fn shared_offset(&self, _address: u64) -> Option<u64> {
-        None
+    pub fn shared_offset(&self, address: u64) -> Option<u64> {
+        let (_, mapping) = self.mappings(address..address.checked_add(1)?).next()?;
+        mapping.is_shared.then_some(mapping.offset)
+    }
+
+    /// The parts of the mappings of the running process at these addresses, each with its first address.
+    pub(crate) fn mappings(&self, addresses: Range<u64>) -> impl Iterator<Item = (u64, Mapping)> {
+        let whole = self.whole_mappings(addresses.clone());
+        whole.filter_map(move |(start, mapping)| mapping.part(start, addresses.clone()))
+    }
+
+    /// The mappings of the running process that overlap these addresses, the last one first.
+    fn whole_mappings(
+        &self,
+        Range { start, end }: Range<u64>,
+    ) -> impl Iterator<Item = (u64, Mapping)> {
+        let process = self.processes.running;
+        let before = self.maps.mappings.range((process, 0)..(process, end)).rev();
+        before
+            .map(|((_, first), mapping)| (*first, *mapping))
+            .take_while(move |(first, mapping)| first + mapping.length > start && start < end)
+    }
+
+    /// Adds a reference to the region of a file, or creates one. Without a file it has zeros.
+    pub(crate) fn take_region(&mut self, inode: Option<Ino>) -> Result<usize> {
+        let regions = &mut self.maps.regions;
+        if let Some(region) =
+            regions.iter().position(|other| inode.is_some() && other.inode == inode)
+        {
+            regions[region].references += 1;
+            return Ok(region);
+        }
+        let region =
+            regions.iter().position(|other| other.references == 0).unwrap_or(regions.len());
+        if region == MOST_REGIONS {
+            return Err(Errno::ENOMEM);
+        }
+        regions.resize(regions.len().max(region + 1), Region::default());
+        regions[region] = Region { references: 1, inode };
+        if let Some(inode) = inode {
+            self.files.map(inode, Arc::new(self.maps.window(region)));
+        }
+        Ok(region)
+    }
+
+    pub(crate) fn retain_region(&mut self, region: usize) {
+        self.maps.regions[region].references += 1;
+    }
+
+    /// Drops a reference to a region. With the last one, its changed pages become writes to its file.
+    pub(crate) fn release_region(&mut self, region: usize) {
+        self.maps.regions[region].references -= 1;
+        if self.maps.regions[region].references == 0 {
+            if let Some(inode) = self.maps.regions[region].inode.take() {
+                self.files(|files| files.unmap(inode));
+            }
+            self.maps.window(region).clear(0..REGION);
+            self.maps.segments.forget(region);
+        }
+    }
+
+    /// Replaces the pages of a mapping by zeros.
+    pub(crate) fn clear_mapping(&mut self, mapping: Mapping) {
+        let at = mapping.offset % REGION;
+        let range = at..at + mapping.length;
+        match mapping.file {
+            Some(Target { inode, .. }) => self.files(|files| files.punch_inode(inode, range)),
+            None => self.maps.window(mapping.region()).clear(range),
+        }
+    }
+
+    /// Notes a new mapping of the running process. It replaces the others at its addresses.
+    pub(crate) fn add_mapping(&mut self, start: u64, mapping: Mapping) {
+        self.retain_region(mapping.region());
+        self.remove_mappings(start..start + mapping.length);
+        self.maps.mappings.insert((self.processes.running, start), mapping);
+    }
+
+    /// Notes that the running process has unmapped these addresses.
+    pub(crate) fn remove_mappings(&mut self, addresses: Range<u64>) {
+        let process = self.processes.running;
+        let overlapping: Vec<_> = self.whole_mappings(addresses.clone()).collect();
+        for (start, mapping) in overlapping {
+            self.maps.mappings.remove(&(process, start));
+            for outside in [0..addresses.start, addresses.end..u64::MAX] {
+                if let Some((start, rest)) = mapping.part(start, outside) {
+                    self.retain_region(rest.region());
+                    self.maps.mappings.insert((process, start), rest);
+                }
+            }
+            self.release_region(mapping.region());
+        }
+    }
+
+    /// Copies the mappings of the running process for its child.
+    pub(crate) fn inherit_mappings(&mut self, child: ProcessId) {
+        let all: Vec<_> = self.whole_mappings(0..u64::MAX).collect();
+        for (start, mapping) in all {
+            self.retain_region(mapping.region());
+            self.maps.mappings.insert((child, start), mapping);
+        }
     }
 }

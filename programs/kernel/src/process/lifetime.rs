@@ -50,6 +50,8 @@ impl Kernel {
             signals: self.process().signals.inherited(),
             ..Process::default()
         };
+        #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+        self.inherit_mappings(id);
         self.processes.all.push(child);
         self.processes.listed.push(id);
         let thread = self.add_thread(self.threads[parent].child(id));
@@ -82,6 +84,8 @@ impl Kernel {
             self.remove_thread(*other);
         }
         self.close_where(|_, entry| entry.closes_on_exec);
+        #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+        self.remove_mappings(0..u64::MAX);
         self.timers.retain(|timer| !matches!(timer.owner, Owner::Created(owner, _) if owner == id));
         let Launch { working_folder, host_name, .. } = self.launch().clone();
         let launch = Launch { executable, arguments, environment, working_folder, host_name };
@@ -133,6 +137,8 @@ impl Kernel {
         self.timers.retain(|timer| timer.owner.process() != Some(id));
         self.within((id, None), |kernel| kernel.close_where(|_, _| true));
         self.files.exit(self.processes[id].pid);
+        #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+        self.within((id, None), |kernel| kernel.remove_mappings(0..u64::MAX));
         self.resume_parent(id);
         self.leave_children(id);
         self.report_to_parent(id, status);

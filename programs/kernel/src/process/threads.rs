@@ -180,6 +180,10 @@ pub(crate) struct Threads {
     timeouts: Queue<Time>,
     /// The second of two threads that can run will run first, once.
     pub(crate) swaps: bool,
+    /// No thread runs, since one waits for a decision of the simulation.
+    pub(crate) is_held: bool,
+    /// That thread, once it can continue.
+    first: Option<ThreadId>,
 }
 
 impl Threads {
@@ -197,6 +201,9 @@ impl Threads {
     }
 
     pub(crate) fn next_runnable(&mut self) -> Option<ThreadId> {
+        if self.is_held || self.first.is_some() {
+            return self.first.take();
+        }
         if self.swaps && self.runnable.len() > 1 {
             self.swaps = false;
             self.runnable.swap(0, 1);
@@ -239,6 +246,11 @@ impl Threads {
             (self[thread].has_timed_out, self[thread].was_interrupted) = (false, false);
             self.runnable.push_back(thread);
         }
+    }
+
+    /// Ends the wait of a thread, and lets it run before all others.
+    pub(crate) fn resume_first(&mut self, thread: ThreadId) {
+        self.first = self.dequeue(thread).then_some(thread);
     }
 
     /// Ends the wait of a thread for a signal, if it is interruptible.

@@ -1,0 +1,138 @@
+//! The changes that only the page cache has.
+
+use super::order::{CrashModel, Earlier, Scope, created, names};
+use super::written::Serial;
+use crate::files::{Change, Edit, Ino};
+
+/// The reason for which a change stays in the page cache until a sync.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) enum Hold {
+    /// It only waits for earlier changes.
+    None,
+    Late,
+    /// Like `Late`, and a power failure may keep all later changes.
+    Overtaken,
+}
+
+/// A change of the program on its way to the disk.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Pending {
+    pub(super) change: Change,
+    pub(super) serial: Serial,
+    pub(super) hold: Hold,
+    /// It makes its file shorter.
+    pub(super) shortens: bool,
+}
+
+impl Pending {
+    pub(super) fn edit(&self) -> &Edit {
+        self.change.as_edit().expect("a checkpoint is never cached")
+    }
+
+    fn as_earlier(&self) -> Earlier<'_> {
+        let is_overtaken = self.hold == Hold::Overtaken;
+        Earlier { edit: self.edit(), is_overtaken, shortens: self.shortens }
+    }
+}
+
+/// The page cache of a killed process.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Left(pub(super) Vec<Pending>);
+
+struct Cached {
+    pending: Pending,
+    /// Number of writes and packets of the last step before the program made the change.
+    made: usize,
+    /// Number of those before it was written.
+    written: Option<usize>,
+}
+
+#[derive(Default)]
+pub(super) struct Cache {
+    pub(super) model: CrashModel,
+    /// Oldest first. Includes those that the last step has written, since a crash may cut that step.
+    entries: Vec<Cached>,
+}
+
+impl Cache {
+    pub(super) fn begin_step(&mut self) {
+        self.entries.retain(|cached| cached.written.is_none());
+        self.entries.iter_mut().for_each(|cached| cached.made = 0);
+    }
+
+    /// The changes that are not written yet.
+    pub(super) fn waiting(&self) -> impl Iterator<Item = &Pending> {
+        self.waiting_before(self.entries.len())
+    }
+
+    fn waiting_before(&self, end: usize) -> impl Iterator<Item = &Pending> {
+        let waiting = self.entries[..end].iter().filter(|cached| cached.written.is_none());
+        waiting.map(|cached| &cached.pending)
+    }
+
+    /// The changes that are cached after so many writes and packets of the last step.
+    pub(super) fn after(&self, done: usize) -> impl Iterator<Item = &Pending> {
+        let is_left = move |cached: &&Cached| {
+            cached.made <= done && cached.written.is_none_or(|written| written >= done)
+        };
+        self.entries.iter().filter(is_left).map(|cached| &cached.pending)
+    }
+
+    pub(super) fn add(&mut self, pending: Pending, made: usize) {
+        self.entries.push(Cached { pending, made, written: None });
+    }
+
+    /// Removes and returns the waiting changes for which a condition holds.
+    pub(super) fn remove(&mut self, is_meant: impl Fn(&Pending) -> bool) -> Vec<Pending> {
+        let is_meant = |cached: &mut Cached| cached.written.is_none() && is_meant(&cached.pending);
+        self.entries.extract_if(.., is_meant).map(|cached| cached.pending).collect()
+    }
+
+    /// True if a new change cannot overtake all waiting ones.
+    pub(super) fn blocks(&self, edit: &Edit, exists: &dyn Fn(Ino) -> bool) -> bool {
+        self.blocks_at(self.entries.len(), edit, exists)
+    }
+
+    fn blocks_at(&self, place: usize, edit: &Edit, exists: &dyn Fn(Ino) -> bool) -> bool {
+        self.waiting_before(place).any(|other| self.model.depends(edit, other.as_earlier(), exists))
+    }
+
+    /// Returns the changes that a sync writes: those before `end` that it covers, and those that have waited
+    /// for them. `count` writes and packets of the step come before them.
+    pub(super) fn sync(
+        &mut self,
+        (scope, end): (Scope, Serial),
+        count: usize,
+        exists: &dyn Fn(Ino) -> bool,
+    ) -> Vec<Pending> {
+        // The changes of names that the sync covers, or needs for later ones.
+        let mut needed: Vec<Pending> = Vec::new();
+        for Cached { pending, .. } in self.entries.iter_mut().rev() {
+            let is_name = pending.edit().inode().is_none();
+            let needs = |later: &Pending| {
+                self.model.depends(later.edit(), pending.as_earlier(), exists)
+                    && !is_only_inside(later.edit(), pending.edit())
+            };
+            if pending.serial < end && self.model.covers(scope, pending.edit())
+                || is_name && needed.iter().any(needs)
+            {
+                pending.hold = Hold::None;
+                needed.extend(is_name.then(|| pending.clone()));
+            }
+        }
+        let mut written = Vec::new();
+        for place in 0..self.entries.len() {
+            let Cached { pending, written: None, .. } = &self.entries[place] else { continue };
+            if pending.hold == Hold::None && !self.blocks_at(place, pending.edit(), exists) {
+                written.push(pending.clone());
+                self.entries[place].written = Some(count + written.len() - 1);
+            }
+        }
+        written
+    }
+}
+
+/// True if a change concerns only the folder that an earlier one creates. A sync does not give it its name.
+fn is_only_inside(edit: &Edit, earlier: &Edit) -> bool {
+    names(edit).all(|(folder, _)| created(earlier) == Some(folder))
+}

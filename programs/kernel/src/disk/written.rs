@@ -1,0 +1,69 @@
+//! The content of the disk, as far as faults need it.
+
+use std::collections::BTreeMap;
+
+use crate::files::{Change, Edit, Files, Ino};
+
+/// Number of a change in the order of the program. 0 for those of earlier processes.
+pub(super) type Serial = u64;
+
+/// The changes that the disk has got.
+#[derive(Default)]
+pub(super) struct Written {
+    /// The files at the start, or at the last checkpoint.
+    base: Option<Files>,
+    /// The changes since then. `None` if no sync can fail.
+    changes: Option<Vec<(Serial, Change)>>,
+    /// The lengths of the files that the program has changed since then.
+    lengths: BTreeMap<Ino, u64>,
+}
+
+impl Written {
+    pub(super) fn start_with(&mut self, files: &Files) {
+        self.base = Some(files.clone());
+    }
+
+    /// Keeps the changes from now on, so that a failed sync can take them back.
+    pub(super) fn keep_changes(&mut self) {
+        self.changes.get_or_insert_default();
+    }
+
+    /// Notes a change of the program. Returns the previous length of the file whose content it changes.
+    pub(super) fn made(&mut self, edit: &Edit) -> Option<u64> {
+        let (inode, least, most) = match *edit {
+            Edit::Write { inode, at, ref data } => (inode, at + data.len() as u64, u64::MAX),
+            Edit::Allocate { inode, length, .. } => (inode, length, u64::MAX),
+            Edit::SetLength { inode, length } => (inode, length, length),
+            _ => return None,
+        };
+        let in_base = || self.base.as_ref().and_then(|base| base.length_of(inode).ok());
+        let length = self.lengths.entry(inode).or_insert_with(|| in_base().unwrap_or(0));
+        Some(std::mem::replace(length, (*length).clamp(least, most)))
+    }
+
+    /// Notes a change that the disk gets. A checkpoint has all changes of the program.
+    pub(super) fn add(&mut self, serial: Serial, change: &Change) {
+        if let Change::Checkpoint(_) = change {
+            self.base.get_or_insert_with(|| Files::new(&[])).restore(change);
+            self.changes.iter_mut().for_each(Vec::clear);
+            self.lengths.clear();
+        } else if let Some(changes) = &mut self.changes {
+            changes.push((serial, change.clone()));
+        }
+    }
+
+    /// Takes changes back. Returns them and the checkpoint without them, unless there are none.
+    pub(super) fn take_back(
+        &mut self,
+        is_lost: impl Fn(Serial, &Change) -> bool,
+    ) -> Option<(Vec<(Serial, Change)>, Change)> {
+        let changes = self.changes.as_mut()?;
+        let lost: Vec<_> = changes.extract_if(.., |(at, change)| is_lost(*at, change)).collect();
+        if lost.is_empty() {
+            return None;
+        }
+        let mut files = self.base.clone().unwrap_or_else(|| Files::new(&[]));
+        changes.iter().for_each(|(_, change)| files.restore(change));
+        Some((lost, files.checkpoint()))
+    }
+}
