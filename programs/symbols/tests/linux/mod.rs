@@ -28,6 +28,7 @@ mod harness;
 mod descriptors;
 mod futexes;
 mod identity;
+mod maps;
 mod signals;
 mod time;
 
