@@ -67,7 +67,7 @@
 //! | feature | adds |
 //! |---|---|
 //! | `cli` (default) | the modules `cli` and `incident`: the command for your scenarios; tests do without it |
-//! | `process` | `Programs` and the module `process`: unmodified async programs as nodes |
+//! | `process` | `Programs`, `Executable` and the module `process`: unmodified programs as nodes |
 //! | `upgrades` | the module `upgrades`: clusters of several releases |
 //! | `nats` | campaigns over NATS |
 //!
@@ -87,7 +87,7 @@ compile_error!("unmodified programs run in the simulator on x86-64 Linux with gl
 pub use stormglass_campaign::check;
 pub use stormglass_machine::{Env, Input, Kind, Machine, NodeId, Time};
 #[cfg(feature = "process")]
-pub use stormglass_process::Programs;
+pub use stormglass_process::{Executable, Programs};
 pub use stormglass_replay::script;
 pub use stormglass_simulator::{
     Faults, Plain, Property, Scenario, Settings, Verdict, Violation, World, ensure,

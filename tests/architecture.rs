@@ -142,11 +142,13 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-checkers",
             "stormglass-kernel",
             "stormglass-symbols",
+            "stormglass-host",
         ],
     ),
     // Hold tests only.
     ("stormglass-corpus", &[]),
     ("stormglass-generated", &[]),
+    ("stormglass-servers", &[]),
     // Re-exports only.
     (
         "stormglass",

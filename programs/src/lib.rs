@@ -1,4 +1,4 @@
-//! Unmodified async programs in the simulated world.
+//! Unmodified programs in the simulated world.
 //!
 //! [`Programs`] is a cluster whose nodes run a program as it is: its sockets, files, clocks, threads and
 //! random numbers are those of a simulated operating system. So it meets the same faults as a state
@@ -17,22 +17,37 @@
 //! stormglass_campaign::check(&beat, 0..100);
 //! ```
 //!
+//! A node can also be any [`Executable`], such as a database server, beside functions in the same cluster.
+//!
 //! The crate is empty except on x86-64 Linux with glibc.
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 #![forbid(unsafe_code)]
 
+mod boot;
+mod cache;
 mod checkers;
+mod desk;
+mod executable;
+mod groups;
+mod inputs;
+mod installed;
 mod node;
 mod output;
 mod panics;
+mod preparation;
 mod program;
 mod programs;
 mod published;
+mod running;
+mod scenario;
+mod stop;
 
 pub use checkers::{Members, StoreAnswer, StoreRequest, Transaction, TransactionAnswer};
+pub use executable::Executable;
 pub use node::Node;
 pub use program::{NoRequest, Program, Wake};
 pub use programs::Programs;
 pub use published::Published;
+pub use stormglass_kernel::files::Files;
 pub use stormglass_kernel::{Classifier, faults};
 pub use stormglass_symbols::{fault, publish};

@@ -1,29 +1,71 @@
+use std::cell::RefCell;
 use std::net::{Ipv4Addr, SocketAddrV4};
 
 use stormglass_kernel::address_of;
 use stormglass_machine::NodeId;
-use stormglass_simulator::Knobs;
+use stormglass_simulator::{Knob, Knobs};
 use stormglass_symbols::last_published;
 
-/// The knobs of the run. They are kept in the program's process, since a [`Node`] is `Copy`.
+/// The knobs that nodes read. They are kept in the program's process, since a [`Node`] is `Copy`.
 #[derive(Clone)]
-pub(crate) struct Tunables(pub(crate) Knobs);
+pub(crate) enum Tunables {
+    /// Those of a run.
+    Drawn(Knobs),
+    /// Before the first run, all have their usual values.
+    Usual(Vec<Knob>),
+}
+
+thread_local! {
+    /// The knobs for the function that describes a node's executable.
+    static DESCRIBING: RefCell<Option<Tunables>> = const { RefCell::new(None) };
+}
+
+impl Tunables {
+    fn get(&self, name: &str) -> u64 {
+        match self {
+            Tunables::Drawn(knobs) => knobs.get(name),
+            Tunables::Usual(knobs) => match knobs.iter().find(|knob| knob.name() == name) {
+                Some(knob) => knob.usual(),
+                None => panic!("there is no knob {name:?}: declare it with `tuned`"),
+            },
+        }
+    }
+
+    /// Calls a function outside of a program. It may read these knobs.
+    pub(crate) fn show_to<T>(&self, describe: impl FnOnce() -> T) -> T {
+        DESCRIBING.set(Some(self.clone()));
+        let described = describe();
+        DESCRIBING.set(None);
+        described
+    }
+}
 
 /// A node, as its program sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Node {
-    id: NodeId,
-    count: u32,
+    pub(crate) id: NodeId,
+    /// The name of its group.
+    pub(crate) group: &'static str,
+    /// The first node of its group.
+    pub(crate) first: u32,
+    /// Number of nodes in its group.
+    pub(crate) count: u32,
 }
 
 impl Node {
-    pub(crate) fn new(id: NodeId, count: u32) -> Self {
-        Node { id, count }
-    }
-
-    /// Its number, from 0.
+    /// Its number in the cluster, from 0.
     pub fn id(self) -> u32 {
         self.id.0
+    }
+
+    /// Its number in its [group](crate::Programs::beside), from 0.
+    pub fn index(self) -> u32 {
+        self.id.0 - self.first
+    }
+
+    /// The name by which all nodes find it, such as `node-0` or `db-2`: its group and its index.
+    pub fn name(self) -> String {
+        format!("{}-{}", self.group, self.index())
     }
 
     /// Its IP address.
@@ -40,15 +82,15 @@ impl Node {
     ///
     /// # Panics
     ///
-    /// If there is no knob of this name, or if the caller is not the program. A property reads
-    /// `world.knobs()`.
+    /// If there is no knob of this name, or if the caller is neither the program nor the function that returns
+    /// its [`Executable`](crate::Executable). A property reads `world.knobs()`.
     pub fn knob(self, name: &str) -> u64 {
-        let Tunables(knobs) = last_published().expect("only a node's program reads knobs from it");
-        knobs.get(name)
+        let knobs = last_published().or_else(|| DESCRIBING.with_borrow(Clone::clone));
+        knobs.expect("only a node's program reads knobs from it").get(name)
     }
 
-    /// All nodes that run this program, with this one.
+    /// All nodes of its group, with this one.
     pub fn all(self) -> impl Iterator<Item = Node> {
-        (0..self.count).map(move |id| Node { id: NodeId(id), ..self })
+        (self.first..self.first + self.count).map(move |id| Node { id: NodeId(id), ..self })
     }
 }

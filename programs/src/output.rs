@@ -1,9 +1,57 @@
 //! The output of a program, for stories.
 
+use std::cell::RefCell;
+use std::rc::Rc;
+
 use stormglass_symbols::portable_path;
 
+/// Number of bytes that are kept of the output before the last step that has any.
+const EARLIER: usize = 2048;
+
+/// The latest output of a node's processes.
+#[derive(Default)]
+pub(crate) struct Output {
+    text: String,
+    /// The position at which the last step with output begins.
+    step: usize,
+    /// The system calls of the current step, if they are shown.
+    pub(crate) calls: Rc<RefCell<String>>,
+}
+
+impl Output {
+    /// Adds the output of a step.
+    pub(crate) fn add(&mut self, printed: &str) {
+        if printed.is_empty() {
+            return;
+        }
+        if let Some(excess) = self.text.len().checked_sub(EARLIER) {
+            let cut = self.text.ceil_char_boundary(excess);
+            self.text.drain(..self.text[cut..].find('\n').map_or(cut, |end| cut + end + 1));
+        }
+        self.step = self.text.len();
+        self.text.push_str(printed);
+    }
+
+    /// The output of the last step that has any.
+    pub(crate) fn of_step(&self) -> &str {
+        &self.text[self.step..]
+    }
+
+    /// The same, with some lines before it.
+    pub(crate) fn latest(&self) -> &str {
+        &self.text
+    }
+
+    /// Describes a node in a story.
+    pub(crate) fn describe(&self) -> String {
+        let calls = self.calls.borrow();
+        let calls = calls.lines().map(|call| format!("[call: {call}] "));
+        (calls.collect::<String>() + &describe(self.of_step())).trim_end().to_owned()
+    }
+}
+
 /// Puts each line in brackets, so that a story does not divide it into fields.
-pub(crate) fn describe(printed: &str) -> String {
+fn describe(printed: &str) -> String {
     let plain = without_colours(printed);
     let lines = plain.lines().map(str::trim).filter(|line| !line.is_empty());
     let portable = |line: &str| -> String {
@@ -12,18 +60,18 @@ pub(crate) fn describe(printed: &str) -> String {
     lines.map(|line| format!("[log: {}]", portable(line))).collect::<Vec<_>>().join(" ")
 }
 
-/// Number of lines that a failure shows of the output in its last step.
-const LAST_LINES: usize = 3;
+/// Adds so many of the last lines to the message with which a program ends. They may name the cause.
+pub(crate) fn with_output(message: &str, printed: &str, count: usize) -> String {
+    format!("{message} {}", describe(&last_lines(printed, count).join("\n"))).trim_end().to_owned()
+}
 
-/// Adds the last output to the message with which a program ends. It may name the cause.
-pub(crate) fn with_output(message: &str, printed: &str) -> String {
-    let lines: Vec<_> = printed.lines().collect();
-    let last = lines[lines.len().saturating_sub(LAST_LINES)..].join("\n");
-    format!("{message} {}", describe(&last)).trim_end().to_owned()
+pub(crate) fn last_lines(text: &str, count: usize) -> Vec<&str> {
+    let mut lines: Vec<_> = text.lines().collect();
+    lines.split_off(lines.len().saturating_sub(count))
 }
 
 /// Removes the control sequences of terminals, each of which ends with a letter.
-fn without_colours(text: &str) -> String {
+pub(crate) fn without_colours(text: &str) -> String {
     let mut parts = text.split("\x1b[");
     let first = parts.next();
     let rest = parts.filter_map(|part| part.split_once(|end: char| end.is_ascii_alphabetic()));

@@ -4,15 +4,16 @@ use std::collections::VecDeque;
 
 use stormglass_kernel::{Errno, Kernel};
 use stormglass_machine::CaughtPanic;
-use stormglass_symbols::{Ended, Panic};
+use stormglass_symbols::Panic;
 
 use crate::output::with_output;
+use crate::running::End;
 
 const ALLOWED: &str = "that the test allows";
 const DISK_ERROR: &str = "caused by a disk error";
 
-/// The place of an exit.
-const EXIT: &str = "exit";
+/// Number of lines that a failure shows of the last output of a function, and of an executable.
+const LAST_LINES: [usize; 2] = [3, 8];
 
 /// Names of `ENOSPC` in the messages of Rust, of the C library and of SQLite, in lower case.
 const FULL_DISK: &[&str] =
@@ -39,6 +40,8 @@ pub(crate) struct Rules {
     /// Parts of their places.
     pub(crate) places: Vec<String>,
     pub(crate) must_survive_disk_errors: bool,
+    /// All exits and deadly signals are allowed.
+    pub(crate) restarts: bool,
 }
 
 impl Rules {
@@ -65,6 +68,10 @@ fn has_whole_parts(place: &str, parts: &str) -> bool {
 /// The panics and exits of a node.
 pub(crate) struct Panics {
     rules: Rules,
+    /// The name of the executable, unless the program is a function.
+    executable: Option<String>,
+    /// It has failed the run.
+    pub(crate) has_failed: bool,
     /// Those of this step, for the simulator.
     pub(crate) caught: VecDeque<CaughtPanic>,
     /// The last panic, if it was tolerated.
@@ -72,8 +79,8 @@ pub(crate) struct Panics {
 }
 
 impl Panics {
-    pub(crate) fn new(rules: Rules) -> Self {
-        Panics { rules, caught: VecDeque::new(), tolerated: None }
+    pub(crate) fn new(rules: Rules, executable: Option<String>) -> Self {
+        Panics { rules, executable, has_failed: false, caught: VecDeque::new(), tolerated: None }
     }
 
     /// The reason for which a panic of this step was tolerated.
@@ -100,32 +107,36 @@ impl Panics {
         reason.is_some()
     }
 
-    /// True if the program may start again after this end. Otherwise fails the run. `printed` is the output of
-    /// the step.
-    pub(crate) fn tolerate_end(&mut self, ended: Ended, printed: &str, kernel: &Kernel) -> bool {
-        let (place, message, printed) = match ended {
-            Ended::Panicked(panic) if self.tolerated.as_ref() == Some(&panic) => return true,
-            Ended::Panicked(Panic { place, message }) => {
+    /// True if the program may start again after this end. Otherwise fails the run. `printed` is its last output.
+    pub(crate) fn tolerate_end(&mut self, end: End, printed: &str, kernel: &Kernel) -> bool {
+        let (place, message, printed) = match end {
+            End::Panicked(panic) if self.tolerated.as_ref() == Some(&panic) => return true,
+            End::Panicked(Panic { place, message }) => {
                 let others = printed.replace(&format!("panicked at {place}: {message}\n"), "");
                 (place, message, others)
             }
-            // The program's panic hook ends the process, or `panic = "abort"` does.
-            Ended::Exited(_) if self.reason_of_step().is_some() => return true,
-            Ended::Exited(_) if self.exits_for_disk(printed, kernel) => {
-                let place = EXIT.to_owned();
-                self.caught.push_back(CaughtPanic::Tolerated { place, reason: DISK_ERROR });
-                return true;
-            }
-            Ended::Exited(status) => {
-                let message = format!("the program has exited with status {status}");
-                (EXIT.to_owned(), message, printed.to_owned())
-            }
-            Ended::Escaped { call, caller } => {
-                self.fail(caller, format!("the system call {call} is not simulated"));
+            End::Unsupported { place, message } => {
+                self.fail(place, message);
                 return false;
             }
+            // The program's panic hook ends the process, or `panic = "abort"` does.
+            _ if self.reason_of_step().is_some() => return true,
+            End::Exited(_) | End::Killed(_) => {
+                let place = match &self.executable {
+                    Some(name) => format!("{} of {name}", end.kind()),
+                    None => end.kind(),
+                };
+                let for_disk = self.exits_for_disk(&end, printed, kernel).then_some(DISK_ERROR);
+                if let Some(reason) = for_disk.or(self.rules.restarts.then_some(ALLOWED)) {
+                    self.caught.push_back(CaughtPanic::Tolerated { place, reason });
+                    return true;
+                }
+                let name = self.executable.as_deref().unwrap_or("the program");
+                (place, format!("{name} {end}"), printed.to_owned())
+            }
         };
-        let mut message = with_output(&message, &printed);
+        let lines = LAST_LINES[usize::from(self.executable.is_some())];
+        let mut message = with_output(&message, &printed, lines);
         if kernel.has_disk_failed() && !self.rules.must_survive_disk_errors {
             let errors = kernel.disk_errors();
             message += &format!(
@@ -136,13 +147,15 @@ impl Panics {
         false
     }
 
-    fn exits_for_disk(&self, printed: &str, kernel: &Kernel) -> bool {
-        kernel.has_disk_just_failed() && !self.rules.must_survive_disk_errors
-            || self.rules.excuses(printed, kernel)
+    /// True if the program has stopped on purpose, because of an error of its disk.
+    fn exits_for_disk(&self, end: &End, printed: &str, kernel: &Kernel) -> bool {
+        let is_prompt = kernel.has_disk_just_failed() && !self.rules.must_survive_disk_errors;
+        end.is_deliberate() && (is_prompt || self.rules.excuses(printed, kernel))
     }
 
     /// Fails the run at the end of the step.
     pub(crate) fn fail(&mut self, place: String, message: String) {
+        self.has_failed = true;
         self.caught.push_back(CaughtPanic::Fatal { place, message });
     }
 }

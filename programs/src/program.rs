@@ -1,33 +1,37 @@
 use std::any::Any;
-use std::cell::RefCell;
-use std::collections::VecDeque;
+use std::cell::{Cell, RefCell};
 use std::fmt::Debug;
-use std::future::{Future, poll_fn};
 use std::hash::Hash;
-use std::pin::Pin;
 use std::rc::Rc;
-use std::task::{Poll, Waker};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use stormglass_host::Processes;
 use stormglass_kernel::faults::{
     self, CONNECTION_FORGOTTEN, CONNECTION_RESET, SPLIT_SEGMENT, THREAD_ORDER,
 };
 use stormglass_kernel::files::{Change, Files};
-use stormglass_kernel::{Action, Classifier, DiskCall, Kernel, Packet};
+use stormglass_kernel::{Action, Kernel, Packet};
 use stormglass_machine::{
     CaughtPanic, Effect, Env, Input, Kind, Machine, NodeId, Point, RequestId, Rng, Time,
 };
 use stormglass_simulator::LoggedRequest;
-use stormglass_symbols::{Process, new_files};
+use stormglass_symbols::{Process, publish};
 
-use crate::panics::{Panics, Rules};
+use crate::boot::Boot;
+use crate::desk::Desk;
+use crate::node::Tunables;
+use crate::output::Output;
+use crate::panics::Panics;
+use crate::running::{End, Running, file_name};
+use crate::stop::{SIGTERM, Stop};
+use crate::{Executable, executable};
 
 /// Time until a program starts again whose end was tolerated.
 const RESTART: Duration = Duration::from_millis(500);
 
-/// The main function of a node.
-pub(crate) type Main = Pin<Box<dyn Future<Output = ()>>>;
+/// An executable starts after a random time up to this one, since some seed their random numbers from the clock.
+const LATEST_START: Duration = Duration::from_millis(10);
 
 /// The request of programs without clients. There is none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
@@ -39,48 +43,42 @@ pub struct Wake;
 
 /// A node that runs a program.
 pub struct Program<Q, A> {
-    node: NodeId,
-    /// Number of nodes, with those of clients.
-    nodes: u32,
-    classifiers: Vec<(u16, Classifier)>,
-    disk_errors: Vec<DiskCall>,
+    boot: Boot,
+    code: Code<Q, A>,
     panics: Rc<RefCell<Panics>>,
-    main: Start<Q, A>,
-    pub(crate) process: Option<Process>,
+    running: Option<Running>,
     /// The files that its disk has kept.
     files: Option<Files>,
     desk: Rc<Desk<Q, A>>,
     /// The time for which the timer is set.
     armed: Option<Time>,
-    /// What it has printed last.
-    printed: String,
+    stop: Stop,
+    /// The end of a [command](Boot::is_command).
+    pub(crate) end: Option<End>,
+    pub(crate) output: Output,
+    /// Number of files that its executable has loaded.
+    loaded: usize,
+    /// True time of its latest input, since the start of the run.
+    pub(crate) elapsed: Cell<Duration>,
 }
 
-/// Creates the main function, which may answer requests.
-pub(crate) type Start<Q, A> = Rc<dyn Fn(Rc<Desk<Q, A>>) -> Main>;
-
-/// The place where the simulation leaves requests for a program, and the program its answers.
-pub(crate) struct Desk<Q, A> {
-    requests: RefCell<VecDeque<(RequestId, Q)>>,
-    answers: RefCell<Vec<(RequestId, A)>>,
-    waiting: RefCell<Option<Waker>>,
+/// The first process of a node.
+pub(crate) enum Code<Q, A> {
+    /// The executable of the launch.
+    File,
+    Server(Rc<dyn Fn()>),
+    /// A function that answers requests.
+    Client(Rc<dyn Fn(Rc<Desk<Q, A>>)>),
 }
 
-impl<Q, A> Desk<Q, A> {
-    /// Waits for the next request.
-    pub(crate) async fn next(&self) -> (RequestId, Q) {
-        poll_fn(|context| match self.requests.borrow_mut().pop_front() {
-            Some(request) => Poll::Ready(request),
-            None => {
-                self.waiting.replace(Some(context.waker().clone()));
-                Poll::Pending
-            }
-        })
-        .await
-    }
-
-    pub(crate) fn answer(&self, id: RequestId, answer: A) {
-        self.answers.borrow_mut().push((id, answer));
+impl<Q, A> Code<Q, A> {
+    pub(crate) fn of(program: &Executable, knobs: &Tunables) -> Self {
+        let executable::Code::Function(main) = &program.code else { return Code::File };
+        let (main, knobs) = (main.clone(), knobs.clone());
+        Code::Server(Rc::new(move || {
+            publish(knobs.clone());
+            main();
+        }))
     }
 }
 
@@ -106,92 +104,223 @@ fn deliver<M: Machine>(kernel: &mut Kernel, from: NodeId, packet: Packet, env: &
 }
 
 impl<Q: 'static, A: 'static> Program<Q, A> {
-    pub(crate) fn new(
-        node: NodeId,
-        nodes: u32,
-        classifiers: Vec<(u16, Classifier)>,
-        disk_errors: Vec<DiskCall>,
-        rules: Rules,
-        main: Start<Q, A>,
-    ) -> Self {
-        let desk = Desk {
-            requests: RefCell::default(),
-            answers: RefCell::default(),
-            waiting: RefCell::default(),
-        };
+    pub(crate) fn new(boot: Boot, code: Code<Q, A>) -> Self {
+        let executable = String::from_utf8_lossy(&boot.launch.executable);
+        let name = matches!(code, Code::File).then(|| file_name(&executable).to_owned());
         Program {
-            node,
-            nodes,
-            classifiers,
-            disk_errors,
-            panics: Rc::new(Panics::new(rules).into()),
-            main,
-            process: None,
+            panics: Rc::new(Panics::new(boot.common.rules.clone(), name).into()),
+            boot,
+            code,
+            running: None,
             files: None,
-            desk: desk.into(),
+            desk: Desk::new().into(),
             armed: None,
-            printed: String::new(),
+            stop: Stop::None(Time::ZERO),
+            end: None,
+            output: Output::default(),
+            loaded: 0,
+            elapsed: Cell::default(),
         }
     }
 
     /// The last value of this type that the program has [published](crate::publish).
     pub fn published<T: Any>(&self) -> Option<&T> {
-        self.process.as_ref()?.published()
+        self.process()?.published()
     }
 
-    /// What the program has printed last, in one step.
+    /// What the processes of the node have printed last, in one step.
     pub fn printed(&self) -> &str {
-        &self.printed
+        self.output.of_step()
     }
 
-    fn start(&mut self, rng: &mut Rng) -> Process {
-        let kernel = Kernel::new(self.node, self.nodes, Rng::new(rng.next_u64(), "program", 0));
-        let kernel = kernel.with_files(self.files.take().unwrap_or_else(new_files));
-        let kernel = kernel.with_classifiers(std::mem::take(&mut self.classifiers));
-        self.spawn(kernel.with_disk_errors(self.disk_errors.clone()), Duration::ZERO)
+    /// The system calls and signals of an executable in the last step, a line each. Empty unless the scenario
+    /// [shows](crate::Programs::show_calls) them.
+    pub fn calls(&self) -> String {
+        self.output.calls.borrow().clone()
     }
 
-    fn spawn(&self, kernel: Kernel, delay: Duration) -> Process {
-        let (main, desk) = (self.main.clone(), self.desk.clone());
+    /// Its function's process.
+    pub(crate) fn process(&self) -> Option<&Process> {
+        if let Some(Running::Function(process)) = &self.running { Some(process) } else { None }
+    }
+
+    /// Its files after the changes that were [restored](Machine::restore).
+    pub(crate) fn take_files(&mut self) -> Files {
+        self.files.take().unwrap_or_else(|| self.boot.layout.files())
+    }
+
+    fn running(&mut self) -> &mut Running {
+        self.running.as_mut().expect("it has been started")
+    }
+
+    pub(crate) fn kernel(&mut self) -> &mut Kernel {
+        self.running().kernel()
+    }
+
+    /// True until its first process has ended for good.
+    pub(crate) fn is_alive(&self) -> bool {
+        self.end.is_none() && self.stop != Stop::Done && !self.panics.borrow().has_failed
+    }
+
+    fn start(&mut self, now: Time, rng: &mut Rng) {
+        let files = self.take_files();
+        let kernel = self.boot.kernel(files, rng);
+        let delay = match self.code {
+            Code::File => Duration::from_nanos(rng.below(LATEST_START.as_nanos() as u64)),
+            _ => Duration::ZERO,
+        };
+        self.stop = Stop::None(now + delay);
+        self.spawn(kernel, now, delay);
+    }
+
+    /// Lets the first process begin after a delay.
+    fn spawn(&mut self, kernel: Kernel, now: Time, delay: Duration) {
+        let main: Rc<dyn Fn()> = match &self.code {
+            Code::File => {
+                let kernel = kernel.with_low_descriptors();
+                self.running = Some(Running::Waiting(kernel.into(), now + delay));
+                return;
+            }
+            Code::Server(main) => main.clone(),
+            Code::Client(main) => {
+                let (main, desk) = (main.clone(), self.desk.clone());
+                Rc::new(move || main(desk.clone()))
+            }
+        };
         let mut process = Process::new(kernel, move || {
             #[expect(clippy::disallowed_methods, reason = "this thread has the virtual clock")]
             std::thread::sleep(delay);
-            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-            let runtime = runtime.expect("the simulated system has all that a runtime needs");
-            tokio::task::LocalSet::new().block_on(&runtime, main(desk));
+            main();
         });
         let panics = self.panics.clone();
         process.tolerate_panics(move |panic, kernel| panics.borrow_mut().tolerate(panic, kernel));
-        process
+        self.running = Some(Running::Function(process));
+    }
+
+    /// Loads the executable, if its time has come.
+    fn load(&mut self, now: Time) -> Result<(), String> {
+        let is_due =
+            |running: &mut Running| matches!(running, Running::Waiting(_, start) if *start <= now);
+        let Some(Running::Waiting(kernel, _)) = self.running.take_if(is_due) else { return Ok(()) };
+        let mut processes = Processes::start(*kernel).map_err(|error| error.to_string())?;
+        if self.boot.common.shows_calls {
+            let calls = self.output.calls.clone();
+            processes.trace_calls(move |line| calls.borrow_mut().extend([line, "\n"]));
+        }
+        (self.running, self.loaded) = (Some(Running::Executable(processes.into())), 0);
+        Ok(())
     }
 
     /// Runs the program until all its threads wait. `fires` decides each fault. False if the run fails.
-    fn run(&mut self, fires: &mut dyn FnMut(&Point) -> Option<[u64; 4]>) -> bool {
-        let process = self.process.as_mut().expect("it has been started");
-        let mut running = process.run();
-        while running.is_ok()
-            && (process.decide_fault(&mut *fires)
-                || process
-                    .kernel()
-                    .resume_disk_call(|name| fires(faults::of_disk(name).point()).is_some())
-                || process.kernel().deliver_rest())
-        {
-            running = process.run();
-        }
-        let printed = process.take_printed();
-        if !printed.is_empty() {
-            self.printed.clone_from(&printed);
-        }
-        let Err(ended) = running else { return true };
-        if !self.panics.borrow_mut().tolerate_end(ended, &printed, process.kernel()) {
+    fn run(&mut self, now: Time, fires: &mut dyn FnMut(&Point) -> Option<[u64; 4]>) -> bool {
+        if let Err(message) = self.load(now) {
+            self.panics.borrow_mut().fail("start".to_owned(), message);
             return false;
         }
-        process.kernel().kill();
-        let kernel = process.kernel().restarted();
+        let running = self.running.as_mut().expect("it has been started");
+        let mut result = running.run();
+        while result.is_ok()
+            && (running.decide_fault(&mut *fires)
+                || running
+                    .kernel()
+                    .resume_disk_call(|name| fires(faults::of_disk(name).point()).is_some())
+                || running.kernel().deliver_rest())
+        {
+            result = running.run();
+        }
+        let loaded = running.loaded().count();
+        if std::mem::replace(&mut self.loaded, loaded) != loaded {
+            self.boot.common.loaded.add(running.loaded());
+        }
+        let printed = running.take_printed();
+        self.output.add(&printed);
+        match result {
+            Ok(()) => true,
+            Err(end) => self.ends(end, &printed, now) && (!self.is_alive() || self.run(now, fires)),
+        }
+    }
+
+    /// Handles the end of the first process. `printed` is the output of the step. False if the run fails.
+    fn ends(&mut self, end: End, printed: &str, now: Time) -> bool {
+        let kernel = self.running.as_mut().expect("it has been started").kernel();
+        if self.boot.is_command && matches!(end, End::Exited(_) | End::Killed(_)) {
+            kernel.kill();
+            self.end = Some(end);
+            return true;
+        }
+        if matches!(self.stop, Stop::Signalled(_)) && end.is_orderly() {
+            self.stop = Stop::Done;
+            return true;
+        }
+        let printed = if matches!(self.code, Code::File) { self.output.latest() } else { printed };
+        if !self.panics.borrow_mut().tolerate_end(end, printed, kernel) {
+            return false;
+        }
+        kernel.kill();
+        let kernel = kernel.restarted();
         // No destructor of the old process may run.
         std::mem::forget(self.desk.waiting.take());
-        self.process = Some(self.spawn(kernel, RESTART));
-        self.run(fires)
+        self.stop = Stop::None(now + RESTART);
+        self.spawn(kernel, now, RESTART);
+        true
+    }
+
+    /// Leaves a request for the client's function.
+    fn take_request(&mut self, id: RequestId, request: Q) -> Result<(), String> {
+        // The shrinker tries requests at other nodes. Silence there would look like a stuck service.
+        let (Code::Client(_), Some(Running::Function(process))) = (&self.code, &mut self.running)
+        else {
+            return Err("only the nodes of clients take requests".to_owned());
+        };
+        self.desk.requests.borrow_mut().push_back((id, request));
+        if let Some(waker) = self.desk.waiting.take() {
+            process.call(|| waker.wake());
+        }
+        Ok(())
+    }
+}
+
+impl<Q, A> Program<Q, A>
+where
+    Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
+    A: Clone + Hash + Debug + 'static,
+{
+    /// Begins or continues a graceful stop.
+    fn stop_gracefully(&mut self, env: &mut Env<'_, Self>) {
+        let Some((grace, until)) = self.boot.stops else { return };
+        if self.elapsed.get() < until && !matches!(self.running, Some(Running::Waiting(..))) {
+            self.stop.ask(grace, env);
+        }
+        if self.stop.advance(env.now()) {
+            self.kernel().signal_node(SIGTERM);
+        }
+    }
+
+    /// Turns the actions of a step into effects.
+    fn finish_step(&mut self, env: &mut Env<'_, Self>) {
+        let is_alive = self.is_alive();
+        let running = self.running.as_mut().expect("it has been started");
+        running.kernel().reorder_writes(|name| env.fault(faults::of_disk(name)).is_some());
+        for action in running.kernel().actions() {
+            match action {
+                Action::Send { to, packet } => env.send(to, packet),
+                Action::Write(tree @ Change::Checkpoint(_)) => env.checkpoint(tree),
+                Action::Write(change) => env.write(change),
+                Action::Flush => env.flush(),
+            }
+        }
+        for (id, answer) in self.desk.answers.borrow_mut().drain(..) {
+            env.respond(id, answer);
+        }
+        let deadlines = [running.deadline().filter(|_| is_alive), self.stop.deadline(env.now())];
+        let deadline = deadlines.into_iter().flatten().min();
+        if deadline != self.armed {
+            match deadline {
+                Some(deadline) => env.set_timer(Wake, deadline.since(env.now())),
+                None => env.cancel_timer(Wake),
+            }
+            self.armed = deadline;
+        }
     }
 }
 
@@ -207,57 +336,42 @@ where
     type Record = Change;
 
     fn restore(&mut self, change: Change) {
-        self.files.get_or_insert_with(new_files).restore(&change);
+        self.files.get_or_insert_with(|| self.boot.layout.files()).restore(&change);
     }
 
     fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
-        if self.process.is_none() {
-            self.process = Some(self.start(env.rng()));
+        if self.running.is_none() {
+            self.start(env.now(), env.rng());
         }
-        let process = self.process.as_mut().expect("it has been started");
-        process.kernel().begin_step(env.now(), env.wall());
+        self.output.calls.borrow_mut().clear();
+        let kernel = self.running.as_mut().expect("it has been started").kernel();
+        kernel.begin_step(env.now(), env.wall());
         if env.fault(&THREAD_ORDER).is_some() {
-            process.kernel().swap_threads();
+            kernel.swap_threads();
         }
-        match input {
-            Input::Start => {}
-            Input::Timer(Wake) => self.armed = None,
-            Input::Message { from, message } => deliver(process.kernel(), from, message, env),
+        let is_first = matches!(input, Input::Start);
+        let taken = match input {
+            Input::Start => self.boot.rewrite_files(kernel).map_err(|message| ("start", message)),
+            Input::Timer(Wake) => {
+                self.armed = None;
+                Ok(())
+            }
+            Input::Message { from, message } => {
+                deliver(kernel, from, message, env);
+                Ok(())
+            }
             Input::Request { id, request } => {
-                // The shrinker tries requests at other nodes. Silence there would look like a stuck service.
-                if Rc::strong_count(&self.desk) == 1 {
-                    let message = "only the nodes of clients take requests".to_owned();
-                    return self.panics.borrow_mut().fail("request".to_owned(), message);
-                }
-                self.desk.requests.borrow_mut().push_back((id, request));
-                if let Some(waker) = self.desk.waiting.take() {
-                    process.call(|| waker.wake());
-                }
+                self.take_request(id, request).map_err(|message| ("request", message))
             }
+        };
+        if let Err((place, message)) = taken {
+            return self.panics.borrow_mut().fail(place.to_owned(), message);
         }
-        if !self.run(&mut |point| env.fires(point)) {
-            return;
+        if !is_first {
+            self.stop_gracefully(env);
         }
-        let process = self.process.as_mut().expect("it has been started");
-        process.kernel().reorder_writes(|name| env.fault(faults::of_disk(name)).is_some());
-        for action in process.kernel().actions() {
-            match action {
-                Action::Send { to, packet } => env.send(to, packet),
-                Action::Write(tree @ Change::Checkpoint(_)) => env.checkpoint(tree),
-                Action::Write(change) => env.write(change),
-                Action::Flush => env.flush(),
-            }
-        }
-        for (id, answer) in self.desk.answers.borrow_mut().drain(..) {
-            env.respond(id, answer);
-        }
-        let deadline = process.kernel().deadline();
-        if deadline != self.armed {
-            match deadline {
-                Some(deadline) => env.set_timer(Wake, deadline.since(env.now())),
-                None => env.cancel_timer(Wake),
-            }
-            self.armed = deadline;
+        if !self.is_alive() || self.run(env.now(), &mut |point| env.fires(point)) {
+            self.finish_step(env);
         }
     }
 
@@ -265,9 +379,13 @@ where
         self.panics.borrow_mut().caught.pop_front()
     }
 
+    fn has_stopped(&self) -> bool {
+        self.stop == Stop::Done
+    }
+
     fn killed(&mut self, undone: &[Effect<Self>], env: &mut Env<'_, Self>) {
-        let Some(process) = &mut self.process else { return };
-        let kernel = process.kernel();
+        let Some(running) = &mut self.running else { return };
+        let kernel = running.kernel();
         for effect in undone.iter().rev() {
             if let Effect::Send { to, message } = effect {
                 kernel.take_back(*to, message);

@@ -1,30 +1,28 @@
 use std::fmt::Debug;
 use std::future::{Future, pending};
 use std::hash::Hash;
-use std::io::{self, Read, Write};
 use std::mem::take;
-use std::process::ExitStatus;
 use std::rc::Rc;
-use std::sync::Arc;
-use std::time::Duration;
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use stormglass_kernel::faults::{FAILING_SYNC, FULL_DISK};
-use stormglass_kernel::{Classifier, DiskCall, plane_of};
-use stormglass_machine::{FaultFamily, FaultSwitch, Kind, NodeId, Rng};
+use stormglass_kernel::{Classifier, plane_of};
+use stormglass_machine::{FaultSwitch, Kind, NodeId, Rng, Time};
 use stormglass_simulator::builder::{Checks, Draw, Receivers, Setup, Workload};
 use stormglass_simulator::{
-    Asked, Checker, Clients, Cluster, Event, Isolation, Knob, Knobs, LoggedRequest, MachineInfo,
-    Property, Reply, Scenario, Settings, Verdict, World, ensure,
+    Checker, Knob, LoggedRequest, Property, Reply, Settings, Verdict, World, ensure,
 };
-use stormglass_symbols::{fix_addresses, fork, publish, try_to_fix_addresses};
+use stormglass_symbols::fix_addresses;
 
-use crate::node::Tunables;
-use crate::panics::Rules;
-use crate::program::{Desk, Main, NoRequest, Start};
+use crate::boot::Common;
+use crate::desk::Desk;
+use crate::executable::{Code, block_on};
+use crate::groups::{Describe, Group, NODE};
+use crate::preparation::Prepared;
 use crate::published::{Kept, When};
-use crate::{Node, Program, Published, output};
+use crate::{Executable, NoRequest, Node, Program, Published};
 
-/// A cluster whose nodes run an async program.
+/// A cluster whose nodes run programs: async functions, or any [`Executable`].
 ///
 /// The methods work in any order, with one exception. [`clients`](Programs::clients) and the checkers
 /// change the type of the scenario, so they come before each function that takes its [`World`] or its
@@ -35,22 +33,26 @@ where
     A: Clone + Hash + Debug + 'static,
     C: Checker<Program<Q, A>>,
 {
-    setup: Setup,
+    pub(crate) setup: Setup,
     pub(crate) workload: Workload<Q>,
-    checks: Checks<Self>,
+    pub(crate) checks: Checks<Self>,
     pub(crate) servers: Servers,
-    client: Option<Client<Q, A>>,
-    reply: fn(&Q, &A) -> Reply,
+    pub(crate) client: Option<Client<Q, A>>,
+    pub(crate) reply: fn(&Q, &A) -> Reply,
 }
 
 /// The options of programs that depend on no type of the scenario.
 #[derive(Default)]
 pub(crate) struct Servers {
-    /// The program of each version.
-    programs: Vec<Arc<dyn Fn(Node) -> Main + Send + Sync>>,
-    classifiers: Vec<(u16, Classifier)>,
-    planes: &'static [&'static str],
-    rules: Rules,
+    pub(crate) groups: Vec<Group>,
+    pub(crate) common: Common,
+    /// The result of the first call of `prepare` since the last change of an option.
+    pub(crate) prepared: OnceLock<Result<Prepared, String>>,
+    pub(crate) planes: &'static [&'static str],
+    /// The shortest warm-up.
+    pub(crate) warm_up: Duration,
+    pub(crate) start_date: Option<Time>,
+    pub(crate) grace: Option<Duration>,
     published: Vec<Kept>,
     pub(crate) patience: Option<Duration>,
     /// The shortest recovery phase in which the checker can judge a run.
@@ -60,36 +62,32 @@ pub(crate) struct Servers {
 /// Name of the first version of a program that has upgrades.
 const ORIGINAL: &str = "original";
 
-/// Creates the main function of a client's node.
-type Client<Q, A> = Arc<dyn Fn(Rc<Desk<Q, A>>) -> Main + Send + Sync>;
+/// The main function of a client's node.
+type Client<Q, A> = Arc<dyn Fn(Rc<Desk<Q, A>>) + Send + Sync>;
 
-/// The default time for which a client waits for the answer to an operation.
-const PATIENCE: Duration = Duration::from_secs(60);
-
-/// Runs each seed in a child of this process.
-struct Forked;
-
-impl Isolation for Forked {
-    fn run(
-        &self,
-        child: &mut (dyn FnMut(&mut dyn Write) + Send),
-        parent: &mut dyn FnMut(&mut dyn Read),
-    ) -> io::Result<ExitStatus> {
-        fork(child, parent)
-    }
-
-    fn why_processes_differ(&self) -> Option<String> {
-        let error = try_to_fix_addresses().err()?;
-        Some(format!(
-            "this computer refuses personality(ADDR_NO_RANDOMIZE): {error}. So each process has other \
-             addresses, from which some hash maps take their order. Docker and Podman allow the call with \
-             --security-opt seccomp=unconfined"
-        ))
+/// Describes the nodes of an async function whose tasks go on after it has returned.
+fn everlasting<F: Future<Output = ()>>(
+    program: impl Fn(Node) -> F + Send + Sync + 'static,
+) -> impl Fn(Node) -> Executable + Send + Sync + 'static {
+    let program = Arc::new(program);
+    move |node| {
+        let program = program.clone();
+        Executable::of(Code::Function(Arc::new(move || {
+            block_on(|| {
+                // Large futures do not fit on the stack.
+                let main = Box::pin(program(node));
+                async {
+                    main.await;
+                    pending().await
+                }
+            })
+        })))
     }
 }
 
 impl Programs {
-    /// Creates a cluster of `nodes` nodes that all run `program`.
+    /// Creates a cluster of `nodes` nodes that all run `program` on a single-threaded tokio runtime. Its tasks
+    /// go on after it has returned.
     pub fn new<F>(
         name: &'static str,
         nodes: u32,
@@ -98,10 +96,28 @@ impl Programs {
     where
         F: Future<Output = ()> + 'static,
     {
+        Programs::executables(name, nodes, everlasting(program))
+    }
+
+    /// Creates a cluster of `nodes` nodes that each run the executable that a function returns for them.
+    ///
+    /// ```no_run
+    /// use stormglass_process::{Executable, Programs};
+    ///
+    /// let redis = Programs::executables("redis", 1, |_| {
+    ///     Executable::new("redis-server").args(["--protected-mode", "no"]).ready_at(6379)
+    /// });
+    /// stormglass_campaign::check(&redis, 0..100);
+    /// ```
+    pub fn executables(
+        name: &'static str,
+        nodes: u32,
+        executable: impl Fn(Node) -> Executable + Send + Sync + 'static,
+    ) -> Self {
         // For the processes that will run the seeds of a test or a campaign.
         fix_addresses();
-        let mut servers = Servers::default();
-        servers.programs.push(Arc::new(move |node| Box::pin(program(node))));
+        let groups = vec![Group::new(NODE, nodes, Arc::new(executable))];
+        let servers = Servers { groups, ..Servers::default() };
         Programs::of(Setup::new(name, nodes), Workload::default(), servers, None, |_, _| {
             Reply::Done
         })
@@ -127,8 +143,7 @@ impl Programs {
     {
         self.assert_no_world_is_taken();
         let client: Client<Q, A> = Arc::new(move |desk| {
-            let client = client.clone();
-            Box::pin(async move {
+            block_on(|| async {
                 loop {
                     let (id, request) = desk.next().await;
                     let (answer, desk) = (client(request), desk.clone());
@@ -156,6 +171,7 @@ where
         client: Option<Client<Q, A>>,
         reply: fn(&Q, &A) -> Reply,
     ) -> Self {
+        servers.prepared.take();
         let (checks, published) = (Checks::new(C::properties()), take(&mut servers.published));
         let programs = Programs { setup, workload, checks, servers, client, reply };
         published.into_iter().fold(programs, Programs::keep)
@@ -200,7 +216,7 @@ where
     #[must_use]
     pub fn tuned(mut self, knobs: impl Into<Vec<Knob>>) -> Self {
         self.setup.knobs = knobs.into();
-        self
+        self.changed()
     }
 
     /// Adds a newer version of the program; see [`Scenario::versions`]. Nodes begin with the program of
@@ -208,15 +224,117 @@ where
     /// with another version and the same files.
     #[must_use]
     pub fn upgrade<F: Future<Output = ()> + 'static>(
-        mut self,
+        self,
         version: &'static str,
         program: impl Fn(Node) -> F + Send + Sync + 'static,
     ) -> Self {
-        if self.setup.versions.is_empty() {
-            self.setup.versions.push(ORIGINAL);
+        let first = self.servers.groups[0].name;
+        self.upgrade_group(first, version, everlasting(program))
+    }
+
+    /// Like [`upgrade`](Programs::upgrade), with an executable for the nodes of a group. The first group is
+    /// `"node"`, unless it is [named](Programs::named). Several groups can change in the same version; the
+    /// nodes of the others only restart.
+    ///
+    /// # Panics
+    ///
+    /// If there is no such group yet, or if it has a version of this name.
+    #[must_use]
+    #[track_caller]
+    pub fn upgrade_group(
+        mut self,
+        group: &str,
+        version: &'static str,
+        executable: impl Fn(Node) -> Executable + Send + Sync + 'static,
+    ) -> Self {
+        let versions = &mut self.setup.versions;
+        for name in [ORIGINAL, version] {
+            if !versions.contains(&name) {
+                versions.push(name);
+            }
         }
-        self.setup.versions.push(version);
-        self.servers.programs.push(Arc::new(move |node| Box::pin(program(node))));
+        let position = versions.iter().position(|other| *other == version).expect("it was added");
+        let Some(found) = self.servers.groups.iter_mut().find(|other| other.name == group) else {
+            panic!("there is no group {group:?}: add it with `beside` or `named` first")
+        };
+        let replaced = found.versions.insert(position, Arc::new(executable) as Describe);
+        assert!(replaced.is_none(), "two versions are called {version:?}");
+        self.changed()
+    }
+
+    /// Adds a group of `count` nodes with another program. They are called `GROUP-0`, `GROUP-1` and so on, and a
+    /// single one also `GROUP`. Their numbers follow those of the earlier groups, and precede those of clients.
+    ///
+    /// ```no_run
+    /// # use stormglass_process::{Executable, Programs};
+    /// # async fn serve(database: &str) {}
+    /// let orders = Programs::new("orders", 2, |_| serve("db:6379"))
+    ///     .beside("db", 1, |_| Executable::new("redis-server").ready_at(6379));
+    /// ```
+    #[must_use]
+    pub fn beside(
+        mut self,
+        group: &'static str,
+        count: u32,
+        executable: impl Fn(Node) -> Executable + Send + Sync + 'static,
+    ) -> Self {
+        self.servers.groups.push(Group::new(group, count, Arc::new(executable)));
+        self.setup.nodes += count;
+        if let Receivers::After(servers) = &mut self.workload.receivers {
+            *servers = self.setup.nodes;
+        }
+        self.changed()
+    }
+
+    /// Names the first group of nodes, as [`beside`](Programs::beside) does the others. `node-0`, `node-1` and
+    /// so on always find the nodes of these numbers.
+    #[must_use]
+    pub fn named(mut self, group: &'static str) -> Self {
+        self.servers.groups[0].name = group;
+        self.changed()
+    }
+
+    /// Lets requests and faults wait for at least this time, for example until a cluster has formed. By default
+    /// they only wait until all nodes are [ready](Executable::ready_at).
+    #[must_use]
+    pub fn warm_up(mut self, least: Duration) -> Self {
+        self.servers.warm_up = least;
+        self
+    }
+
+    /// Sets the date at which runs start. The default is 2026-12-01 00:00:00 UTC. A log keeps the date of its run.
+    ///
+    /// # Panics
+    ///
+    /// If it is not between 1970 and 2200.
+    #[must_use]
+    #[track_caller]
+    pub fn start_date(mut self, date: SystemTime) -> Self {
+        const LATEST: Duration = Duration::from_secs(7_258_118_400);
+        let since_epoch = date.duration_since(UNIX_EPOCH).ok().filter(|since| *since <= LATEST);
+        self.servers.start_date =
+            Some(Time::ZERO + since_epoch.expect("a run starts between 1970 and 2200"));
+        self.changed()
+    }
+
+    /// Sets the time from the `SIGTERM` of a [graceful stop](crate::faults::GRACEFUL_STOP) to the kill. The default
+    /// is 2 s. A stop begins only if this time ends within the fault phase.
+    #[must_use]
+    pub fn grace_period(mut self, grace: Duration) -> Self {
+        self.servers.grace = Some(grace);
+        self
+    }
+
+    /// Lets stories show the system calls of executables, as `strace` does. The runs stay the same.
+    #[must_use]
+    pub fn show_calls(mut self) -> Self {
+        self.servers.common.shows_calls = true;
+        self
+    }
+
+    /// Forgets the preparation, which depends on an option that has changed.
+    fn changed(mut self) -> Self {
+        self.servers.prepared.take();
         self
     }
 
@@ -244,7 +362,7 @@ where
     /// Names the data to and from a port in logs and stories, for a protocol of your own.
     #[must_use]
     pub fn classify(mut self, port: u16, classifier: Classifier) -> Self {
-        self.servers.classifiers.push((port, classifier));
+        self.servers.common.classifiers.push((port, classifier));
         self
     }
 
@@ -261,7 +379,7 @@ where
     /// again after 500 ms.
     #[must_use]
     pub fn allow_panic(mut self, message: impl Into<String>) -> Self {
-        self.servers.rules.messages.push(message.into());
+        self.servers.common.rules.messages.push(message.into());
         self
     }
 
@@ -269,14 +387,14 @@ where
     /// `"rumqttd-0.20.0"`, `"src/broker.rs"` or `"src/broker.rs:544"`.
     #[must_use]
     pub fn allow_panic_at(mut self, place: impl Into<String>) -> Self {
-        self.servers.rules.places.push(place.into());
+        self.servers.common.rules.places.push(place.into());
         self
     }
 
     /// Fails the run if a program panics or exits because of `ENOSPC` or `EIO`. By default that is only counted.
     #[must_use]
     pub fn must_survive_disk_errors(mut self) -> Self {
-        self.servers.rules.must_survive_disk_errors = true;
+        self.servers.common.rules.must_survive_disk_errors = true;
         self
     }
 
@@ -333,117 +451,15 @@ where
     /// Adds a property of the published values, and keeps it for the next type of the scenario.
     fn keep(mut self, kept: Kept) -> Self {
         self.servers.published.push(kept.clone());
-        let (Kept { name, when, check }, servers) = (kept, self.setup.nodes);
-        let check = move |world: &World<'_, Self>| check(&Published::new(world, servers));
+        let Kept { name, when, check } = kept;
+        let check = move |world: &World<'_, Self>| {
+            check(&Published::new(world, world.scenario().setup.nodes))
+        };
         match when {
             When::Always => self.always(name, move |world, _| check(world)),
             When::Finally => self.finally(name, check),
             When::Sometimes => self.sometimes(name, move |world, _| check(world).is_ok()),
             When::Eventually(within) => self.eventually(name, within, check),
         }
-    }
-}
-
-impl<Q, A, C> Scenario for Programs<Q, A, C>
-where
-    Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
-    A: Clone + Hash + Debug + 'static,
-    C: Checker<Program<Q, A>>,
-{
-    type Machine = Program<Q, A>;
-    type Ghost = C;
-
-    stormglass_simulator::scenario_methods!();
-
-    fn requests(&self, count: u32, rng: &mut Rng, asked: &mut Vec<Asked<Q>>) {
-        self.workload.requests(&self.setup.settings, count, rng, asked);
-    }
-
-    fn observe(
-        &self,
-        checker: &mut C,
-        cluster: &Cluster<Program<Q, A>>,
-        event: Event<'_, Program<Q, A>>,
-    ) {
-        checker.observe(cluster, event);
-    }
-
-    fn nodes(&self) -> std::ops::RangeInclusive<u32> {
-        let all = self.setup.nodes + self.workload.clients.unwrap_or(0);
-        all..=all
-    }
-
-    fn machine(&self, node: NodeId, count: u32) -> Program<Q, A> {
-        self.tuned_machine(node, count, &Knobs::default())
-    }
-
-    fn tuned_machine(&self, node: NodeId, count: u32, knobs: &Knobs) -> Program<Q, A> {
-        self.versioned_machine(0, node, count, knobs)
-    }
-
-    fn versioned_machine(
-        &self,
-        version: usize,
-        node: NodeId,
-        count: u32,
-        knobs: &Knobs,
-    ) -> Program<Q, A> {
-        let main: Start<Q, A> = match &self.client {
-            Some(client) if node.0 >= self.setup.nodes => {
-                let client = client.clone();
-                Rc::new(move |desk| client(desk))
-            }
-            _ => {
-                let program = self.servers.programs[version].clone();
-                let (node, knobs) = (Node::new(node, self.setup.nodes), knobs.clone());
-                Rc::new(move |_| {
-                    publish(Tunables(knobs.clone()));
-                    let main = program(node);
-                    Box::pin(async move {
-                        main.await;
-                        // Tasks go on after the main function.
-                        pending().await
-                    })
-                })
-            }
-        };
-        let faults = &self.setup.settings.faults;
-        let is_on = |family: FaultFamily| {
-            let is_its = |switch: &&FaultSwitch| [family.on(), family.off()].contains(switch);
-            self.setup.switches.iter().rfind(is_its) == Some(&family.on())
-        };
-        let calls = [
-            (DiskCall::Write, faults.full_disk || is_on(FULL_DISK)),
-            (DiskCall::Sync, faults.failing_flush || is_on(FAILING_SYNC)),
-        ];
-        let failing = calls.into_iter().filter_map(|(call, fails)| fails.then_some(call));
-        let Servers { classifiers, rules, .. } = &self.servers;
-        Program::new(node, count, classifiers.clone(), failing.collect(), rules.clone(), main)
-    }
-
-    /// Programs have statics, which a new run must find as the first one did.
-    fn isolation(&self) -> Option<&dyn Isolation> {
-        Some(&Forked)
-    }
-
-    /// Describes a program by its last output.
-    fn machine_info(&self) -> MachineInfo<Self> {
-        let describe = |program: &Program<Q, A>| output::describe(program.printed());
-        let (simpler, planes) = (self.workload.simpler, self.servers.planes);
-        MachineInfo { describe, simpler, planes, ..MachineInfo::default() }
-    }
-
-    fn settings(&self) -> Settings {
-        let mut settings = self.setup.settings.clone();
-        settings.calm = settings.calm.max(self.servers.least_recovery);
-        // Requests are made on the node that asks.
-        settings.faults.client_link = false;
-        settings
-    }
-
-    fn clients(&self) -> Option<Clients<Program<Q, A>>> {
-        self.client.as_ref()?;
-        let patience = self.servers.patience.unwrap_or(PATIENCE);
-        Some(Clients::new(self.reply).latency(Duration::ZERO).timeout(patience).attempts(1))
     }
 }

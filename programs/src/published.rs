@@ -19,7 +19,10 @@ pub struct Published<'a> {
 }
 
 impl<'a> Published<'a> {
-    pub(crate) fn new<Q, A>(cluster: &'a Cluster<Program<Q, A>>, servers: u32) -> Self
+    pub(crate) fn new<Q: 'static, A: 'static>(
+        cluster: &'a Cluster<Program<Q, A>>,
+        servers: u32,
+    ) -> Self
     where
         Program<Q, A>: Machine,
     {
@@ -48,12 +51,12 @@ trait AnyCluster {
     fn heals(&self, node: NodeId) -> bool;
 }
 
-impl<Q, A> AnyCluster for Cluster<Program<Q, A>>
+impl<Q: 'static, A: 'static> AnyCluster for Cluster<Program<Q, A>>
 where
     Program<Q, A>: Machine,
 {
     fn process(&self, node: NodeId) -> Option<&Process> {
-        self.get(node)?.process.as_ref()
+        self.get(node)?.process()
     }
 
     fn heals(&self, node: NodeId) -> bool {

@@ -3,9 +3,11 @@
 
 mod builder;
 mod check;
+mod executables;
 mod files;
 mod panics;
 mod ports;
+mod processes;
 mod programs;
 mod threads;
 mod transactions;

@@ -253,6 +253,6 @@ fn a_panic_in_a_system_call_is_a_bug_of_its_own_code() {
         None
     });
     let failure = failures(&overflows.allow_panic("overflow"), 1).pop_first().expect("it panics");
-    assert!(failure.starts_with(&format!("{NO_INTERNAL_PANIC} [src/address.rs:")), "{failure}");
+    assert!(failure.starts_with(&format!("{NO_INTERNAL_PANIC} [network/address.rs:")), "{failure}");
     assert!(failure.contains("a bug of Stormglass"), "{failure}");
 }

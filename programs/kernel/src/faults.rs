@@ -65,6 +65,11 @@ pub const FAILING_SYNC: FaultFamily = FaultFamily::new("a sync fails", []);
 /// The description of [`FAILING_SYNC`] for a write with `O_DSYNC`.
 pub(crate) const FAILING_SYNCHRONOUS_WRITE: &str = "in a write, a sync fails";
 
+/// A node gets `SIGTERM`, and is killed if it has not exited after a grace period. Then it starts again. Off by
+/// default if `Faults::crash` is off.
+pub const GRACEFUL_STOP: FaultFamily<1> =
+    FaultFamily::new("the node gets SIGTERM {} ms later", [0..=250]).at_most_one_in(8);
+
 /// The family of a fault of the disk, which the kernel asks for by name.
 ///
 /// # Panics

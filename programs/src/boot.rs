@@ -1,0 +1,109 @@
+//! All that a node needs to start, from its scenario.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use stormglass_kernel::files::{Files, Layout, O_CREAT, O_TRUNC, O_WRONLY};
+use stormglass_kernel::{Classifier, DiskCall, Kernel, Launch};
+use stormglass_machine::{NodeId, Rng};
+
+use crate::inputs::Loaded;
+use crate::installed::{Given, bytes, mode_of, reason};
+use crate::panics::Rules;
+
+/// The settings that are the same for all nodes of a scenario.
+#[derive(Clone, Default)]
+pub(crate) struct Common {
+    pub(crate) classifiers: Vec<(u16, Classifier)>,
+    pub(crate) rules: Rules,
+    pub(crate) shows_calls: bool,
+    pub(crate) loaded: Arc<Loaded>,
+}
+
+/// The settings of one start of a node.
+pub(crate) struct Boot {
+    pub(crate) node: NodeId,
+    /// Number of nodes, with those of clients.
+    pub(crate) nodes: u32,
+    pub(crate) names: Vec<(String, NodeId)>,
+    pub(crate) common: Common,
+    pub(crate) launch: Launch,
+    /// Its files before the changes that its disk has kept.
+    pub(crate) layout: Layout,
+    /// The given files that depend on the version or on a knob.
+    pub(crate) rewritten: Given,
+    pub(crate) disk_errors: Vec<DiskCall>,
+    /// The grace period, and the true time until which a graceful stop may begin.
+    pub(crate) stops: Option<(Duration, Duration)>,
+    /// An end of the first process is no failure, and it does not start again.
+    pub(crate) is_command: bool,
+}
+
+impl Boot {
+    /// Creates the settings of a node without faults of its own.
+    pub(crate) fn new(
+        (node, nodes): (NodeId, u32),
+        names: &[(String, NodeId)],
+        common: &Common,
+        launch: Launch,
+        layout: Layout,
+    ) -> Boot {
+        Boot {
+            node,
+            nodes,
+            names: names.to_vec(),
+            common: common.clone(),
+            launch,
+            layout,
+            rewritten: Given::new(),
+            disk_errors: Vec::new(),
+            stops: None,
+            is_command: false,
+        }
+    }
+
+    /// Starts the operating system.
+    pub(crate) fn kernel(&self, files: Files, rng: &mut Rng) -> Kernel {
+        Kernel::new(self.node, self.nodes, Rng::new(rng.next_u64(), "program", 0))
+            .with_files(files)
+            .with_classifiers(self.common.classifiers.clone())
+            .with_disk_errors(self.disk_errors.clone())
+            .with_names(self.names.clone())
+            .with_launch(self.launch.clone())
+    }
+
+    /// Writes the files that this start replaces, and makes them durable.
+    pub(crate) fn rewrite_files(&self, kernel: &mut Kernel) -> Result<(), String> {
+        for (path, content) in &self.rewritten {
+            let written = kernel.files(|files| {
+                let file = files.open(
+                    bytes(path).into(),
+                    O_WRONLY | O_CREAT | O_TRUNC,
+                    mode_of(content),
+                )?;
+                files.write(file, content)?;
+                files.close(file)
+            });
+            written.map_err(|error| {
+                format!("{} cannot be written: {}", path.display(), reason(error))
+            })?;
+        }
+        if !self.rewritten.is_empty() {
+            kernel.sync();
+        }
+        Ok(())
+    }
+}
+
+/// Until the network has these.
+pub(crate) trait Pending: Sized {
+    fn with_names(self, _: Vec<(String, NodeId)>) -> Self {
+        self
+    }
+
+    fn is_listening(&self, _: u16) -> bool {
+        true
+    }
+}
+
+impl Pending for Kernel {}

@@ -1,0 +1,80 @@
+//! Results that processes share through files. Without a folder that can be written, each computes its own.
+
+use std::env;
+use std::fs::{self, File};
+use std::io::Write as _;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+
+/// The place of one result.
+pub(crate) struct Entry(Option<PathBuf>);
+
+/// Keeps other processes from computing the same result.
+pub(crate) struct Lock(File);
+
+impl Drop for Lock {
+    fn drop(&mut self) {
+        // Closing is not enough: a process that another thread has forked has the file, too.
+        let _ = self.0.unlock();
+    }
+}
+
+impl Entry {
+    /// The entry for a description of all that the result depends on.
+    pub(crate) fn of(kind: &str, description: &str) -> Entry {
+        let description = format!("{} {description}", env!("CARGO_PKG_VERSION"));
+        let name = format!("{kind}-{}", &blake3::hash(description.as_bytes()).to_hex()[..32]);
+        let folder = folder().filter(|folder| fs::create_dir_all(folder).is_ok());
+        Entry(folder.map(|folder| folder.join(name)))
+    }
+
+    /// Waits until no other process computes the result.
+    pub(crate) fn lock(&self) -> Option<Lock> {
+        let file = File::create(self.0.as_ref()?.with_extension("lock")).ok()?;
+        file.lock().ok().map(|()| Lock(file))
+    }
+
+    /// The result, unless it is missing or damaged.
+    pub(crate) fn read(&self) -> Option<Vec<u8>> {
+        let mut bytes = fs::read(self.0.as_ref()?).ok()?;
+        let hash = bytes.split_off(bytes.len().checked_sub(blake3::OUT_LEN)?);
+        (blake3::hash(&bytes) == *hash).then_some(bytes)
+    }
+
+    /// Replaces the result atomically.
+    pub(crate) fn write(&self, bytes: &[u8]) {
+        let Some(path) = &self.0 else { return };
+        let partial = path.with_extension(format!("{}.partial", std::process::id()));
+        let written = File::create(&partial).and_then(|mut file| {
+            file.write_all(bytes)?;
+            file.write_all(blake3::hash(bytes).as_bytes())?;
+            fs::rename(&partial, path)
+        });
+        if written.is_err() {
+            let _ = fs::remove_file(partial);
+        }
+    }
+}
+
+/// The folder of the cache. That of a test lies in Cargo's target folder.
+fn folder() -> Option<PathBuf> {
+    let variable = |name| env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
+    let of_test = || {
+        let program = env::current_exe().ok()?;
+        let deps = program.parent().filter(|folder| folder.ends_with("deps"))?;
+        Some(deps.with_file_name("stormglass-cache"))
+    };
+    let of_user = || variable("XDG_CACHE_HOME").or_else(|| Some(variable("HOME")?.join(".cache")));
+    variable("STORMGLASS_CACHE").or_else(of_test).or_else(|| Some(of_user()?.join("stormglass")))
+}
+
+/// A text that changes whenever a real file does. The entries of a folder count only if it `is_listed`.
+pub(crate) fn stamp(path: &Path, is_listed: bool) -> String {
+    match fs::symlink_metadata(path) {
+        Err(_) => "missing".to_owned(),
+        Ok(folder) if folder.is_dir() && !is_listed => "folder".to_owned(),
+        Ok(file) => {
+            format!("{} {} {}.{:09}", file.ino(), file.len(), file.ctime(), file.ctime_nsec())
+        }
+    }
+}

@@ -1,0 +1,213 @@
+//! The description of a node's first process.
+
+use std::collections::BTreeMap;
+use std::ffi::{OsStr, OsString};
+use std::fmt;
+use std::future::Future;
+use std::path::{Path, PathBuf};
+use std::process::{ExitCode, Termination};
+use std::sync::Arc;
+
+/// The program of a node, with its arguments, environment and files.
+///
+/// It is an executable file in any language, or a function of the test.
+///
+/// ```
+/// use stormglass_process::Executable;
+///
+/// let postgres = Executable::new("/usr/lib/postgresql/15/bin/postgres")
+///     .args(["-D", "/data", "-h", "0.0.0.0"])
+///     .prepare(["initdb", "-D", "/data", "-A", "trust"])
+///     .ready_at(5432);
+/// ```
+///
+/// The node can read the system folders of this computer, such as `/usr`, and the folder of the test's package.
+/// It writes only to its simulated disk.
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct Executable {
+    pub(crate) code: Code,
+    pub(crate) arguments: Vec<OsString>,
+    pub(crate) environment: BTreeMap<OsString, OsString>,
+    pub(crate) working_folder: Option<PathBuf>,
+    pub(crate) host_name: Option<String>,
+    /// The given files, by their paths as given.
+    pub(crate) files: BTreeMap<PathBuf, Arc<[u8]>>,
+    /// Paths in the node, each with a real one.
+    pub(crate) mounts: Vec<(PathBuf, PathBuf)>,
+    pub(crate) root: Option<PathBuf>,
+    /// The commands of the preparation.
+    pub(crate) commands: Vec<Vec<OsString>>,
+    pub(crate) ready_ports: Vec<u16>,
+    pub(crate) ready_text: Option<String>,
+    pub(crate) restarts: bool,
+}
+
+/// The code of a program.
+#[derive(Clone)]
+pub(crate) enum Code {
+    /// An executable file, by name or path.
+    File(PathBuf),
+    /// The first thread of a process in the simulator.
+    Function(Arc<dyn Fn() + Send + Sync>),
+}
+
+impl fmt::Debug for Code {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Code::File(path) => path.fmt(formatter),
+            Code::Function(_) => formatter.write_str("a function"),
+        }
+    }
+}
+
+impl Executable {
+    /// Runs an x86-64 Linux executable, or a script that begins with `#!`.
+    ///
+    /// A name without a slash is searched in the `PATH` of the test. The program may also be a file of the
+    /// node: one that is given, mounted or prepared, or lies in its [root](Executable::root).
+    pub fn new(program: impl AsRef<Path>) -> Self {
+        Executable::of(Code::File(program.as_ref().to_owned()))
+    }
+
+    /// Runs a blocking function as the `main` of a process, also one with `#[tokio::main]`. The process exits
+    /// when it returns.
+    pub fn from_fn<T: Termination>(main: impl Fn() -> T + Send + Sync + 'static) -> Self {
+        Executable::of(Code::Function(Arc::new(move || exit(main().report()))))
+    }
+
+    /// Like [`from_fn`](Executable::from_fn), for an async function on a single-threaded tokio runtime.
+    pub fn from_async<F>(main: impl Fn() -> F + Send + Sync + 'static) -> Self
+    where
+        F: Future<Output: Termination>,
+    {
+        Executable::from_fn(move || block_on(&main))
+    }
+
+    pub(crate) fn of(code: Code) -> Self {
+        Executable {
+            code,
+            arguments: Vec::new(),
+            environment: BTreeMap::new(),
+            working_folder: None,
+            host_name: None,
+            files: BTreeMap::new(),
+            mounts: Vec::new(),
+            root: None,
+            commands: Vec::new(),
+            ready_ports: Vec::new(),
+            ready_text: None,
+            restarts: false,
+        }
+    }
+
+    /// Adds an argument.
+    pub fn arg(self, argument: impl AsRef<OsStr>) -> Self {
+        self.args([argument])
+    }
+
+    /// Adds arguments.
+    pub fn args(mut self, arguments: impl IntoIterator<Item: AsRef<OsStr>>) -> Self {
+        self.arguments.extend(owned(arguments));
+        self
+    }
+
+    /// Sets an environment variable. An executable file gets only these and a `PATH`; a function also sees
+    /// those of the test.
+    pub fn env(mut self, name: impl AsRef<OsStr>, value: impl AsRef<OsStr>) -> Self {
+        self.environment.insert(name.as_ref().to_owned(), value.as_ref().to_owned());
+        self
+    }
+
+    /// Sets the working folder, and creates it if it is missing. The default is `/`, where relative paths that
+    /// the node lacks lead into the test's package.
+    pub fn working_folder(mut self, path: impl AsRef<Path>) -> Self {
+        self.working_folder = Some(Path::new("/").join(path));
+        self
+    }
+
+    /// Sets the host name, by which all nodes find this one. Its [usual name](crate::Node::name) resolves, too.
+    pub fn host_name(mut self, name: impl Into<String>) -> Self {
+        self.host_name = Some(name.into());
+        self
+    }
+
+    /// Gives the node a file, with the folders above it. A relative path begins in the working folder. The file
+    /// is executable if it begins with `#!`.
+    ///
+    /// The node's changes of it last. But a file that depends on the version or on a knob is written anew at
+    /// each start.
+    pub fn file(mut self, path: impl AsRef<Path>, content: impl AsRef<[u8]>) -> Self {
+        self.files.insert(path.as_ref().to_owned(), content.as_ref().into());
+        self
+    }
+
+    /// Shows a real file or folder at a path of the node. The node's changes go to its simulated disk.
+    pub fn mount(mut self, path: impl AsRef<Path>, real: impl AsRef<Path>) -> Self {
+        self.mounts.push((path.as_ref().to_owned(), real.as_ref().to_owned()));
+        self
+    }
+
+    /// [Mounts](Executable::mount) a real folder as `/`, such as an unpacked container image. It replaces the
+    /// system folders, so that runs do not depend on the libraries of this computer.
+    pub fn root(mut self, real: impl AsRef<Path>) -> Self {
+        self.root = Some(real.as_ref().to_owned());
+        self
+    }
+
+    /// Adds a command that creates files before the first run, such as `["initdb", "-D", "/data"]`.
+    ///
+    /// It runs on the node alone, without faults, with the same environment and working folder, and must exit
+    /// with status 0. Its program is searched beside the executable first. The files are cached until the command
+    /// or a file that it has read changes. Only the first version is prepared, with the usual values of knobs.
+    pub fn prepare(mut self, command: impl IntoIterator<Item: AsRef<OsStr>>) -> Self {
+        self.commands.push(owned(command).collect());
+        self
+    }
+
+    /// Lets requests and faults wait until the node listens at this TCP port.
+    pub fn ready_at(mut self, port: u16) -> Self {
+        self.ready_ports.push(port);
+        self
+    }
+
+    /// Lets requests and faults wait until the node has printed this text.
+    pub fn ready_after(mut self, text: impl Into<String>) -> Self {
+        self.ready_text = Some(text.into());
+        self
+    }
+
+    /// If true, the program starts again 500 ms after it exits or a signal kills it, and the report counts that.
+    /// By default such an end fails the run.
+    pub fn restart(mut self, restarts: bool) -> Self {
+        self.restarts = restarts;
+        self
+    }
+
+    /// True if requests and faults wait for it.
+    pub(crate) fn is_awaited(&self) -> bool {
+        !self.ready_ports.is_empty() || self.ready_text.is_some()
+    }
+
+    /// The absolute path in the node for one that the test has given.
+    pub(crate) fn absolute(&self, path: &Path) -> PathBuf {
+        self.working_folder.as_deref().unwrap_or(Path::new("/")).join(path)
+    }
+}
+
+fn owned(words: impl IntoIterator<Item: AsRef<OsStr>>) -> impl Iterator<Item = OsString> {
+    words.into_iter().map(|word| word.as_ref().to_owned())
+}
+
+/// Ends the process of the calling node.
+fn exit(code: ExitCode) -> ! {
+    let status = (0..=u8::MAX).find(|status| ExitCode::from(*status) == code);
+    std::process::exit(status.map_or(1, i32::from))
+}
+
+/// Runs an async function on a new runtime, which may have local tasks.
+pub(crate) fn block_on<F: Future>(main: impl FnOnce() -> F) -> F::Output {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = runtime.expect("the simulated system has all that a runtime needs");
+    tokio::task::LocalSet::new().block_on(&runtime, main())
+}

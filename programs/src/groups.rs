@@ -1,0 +1,85 @@
+//! Groups of nodes that run the same program, their versions and their names.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use stormglass_machine::NodeId;
+
+use crate::node::Tunables;
+use crate::{Executable, Node};
+
+/// The name of the first group, unless the test gives another. Each node has a name in it, by its number.
+pub(crate) const NODE: &str = "node";
+
+/// Returns the program of a node.
+pub(crate) type Describe = Arc<dyn Fn(Node) -> Executable + Send + Sync>;
+
+/// Nodes that run the same program.
+pub(crate) struct Group {
+    pub(crate) name: &'static str,
+    count: u32,
+    /// The programs, by the version of the scenario from which on they run.
+    pub(crate) versions: BTreeMap<usize, Describe>,
+}
+
+impl Group {
+    pub(crate) fn new(name: &'static str, count: u32, describe: Describe) -> Group {
+        Group { name, count, versions: [(0, describe)].into() }
+    }
+
+    /// The program of one of its nodes in a version.
+    pub(crate) fn program(&self, node: Node, version: usize, knobs: &Tunables) -> Executable {
+        let (_, describe) = self.versions.range(..=version).next_back().expect("there is a first");
+        knobs.show_to(|| describe(node))
+    }
+
+    /// The programs of one of its nodes in all versions, the oldest first.
+    pub(crate) fn programs(&self, node: Node, knobs: &Tunables) -> Vec<Executable> {
+        self.versions.keys().map(|version| self.program(node, *version, knobs)).collect()
+    }
+}
+
+/// The nodes of all groups, in the order of their numbers.
+pub(crate) fn nodes_of(groups: &[Group]) -> impl Iterator<Item = (&Group, Node)> {
+    let mut next = 0;
+    groups.iter().flat_map(move |group| {
+        let first = Node { id: NodeId(next), group: group.name, first: next, count: group.count };
+        next += group.count;
+        first.all().map(move |node| (group, node))
+    })
+}
+
+/// The names by which nodes are found, besides `node-0` and the like.
+#[derive(Default)]
+pub(crate) struct Names(pub(crate) Vec<(String, NodeId)>);
+
+impl Names {
+    /// Adds the names of a node: the host names of its programs, its usual name, and that of its group if it is
+    /// alone there.
+    pub(crate) fn add(&mut self, node: Node, programs: &[Executable]) -> Result<(), String> {
+        let chosen = programs.iter().filter_map(|program| program.host_name.clone());
+        let of_group = (node.count == 1 && node.group != NODE).then(|| node.group.to_owned());
+        for name in chosen.chain([node.name()]).chain(of_group) {
+            let is_allowed =
+                |letter: char| letter.is_ascii_alphanumeric() || "-_.".contains(letter);
+            if !(1..=64).contains(&name.len()) || !name.chars().all(is_allowed) {
+                return Err(format!(
+                    "{name:?} is no host name: use up to 64 letters, digits, hyphens, underscores and dots"
+                ));
+            }
+            let same = self.0.iter().find(|(other, _)| other.eq_ignore_ascii_case(&name));
+            let address = same.map(|(_, other)| stormglass_kernel::address_of(*other));
+            match address.or_else(|| stormglass_kernel::resolve(&name)) {
+                None => self.0.push((name, node.id)),
+                Some(address) if address == node.ip() => {}
+                Some(address) => {
+                    return Err(format!(
+                        "{name:?} is the name of {address} and of {}: rename one of them",
+                        node.ip()
+                    ));
+                }
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,123 @@
+//! The files that a preparation has left, in a form that can be stored.
+
+use serde::{Deserialize, Serialize};
+use serde_bytes::ByteBuf;
+use stormglass_kernel::files::{
+    Files, O_CREAT, O_RDONLY, O_TRUNC, O_WRONLY, S_IFDIR, S_IFLNK, S_IFMT, S_IFREG, Stat,
+};
+use stormglass_kernel::{Errno, Result};
+use stormglass_machine::Time;
+
+/// The differences between two states of a node's files. A folder comes before its entries.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Archive {
+    removed: Vec<Vec<u8>>,
+    entries: Vec<Entry>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Entry {
+    path: Vec<u8>,
+    permissions: u32,
+    /// Nanoseconds since the Unix epoch.
+    modified: u64,
+    content: Content,
+}
+
+#[derive(Serialize, Deserialize)]
+enum Content {
+    Folder,
+    File(ByteBuf),
+    SymbolicLink(Vec<u8>),
+    /// A further name of the file at this path.
+    HardLink(Vec<u8>),
+}
+
+impl Archive {
+    /// Collects the differences. Leaves out sockets and pipes, which nothing listens to any more.
+    pub(super) fn of(before: &Files, after: &Files) -> Result<Archive> {
+        let mut before = before.clone();
+        let mut archive = Archive { removed: Vec::new(), entries: Vec::new() };
+        let all = after.all();
+        for (position, (path, stat)) in all.iter().enumerate() {
+            let first_name = || all[..position].iter().find(|(_, other)| other.inode == stat.inode);
+            let content = match file_type(stat) {
+                S_IFDIR => {
+                    let old = paths_in(&mut before, path).unwrap_or_default();
+                    let is_removed = |old: &Vec<u8>| {
+                        let type_in =
+                            |files: &Files| files.stat(old.into(), false).map(|it| file_type(&it));
+                        type_in(&before) != type_in(after)
+                    };
+                    archive.removed.extend(old.into_iter().filter(is_removed));
+                    Content::Folder
+                }
+                S_IFREG => match (stat.links > 1).then(first_name).flatten() {
+                    Some((first, _)) => Content::HardLink(first.clone()),
+                    None => Content::File(after.load(path.into())?.into()),
+                },
+                S_IFLNK => Content::SymbolicLink(after.readlink(path.into())?.to_vec()),
+                _ => continue,
+            };
+            let (permissions, modified) =
+                (stat.attributes.mode & !S_IFMT, stat.attributes.modified.as_nanos());
+            archive.entries.push(Entry { path: path.clone(), permissions, modified, content });
+        }
+        Ok(archive)
+    }
+
+    /// Turns the first state into the second.
+    pub(super) fn unpack(&self, files: &mut Files) -> Result<()> {
+        self.removed.iter().try_for_each(|path| remove(files, path))?;
+        for Entry { path, content, modified, .. } in &self.entries {
+            files.set_time(Time::from_nanos(*modified));
+            let exists = files.stat(path.into(), false).is_ok();
+            if exists && matches!(content, Content::SymbolicLink(_) | Content::HardLink(_)) {
+                files.unlink(path.into())?;
+            }
+            match content {
+                Content::Folder if exists => {}
+                Content::Folder => files.mkdir(path.into(), 0o755)?,
+                Content::SymbolicLink(target) => files.symlink(target, path.into())?,
+                Content::HardLink(first) => files.link(first.into(), path.into(), false)?,
+                Content::File(bytes) => {
+                    let file = files.open(path.into(), O_WRONLY | O_CREAT | O_TRUNC, 0o644)?;
+                    files.write(file, bytes)?;
+                    files.close(file)?;
+                }
+            }
+        }
+        for Entry { path, permissions, modified, .. } in &self.entries {
+            let set = files.set_attributes(path.into(), false, |attributes| {
+                (attributes.mode, attributes.modified) =
+                    (*permissions, Time::from_nanos(*modified));
+            });
+            // A system folder with a given file in it stays as it is.
+            set.or_else(|error| if error == Errno::EROFS { Ok(()) } else { Err(error) })?;
+        }
+        Ok(())
+    }
+}
+
+fn file_type(stat: &Stat) -> u32 {
+    stat.attributes.mode & S_IFMT
+}
+
+/// The paths of the entries of a folder.
+fn paths_in(files: &mut Files, path: &[u8]) -> Result<Vec<Vec<u8>>> {
+    let folder = files.open(path.into(), O_RDONLY, 0)?;
+    let entries = files.list(folder);
+    files.close(folder)?;
+    let names = entries?.into_iter().map(|entry| entry.name);
+    let names = names.filter(|name| !matches!(&name[..], b"." | b".."));
+    Ok(names.map(|name| [path, &name[..]].join(&b'/')).collect())
+}
+
+/// Removes a file, or a folder with its entries.
+fn remove(files: &mut Files, path: &[u8]) -> Result<()> {
+    if file_type(&files.stat(path.into(), false)?) != S_IFDIR {
+        return files.unlink(path.into());
+    }
+    paths_in(files, path)?.iter().try_for_each(|entry| remove(files, entry))?;
+    files.rmdir(path.into())
+}

@@ -1,0 +1,209 @@
+//! The work before the first run: finds the executables, prepares their files, and measures how long the nodes
+//! take to get ready.
+
+mod archive;
+mod commands;
+mod rehearsal;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use stormglass_kernel::files::Layout;
+use stormglass_machine::{NodeId, Rng, Time};
+
+use self::rehearsal::{Actor, Rehearsal, elsewhere};
+use crate::boot::{Boot, Common, Pending as _};
+use crate::executable::Code as Source;
+use crate::groups::{Group, Names, nodes_of};
+use crate::installed::Given;
+use crate::node::Tunables;
+use crate::output::{last_lines, without_colours};
+use crate::program::Code;
+use crate::{Executable, Node};
+
+/// Virtual time within which all nodes must be ready.
+const READY_WITHIN: Duration = Duration::from_secs(60);
+
+/// The warm-up is a multiple of this, so that small changes of a program do not move the faults of its logs.
+const WARM_UP_UNIT: Duration = Duration::from_millis(250);
+
+/// Number of lines of output in an error.
+const LAST_LINES: usize = 30;
+
+/// The results that all runs share.
+pub(crate) struct Prepared {
+    pub(crate) names: Vec<(String, NodeId)>,
+    /// For each node of a group.
+    bases: Vec<Base>,
+    /// The files of clients' nodes.
+    pub(crate) of_clients: Layout,
+    /// The time in which all nodes get ready, with a margin for other seeds.
+    pub(crate) warm_up: Duration,
+}
+
+/// The files of a node before its first start.
+struct Base {
+    layout: Layout,
+    /// Those that its first version gives, with the usual knobs.
+    given: Given,
+}
+
+/// The surroundings of the nodes.
+pub(crate) struct Stage<'s> {
+    /// Number of nodes, with those of clients.
+    pub(crate) nodes: u32,
+    pub(crate) names: &'s [(String, NodeId)],
+    pub(crate) common: &'s Common,
+    pub(crate) date: Time,
+    pub(crate) latency: Duration,
+}
+
+impl Prepared {
+    /// Prepares all nodes. `stage` has no names yet.
+    pub(crate) fn new(
+        groups: &[Group],
+        knobs: &Tunables,
+        stage: &Stage<'_>,
+    ) -> Result<Prepared, String> {
+        let all: Vec<_> =
+            nodes_of(groups).map(|(group, node)| (node, group.programs(node, knobs))).collect();
+        let mut names = Names::default();
+        all.iter().try_for_each(|(node, programs)| names.add(*node, programs))?;
+        let stage = Stage { names: &names.0, ..*stage };
+        let base = |(node, programs): &(Node, Vec<Executable>)| {
+            stage.base(*node, programs).map_err(|problem| format!("{}: {problem}", node.name()))
+        };
+        let bases = all.iter().map(base).collect::<Result<_, _>>()?;
+        let mut prepared = Prepared {
+            names: names.0.clone(),
+            bases,
+            of_clients: Layout::system().package("."),
+            warm_up: Duration::ZERO,
+        };
+        if all.iter().any(|(_, programs)| programs[0].is_awaited()) {
+            let ready = elsewhere(|| prepared.time_until_ready(&all, knobs, &stage))?;
+            let units = (2 * ready).as_nanos() / WARM_UP_UNIT.as_nanos() + 1;
+            prepared.warm_up = WARM_UP_UNIT * units as u32;
+        }
+        Ok(prepared)
+    }
+
+    /// The settings for a start of a node with one of its `programs`.
+    pub(crate) fn boot(
+        &self,
+        (node, nodes): (Node, u32),
+        program: &Executable,
+        programs: &[Executable],
+        common: &Common,
+    ) -> Result<Boot, String> {
+        let base = &self.bases[node.id.index()];
+        // Only an executable file can lie elsewhere in another version or with other knobs.
+        let is_plain = matches!(program.code, Source::Function(_))
+            && programs.len() == 1
+            && program.mounts.is_empty();
+        let layout = match is_plain {
+            true => base.layout.clone(),
+            false => program.real_files()?.prepared(&base.layout.files()),
+        };
+        let launch = program.launch(node, &layout.files())?;
+        let others: Vec<_> = programs.iter().map(Executable::given).collect();
+        let mut rewritten = program.given();
+        rewritten.retain(|path, content| {
+            others.iter().chain([&base.given]).any(|other| other.get(path) != Some(content))
+        });
+        let mut boot = Boot::new((node.id, nodes), &self.names, common, launch, layout);
+        boot.common.rules.restarts = program.restarts;
+        Ok(Boot { rewritten, ..boot })
+    }
+
+    /// Starts the first version of all nodes, and waits for them.
+    fn time_until_ready(
+        &self,
+        all: &[(Node, Vec<Executable>)],
+        knobs: &Tunables,
+        stage: &Stage<'_>,
+    ) -> Result<Duration, String> {
+        let mut actors = BTreeMap::new();
+        for (node, programs) in all {
+            let boot = self.boot((*node, stage.nodes), &programs[0], programs, stage.common)?;
+            actors.insert(node.id, Actor::new(boot, Code::of(&programs[0], knobs)));
+        }
+        let mut rehearsal =
+            Rehearsal::new(actors, stage.date, stage.latency, Rng::new(0, "rehearsal", 0));
+        let name = |node: NodeId| all[node.index()].0.name();
+        let mut awaited: BTreeMap<_, _> =
+            all.iter().map(|(node, programs)| (node.id, programs[0].clone())).collect();
+        awaited.retain(|_, program| program.is_awaited());
+        while let Some((&first, program)) = awaited.first_key_value() {
+            let stepped = rehearsal.step(READY_WITHIN).map_err(|(node, message)| {
+                let state = state_of(rehearsal.nodes.get_mut(&node).expect("it takes part"));
+                format!("{} has failed before all nodes were ready: {message}{state}", name(node))
+            })?;
+            let actor = rehearsal.nodes.get_mut(&stepped.unwrap_or(first)).expect("it takes part");
+            let Some(node) = stepped else {
+                let missing = match program.ready_ports.first() {
+                    Some(port) => format!("does not listen at port {port}"),
+                    None => format!(
+                        "has not printed {:?}",
+                        program.ready_text.as_deref().unwrap_or_default()
+                    ),
+                };
+                return Err(format!(
+                    "{} is not ready: it {missing} after {READY_WITHIN:?} of virtual time{}",
+                    name(first),
+                    state_of(actor)
+                ));
+            };
+            if let Some(program) = awaited.get_mut(&node) {
+                program.ready_ports.retain(|port| !actor.kernel().is_listening(*port));
+                program.ready_text.take_if(|text| actor.output.latest().contains(&**text));
+            }
+            awaited.retain(|_, program| program.is_awaited());
+        }
+        Ok(rehearsal.now.since(Time::ZERO))
+    }
+}
+
+impl Stage<'_> {
+    /// Lays out the files of a node, and checks that each of its versions can start with them.
+    fn base(&self, node: Node, programs: &[Executable]) -> Result<Base, String> {
+        let first = &programs[0];
+        // The files of later versions exist from the start, since a program cannot create those in `/etc`.
+        let given = programs
+            .iter()
+            .rev()
+            .try_fold(first.real_files()?, |layout, program| program.give(layout))?;
+        let layout = self.run_commands(node, first, given)?;
+        for program in programs {
+            program.launch(node, &program.real_files()?.prepared(&layout.files()).files())?;
+        }
+        Ok(Base { layout, given: first.given() })
+    }
+}
+
+/// The last output of a node and the state of its threads, on further lines of an error.
+fn state_of(actor: &mut Actor) -> String {
+    let indented = |line: &str| format!("\n    {line}");
+    let output = without_colours(actor.output.latest());
+    let mut text =
+        match last_lines(&output, LAST_LINES).into_iter().map(indented).collect::<String>() {
+            nothing if nothing.is_empty() => "\nIt has printed nothing.".to_owned(),
+            lines => format!("\nIts last output:{lines}"),
+        };
+    if actor.is_alive() {
+        text += "\nIts threads:";
+        text.extend(actor.kernel().describe_threads().iter().map(|line| indented(line)));
+    }
+    text
+}
+
+fn encode(value: &impl Serialize) -> Vec<u8> {
+    bincode::serde::encode_to_vec(value, bincode::config::standard())
+        .expect("plain data can be encoded")
+}
+
+fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
+    Some(bincode::serde::decode_from_slice(bytes, bincode::config::standard()).ok()?.0)
+}

@@ -1,0 +1,168 @@
+//! The processes of a node: a function in the simulator, or executables.
+
+use std::fmt;
+use std::path::Path;
+
+use stormglass_host::{End as HostEnd, Processes};
+use stormglass_kernel::Kernel;
+use stormglass_machine::{Point, Time};
+use stormglass_symbols::{Ended, Panic, Process};
+
+use crate::stop::SIGTERM;
+
+/// The processes of a node, with its operating system.
+pub(crate) enum Running {
+    Function(Process),
+    Executable(Box<Processes>),
+    /// The executable starts at this time.
+    Waiting(Box<Kernel>, Time),
+}
+
+/// The end of a node's first process.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum End {
+    Panicked(Panic),
+    Exited(i32),
+    Killed(i32),
+    /// The simulation cannot continue it.
+    Unsupported {
+        place: String,
+        message: String,
+    },
+}
+
+const SIGNALS: [&str; 31] = [
+    "HUP", "INT", "QUIT", "ILL", "TRAP", "ABRT", "BUS", "FPE", "KILL", "USR1", "SEGV", "USR2",
+    "PIPE", "ALRM", "TERM", "STKFLT", "CHLD", "CONT", "STOP", "TSTP", "TTIN", "TTOU", "URG",
+    "XCPU", "XFSZ", "VTALRM", "PROF", "WINCH", "IO", "PWR", "SYS",
+];
+
+/// A name such as `SIGSEGV`.
+fn signal_name(signal: i32) -> String {
+    let name = usize::try_from(signal - 1).ok().and_then(|position| SIGNALS.get(position));
+    name.map_or_else(|| format!("signal {signal}"), |name| format!("SIG{name}"))
+}
+
+/// The last part of a path.
+pub(crate) fn file_name(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path)
+}
+
+/// The status of a function that a signal has killed is the signal plus this, as in a shell.
+const SIGNALLED: i32 = 128;
+const SIGABRT: i32 = 6;
+
+impl End {
+    /// True if it is no crash, but a possible answer to `SIGTERM`.
+    pub(crate) fn is_orderly(&self) -> bool {
+        match *self {
+            End::Exited(status) => !(SIGNALLED + 1..SIGNALLED + SIGTERM).contains(&status),
+            End::Killed(signal) => signal == SIGTERM,
+            _ => false,
+        }
+    }
+
+    /// True for an exit or an abort.
+    pub(crate) fn is_deliberate(&self) -> bool {
+        matches!(self, End::Exited(_) | End::Killed(SIGABRT))
+    }
+
+    /// Distinguishes it from other ends of the same executable.
+    pub(crate) fn kind(&self) -> String {
+        if let End::Killed(signal) = self { signal_name(*signal) } else { "exit".to_owned() }
+    }
+}
+
+/// The predicate of a sentence about the process.
+impl fmt::Display for End {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            End::Exited(status @ 129..=159) => {
+                write!(
+                    formatter,
+                    "has exited with status {status} ({})",
+                    signal_name(status - SIGNALLED)
+                )
+            }
+            End::Exited(status) => write!(formatter, "has exited with status {status}"),
+            End::Killed(signal) => write!(formatter, "was killed by {}", signal_name(*signal)),
+            End::Panicked(Panic { message, .. }) | End::Unsupported { message, .. } => {
+                write!(formatter, "has failed: {message}")
+            }
+        }
+    }
+}
+
+impl From<Ended> for End {
+    fn from(ended: Ended) -> End {
+        match ended {
+            Ended::Panicked(panic) => End::Panicked(panic),
+            Ended::Exited(status) => End::Exited(status),
+            Ended::Escaped { call, caller } => End::Unsupported {
+                place: caller,
+                message: format!("the system call {call} is not simulated"),
+            },
+        }
+    }
+}
+
+impl From<HostEnd> for End {
+    fn from(end: HostEnd) -> End {
+        let place = match &end {
+            HostEnd::Exited(status) => return End::Exited(*status),
+            HostEnd::Killed(signal) => return End::Killed(*signal),
+            HostEnd::Refused { call, executable } => format!("{call} in {}", file_name(executable)),
+            HostEnd::Loops { executable, .. } => format!("loop in {}", file_name(executable)),
+            _ => "this computer".to_owned(),
+        };
+        End::Unsupported { place, message: end.to_string() }
+    }
+}
+
+impl Running {
+    pub(crate) fn kernel(&mut self) -> &mut Kernel {
+        match self {
+            Running::Function(process) => process.kernel(),
+            Running::Executable(processes) => processes.kernel(),
+            Running::Waiting(kernel, _) => kernel,
+        }
+    }
+
+    /// Lets all threads run until each waits, or until one asks for a fault.
+    pub(crate) fn run(&mut self) -> Result<(), End> {
+        match self {
+            Running::Function(process) => Ok(process.run()?),
+            Running::Executable(processes) => Ok(processes.run()?),
+            Running::Waiting(..) => Ok(()),
+        }
+    }
+
+    /// Decides the fault for which a function has asked. Returns false if none has.
+    pub(crate) fn decide_fault(&mut self, fires: impl FnOnce(&Point) -> Option<[u64; 4]>) -> bool {
+        match self {
+            Running::Function(process) => process.decide_fault(fires),
+            _ => false,
+        }
+    }
+
+    /// The output of all processes since the last call.
+    pub(crate) fn take_printed(&mut self) -> String {
+        match self {
+            Running::Function(process) => process.take_printed(),
+            _ => self.kernel().take_printed(),
+        }
+    }
+
+    /// The time at which it continues without any other event.
+    pub(crate) fn deadline(&mut self) -> Option<Time> {
+        let start = if let Running::Waiting(_, start) = self { Some(*start) } else { None };
+        start.into_iter().chain(self.kernel().deadline()).min()
+    }
+
+    /// The real executables and libraries that it has loaded.
+    pub(crate) fn loaded(&self) -> impl Iterator<Item = &Path> {
+        let processes =
+            if let Running::Executable(processes) = self { Some(processes) } else { None };
+        processes.into_iter().flat_map(|processes| processes.loaded())
+    }
+}

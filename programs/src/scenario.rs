@@ -1,0 +1,264 @@
+//! [`Programs`] as the simulator sees it.
+
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::io::{self, Read, Write};
+use std::process::ExitStatus;
+use std::rc::Rc;
+use std::time::Duration;
+
+use stormglass_kernel::faults::{FAILING_SYNC, FULL_DISK, GRACEFUL_STOP};
+use stormglass_kernel::files::Files;
+use stormglass_kernel::{DiskCall, Launch};
+use stormglass_machine::{FaultFamily, FaultSwitch, Kind, Machine as _, NodeId, Rng, Time};
+use stormglass_simulator::{
+    Asked, Checker, Clients, Cluster, Event, Isolation, Knob, Knobs, LoggedRequest, MachineInfo,
+    Property, Scenario, Settings, USUAL_STEP_LIMIT, World, panic_at,
+};
+use stormglass_symbols::{fork, try_to_fix_addresses};
+
+use crate::boot::Boot;
+use crate::executable::Code as Source;
+use crate::groups::nodes_of;
+use crate::node::Tunables;
+use crate::preparation::{Prepared, Stage};
+use crate::program::Code;
+use crate::stop::{GRACE, INTERVAL};
+use crate::{Program, Programs};
+
+/// The default start date: 2026-12-01 00:00:00 UTC. Certificates that were made since are not valid yet.
+const START_DATE: Time = Time::from_nanos(1_796_083_200_000_000_000);
+
+/// Limit of the real time of a step of executables. A virtual machine for Java starts in one step.
+const STEP_LIMIT: Duration = Duration::from_secs(120);
+
+/// The default time for which a client waits for the answer to an operation.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+/// Runs each seed in a child of this process.
+struct Forked;
+
+impl Isolation for Forked {
+    fn run(
+        &self,
+        child: &mut (dyn FnMut(&mut dyn Write) + Send),
+        parent: &mut dyn FnMut(&mut dyn Read),
+    ) -> io::Result<ExitStatus> {
+        fork(child, parent)
+    }
+
+    fn why_processes_differ(&self) -> Option<String> {
+        let error = try_to_fix_addresses().err()?;
+        Some(format!(
+            "this computer refuses personality(ADDR_NO_RANDOMIZE): {error}. So each process has other \
+             addresses, from which some hash maps take their order. Docker and Podman allow the call with \
+             --security-opt seccomp=unconfined"
+        ))
+    }
+}
+
+impl<Q, A, C> Programs<Q, A, C>
+where
+    Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
+    A: Clone + Hash + Debug + 'static,
+    C: Checker<Program<Q, A>>,
+{
+    /// The files of a node at this moment of a run, as a new process would find them. For a
+    /// [`Watch`](stormglass_simulator::Watch) or a property, also if the node is down.
+    pub fn files_of(&self, cluster: &Cluster<Program<Q, A>>, node: NodeId) -> Files {
+        let mut program = self.tuned_machine(node, cluster.count(), cluster.knobs());
+        cluster.records(node).for_each(|change| program.restore(change.clone()));
+        program.take_files()
+    }
+
+    fn usual_knobs(&self) -> Tunables {
+        Tunables::Usual(self.setup.knobs.clone())
+    }
+
+    fn preparation(&self) -> &Result<Prepared, String> {
+        self.servers.prepared.get_or_init(|| {
+            let stage = Stage {
+                nodes: *self.nodes().end(),
+                names: &[],
+                common: &self.servers.common,
+                date: Scenario::start_date(self),
+                latency: self.setup.settings.latency,
+            };
+            Prepared::new(&self.servers.groups, &self.usual_knobs(), &stage)
+        })
+    }
+
+    /// # Panics
+    ///
+    /// If the preparation fails.
+    fn prepared(&self) -> &Prepared {
+        self.preparation().as_ref().unwrap_or_else(|error| panic!("{}: {error}", self.setup.name))
+    }
+
+    /// Creates the machine of a node.
+    fn program(
+        &self,
+        version: usize,
+        (id, count): (NodeId, u32),
+        knobs: &Tunables,
+    ) -> Program<Q, A> {
+        let (prepared, common) = (self.prepared(), &self.servers.common);
+        let (boot, code) = match nodes_of(&self.servers.groups).nth(id.index()) {
+            Some((group, node)) => {
+                let program = group.program(node, version, knobs);
+                let boot =
+                    prepared.boot((node, count), &program, &group.programs(node, knobs), common);
+                // Only unusual knobs can lead here.
+                let boot = boot.unwrap_or_else(|problem| panic_at("start", &problem));
+                (Boot { stops: self.graceful_stops(), ..boot }, Code::of(&program, knobs))
+            }
+            None => {
+                let client = self.client.clone().expect("the further nodes are those of clients");
+                let mut launch = Launch::default();
+                launch.arguments.push("client".into());
+                let boot = Boot::new(
+                    (id, count),
+                    &prepared.names,
+                    common,
+                    launch,
+                    prepared.of_clients.clone(),
+                );
+                (boot, Code::Client(Rc::new(move |desk| client(desk))))
+            }
+        };
+        let faults = &self.setup.settings.faults;
+        let calls = [
+            (DiskCall::Write, faults.full_disk || self.is_on(FULL_DISK)),
+            (DiskCall::Sync, faults.failing_flush || self.is_on(FAILING_SYNC)),
+        ];
+        let disk_errors = calls.into_iter().filter_map(|(call, fails)| fails.then_some(call));
+        Program::new(Boot { disk_errors: disk_errors.collect(), ..boot }, code)
+    }
+
+    /// True if the test has switched a family on.
+    fn is_on<const N: usize>(&self, family: FaultFamily<N>) -> bool {
+        let is_its = |switch: &&FaultSwitch| [family.on(), family.off()].contains(switch);
+        self.setup.switches.iter().rfind(is_its) == Some(&family.on())
+    }
+
+    /// The grace period, and the true time until which a stop may begin so that it ends in the fault phase.
+    fn graceful_stops(&self) -> Option<(Duration, Duration)> {
+        let Settings { faults, storm, .. } = &self.setup.settings;
+        let grace = self.servers.grace.unwrap_or(GRACE);
+        let slowest = 1_000_000 - faults.clock_drift_ppm;
+        let longest = grace.checked_add(INTERVAL)?.checked_mul(1_000_000)? / slowest;
+        let until = storm.checked_sub(longest)? + Scenario::warm_up(self);
+        (faults.crash || self.is_on(GRACEFUL_STOP)).then_some((grace, until))
+    }
+}
+
+impl<Q, A, C> Scenario for Programs<Q, A, C>
+where
+    Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
+    A: Clone + Hash + Debug + 'static,
+    C: Checker<Program<Q, A>>,
+{
+    type Machine = Program<Q, A>;
+    type Ghost = C;
+
+    stormglass_simulator::scenario_methods!();
+
+    fn requests(&self, count: u32, rng: &mut Rng, asked: &mut Vec<Asked<Q>>) {
+        let (settings, first, warm_up) =
+            (&self.setup.settings, asked.len(), Scenario::warm_up(self));
+        self.workload.requests(settings, count, rng, asked);
+        for (request, nth) in asked[first..].iter_mut().zip(0..) {
+            // A node that starts at the end of the fault phase needs its time again.
+            request.at += if nth < self.workload.times { warm_up } else { 2 * warm_up };
+        }
+    }
+
+    fn observe(
+        &self,
+        checker: &mut C,
+        cluster: &Cluster<Program<Q, A>>,
+        event: Event<'_, Program<Q, A>>,
+    ) {
+        if let Event::Input { node, .. } = event {
+            cluster.machine(node).elapsed.set(cluster.now().since(Time::ZERO));
+        }
+        checker.observe(cluster, event);
+    }
+
+    fn nodes(&self) -> std::ops::RangeInclusive<u32> {
+        let all = self.setup.nodes + self.workload.clients.unwrap_or(0);
+        all..=all
+    }
+
+    fn machine(&self, node: NodeId, count: u32) -> Program<Q, A> {
+        self.program(0, (node, count), &self.usual_knobs())
+    }
+
+    fn tuned_machine(&self, node: NodeId, count: u32, knobs: &Knobs) -> Program<Q, A> {
+        self.versioned_machine(0, node, count, knobs)
+    }
+
+    fn versioned_machine(
+        &self,
+        version: usize,
+        node: NodeId,
+        count: u32,
+        knobs: &Knobs,
+    ) -> Program<Q, A> {
+        self.program(version, (node, count), &Tunables::Drawn(knobs.clone()))
+    }
+
+    /// Finds the executables, runs their preparations, and waits for the nodes to get ready.
+    fn prepare(&self) -> Result<(), String> {
+        self.preparation().as_ref().map(drop).map_err(Clone::clone)
+    }
+
+    fn warm_up(&self) -> Duration {
+        self.prepared().warm_up.max(self.servers.warm_up)
+    }
+
+    fn start_date(&self) -> Time {
+        self.servers.start_date.unwrap_or(START_DATE)
+    }
+
+    /// The hashes of the executables and libraries that were loaded.
+    fn inputs(&self) -> Vec<(String, String)> {
+        self.servers.common.loaded.hashes()
+    }
+
+    fn step_limit(&self) -> Duration {
+        let (groups, knobs) = (&self.servers.groups, self.usual_knobs());
+        let mut programs = nodes_of(groups).flat_map(|(group, node)| group.programs(node, &knobs));
+        let is_slow =
+            programs.any(|it| matches!(it.code, Source::File(_)) || !it.commands.is_empty());
+        if is_slow { STEP_LIMIT } else { USUAL_STEP_LIMIT }
+    }
+
+    /// Programs have statics, which a new run must find as the first one did.
+    fn isolation(&self) -> Option<&dyn Isolation> {
+        Some(&Forked)
+    }
+
+    /// Describes a program by its last output.
+    fn machine_info(&self) -> MachineInfo<Self> {
+        let describe = |program: &Program<Q, A>| program.output.describe();
+        let (simpler, planes) = (self.workload.simpler, self.servers.planes);
+        MachineInfo { describe, simpler, planes, ..MachineInfo::default() }
+    }
+
+    fn settings(&self) -> Settings {
+        let mut settings = self.setup.settings.clone();
+        let warm_up = Scenario::warm_up(self);
+        settings.storm += warm_up;
+        settings.calm = settings.calm.max(self.servers.least_recovery) + warm_up;
+        // Requests are made on the node that asks.
+        settings.faults.client_link = false;
+        settings
+    }
+
+    fn clients(&self) -> Option<Clients<Program<Q, A>>> {
+        self.client.as_ref()?;
+        let patience = self.servers.patience.unwrap_or(PATIENCE);
+        Some(Clients::new(self.reply).latency(Duration::ZERO).timeout(patience).attempts(1))
+    }
+}

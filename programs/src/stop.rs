@@ -1,0 +1,68 @@
+//! The graceful stop of a node: `SIGTERM`, a grace period, and then the kill.
+
+use std::time::Duration;
+
+use stormglass_kernel::faults::GRACEFUL_STOP;
+use stormglass_machine::{Env, Machine, Time};
+
+pub(crate) const SIGTERM: i32 = 15;
+
+/// The default time from `SIGTERM` to the kill.
+pub(crate) const GRACE: Duration = Duration::from_secs(2);
+
+/// A node asks for the fault at most once in this time, so that a busy one is not stopped all the time. It is
+/// also the longest delay of the signal.
+pub(crate) const INTERVAL: Duration = Duration::from_millis(250);
+
+/// The progress of a graceful stop.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Stop {
+    /// None has begun. The node may ask for one from this time on.
+    None(Time),
+    /// The times of the signal and of the kill.
+    Planned(Time, Time),
+    /// The signal was sent. The time of the kill.
+    Signalled(Time),
+    /// The process has ended.
+    Done,
+}
+
+impl Stop {
+    /// Asks for the fault, if it is time for that.
+    pub(crate) fn ask<M: Machine>(&mut self, grace: Duration, env: &mut Env<'_, M>) {
+        let now = env.now();
+        if !matches!(*self, Stop::None(from) if from <= now) {
+            return;
+        }
+        *self = match env.fault(&GRACEFUL_STOP) {
+            Some([delay]) => {
+                let signal = now + Duration::from_millis(delay);
+                Stop::Planned(signal, signal + grace)
+            }
+            None => Stop::None(now + INTERVAL),
+        };
+    }
+
+    /// Follows the clock. Returns true if the signal must be sent now.
+    pub(crate) fn advance(&mut self, now: Time) -> bool {
+        match *self {
+            Stop::Planned(_, kill) | Stop::Signalled(kill) if kill <= now => *self = Stop::Done,
+            Stop::Planned(signal, kill) if signal <= now => {
+                *self = Stop::Signalled(kill);
+                return true;
+            }
+            _ => {}
+        }
+        false
+    }
+
+    /// The time of its next event.
+    pub(crate) fn deadline(self, now: Time) -> Option<Time> {
+        match self {
+            Stop::None(_) => None,
+            Stop::Planned(time, _) | Stop::Signalled(time) => Some(time),
+            // The simulator ends the node after a step that waits for no disk.
+            Stop::Done => Some(now),
+        }
+    }
+}
