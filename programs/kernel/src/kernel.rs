@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng, Time};
 
+use crate::descriptors::lines::Lines;
 use crate::descriptors::{Descriptors, ObjectId};
 use crate::disk::errors::DiskErrors;
 use crate::disk::syncs::Syncs;
@@ -55,6 +56,7 @@ pub struct Kernel {
     pub(crate) reported: Vec<Reported>,
     /// The output since the simulation has last taken it.
     pub(crate) printed: Vec<u8>,
+    pub(crate) lines: Lines,
 }
 
 /// An action of the program that other nodes or the disk notice.
@@ -109,6 +111,7 @@ impl Kernel {
             scratch: Vec::new(),
             reported: Vec::new(),
             printed: Vec::new(),
+            lines: Lines::default(),
         }
     }
 

@@ -110,7 +110,7 @@ pub(super) fn fcntl(call: &mut Call<'_>, descriptor: i32, command: i32, value: u
             let flags = match kernel.descriptors.object(descriptor)? {
                 Object::File(file) => kernel.files.flags(*file)? & !(O_NONBLOCK | O_CLOEXEC),
                 Object::Pipe(pipe) => pipe.access,
-                Object::Console => libc::O_WRONLY,
+                Object::Console | Object::Lines(_) => libc::O_WRONLY,
                 _ => libc::O_RDWR,
             };
             Ok(flags | if kernel.is_nonblocking(descriptor)? { O_NONBLOCK } else { 0 })

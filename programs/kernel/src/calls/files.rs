@@ -6,6 +6,7 @@ use super::descriptors::check_flags;
 use super::io::{self, Buffers};
 use super::{Call, Done, refuse};
 use crate::descriptors::Object;
+use crate::descriptors::lines::Channel;
 use crate::files::watches::Inotify;
 use crate::files::{FileId, S_IFDIR};
 use crate::{DiskCall, Errno, Result};
@@ -16,6 +17,7 @@ impl Call<'_> {
         match self.kernel.descriptors.object(descriptor)? {
             Object::File(file) => Ok(Some(*file)),
             Object::Null | Object::Zeros | Object::Full | Object::Random => Ok(None),
+            Object::Lines(writer) if writer.channel == Channel::Reports => Ok(None),
             _ => Err(Errno::ESPIPE),
         }
     }
@@ -178,6 +180,11 @@ pub(super) fn truncate(call: &mut Call<'_>, path: u64, length: i64) -> Done {
 }
 
 pub(super) fn ftruncate(call: &mut Call<'_>, descriptor: i32, length: i64) -> Done {
+    // Some writers of reports begin with this, and give up if it fails.
+    let object = call.kernel.descriptors.object(descriptor)?;
+    if matches!(object, Object::Lines(writer) if writer.channel == Channel::Reports) {
+        return Ok(());
+    }
     let file = call.file_or(descriptor, Errno::EINVAL)?;
     Ok(call.kernel.files(|files| files.ftruncate(file, length))?)
 }

@@ -47,7 +47,7 @@ impl Kernel {
             }
             Object::Inotify(inotify) => inotify.read(into),
 
-            Object::Console => Err(Errno::EBADF),
+            Object::Console | Object::Lines(_) => Err(Errno::EBADF),
             Object::Counter(counter) => {
                 let count = counter.read(into)?;
                 // Writers may have waited for room.
@@ -76,6 +76,7 @@ impl Kernel {
             Object::Full => Err(Errno::ENOSPC),
             Object::Inotify(_) => Err(Errno::EBADF),
 
+            Object::Lines(writer) => self.lines.write(writer, bytes),
             Object::Console => {
                 self.print(bytes);
                 Ok(bytes.len())

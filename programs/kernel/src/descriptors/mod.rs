@@ -5,6 +5,7 @@ pub(crate) mod counters;
 pub(crate) mod epoll;
 mod io;
 mod lifetime;
+pub(crate) mod lines;
 pub(crate) mod pipes;
 pub(crate) mod tables;
 pub(crate) mod watches;
@@ -63,6 +64,8 @@ pub(crate) enum Object {
 
     /// The standard output and error of a node. See [`Kernel::take_printed`](crate::Kernel::take_printed).
     Console,
+    /// Lines that the simulation reads.
+    Lines(lines::LineWriter),
     Counter(Counter),
     Pipe(Pipe),
     /// A set of watched descriptors.

@@ -49,7 +49,7 @@ impl Kernel {
         Ok((self.descriptors.refer(first)?, self.descriptors.refer(second)?))
     }
 
-    fn pipe_of(&mut self, id: ObjectId) -> &mut Pipe {
+    pub(super) fn pipe_of(&mut self, id: ObjectId) -> &mut Pipe {
         match &mut self.descriptors.get_mut(id).object {
             Object::Pipe(pipe) => pipe,
             _ => unreachable!("the object is an end of a pipe"),

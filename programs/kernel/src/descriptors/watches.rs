@@ -39,7 +39,7 @@ impl Kernel {
             }
             Object::Inotify(inotify) => inotify.readiness(),
 
-            Object::Console => Readiness::OUT,
+            Object::Console | Object::Lines(_) => Readiness::OUT,
             Object::Counter(counter) => counter.readiness(),
             Object::Pipe(pipe) => self.pipe_readiness(pipe),
             Object::Epoll(epoll) => Readiness::IN.when(epoll.is_ready(|id| self.ready(id))),

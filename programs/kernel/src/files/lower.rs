@@ -83,6 +83,7 @@ pub(crate) enum Device {
     Full = 7,
     Random = 8,
     Urandom = 9,
+    Reports = 200,
 }
 
 impl Lower {

@@ -6,6 +6,7 @@ use super::lower::{Body, Device, Handle, Lower, is_inside};
 use super::open::{Opening, effective};
 use super::path::Follow;
 use super::*;
+use crate::descriptors::lines::{Channel, LineWriter};
 use crate::descriptors::{Object, ObjectId};
 use crate::{Errno, Kernel, Result, Wait};
 
@@ -87,7 +88,10 @@ impl Kernel {
             Object::Pipe(pipe) if pipe.access != O_RDWR => {
                 (S_IFIFO, pipe.other.map_or(id, |other| other.min(id)), None)
             }
-            Object::Console => (S_IFIFO, id, None),
+            Object::Lines(writer) if writer.channel == Channel::Reports => {
+                return Ok(device("/dev/sdk.jsonl", Device::Reports));
+            }
+            Object::Console | Object::Lines(_) => (S_IFIFO, id, None),
             Object::Counter(_) => anonymous("[eventfd]"),
             Object::Epoll(_) => anonymous("[eventpoll]"),
             Object::Signals(_) => anonymous("[signalfd]"),
@@ -157,6 +161,9 @@ impl Kernel {
                 Some(Body::Device(Device::Null)) => return self.open(Object::Null),
                 Some(Body::Device(Device::Zero)) => return self.open(Object::Zeros),
                 Some(Body::Device(Device::Full)) => return self.open(Object::Full),
+                Some(Body::Device(Device::Reports)) => {
+                    return self.open(LineWriter::object(Channel::Reports));
+                }
                 Some(Body::Device(_)) => return self.open(Object::Random),
                 Some(Body::Object(id)) if self.files.file_type(file)? == S_IFIFO => {
                     return self.descriptors.refer(*id);

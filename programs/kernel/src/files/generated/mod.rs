@@ -48,6 +48,8 @@ impl Kernel {
                 let devices = DEVICES.iter().map(|(name, _)| *name);
                 Some(folder(devices.chain(DEVICE_LINKS.map(|(name, _)| name)).chain(["shm"])))
             }
+            // Linux has no such file, so the folder does not list it.
+            ["dev", "sdk.jsonl"] => Some(Body::Device(Device::Reports)),
             ["dev", name] => {
                 let device = DEVICES.iter().find(|it| it.0 == name).map(|it| Body::Device(it.1));
                 device.or_else(|| DEVICE_LINKS.iter().find(|it| it.0 == name).map(|it| link(it.1)))

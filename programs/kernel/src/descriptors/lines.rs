@@ -1,0 +1,104 @@
+//! Lines of text between the processes of a node and the simulation.
+
+use super::buffer::Buffer;
+use super::pipes::Pipe;
+use super::{Object, ObjectId};
+use crate::files::{O_RDONLY, O_WRONLY};
+use crate::{Errno, Kernel, Result};
+
+/// Most bytes that wait for the simulation, in whole lines and in one that has not ended.
+const MOST_BYTES: usize = 16 << 20;
+
+/// The purpose of lines.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Channel {
+    /// The standard output of a node that answers requests.
+    Answers,
+    /// The file `/dev/sdk.jsonl`.
+    Reports,
+}
+
+/// An open end of a channel. Each has its own unfinished line, so that those of two writers do not mix.
+pub(crate) struct LineWriter {
+    pub(crate) channel: Channel,
+    unfinished: Vec<u8>,
+}
+
+impl LineWriter {
+    pub(crate) fn object(channel: Channel) -> Object {
+        Object::Lines(LineWriter { channel, unfinished: Vec::new() })
+    }
+}
+
+/// The simulation's ends of the channels.
+#[derive(Default)]
+pub(crate) struct Lines {
+    /// The writing end of the standard input, to which no descriptor refers.
+    input: Option<ObjectId>,
+    /// The whole lines of each channel.
+    written: [Vec<u8>; 2],
+}
+
+impl Lines {
+    pub(super) fn write(&mut self, writer: &mut LineWriter, bytes: &[u8]) -> Result<usize> {
+        let written = &mut self.written[writer.channel as usize];
+        if written.len() + writer.unfinished.len() + bytes.len() > MOST_BYTES {
+            return Err(Errno::ENOSPC);
+        }
+        let whole = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
+        if whole > 0 {
+            written.append(&mut writer.unfinished);
+            written.extend_from_slice(&bytes[..whole]);
+        }
+        writer.unfinished.extend_from_slice(&bytes[whole..]);
+        Ok(bytes.len())
+    }
+
+    fn take(&mut self, channel: Channel) -> String {
+        String::from_utf8_lossy(&std::mem::take(&mut self.written[channel as usize])).into_owned()
+    }
+}
+
+impl Kernel {
+    /// Connects the standard input and output of the first process to [`give_line`](Kernel::give_line) and
+    /// [`take_answers`](Kernel::take_answers).
+    #[must_use]
+    pub fn with_requests(mut self) -> Self {
+        let end = |other, access| {
+            Object::Pipe(Pipe { buffer: Buffer::default(), other, is_ended: false, access })
+        };
+        let writing = self.descriptors.add(end(None, O_WRONLY));
+        let reading = self.descriptors.add(end(Some(writing), O_RDONLY));
+        self.descriptors.get_mut(writing).object = end(Some(reading), O_WRONLY);
+        self.lines.input = Some(writing);
+        let answers = self.descriptors.add(LineWriter::object(Channel::Answers));
+        for (descriptor, id) in [(0, reading), (1, answers)] {
+            self.close(descriptor).expect("no process has run yet");
+            self.descriptors.refer_by(id, descriptor).expect("the number is valid");
+        }
+        self
+    }
+
+    /// Adds a line to the standard input, however much waits there. It is lost if the input is closed.
+    pub fn give_line(&mut self, line: &str) {
+        let Some(reading) = self.lines.input.and_then(|writing| self.pipe_of(writing).other) else {
+            return;
+        };
+        let buffer = &mut self.pipe_of(reading).buffer;
+        buffer.extend(line.as_bytes());
+        buffer.extend(b"\n");
+        self.changed(reading);
+    }
+
+    /// Returns the whole lines of the standard output since the last call, if the node takes
+    /// [requests](Kernel::with_requests).
+    pub fn take_answers(&mut self) -> String {
+        self.lines.take(Channel::Answers)
+    }
+
+    /// Returns the whole lines that processes have written to `/dev/sdk.jsonl` since the last call. No fault
+    /// of the disk affects that file.
+    pub fn take_reports(&mut self) -> String {
+        self.lines.take(Channel::Reports)
+    }
+}
