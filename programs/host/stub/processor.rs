@@ -1,0 +1,145 @@
+//! The stub's assembly code.
+
+use core::arch::{asm, global_asm, naked_asm};
+use core::mem::offset_of;
+use core::sync::atomic::AtomicU64;
+use core::sync::atomic::Ordering::Relaxed;
+
+use crate::protocol::{FLAGS, Registers, VECTOR_PARTS};
+
+/// The parts of the vector registers that this processor has.
+static PARTS: AtomicU64 = AtomicU64::new(0);
+
+global_asm!(
+    ".globl _start, memcpy, memset, copy_bytes, copy_instruction",
+    ".hidden memcpy, memset, copy_bytes, copy_instruction",
+    "_start:",
+    "mov rdi, [rsp + 16]",
+    "lea rsp, [rip + {stack} + {half}]",
+    "call {main}",
+    // The compiler calls these two.
+    "memcpy:",
+    "mov rax, rdi",
+    "mov rcx, rdx",
+    "rep movsb",
+    "ret",
+    "memset:",
+    "mov r8, rdi",
+    "mov eax, esi",
+    "mov rcx, rdx",
+    "rep stosb",
+    "mov rax, r8",
+    "ret",
+    "copy_bytes:",
+    "mov rcx, rdx",
+    "copy_instruction:",
+    "rep movsb",
+    "mov rax, rcx",
+    "ret",
+    stack = sym crate::STACK,
+    half = const crate::STACK_SIZE / 2,
+    main = sym crate::main,
+);
+
+unsafe extern "C" {
+    /// Copies bytes until it meets a fault. Returns the number of those that are left.
+    #[link_name = "copy_bytes"]
+    pub fn copy(to: *mut u8, from: *const u8, length: usize) -> usize;
+    fn copy_instruction();
+}
+
+/// The address at which the stub continues after a fault, if that occurred in [`copy`].
+pub fn after_copy(address: u64) -> Option<u64> {
+    (address == copy_instruction as *const () as u64).then_some(address + 2)
+}
+
+/// The return address of the signal handler.
+#[unsafe(naked)]
+pub extern "C" fn sigreturn() {
+    naked_asm!("mov eax, 15", "syscall")
+}
+
+/// # Safety
+///
+/// The call must not break the memory of the stub.
+pub unsafe fn system_call<const N: usize>(number: u64, arguments: [u64; N]) -> i64 {
+    let argument = |index| arguments.get(index).copied().unwrap_or(0);
+    let result;
+    // SAFETY: The caller answers for the effects of the call.
+    unsafe {
+        asm!(
+            "syscall",
+            inlateout("rax") number => result,
+            in("rdi") argument(0), in("rsi") argument(1), in("rdx") argument(2),
+            in("r10") argument(3), in("r8") argument(4), in("r9") argument(5),
+            out("rcx") _, out("r11") _,
+            options(nostack),
+        );
+    }
+    result
+}
+
+/// Finds out which vector registers exist.
+pub fn detect() {
+    let parts: u32;
+    // SAFETY: The simulator has checked that the processor has XSAVE.
+    unsafe { asm!("xgetbv", in("ecx") 0, out("eax") parts, out("edx") _, options(nomem, nostack)) };
+    PARTS.store(u64::from(parts) & VECTOR_PARTS, Relaxed);
+}
+
+pub fn fs() -> u64 {
+    let base;
+    // SAFETY: The simulator has checked that the instruction is enabled.
+    unsafe { asm!("rdfsbase {}", out(reg) base, options(nomem, nostack)) };
+    base
+}
+
+/// Continues the program. This is several times as fast as `sigreturn`.
+///
+/// # Safety
+///
+/// The frames on the stub's stack are abandoned.
+pub unsafe fn resume(registers: &mut Registers) -> ! {
+    // The registers may come from a signal frame of the program. Reserved bits would cause a fault.
+    let parts = PARTS.load(Relaxed);
+    let (words, _) = registers.vectors.as_chunks_mut::<8>();
+    words[64] = (u64::from_le_bytes(words[64]) & parts).to_le_bytes();
+    words[65..72].fill([0; 8]);
+    words[3][2..4].fill(0);
+    registers.general[FLAGS] = registers.general[FLAGS] & 0x24_0dd5 | 0x202;
+    // SAFETY: The registers are aligned for XRSTOR. 0x2b and 0x33 are the segments of 64-bit programs.
+    unsafe {
+        asm!(
+            "xrstor64 [rdi]",
+            "wrfsbase rsi",
+            "add rdi, {general}",
+            "push 0x2b",
+            "push qword ptr [rdi + 8 * 15]",
+            "push qword ptr [rdi + 8 * 17]",
+            "push 0x33",
+            "push qword ptr [rdi + 8 * 16]",
+            "mov r8, [rdi]",
+            "mov r9, [rdi + 8]",
+            "mov r10, [rdi + 8 * 2]",
+            "mov r11, [rdi + 8 * 3]",
+            "mov r12, [rdi + 8 * 4]",
+            "mov r13, [rdi + 8 * 5]",
+            "mov r14, [rdi + 8 * 6]",
+            "mov r15, [rdi + 8 * 7]",
+            "mov rsi, [rdi + 8 * 9]",
+            "mov rbp, [rdi + 8 * 10]",
+            "mov rbx, [rdi + 8 * 11]",
+            "mov rdx, [rdi + 8 * 12]",
+            "mov rax, [rdi + 8 * 13]",
+            "mov rcx, [rdi + 8 * 14]",
+            "mov rdi, [rdi + 8 * 8]",
+            "iretq",
+            general = const offset_of!(Registers, general),
+            in("rsi") registers.fs,
+            in("rdi") registers,
+            in("rax") parts,
+            in("rdx") 0,
+            options(noreturn),
+        )
+    }
+}

@@ -1,0 +1,123 @@
+//! The shared memory through which the simulator and a stub take turns.
+//!
+//! The simulator writes commands and passes the turn. The stub carries them out and passes it back. If the
+//! last command resumes the program, the stub passes the turn back at the program's next trap.
+
+use core::ops::Range;
+use core::sync::atomic::AtomicU32;
+
+/// Address of the vDSO. All memory of the program lies below it.
+pub const VDSO: u64 = 0x6000_0000_0000;
+/// Addresses of the stub. Only system calls from here reach the real kernel.
+pub const CODE: Range<u64> = VDSO + 0x1000..CHANNEL;
+/// Address of the [`Channel`] in the stub's process.
+pub const CHANNEL: u64 = VDSO + 0x10_0000;
+/// Distance between two channels in their memory file.
+pub const CHANNEL_SIZE: usize = size_of::<Channel>().next_multiple_of(4096);
+
+/// The stub's descriptor of the memory file with the node's channels.
+pub const CHANNELS_FILE: u64 = 0;
+
+/// Values of [`Channel::turn`].
+pub const SIMULATOR: u32 = 0;
+pub const STUB: u32 = 1;
+/// Added to the turn by the side that sleeps until it changes.
+pub const SLEEPER: u32 = 2;
+
+/// Size of [`Message::data`].
+pub const DATA: usize = 128 << 10;
+/// Size of the vector registers in the format of `XSAVE`, up to those of AVX-512.
+pub const VECTORS: usize = 2688;
+/// The parts of that format that belong to a thread: x87, SSE, AVX, AVX-512 and APX.
+pub const VECTOR_PARTS: u64 = 0x8_00e7;
+
+#[repr(C)]
+pub struct Channel {
+    /// A futex. Only the side that has the turn touches the message.
+    pub turn: AtomicU32,
+    pub message: Message,
+}
+
+#[repr(C)]
+pub struct Message {
+    /// Process id of the simulator.
+    pub parent: u64,
+    pub clocks: Clocks,
+    /// Number of commands. The stub leaves the number of those that succeeded.
+    pub count: usize,
+    /// Result of the last command that ran: a value, or a negated error number.
+    pub result: i64,
+    pub trap: Trap,
+    /// Memory of the program that the trap probably concerns. The parts follow each other in `data`.
+    pub fetched: [Part; 12],
+    pub registers: Registers,
+    pub commands: [Command; 64],
+    pub data: [u8; DATA],
+}
+
+/// The time that the vDSO reports.
+#[repr(C)]
+pub struct Clocks {
+    /// Seconds and nanoseconds.
+    pub monotonic: [u64; 2],
+    pub wall: [u64; 2],
+    /// Number of readings that are left. Further ones are system calls.
+    pub readings: u64,
+}
+
+/// The signal that has stopped the program.
+#[derive(Clone, Copy)]
+#[repr(C)]
+pub struct Trap {
+    pub signal: i32,
+    /// `si_code`.
+    pub code: i32,
+    /// `si_addr`.
+    pub address: u64,
+    /// The processor's error code and exception number.
+    pub exception: [u64; 2],
+}
+
+/// A range of the program's memory. An empty one ends a list.
+#[derive(Clone, Copy)]
+#[repr(C)]
+pub struct Part {
+    pub address: u64,
+    pub length: usize,
+}
+
+/// The registers of a thread.
+#[derive(Clone)]
+#[repr(C, align(64))]
+pub struct Registers {
+    pub vectors: [u8; VECTORS],
+    /// In the order of `mcontext_t`.
+    pub general: [u64; 18],
+    /// Base of the segment with thread-local storage.
+    pub fs: u64,
+}
+
+/// Indices of [`Registers::general`].
+pub const RAX: usize = 13;
+pub const RIP: usize = 16;
+pub const FLAGS: usize = 17;
+/// The registers with the arguments of a system call.
+pub const ARGUMENTS: [usize; 6] = [8, 9, 12, 2, 0, 1];
+
+/// An order for the stub. Each `offset` is a position in [`Message::data`].
+#[derive(Clone, Copy, Debug)]
+#[repr(u64)]
+pub enum Command {
+    /// Copies from the program's memory. The result is the number of bytes that were unreadable.
+    Read { address: u64, offset: usize, length: usize },
+    /// Copies to the program's memory, as far as it is writable.
+    Write { address: u64, offset: usize, length: usize },
+    /// Makes a real system call.
+    Call { number: u64, arguments: [u64; 6] },
+    /// Calls `mmap` for the real file whose path is at `offset`.
+    MapFile { offset: usize, arguments: [u64; 6] },
+    /// Copies the process. The copy is a child of the simulator, with the channel at this position of the file.
+    Fork { position: u64 },
+    /// Continues the program with the message's registers.
+    Resume,
+}

@@ -1,0 +1,113 @@
+//! The vDSO: a shared library of one page, whose clocks read the channel.
+//!
+//! It lies outside the stub's code, so its system calls trap like those of the program.
+
+use core::mem::offset_of;
+
+use crate::protocol::{CHANNEL, Channel, Clocks};
+
+core::arch::global_asm!(
+    r#"
+    .pushsection .vdso, "ax"
+.Lstart:
+    // The ELF header of a shared library for x86-64.
+    .byte 0x7f, 0x45, 0x4c, 0x46, 2, 1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0
+    .short 3, 62
+    .long 1
+    .quad 0, .Lsegments - .Lstart, 0
+    .long 0
+    .short 64, 56, 2, 64, 0, 0
+.Lsegments:
+    // PT_LOAD and PT_DYNAMIC. The C library would change a writable table, which Go reads after it.
+    .long 1, 5
+    .quad 0, 0, 0, .Lend - .Lstart, .Lend - .Lstart, 4096
+    .long 2, 4
+    .quad .Ldynamic - .Lstart, .Ldynamic - .Lstart, .Ldynamic - .Lstart, 112, 112, 8
+.Ldynamic:
+    // DT_HASH, DT_STRTAB, DT_SYMTAB, DT_STRSZ, DT_SYMENT, DT_SONAME and DT_NULL.
+    .quad 4, .Lhash - .Lstart, 5, .Lnames - .Lstart, 6, .Lsymbols - .Lstart
+    .quad 10, .Lnames_end - .Lnames, 11, 24, 14, .Lname - .Lnames, 0, 0
+.Lsymbols:
+    .quad 0, 0, 0
+    .irp function, clock_gettime, gettimeofday, time
+    .long .Lname_\function - .Lnames
+    .byte 0x12, 0
+    .short 1
+    .quad .L\function - .Lstart, 0
+    .endr
+.Lhash:
+    // One bucket, whose chain has all symbols.
+    .long 1, 4, 1, 0, 2, 3, 0
+.Lnames:
+    .byte 0
+.Lname: .asciz "linux-vdso.so.1"
+.Lname_clock_gettime: .asciz "__vdso_clock_gettime"
+.Lname_gettimeofday: .asciz "__vdso_gettimeofday"
+.Lname_time: .asciz "__vdso_time"
+.Lnames_end:
+
+    // Counts a reading, and leaves the address of the clocks in R8.
+    .macro count_reading
+    movabs r8, {clocks}
+    cmp qword ptr [r8 + {readings}], 0
+    je .Lcall
+    dec qword ptr [r8 + {readings}]
+    .endm
+
+.Lclock_gettime:
+    mov eax, 228
+    // The clocks 0 and 5 are the wall clock; 1, 4, 6 and 7 are monotonic.
+    cmp edi, 7
+    ja .Lcall
+    mov ecx, 0xf3
+    bt ecx, edi
+    jnc .Lcall
+    count_reading
+    mov ecx, 0x21
+    bt ecx, edi
+    lea rcx, [r8 + {wall}]
+    cmovc r8, rcx
+    mov rax, [r8]
+    mov [rsi], rax
+    mov rax, [r8 + 8]
+    mov [rsi + 8], rax
+    xor eax, eax
+    ret
+
+.Lgettimeofday:
+    mov eax, 96
+    test rdi, rdi
+    jz .Lcall
+    test rsi, rsi
+    jnz .Lcall
+    count_reading
+    mov rax, [r8 + {wall}]
+    mov [rdi], rax
+    mov eax, [r8 + {wall} + 8]
+    xor edx, edx
+    mov ecx, 1000
+    div ecx
+    mov [rdi + 8], rax
+    xor eax, eax
+    ret
+
+.Ltime:
+    mov eax, 201
+    count_reading
+    mov rax, [r8 + {wall}]
+    test rdi, rdi
+    jz .Lreturn
+    mov [rdi], rax
+    ret
+
+.Lcall:
+    syscall
+.Lreturn:
+    ret
+.Lend:
+    .popsection
+    "#,
+    clocks = const CHANNEL + offset_of!(Channel, message.clocks) as u64,
+    wall = const offset_of!(Clocks, wall),
+    readings = const offset_of!(Clocks, readings),
+);
