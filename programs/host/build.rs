@@ -23,7 +23,8 @@ fn main() {
     rustc.args(["--target", &variable("TARGET")]);
     rustc.args(["-Copt-level=2", "-Cpanic=abort", "-Clto", "-Cstrip=symbols"]);
     // The code is position-independent because its fixed address does not fit in 32 bits.
-    rustc.args(["-Crelocation-model=pie", "-Clink-self-contained=no"]);
+    rustc.arg("-Crelocation-model=pie");
+    rustc.args((variable("CARGO_CFG_TARGET_ENV") == "musl").then_some("-Clink-self-contained=no"));
     rustc.arg("-Clink-args=-nostdlib -static -no-pie -Wl,--no-relax,--build-id=none,-T,stub/link.ld");
     rustc.args(env::var("RUSTC_LINKER").map(|linker| format!("-Clinker={linker}")));
     rustc.arg("-o").arg(Path::new(&variable("OUT_DIR")).join("stub"));

@@ -9,6 +9,7 @@
 
 mod fetch;
 mod processor;
+#[allow(dead_code, reason = "the simulator uses the rest")]
 mod protocol;
 mod vdso;
 
