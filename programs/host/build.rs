@@ -25,7 +25,9 @@ fn main() {
     // The code is position-independent because its fixed address does not fit in 32 bits.
     rustc.arg("-Crelocation-model=pie");
     rustc.args((variable("CARGO_CFG_TARGET_ENV") == "musl").then_some("-Clink-self-contained=no"));
-    rustc.arg("-Clink-args=-nostdlib -static -no-pie -Wl,--no-relax,--build-id=none,-T,stub/link.ld");
+    rustc.arg(
+        "-Clink-args=-nostdlib -static -no-pie -Wl,--no-relax,--build-id=none,-T,stub/link.ld",
+    );
     rustc.args(env::var("RUSTC_LINKER").map(|linker| format!("-Clinker={linker}")));
     rustc.arg("-o").arg(Path::new(&variable("OUT_DIR")).join("stub"));
     assert!(rustc.status().expect("the compiler starts").success(), "the stub does not compile");

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use crate::trace::signal_name;
+
 /// The reason for which the processes of a node do not continue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -32,7 +34,7 @@ impl fmt::Display for End {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             End::Exited(code) => write!(f, "exited with code {code}"),
-            End::Killed(signal) => write!(f, "was killed by signal {signal}"),
+            End::Killed(signal) => write!(f, "was killed by {}", signal_name(*signal)),
             End::Refused { call, executable } => {
                 write!(f, "{executable} made the system call {call}, which is not simulated")
             }

@@ -1,39 +1,32 @@
 //! Runs unmodified Linux executables on a simulated operating system.
+//!
+//! Each simulated process is one real process with one real thread. A small *stub* lives in it at a high address,
+//! and receives the program's system calls as signals, by Linux's syscall user dispatch. It passes them through
+//! shared memory to the node's [`Kernel`](stormglass_kernel::Kernel), which stays in the simulator.
+//!
+//! The simulator loads executables and chooses all addresses. A thread is a saved set of registers, so the host
+//! never schedules. The only calls that reach the real kernel change the address space, or copy the process.
+//!
+//! This needs Linux 5.11, and neither root nor `ptrace`. It is no sandbox: hostile code can reach the stub.
+//!
+//! The crate is empty except on x86-64 Linux.
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
+mod code;
 mod end;
-
-use std::path::Path;
+mod frames;
+mod memory;
+mod native;
+mod processes;
+#[path = "../stub/protocol.rs"]
+#[allow(dead_code, reason = "the stub uses the rest")]
+mod protocol;
+mod real;
+mod registers;
+mod spins;
+mod stub;
+mod thread;
+mod trace;
 
 pub use end::{End, Error};
-use stormglass_kernel::Kernel;
-
-/// The processes of one node. Dropping it kills and reaps their real processes.
-pub struct Processes {
-    kernel: Kernel,
-}
-
-impl Processes {
-    /// Loads the executable of the kernel's launch. Its first instruction runs in [`run`](Self::run).
-    pub fn start(kernel: Kernel) -> Result<Processes, Error> {
-        Ok(Processes { kernel })
-    }
-
-    /// The operating system of the node.
-    pub fn kernel(&mut self) -> &mut Kernel {
-        &mut self.kernel
-    }
-
-    /// Runs the threads of all processes until each of them waits.
-    pub fn run(&mut self) -> Result<(), End> {
-        Err(Error("executables cannot be loaded yet".to_owned()).into())
-    }
-
-    /// The real paths of all executables and libraries that were mapped, in alphabetical order.
-    pub fn loaded(&self) -> impl Iterator<Item = &Path> {
-        std::iter::empty()
-    }
-
-    /// Passes each further system call and signal to `print`, as a line like those of `strace`.
-    pub fn trace_calls(&mut self, _print: impl FnMut(&str) + 'static) {}
-}
+pub use processes::Processes;

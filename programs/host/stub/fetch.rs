@@ -1,7 +1,7 @@
 //! Sends the memory along that the simulator will read for a trap. Each omission costs a round trip.
 
 use crate::processor::copy;
-use crate::protocol::{ARGUMENTS, DATA, Message, Part, RAX, RIP};
+use crate::protocol::{ARGUMENTS, DATA, Message, Part, RAX, RIP, RSP};
 
 struct Fetch<'a> {
     message: &'a mut Message,
@@ -90,6 +90,8 @@ pub fn fetch(message: &mut Message, is_call: bool) {
         13 | 38 => fetch.each([(b, 32)]),
         14 => fetch.each([(b, 8)]),
         131 => fetch.each([(a, 24)]),
+        // rt_sigreturn: the frame, and the vector registers above it
+        15 => fetch.each([(general[RSP], 3200)]),
         // nanosleep; clock_nanosleep; futex with FUTEX_WAIT or FUTEX_WAIT_BITSET
         35 => fetch.each([(a, 16)]),
         230 => fetch.each([(c, 16)]),

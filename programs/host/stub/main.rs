@@ -18,8 +18,8 @@ use core::sync::atomic::{AtomicU32, AtomicU64};
 
 use processor::{copy, system_call};
 use protocol::{
-    CHANNEL, CHANNEL_SIZE, CHANNELS_FILE, CODE, Channel, Command, Message, RIP, SIMULATOR, SLEEPER,
-    STUB, Trap, VECTORS,
+    CHANNEL, CHANNEL_SIZE, CHANNELS_FILE, CODE, Channel, Command, FLAGS, Message, RIP, SIMULATOR,
+    SLEEPER, STUB, Trap, VECTORS,
 };
 
 const OPEN: u64 = 2;
@@ -57,6 +57,8 @@ struct Info {
     error: i32,
     code: i32,
     address: u64,
+    call: i32,
+    architecture: u32,
 }
 
 /// The start of `ucontext_t`.
@@ -143,14 +145,16 @@ extern "C" fn handle(signal: i32, info: &Info, context: &mut Context) {
         return;
     }
     if is_own {
-        context.general[RIP] = processor::after_copy(context.general[RIP]).unwrap_or_else(|| exit());
+        context.general[RIP] =
+            processor::after_copy(context.general[RIP]).unwrap_or_else(|| exit());
         return;
     }
     // SAFETY: The stub has the turn while the program runs. `serve` never returns to its earlier reference.
     let message = unsafe { &mut (*(CHANNEL as *mut Channel)).message };
-    let Info { code, address, .. } = *info;
-    message.trap = Trap { signal, code, address, exception: context.exception };
+    let Info { code, address, architecture, .. } = *info;
+    message.trap = Trap { signal, code, address, architecture, exception: context.exception };
     message.registers.general = context.general;
+    message.registers.general[FLAGS] &= processor::PROGRAM_FLAGS;
     message.registers.fs = processor::fs();
     // SAFETY: The kernel has saved the vector registers there, with their size at offset 480.
     unsafe {

@@ -7,6 +7,9 @@ use core::sync::atomic::Ordering::Relaxed;
 
 use crate::protocol::{FLAGS, Registers, VECTOR_PARTS};
 
+/// The flags that a program can change, and those that are always set.
+pub const PROGRAM_FLAGS: u64 = 0x24_0fd7;
+
 /// The parts of the vector registers that this processor has.
 static PARTS: AtomicU64 = AtomicU64::new(0);
 
@@ -106,7 +109,7 @@ pub unsafe fn resume(registers: &mut Registers) -> ! {
     words[64] = (u64::from_le_bytes(words[64]) & parts).to_le_bytes();
     words[65..72].fill([0; 8]);
     words[3][2..4].fill(0);
-    registers.general[FLAGS] = registers.general[FLAGS] & 0x24_0dd5 | 0x202;
+    registers.general[FLAGS] &= PROGRAM_FLAGS;
     // SAFETY: The registers are aligned for XRSTOR. 0x2b and 0x33 are the segments of 64-bit programs.
     unsafe {
         asm!(

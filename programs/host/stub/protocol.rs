@@ -74,6 +74,8 @@ pub struct Trap {
     pub code: i32,
     /// `si_addr`.
     pub address: u64,
+    /// `si_arch` of a system call.
+    pub architecture: u32,
     /// The processor's error code and exception number.
     pub exception: [u64; 2],
 }
@@ -99,6 +101,7 @@ pub struct Registers {
 
 /// Indices of [`Registers::general`].
 pub const RAX: usize = 13;
+pub const RSP: usize = 15;
 pub const RIP: usize = 16;
 pub const FLAGS: usize = 17;
 /// The registers with the arguments of a system call.

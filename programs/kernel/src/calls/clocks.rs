@@ -48,6 +48,11 @@ impl Kernel {
         })
     }
 
+    /// The monotonic clock and the wall clock of programs. This does not count as a reading.
+    pub fn clocks(&self) -> [Duration; 2] {
+        [self.uptime(), self.wall_time().since(Time::ZERO)]
+    }
+
     /// The time since the node's boot, as programs see it.
     pub(crate) fn uptime(&self) -> Duration {
         self.time().since(Time::ZERO) + UPTIME

@@ -1,0 +1,128 @@
+//! Reads the headers of ELF files.
+
+use std::ffi::CString;
+use std::fs::File;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::FileExt;
+use std::path::Path;
+
+use stormglass_kernel::calls::Value;
+
+/// The bytes of a file.
+pub(crate) enum Content {
+    Real { path: CString, file: File, length: u64 },
+    Bytes(Vec<u8>),
+}
+
+impl Content {
+    pub(crate) fn open(path: &Path) -> Option<Content> {
+        let file = File::open(path).ok()?;
+        let length = file.metadata().ok()?.len();
+        Some(Content::Real { path: CString::new(path.as_os_str().as_bytes()).ok()?, file, length })
+    }
+
+    pub(crate) fn length(&self) -> u64 {
+        match self {
+            Content::Real { length, .. } => *length,
+            Content::Bytes(bytes) => bytes.len() as u64,
+        }
+    }
+
+    /// `None` if the range is not within the file.
+    pub(crate) fn read(&self, offset: u64, length: u64) -> Option<Vec<u8>> {
+        let end = offset.checked_add(length).filter(|end| *end <= self.length())?;
+        match self {
+            Content::Real { file, .. } => {
+                let mut bytes = vec![0; length as usize];
+                file.read_exact_at(&mut bytes, offset).ok().map(|()| bytes)
+            }
+            Content::Bytes(bytes) => Some(bytes[offset as usize..end as usize].to_vec()),
+        }
+    }
+
+    pub(crate) fn get<T: Value>(&self, offset: u64) -> Option<T> {
+        Some(T::decode(&self.read(offset, T::SIZE as u64)?))
+    }
+}
+
+/// A program header.
+#[derive(Clone, Copy)]
+pub(crate) struct Segment {
+    pub(crate) kind: u32,
+    pub(crate) flags: u32,
+    pub(crate) offset: u64,
+    pub(crate) address: u64,
+    pub(crate) file_size: u64,
+    pub(crate) memory_size: u64,
+    pub(crate) alignment: u64,
+}
+
+/// Size of a program header.
+pub(crate) const SEGMENT_SIZE: u64 = 56;
+
+/// An executable or a shared library for x86-64.
+pub(crate) struct Elf {
+    pub(crate) content: Content,
+    pub(crate) is_relocatable: bool,
+    pub(crate) entry: u64,
+    /// Position of the program headers in the file.
+    pub(crate) headers: u64,
+    pub(crate) segments: Vec<Segment>,
+}
+
+impl Elf {
+    /// `None` if the file is something else.
+    pub(crate) fn parse(content: Content) -> Option<Elf> {
+        let (magic, _, kind, machine, _, entry, headers): (
+            [u8; 6],
+            [u8; 10],
+            u16,
+            u16,
+            u32,
+            u64,
+            u64,
+        ) = content.get(0)?;
+        let [size, count]: [u16; 2] = content.get(54)?;
+        let is_program = matches!(kind, libc::ET_EXEC | libc::ET_DYN) && machine == libc::EM_X86_64;
+        if magic != *b"\x7fELF\x02\x01" || !is_program || u64::from(size) != SEGMENT_SIZE {
+            return None;
+        }
+        let table = content.read(headers, u64::from(count) * SEGMENT_SIZE)?;
+        let segments = table.chunks(SEGMENT_SIZE as usize).map(|bytes| {
+            let (kind, flags, [offset, address, _, file_size, memory_size, alignment]) =
+                <(u32, u32, [u64; 6])>::decode(bytes);
+            Segment { kind, flags, offset, address, file_size, memory_size, alignment }
+        });
+        let segments = segments.collect();
+        Some(Elf { content, is_relocatable: kind == libc::ET_DYN, entry, headers, segments })
+    }
+
+    pub(crate) fn of_kind(&self, kind: u32) -> impl Iterator<Item = &Segment> {
+        self.segments.iter().filter(move |segment| segment.kind == kind)
+    }
+
+    /// The position in the file that is loaded at an address.
+    pub(crate) fn offset_of(&self, address: u64) -> Option<u64> {
+        self.of_kind(libc::PT_LOAD).find_map(|segment| {
+            let within =
+                address.checked_sub(segment.address).filter(|at| *at < segment.file_size)?;
+            segment.offset.checked_add(within)
+        })
+    }
+
+    /// The address and the position in the file of the first section whose name ends like this.
+    pub(crate) fn section(&self, ending: &[u8]) -> Option<(u64, u64)> {
+        let table: u64 = self.content.get(40)?;
+        let [size, count, names]: [u16; 3] = self.content.get(58)?;
+        let header = |index: u16| {
+            let at = table.checked_add(u64::from(index) * u64::from(size))?;
+            self.content.get::<(u32, u32, u64, u64, u64, u64)>(at)
+        };
+        let (.., offset, length) = header(names)?;
+        let names = self.content.read(offset, length)?;
+        (0..count).filter_map(header).find_map(|(name, _, _, address, offset, _)| {
+            let name = names.get(name as usize..)?.split(|byte| *byte == 0).next()?;
+            name.ends_with(ending).then_some((address, offset))
+        })
+    }
+}

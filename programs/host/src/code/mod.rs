@@ -1,0 +1,7 @@
+//! The machine code of programs: its files, and the instructions whose results depend on the host.
+
+mod cpuid;
+pub(crate) mod elf;
+pub(crate) mod instructions;
+pub(crate) mod loader;
+pub(crate) mod scan;

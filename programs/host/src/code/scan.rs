@@ -1,0 +1,127 @@
+//! Finds `CPUID`, `RDRAND`, `RDSEED` and `RDPID` in files. Most processors cannot trap them.
+//!
+//! Their bytes also occur inside other instructions, and in tables. So each function that has these bytes is
+//! decoded from its start, which `.eh_frame` or Go's table of functions gives.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use iced_x86::{Decoder, DecoderOptions, Mnemonic};
+
+use super::elf::{Content, Elf, Segment};
+use crate::real::occurrences;
+
+/// The first byte of the opcodes.
+pub(crate) const ESCAPE: u8 = 0x0f;
+/// Replaces that byte. The instruction is privileged, so it traps.
+pub(crate) const HLT: u8 = 0xf4;
+
+/// Number of bytes that are searched at once.
+const CHUNK: u64 = 256 << 10;
+
+/// The positions of the opcodes in a file, in ascending order.
+pub(crate) fn opcodes(path: &Path) -> Arc<[u64]> {
+    type Version = (u64, u64, i64, i64);
+    static CACHE: Mutex<BTreeMap<Version, Arc<[u64]>>> = Mutex::new(BTreeMap::new());
+    let Ok(file) = path.metadata() else { return Arc::default() };
+    let mut cache = CACHE.lock().unwrap_or_else(PoisonError::into_inner);
+    let known = cache.entry((file.dev(), file.ino(), file.ctime(), file.ctime_nsec()));
+    let elf = || Content::open(path).and_then(Elf::parse);
+    known.or_insert_with(|| elf().map(|elf| scan(&elf)).unwrap_or_default().into()).clone()
+}
+
+/// Like [`opcodes`], without the cache.
+pub(crate) fn scan(elf: &Elf) -> Vec<u64> {
+    let code = elf.of_kind(libc::PT_LOAD).filter(|segment| segment.flags & libc::PF_X != 0);
+    let mut functions: Vec<Range<u64>> = code
+        .flat_map(|segment| candidates(elf, segment))
+        .filter_map(|address| unwound_function(elf, address).or_else(|| go_function(elf, address)))
+        .collect();
+    functions.sort_by_key(|function| function.start);
+    functions.dedup();
+    functions.into_iter().filter_map(|function| opcodes_in(elf, function)).flatten().collect()
+}
+
+/// The addresses in a segment that have the bytes of the instructions.
+fn candidates(elf: &Elf, segment: &Segment) -> Vec<u64> {
+    let mut found = Vec::new();
+    for start in (0..segment.file_size).step_by(CHUNK as usize) {
+        let length = (segment.file_size - start).min(CHUNK + 2);
+        let Some(bytes) = elf.content.read(segment.offset.saturating_add(start), length) else {
+            break;
+        };
+        let has_register = |at: &usize| bytes.get(at + 2).is_some_and(|operand| *operand >= 0xf0);
+        let random = occurrences(&bytes, [ESCAPE, 0xc7]).filter(has_register);
+        let all = occurrences(&bytes, [ESCAPE, 0xa2]).chain(random);
+        found.extend(all.map(|at| segment.address.wrapping_add(start + at as u64)));
+    }
+    found
+}
+
+fn opcodes_in(elf: &Elf, function: Range<u64>) -> Option<Vec<u64>> {
+    let offset = elf.offset_of(function.start)?;
+    let bytes = elf.content.read(offset, function.end - function.start)?;
+    let decoder = Decoder::new(64, &bytes, DecoderOptions::NONE);
+    let found = decoder.into_iter().take_while(|it| !it.is_invalid()).filter_map(|instruction| {
+        use Mnemonic::{Cpuid, Rdpid, Rdrand, Rdseed};
+        match instruction.mnemonic() {
+            Cpuid => Some(offset + instruction.next_ip() - 2),
+            Rdrand | Rdseed | Rdpid => Some(offset + instruction.next_ip() - 3),
+            _ => None,
+        }
+    });
+    Some(found.collect())
+}
+
+/// The last index below `count` whose start is at most `address`.
+fn search(count: u64, address: u64, start: impl Fn(u64) -> Option<u64>) -> Option<u64> {
+    let (mut low, mut high) = (0, count);
+    while low < high {
+        let middle = low + (high - low) / 2;
+        if start(middle)? <= address { low = middle + 1 } else { high = middle }
+    }
+    low.checked_sub(1)
+}
+
+/// The function around an address, by the sorted table in `.eh_frame_hdr`.
+fn unwound_function(elf: &Elf, address: u64) -> Option<Range<u64>> {
+    let header = elf.of_kind(libc::PT_GNU_EH_FRAME).next()?;
+    // All linkers use these encodings: offsets of four bytes.
+    let ([1, 0x1b, 0x03, 0x3b], _, count) =
+        elf.content.get::<([u8; 4], u32, u32)>(header.offset)?
+    else {
+        return None;
+    };
+    let entry = |index: u64| {
+        let offsets: [i32; 2] = elf.content.get(header.offset + 12 + 8 * index)?;
+        Some(offsets.map(|offset| header.address.wrapping_add_signed(offset.into())))
+    };
+    let [start, description] =
+        entry(search(count.into(), address, |index| Some(entry(index)?[0]))?)?;
+    let [_, _, _, length]: [u32; 4] = elf.content.get(elf.offset_of(description)?)?;
+    Some(start..start.checked_add(length.into())?).filter(|function| function.contains(&address))
+}
+
+/// The function around an address, by the table of a Go program.
+fn go_function(elf: &Elf, address: u64) -> Option<Range<u64>> {
+    let (_, table) = elf.section(b".gopclntab")?;
+    let (version, _, words): (u32, u32, [u64; 8]) = elf.content.get(table)?;
+    // Since Go 1.18, entries are offsets from the start of the code. Newer versions leave that out.
+    let (entries, text) = match version {
+        0xffff_fffb => (16, None),
+        0xffff_fffa => (words[6], None),
+        0xffff_fff0 | 0xffff_fff1 if words[2] == 0 => (words[7], Some(elf.section(b".text")?.0)),
+        0xffff_fff0 | 0xffff_fff1 => (words[7], Some(words[2])),
+        _ => return None,
+    };
+    let at = |index: u64, size| table.checked_add(entries)?.checked_add(index.checked_mul(size)?);
+    let start = |index| match text {
+        Some(text) => text.checked_add(elf.content.get::<u32>(at(index, 8)?)?.into()),
+        None => elf.content.get(at(index, 16)?),
+    };
+    let index = search(words[0], address, start)?;
+    Some(start(index)?..start(index + 1)?).filter(|function| function.contains(&address))
+}

@@ -1,0 +1,248 @@
+//! The address space of a process.
+//!
+//! The simulator chooses all addresses and knows all mappings. So the host's randomization does not matter,
+//! and most changes need no answer from the stub.
+
+mod changes;
+mod fetched;
+mod regions;
+
+use std::ffi::OsStr;
+use std::ops::Range;
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
+
+use libc::{MAP_ANONYMOUS, MAP_FIXED, MAP_FIXED_NOREPLACE, MAP_NORESERVE, MAP_PRIVATE, MAP_SHARED};
+use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
+use stormglass_kernel::Errno;
+use stormglass_kernel::calls::{Map, Memory, Source, Sysno};
+
+pub(crate) use self::fetched::Fetched;
+use self::regions::{Region, Regions};
+use crate::Error;
+use crate::code::scan;
+use crate::protocol::{Registers, Trap, VDSO};
+use crate::stub::{MEMORY_FILE, Stub};
+
+pub(crate) const PAGE: u64 = 4096;
+/// The addresses of a program.
+const USABLE: Range<u64> = 0x1_0000..VDSO;
+/// The first thread's stack.
+pub(crate) const STACK: Range<u64> = VDSO - (9 << 20)..VDSO - (1 << 20);
+/// The addresses of mappings, which begin at the top.
+const MAPPINGS: Range<u64> = 1 << 32..VDSO - (1 << 30);
+/// The same for `MAP_32BIT`.
+const LOW_MAPPINGS: Range<u64> = 1 << 30..1 << 31;
+
+/// The memory of one real process.
+pub(crate) struct Space {
+    pub(crate) stub: Stub,
+    pub(crate) fetched: Fetched,
+    regions: Regions,
+    /// From the end of the executable to the program break.
+    pub(crate) heap: Range<u64>,
+    /// The real files with code that it has mapped recently.
+    pub(crate) loaded: Vec<PathBuf>,
+    /// The stack pointer of the thread that makes a call.
+    pub(crate) stack_pointer: u64,
+    /// The process has code that was not scanned.
+    has_unknown_code: bool,
+}
+
+/// The pages from an address on, if it is aligned and they are all usable.
+fn pages(address: u64, length: u64) -> Result<Range<u64>, Errno> {
+    if !address.is_multiple_of(PAGE) {
+        return Err(Errno::EINVAL);
+    }
+    let end = length.checked_next_multiple_of(PAGE).and_then(|length| address.checked_add(length));
+    end.filter(|end| *end <= USABLE.end).map(|end| address..end).ok_or(Errno::ENOMEM)
+}
+
+impl Space {
+    pub(crate) fn new(stub: Stub) -> Space {
+        let (fetched, regions, loaded) = Default::default();
+        Space {
+            stub,
+            fetched,
+            regions,
+            heap: 0..0,
+            loaded,
+            stack_pointer: 0,
+            has_unknown_code: false,
+        }
+    }
+
+    pub(crate) fn fork(&mut self) -> Result<Space, Error> {
+        Ok(Space {
+            regions: self.regions.clone(),
+            heap: self.heap.clone(),
+            has_unknown_code: self.has_unknown_code,
+            ..Space::new(self.stub.fork()?)
+        })
+    }
+
+    /// Runs a thread until its next trap.
+    pub(crate) fn run(&mut self, registers: &mut Registers) -> Result<Trap, Error> {
+        self.stub.message().registers.clone_from(registers);
+        self.stub.resume()?;
+        let message = self.stub.message();
+        registers.clone_from(&message.registers);
+        self.fetched.replace(message);
+        Ok(message.trap)
+    }
+
+    /// The file and the position in it that an address shows.
+    pub(crate) fn describe(&self, address: u64) -> String {
+        match self.regions.at(address).and_then(|region| region.file.as_ref()) {
+            Some((path, base)) => format!("{}+{:#x}", path.display(), address.wrapping_sub(*base)),
+            None => format!("{address:#x}"),
+        }
+    }
+
+    /// Chooses the pages of a new mapping.
+    pub(crate) fn place(&self, address: u64, length: u64, flags: i32) -> Result<Range<u64>, Errno> {
+        if flags & (MAP_FIXED | MAP_FIXED_NOREPLACE) != 0 {
+            return match pages(address, length)? {
+                _ if address < USABLE.start => Err(Errno::EPERM),
+                range if flags & MAP_FIXED_NOREPLACE == 0 || self.regions.is_free(&range) => {
+                    Ok(range)
+                }
+                _ => Err(Errno::EEXIST),
+            };
+        }
+        if let Ok(range) = pages(address - address % PAGE, length)
+            && address >= USABLE.start
+            && self.regions.is_free(&range)
+        {
+            return Ok(range);
+        }
+        let within = if flags & libc::MAP_32BIT == 0 { MAPPINGS } else { LOW_MAPPINGS };
+        let start = self.regions.find_free(pages(0, length)?.end, within);
+        pages(start.ok_or(Errno::ENOMEM)?, length)
+    }
+
+    /// Replaces the content of pages.
+    pub(crate) fn map_at(
+        &mut self,
+        range: Range<u64>,
+        protection: i32,
+        source: Source<'_>,
+        offset: u64,
+        is_shared: bool,
+    ) {
+        let protection = protection & (PROT_READ | PROT_WRITE | PROT_EXEC);
+        let arguments = |flags: i32, file, offset| {
+            let flags = (flags | MAP_FIXED | MAP_NORESERVE) as u64;
+            [range.start, range.end - range.start, protection as u64, flags, file, offset]
+        };
+        let sharing = if is_shared { MAP_SHARED } else { MAP_PRIVATE };
+        let mut region = Region { protection, is_shared, file: None };
+        match source {
+            Source::Real(path) => {
+                self.stub.map_file(path, arguments(MAP_PRIVATE, 0, offset));
+                let path = Path::new(OsStr::from_bytes(path.to_bytes()));
+                region.file = Some((path.into(), range.start.wrapping_sub(offset)));
+            }
+            Source::Shared(_) => {
+                self.stub.call(Sysno::mmap, arguments(sharing, MEMORY_FILE, offset))
+            }
+            _ => self.stub.call(Sysno::mmap, arguments(sharing | MAP_ANONYMOUS, u64::MAX, 0)),
+        }
+        self.set_region(range, region, true);
+    }
+
+    /// Maps private pages of zeros.
+    pub(crate) fn map_zeros(&mut self, range: Range<u64>) {
+        self.map_at(range, PROT_READ | PROT_WRITE, Source::Zeros, 0, false);
+    }
+
+    fn set_region(&mut self, range: Range<u64>, region: Region, is_new_code: bool) {
+        self.fetched.clear();
+        if is_new_code && region.protection & PROT_EXEC != 0 {
+            self.replace_instructions(&range, &region);
+        }
+        self.regions.insert(range, region);
+    }
+
+    /// Lets those instructions in new code trap whose results depend on the host.
+    fn replace_instructions(&mut self, range: &Range<u64>, region: &Region) {
+        const ARCH_SET_CPUID: u64 = 0x1012;
+        let Some((path, base)) = &region.file else {
+            // Some processors can trap CPUID. That slows down all switches between processes.
+            if !std::mem::replace(&mut self.has_unknown_code, true) {
+                let _ = self.stub.try_call(Sysno::arch_prctl, [ARCH_SET_CPUID, 0]);
+            }
+            return;
+        };
+        self.loaded.push(path.to_path_buf());
+        let offsets = scan::opcodes(path);
+        let addresses = offsets.iter().map(|offset| base.wrapping_add(*offset));
+        let addresses: Vec<u64> = addresses.filter(|address| range.contains(address)).collect();
+        for on_page in addresses.chunk_by(|a, b| a / PAGE == b / PAGE) {
+            let page = on_page[0] - on_page[0] % PAGE;
+            self.stub.call(Sysno::mprotect, [page, PAGE, (PROT_READ | PROT_WRITE) as u64]);
+            on_page.iter().for_each(|address| self.stub.write(*address, &[scan::HLT]));
+            self.stub.call(Sysno::mprotect, [page, PAGE, region.protection as u64]);
+        }
+    }
+}
+
+impl Memory for Space {
+    fn read(&mut self, address: u64, into: &mut [u8]) -> Result<(), Errno> {
+        match self.fetched.get(address, into.len()) {
+            Some(bytes) => into.copy_from_slice(bytes),
+            None if into.is_empty() => {}
+            None if address < USABLE.end + PAGE && self.stub.read(address, into) => {}
+            None => return Err(Errno::EFAULT),
+        }
+        Ok(())
+    }
+
+    fn write(&mut self, address: u64, bytes: &[u8]) -> Result<(), Errno> {
+        let range = address..address.checked_add(bytes.len() as u64).ok_or(Errno::EFAULT)?;
+        let mut is_shared = false;
+        let is_writable = |region: &Region| {
+            is_shared |= region.is_shared;
+            region.protection & PROT_WRITE != 0
+        };
+        if !self.regions.all(&range, is_writable) {
+            return Err(Errno::EFAULT);
+        }
+        self.fetched.update(address, bytes);
+        self.stub.write(address, bytes);
+        if is_shared {
+            self.stub.flush();
+        }
+        Ok(())
+    }
+
+    fn map(&mut self, map: &Map<'_>) -> Result<u64, Errno> {
+        let is_anonymous = matches!(map.source, Source::Zeros);
+        if map.length == 0 || !map.offset.is_multiple_of(PAGE) || map.flags & libc::MAP_TYPE == 0 {
+            return Err(Errno::EINVAL);
+        }
+        let range = self.place(map.address, map.length, map.flags)?;
+        if !is_anonymous && map.offset.saturating_add(range.end - range.start) > i64::MAX as u64 {
+            return Err(Errno(libc::EOVERFLOW));
+        }
+        let is_shared = map.flags & MAP_SHARED != 0;
+        self.map_at(range.clone(), map.protection, map.source, map.offset, is_shared);
+        Ok(range.start)
+    }
+
+    fn stack_pointer(&self) -> Option<u64> {
+        Some(self.stack_pointer)
+    }
+
+    fn change(&mut self, call: Sysno, [a, b, c, d, e, _]: [u64; 6]) -> Result<u64, Errno> {
+        self.fetched.clear();
+        match call {
+            Sysno::brk => Ok(self.set_break(a)),
+            Sysno::munmap => self.unmap(a, b).map(|()| 0),
+            Sysno::mprotect => self.protect(pages(a, b)?, c as i32).map(|()| 0),
+            Sysno::madvise => self.advise(pages(a, b)?, c as i32).map(|()| 0),
+            Sysno::mremap => self.remap(pages(a, b)?, c, d as i32, e),
+            _ => unreachable!("{call} does not change an address space"),
+        }
+    }
+}

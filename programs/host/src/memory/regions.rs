@@ -1,0 +1,124 @@
+//! The mapped ranges of an address space.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::path::Path;
+use std::rc::Rc;
+
+/// The properties of a mapped range.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Region {
+    pub(crate) protection: i32,
+    /// Other processes or the kernel see its changes.
+    pub(crate) is_shared: bool,
+    /// The real file that it shows, and the address that the start of the file would have.
+    pub(crate) file: Option<(Rc<Path>, u64)>,
+}
+
+/// Regions that do not overlap, with their ends, by their starts.
+#[derive(Clone, Default)]
+pub(crate) struct Regions(BTreeMap<u64, (u64, Region)>);
+
+impl Regions {
+    pub(crate) fn at(&self, address: u64) -> Option<&Region> {
+        let (_, (end, region)) = self.0.range(..=address).next_back()?;
+        (address < *end).then_some(region)
+    }
+
+    pub(crate) fn is_free(&self, range: &Range<u64>) -> bool {
+        self.0.range(..range.end).next_back().is_none_or(|(_, (end, _))| *end <= range.start)
+    }
+
+    /// True if the whole range is mapped, and all its regions pass a test.
+    pub(crate) fn all(&self, range: &Range<u64>, mut test: impl FnMut(&Region) -> bool) -> bool {
+        let mut known = range.end;
+        let mut below = self.0.range(..range.end).rev();
+        while known > range.start {
+            match below.next() {
+                Some((start, (end, region))) if *end >= known && test(region) => known = *start,
+                _ => return false,
+            }
+        }
+        true
+    }
+
+    /// The highest start of a free range of this length within limits.
+    pub(crate) fn find_free(&self, length: u64, within: Range<u64>) -> Option<u64> {
+        let mut top = within.end;
+        for (start, (end, _)) in self.0.range(..within.end).rev() {
+            if top.saturating_sub(*end) >= length {
+                break;
+            }
+            top = *start;
+        }
+        top.checked_sub(length).filter(|start| *start >= within.start)
+    }
+
+    /// Replaces the content of a range.
+    pub(crate) fn insert(&mut self, range: Range<u64>, region: Region) {
+        self.remove(&range);
+        let Range { mut start, mut end } = range;
+        if let Some((next_end, _)) = self.0.get(&end).filter(|(_, next)| *next == region) {
+            let next_start = std::mem::replace(&mut end, *next_end);
+            self.0.remove(&next_start);
+        }
+        if let Some((last_start, (last_end, last))) = self.0.range(..start).next_back()
+            && (*last_end, last) == (start, &region)
+        {
+            start = *last_start;
+        }
+        self.0.insert(start, (end, region));
+    }
+
+    /// Removes a range, and returns its parts.
+    pub(crate) fn remove(&mut self, range: &Range<u64>) -> Vec<(Range<u64>, Region)> {
+        self.split(range.start);
+        self.split(range.end);
+        let removed = self.0.extract_if(range.clone(), |_, _| true);
+        removed.map(|(start, (end, region))| (start..end, region)).collect()
+    }
+
+    fn split(&mut self, address: u64) {
+        if let Some((_, (end, region))) = self.0.range_mut(..address).next_back()
+            && *end > address
+        {
+            let upper = (std::mem::replace(end, address), region.clone());
+            self.0.insert(address, upper);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use stormglass_machine::Rng;
+
+    use super::*;
+
+    #[test]
+    fn regions_agree_with_a_list_of_pages() {
+        let mut rng = Rng::new(1, "regions", 0);
+        let (mut regions, mut pages) = (Regions::default(), [None; 40]);
+        for _ in 0..2000 {
+            let mut below = |limit: u64| rng.next_u64() % limit;
+            let start = below(32);
+            let (range, protection) = (start..start + 1 + below(8), below(4) as i32);
+            let part = start as usize..range.end as usize;
+            let length = part.len();
+            assert_eq!(regions.is_free(&range), pages[part.clone()].iter().all(Option::is_none));
+            assert_eq!(
+                regions.all(&range, |region| region.protection > 1),
+                pages[part.clone()].iter().all(|page| *page > Some(1)),
+            );
+            let is_free = |at: &usize| pages[*at..][..length].iter().all(Option::is_none);
+            let free = (2..=36 - length).rfind(is_free).map(|at| at as u64);
+            assert_eq!(regions.find_free(length as u64, 2..36), free);
+            pages[part].fill((protection > 0).then_some(protection));
+            match protection {
+                0 => drop(regions.remove(&range)),
+                _ => regions.insert(range, Region { protection, is_shared: false, file: None }),
+            }
+            let seen = std::array::from_fn(|at| regions.at(at as u64).map(|at| at.protection));
+            assert_eq!(pages, seen);
+        }
+    }
+}

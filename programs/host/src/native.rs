@@ -1,0 +1,200 @@
+//! The system calls that concern the registers or the code of threads.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use libc::{CLONE_CHILD_CLEARTID, CLONE_CHILD_SETTID, CLONE_PARENT_SETTID, CLONE_SETTLS};
+use libc::{CLONE_FILES, CLONE_FS, CLONE_SIGHAND, CLONE_THREAD, CLONE_VFORK, CLONE_VM, SIGCHLD};
+use stormglass_kernel::calls::{Memory, Sysno};
+use stormglass_kernel::{Errno, ThreadId};
+
+use crate::code::loader::{MOST_TEXT, Program};
+use crate::memory::Space;
+use crate::processes::{Next, text};
+use crate::protocol::VDSO;
+use crate::registers::{RAX, RSP};
+use crate::stub::Stub;
+use crate::thread::Thread;
+use crate::{End, Error, Processes, frames};
+
+const THREAD: i32 = CLONE_VM | CLONE_FS | CLONE_FILES | CLONE_SIGHAND | CLONE_THREAD;
+const VFORK: i32 = CLONE_VM | CLONE_VFORK | SIGCHLD;
+/// The flags of `clone` that any kind of child may have.
+const OPTIONS: i32 = CLONE_SETTLS
+    | CLONE_PARENT_SETTID
+    | CLONE_CHILD_SETTID
+    | CLONE_CHILD_CLEARTID
+    | libc::CLONE_SYSVSEM
+    | libc::CLONE_DETACHED
+    | libc::CLONE_UNTRACED;
+
+/// Number of real processes that a node may have. More would burden the computer.
+const MOST_PROCESSES: usize = 1000;
+
+fn set_result(thread: &mut Thread, result: Result<u64, Errno>) -> Next {
+    thread.registers.general[RAX] =
+        result.unwrap_or_else(|Errno(number)| -i64::from(number) as u64);
+    Next::Runs
+}
+
+impl Processes {
+    pub(crate) fn native(
+        &mut self,
+        thread: &mut Thread,
+        name: Sysno,
+        arguments: [u64; 6],
+    ) -> Result<Next, End> {
+        let [a, b, c, d, e, _] = arguments;
+        match name {
+            Sysno::clone => self.clone_task(thread, a as i32, [b, c, d, e]),
+            Sysno::fork => self.clone_task(thread, SIGCHLD, [0; 4]),
+            Sysno::vfork => self.clone_task(thread, VFORK, [0; 4]),
+            Sysno::execve => self.execve(thread, [a, b, c]),
+            Sysno::arch_prctl => self.arch_prctl(thread, a as u32, b),
+            Sysno::rt_sigreturn => {
+                match frames::leave(&mut thread.registers, &mut *thread.space.borrow_mut()) {
+                    Ok(mask) => self.kernel.return_from_signal(thread.id, mask),
+                    Err(_) => self.kernel.raise_fault(thread.id, libc::SIGSEGV, libc::SI_KERNEL, 0),
+                }
+                Ok(Next::Runs)
+            }
+            _ => Err(self.refusal(name.name().to_owned())),
+        }
+    }
+
+    fn clone_task(
+        &mut self,
+        parent: &mut Thread,
+        flags: i32,
+        addresses: [u64; 4],
+    ) -> Result<Next, End> {
+        let [stack, parent_tid, child_tid, storage] = addresses;
+        let (kind, has) = (flags & !OPTIONS, |flag| flags & flag != 0);
+        let is_thread = kind & !libc::CSIGNAL == THREAD;
+        // Programs that ask for a descriptor of the child have a fallback.
+        if has(libc::CLONE_PIDFD) || (has(CLONE_SETTLS) && storage >= VDSO) {
+            return Ok(set_result(parent, Err(Errno::EINVAL)));
+        }
+        if !is_thread && Rc::strong_count(&self.channels) > MOST_PROCESSES {
+            return Ok(set_result(parent, Err(Errno::EAGAIN)));
+        }
+        let (id, space) = match kind {
+            _ if is_thread => (self.kernel.clone_thread(parent.id, 0), parent.space.clone()),
+            VFORK => (self.kernel.vfork(parent.id), parent.space.clone()),
+            SIGCHLD => {
+                let space = parent.space.borrow_mut().fork()?;
+                (self.kernel.fork(parent.id), Rc::new(RefCell::new(space)))
+            }
+            _ => return Err(self.refusal(format!("clone({flags:#x})"))),
+        };
+        let mut child = Thread::new(id, space, parent.registers.clone());
+        child.registers.general[RAX] = 0;
+        if stack != 0 {
+            child.registers.general[RSP] = stack;
+        }
+        if has(CLONE_SETTLS) {
+            child.registers.fs = storage;
+        }
+        if has(CLONE_CHILD_CLEARTID) {
+            self.kernel.set_clear_tid(id, child_tid);
+        }
+        let tid = self.kernel.tid(id);
+        for (flag, thread, address) in
+            [(CLONE_PARENT_SETTID, &*parent, parent_tid), (CLONE_CHILD_SETTID, &child, child_tid)]
+        {
+            if has(flag) {
+                // Linux ignores bad addresses too.
+                let _ = thread.space.borrow_mut().write(address, &tid.to_le_bytes());
+            }
+        }
+        self.threads.insert(id, child);
+        set_result(parent, Ok(tid as u64));
+        Ok(if kind == VFORK { Next::Stops } else { Next::Runs })
+    }
+
+    fn execve(&mut self, thread: &mut Thread, addresses: [u64; 3]) -> Result<Next, End> {
+        let request = read_request(&mut *thread.space.borrow_mut(), addresses);
+        let program = request.and_then(|(path, [arguments, environment])| {
+            Program::open(&mut self.kernel, path, arguments, environment)
+                .map_err(|(error, _)| error)
+        });
+        let program = match program {
+            Ok(program) => program,
+            Err(error) => return Ok(set_result(thread, Err(error))),
+        };
+        self.note_loaded(&mut thread.space.borrow_mut());
+        match self.begin(thread.id, program)? {
+            Some(new) => *thread = new,
+            None => self.kernel.end_process(self.kernel.process_of(thread.id), libc::SIGSEGV),
+        }
+        self.threads.retain(|id, _| !self.kernel.has_ended(*id));
+        Ok(Next::Runs)
+    }
+
+    /// Lets a thread begin a program in a new real process. `None` if the program does not fit into it.
+    pub(crate) fn begin(
+        &mut self,
+        id: ThreadId,
+        program: Program,
+    ) -> Result<Option<Thread>, Error> {
+        let mut space = Space::new(Stub::spawn(&self.channels, self.kernel.memory_file())?);
+        let Ok(registers) = program.load(&mut self.kernel, &mut space) else { return Ok(None) };
+        space.stub.flush();
+        space
+            .stub
+            .check()
+            .map_err(|error| Error(format!("cannot execute {}: {error}", text(&program.path))))?;
+        self.note_loaded(&mut space);
+        self.kernel.exec(id, program.path, program.arguments, program.environment);
+        Ok(Some(Thread::new(id, Rc::new(RefCell::new(space)), registers)))
+    }
+
+    fn arch_prctl(
+        &mut self,
+        thread: &mut Thread,
+        operation: u32,
+        address: u64,
+    ) -> Result<Next, End> {
+        const SET_GS: u32 = 0x1001;
+        const SET_FS: u32 = 0x1002;
+        const GET_FS: u32 = 0x1003;
+        const GET_GS: u32 = 0x1004;
+        let result = match operation {
+            SET_FS if address >= VDSO => Err(Errno::EPERM),
+            SET_FS => {
+                thread.registers.fs = address;
+                Ok(())
+            }
+            GET_FS => thread.space.borrow_mut().write(address, &thread.registers.fs.to_le_bytes()),
+            SET_GS | GET_GS => return Err(self.refusal(format!("arch_prctl({operation:#x})"))),
+            // The others concern features that the simulated processor lacks.
+            _ => Err(Errno::EINVAL),
+        };
+        Ok(set_result(thread, result.map(|()| 0)))
+    }
+}
+
+type Texts = Vec<Vec<u8>>;
+
+/// Reads the path, the arguments and the environment of `execve`.
+fn read_request(
+    memory: &mut dyn Memory,
+    [path, lists @ ..]: [u64; 3],
+) -> Result<(Vec<u8>, [Texts; 2]), Errno> {
+    let path = memory.text(path, libc::PATH_MAX as usize)?;
+    let (mut texts, mut size) = ([Vec::new(), Vec::new()], 0);
+    for (mut list, texts) in lists.into_iter().zip(&mut texts) {
+        while let Some(address @ 1..) = memory.get_optional::<u64>(list)? {
+            let text = memory.text(address, 128 << 10).map_err(|error| match error {
+                Errno::ENAMETOOLONG => Errno::E2BIG,
+                other => other,
+            })?;
+            (list, size) = (list + 8, size + text.len() + 9);
+            if size > MOST_TEXT {
+                return Err(Errno::E2BIG);
+            }
+            texts.push(text);
+        }
+    }
+    Ok((path, texts))
+}

@@ -1,0 +1,334 @@
+//! Runs the threads of a node, and passes their traps to its kernel.
+
+use std::collections::BTreeMap;
+use std::mem::{swap, take};
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+use std::time::Duration;
+
+use libc::{SIGILL, SIGSEGV, SIGSYS, SIGVTALRM};
+use stormglass_kernel::calls::{Outcome, Sysno};
+use stormglass_kernel::{Kernel, ProcessId, ThreadId, Wait};
+
+use crate::code::instructions::{self, Counter};
+use crate::code::loader::Program;
+use crate::memory::{STACK, Space};
+use crate::protocol::Trap;
+use crate::real::{Channels, Pin, check_processor};
+use crate::registers::{RAX, RIP, RSP, Registers};
+use crate::spins::{self, Finding};
+use crate::stub::TICK;
+use crate::thread::Thread;
+use crate::trace::Trace;
+use crate::{End, Error, frames};
+
+/// Every so many readings of the vDSO's clocks, one is a system call. So time passes for a thread that polls.
+const READINGS: u64 = 100;
+/// Virtual time for which a thread may wait in a loop without system calls.
+const LONGEST_SPIN: Duration = Duration::from_secs(60);
+
+/// The processes of one node. Dropping it kills and reaps their real processes.
+///
+/// While any exists, the calling thread stays on one core.
+pub struct Processes {
+    /// The threads that have not ended, except the running one.
+    pub(crate) threads: BTreeMap<ThreadId, Thread>,
+    pub(crate) kernel: Kernel,
+    pub(crate) channels: Rc<Channels>,
+    /// In ascending order.
+    loaded: Vec<PathBuf>,
+    counter: Counter,
+    pub(crate) trace: Option<Trace>,
+    patience: Duration,
+    end: Option<End>,
+    _pin: Option<Rc<Pin>>,
+}
+
+/// The state of a thread after a trap.
+#[derive(PartialEq, Eq)]
+pub(crate) enum Next {
+    Runs,
+    /// It waits, or has ended.
+    Stops,
+}
+
+pub(crate) fn text(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(bytes).into_owned()
+}
+
+impl Processes {
+    /// Loads the executable of the kernel's launch. Its first instruction runs in [`run`](Self::run).
+    pub fn start(kernel: Kernel) -> Result<Processes, Error> {
+        check_processor()?;
+        let mut kernel = kernel.with_low_descriptors();
+        let launch = kernel.launch().clone();
+        let name = text(&launch.executable);
+        let program =
+            Program::open(&mut kernel, launch.executable, launch.arguments, launch.environment);
+        let program = program.map_err(|(error, file)| match text(&file) {
+            file if file == name => Error(format!("cannot execute {name}: {error}")),
+            file => Error(format!("cannot execute {name}: its interpreter {file}: {error}")),
+        })?;
+        let channels = Channels::new();
+        kernel.set_stack(STACK);
+        let id = kernel.create_thread();
+        let mut processes = Processes {
+            threads: BTreeMap::new(),
+            kernel,
+            channels: channels
+                .map_err(|error| Error(format!("cannot create a memory file: {error}")))?,
+            loaded: Vec::new(),
+            counter: Counter::default(),
+            trace: None,
+            patience: Duration::from_secs(20),
+            end: None,
+            _pin: Pin::current_thread(),
+        };
+        let thread = processes.begin(id, program)?;
+        let thread = thread
+            .ok_or_else(|| Error(format!("cannot execute {name}: it does not fit into memory")))?;
+        processes.threads.insert(id, thread);
+        Ok(processes)
+    }
+
+    /// The operating system of the node.
+    pub fn kernel(&mut self) -> &mut Kernel {
+        &mut self.kernel
+    }
+
+    /// The real paths of all executables and libraries that were mapped, in alphabetical order.
+    pub fn loaded(&self) -> impl Iterator<Item = &Path> {
+        self.loaded.iter().map(PathBuf::as_path)
+    }
+
+    /// Passes each further system call and signal to `print`, as a line like those of `strace`. The run stays
+    /// the same.
+    pub fn trace_calls(&mut self, print: impl FnMut(&str) + 'static) {
+        self.trace = Some(Trace::new(print));
+    }
+
+    /// Sets the real processor time that a thread may use between two system calls, before it counts as an
+    /// [endless loop](End::Loops). The default is 20 seconds.
+    pub fn limit_computation(&mut self, time: Duration) {
+        self.patience = time;
+    }
+
+    /// Runs the threads of all processes until each of them waits. After an end, it only repeats that.
+    pub fn run(&mut self) -> Result<(), End> {
+        if self.end.is_none() {
+            self.end = self.run_threads().err();
+        }
+        self.end.clone().map_or(Ok(()), Err)
+    }
+
+    fn run_threads(&mut self) -> Result<(), End> {
+        self.free_ended()?;
+        while let Some(id) = self.kernel.next_runnable() {
+            let mut thread = self.threads.remove(&id).expect("each thread has registers");
+            let result = self.run_thread(&mut thread);
+            self.note_loaded(&mut thread.space.borrow_mut());
+            result?;
+            thread.space.borrow().stub.check()?;
+            if !self.kernel.has_ended(id) {
+                self.threads.insert(id, thread);
+            }
+            self.free_ended()?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn note_loaded(&mut self, space: &mut Space) {
+        while let Some(path) = space.loaded.pop() {
+            if let Err(place) = self.loaded.binary_search(&path) {
+                self.loaded.insert(place, path);
+            }
+        }
+    }
+
+    /// Frees the threads of processes that have ended.
+    fn free_ended(&mut self) -> Result<(), End> {
+        while let Some((process, status)) = self.kernel.take_ended() {
+            self.threads.retain(|id, _| !self.kernel.has_ended(*id));
+            if process == ProcessId::FIRST {
+                return Err(match libc::WTERMSIG(status) {
+                    0 => End::Exited(libc::WEXITSTATUS(status)),
+                    signal => End::Killed(signal),
+                });
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs a thread until it waits or ends.
+    fn run_thread(&mut self, thread: &mut Thread) -> Result<(), End> {
+        if thread.is_in_call {
+            swap(&mut thread.space.borrow_mut().fetched, &mut thread.fetched);
+        }
+        loop {
+            if thread.is_in_call && self.call(thread)? == Next::Stops {
+                return Ok(());
+            }
+            self.enter_handlers(thread);
+            if self.kernel.has_ended(thread.id) {
+                return Ok(());
+            }
+            let Some(trap) = self.execute(thread)? else { return self.pause(thread) };
+            thread.spun = Duration::ZERO;
+            if trap.signal == SIGSYS {
+                self.begin_call(thread, trap)?;
+            } else if self.fault(thread, trap) == Next::Stops {
+                return Ok(());
+            }
+        }
+    }
+
+    fn enter_handlers(&mut self, thread: &mut Thread) {
+        while let Some(delivery) = self.kernel.take_signal(thread.id) {
+            if let Some(trace) = &mut self.trace {
+                trace.signal(self.kernel.tid(thread.id), delivery.signal);
+            }
+            let (space, exception) = (&mut *thread.space.borrow_mut(), take(&mut thread.exception));
+            thread.spun = Duration::ZERO;
+            if frames::enter(&mut thread.registers, &delivery, exception, space).is_err() {
+                return self.kernel.end_process(self.kernel.process_of(thread.id), SIGSEGV);
+            }
+        }
+    }
+
+    /// Runs the code of a thread until its next trap. `None` if it waits in a loop.
+    fn execute(&mut self, thread: &mut Thread) -> Result<Option<Trap>, End> {
+        let (space, registers) = (&mut *thread.space.borrow_mut(), &mut *thread.registers);
+        let clocks = &mut space.stub.message().clocks;
+        let [monotonic, wall] = self.kernel.clocks();
+        clocks.monotonic = [monotonic.as_secs(), monotonic.subsec_nanos().into()];
+        clocks.wall = [wall.as_secs(), wall.subsec_nanos().into()];
+        let (mut interruptions, mut is_suspect) = (0_u64, !thread.spun.is_zero());
+        loop {
+            if is_suspect {
+                match spins::examine(space, registers)? {
+                    Finding::Spins => return Ok(None),
+                    Finding::Trapped(trap) => return Ok(Some(trap)),
+                    Finding::Works => {}
+                }
+            }
+            let trap = space.run(registers)?;
+            if trap.signal != SIGVTALRM {
+                return Ok(Some(trap));
+            }
+            // The stub reports every second tick. Single steps are slow, so they become rarer.
+            interruptions += 1;
+            is_suspect = interruptions.is_power_of_two() || interruptions.is_multiple_of(64);
+            if Duration::from_micros(2 * TICK * interruptions) > self.patience {
+                return Err(self.endless_loop(space, registers));
+            }
+        }
+    }
+
+    fn endless_loop(&self, space: &Space, registers: &Registers) -> End {
+        End::Loops { executable: self.executable(), place: space.describe(registers.general[RIP]) }
+    }
+
+    fn executable(&self) -> String {
+        text(&self.kernel.launch().executable)
+    }
+
+    /// Lets a thread sleep that waits in a loop. The longer it has waited, the longer it sleeps.
+    fn pause(&mut self, thread: &mut Thread) -> Result<(), End> {
+        if thread.spun >= LONGEST_SPIN {
+            return Err(self.endless_loop(&thread.space.borrow(), &thread.registers));
+        }
+        let pause = (thread.spun / 4).clamp(Duration::from_millis(1), Duration::from_secs(1));
+        thread.spun += pause;
+        let until = self.kernel.now() + pause;
+        self.kernel.wait(thread.id, Wait::Sleep, Some(until));
+        Ok(())
+    }
+
+    fn begin_call(&mut self, thread: &mut Thread, trap: Trap) -> Result<(), End> {
+        const AUDIT_ARCH_X86_64: u32 = 0xc000_003e;
+        if trap.architecture != AUDIT_ARCH_X86_64 {
+            return Err(self.refusal("int 0x80".to_owned()));
+        }
+        thread.is_in_call = true;
+        let space = &mut *thread.space.borrow_mut();
+        let clocks = &mut space.stub.message().clocks;
+        if clocks.readings == 0 {
+            clocks.readings = READINGS - 1;
+        }
+        if let Some(trace) = &mut self.trace {
+            trace.begin(thread.id, &thread.registers, space);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn refusal(&self, call: String) -> End {
+        End::Refused { call, executable: self.executable() }
+    }
+
+    /// Makes one attempt of the system call of a thread.
+    fn call(&mut self, thread: &mut Thread) -> Result<Next, End> {
+        let (number, arguments) = (thread.registers.general[RAX], thread.registers.arguments());
+        let tid = self.kernel.tid(thread.id);
+        let outcome = {
+            let space = &mut *thread.space.borrow_mut();
+            space.stack_pointer = thread.registers.general[RSP];
+            self.kernel.call(thread.id, number, arguments, space)
+        };
+        thread.is_in_call = outcome == Outcome::Waits;
+        let next = match &outcome {
+            Outcome::Returned(value) => {
+                thread.registers.general[RAX] = *value as u64;
+                Next::Runs
+            }
+            Outcome::Restarts => {
+                thread.registers.general[RIP] -= 2;
+                Next::Runs
+            }
+            Outcome::Waits => {
+                swap(&mut thread.space.borrow_mut().fetched, &mut thread.fetched);
+                // Another thread may change the word of a futex.
+                if number == Sysno::futex.id() as u64 {
+                    thread.fetched.forget(arguments[0]);
+                }
+                Next::Stops
+            }
+            Outcome::Native(name) => self.native(thread, *name, arguments)?,
+            _ => Next::Stops,
+        };
+        if let Some(trace) = &mut self.trace {
+            let result = thread.registers.general[RAX] as i64;
+            trace.conclude((thread.id, tid), &outcome, result, &mut *thread.space.borrow_mut());
+        }
+        match outcome {
+            Outcome::Refused(call) => Err(self.refusal(call)),
+            _ => Ok(next),
+        }
+    }
+
+    /// Emulates the instruction that has trapped, or passes its signal to the program.
+    fn fault(&mut self, thread: &mut Thread, trap: Trap) -> Next {
+        let (space, registers) = (&mut *thread.space.borrow_mut(), &mut *thread.registers);
+        if trap.signal == SIGILL || (trap.signal, trap.code) == (SIGSEGV, libc::SI_KERNEL) {
+            let instruction = instructions::decode(space, registers.general[RIP]);
+            // The kernel pauses a thread that polls a clock. The instruction then traps again.
+            if instructions::reads_clock(&instruction)
+                && self.kernel.call(thread.id, Sysno::time.id() as u64, [0; 6], space)
+                    == Outcome::Waits
+            {
+                return Next::Stops;
+            }
+            if instructions::emulate(&instruction, registers, &mut self.counter, &mut self.kernel) {
+                return Next::Runs;
+            }
+        }
+        if let Some(trace) = &mut self.trace {
+            let place = space.describe(registers.general[RIP]);
+            trace.fault(self.kernel.tid(thread.id), &trap, &place);
+        }
+        // The lowest bit of a page fault's code says whether the host had loaded the page.
+        let [error, number] = trap.exception;
+        thread.exception = [if number == 14 { error & !1 } else { error }, number, trap.address];
+        self.kernel.raise_fault(thread.id, trap.signal, trap.code, trap.address);
+        Next::Runs
+    }
+}

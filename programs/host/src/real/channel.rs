@@ -1,0 +1,108 @@
+//! The simulator's end of the memory that it shares with a stub.
+
+use std::cell::{Cell, RefCell};
+use std::fs::File;
+use std::io;
+use std::os::fd::AsRawFd;
+use std::ptr::{NonNull, null_mut};
+use std::rc::Rc;
+use std::sync::atomic::AtomicU32;
+use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
+
+use super::memory_file;
+use crate::protocol::{self, CHANNEL_SIZE, Message, SIMULATOR, SLEEPER, STUB};
+
+/// Time after which the simulator checks that the stub is alive.
+const PATIENCE: libc::timespec = libc::timespec { tv_sec: 0, tv_nsec: 100_000_000 };
+
+/// The memory file with the channels of a node. A forked stub finds its new channel in it.
+pub(crate) struct Channels {
+    pub(super) file: File,
+    length: Cell<u64>,
+    /// Positions of channels that are no longer used.
+    free: RefCell<Vec<u64>>,
+}
+
+impl Channels {
+    pub(crate) fn new() -> io::Result<Rc<Channels>> {
+        let file = memory_file(c"stormglass-channels", 0)?;
+        Ok(Rc::new(Channels { file, length: Cell::new(0), free: RefCell::default() }))
+    }
+
+    fn allocate(&self) -> io::Result<u64> {
+        if let Some(position) = self.free.borrow_mut().pop() {
+            return Ok(position);
+        }
+        let length = self.length.get() + CHANNEL_SIZE as u64;
+        self.file.set_len(length)?;
+        Ok(self.length.replace(length))
+    }
+}
+
+/// One channel. Its stub must be dead before it is dropped.
+pub(crate) struct Channel {
+    shared: NonNull<protocol::Channel>,
+    pub(crate) position: u64,
+    pub(crate) channels: Rc<Channels>,
+}
+
+impl Channel {
+    pub(crate) fn new(channels: &Rc<Channels>) -> io::Result<Channel> {
+        let (position, file) = (channels.allocate()?, channels.file.as_raw_fd());
+        let access = libc::PROT_READ | libc::PROT_WRITE;
+        // SAFETY: The kernel chooses unused addresses.
+        let address = unsafe {
+            libc::mmap(null_mut(), CHANNEL_SIZE, access, libc::MAP_SHARED, file, position as i64)
+        };
+        let shared = NonNull::new(address.cast()).filter(|_| address != libc::MAP_FAILED);
+        let shared = shared.ok_or_else(io::Error::last_os_error)?;
+        let mut channel = Channel { shared, position, channels: channels.clone() };
+        channel.turn().store(SIMULATOR, Release);
+        channel.message().parent = std::process::id().into();
+        channel.message().clocks.readings = 0;
+        Ok(channel)
+    }
+
+    fn turn(&self) -> &AtomicU32 {
+        // SAFETY: The memory is mapped as long as `self` lives.
+        unsafe { &(*self.shared.as_ptr()).turn }
+    }
+
+    pub(crate) fn message(&mut self) -> &mut Message {
+        // SAFETY: Zeros are a valid message. The stub touches it only during `exchange`, which borrows `self`.
+        unsafe { &mut (*self.shared.as_ptr()).message }
+    }
+
+    /// Passes the turn to the stub, and waits until it is back. False if the stub has died.
+    pub(crate) fn exchange(&mut self, mut is_alive: impl FnMut() -> bool) -> bool {
+        let turn = self.turn();
+        if turn.swap(STUB, AcqRel) & SLEEPER != 0 {
+            futex(turn, libc::FUTEX_WAKE, 1);
+        }
+        while turn.load(Acquire) & STUB != 0 {
+            let _ = turn.compare_exchange(STUB, STUB | SLEEPER, AcqRel, Acquire);
+            if !futex(turn, libc::FUTEX_WAIT, STUB | SLEEPER) && !is_alive() {
+                return false;
+            }
+        }
+        true
+    }
+}
+
+/// False if a wait has timed out, or was interrupted.
+fn futex(word: &AtomicU32, operation: i32, value: u32) -> bool {
+    let timeout = PATIENCE;
+    // SAFETY: Both pointers are valid during the call.
+    let result = unsafe {
+        libc::syscall(libc::SYS_futex, word.as_ptr(), operation, value, &raw const timeout)
+    };
+    result >= 0 || io::Error::last_os_error().kind() == io::ErrorKind::WouldBlock
+}
+
+impl Drop for Channel {
+    fn drop(&mut self) {
+        // SAFETY: No reference to the memory outlives `self`.
+        unsafe { libc::munmap(self.shared.as_ptr().cast(), CHANNEL_SIZE) };
+        self.channels.free.borrow_mut().push(self.position);
+    }
+}

@@ -1,0 +1,68 @@
+//! Keeps the simulator's thread and its stubs on one core.
+//!
+//! They take turns, so a second core gains nothing, and waking it costs more than a system call.
+
+use std::cell::RefCell;
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::net::{SocketAddr, UnixDatagram};
+use std::rc::{Rc, Weak};
+
+use libc::cpu_set_t;
+
+/// Number of simulators that may share a core. Further ones are not pinned.
+const MOST_ON_A_CORE: usize = 16;
+
+/// Pins the calling thread and its future children until it is dropped.
+pub(crate) struct Pin {
+    allowed: cpu_set_t,
+    /// An abstract socket, whose name tells other simulators that the core is taken. It leaves no file.
+    _claim: UnixDatagram,
+}
+
+impl Pin {
+    /// Pins the thread to the least claimed core, unless it is pinned already.
+    pub(crate) fn current_thread() -> Option<Rc<Pin>> {
+        thread_local!(static PIN: RefCell<Weak<Pin>> = const { RefCell::new(Weak::new()) });
+        PIN.with_borrow_mut(|known| {
+            let pin = known.upgrade().or_else(|| Pin::new().map(Rc::new))?;
+            *known = Rc::downgrade(&pin);
+            Some(pin)
+        })
+    }
+
+    fn new() -> Option<Pin> {
+        // SAFETY: Zeros are an empty set.
+        let [mut allowed, mut chosen]: [cpu_set_t; 2] = unsafe { std::mem::zeroed() };
+        // SAFETY: The size is that of the set. It stays empty if the call fails.
+        let current = unsafe {
+            libc::sched_getaffinity(0, size_of::<cpu_set_t>(), &raw mut allowed);
+            libc::sched_getcpu() as usize
+        };
+        // SAFETY: The numbers are within the set.
+        let is_allowed = |core: &usize| unsafe { libc::CPU_ISSET(*core, &allowed) };
+        let mut cores: Vec<usize> = (0..libc::CPU_SETSIZE as usize).filter(is_allowed).collect();
+        cores.sort_by_key(|core| *core != current);
+        let mut places =
+            (0..MOST_ON_A_CORE).flat_map(|rank| cores.iter().map(move |core| (*core, rank)));
+        let (core, claim) = places.find_map(|(core, rank)| {
+            let name = SocketAddr::from_abstract_name(format!("stormglass-core-{core}-{rank}"));
+            Some((core, UnixDatagram::bind_addr(&name.ok()?).ok()?))
+        })?;
+        // SAFETY: The number is within the set.
+        unsafe { libc::CPU_SET(core, &mut chosen) };
+        set_affinity(&chosen);
+        Some(Pin { allowed, _claim: claim })
+    }
+}
+
+/// A failure only costs speed.
+fn set_affinity(cores: &cpu_set_t) {
+    // SAFETY: The size is that of the set.
+    unsafe { libc::sched_setaffinity(0, size_of::<cpu_set_t>(), cores) };
+}
+
+impl Drop for Pin {
+    fn drop(&mut self) {
+        set_affinity(&self.allowed);
+    }
+}

@@ -1,0 +1,37 @@
+//! The real computer: processes, shared memory and cores. All `unsafe` code of the library is here.
+#![allow(unsafe_code, reason = "calls the C library, and shares memory with other processes")]
+#![deny(clippy::undocumented_unsafe_blocks)]
+
+mod channel;
+mod cores;
+mod process;
+
+use std::ffi::CStr;
+use std::fs::File;
+use std::io;
+use std::os::fd::FromRawFd;
+
+pub(crate) use channel::{Channel, Channels};
+pub(crate) use cores::Pin;
+pub(crate) use process::{RealProcess, check_processor};
+
+fn memory_file(name: &CStr, flags: u32) -> io::Result<File> {
+    // SAFETY: The name ends with a zero byte.
+    match unsafe { libc::memfd_create(name.as_ptr(), libc::MFD_CLOEXEC | flags) } {
+        -1 => Err(io::Error::last_os_error()),
+        // SAFETY: The descriptor is new, and has no other owner.
+        descriptor => Ok(unsafe { File::from_raw_fd(descriptor) }),
+    }
+}
+
+/// The positions at which a pair of bytes occurs. The C library's search is fast in unoptimised builds too.
+pub(crate) fn occurrences(bytes: &[u8], pair: [u8; 2]) -> impl Iterator<Item = usize> {
+    let find = move |from: usize| {
+        let rest = &bytes[from..];
+        // SAFETY: Both pointers come with the lengths of their slices.
+        let found =
+            unsafe { libc::memmem(rest.as_ptr().cast(), rest.len(), pair.as_ptr().cast(), 2) };
+        (!found.is_null()).then(|| found.addr() - bytes.as_ptr().addr())
+    };
+    std::iter::successors(find(0), move |last| find(last + 1))
+}

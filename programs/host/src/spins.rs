@@ -1,0 +1,87 @@
+//! Recognizes a thread that waits in a loop without system calls.
+//!
+//! The real timer that interrupts such a thread must leave no trace in the run. So the thread is single-stepped.
+//! If it goes twice through the same states, it would repeat them for ever, and it is stopped at the least of
+//! them. That state does not depend on the timer. Any other thread continues as if nothing had happened.
+
+use iced_x86::{Instruction, Mnemonic, OpKind, Register};
+use stormglass_kernel::calls::Memory;
+
+use crate::Error;
+use crate::code::instructions::{decode, locate};
+use crate::memory::Space;
+use crate::protocol::Trap;
+use crate::registers::{FLAGS, RIP, Registers, SINGLE_STEP};
+
+/// Number of instructions of the longest loop that is recognized.
+const LONGEST: usize = 500;
+
+/// The result of single-stepping a thread.
+pub(crate) enum Finding {
+    /// It changes nothing, until another thread changes memory.
+    Spins,
+    Works,
+    /// It has met a trap of its own.
+    Trapped(Trap),
+}
+
+/// All that decides the effect of the next instruction.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct State {
+    general: [u64; 18],
+    /// The registers of x87, SSE and AVX.
+    vectors: Vec<u8>,
+    /// The first bytes of its operand in memory. A counter may be nowhere else.
+    operand: [u8; 8],
+}
+
+pub(crate) fn examine(space: &mut Space, registers: &mut Registers) -> Result<Finding, Error> {
+    let mut states = Vec::new();
+    while states.len() < 2 * LONGEST {
+        let instruction = decode(space, registers.general[RIP]);
+        // These would show the flag for single steps to the program.
+        if matches!(instruction.mnemonic(), Mnemonic::Syscall | Mnemonic::Pushf | Mnemonic::Pushfq)
+        {
+            break;
+        }
+        states.push(state(&instruction, space, registers));
+        if let Some(trap) = step(space, registers)? {
+            return Ok(Finding::Trapped(trap));
+        }
+        let (first, second) = states.split_at(states.len() / 2);
+        if first == second && first[0].general == registers.general {
+            let least = (0..first.len()).min_by_key(|index| &first[*index]);
+            for _ in 0..least.unwrap_or(0) {
+                step(space, registers)?;
+            }
+            return Ok(Finding::Spins);
+        }
+    }
+    Ok(Finding::Works)
+}
+
+/// Runs one instruction. Returns its trap, if it has one.
+fn step(space: &mut Space, registers: &mut Registers) -> Result<Option<Trap>, Error> {
+    registers.general[FLAGS] |= SINGLE_STEP;
+    let trap = space.run(registers)?;
+    registers.general[FLAGS] &= !SINGLE_STEP;
+    Ok(Some(trap).filter(|trap| (trap.signal, trap.code) != (libc::SIGTRAP, libc::TRAP_TRACE)))
+}
+
+fn state(instruction: &Instruction, space: &mut Space, registers: &Registers) -> State {
+    let value = |register, _, _| match locate(register) {
+        Some((index, mask)) => Some(registers.general[index] & mask),
+        None => Some(if register == Register::FS { registers.fs } else { 0 }),
+    };
+    let mut operand = [0; 8];
+    let index =
+        (0..instruction.op_count()).find(|index| instruction.op_kind(*index) == OpKind::Memory);
+    if let Some(address) = index.and_then(|index| instruction.virtual_address(index, 0, value))
+        && !matches!(instruction.mnemonic(), Mnemonic::Lea | Mnemonic::Nop)
+    {
+        // The operand may be shorter, and end with the readable memory.
+        let _ = space.read(address, &mut operand);
+    }
+    let vectors = [&registers.vectors[32..416], &registers.vectors[576..832]].concat();
+    State { general: registers.general, vectors, operand }
+}

@@ -1,0 +1,221 @@
+//! Sends commands to a stub. Those without a result wait in the channel for the next round trip.
+
+use std::ffi::CStr;
+use std::io;
+use std::mem::{offset_of, take};
+use std::os::fd::BorrowedFd;
+use std::rc::Rc;
+
+use stormglass_kernel::calls::Sysno;
+
+use crate::Error;
+use crate::protocol::{self, CHANNEL, CODE, Command, DATA, Message, VDSO};
+use crate::real::{Channel, Channels, RealProcess};
+
+/// The stub's descriptor of the node's memory file.
+pub(crate) const MEMORY_FILE: u64 = 1;
+
+/// Period of the timer that finds loops without system calls, in microseconds of CPU time.
+pub(crate) const TICK: u64 = 4000;
+
+const PR_SET_SYSCALL_USER_DISPATCH: u64 = 59;
+
+/// A real process with a stub.
+pub(crate) struct Stub {
+    /// Dies before its channel is freed.
+    process: RealProcess,
+    channel: Channel,
+    /// Number of commands that wait, and of their bytes.
+    queued: usize,
+    used: usize,
+    /// The first failure. No command runs after it.
+    failure: Option<Error>,
+}
+
+fn cannot_start(error: io::Error) -> Error {
+    Error(format!("this computer cannot start a process for an executable: {error}"))
+}
+
+impl Stub {
+    /// Starts a process with an empty address space.
+    pub(crate) fn spawn(channels: &Rc<Channels>, memory: BorrowedFd<'_>) -> Result<Stub, Error> {
+        let channel = Channel::new(channels).map_err(cannot_start)?;
+        let process = RealProcess::spawn(&channel, memory).map_err(|error| match error.kind() {
+            io::ErrorKind::NotFound => Error("executables need /proc; mount it".to_owned()),
+            io::ErrorKind::PermissionDenied => Error(format!(
+                "this computer forbids executable memory files ({error}); see the setting vm.memfd_noexec"
+            )),
+            _ => cannot_start(error),
+        })?;
+        let mut stub = Stub::armed(process, channel);
+        stub.call(Sysno::close_range, [MEMORY_FILE + 1, u32::MAX.into()]);
+        stub.call(Sysno::munmap, [0, VDSO]);
+        stub.call(Sysno::prctl, [libc::PR_SET_TSC as u64, libc::PR_TSC_SIGSEGV as u64]);
+        let no_core_dump = stub.argument([0, 0]);
+        stub.call(Sysno::setrlimit, [libc::RLIMIT_CORE as u64, no_core_dump]);
+        Ok(stub)
+    }
+
+    /// Copies the process.
+    pub(crate) fn fork(&mut self) -> Result<Stub, Error> {
+        let channel = Channel::new(&self.channel.channels).map_err(cannot_start)?;
+        let id = self.ask(Command::Fork { position: channel.position });
+        self.check()?;
+        Ok(Stub::armed(RealProcess::adopt(id.map_err(cannot_start)? as i32), channel))
+    }
+
+    /// Makes the settings that a copy of a process does not inherit.
+    fn armed(process: RealProcess, channel: Channel) -> Stub {
+        let mut stub = Stub { process, channel, queued: 0, used: 0, failure: None };
+        stub.call(
+            Sysno::prctl,
+            [PR_SET_SYSCALL_USER_DISPATCH, 1, CODE.start, CODE.end - CODE.start],
+        );
+        let period = stub.argument([0, TICK, 0, TICK]);
+        stub.call(Sysno::setitimer, [libc::ITIMER_VIRTUAL as u64, period]);
+        stub
+    }
+
+    pub(crate) fn message(&mut self) -> &mut Message {
+        self.channel.message()
+    }
+
+    /// Fails if a command has failed, or the process has died.
+    pub(crate) fn check(&self) -> Result<(), Error> {
+        self.failure.clone().map_or(Ok(()), Err)
+    }
+
+    /// Makes room for one command with so many bytes. Returns their offset.
+    fn reserve(&mut self, length: usize) -> usize {
+        if self.used + length > DATA || self.queued == self.message().commands.len() {
+            self.flush();
+        }
+        self.used += length;
+        self.used - length
+    }
+
+    fn store(&mut self, bytes: &[u8]) -> usize {
+        let offset = self.reserve(bytes.len());
+        self.message().data[offset..][..bytes.len()].copy_from_slice(bytes);
+        offset
+    }
+
+    /// Stores a structure for the next call. Returns its address in the stub.
+    fn argument<const N: usize>(&mut self, words: [u64; N]) -> u64 {
+        let offset = self.store(words.map(u64::to_le_bytes).as_flattened());
+        CHANNEL + (offset_of!(protocol::Channel, message.data) + offset) as u64
+    }
+
+    fn queue(&mut self, command: Command) {
+        self.reserve(0);
+        self.channel.message().commands[self.queued] = command;
+        self.queued += 1;
+    }
+
+    /// Queues a real system call that must not fail.
+    pub(crate) fn call<const N: usize>(&mut self, name: Sysno, arguments: [u64; N]) {
+        self.queue(call(name, arguments));
+    }
+
+    /// Makes a real system call now.
+    pub(crate) fn try_call<const N: usize>(
+        &mut self,
+        name: Sysno,
+        arguments: [u64; N],
+    ) -> io::Result<u64> {
+        self.ask(call(name, arguments))
+    }
+
+    /// Queues a call of `mmap` for a real file.
+    pub(crate) fn map_file(&mut self, path: &CStr, arguments: [u64; 6]) {
+        let offset = self.store(path.to_bytes_with_nul());
+        self.queue(Command::MapFile { offset, arguments });
+    }
+
+    /// Queues a write to the program's memory.
+    pub(crate) fn write(&mut self, mut address: u64, bytes: &[u8]) {
+        for chunk in bytes.chunks(DATA) {
+            let offset = self.store(chunk);
+            self.queue(Command::Write { address, offset, length: chunk.len() });
+            address += chunk.len() as u64;
+        }
+    }
+
+    /// Reads the program's memory. False if a part is unreadable.
+    pub(crate) fn read(&mut self, mut address: u64, into: &mut [u8]) -> bool {
+        into.chunks_mut(DATA).all(|chunk| {
+            let (offset, length) = (self.reserve(chunk.len()), chunk.len());
+            let unread = self.ask(Command::Read { address, offset, length });
+            chunk.copy_from_slice(&self.message().data[offset..][..length]);
+            address = address.wrapping_add(length as u64);
+            matches!(unread, Ok(0))
+        })
+    }
+
+    /// Runs the program until its next trap.
+    pub(crate) fn resume(&mut self) -> Result<(), Error> {
+        self.queue(Command::Resume);
+        self.flush();
+        self.check()
+    }
+
+    /// Carries out the queued commands.
+    pub(crate) fn flush(&mut self) {
+        self.exchange(self.queued);
+    }
+
+    fn ask(&mut self, command: Command) -> io::Result<u64> {
+        self.queue(command);
+        self.exchange(self.queued - 1);
+        let result = self.message().result;
+        match result {
+            _ if self.failure.is_some() => Err(io::ErrorKind::BrokenPipe.into()),
+            ..0 => Err(io::Error::from_raw_os_error(-result as i32)),
+            _ => Ok(result as u64),
+        }
+    }
+
+    /// Makes a round trip, in which the first `required` commands must succeed.
+    fn exchange(&mut self, required: usize) {
+        let count = take(&mut self.queued);
+        self.used = 0;
+        if count == 0 || self.failure.is_some() {
+            return;
+        }
+        self.message().count = count;
+        if !self.channel.exchange(|| self.process.end().is_none()) {
+            let status = self.process.end().expect("it has died");
+            self.failure = Some(Error(format!(
+                "the real process of an executable has died ({status}); the computer may be out of memory"
+            )));
+        } else if self.message().count < required {
+            self.failure = Some(describe_failure(self.message()));
+        }
+    }
+}
+
+fn call<const N: usize>(name: Sysno, given: [u64; N]) -> Command {
+    let mut arguments = [0; 6];
+    arguments[..N].copy_from_slice(&given);
+    Command::Call { number: name.id() as u64, arguments }
+}
+
+fn describe_failure(message: &Message) -> Error {
+    let error = io::Error::from_raw_os_error(-message.result as i32);
+    Error(match message.commands[message.count] {
+        Command::Call { number, arguments: [PR_SET_SYSCALL_USER_DISPATCH, ..] }
+            if number == Sysno::prctl.id() as u64 =>
+        {
+            format!("executables need the syscall user dispatch of Linux 5.11 or later: {error}")
+        }
+        Command::Call { number, arguments } => {
+            let name = Sysno::from(number as u32);
+            format!("this computer refuses {name}{arguments:x?} for an executable: {error}")
+        }
+        Command::MapFile { offset, .. } => {
+            let path = CStr::from_bytes_until_nul(&message.data[offset..]).unwrap_or_default();
+            format!("this computer cannot map {}: {error}", path.to_string_lossy())
+        }
+        _ => "an executable has overwritten the memory of the simulator's stub".to_owned(),
+    })
+}

@@ -1,0 +1,37 @@
+//! A thread of an executable.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::time::Duration;
+
+use stormglass_kernel::ThreadId;
+
+use crate::memory::{Fetched, Space};
+use crate::registers::Registers;
+
+/// A saved set of registers. The threads of a process take turns on its one real thread.
+pub(crate) struct Thread {
+    pub(crate) id: ThreadId,
+    /// The real process dies with the last thread that has it. After `vfork`, two processes share one.
+    pub(crate) space: Rc<RefCell<Space>>,
+    pub(crate) registers: Box<Registers>,
+    /// The registers are those of a system call that has not returned.
+    pub(crate) is_in_call: bool,
+    /// The arguments of that call in memory, while it waits.
+    pub(crate) fetched: Fetched,
+    /// The error code, number and address of the exception whose signal is pending.
+    pub(crate) exception: [u64; 3],
+    /// Time for which it has waited in a loop, since its last trap.
+    pub(crate) spun: Duration,
+}
+
+impl Thread {
+    pub(crate) fn new(
+        id: ThreadId,
+        space: Rc<RefCell<Space>>,
+        registers: Box<Registers>,
+    ) -> Thread {
+        let (is_in_call, fetched, exception, spun) = Default::default();
+        Thread { id, space, registers, is_in_call, fetched, exception, spun }
+    }
+}

@@ -1,0 +1,222 @@
+//! Describes system calls and signals as `strace` does.
+
+use std::collections::BTreeMap;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+
+use stormglass_kernel::calls::{Memory, Outcome, Sysno};
+use stormglass_kernel::{Errno, ThreadId};
+
+use crate::protocol::Trap;
+use crate::registers::{RAX, Registers};
+
+/// Number of bytes of data that are shown.
+const SHOWN: u64 = 64;
+
+pub(crate) struct Trace {
+    print: Box<dyn FnMut(&str)>,
+    /// The calls that have not returned.
+    calls: BTreeMap<ThreadId, Call>,
+}
+
+struct Call {
+    name: String,
+    kinds: &'static str,
+    arguments: [u64; 6],
+    /// The texts of the arguments, from before the call.
+    shown: Vec<String>,
+    has_waited: bool,
+}
+
+/// A letter for each argument of a call.
+///
+/// `d` is an `int`, `n` a long number, `x` hexadecimal, `o` octal, `f` a folder's descriptor, `p` a path, `l` a
+/// list of texts, `k` a signal, `t` a `timespec`, `a` a socket address, `v` a list of `iovec`, `w` written data
+/// and `r` data that the call reads. The length of the last four is the next argument.
+fn kinds(name: &str) -> &'static str {
+    match name {
+        "getpid" | "getppid" | "gettid" | "getuid" | "geteuid" | "getgid" | "getegid"
+        | "getpgrp" | "setsid" | "fork" | "vfork" | "sched_yield" | "rt_sigreturn" | "pause"
+        | "sync" => "",
+        "close" | "dup" | "fsync" | "fdatasync" | "syncfs" | "fchdir" | "exit" | "exit_group"
+        | "alarm" => "d",
+        "brk" | "pipe" | "uname" | "sysinfo" | "time" | "set_tid_address" | "epoll_create1" => "x",
+        "dup2" | "listen" | "shutdown" | "flock" | "setpgid" => "dd",
+        "fstat" | "fstatfs" | "clock_gettime" | "getrusage" | "eventfd2" => "dx",
+        "pipe2" | "sigaltstack" | "arch_prctl" | "gettimeofday" => "xx",
+        "read" | "getdents64" => "drn",
+        "write" => "dwn",
+        "pread64" => "drnn",
+        "pwrite64" => "dwnn",
+        "recvfrom" => "drnx",
+        "sendto" => "dwnxad",
+        "writev" => "dvd",
+        "readv" | "sendmsg" | "recvmsg" | "accept" | "getsockname" | "getpeername" | "ioctl"
+        | "wait4" => "dxx",
+        "accept4" | "rt_sigprocmask" | "prlimit64" => "dxxx",
+        "connect" | "bind" => "dad",
+        "socket" => "dxd",
+        "setsockopt" | "getsockopt" => "dddxx",
+        "fcntl" | "dup3" | "sched_getaffinity" => "ddx",
+        "lseek" => "dnd",
+        "ftruncate" => "dn",
+        "fallocate" | "sync_file_range" | "fadvise64" => "dnnn",
+        "chdir" | "rmdir" | "unlink" => "p",
+        "mkdir" | "chmod" | "access" => "po",
+        "stat" | "lstat" | "statfs" | "truncate" => "px",
+        "open" => "pxo",
+        "readlink" => "prn",
+        "rename" | "link" | "symlink" => "pp",
+        "openat" => "fpxo",
+        "mkdirat" | "fchmodat" | "faccessat" | "faccessat2" => "fpo",
+        "unlinkat" => "fpx",
+        "newfstatat" | "statx" | "utimensat" => "fpxx",
+        "readlinkat" => "fprn",
+        "renameat" | "renameat2" | "linkat" => "fpfp",
+        "execve" => "plx",
+        "mmap" => "xnxxdx",
+        "munmap" | "set_robust_list" | "getcwd" => "xn",
+        "mprotect" | "madvise" | "getrandom" | "msync" => "xnx",
+        "kill" | "tkill" => "dk",
+        "tgkill" => "ddk",
+        "rt_sigaction" => "kxx",
+        "nanosleep" => "t",
+        "clock_nanosleep" => "dxt",
+        "futex" => "xxdx",
+        "poll" => "xdd",
+        "epoll_ctl" => "dddx",
+        "epoll_wait" | "epoll_pwait" => "dxdd",
+        _ => "xxxxxx",
+    }
+}
+
+impl Trace {
+    pub(crate) fn new(print: impl FnMut(&str) + 'static) -> Trace {
+        Trace { print: Box::new(print), calls: BTreeMap::new() }
+    }
+
+    pub(crate) fn begin(
+        &mut self,
+        thread: ThreadId,
+        registers: &Registers,
+        memory: &mut dyn Memory,
+    ) {
+        let (number, arguments) = (registers.general[RAX], registers.arguments());
+        let name = Sysno::new(number as usize)
+            .map_or_else(|| format!("syscall_{number}"), |it| it.to_string());
+        let kinds = kinds(&name);
+        let shown = kinds.chars().enumerate().map(|(index, kind)| {
+            let (value, next) = (arguments[index], arguments.get(index + 1).copied().unwrap_or(0));
+            show(kind, value, next, memory).unwrap_or_else(|| hexadecimal(value))
+        });
+        let shown = shown.collect();
+        self.calls.insert(thread, Call { name, kinds, arguments, shown, has_waited: false });
+    }
+
+    /// Prints a call when it begins to wait, and when it is over.
+    pub(crate) fn conclude(
+        &mut self,
+        (thread, tid): (ThreadId, i32),
+        outcome: &Outcome,
+        result: i64,
+        memory: &mut dyn Memory,
+    ) {
+        let Some(mut call) = self.calls.remove(&thread) else { return };
+        let ending = match outcome {
+            Outcome::Waits => "<unfinished ...>".to_owned(),
+            Outcome::Restarts => "= ? ERESTARTSYS".to_owned(),
+            Outcome::Refused(_) => "= ? (not simulated)".to_owned(),
+            Outcome::Exited => "= ?".to_owned(),
+            _ if (-4095..0).contains(&result) => format!("= -1 {0:?} ({0})", Errno(-result as i32)),
+            _ if matches!(&*call.name, "mmap" | "mremap" | "brk" | "shmat") => {
+                format!("= {result:#x}")
+            }
+            _ => {
+                if let Some(index) = call.kinds.find('r')
+                    && let Some(data) = data(call.arguments[index], result as u64, memory)
+                {
+                    call.shown[index] = data;
+                }
+                format!("= {result}")
+            }
+        };
+        let waits = *outcome == Outcome::Waits;
+        if !(waits && call.has_waited) {
+            (self.print)(&format!("[{tid}] {}({}) {ending}", call.name, call.shown.join(", ")));
+        }
+        if waits {
+            self.calls.insert(thread, Call { has_waited: true, ..call });
+        }
+    }
+
+    pub(crate) fn signal(&mut self, tid: i32, signal: i32) {
+        (self.print)(&format!("[{tid}] --- {} ---", signal_name(signal)));
+    }
+
+    pub(crate) fn fault(&mut self, tid: i32, trap: &Trap, place: &str) {
+        let (name, address) = (signal_name(trap.signal), trap.address);
+        (self.print)(&format!("[{tid}] --- {name} for address {address:#x} at {place} ---"));
+    }
+}
+
+fn hexadecimal(value: u64) -> String {
+    if value == 0 { "0".to_owned() } else { format!("{value:#x}") }
+}
+
+fn show(kind: char, value: u64, next: u64, memory: &mut dyn Memory) -> Option<String> {
+    Some(match kind {
+        'f' if value as i32 == libc::AT_FDCWD => "AT_FDCWD".to_owned(),
+        'd' | 'f' => (value as i32).to_string(),
+        'n' => (value as i64).to_string(),
+        'o' => format!("0{:o}", value as u32),
+        'k' => signal_name(value as i32),
+        'p' => quoted(&memory.text(value, libc::PATH_MAX as usize).ok()?),
+        'w' => data(value, next, memory)?,
+        'a' => socket_address(value, next as u32, memory)?,
+        't' => memory
+            .get::<[u64; 2]>(value)
+            .ok()
+            .map(|[seconds, nanos]| format!("{seconds}.{nanos:09}"))?,
+        'l' => list((0..).map_while(|index| {
+            let address = memory.get(value.wrapping_add(8 * index)).ok()?;
+            show('p', address, 0, memory)
+        })),
+        'v' => list((0..next).map_while(|index| {
+            let [address, length] = memory.get(value.wrapping_add(16 * index)).ok()?;
+            data(address, length, memory)
+        })),
+        _ => return None,
+    })
+}
+
+fn list(items: impl Iterator<Item = String>) -> String {
+    format!("[{}]", items.take(32).collect::<Vec<_>>().join(", "))
+}
+
+fn quoted(bytes: &[u8]) -> String {
+    format!("\"{}\"", bytes.escape_ascii())
+}
+
+fn data(address: u64, length: u64, memory: &mut dyn Memory) -> Option<String> {
+    let mut bytes = vec![0; length.min(SHOWN) as usize];
+    memory.read(address, &mut bytes).ok()?;
+    Some(quoted(&bytes) + if length > SHOWN { "..." } else { "" })
+}
+
+fn socket_address(address: u64, length: u32, memory: &mut dyn Memory) -> Option<String> {
+    let (family, port): (u16, [u8; 2]) = memory.get(address).ok()?;
+    let ip = match family.into() {
+        libc::AF_INET => Ipv4Addr::from(memory.get::<[u8; 4]>(address + 4).ok()?).into(),
+        libc::AF_INET6 => Ipv6Addr::from(memory.get::<[u8; 16]>(address + 8).ok()?).into(),
+        libc::AF_UNIX => return Some(quoted(&memory.text(address + 2, length as usize).ok()?)),
+        _ => return None,
+    };
+    Some(SocketAddr::new(ip, u16::from_be_bytes(port)).to_string())
+}
+
+/// The name of a signal, such as `SIGSEGV`.
+pub(crate) fn signal_name(signal: i32) -> String {
+    const NAMES: &str = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD \
+        CONT STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS";
+    let name = NAMES.split(' ').nth((signal as usize).wrapping_sub(1));
+    name.map_or_else(|| format!("signal {signal}"), |name| format!("SIG{name}"))
+}

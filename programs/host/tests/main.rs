@@ -1,0 +1,1 @@
+//! Executables on Linux and as nodes.
