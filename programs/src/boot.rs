@@ -94,16 +94,3 @@ impl Boot {
         Ok(())
     }
 }
-
-/// Until the network has these.
-pub(crate) trait Pending: Sized {
-    fn with_names(self, _: Vec<(String, NodeId)>) -> Self {
-        self
-    }
-
-    fn is_listening(&self, _: u16) -> bool {
-        true
-    }
-}
-
-impl Pending for Kernel {}

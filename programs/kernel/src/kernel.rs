@@ -1,17 +1,16 @@
-use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng, Time};
 
+use crate::descriptors::Descriptors;
 use crate::descriptors::lines::Lines;
-use crate::descriptors::{Descriptors, ObjectId};
 use crate::disk::errors::DiskErrors;
 use crate::disk::syncs::Syncs;
 use crate::disk::write_back::WriteBack;
 use crate::files::{Change, Files};
+use crate::network::Network;
 use crate::network::address::{address_of, node_at};
-use crate::network::connections::{Connection, FIRST_FREE, Key};
 use crate::network::kinds::Classifier;
 use crate::process::Processes;
 use crate::process::threads::Threads;
@@ -29,8 +28,7 @@ pub struct Kernel {
     readings: u32,
     pub(crate) rng: Rng,
     pub(crate) descriptors: Descriptors,
-    pub(crate) connections: BTreeMap<Key, Connection>,
-    pub(crate) next_port: u16,
+    pub(crate) network: Network,
     pub(crate) processes: Processes,
     pub(crate) threads: Threads,
     pub(crate) timers: Vec<Timer>,
@@ -48,8 +46,6 @@ pub struct Kernel {
     pub(crate) actions: Vec<Action>,
     /// Number of this step.
     pub(crate) step: u64,
-    /// The second part of data that arrives in two: its connection and the bytes.
-    pub(crate) rest: Option<(ObjectId, u32, Vec<u8>)>,
     /// Room for the data of a call on its way from or to the program.
     pub(crate) scratch: Vec<u8>,
     /// Room for the events of `epoll_wait`.
@@ -92,8 +88,7 @@ impl Kernel {
             readings: 0,
             rng,
             descriptors: Descriptors::new(),
-            connections: BTreeMap::new(),
-            next_port: FIRST_FREE,
+            network: Network::new(),
             processes: Processes::new(node),
             threads: Threads::default(),
             timers: Vec::new(),
@@ -107,7 +102,6 @@ impl Kernel {
             classifiers: Vec::new(),
             actions: Vec::new(),
             step: 0,
-            rest: None,
             scratch: Vec::new(),
             reported: Vec::new(),
             printed: Vec::new(),
@@ -126,6 +120,7 @@ impl Kernel {
         let last = self.time();
         (self.now, self.wall, self.readings) = (now.max(last), wall, 0);
         self.step += 1;
+        self.expire_network_timers(self.now);
         self.threads.swaps = false;
         self.disk_errors.is_recent = false;
         self.threads.expire(now);
@@ -141,7 +136,10 @@ impl Kernel {
 
     /// The time at which the program continues without any other event.
     pub fn deadline(&self) -> Option<Time> {
-        [self.threads.deadline(), self.timer_deadline()].into_iter().flatten().min()
+        [self.threads.deadline(), self.timer_deadline(), self.network_deadline()]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     /// Reads the monotonic clock.

@@ -7,8 +7,8 @@
 //!
 //! # The network
 //!
-//! Node 0 has the address 10.0.0.1 and the name `node-0`, node 1 the next ones, and so on. TCP and
-//! UDP over IPv4 exist.
+//! Node 0 has the address 10.0.0.1 and the name `node-0`, node 1 the next ones, and so on. Its IPv6
+//! address is fd00::1. TCP, UDP and Unix sockets exist.
 //!
 //! A TCP connection is a sequence of numbered segments in each direction. The kernel puts them in
 //! order and ignores repeated ones. There are no acknowledgements: the simulated network settles
@@ -35,7 +35,7 @@ pub use disk::errors::DiskCall;
 pub use disk::order::CrashModel;
 pub use errno::{Errno, Result};
 pub use kernel::{Action, Kernel};
-pub use network::address::{address_of, node_at, resolve};
+pub use network::address::{address_of, ipv6_address_of, node_at, resolve};
 pub use network::kinds::{Classifier, StreamFaults, plane_of};
 pub use network::packet::{Packet, Segment};
 pub use process::delivery::{AlternateStack, Delivery};

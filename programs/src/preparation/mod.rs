@@ -14,7 +14,7 @@ use stormglass_kernel::files::Layout;
 use stormglass_machine::{NodeId, Rng, Time};
 
 use self::rehearsal::{Actor, Rehearsal, elsewhere};
-use crate::boot::{Boot, Common, Pending as _};
+use crate::boot::{Boot, Common};
 use crate::executable::Code as Source;
 use crate::groups::{Group, Names, nodes_of};
 use crate::installed::Given;

@@ -2,6 +2,7 @@
 
 use libc::{O_CLOEXEC, O_NONBLOCK};
 
+use super::sockets::interfaces;
 use super::{Call, Done, refuse};
 use crate::descriptors::Object;
 use crate::descriptors::counters::Counter;
@@ -149,7 +150,7 @@ pub(super) fn ioctl(call: &mut Call<'_>, descriptor: i32, request: u32, at: u64)
         request @ (libc::FIOCLEX | libc::FIONCLEX) => {
             Ok(call.kernel.set_close_on_exec(descriptor, request == libc::FIOCLEX)?)
         }
-        libc::FIONREAD => {
+        libc::FIONREAD if !object.is_socket() => {
             let count = match object {
                 Object::Pipe(pipe) => pipe.buffer.len(),
                 Object::Inotify(inotify) => inotify.unread(),
@@ -162,6 +163,7 @@ pub(super) fn ioctl(call: &mut Call<'_>, descriptor: i32, request: u32, at: u64)
         libc::TCGETS | libc::TCGETS2 | libc::TIOCGWINSZ | libc::TIOCGPGRP | libc::TIOCSPGRP => {
             Err(Errno::ENOTTY.into())
         }
+        request if object.is_socket() => interfaces::ioctl(call, descriptor, request, at),
         _ => refuse(format!("ioctl({request:#x})")),
     }
 }

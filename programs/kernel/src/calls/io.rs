@@ -9,7 +9,7 @@ const MOST_BYTES: usize = 0x7fff_f000;
 /// Most buffers of one call.
 const MOST_BUFFERS: usize = 1024;
 /// Most bytes that are copied at a time, except to a file. A datagram is shorter.
-const CHUNK: usize = 256 * 1024;
+pub(super) const CHUNK: usize = 256 * 1024;
 
 /// The buffers of a call in the memory of its program.
 #[derive(Clone, Copy)]
@@ -132,10 +132,11 @@ impl Call<'_> {
 /// Reads, and waits for the first byte.
 fn read_into(call: &mut Call<'_>, descriptor: i32, buffers: Buffers) -> Done<usize> {
     let object = call.kernel.descriptors.object(descriptor)?;
-    if buffers.length == 0 && matches!(object, Object::Stream(_) | Object::Datagrams(_)) {
+    if buffers.length == 0 && object.is_socket() {
         return Ok(0);
     }
     match call.scatter(buffers, 0, |kernel, into, _| kernel.read(descriptor, into, false)) {
+        Err(Errno::EAGAIN) if call.is_read_shut(descriptor, 0) => Ok(0),
         Err(Errno::EAGAIN) => call.block(descriptor, true),
         read => Ok(read?),
     }
@@ -156,6 +157,7 @@ pub(super) fn write_from(
     let waits = waits && !call.has_timed_out() && !call.kernel.is_nonblocking(descriptor)?;
     loop {
         match call.gather(buffers, (call.progress.done, CHUNK), write) {
+            Ok(count) if count < CHUNK && !waits => return Ok(call.progress.done + count),
             Ok(count) => call.progress.done += count,
             Err(Errno::EAGAIN) if waits => return call.block(descriptor, false),
             Err(_) if call.progress.done > 0 => return Ok(call.progress.done),

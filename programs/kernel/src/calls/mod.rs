@@ -22,6 +22,7 @@ mod polls;
 mod processes;
 mod segments;
 mod signals;
+mod sockets;
 mod syncs;
 mod table;
 mod threads;

@@ -1,6 +1,7 @@
 //! The table of system calls. A call that is not in it is refused by name.
 
 use super::arguments::Handler as _;
+use super::sockets;
 use super::{Call, Done, Outcome, Stop, Sysno, refuse};
 use super::{attributes, copies, files, locks, paths};
 use super::{clocks, futexes, identity, processes, signals, threads, timers};
@@ -43,6 +44,24 @@ pub(super) fn dispatch(call: &mut Call<'_>, name: Sysno) -> Done<i64> {
         Sysno::pselect6 => polls::pselect6.handle(call),
 
         // Sockets.
+        Sysno::socket => sockets::socket.handle(call),
+        Sysno::socketpair => sockets::socketpair.handle(call),
+        Sysno::bind => sockets::bind.handle(call),
+        Sysno::listen => sockets::listen.handle(call),
+        Sysno::accept => sockets::accept.handle(call),
+        Sysno::accept4 => sockets::accept4.handle(call),
+        Sysno::connect => sockets::connect.handle(call),
+        Sysno::getsockname => sockets::getsockname.handle(call),
+        Sysno::getpeername => sockets::getpeername.handle(call),
+        Sysno::shutdown => sockets::shutdown.handle(call),
+        Sysno::getsockopt => sockets::options::getsockopt.handle(call),
+        Sysno::setsockopt => sockets::options::setsockopt.handle(call),
+        Sysno::sendto => sockets::messages::sendto.handle(call),
+        Sysno::sendmsg => sockets::messages::sendmsg.handle(call),
+        Sysno::sendmmsg => sockets::messages::sendmmsg.handle(call),
+        Sysno::recvfrom => sockets::messages::recvfrom.handle(call),
+        Sysno::recvmsg => sockets::messages::recvmsg.handle(call),
+        Sysno::recvmmsg => sockets::messages::recvmmsg.handle(call),
 
         // Open files.
         Sysno::open => files::open.handle(call),

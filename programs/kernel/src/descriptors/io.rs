@@ -1,7 +1,7 @@
 //! Reads and writes objects of any kind.
 
 use super::Object;
-use crate::{Errno, Kernel, Result, Segment, Wait};
+use crate::{Errno, Kernel, Result, Wait};
 
 /// Most bytes of output that are kept until the simulation takes them.
 const MOST_PRINTED: usize = 64 * 1024;
@@ -24,14 +24,8 @@ impl Kernel {
     pub fn read(&mut self, descriptor: i32, into: &mut [u8], peek: bool) -> Result<usize> {
         let id = self.descriptors.find(descriptor)?;
         match &mut self.descriptors.get_mut(id).object {
-            Object::Stream(stream) => {
-                let count = stream.read(into, peek)?;
-                if let Some(bytes) = stream.report_read() {
-                    let (connection, kind) = (stream.connection, stream.names.read);
-                    self.transmit(id, Segment::Read { connection, bytes }, kind);
-                }
-                Ok(count)
-            }
+            Object::Stream(_) => self.read_stream(id, into, peek),
+            Object::Local(_) => self.read_local(id, into, peek),
             Object::Datagrams(socket) => Ok(socket.read(into, peek)?.0.min(into.len())),
             Object::Listener(_) => Err(Errno::ENOTCONN),
 
@@ -69,7 +63,8 @@ impl Kernel {
         match &mut self.descriptors.get_mut(id).object {
             Object::Stream(_) => self.write_stream(id, bytes),
             Object::Datagrams(_) => self.send_to(descriptor, bytes, None),
-            Object::Listener(_) => Err(Errno::ENOTCONN),
+            Object::Local(_) => self.send_local(id, bytes, None, &[]),
+            Object::Listener(_) => Err(Errno::EPIPE),
 
             Object::File(_) => self.file(descriptor, |files, file| files.write(file, bytes)),
             Object::Random | Object::Null | Object::Zeros => Ok(bytes.len()),

@@ -62,6 +62,14 @@ impl Kernel {
         Ok(number)
     }
 
+    /// Creates the lowest free descriptor for an object that is open.
+    pub(crate) fn duplicate_object(&mut self, object: ObjectId) -> Result<i32> {
+        let number = self.descriptors.table.free(0)?;
+        *self.descriptors.table.slot(number)? = Some(Entry { object, closes_on_exec: false });
+        self.retain(object);
+        Ok(number)
+    }
+
     /// Sets whether `execve` closes a descriptor.
     pub(crate) fn set_close_on_exec(&mut self, descriptor: i32, closes: bool) -> Result<()> {
         let entry = self.descriptors.table.get(descriptor)?;
@@ -118,8 +126,10 @@ impl Kernel {
     }
 
     pub(crate) fn close_object(&mut self, id: ObjectId) {
-        if matches!(self.descriptors.get(id).object, Object::Stream(_)) {
-            self.close_stream(id);
+        match self.descriptors.get(id).object {
+            Object::Stream(_) => self.close_stream(id),
+            Object::Local(_) => self.close_local(id),
+            _ => {}
         }
         let open = self.descriptors.remove(id);
         for (epoll, descriptor) in open.watchers {
@@ -128,9 +138,7 @@ impl Kernel {
             }
         }
         match open.object {
-            Object::Listener(listener) => {
-                listener.waiting.into_iter().for_each(|waiting| self.close_object(waiting));
-            }
+            Object::Listener(listener) => self.close_waiting(listener.waiting),
             Object::Inotify(_) => self.files.watches.close(id),
             Object::Pipe(pipe) => self.close_pipe(&pipe),
             Object::Timer => self.remove_timer(Owner::Descriptor(id)),
@@ -147,7 +155,7 @@ impl Kernel {
     pub fn kill(&mut self) {
         self.step += 1;
         for id in self.descriptors.ids() {
-            if let Object::Stream(_) = self.descriptors.get(id).object {
+            if let Some(Object::Stream(_)) = self.descriptors.object_mut(id) {
                 self.close_stream(id);
             }
         }

@@ -20,8 +20,9 @@ use self::tables::{Entry, Table};
 use crate::Result;
 use crate::files::FileId;
 use crate::files::watches::Inotify;
-use crate::network::connections::Listener;
 use crate::network::datagrams::Datagrams;
+use crate::network::listeners::Listener;
+use crate::network::local::Local;
 use crate::network::streams::Stream;
 
 /// An object that is open. Several descriptors may refer to it.
@@ -31,7 +32,7 @@ pub(crate) struct Open {
     pub(crate) is_nonblocking: bool,
     /// Longest time that writing and reading may wait.
     pub(crate) timeouts: [Option<Duration>; 2],
-    /// The options of a socket that have no effect here, by level and name.
+    /// The options of a socket, by level and name.
     pub(crate) options: BTreeMap<(i32, i32), i32>,
     /// Number of descriptors that refer to it.
     references: u32,
@@ -43,11 +44,13 @@ pub(crate) struct Open {
 
 pub(crate) enum Object {
     /// A TCP socket that does not listen.
-    Stream(Stream),
+    Stream(Box<Stream>),
     /// A TCP socket that listens.
     Listener(Listener),
     /// A UDP socket.
-    Datagrams(Datagrams),
+    Datagrams(Box<Datagrams>),
+    /// A Unix socket, or one of netlink.
+    Local(Box<Local>),
 
     /// A file or a folder.
     File(FileId),
@@ -157,9 +160,9 @@ impl Descriptors {
         self.objects[id].take().expect("the object is open")
     }
 
-    /// The first object for which this is true.
-    pub(crate) fn position(&self, is_it: impl Fn(&Object) -> bool) -> Option<ObjectId> {
-        self.objects.iter().position(|open| open.as_ref().is_some_and(|open| is_it(&open.object)))
+    /// The open objects, with their places.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (ObjectId, &Open)> {
+        self.objects.iter().enumerate().filter_map(|(id, open)| Some((id, open.as_ref()?)))
     }
 
     /// The objects that are open now.

@@ -2,17 +2,15 @@
 
 use super::buffer::Buffer;
 use super::{Object, ObjectId};
-use crate::files::{O_RDONLY, O_RDWR, O_WRONLY};
+use crate::files::{O_RDONLY, O_WRONLY};
 use crate::{Errno, Kernel, Readiness, Result};
 
-/// An end of a pipe, or of a pair of local sockets.
+/// An end of a pipe.
 pub(crate) struct Pipe {
     /// The bytes that the other end has written.
     pub(crate) buffer: Buffer,
     /// The other end, unless it is closed.
     pub(crate) other: Option<ObjectId>,
-    /// The other end writes no more.
-    pub(crate) is_ended: bool,
     /// The access mode of this end.
     pub(crate) access: i32,
 }
@@ -22,31 +20,16 @@ impl Pipe {
     pub(crate) const SIZE: usize = 64 * 1024;
     /// Most bytes that are written whole or not at all.
     const ATOMIC: usize = 4096;
-
-    fn has_ended(&self) -> bool {
-        self.is_ended || self.other.is_none()
-    }
 }
 
 impl Kernel {
-    /// Creates two connected ends, each of which can write to the other.
-    pub fn pair(&mut self) -> Result<(i32, i32)> {
-        self.connected([O_RDWR; 2])
-    }
-
     /// Creates a pipe. Returns the ends for reading and for writing.
     pub(crate) fn pipe(&mut self) -> Result<(i32, i32)> {
-        self.connected([O_RDONLY, O_WRONLY])
-    }
-
-    fn connected(&mut self, access: [i32; 2]) -> Result<(i32, i32)> {
-        let end = |other, access| {
-            Object::Pipe(Pipe { buffer: Buffer::default(), other, is_ended: false, access })
-        };
-        let first = self.descriptors.add(end(None, access[0]));
-        let second = self.descriptors.add(end(Some(first), access[1]));
-        self.descriptors.get_mut(first).object = end(Some(second), access[0]);
-        Ok((self.descriptors.refer(first)?, self.descriptors.refer(second)?))
+        let end = |other, access| Object::Pipe(Pipe { buffer: Buffer::default(), other, access });
+        let reader = self.descriptors.add(end(None, O_RDONLY));
+        let writer = self.descriptors.add(end(Some(reader), O_WRONLY));
+        self.pipe_of(reader).other = Some(writer);
+        Ok((self.descriptors.refer(reader)?, self.descriptors.refer(writer)?))
     }
 
     pub(super) fn pipe_of(&mut self, id: ObjectId) -> &mut Pipe {
@@ -69,11 +52,7 @@ impl Kernel {
         let output = Readiness::OUT.when(self.room(pipe) >= Pipe::ATOMIC);
         match pipe.access {
             O_RDONLY => input | Readiness::HUP.when(pipe.other.is_none()),
-            O_WRONLY => output | Readiness::ERR.when(pipe.other.is_none()),
-            _ => {
-                let ended = (Readiness::IN | Readiness::RDHUP).when(pipe.has_ended());
-                input | output | ended | Readiness::HUP.when(pipe.other.is_none())
-            }
+            _ => output | Readiness::ERR.when(pipe.other.is_none()),
         }
     }
 
@@ -82,7 +61,7 @@ impl Kernel {
         if pipe.access == O_WRONLY {
             return Err(Errno::EBADF);
         }
-        if pipe.buffer.is_empty() && !pipe.has_ended() && !into.is_empty() {
+        if pipe.buffer.is_empty() && pipe.other.is_some() && !into.is_empty() {
             return Err(Errno::EAGAIN);
         }
         let was_full = pipe.buffer.len() > Pipe::SIZE - Pipe::ATOMIC;

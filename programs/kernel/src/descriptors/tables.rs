@@ -46,6 +46,11 @@ impl Table {
         self.first = 0;
     }
 
+    /// True for the tables of executables.
+    pub(crate) fn counts_from_zero(&self) -> bool {
+        self.first == 0
+    }
+
     /// The range and the position of a number.
     fn place(&self, descriptor: i32) -> Result<(usize, usize)> {
         match descriptor {

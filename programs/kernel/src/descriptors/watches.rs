@@ -33,6 +33,7 @@ impl Kernel {
             Object::Stream(stream) => stream.readiness(),
             Object::Listener(listener) => Readiness::IN.when(!listener.waiting.is_empty()),
             Object::Datagrams(socket) => socket.readiness(),
+            Object::Local(_) => self.local_readiness(id),
 
             Object::File(_) | Object::Random | Object::Null | Object::Zeros | Object::Full => {
                 Readiness::IN | Readiness::OUT

@@ -65,6 +65,7 @@ impl Kernel {
             .with_launch(crate::Launch::clone(&self.processes.first_launch))
             .with_classifiers(self.classifiers.clone())
             .with_disk_errors(self.disk_errors.allowed.clone());
+        next.network = self.network.restarted();
         next.begin_step(self.now(), self.wall);
         next.syncs.may_be_slow = self.syncs.may_be_slow;
         next.write_back = std::mem::take(&mut self.write_back);

@@ -85,9 +85,7 @@ impl Kernel {
             Object::Zeros => return Ok(device("/dev/zero", Device::Zero)),
             Object::Full => return Ok(device("/dev/full", Device::Full)),
             Object::Random => return Ok(device("/dev/urandom", Device::Urandom)),
-            Object::Pipe(pipe) if pipe.access != O_RDWR => {
-                (S_IFIFO, pipe.other.map_or(id, |other| other.min(id)), None)
-            }
+            Object::Pipe(pipe) => (S_IFIFO, pipe.other.map_or(id, |other| other.min(id)), None),
             Object::Lines(writer) if writer.channel == Channel::Reports => {
                 return Ok(device("/dev/sdk.jsonl", Device::Reports));
             }

@@ -1,9 +1,12 @@
-use std::net::Ipv4Addr;
+//! The addresses of nodes.
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use stormglass_machine::NodeId;
 
 /// The address of node 0.
 const FIRST: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
+const FIRST_V6: Ipv6Addr = Ipv6Addr::new(0xfd00, 0, 0, 0, 0, 0, 0, 1);
 
 /// Number of nodes that have an address in its network.
 const NODES: u32 = (1 << 24) - 1;
@@ -17,6 +20,54 @@ pub fn address_of(node: NodeId) -> Ipv4Addr {
 pub fn node_at(address: Ipv4Addr) -> Option<NodeId> {
     let node = address.to_bits().checked_sub(FIRST.to_bits())?;
     (address.octets()[0] == FIRST.octets()[0]).then_some(NodeId(node))
+}
+
+/// The IPv6 address of a node. Node 0 has `fd00::1`.
+pub fn ipv6_address_of(node: NodeId) -> Ipv6Addr {
+    Ipv6Addr::from_bits(FIRST_V6.to_bits() + u128::from(node.0))
+}
+
+/// The address of a node in one of the two families.
+pub(crate) fn ip_of(node: NodeId, is_v6: bool) -> IpAddr {
+    if is_v6 { ipv6_address_of(node).into() } else { address_of(node).into() }
+}
+
+/// Like [`node_at`], for both families.
+pub(crate) fn node_of(address: IpAddr) -> Option<NodeId> {
+    match address {
+        IpAddr::V4(address) => node_at(address),
+        IpAddr::V6(address) => {
+            address.to_bits().checked_sub(FIRST_V6.to_bits())?.try_into().ok().map(NodeId)
+        }
+    }
+}
+
+pub(crate) fn loopback(is_v6: bool) -> IpAddr {
+    if is_v6 { Ipv6Addr::LOCALHOST.into() } else { Ipv4Addr::LOCALHOST.into() }
+}
+
+pub(crate) fn wildcard(is_v6: bool) -> IpAddr {
+    if is_v6 { Ipv6Addr::UNSPECIFIED.into() } else { Ipv4Addr::UNSPECIFIED.into() }
+}
+
+/// The two ends of a connection or a datagram. An IPv4 address is never in its IPv6 form.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Route {
+    pub(crate) remote: SocketAddr,
+    pub(crate) local: SocketAddr,
+}
+
+impl Route {
+    /// The route as the other side sees it.
+    pub(crate) fn reversed(self) -> Route {
+        Route { remote: self.local, local: self.remote }
+    }
+
+    /// True if both ends are on one node.
+    pub(crate) fn is_internal(self) -> bool {
+        let (local, remote) = (self.local.ip(), self.remote.ip());
+        local == remote || local.is_loopback() || remote.is_loopback()
+    }
 }
 
 /// The address of a host name, as seen by a node: `node-2`, `localhost`, or an address in digits.
@@ -39,6 +90,7 @@ mod tests {
             let node = NodeId(number);
             assert_eq!(resolve(&format!("node-{number}")), Some(address_of(node)));
             assert_eq!(node_at(address_of(node)), Some(node));
+            assert_eq!(node_of(ipv6_address_of(node).into()), Some(node));
         }
         assert_eq!(address_of(NodeId(0)).to_string(), "10.0.0.1");
         assert_eq!(resolve("10.0.0.3"), Some(address_of(NodeId(2))));

@@ -1,51 +1,184 @@
 //! UDP sockets.
 
 use std::collections::VecDeque;
-use std::net::SocketAddrV4;
+use std::net::{IpAddr, SocketAddr};
 
+use stormglass_machine::Time;
+
+use super::address::{Route, wildcard};
+use super::kinds::names_of;
+use super::options::{OVERHEAD, RECEIVE_BUFFER};
+use super::ports::FIRST_FREE;
+use super::wire::{Content, Datagram};
 use crate::descriptors::epoll::Readiness;
-use crate::{Errno, Result};
+use crate::descriptors::{Object, ObjectId};
+use crate::{Errno, Kernel, Result};
 
-/// Longest datagram over IPv4.
-pub(crate) const LONGEST: usize = 65_507;
-
-/// Most bytes that wait in a socket. Linux has this default, and drops further datagrams.
-const MOST_WAITING: usize = 212_992;
+/// Longest datagram over IPv4, and over IPv6.
+const LONGEST: [usize; 2] = [65_507, 65_527];
 
 /// A UDP socket.
 #[derive(Default)]
 pub(crate) struct Datagrams {
-    pub(crate) local: Option<SocketAddrV4>,
-    /// The only address with which it communicates, if it is connected.
-    pub(crate) remote: Option<SocketAddrV4>,
-    waiting: VecDeque<(SocketAddrV4, Vec<u8>)>,
+    pub(super) bound: Option<SocketAddr>,
+    /// The only route on which it receives, if it is connected.
+    pub(super) route: Option<Route>,
+    /// The refusal of an earlier datagram.
+    pub(super) error: Option<Errno>,
+    /// The program has shut down reading, and writing.
+    pub(super) is_shut: [bool; 2],
+    waiting: VecDeque<(Envelope, Vec<u8>)>,
+    /// The part of the receive buffer that is in use.
     size: usize,
 }
 
-impl Datagrams {
-    /// Takes a datagram. It is dropped if there is no room, or if it is from another address than the
-    /// connected one.
-    pub(crate) fn receive(&mut self, from: SocketAddrV4, bytes: Vec<u8>) {
-        let is_expected = self.remote.is_none_or(|remote| remote == from);
-        if is_expected && self.size + bytes.len() <= MOST_WAITING {
-            self.size += bytes.len();
-            self.waiting.push_back((from, bytes));
-        }
-    }
+/// The properties of a datagram that has arrived.
+#[derive(Clone, Copy)]
+pub(crate) struct Envelope {
+    pub(crate) route: Route,
+    /// The traffic class.
+    pub(crate) class: u8,
+    /// The wall clock at its arrival.
+    pub(crate) arrived: Time,
+}
 
-    /// Reads a datagram. Returns its whole length and its sender; what does not fit is lost.
-    pub(crate) fn read(&mut self, into: &mut [u8], peek: bool) -> Result<(usize, SocketAddrV4)> {
-        let (from, bytes) = self.waiting.front().ok_or(Errno::EAGAIN)?;
-        let (from, length, fits) = (*from, bytes.len(), bytes.len().min(into.len()));
+/// The program's choices for a datagram that it sends.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Sending {
+    pub(crate) to: Option<SocketAddr>,
+    pub(crate) source: Option<IpAddr>,
+    pub(crate) class: u8,
+    /// Splits the data into datagrams of this length, unless it is 0.
+    pub(crate) segment: usize,
+}
+
+impl Datagrams {
+    /// Reads a datagram, and drops the bytes that do not fit. Returns its whole length.
+    pub(crate) fn read(&mut self, into: &mut [u8], peek: bool) -> Result<(usize, Envelope)> {
+        self.error.take().map_or(Ok(()), Err)?;
+        let (envelope, bytes) = self.waiting.front().ok_or(Errno::EAGAIN)?;
+        let (envelope, length, fits) = (*envelope, bytes.len(), bytes.len().min(into.len()));
         into[..fits].copy_from_slice(&bytes[..fits]);
         if !peek {
-            self.size -= length;
+            self.size -= length + OVERHEAD;
             self.waiting.pop_front();
         }
-        Ok((length, from))
+        Ok((length, envelope))
+    }
+
+    /// Length of the next datagram.
+    pub(crate) fn unread(&self) -> usize {
+        self.waiting.front().map_or(0, |(_, bytes)| bytes.len())
     }
 
     pub(crate) fn readiness(&self) -> Readiness {
-        Readiness::OUT | Readiness::IN.when(!self.waiting.is_empty())
+        let [reading, writing] = self.is_shut;
+        Readiness::OUT
+            | Readiness::IN.when(!self.waiting.is_empty() || reading)
+            | Readiness::RDHUP.when(reading)
+            | Readiness::HUP.when(reading && writing)
+            | Readiness::ERR.when(self.error.is_some())
+    }
+}
+
+impl Kernel {
+    pub(crate) fn datagrams(&mut self, id: ObjectId) -> &mut Datagrams {
+        match &mut self.descriptors.get_mut(id).object {
+            Object::Datagrams(socket) => socket,
+            _ => unreachable!("the object is a UDP socket"),
+        }
+    }
+
+    /// The route of a socket to an address. Binds the socket to its port if it has none.
+    fn datagram_route(&mut self, id: ObjectId, to: SocketAddr) -> Result<Route> {
+        let bound = self.datagrams(id).bound;
+        let route = self.route_to(id, bound, to)?;
+        let any = wildcard(self.descriptors.get(id).is_v6());
+        self.datagrams(id).bound.get_or_insert(SocketAddr::new(any, route.local.port()));
+        Ok(route)
+    }
+
+    /// Limits a socket to one peer, or to none.
+    pub(crate) fn connect_datagrams(&mut self, id: ObjectId, to: Option<SocketAddr>) -> Result<()> {
+        self.datagrams(id).route = to.map(|to| self.datagram_route(id, to)).transpose()?;
+        // Each connect draws a number. The later random numbers of recorded runs depend on that.
+        self.rng.next_u32();
+        Ok(())
+    }
+
+    pub(crate) fn send_datagram(
+        &mut self,
+        id: ObjectId,
+        bytes: &[u8],
+        how: Sending,
+    ) -> Result<usize> {
+        let connected = self.datagrams(id).route;
+        let mut route = match how.to {
+            Some(to) if to.port() == 0 => return Err(Errno::EINVAL),
+            Some(to) => self.datagram_route(id, to)?,
+            None => connected.ok_or(Errno::EDESTADDRREQ)?,
+        };
+        if bytes.len() > LONGEST[usize::from(route.remote.is_ipv6())] {
+            return Err(Errno::EMSGSIZE);
+        }
+        if let Some(source) = how.source.filter(|source| !source.is_unspecified()) {
+            let reaches = !source.is_loopback() || route.is_internal();
+            if !self.is_own(source) || !reaches || source.is_ipv6() != route.local.is_ipv6() {
+                return Err(Errno::EINVAL);
+            }
+            route.local.set_ip(source);
+        }
+        let socket = self.datagrams(id);
+        socket.error.take().or(socket.is_shut[1].then_some(Errno::EPIPE)).map_or(Ok(()), Err)?;
+        // The port of a client differs from run to run, so an answer is named by that of the service.
+        let (from, to) = (route.local.port(), route.remote.port());
+        let is_answer = from < FIRST_FREE && to >= FIRST_FREE;
+        let names = names_of(if is_answer { from } else { to });
+        let direction = if is_answer { &names.from } else { &names.to };
+        let length = if how.segment == 0 { usize::MAX } else { how.segment };
+        for part in bytes.chunks(length).chain(bytes.is_empty().then_some(bytes)) {
+            let kind = self.classify(names, part).unwrap_or(direction.data);
+            let is_connected = connected == Some(route);
+            let datagram = Datagram { bytes: part.to_vec(), class: how.class, is_connected };
+            self.send(route, Content::Datagram(datagram), kind, names.plane);
+        }
+        Ok(bytes.len())
+    }
+
+    /// The UDP socket that gets the packets of a route.
+    fn datagrams_at(&self, route: Route) -> Option<ObjectId> {
+        self.receiver(route, |object| match object {
+            Object::Datagrams(socket) => socket.route.is_none_or(|own| own == route),
+            _ => false,
+        })
+    }
+
+    /// Queues a datagram, or drops it if the receive buffer is full.
+    pub(super) fn receive_datagram(&mut self, route: Route, datagram: Datagram) {
+        let Some(id) = self.datagrams_at(route) else {
+            if datagram.is_connected {
+                let names = names_of(route.local.port());
+                self.send(route, Content::Unreachable, names.unreachable, names.plane);
+            }
+            return;
+        };
+        let envelope = Envelope { route, class: datagram.class, arrived: self.wall };
+        let most = self.descriptors.get(id).buffer(RECEIVE_BUFFER);
+        let socket = self.datagrams(id);
+        let size = socket.size + datagram.bytes.len() + OVERHEAD;
+        if size <= most || socket.waiting.is_empty() {
+            socket.size = size;
+            socket.waiting.push_back((envelope, datagram.bytes));
+            self.changed(id);
+        }
+    }
+
+    pub(super) fn receive_refusal(&mut self, route: Route) {
+        if let Some(id) = self.datagrams_at(route)
+            && self.datagrams(id).route.is_some()
+        {
+            self.datagrams(id).error = Some(Errno::ECONNREFUSED);
+            self.changed(id);
+        }
     }
 }

@@ -1,10 +1,64 @@
 //! Sockets, and the packets between nodes.
 
 pub(crate) mod address;
-pub(crate) mod connections;
+mod connections;
 pub(crate) mod datagrams;
-pub(crate) mod http2;
+mod hosts;
 pub(crate) mod kinds;
+pub(crate) mod listeners;
+pub(crate) mod local;
+pub(crate) mod options;
 pub(crate) mod packet;
+mod ports;
+mod protocols;
+mod routing;
+mod segments;
 mod sockets;
 pub(crate) mod streams;
+mod timers;
+mod wire;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+
+use stormglass_machine::{NodeId, Time};
+
+use self::address::Route;
+use self::connections::Connection;
+use self::ports::{Claim, FIRST_FREE};
+use crate::descriptors::ObjectId;
+
+/// The state that all sockets of a node share.
+pub(crate) struct Network {
+    /// The time of this step.
+    now: Time,
+    /// Further names of nodes.
+    names: Vec<(String, NodeId)>,
+    connections: BTreeMap<Route, Connection>,
+    /// The next timer of each TCP socket that has one.
+    timers: BTreeSet<(Time, ObjectId)>,
+    next_port: u16,
+    /// The addresses of connections in `TIME_WAIT`, each with the end of that state.
+    time_wait: BTreeMap<SocketAddr, (Time, Claim)>,
+    /// The second part of data that arrives in two: its socket, its connection and the bytes.
+    rest: Option<(ObjectId, u32, Vec<u8>)>,
+}
+
+impl Network {
+    pub(crate) fn new() -> Network {
+        Network {
+            now: Time::ZERO,
+            names: Vec::new(),
+            connections: BTreeMap::new(),
+            timers: BTreeSet::new(),
+            next_port: FIRST_FREE,
+            time_wait: BTreeMap::new(),
+            rest: None,
+        }
+    }
+
+    /// The state that the next program of the node finds.
+    pub(crate) fn restarted(&self) -> Network {
+        Network { names: self.names.clone(), time_wait: self.time_wait.clone(), ..Network::new() }
+    }
+}

@@ -3,8 +3,12 @@ use std::fmt;
 use stormglass_machine::Kind;
 
 use crate::network::kinds::{StreamFaults, faults_of};
+use crate::network::wire::{self, Content, Notice};
 
 /// A packet on the network between two nodes, whose addresses it lacks.
+///
+/// A datagram from port 0 ends with further fields of the kernel. This is the form of the probes of TCP, and
+/// of the UDP datagrams that are connected, use IPv6 or have a traffic class.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Packet {
     /// Port of the sender.
@@ -81,16 +85,17 @@ impl Packet {
 
     /// The answer of an operating system without a process that uses the port.
     pub fn refusal(&self) -> Option<Packet> {
-        match self.segment {
-            Segment::Reset(_) | Segment::Datagram(_) => None,
-            ref segment => Some(Packet {
-                from: self.to,
-                to: self.from,
-                segment: Segment::Reset(segment.connection()?),
-                kind: "reset",
-                plane: self.plane,
-            }),
-        }
+        let (from, is_v6, content) = wire::head(self);
+        let reset = |connection| (Content::Segment(Segment::Reset(connection)), "reset");
+        let (answer, kind) = match content {
+            Some(Content::Notice(connection, Notice::Connect | Notice::Probe)) => reset(connection),
+            Some(Content::Datagram(datagram)) if datagram.is_connected => {
+                (Content::Unreachable, "unreachable")
+            }
+            None if !matches!(self.segment, Segment::Reset(_)) => reset(self.segment.connection()?),
+            _ => return None,
+        };
+        Some(wire::pack((self.to, from), is_v6, answer, kind, self.plane))
     }
 }
 
@@ -113,8 +118,13 @@ const PRINTED: usize = 200;
 
 impl fmt::Debug for Packet {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let bytes = match &self.segment {
-            Segment::Data { bytes, .. } | Segment::Datagram(bytes) => bytes,
+        let bytes: &[u8] = match &self.segment {
+            Segment::Data { bytes, .. } => bytes,
+            Segment::Datagram(bytes) => match wire::head(self).2 {
+                None => bytes,
+                Some(Content::Datagram(_)) => &bytes[..bytes.len() - wire::TRAILER],
+                Some(_) => return formatter.write_str(self.kind),
+            },
             Segment::Read { bytes, .. } => return write!(formatter, "has read {bytes} bytes"),
             _ => return formatter.write_str(self.kind),
         };

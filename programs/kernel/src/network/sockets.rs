@@ -1,24 +1,55 @@
 //! The operations that all kinds of sockets have.
 
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{SocketAddr, SocketAddrV4};
 use std::time::Duration;
 
-use super::datagrams::Datagrams;
-use super::kinds::names_of;
-use super::streams::{Phase, Stream};
-use crate::descriptors::Object;
-use crate::descriptors::pipes::Pipe;
+use super::address::wildcard;
+use super::datagrams::{Datagrams, Sending};
+use super::ports::local_address;
+use crate::descriptors::{Object, ObjectId};
 use crate::{Errno, Kernel, Result};
+
+impl Object {
+    pub(crate) fn is_socket(&self) -> bool {
+        use Object::{Datagrams, Listener, Local, Stream};
+        matches!(self, Stream(_) | Listener(_) | Datagrams(_) | Local(_))
+    }
+}
+
+/// An address for the functions that know only IPv4.
+pub(super) fn as_v4(address: SocketAddr) -> Result<SocketAddrV4> {
+    match address {
+        SocketAddr::V4(address) => Ok(address),
+        SocketAddr::V6(_) => Err(Errno::EAFNOSUPPORT),
+    }
+}
 
 impl Kernel {
     /// Creates a TCP socket.
     pub fn stream_socket(&mut self) -> Result<i32> {
-        self.open(Object::Stream(Stream::new(names_of(0))))
+        let descriptor = self.open(Object::Null)?;
+        self.renew(self.descriptors.find(descriptor)?, None);
+        Ok(descriptor)
     }
 
     /// Creates a UDP socket.
     pub fn datagram_socket(&mut self) -> Result<i32> {
-        self.open(Object::Datagrams(Datagrams::default()))
+        self.open(Object::Datagrams(Box::<Datagrams>::default()))
+    }
+
+    /// Begins to connect a socket. A TCP connection is open or has failed when the socket is ready
+    /// for writing; until then the error is [`Errno::EINPROGRESS`].
+    pub fn connect(&mut self, descriptor: i32, to: SocketAddrV4) -> Result<()> {
+        self.connect_ip(self.descriptors.find(descriptor)?, to.into())
+    }
+
+    pub(crate) fn connect_ip(&mut self, id: ObjectId, to: SocketAddr) -> Result<()> {
+        match self.descriptors.get(id).object {
+            Object::Stream(_) => self.connect_stream(id, to),
+            Object::Datagrams(_) => self.connect_datagrams(id, Some(to)),
+            Object::Listener(_) => Err(Errno::EISCONN),
+            _ => Err(Errno::ENOTSOCK),
+        }
     }
 
     /// Longest time that reading or writing may wait, if the program has set one.
@@ -45,17 +76,31 @@ impl Kernel {
         Ok(self.descriptors.get(id).options.get(&option).copied())
     }
 
-    /// Keeps the value of an option that has no effect here. Accepted sockets have those of their listener.
+    /// Sets an option of a socket, without a check. Accepted sockets have the options of their listener.
     pub fn set_option(&mut self, descriptor: i32, option: (i32, i32), value: i32) -> Result<()> {
         let id = self.descriptors.find(descriptor)?;
         self.descriptors.get_mut(id).options.insert(option, value);
+        self.apply_options(id);
         Ok(())
     }
 
     /// True for a UDP socket.
     pub fn is_datagrams(&self, descriptor: i32) -> Result<bool> {
-        let id = self.descriptors.find(descriptor)?;
-        Ok(matches!(self.descriptors.get(id).object, Object::Datagrams(_)))
+        Ok(matches!(self.descriptors.object(descriptor)?, Object::Datagrams(_)))
+    }
+
+    /// Sends a datagram, to the connected address if there is no other.
+    pub fn send_to(
+        &mut self,
+        descriptor: i32,
+        bytes: &[u8],
+        to: Option<SocketAddrV4>,
+    ) -> Result<usize> {
+        if !self.is_datagrams(descriptor)? {
+            return self.write(descriptor, bytes);
+        }
+        let how = Sending { to: to.map(SocketAddr::V4), ..Sending::default() };
+        self.send_datagram(self.descriptors.find(descriptor)?, bytes, how)
     }
 
     /// Reads a datagram. Returns its whole length, of which the buffer has the beginning, and its
@@ -66,61 +111,58 @@ impl Kernel {
         into: &mut [u8],
         peek: bool,
     ) -> Result<(usize, Option<SocketAddrV4>)> {
-        let id = self.descriptors.find(descriptor)?;
-        match &mut self.descriptors.get_mut(id).object {
-            Object::Datagrams(socket) => {
-                let (length, from) = socket.read(into, peek)?;
-                Ok((length, Some(from)))
-            }
-            _ => Ok((self.read(descriptor, into, peek)?, None)),
+        if !self.is_datagrams(descriptor)? {
+            return Ok((self.read(descriptor, into, peek)?, None));
         }
+        let id = self.descriptors.find(descriptor)?;
+        let (length, envelope) = self.datagrams(id).read(into, peek)?;
+        Ok((length, as_v4(envelope.route.remote).ok()))
     }
 
     /// Ends one direction of a connection, or both.
     pub fn shut_down(&mut self, descriptor: i32, reading: bool, writing: bool) -> Result<()> {
         let id = self.descriptors.find(descriptor)?;
         match &mut self.descriptors.get_mut(id).object {
-            Object::Stream(stream) => {
-                stream.input.is_shut |= reading;
+            Object::Stream(_) => self.shut_down_stream(id, reading, writing),
+            Object::Listener(_) if reading => self.stop_listening(id),
+            Object::Listener(_) => Ok(()),
+            Object::Datagrams(socket) => {
+                socket.is_shut = [socket.is_shut[0] || reading, socket.is_shut[1] || writing];
+                let result = socket.route.map(drop).ok_or(Errno::ENOTCONN);
                 self.changed(id);
-                if writing { self.end_stream(id) } else { Ok(()) }
+                result
             }
-            &mut Object::Pipe(Pipe { other: Some(other), .. }) if writing => {
-                if let Object::Pipe(pipe) = &mut self.descriptors.get_mut(other).object {
-                    pipe.is_ended = true;
-                }
-                self.changed(other);
+            Object::Local(_) => {
+                self.shut_down_local(id, reading, writing);
                 Ok(())
             }
-            Object::Listener(listener) if reading => {
-                let (local, waiting) =
-                    (Some(listener.local), std::mem::take(&mut listener.waiting));
-                let idle = Stream { local, ..Stream::new(names_of(0)) };
-                self.descriptors.get_mut(id).object = Object::Stream(idle);
-                waiting.into_iter().for_each(|waiting| self.close_object(waiting));
-                self.changed(id);
-                Ok(())
-            }
-            Object::Pipe(_) | Object::Listener(_) => Ok(()),
-            _ => Err(Errno::ENOTCONN),
+            _ => Err(Errno::ENOTSOCK),
         }
     }
 
     /// The address of a socket.
     pub fn local_address(&self, descriptor: i32) -> Result<SocketAddrV4> {
-        let local = self.local_of(self.descriptors.find(descriptor)?)?;
-        Ok(local.unwrap_or(SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 0)))
+        as_v4(self.local_ip(self.descriptors.find(descriptor)?)?)
+    }
+
+    pub(crate) fn local_ip(&self, id: ObjectId) -> Result<SocketAddr> {
+        let open = self.descriptors.get(id);
+        let unbound = open.object.is_socket().then(|| SocketAddr::new(wildcard(open.is_v6()), 0));
+        local_address(&open.object).or(unbound).ok_or(Errno::ENOTSOCK)
     }
 
     /// The address to which a socket is connected.
     pub fn remote_address(&self, descriptor: i32) -> Result<SocketAddrV4> {
-        let id = self.descriptors.find(descriptor)?;
-        let remote = match &self.descriptors.get(id).object {
-            Object::Stream(stream) if stream.phase == Phase::Open => stream.remote,
-            Object::Datagrams(socket) => socket.remote,
+        as_v4(self.remote_ip(self.descriptors.find(descriptor)?)?)
+    }
+
+    pub(crate) fn remote_ip(&self, id: ObjectId) -> Result<SocketAddr> {
+        let route = match &self.descriptors.get(id).object {
+            Object::Stream(stream) if stream.is_connected() => stream.route,
+            Object::Datagrams(socket) => socket.route,
             _ => None,
         };
-        remote.ok_or(Errno::ENOTCONN)
+        route.map(|route| route.remote).ok_or(Errno::ENOTCONN)
     }
 
     /// Returns the pending error of a socket, once.
@@ -128,7 +170,19 @@ impl Kernel {
         let id = self.descriptors.find(descriptor)?;
         Ok(match &mut self.descriptors.get_mut(id).object {
             Object::Stream(stream) => stream.error.take(),
+            Object::Datagrams(socket) => socket.error.take(),
+            Object::Local(socket) => socket.error.take(),
             _ => None,
         })
+    }
+
+    /// Number of bytes that a read of a socket could return now.
+    pub(crate) fn unread(&self, id: ObjectId) -> Result<usize> {
+        match &self.descriptors.get(id).object {
+            Object::Stream(stream) => Ok(stream.unread()),
+            Object::Datagrams(socket) => Ok(socket.unread()),
+            Object::Local(socket) => socket.unread(),
+            _ => Err(Errno::EINVAL),
+        }
     }
 }

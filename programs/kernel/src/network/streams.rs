@@ -1,42 +1,43 @@
-//! TCP sockets that do not listen.
+//! The state of a TCP socket that does not listen.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 
+use super::address::Route;
+use super::kinds::{Names, names_of};
+use super::options::TCP_BUFFER;
+use super::protocols::Dialogue;
+use super::timers::Timers;
 use crate::descriptors::buffer::Buffer;
 use crate::descriptors::epoll::Readiness;
-use crate::network::http2::Http2;
-use crate::network::kinds::{Names, kind_of, kind_of_request, kind_of_response};
 use crate::{Errno, Result};
-
-/// Most bytes that one side writes before the other has read them.
-pub(crate) const WINDOW: u64 = 256 * 1024;
 
 /// A TCP socket.
 pub(crate) struct Stream {
-    pub(crate) local: Option<SocketAddrV4>,
-    pub(crate) remote: Option<SocketAddrV4>,
-    pub(crate) phase: Phase,
+    /// The address that the program has given it.
+    pub(super) bound: Option<SocketAddr>,
+    pub(super) route: Option<Route>,
+    pub(super) phase: Phase,
     /// Identifies the connection, also after a restart that uses its ports again.
-    pub(crate) connection: u32,
-    pub(crate) names: &'static Names,
+    pub(super) connection: u32,
+    pub(super) names: &'static Names,
     /// The socket accepted the connection; the other side asked for it.
-    pub(crate) is_service: bool,
-    pub(crate) error: Option<Errno>,
-    /// The other side has refused the connection, so the socket may connect again.
-    pub(crate) is_refused: bool,
+    pub(super) is_service: bool,
+    /// The acceptance of the other side has arrived.
+    pub(super) is_accepted: bool,
+    /// `connect` or `accept` has told the program that the connection exists.
+    pub(super) is_reported: bool,
     /// The network has forgotten the connection: no packet reaches the other side.
-    pub(crate) is_forgotten: bool,
-    /// The requests that this side writes, if it speaks HTTP/2.
-    pub(crate) http2: Option<Box<Http2>>,
-    /// The name of the latest request to this side.
-    pub(crate) request: Option<&'static str>,
-    pub(crate) input: Input,
-    pub(crate) output: Output,
+    pub(super) is_forgotten: bool,
+    pub(super) error: Option<Errno>,
+    pub(super) dialogue: Dialogue,
+    pub(super) timers: Timers,
+    pub(super) input: Input,
+    pub(super) output: Output,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Phase {
+pub(super) enum Phase {
     /// Not connected yet.
     New,
     /// Asks for a connection.
@@ -44,21 +45,23 @@ pub(crate) enum Phase {
     /// Has accepted it, and waits for the confirmation.
     Accepting,
     Open,
-    /// Reset.
+    /// Reset, refused or timed out.
     Broken,
 }
 
 /// The direction to this node.
 #[derive(Default)]
-pub(crate) struct Input {
+pub(super) struct Input {
     /// Number of the next segment.
     next: u32,
-    /// Segments that came before earlier ones. Nothing is the end.
+    /// Segments that came before earlier ones. `None` is the end.
     early: BTreeMap<u32, Option<Vec<u8>>>,
     buffer: Buffer,
-    is_ended: bool,
+    /// The size of the receive buffer that the other side has been told.
+    pub(super) window: u32,
+    pub(super) is_ended: bool,
     /// The program reads no more.
-    pub(crate) is_shut: bool,
+    pub(super) is_shut: bool,
     /// Number of bytes that the program has read, and that the other side knows of.
     read: u64,
     reported: u64,
@@ -66,101 +69,112 @@ pub(crate) struct Input {
 
 /// The direction from this node.
 #[derive(Default)]
-pub(crate) struct Output {
+pub(super) struct Output {
     /// Number of the next segment.
-    pub(crate) next: u32,
+    pub(super) next: u32,
     written: u64,
     /// Number of bytes that the other side has read, as far as known.
-    pub(crate) read: u64,
-    pub(crate) is_ended: bool,
+    pub(super) read: u64,
+    /// The size of the send buffer, if the program has chosen one.
+    pub(super) buffer: Option<u32>,
+    /// The size of the other side's receive buffer.
+    pub(super) window: u32,
+    pub(super) is_ended: bool,
+    /// It has ended before the other direction, which leads to `TIME_WAIT`.
+    pub(super) has_ended_first: bool,
     /// The last segment, as long as it can take more: step and place among the actions.
-    pub(crate) unsent: Option<(u64, usize)>,
+    pub(super) unsent: Option<(u64, usize)>,
 }
 
 impl Stream {
-    pub(crate) fn new(names: &'static Names) -> Self {
+    pub(super) fn new(bound: Option<SocketAddr>) -> Self {
         Stream {
-            local: None,
-            remote: None,
+            bound,
+            route: None,
             phase: Phase::New,
             connection: 0,
-            names,
+            names: names_of(0),
             is_service: false,
-            error: None,
-            is_refused: false,
+            is_accepted: false,
+            is_reported: false,
             is_forgotten: false,
-            http2: None,
-            request: None,
-            input: Input::default(),
-            output: Output::default(),
+            error: None,
+            dialogue: Dialogue::default(),
+            timers: Timers::default(),
+            input: Input { window: TCP_BUFFER, ..Input::default() },
+            output: Output { window: TCP_BUFFER, ..Output::default() },
         }
     }
 
-    /// Takes a segment, which may come too early or for the second time. Nothing is the end.
-    pub(crate) fn receive(&mut self, nth: u32, bytes: Option<Vec<u8>>) {
-        let input = &mut self.input;
-        if nth < input.next {
+    /// Begins the handshake, on either side.
+    pub(super) fn begin(&mut self, route: Route, number: u32, phase: Phase, names: &'static Names) {
+        (self.route, self.connection, self.phase, self.names) = (Some(route), number, phase, names);
+        self.is_service = phase == Phase::Accepting;
+        self.is_reported = self.is_service;
+    }
+
+    pub(super) fn route(&self) -> Route {
+        self.route.expect("a connection has two sides")
+    }
+
+    /// True if the connection is open in at least one direction.
+    pub(crate) fn is_connected(&self) -> bool {
+        self.phase == Phase::Open && !(self.input.is_ended && self.output.is_ended)
+    }
+
+    /// Takes a segment, which may come too early or for the second time. `None` is the end.
+    pub(super) fn receive(&mut self, nth: u32, mut bytes: Option<Vec<u8>>, kind: &'static str) {
+        if nth < self.input.next {
             return;
         }
-        input.early.insert(nth, bytes);
-        while let Some(segment) = input.early.remove(&input.next) {
-            input.next += 1;
-            match segment {
-                Some(bytes) => input.buffer.push(bytes),
-                None => input.is_ended = true,
+        if self.is_service && bytes.is_some() && kind != self.names.to.data {
+            self.dialogue.request = Some(kind);
+        }
+        if nth > self.input.next {
+            self.input.early.insert(nth, bytes);
+            return;
+        }
+        loop {
+            self.input.next += 1;
+            match bytes {
+                Some(bytes) => self.append(bytes),
+                None => self.input.is_ended = true,
             }
+            let Some(next) = self.input.early.remove(&self.input.next) else { return };
+            bytes = next;
         }
     }
 
     /// True if a segment is the next one, and no later one waits for it.
-    pub(crate) fn is_next(&self, nth: u32) -> bool {
+    pub(super) fn is_next(&self, nth: u32) -> bool {
         nth == self.input.next && self.input.early.is_empty()
     }
 
-    /// Takes bytes that belong to the last segment.
-    pub(crate) fn receive_rest(&mut self, bytes: Vec<u8>) {
+    /// Takes the next bytes of the other side.
+    pub(super) fn append(&mut self, bytes: Vec<u8>) {
+        if self.is_service {
+            self.dialogue.hear(&bytes);
+        }
         self.input.buffer.push(bytes);
     }
 
-    /// Keeps the name of an arriving segment if it begins a new request.
-    pub(crate) fn note_request(&mut self, nth: u32, kind: &'static str) {
-        if self.is_service && nth >= self.input.next && kind != self.names.to.data {
-            self.request = Some(kind);
+    /// The error that a reset leaves.
+    pub(super) fn error_of_reset(&self) -> Option<Errno> {
+        match (self.input.is_ended, self.output.is_ended) {
+            _ if self.phase == Phase::Connecting => Some(Errno::ECONNREFUSED),
+            (true, true) => None,
+            (true, false) => Some(Errno::EPIPE),
+            (false, _) => Some(Errno::ECONNRESET),
         }
     }
 
-    /// The name of data that this side writes next.
-    pub(crate) fn name_of(&mut self, bytes: &[u8]) -> &'static str {
-        if self.output.next == 0 && !self.is_service {
-            self.http2 = Http2::begins(bytes).map(Box::new);
-        }
-        match &mut self.http2 {
-            Some(http2) => match http2.read(bytes) {
-                Some(request) => kind_of_request(self.names, &request),
-                None => self.names.to.data,
-            },
-            None if self.is_service => kind_of_response(self.names, self.request, bytes),
-            None => kind_of(self.names, bytes),
-        }
-    }
-
-    /// Breaks the connection, since the other side has reset it.
-    pub(crate) fn reset(&mut self) {
-        self.is_refused = self.phase == Phase::Connecting;
-        self.error = Some(match self.phase {
-            Phase::Connecting => Errno::ECONNREFUSED,
-            _ if self.input.is_ended && !self.output.is_ended => Errno::EPIPE,
-            _ => Errno::ECONNRESET,
-        });
-        self.phase = Phase::Broken;
-    }
-
-    pub(crate) fn has_unread(&self) -> bool {
-        !self.input.buffer.is_empty()
+    /// Number of bytes that wait to be read.
+    pub(crate) fn unread(&self) -> usize {
+        self.input.buffer.len()
     }
 
     /// Reads bytes. Returns their number; 0 is the end.
-    pub(crate) fn read(&mut self, into: &mut [u8], peek: bool) -> Result<usize> {
+    pub(super) fn read(&mut self, into: &mut [u8], peek: bool) -> Result<usize> {
         let Input { buffer, is_ended, is_shut, read, .. } = &mut self.input;
         if !buffer.is_empty() {
             if peek {
@@ -183,31 +197,34 @@ impl Stream {
     }
 
     /// The number of bytes that this side has read, if the other side should learn it.
-    pub(crate) fn report_read(&mut self) -> Option<u64> {
-        let Input { read, reported, .. } = &mut self.input;
-        let is_due = *read - *reported >= WINDOW / 2;
-        is_due.then(|| {
+    pub(super) fn report_read(&mut self) -> Option<u64> {
+        let Input { read, reported, window, .. } = &mut self.input;
+        // The network may have lost the notice of a larger buffer.
+        let is_due = *read - *reported >= u64::from(TCP_BUFFER.min(*window));
+        (is_due && self.phase == Phase::Open).then(|| {
             *reported = *read;
             *read
         })
     }
 
     /// The number of these bytes that can be written now. Counts them as written.
-    pub(crate) fn write(&mut self, length: usize) -> Result<usize> {
+    pub(super) fn write(&mut self, length: usize) -> Result<usize> {
         match self.phase {
-            Phase::New => return Err(Errno::ENOTCONN),
             Phase::Connecting | Phase::Accepting => return Err(Errno::EAGAIN),
-            Phase::Broken => return Err(self.error.take().unwrap_or(Errno::EPIPE)),
-            Phase::Open if self.output.is_ended => return Err(Errno::EPIPE),
-            Phase::Open => {}
+            Phase::Open if !self.output.is_ended => {}
+            _ => return Err(self.error.take().unwrap_or(Errno::EPIPE)),
         }
-        let count = (length as u64).min(self.room());
+        let most = self.output.buffer.map_or(u64::MAX, u64::from);
+        let count = (length as u64).min(self.room()).min(most);
         self.output.written += count;
         if count == 0 && length > 0 { Err(Errno::EAGAIN) } else { Ok(count as usize) }
     }
 
-    fn room(&self) -> u64 {
-        WINDOW.saturating_sub(self.output.written.saturating_sub(self.output.read))
+    /// Number of bytes that the buffers of both sides still take.
+    pub(super) fn room(&self) -> u64 {
+        let Output { buffer, window, written, read, .. } = self.output;
+        let size = u64::from(buffer.unwrap_or(TCP_BUFFER)) + u64::from(window);
+        size.saturating_sub(written.saturating_sub(read))
     }
 
     pub(crate) fn readiness(&self) -> Readiness {
@@ -223,8 +240,8 @@ impl Stream {
                     | Readiness::ERR.when(self.error.is_some())
             }
             Phase::Open => {
-                Readiness::IN.when(self.has_unread() || ended)
-                    | Readiness::OUT.when(self.room() > 0)
+                Readiness::IN.when(self.unread() > 0 || ended)
+                    | Readiness::OUT.when(self.room() > 0 || self.output.is_ended)
                     | Readiness::RDHUP.when(ended)
                     | Readiness::HUP.when(ended && self.output.is_ended)
             }
@@ -235,25 +252,24 @@ impl Stream {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::network::kinds::names_of;
 
     #[test]
     fn segments_are_put_in_order_and_repeated_ones_ignored() {
-        let mut stream = Stream { phase: Phase::Open, ..Stream::new(names_of(1)) };
-        stream.receive(1, Some(b"cd".to_vec()));
-        stream.receive(2, None);
+        let mut stream = Stream { phase: Phase::Open, ..Stream::new(None) };
+        stream.receive(1, Some(b"cd".to_vec()), "");
+        stream.receive(2, None, "");
         let mut read = [0; 8];
         assert_eq!(stream.read(&mut read, false), Err(Errno::EAGAIN));
-        stream.receive(0, Some(b"ab".to_vec()));
-        stream.receive(1, Some(b"cd".to_vec()));
+        stream.receive(0, Some(b"ab".to_vec()), "");
+        stream.receive(1, Some(b"cd".to_vec()), "");
         assert_eq!((stream.read(&mut read, false), &read[..4]), (Ok(4), &b"abcd"[..]));
         assert_eq!(stream.read(&mut read, false), Ok(0));
     }
 
     #[test]
     fn a_writer_waits_for_a_reader_that_is_slow() {
-        let mut stream = Stream { phase: Phase::Open, ..Stream::new(names_of(1)) };
-        assert_eq!(stream.write(usize::MAX), Ok(WINDOW as usize));
+        let mut stream = Stream { phase: Phase::Open, ..Stream::new(None) };
+        assert_eq!(stream.write(usize::MAX), Ok(256 * 1024));
         assert_eq!(stream.write(1), Err(Errno::EAGAIN));
         assert!((stream.readiness() & Readiness::OUT).is_none());
         stream.output.read = 100;

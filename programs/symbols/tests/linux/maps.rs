@@ -42,7 +42,8 @@ fn read(file: &File, at: usize) -> [char; 3] {
 fn a_shared_map_and_its_file_have_the_same_bytes() {
     same(|seen: &Seen| {
         let file = create(3);
-        let (all, last) = (map(&file, 0..3, BOTH, MAP_SHARED), map(&file, 2..3, PROT_READ, MAP_SHARED));
+        let (all, last) =
+            (map(&file, 0..3, BOTH, MAP_SHARED), map(&file, 2..3, PROT_READ, MAP_SHARED));
         store(all, 2 * PAGE, 'X');
         file.write_all_at(b"Y", 2 * PAGE as u64 + 1).unwrap();
         see!(seen, (read(&file, 2 * PAGE), load(last, 0), load(last, 1), load(all, PAGE)));
@@ -93,7 +94,10 @@ fn a_map_outlives_its_name_and_its_descriptor() {
         store(all, 2 * PAGE, 'X');
         see!(seen, sys!(SYS_munmap, all + PAGE as i64, PAGE));
         see!(seen, sys!(SYS_msync, all, PAGE, libc::MS_SYNC));
-        see!(seen, sys!(SYS_mmap, all, PAGE, BOTH, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) == all);
+        see!(
+            seen,
+            sys!(SYS_mmap, all, PAGE, BOTH, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1i64, 0) == all
+        );
         let other = map(&create(1), 0..1, BOTH, MAP_SHARED);
         see!(seen, (load(all, 0), load(all, 2 * PAGE), load(all, 2 * PAGE + 1), load(other, 0)));
     });
@@ -128,16 +132,27 @@ fn wrong_maps_fail() {
     same(|seen: &Seen| {
         let (file, reading) = (create(1), File::open("f").unwrap());
         see!(seen, map(&reading, 0..1, BOTH, MAP_SHARED));
-        see!(seen, map(&OpenOptions::new().write(true).open("f").unwrap(), 0..1, PROT_READ, MAP_PRIVATE));
+        see!(
+            seen,
+            map(&OpenOptions::new().write(true).open("f").unwrap(), 0..1, PROT_READ, MAP_PRIVATE)
+        );
         see!(seen, map(&File::open(".").unwrap(), 0..1, PROT_READ, MAP_SHARED));
         see!(seen, (map(&file, 0..0, BOTH, MAP_SHARED), map(&file, 0..1, BOTH, 0)));
         see!(seen, sys!(SYS_mmap, 0, PAGE, BOTH, MAP_SHARED, file.as_raw_fd(), 1));
-        see!(seen, sys!(SYS_mmap, 0, PAGE, BOTH, MAP_SHARED, -1, 0));
+        see!(seen, sys!(SYS_mmap, 0, PAGE, BOTH, MAP_SHARED, -1i64, 0));
         let read_only = map(&reading, 0..1, PROT_READ, MAP_SHARED);
         see!(seen, sys!(SYS_mprotect, read_only, PAGE, BOTH));
         see!(seen, sys!(SYS_msync, read_only + 1, PAGE, libc::MS_SYNC));
         see!(seen, sys!(SYS_msync, read_only, PAGE, libc::MS_SYNC | libc::MS_ASYNC));
-        see!(seen, [libc::MADV_RANDOM, libc::MADV_FREE, -1].map(|advice| sys!(SYS_madvise, read_only, PAGE, advice)));
+        see!(
+            seen,
+            [libc::MADV_RANDOM, libc::MADV_FREE, -1].map(|advice| sys!(
+                SYS_madvise,
+                read_only,
+                PAGE,
+                advice
+            ))
+        );
     });
 }
 
@@ -153,11 +168,14 @@ fn a_file_of_the_system_is_mapped() {
 fn shared_memory_begins_with_zeros() {
     same(|seen: &Seen| {
         for _ in 0..2 {
-            let first = sys!(SYS_mmap, 0, PAGE, BOTH, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+            let first = sys!(SYS_mmap, 0, PAGE, BOTH, MAP_SHARED | MAP_ANONYMOUS, -1i64, 0);
             let second = sys!(SYS_mremap, first, 0, PAGE, libc::MREMAP_MAYMOVE);
             see!(seen, load(first, 0));
             store(first, 0, 'X');
-            see!(seen, (sys!(SYS_munmap, first, PAGE), load(second, 0), sys!(SYS_munmap, second, PAGE)));
+            see!(
+                seen,
+                (sys!(SYS_munmap, first, PAGE), load(second, 0), sys!(SYS_munmap, second, PAGE))
+            );
         }
     });
 }

@@ -29,7 +29,13 @@ mod descriptors;
 mod futexes;
 mod identity;
 mod maps;
+mod net;
+mod polls;
+mod sequences;
 mod signals;
+mod tcp;
 mod time;
+mod udp;
+mod unix;
 
 pub(crate) use harness::{Seen, as_node, or_errno, same};

@@ -4,7 +4,6 @@ mod computer;
 mod processes;
 
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
 
 use super::lower::{Body, Device};
 use crate::Kernel;
@@ -112,11 +111,7 @@ impl Kernel {
     }
 
     fn hosts_file(&self) -> String {
-        let mut lines = String::from("127.0.0.1 localhost\n");
-        for node in (0..self.nodes).map(stormglass_machine::NodeId) {
-            writeln!(lines, "{} node-{}", crate::address_of(node), node.0).expect("a text grows");
-        }
-        lines
+        self.hosts().into_iter().map(|(name, ip)| format!("{ip} {name}\n")).collect()
     }
 }
 

@@ -3,10 +3,11 @@
 use httlib_hpack::Decoder;
 
 /// The first bytes of a client.
-const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+pub(super) const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
 /// Length of a frame's head.
 const HEAD: usize = 9;
+const DATA: u8 = 0;
 const HEADERS: u8 = 1;
 const CONTINUATION: u8 = 9;
 const END_HEADERS: u8 = 0x4;
@@ -33,6 +34,7 @@ pub(crate) struct Http2 {
 /// A request.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Request {
+    pub(crate) stream: u32,
     pub(crate) method: Vec<u8>,
     pub(crate) path: Vec<u8>,
 }
@@ -48,21 +50,20 @@ impl Http2 {
         })
     }
 
-    /// Reads the next bytes. Returns the first request that is complete with them.
-    pub(crate) fn read(&mut self, mut bytes: &[u8]) -> Option<Request> {
-        let mut first = None;
+    /// Reads the next bytes. Passes each request that is complete with them to `found`.
+    pub(crate) fn read(&mut self, mut bytes: &[u8], mut found: impl FnMut(Request)) {
         loop {
             let skipped = self.skip.min(bytes.len());
             self.skip -= skipped;
             bytes = &bytes[skipped..];
             if bytes.is_empty() {
-                return first;
+                return;
             }
             let missing = (HEAD - self.rest.len().min(HEAD)).min(bytes.len());
             self.rest.extend_from_slice(&bytes[..missing]);
             bytes = &bytes[missing..];
             if self.rest.len() < HEAD {
-                return first;
+                return;
             }
             let length = u32::from_be_bytes([0, self.rest[0], self.rest[1], self.rest[2]]) as usize;
             let (kind, flags) = (self.rest[3], self.rest[4]);
@@ -75,13 +76,14 @@ impl Http2 {
             self.rest.extend_from_slice(&bytes[..missing]);
             bytes = &bytes[missing..];
             if self.rest.len() < HEAD + length {
-                return first;
+                return;
             }
             let frame = std::mem::take(&mut self.rest);
             self.block.extend_from_slice(headers_in(&frame[HEAD..], kind, flags));
-            if flags & END_HEADERS != 0 {
-                let request = self.request();
-                first = first.or(request);
+            if flags & END_HEADERS != 0
+                && let Some(request) = self.request()
+            {
+                found(Request { stream: stream_of(&frame), ..request });
             }
         }
     }
@@ -101,6 +103,21 @@ impl Http2 {
             }
         }
         (!request.path.is_empty()).then_some(request)
+    }
+}
+
+fn stream_of(frame: &[u8]) -> u32 {
+    u32::from_be_bytes([frame[5], frame[6], frame[7], frame[8]])
+}
+
+/// The stream of the first response in bytes that begin with a frame.
+pub(super) fn answered_stream(mut bytes: &[u8]) -> Option<u32> {
+    loop {
+        let head = bytes.first_chunk::<HEAD>()?;
+        if matches!(head[3], DATA | HEADERS) {
+            return Some(stream_of(head));
+        }
+        bytes = bytes.get(HEAD + u32::from_be_bytes([0, head[0], head[1], head[2]]) as usize..)?;
     }
 }
 
@@ -194,9 +211,9 @@ mod tests {
         .concat();
         for length in [1, 2, 7, 60, all.len()] {
             let mut connection = Http2::begins(PREFACE).unwrap();
-            let found: Vec<_> =
-                all.chunks(length).filter_map(|part| connection.read(part)).collect();
-            assert_eq!(found.len(), if length == all.len() { 1 } else { 2 }, "{length}");
+            let mut found = Vec::new();
+            all.chunks(length).for_each(|part| connection.read(part, |it| found.push(it)));
+            assert_eq!(found.len(), 2, "{length}");
             assert!(found.iter().all(|request| request.path == b"/log.Raft/Append"));
         }
         assert!(Http2::begins(b"GET / HTTP/1.1\r\n").is_none());

@@ -1,0 +1,106 @@
+//! Reads and writes the addresses of sockets.
+
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+
+use libc::{AF_INET, AF_INET6, AF_NETLINK, AF_UNIX, AF_UNSPEC};
+
+use super::Socket;
+use crate::calls::Call;
+use crate::{Errno, Result};
+
+/// Size of `sockaddr_storage`.
+const LONGEST: usize = 128;
+/// Size of `sockaddr_un`.
+const LONGEST_LOCAL: usize = 110;
+
+pub(super) enum Address {
+    /// An IPv4 address is never in its IPv6 form.
+    Ip(SocketAddr),
+    /// A path, an abstract name with its leading zero, or no name.
+    Local(Vec<u8>),
+    /// A process, or 0 for the kernel.
+    Netlink(i32),
+    Unspecified,
+}
+
+/// An address as IPv6 sockets show it.
+pub(super) fn mapped(ip: IpAddr) -> Ipv6Addr {
+    match ip {
+        IpAddr::V4(ip) => ip.to_ipv6_mapped(),
+        IpAddr::V6(ip) => ip,
+    }
+}
+
+impl Call<'_> {
+    /// Reads an address that the program passes for a socket.
+    pub(super) fn address(&mut self, socket: Socket, at: u64, length: u32) -> Result<Address> {
+        let (mut bytes, length) = ([0; LONGEST], length as usize);
+        let given = bytes.get_mut(..length).filter(|_| length >= 2).ok_or(Errno::EINVAL)?;
+        self.memory.read(at, given)?;
+        let family = i32::from(u16::from_le_bytes([bytes[0], bytes[1]]));
+        let port = u16::from_be_bytes([bytes[2], bytes[3]]);
+        let ip = |ip: IpAddr| Ok(Address::Ip(SocketAddr::new(ip.to_canonical(), port)));
+        match (socket.family, family) {
+            (_, AF_UNSPEC) => Ok(Address::Unspecified),
+            (AF_INET | AF_INET6, AF_INET)
+                if length >= 16 && (socket.family == family || socket.is_udp()) =>
+            {
+                ip(IpAddr::from([bytes[4], bytes[5], bytes[6], bytes[7]]))
+            }
+            (AF_INET6, AF_INET6) if length >= 24 => {
+                ip(IpAddr::from(std::array::from_fn::<u8, 16, _>(|nth| bytes[8 + nth])))
+            }
+            (AF_INET, _) if length >= 16 => Err(Errno::EAFNOSUPPORT),
+            (AF_INET6, _) if length >= 24 => Err(Errno::EAFNOSUPPORT),
+            (AF_UNIX, AF_UNIX) if length <= LONGEST_LOCAL => {
+                Ok(Address::Local(match &bytes[2..length] {
+                    name @ [0, ..] => name.to_vec(),
+                    path => path.iter().copied().take_while(|byte| *byte != 0).collect(),
+                }))
+            }
+            (AF_NETLINK, AF_NETLINK) if length >= 12 => Ok(Address::Netlink(0)),
+            _ => Err(Errno::EINVAL),
+        }
+    }
+
+    /// Writes as much of an address as fits the length at `length_at`, and replaces that by the whole length.
+    pub(super) fn put_address(
+        &mut self,
+        socket: Socket,
+        address: Option<&Address>,
+        to: u64,
+        length_at: u64,
+    ) -> Result<()> {
+        let room =
+            usize::try_from(self.memory.get::<i32>(length_at)?).map_err(|_| Errno::EINVAL)?;
+        let mut bytes = [0; LONGEST];
+        bytes[0] = socket.family as u8;
+        let length = match address {
+            None | Some(Address::Unspecified) => 0,
+            Some(Address::Ip(address)) => {
+                bytes[2..4].copy_from_slice(&address.port().to_be_bytes());
+                let octets = mapped(address.ip()).octets();
+                if socket.family == AF_INET {
+                    bytes[4..8].copy_from_slice(&octets[12..]);
+                    16
+                } else {
+                    bytes[8..24].copy_from_slice(&octets);
+                    28
+                }
+            }
+            Some(Address::Local(name)) => {
+                bytes[2..][..name.len()].copy_from_slice(name);
+                // A path ends with a zero.
+                2 + name.len() + usize::from(name.first().is_some_and(|byte| *byte != 0))
+            }
+            Some(Address::Netlink(process)) => {
+                bytes[4..8].copy_from_slice(&process.to_le_bytes());
+                12
+            }
+        };
+        if length.min(room) > 0 {
+            self.memory.write(to, &bytes[..length.min(room)])?;
+        }
+        self.memory.put(length_at, length as i32)
+    }
+}

@@ -1,0 +1,64 @@
+//! The options of sockets that have an effect, by their levels and names on Linux.
+
+use crate::descriptors::Open;
+
+pub(crate) type Name = (i32, i32);
+
+pub(crate) const REUSE_ADDRESS: Name = (1, 2);
+pub(crate) const SEND_BUFFER: Name = (1, 7);
+pub(crate) const RECEIVE_BUFFER: Name = (1, 8);
+pub(crate) const KEEP_ALIVE: Name = (1, 9);
+/// In seconds. Negative if it is off.
+pub(crate) const LINGER: Name = (1, 13);
+pub(crate) const REUSE_PORT: Name = (1, 15);
+/// Set for the families other than IPv4 and Unix.
+pub(crate) const FAMILY: Name = (1, 39);
+pub(crate) const KEEP_IDLE: Name = (6, 4);
+pub(crate) const KEEP_INTERVAL: Name = (6, 5);
+pub(crate) const KEEP_COUNT: Name = (6, 6);
+pub(crate) const SYN_COUNT: Name = (6, 7);
+pub(crate) const USER_TIMEOUT: Name = (6, 18);
+pub(crate) const V6_ONLY: Name = (41, 26);
+
+/// The [`FAMILY`] of IPv6.
+const V6: i32 = 10;
+
+/// Default size of the buffers of UDP and Unix sockets.
+pub(crate) const BUFFER: u32 = 212_992;
+/// Default size of the buffers of TCP.
+pub(crate) const TCP_BUFFER: u32 = 128 * 1024;
+/// Bytes of a buffer that a message occupies besides its data.
+pub(super) const OVERHEAD: usize = 768;
+
+/// The value of an option that the program has not set.
+pub(crate) fn default_of(name: Name) -> Option<u32> {
+    match name {
+        KEEP_IDLE => Some(7200),
+        KEEP_INTERVAL => Some(75),
+        KEEP_COUNT => Some(9),
+        SYN_COUNT => Some(6),
+        _ => None,
+    }
+}
+
+impl Open {
+    /// The value of an option, unless it is off or unset.
+    pub(crate) fn option(&self, name: Name) -> Option<u32> {
+        let set = self.options.get(&name).and_then(|value| u32::try_from(*value).ok());
+        set.filter(|value| *value > 0).or_else(|| default_of(name))
+    }
+
+    pub(crate) fn is_on(&self, name: Name) -> bool {
+        self.option(name).is_some()
+    }
+
+    /// True for a socket of IPv6.
+    pub(crate) fn is_v6(&self) -> bool {
+        self.options.get(&FAMILY) == Some(&V6)
+    }
+
+    /// The size of a buffer of a UDP or Unix socket.
+    pub(super) fn buffer(&self, name: Name) -> usize {
+        self.option(name).unwrap_or(BUFFER) as usize
+    }
+}

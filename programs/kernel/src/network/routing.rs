@@ -1,0 +1,128 @@
+//! Sends packets, and hands those that arrive to their sockets.
+
+use std::net::SocketAddr;
+
+use stormglass_machine::NodeId;
+
+use super::address::{Route, ip_of, node_of};
+use super::connections::Connection;
+use super::wire::{self, Content};
+use crate::descriptors::{Object, ObjectId};
+use crate::{Action, Kernel, Packet, Segment};
+
+impl Kernel {
+    /// Takes a packet from another node.
+    pub fn deliver(&mut self, from: NodeId, packet: Packet) {
+        let (route, kind) = (self.route_of(from, &packet), packet.kind);
+        self.receive(route, wire::unpack(packet), kind);
+    }
+
+    /// Resets the connection of a packet that arrives, on both sides.
+    pub fn reset(&mut self, from: NodeId, packet: &Packet) {
+        if let Some((id, _)) = self.connection_of(from, packet) {
+            self.abort(id);
+        }
+    }
+
+    /// Lets the network forget the connection of a packet that arrives. Neither side learns it.
+    pub fn forget(&mut self, from: NodeId, packet: &Packet) {
+        if let Some((id, _)) = self.connection_of(from, packet) {
+            self.stream(id).is_forgotten = true;
+        }
+    }
+
+    /// Takes the first part of the data in a packet. The rest follows with
+    /// [`deliver_rest`](Kernel::deliver_rest).
+    pub fn deliver_part(&mut self, from: NodeId, mut packet: Packet) {
+        let owner = self.connection_of(from, &packet);
+        if let (Some((id, connection)), Segment::Data { nth, bytes, .. }) =
+            (owner, &mut packet.segment)
+            && self.stream(id).is_next(*nth)
+            && bytes.len() > 1
+        {
+            self.network.rest = Some((id, connection, bytes.split_off(bytes.len() / 2)));
+        }
+        self.deliver(from, packet);
+    }
+
+    /// Takes the second part of data that arrives in two. False if there is none.
+    pub fn deliver_rest(&mut self) -> bool {
+        let Some((id, connection, bytes)) = self.network.rest.take() else { return false };
+        // The program may have closed the connection.
+        if let Some(Object::Stream(stream)) = self.descriptors.object_mut(id)
+            && stream.connection == connection
+        {
+            stream.append(bytes);
+            self.changed(id);
+        }
+        true
+    }
+
+    /// Takes back a packet that was never sent, since the process has crashed before.
+    pub fn take_back(&mut self, to: NodeId, packet: &Packet) {
+        let Some(connection) = packet.segment.connection() else { return };
+        let is_v6 = wire::head(packet).1;
+        let route = Route {
+            remote: SocketAddr::new(ip_of(to, is_v6), packet.to),
+            local: SocketAddr::new(ip_of(self.node(), is_v6), packet.from),
+        };
+        let Some(Connection::Open(id)) = self.network.connections.get(&route).copied() else {
+            // The program was closing it.
+            if let Segment::End { .. } | Segment::Reset(_) = packet.segment {
+                self.refuse(route, connection);
+            }
+            return;
+        };
+        let stream = self.stream(id);
+        if let Segment::Data { nth, .. } | Segment::End { nth, .. } = packet.segment
+            && stream.connection == connection
+        {
+            stream.output.next = stream.output.next.min(nth);
+            stream.output.is_ended = false;
+        }
+    }
+
+    /// The route of a packet that arrives.
+    fn route_of(&self, from: NodeId, packet: &Packet) -> Route {
+        let (port, is_v6, _) = wire::head(packet);
+        Route {
+            remote: SocketAddr::new(ip_of(from, is_v6), port),
+            local: SocketAddr::new(ip_of(self.node(), is_v6), packet.to),
+        }
+    }
+
+    /// The open connection of a packet that arrives.
+    fn connection_of(&mut self, from: NodeId, packet: &Packet) -> Option<(ObjectId, u32)> {
+        let connection = packet.segment.connection()?;
+        match self.connection_at(self.route_of(from, packet), connection)? {
+            Connection::Open(id) => Some((id, connection)),
+            Connection::Closed { .. } => None,
+        }
+    }
+
+    fn receive(&mut self, route: Route, content: Content, kind: &'static str) {
+        match content {
+            Content::Segment(segment) => self.receive_segment(route, segment, kind),
+            Content::Notice(connection, notice) => self.receive_notice(route, connection, notice),
+            Content::Datagram(datagram) => self.receive_datagram(route, datagram),
+            Content::Unreachable => self.receive_refusal(route),
+        }
+    }
+
+    /// Sends a message. One to this node arrives at once.
+    pub(super) fn send(
+        &mut self,
+        route: Route,
+        content: Content,
+        kind: &'static str,
+        plane: &'static str,
+    ) {
+        if route.is_internal() {
+            return self.receive(route.reversed(), content, kind);
+        }
+        let to = node_of(route.remote.ip()).expect("the address was checked");
+        let ports = (route.local.port(), route.remote.port());
+        let packet = wire::pack(ports, route.remote.is_ipv6(), content, kind, plane);
+        self.actions.push(Action::Send { to, packet });
+    }
+}

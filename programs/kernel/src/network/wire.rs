@@ -1,0 +1,110 @@
+//! Converts the messages between two kernels to packets, and back.
+//!
+//! A message that is no plain [`Segment`] travels as a datagram from port 0, with a trailer: its type, its family,
+//! its true port, a connection and a value. The network does not retransmit such a packet.
+
+use super::packet::{Packet, Segment};
+
+/// Length of the trailer.
+pub(super) const TRAILER: usize = 12;
+
+/// A message between two kernels.
+pub(super) enum Content {
+    /// A segment of TCP.
+    Segment(Segment),
+    /// A message about a TCP connection that the network may lose.
+    Notice(u32, Notice),
+    Datagram(Datagram),
+    /// No socket takes the datagrams of a connected one.
+    Unreachable,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Notice {
+    /// Repeats [`Segment::Connect`].
+    Connect,
+    /// Asks whether the connection still exists.
+    Probe,
+    /// Answers a probe.
+    Alive,
+    /// States the size of the sender's receive buffer.
+    Window(u32),
+}
+
+#[derive(Default)]
+pub(super) struct Datagram {
+    pub(super) bytes: Vec<u8>,
+    /// The traffic class, with the bits of ECN.
+    pub(super) class: u8,
+    /// The sender is connected, and so learns of a refusal.
+    pub(super) is_connected: bool,
+}
+
+/// The number of a new connection. Its lowest bit is its family.
+pub(super) fn connection_number(random: u32, is_v6: bool) -> u32 {
+    random & !1 | u32::from(is_v6)
+}
+
+pub(super) fn pack(
+    (from, to): (u16, u16),
+    is_v6: bool,
+    content: Content,
+    kind: &'static str,
+    plane: &'static str,
+) -> Packet {
+    let (mut bytes, tag, connection, value) = match content {
+        Content::Segment(segment) => return Packet { from, to, segment, kind, plane },
+        Content::Datagram(Datagram { bytes, class: 0, is_connected: false }) if !is_v6 => {
+            return Packet { from, to, segment: Segment::Datagram(bytes), kind, plane };
+        }
+        Content::Datagram(Datagram { bytes, class, is_connected }) => {
+            (bytes, 0, u32::from(is_connected), class.into())
+        }
+        Content::Unreachable => (Vec::new(), 1, 0, 0),
+        Content::Notice(connection, Notice::Connect) => (Vec::new(), 2, connection, 0),
+        Content::Notice(connection, Notice::Probe) => (Vec::new(), 3, connection, 0),
+        Content::Notice(connection, Notice::Alive) => (Vec::new(), 4, connection, 0),
+        Content::Notice(connection, Notice::Window(size)) => (Vec::new(), 5, connection, size),
+    };
+    bytes.reserve_exact(TRAILER);
+    bytes.extend([tag, is_v6.into()]);
+    bytes.extend(from.to_le_bytes());
+    bytes.extend([connection, value].into_iter().flat_map(u32::to_le_bytes));
+    Packet { from: 0, to, segment: Segment::Datagram(bytes), kind, plane }
+}
+
+/// The sender's port, whether the family is IPv6, and the content of the trailer if there is one.
+pub(super) fn head(packet: &Packet) -> (u16, bool, Option<Content>) {
+    let trailer = match &packet.segment {
+        Segment::Datagram(bytes) if packet.from == 0 => bytes.last_chunk::<TRAILER>(),
+        _ => None,
+    };
+    let Some(&[tag, family, low, high, a, b, c, d, e, f, g, h]) = trailer else {
+        let is_v6 = packet.segment.connection().is_some_and(|number| number & 1 == 1);
+        return (packet.from, is_v6, None);
+    };
+    let [connection, value] = [[a, b, c, d], [e, f, g, h]].map(u32::from_le_bytes);
+    let content = match tag {
+        0 => Content::Datagram(Datagram { bytes: Vec::new(), class: e, is_connected: a != 0 }),
+        1 => Content::Unreachable,
+        2 => Content::Notice(connection, Notice::Connect),
+        3 => Content::Notice(connection, Notice::Probe),
+        4 => Content::Notice(connection, Notice::Alive),
+        _ => Content::Notice(connection, Notice::Window(value)),
+    };
+    (u16::from_le_bytes([low, high]), family != 0, Some(content))
+}
+
+pub(super) fn unpack(packet: Packet) -> Content {
+    match (head(&packet).2, packet.segment) {
+        (Some(Content::Datagram(datagram)), Segment::Datagram(mut bytes)) => {
+            bytes.truncate(bytes.len() - TRAILER);
+            Content::Datagram(Datagram { bytes, ..datagram })
+        }
+        (Some(content), _) => content,
+        (None, Segment::Datagram(bytes)) => {
+            Content::Datagram(Datagram { bytes, ..Datagram::default() })
+        }
+        (None, segment) => Content::Segment(segment),
+    }
+}
