@@ -65,7 +65,7 @@ impl Kernel {
     #[must_use]
     pub fn with_requests(mut self) -> Self {
         let end = |other, access| {
-            Object::Pipe(Pipe { buffer: Buffer::default(), other, is_ended: false, access })
+            Object::Pipe(Pipe { buffer: Buffer::default(), other, access })
         };
         let writing = self.descriptors.add(end(None, O_WRONLY));
         let reading = self.descriptors.add(end(Some(writing), O_RDONLY));
