@@ -22,11 +22,13 @@ core::arch::global_asm!(
     .long 1, 5
     .quad 0, 0, 0, .Lend - .Lstart, .Lend - .Lstart, 4096
     .long 2, 4
-    .quad .Ldynamic - .Lstart, .Ldynamic - .Lstart, .Ldynamic - .Lstart, 112, 112, 8
+    .quad .Ldynamic - .Lstart, .Ldynamic - .Lstart, .Ldynamic - .Lstart, 160, 160, 8
 .Ldynamic:
-    // DT_HASH, DT_STRTAB, DT_SYMTAB, DT_STRSZ, DT_SYMENT, DT_SONAME and DT_NULL.
+    // DT_HASH, DT_STRTAB, DT_SYMTAB, DT_STRSZ, DT_SYMENT and DT_SONAME.
     .quad 4, .Lhash - .Lstart, 5, .Lnames - .Lstart, 6, .Lsymbols - .Lstart
-    .quad 10, .Lnames_end - .Lnames, 11, 24, 14, .Lname - .Lnames, 0, 0
+    .quad 10, .Lnames_end - .Lnames, 11, 24, 14, .Lname - .Lnames
+    // DT_VERSYM, DT_VERDEF, DT_VERDEFNUM and DT_NULL.
+    .quad 0x6ffffff0, .Lsymbol_versions - .Lstart, 0x6ffffffc, .Lversions - .Lstart, 0x6ffffffd, 2, 0, 0
 .Lsymbols:
     .quad 0, 0, 0
     .irp function, clock_gettime, gettimeofday, time
@@ -38,9 +40,18 @@ core::arch::global_asm!(
 .Lhash:
     // One bucket, whose chain has all symbols.
     .long 1, 4, 1, 0, 2, 3, 0
+.Lversions:
+    // The library itself, and the version of its symbols. Each has the ELF hash of its name.
+    .short 1, 1, 1, 1
+    .long 0x0deebfa1, 20, 28, .Lname - .Lnames, 0
+    .short 1, 0, 2, 1
+    .long 0x03ae75f6, 20, 0, .Lversion - .Lnames, 0
+.Lsymbol_versions:
+    .short 0, 2, 2, 2
 .Lnames:
     .byte 0
 .Lname: .asciz "linux-vdso.so.1"
+.Lversion: .asciz "LINUX_2.6"
 .Lname_clock_gettime: .asciz "__vdso_clock_gettime"
 .Lname_gettimeofday: .asciz "__vdso_gettimeofday"
 .Lname_time: .asciz "__vdso_time"
