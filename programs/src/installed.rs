@@ -17,8 +17,8 @@ use crate::{Executable, Node};
 /// The `PATH` of a node, as in a container.
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-/// The folders beside a `bin` from which its programs load their parts.
-const BESIDE_BIN: [&str; 4] = ["lib", "lib64", "libexec", "share"];
+/// The entries beside a folder `bin` from which its programs load their parts.
+const BESIDE_BIN: [&str; 6] = ["conf", "lib", "lib64", "libexec", "pyvenv.cfg", "share"];
 
 /// Given files, by their absolute paths in the node.
 pub(crate) type Given = BTreeMap<PathBuf, Arc<[u8]>>;
@@ -54,8 +54,8 @@ impl Executable {
             None => Layout::system(),
         };
         // The folder in which a user happens to call a command must not matter.
-        let is_test = env::var_os("CARGO_MANIFEST_DIR").is_some();
-        if self.root.is_none() && (is_test || matches!(self.code, Code::Function(_))) {
+        let is_package = Path::new("Cargo.toml").exists();
+        if self.root.is_none() && (is_package || matches!(self.code, Code::Function(_))) {
             layout = layout.package(".");
         }
         let commands = self.commands.iter().filter_map(|command| command.first());

@@ -79,12 +79,12 @@ where
         self.servers.prepared.get_or_init(|| {
             let stage = Stage {
                 nodes: *self.nodes().end(),
-                names: &[],
+                knobs: &self.usual_knobs(),
                 common: &self.servers.common,
                 date: Scenario::start_date(self),
                 latency: self.setup.settings.latency,
             };
-            Prepared::new(&self.servers.groups, &self.usual_knobs(), &stage)
+            Prepared::new(&self.servers.groups, &stage)
         })
     }
 

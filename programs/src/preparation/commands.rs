@@ -2,17 +2,19 @@
 
 use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::OsStrExt as _;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_kernel::files::{Files, Layout};
-use stormglass_machine::Rng;
+use stormglass_machine::{Rng, Time};
 
 use super::archive::Archive;
 use super::rehearsal::{Actor, Rehearsal, elsewhere};
-use super::{Stage, decode, encode, state_of};
-use crate::boot::Boot;
+use super::{decode, encode, state_of};
+use crate::boot::{Boot, Common};
 use crate::cache::{Entry, stamp};
+use crate::groups::Names;
 use crate::installed::{bytes, reason};
 use crate::program::Code;
 use crate::running::End;
@@ -20,6 +22,9 @@ use crate::{Executable, Node};
 
 /// Virtual time within which a command must end.
 const LIMIT: Duration = Duration::from_secs(600);
+
+/// Latency of the packets between the processes of a command.
+const LATENCY: Duration = Duration::from_millis(1);
 
 /// The result of the commands of a node.
 #[derive(Serialize, Deserialize)]
@@ -42,24 +47,26 @@ impl Source {
     }
 }
 
-impl Stage<'_> {
-    /// Adds the files of a node's commands to its layout.
-    pub(super) fn run_commands(
-        &self,
-        node: Node,
-        program: &Executable,
-        layout: Layout,
-    ) -> Result<Layout, String> {
-        if program.commands.is_empty() {
+/// The commands of a node. They know no other node, so that scenarios can share their result.
+pub(super) struct Commands<'c> {
+    pub(super) node: Node,
+    pub(super) program: &'c Executable,
+    pub(super) date: Time,
+}
+
+impl Commands<'_> {
+    /// Adds their files to a layout.
+    pub(super) fn apply(&self, layout: Layout) -> Result<Layout, String> {
+        if self.program.commands.is_empty() {
             return Ok(layout);
         }
-        let entry = Entry::of("prepared", &self.description(node, program, &layout));
+        let entry = Entry::of("prepared", &self.description(&layout.files()));
         let lock = entry.lock();
         let cached = entry.read().and_then(|bytes| decode::<Product>(&bytes));
         let product = match cached.filter(|it| it.sources.iter().all(Source::is_unchanged)) {
             Some(product) => product,
             None => {
-                let product = elsewhere(|| self.produce(node, program, &layout))?;
+                let product = elsewhere(|| self.produce(&layout))?;
                 entry.write(&encode(&product));
                 product
             }
@@ -67,86 +74,67 @@ impl Stage<'_> {
         drop(lock);
         // Also new files take this way, so that no run depends on the state of the cache.
         let mut files = layout.files();
-        let unpacked = product.files.unpack(&mut files);
-        unpacked
-            .map_err(|error| format!("the prepared files cannot be stored: {}", reason(error)))?;
-        Ok(layout.prepared(&files))
+        match product.files.unpack(&mut files) {
+            Ok(()) => Ok(layout.prepared(&files)),
+            Err(error) => Err(format!("the prepared files cannot be stored: {}", reason(error))),
+        }
     }
 
-    /// All that the commands depend on, except for the contents of real files.
-    fn description(&self, node: Node, program: &Executable, layout: &Layout) -> String {
-        let files = layout.files();
+    /// All that they depend on, except for the contents of real files.
+    fn description(&self, files: &Files) -> String {
+        let Commands { node, program, date } = *self;
+        let Executable { commands, environment, working_folder, host_name, mounts, root, .. } =
+            program;
         // A command that an earlier one creates is not found yet.
-        let launch = |command: &Vec<OsString>| program.launch_command(command, node, &files).ok();
-        let launches: Vec<_> = program.commands.iter().map(launch).collect();
-        let given: Vec<_> = files
-            .all()
-            .into_iter()
-            .map(|(path, _)| {
-                let hash = files.load((&path).into()).map(|content| blake3::hash(&content));
-                (path, hash)
-            })
-            .collect();
-        let Executable { commands, environment, mounts, root, .. } = program;
-        let Stage { nodes, names, date, latency, .. } = self;
-        let folder = std::env::current_dir().ok();
-        format!(
-            "{:?}",
-            (
-                (node.id, nodes, names, date, latency),
-                (commands, launches, environment),
-                (given, mounts, root, folder)
-            )
-        )
+        let launch = |command: &Vec<OsString>| program.launch_command(command, node, files).ok();
+        let launches = Vec::from_iter(commands.iter().map(launch));
+        let hashed = |(path, _): (Vec<u8>, _)| {
+            (files.load((&path).into()).map(|it| blake3::hash(&it)), path)
+        };
+        let given = Vec::from_iter(files.all().into_iter().map(hashed));
+        let process = (commands, launches, environment, working_folder, host_name);
+        format!("{:?}", (node, date, process, given, mounts, root, std::env::current_dir().ok()))
     }
 
-    fn produce(&self, node: Node, program: &Executable, given: &Layout) -> Result<Product, String> {
+    fn produce(&self, given: &Layout) -> Result<Product, String> {
         let mut layout = given.clone();
-        for (command, nth) in program.commands.iter().zip(0..) {
-            let rng = Rng::new(node.id().into(), "preparation", nth);
-            let files =
-                self.run_command(node, program, command, &layout, rng).map_err(|problem| {
-                    let words = command.join(OsStr::new(" "));
-                    format!("the preparation `{}` has failed: {problem}", words.display())
-                })?;
+        for (command, nth) in self.program.commands.iter().zip(0..) {
+            let rng = Rng::new(self.node.id().into(), "preparation", nth);
+            let files = self.run(command, &layout, rng).map_err(|problem| {
+                let words = command.join(OsStr::new(" "));
+                format!("the preparation `{}` has failed: {problem}", words.display())
+            })?;
             layout = layout.prepared(&files);
         }
-        let source = |(path, is_listed): (std::path::PathBuf, bool)| Source {
+        let source = |(path, is_listed): (PathBuf, bool)| Source {
             stamp: stamp(&path, is_listed),
             path: bytes(&path).to_owned(),
             is_listed,
         };
         let sources = layout.consulted().into_iter().map(source).collect();
-        let files = Archive::of(&given.files(), &layout.files());
-        let files = files
-            .map_err(|error| format!("the prepared files cannot be read: {}", reason(error)))?;
-        Ok(Product { sources, files })
+        match Archive::of(&given.files(), &layout.files()) {
+            Ok(files) => Ok(Product { sources, files }),
+            Err(error) => Err(format!("the prepared files cannot be read: {}", reason(error))),
+        }
     }
 
     /// Returns the files that a command leaves.
-    fn run_command(
-        &self,
-        node: Node,
-        program: &Executable,
-        command: &[OsString],
-        layout: &Layout,
-        rng: Rng,
-    ) -> Result<Files, String> {
-        let launch = program.launch_command(command, node, &layout.files())?;
-        let boot =
-            Boot::new((node.id, self.nodes), self.names, self.common, launch, layout.clone());
+    fn run(&self, command: &[OsString], layout: &Layout, rng: Rng) -> Result<Files, String> {
+        let (id, launch) =
+            (self.node.id, self.program.launch_command(command, self.node, &layout.files())?);
+        let mut names = Names::default();
+        names.add(self.node, std::slice::from_ref(self.program))?;
+        let boot = Boot::new((id, id.0 + 1), &names.0, &Common::default(), launch, layout.clone());
         let actor = Actor::new(Boot { is_command: true, ..boot }, Code::File);
-        let mut rehearsal = Rehearsal::new([(node.id, actor)].into(), self.date, self.latency, rng);
+        let mut rehearsal = Rehearsal::new([(id, actor)].into(), self.date, LATENCY, rng);
         loop {
             let stepped = rehearsal.step(LIMIT).map_err(|(_, message)| message)?;
-            let actor = rehearsal.nodes.get_mut(&node.id).expect("it takes part");
+            let actor = rehearsal.actor(id);
             let problem = match actor.end.clone() {
                 Some(End::Exited(0)) => return Ok(actor.kernel().files(|files| files.clone())),
                 Some(end) => format!("it {end}"),
-                None if stepped.is_none() => {
-                    format!("it has not ended after {LIMIT:?} of virtual time")
-                }
-                None => continue,
+                None if stepped.is_some() => continue,
+                None => format!("it has not ended after {LIMIT:?} of virtual time"),
             };
             return Err(format!("{problem}{}", state_of(actor)));
         }

@@ -13,6 +13,7 @@ use serde::de::DeserializeOwned;
 use stormglass_kernel::files::Layout;
 use stormglass_machine::{NodeId, Rng, Time};
 
+use self::commands::Commands;
 use self::rehearsal::{Actor, Rehearsal, elsewhere};
 use crate::boot::{Boot, Common};
 use crate::executable::Code as Source;
@@ -54,36 +55,28 @@ struct Base {
 pub(crate) struct Stage<'s> {
     /// Number of nodes, with those of clients.
     pub(crate) nodes: u32,
-    pub(crate) names: &'s [(String, NodeId)],
     pub(crate) common: &'s Common,
+    pub(crate) knobs: &'s Tunables,
     pub(crate) date: Time,
     pub(crate) latency: Duration,
 }
 
+/// A node, and its programs in all versions.
+type Versions = (Node, Vec<Executable>);
+
 impl Prepared {
-    /// Prepares all nodes. `stage` has no names yet.
-    pub(crate) fn new(
-        groups: &[Group],
-        knobs: &Tunables,
-        stage: &Stage<'_>,
-    ) -> Result<Prepared, String> {
-        let all: Vec<_> =
-            nodes_of(groups).map(|(group, node)| (node, group.programs(node, knobs))).collect();
-        let mut names = Names::default();
+    pub(crate) fn new(groups: &[Group], stage: &Stage<'_>) -> Result<Prepared, String> {
+        let all = nodes_of(groups).map(|(group, node)| (node, group.programs(node, stage.knobs)));
+        let (all, mut names, mut bases) = (Vec::from_iter(all), Names::default(), Vec::new());
         all.iter().try_for_each(|(node, programs)| names.add(*node, programs))?;
-        let stage = Stage { names: &names.0, ..*stage };
-        let base = |(node, programs): &(Node, Vec<Executable>)| {
-            stage.base(*node, programs).map_err(|problem| format!("{}: {problem}", node.name()))
-        };
-        let bases = all.iter().map(base).collect::<Result<_, _>>()?;
-        let mut prepared = Prepared {
-            names: names.0.clone(),
-            bases,
-            of_clients: Layout::system().package("."),
-            warm_up: Duration::ZERO,
-        };
+        for (node, programs) in &all {
+            let base = Base::new(*node, programs, stage.date);
+            bases.push(base.map_err(|problem| format!("{}: {problem}", node.name()))?);
+        }
+        let of_clients = Layout::system().package(".");
+        let mut prepared = Prepared { names: names.0, bases, of_clients, warm_up: Duration::ZERO };
         if all.iter().any(|(_, programs)| programs[0].is_awaited()) {
-            let ready = elsewhere(|| prepared.time_until_ready(&all, knobs, &stage))?;
+            let ready = elsewhere(|| time_until_ready(&all, prepared.rehearsal(&all, stage)?))?;
             let units = (2 * ready).as_nanos() / WARM_UP_UNIT.as_nanos() + 1;
             prepared.warm_up = WARM_UP_UNIT * units as u32;
         }
@@ -118,68 +111,67 @@ impl Prepared {
         Ok(Boot { rewritten, ..boot })
     }
 
-    /// Starts the first version of all nodes, and waits for them.
-    fn time_until_ready(
-        &self,
-        all: &[(Node, Vec<Executable>)],
-        knobs: &Tunables,
-        stage: &Stage<'_>,
-    ) -> Result<Duration, String> {
+    /// Starts the first version of all nodes.
+    fn rehearsal(&self, all: &[Versions], stage: &Stage<'_>) -> Result<Rehearsal, String> {
         let mut actors = BTreeMap::new();
         for (node, programs) in all {
             let boot = self.boot((*node, stage.nodes), &programs[0], programs, stage.common)?;
-            actors.insert(node.id, Actor::new(boot, Code::of(&programs[0], knobs)));
+            actors.insert(node.id, Actor::new(boot, Code::of(&programs[0], stage.knobs)));
         }
-        let mut rehearsal =
-            Rehearsal::new(actors, stage.date, stage.latency, Rng::new(0, "rehearsal", 0));
-        let name = |node: NodeId| all[node.index()].0.name();
-        let mut awaited: BTreeMap<_, _> =
-            all.iter().map(|(node, programs)| (node.id, programs[0].clone())).collect();
-        awaited.retain(|_, program| program.is_awaited());
-        while let Some((&first, program)) = awaited.first_key_value() {
-            let stepped = rehearsal.step(READY_WITHIN).map_err(|(node, message)| {
-                let state = state_of(rehearsal.nodes.get_mut(&node).expect("it takes part"));
-                format!("{} has failed before all nodes were ready: {message}{state}", name(node))
-            })?;
-            let actor = rehearsal.nodes.get_mut(&stepped.unwrap_or(first)).expect("it takes part");
-            let Some(node) = stepped else {
-                let missing = match program.ready_ports.first() {
-                    Some(port) => format!("does not listen at port {port}"),
-                    None => format!(
-                        "has not printed {:?}",
-                        program.ready_text.as_deref().unwrap_or_default()
-                    ),
-                };
-                return Err(format!(
-                    "{} is not ready: it {missing} after {READY_WITHIN:?} of virtual time{}",
-                    name(first),
-                    state_of(actor)
-                ));
-            };
-            if let Some(program) = awaited.get_mut(&node) {
-                program.ready_ports.retain(|port| !actor.kernel().is_listening(*port));
-                program.ready_text.take_if(|text| actor.output.latest().contains(&**text));
-            }
-            awaited.retain(|_, program| program.is_awaited());
-        }
-        Ok(rehearsal.now.since(Time::ZERO))
+        Ok(Rehearsal::new(actors, stage.date, stage.latency, Rng::new(0, "rehearsal", 0)))
     }
 }
 
-impl Stage<'_> {
+impl Base {
     /// Lays out the files of a node, and checks that each of its versions can start with them.
-    fn base(&self, node: Node, programs: &[Executable]) -> Result<Base, String> {
+    fn new(node: Node, programs: &[Executable], date: Time) -> Result<Base, String> {
         let first = &programs[0];
         // The files of later versions exist from the start, since a program cannot create those in `/etc`.
-        let given = programs
-            .iter()
-            .rev()
-            .try_fold(first.real_files()?, |layout, program| program.give(layout))?;
-        let layout = self.run_commands(node, first, given)?;
+        let given =
+            programs.iter().rev().try_fold(first.real_files()?, |layout, it| it.give(layout))?;
+        let layout = Commands { node, program: first, date }.apply(given)?;
         for program in programs {
             program.launch(node, &program.real_files()?.prepared(&layout.files()).files())?;
         }
         Ok(Base { layout, given: first.given() })
+    }
+}
+
+/// Runs the nodes until all are ready.
+fn time_until_ready(all: &[Versions], mut rehearsal: Rehearsal) -> Result<Duration, String> {
+    let name = |node: NodeId| all[node.index()].0.name();
+    // Each with the conditions that it has not met yet.
+    let mut awaited =
+        BTreeMap::from_iter(all.iter().map(|(node, programs)| (node.id, programs[0].clone())));
+    loop {
+        awaited.retain(|_, program| program.is_awaited());
+        let Some((&first, program)) = awaited.first_key_value() else {
+            return Ok(rehearsal.now.since(Time::ZERO));
+        };
+        match rehearsal.step(READY_WITHIN) {
+            Ok(Some(node)) => {
+                let Some(program) = awaited.get_mut(&node) else { continue };
+                let actor = rehearsal.actor(node);
+                program.ready_ports.retain(|port| !actor.kernel().is_listening(*port));
+                program.ready_text.take_if(|text| actor.output.latest().contains(&**text));
+            }
+            Ok(None) => {
+                let missing = match (program.ready_ports.first(), &program.ready_text) {
+                    (Some(port), _) => format!("does not listen at port {port}"),
+                    (None, text) => format!("has not printed {:?}", text.as_deref().unwrap_or("")),
+                };
+                let (name, state) = (name(first), state_of(rehearsal.actor(first)));
+                return Err(format!(
+                    "{name} is not ready: it {missing} after {READY_WITHIN:?} of virtual time{state}"
+                ));
+            }
+            Err((node, message)) => {
+                let (name, state) = (name(node), state_of(rehearsal.actor(node)));
+                return Err(format!(
+                    "{name} has failed before all nodes were ready: {message}{state}"
+                ));
+            }
+        }
     }
 }
 

@@ -23,7 +23,7 @@ const OUT_OF_TIME: i32 = 124;
 
 /// Nodes, and the events that they wait for.
 pub(super) struct Rehearsal {
-    pub(super) nodes: BTreeMap<NodeId, Actor>,
+    nodes: BTreeMap<NodeId, Actor>,
     pub(super) now: Time,
     date: Time,
     latency: Duration,
@@ -57,6 +57,10 @@ impl Rehearsal {
         }
     }
 
+    pub(super) fn actor(&mut self, node: NodeId) -> &mut Actor {
+        self.nodes.get_mut(&node).expect("the node takes part")
+    }
+
     fn add(&mut self, after: Duration, node: NodeId, input: Input<Actor>) -> (Time, u64) {
         self.added += 1;
         let place = (self.now + after, self.added);
@@ -80,6 +84,8 @@ impl Rehearsal {
         actor.step(input, &mut Env::new(node, now, wall, &mut self.rng, &mut effects));
         while let Some(caught) = actor.take_panic() {
             if let CaughtPanic::Fatal { place, message } = caught {
+                // Errors show the output on lines of its own.
+                let message = message.split(" [log: ").next().unwrap_or_default();
                 return Err((node, format!("{message} [{place}]")));
             }
         }

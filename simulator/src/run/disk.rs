@@ -157,8 +157,8 @@ impl<S: Scenario> Run<'_, '_, S> {
         after
     }
 
-    /// Ends a process whose machine stops by itself.
-    pub(super) fn stop(&mut self, node: NodeId) {
+    /// Ends a process whose machine stops after a failed flush.
+    fn stop(&mut self, node: NodeId) {
         let ended = self.go_down(node, self.settings.restart, 0);
         self.crashed(node, ended);
     }

@@ -58,6 +58,15 @@ impl<S: Scenario> Run<'_, '_, S> {
         messages
     }
 
+    /// Ends a process whose machine [has stopped](Machine::has_stopped). Like a crash, that keeps no node down
+    /// after the fault phase.
+    #[cold]
+    pub(super) fn has_stopped(&mut self, node: NodeId) {
+        let down = self.cluster.until_heal(self.cluster.now, self.settings.restart);
+        let ended = self.go_down(node, down, 0);
+        self.crashed(node, ended);
+    }
+
     /// Reports the end of a process, and sends the messages of its operating system.
     pub(super) fn crashed(&mut self, node: NodeId, ended: Ended<S::Machine>) {
         self.emit(Event::Crashed { node, lost: ended.lost });

@@ -314,7 +314,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         }
         self.carry_out(node, crash);
         if has_stopped && self.cluster.nodes[node.index()].takes_input() {
-            self.stop(node);
+            self.has_stopped(node);
         }
         self.world.check(node);
     }
