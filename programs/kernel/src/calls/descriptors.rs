@@ -152,7 +152,7 @@ pub(super) fn ioctl(call: &mut Call<'_>, descriptor: i32, request: u32, at: u64)
         }
         libc::FIONREAD if !object.is_socket() => {
             let count = match object {
-                Object::Pipe(pipe) => pipe.buffer.len(),
+                Object::Pipe(pipe) => call.kernel.unread_in(pipe),
                 Object::Inotify(inotify) => inotify.unread(),
                 Object::File(file) => call.kernel.files.unread(*file)?,
                 _ => return Err(Errno::ENOTTY.into()),

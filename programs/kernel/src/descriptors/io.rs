@@ -1,7 +1,7 @@
 //! Reads and writes objects of any kind.
 
 use super::Object;
-use crate::{Errno, Kernel, Result, Wait};
+use crate::{Errno, Kernel, Readiness, Result, Wait};
 
 /// Most bytes of output that are kept until the simulation takes them.
 const MOST_PRINTED: usize = 64 * 1024;
@@ -43,8 +43,12 @@ impl Kernel {
 
             Object::Console | Object::Lines(_) => Err(Errno::EBADF),
             Object::Counter(counter) => {
+                let was_full = (counter.readiness() & Readiness::OUT).is_none();
                 let count = counter.read(into)?;
-                // Writers may have waited for room.
+                if was_full {
+                    self.changed(id);
+                }
+                // A writer of a large value may have waited for room.
                 self.wake(Wait::Object(id), usize::MAX);
                 Ok(count)
             }

@@ -7,7 +7,7 @@ use crate::{Errno, Kernel, Readiness, Result};
 
 /// An end of a pipe.
 pub(crate) struct Pipe {
-    /// The bytes that the other end has written.
+    /// The unread bytes. The end for writing has them only after the other one is closed.
     pub(crate) buffer: Buffer,
     /// The other end, unless it is closed.
     pub(crate) other: Option<ObjectId>,
@@ -39,17 +39,17 @@ impl Kernel {
         }
     }
 
-    /// Number of bytes that an end can write.
-    fn room(&self, pipe: &Pipe) -> usize {
+    /// Number of bytes that wait in the pipe of an end.
+    pub(crate) fn unread_in(&self, pipe: &Pipe) -> usize {
         match pipe.other.map(|other| &self.descriptors.get(other).object) {
-            Some(Object::Pipe(other)) => Pipe::SIZE - other.buffer.len(),
-            _ => Pipe::SIZE,
+            Some(Object::Pipe(other)) => pipe.buffer.len() + other.buffer.len(),
+            _ => pipe.buffer.len(),
         }
     }
 
     pub(super) fn pipe_readiness(&self, pipe: &Pipe) -> Readiness {
         let input = Readiness::IN.when(!pipe.buffer.is_empty());
-        let output = Readiness::OUT.when(self.room(pipe) >= Pipe::ATOMIC);
+        let output = Readiness::OUT.when(self.unread_in(pipe) <= Pipe::SIZE - Pipe::ATOMIC);
         match pipe.access {
             O_RDONLY => input | Readiness::HUP.when(pipe.other.is_none()),
             _ => output | Readiness::ERR.when(pipe.other.is_none()),
@@ -91,9 +91,13 @@ impl Kernel {
         Ok(count)
     }
 
-    pub(super) fn close_pipe(&mut self, pipe: &Pipe) {
+    pub(super) fn close_pipe(&mut self, pipe: Pipe) {
         if let Some(other) = pipe.other {
-            self.pipe_of(other).other = None;
+            let end = self.pipe_of(other);
+            end.other = None;
+            if end.access == O_WRONLY {
+                end.buffer = pipe.buffer;
+            }
             self.changed(other);
         }
     }

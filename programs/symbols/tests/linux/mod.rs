@@ -3,6 +3,7 @@
 //! Both sides run in a child process with a session of its own and without the rights of root. Use relative
 //! paths, and loopback addresses with port 0.
 #![allow(unsafe_code, clippy::undocumented_unsafe_blocks, reason = "the tests make system calls")]
+#![allow(unused_must_use, reason = "`see!` notes a result, and also returns it")]
 
 /// Notes the value of an expression. It may call unsafe functions.
 macro_rules! see {

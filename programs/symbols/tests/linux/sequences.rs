@@ -77,14 +77,14 @@ impl Sequence<'_> {
         let (it, kind) = self.open[nth];
         let length = *self.rng.pick(&[0, 1, 3, 8, 20]);
         match (self.rng.below(20), kind) {
-            (0..3, Kind::Listener) => {
+            (0..4, Kind::Listener) => {
                 let client = tcp();
                 set(client, SOL_SOCKET, SO_SNDTIMEO, [1i64, 0]);
                 let result = connect_to(client, &name_of(it));
                 self.add(Kind::Tcp, &[client]);
                 format!("connect = {result}")
             }
-            (3..6, Kind::Listener) => {
+            (4..7, Kind::Listener) => {
                 let accepted = take(it);
                 self.add(Kind::Tcp, &[accepted][..usize::from(accepted >= 0)]);
                 format!("accept = {}", accepted.min(0))
@@ -92,6 +92,8 @@ impl Sequence<'_> {
             (0..4, Kind::Counter) => {
                 shown!(put(it, &[3, 0, 0, 0, 0, 0, 0, 0][..length.min(8)]), length)
             }
+            // Versions of Linux differ in whether an empty packet counts as unread.
+            (0..4, Kind::Unix(SOCK_SEQPACKET)) if length == 0 => shown!(put(it, "packet")),
             (0..4, _) => shown!(put(it, &"abcdefghijklmnopqrst"[..length]), length),
             (4..7, _) => shown!(get(it, length), length),
             (7, _) => {

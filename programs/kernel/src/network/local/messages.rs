@@ -79,6 +79,7 @@ impl Kernel {
             (Some(_), Link::To(_) | Link::Gone) if kind == LocalKind::Stream => Err(Errno::EISCONN),
             (Some(_), _) if kind == LocalKind::Stream => Err(Errno::EOPNOTSUPP),
             (Some(name), _) if kind == LocalKind::Datagrams => self.find_local(name, kind),
+            _ if is_shut && kind == LocalKind::Datagrams => Err(Errno::EPIPE),
             (_, Link::None | Link::Listening { .. }) => Err(Errno::ENOTCONN),
             (_, Link::To(peer)) => Ok(*peer),
             (_, Link::Gone) if is_shut => Err(Errno::EPIPE),
