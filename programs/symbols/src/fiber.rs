@@ -1,28 +1,30 @@
 //! Threads that run one at a time, on the thread of the simulation.
 //!
 //! A fiber needs what a thread has: a stack, and thread-local storage that glibc and Rust have set up.
-//! So each fiber is a real thread, which is parked as soon as it has begun. The simulation then
-//! continues on its stack, with its thread-local storage. A switch between two fibers takes some
-//! nanoseconds, where two real threads take microseconds to hand over. At the end of the fiber, the
-//! parked thread continues, and leaves as any thread does.
+//! So each fiber begins as a real thread, which exits at once and leaves both as they are. The simulation then
+//! continues on its stack, with its thread-local storage, up to the system call with which glibc ends a thread. A switch
+//! between two fibers takes some nanoseconds, where two real threads take microseconds to hand over.
 //!
 //! The stacks are ours. glibc would give a forked process those of the threads that it does not have,
 //! and these hold what the forking thread has borrowed.
 
 use std::arch::naked_asm;
 use std::cell::Cell;
-use std::mem::offset_of;
+use std::mem::{ManuallyDrop, offset_of};
 use std::ptr::null_mut;
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicIsize, AtomicU32, Ordering};
 
-use libc::{c_int, c_void};
+use libc::{c_int, c_void, pthread_attr_t, pthread_t};
 use stormglass_kernel::ThreadId;
+use stormglass_kernel::calls::Sysno;
 
-use crate::process::State;
-use crate::real;
+use crate::real::real;
+use crate::signals;
+use crate::state::State;
+use crate::traps::{self, Switches, on_linux, stormglass_exempt_call};
 
 /// The start routine of a thread.
-pub(crate) type Routine = extern "C" fn(*mut c_void) -> *mut c_void;
+pub(crate) type Routine = extern "C-unwind" fn(*mut c_void) -> *mut c_void;
 
 /// The place at which a suspended fiber continues.
 #[repr(C)]
@@ -37,22 +39,22 @@ struct Context {
 #[repr(C)]
 pub(crate) struct Fiber {
     context: Context,
-    /// State of the real thread, on which it waits.
-    state: AtomicU32,
     /// The context that has resumed the fiber.
     home: *mut Context,
+    /// Those of the real thread on which it runs.
+    pub(crate) switches: *const Switches,
     routine: Routine,
     argument: *mut c_void,
-    thread: libc::pthread_t,
-    stack: Stack,
-    pub(crate) finished: bool,
-    /// Destructors of thread-local variables, the last one first to run.
-    destructors: Vec<(unsafe extern "C" fn(*mut c_void), *mut c_void)>,
-    /// The real thread leaves as soon as the fiber has finished.
+    thread: pthread_t,
+    stack: ManuallyDrop<Stack>,
+    /// Identifies the real process whose C library knows the thread.
+    generation: u32,
+    pub(crate) has_finished: bool,
+    /// It is freed as soon as it has finished.
     pub(crate) is_detached: bool,
     /// The process to which the fiber belongs, and its number there.
     pub(crate) owner: *mut State,
-    pub(crate) id: ThreadId,
+    id: ThreadId,
 }
 
 /// The memory for the stack of a thread, with a page below it that nothing may touch.
@@ -64,9 +66,13 @@ struct Stack {
 /// Size of that page.
 pub(crate) const PAGE: usize = 4096;
 
-const STARTING: u32 = 0;
-const PARKED: u32 = 1;
-const RELEASED: u32 = 2;
+/// Room for the simulated kernel and the frames of signals, which a program does not expect on its stack.
+const HEADROOM: usize = 128 * 1024;
+
+/// Position of the tid in glibc's descriptor of a thread.
+const TID: usize = 0x2d0;
+/// Set in the tid of a fiber's descriptor. The tid names the owner of a lock, and so must differ from all real ones.
+pub(crate) const TID_MARK: u32 = 1 << 29;
 
 thread_local! {
     /// The fiber to which this thread-local storage belongs.
@@ -76,16 +82,48 @@ thread_local! {
 /// True if programs may write the base of the segment FS. Otherwise the kernel has to do it.
 static WRITES_BASE: AtomicBool = AtomicBool::new(false);
 
-/// Looks up the capabilities of the processor. Called before `main` begins.
-pub(crate) fn prepare() {
-    // SAFETY: the function has no preconditions.
-    let capabilities = unsafe { libc::getauxval(libc::AT_HWCAP2) };
-    WRITES_BASE.store(capabilities & FSGSBASE != 0, Ordering::Relaxed);
+/// Distance from the thread-local storage to the area of `rseq(2)`, or 0.
+static RSEQ: AtomicIsize = AtomicIsize::new(0);
+
+/// Examines the processor and the C library. Called before `main` begins.
+pub(crate) fn prepare() -> Result<(), String> {
+    // SAFETY: the functions have no preconditions. The symbol is such a number, and the descriptor is larger.
+    unsafe {
+        WRITES_BASE.store(libc::getauxval(libc::AT_HWCAP2) & FSGSBASE != 0, Ordering::Relaxed);
+        let offset = libc::dlsym(libc::RTLD_DEFAULT, c"__rseq_offset".as_ptr()).cast::<isize>();
+        RSEQ.store(offset.as_ref().map_or(0, |offset| *offset), Ordering::Relaxed);
+        let tid = tid_of(libc::pthread_self()).load(Ordering::Relaxed);
+        let is_known = on_linux(Sysno::gettid, []) == Ok(tid.into());
+        is_known
+            .then_some(())
+            .ok_or_else(|| "this version of glibc has threads of an unknown form".to_owned())
+    }
 }
 
-/// True if programs may write the base of the segment FS.
-pub(crate) fn writes_base() -> bool {
-    WRITES_BASE.load(Ordering::Relaxed)
+/// The word in the descriptor of a thread that has its tid, and 0 after its end.
+///
+/// # Safety
+///
+/// The descriptor outlives the reference.
+unsafe fn tid_of<'a>(thread: pthread_t) -> &'a AtomicU32 {
+    // SAFETY: the caller's.
+    unsafe { AtomicU32::from_ptr((thread as usize + TID) as *mut u32) }
+}
+
+/// # Safety
+///
+/// As for `pthread_create(3)`.
+pub(crate) unsafe fn real_pthread_create(
+    thread: *mut pthread_t,
+    attributes: *const pthread_attr_t,
+    routine: Routine,
+    argument: *mut c_void,
+) -> c_int {
+    let create = real!(
+        pthread_create as fn(*mut pthread_t, *const pthread_attr_t, Routine, *mut c_void) -> c_int
+    );
+    // SAFETY: the caller's.
+    unsafe { create(thread, attributes, routine, argument) }
 }
 
 /// Bit of `AT_HWCAP2`: the instructions for segment bases are enabled.
@@ -116,7 +154,7 @@ unsafe extern "C" fn switch(from: *mut Context, to: *const Context) {
         // arch_prctl(ARCH_SET_FS, rsi)
         "mov edi, 0x1002",
         "mov eax, 158",
-        "syscall",
+        "call {exempt}",
         "3:",
         "pop r15",
         "pop r14",
@@ -128,19 +166,17 @@ unsafe extern "C" fn switch(from: *mut Context, to: *const Context) {
         stack = const offset_of!(Context, stack),
         local = const offset_of!(Context, local),
         writes_base = sym WRITES_BASE,
+        exempt = sym stormglass_exempt_call,
     )
 }
 
-/// Saves the context of a new thread and parks the thread. Returns on the thread that switches to the
-/// context. Once released, the parked thread continues at the last saved context.
-///
-/// Parked, it needs no stack: the simulation uses it.
+/// Saves the context of a new thread, and ends the real thread. Returns on the thread that switches to the context.
 ///
 /// # Safety
 ///
-/// Called once by the thread of this fiber.
+/// Called once by a new thread, whose stack is not freed at its end.
 #[unsafe(naked)]
-unsafe extern "C" fn park(fiber: *mut Fiber) {
+unsafe extern "C" fn leave(context: *mut Context) {
     naked_asm!(
         "push rbp",
         "push rbx",
@@ -152,40 +188,12 @@ unsafe extern "C" fn park(fiber: *mut Fiber) {
         // The first word of the thread-local storage is its address.
         "mov rax, fs:[0]",
         "mov [rdi + {local}], rax",
-        "mov r12, rdi",
-        "lea r13, [rdi + {state}]",
-        "mov dword ptr [r13], {parked}",
-        // futex(r13, FUTEX_WAKE | FUTEX_PRIVATE_FLAG, 1)
-        "mov eax, 202",
-        "mov rdi, r13",
-        "mov esi, 129",
-        "mov edx, 1",
+        // exit(0)
+        "mov eax, 60",
+        "xor edi, edi",
         "syscall",
-        "2:",
-        "cmp dword ptr [r13], {released}",
-        "je 3f",
-        // futex(r13, FUTEX_WAIT | FUTEX_PRIVATE_FLAG, PARKED, no timeout)
-        "mov eax, 202",
-        "mov rdi, r13",
-        "mov esi, 128",
-        "mov edx, {parked}",
-        "xor r10d, r10d",
-        "syscall",
-        "jmp 2b",
-        "3:",
-        "mov rsp, [r12 + {stack}]",
-        "pop r15",
-        "pop r14",
-        "pop r13",
-        "pop r12",
-        "pop rbx",
-        "pop rbp",
-        "ret",
-        stack = const offset_of!(Fiber, context) + offset_of!(Context, stack),
-        local = const offset_of!(Fiber, context) + offset_of!(Context, local),
-        state = const offset_of!(Fiber, state),
-        parked = const PARKED,
-        released = const RELEASED,
+        stack = const offset_of!(Context, stack),
+        local = const offset_of!(Context, local),
     )
 }
 
@@ -199,7 +207,7 @@ fn local_storage() -> usize {
 
 impl Stack {
     /// Reserves a stack of the size in `attributes`, or of the usual size if that is null.
-    fn new(attributes: *const libc::pthread_attr_t) -> Result<Stack, c_int> {
+    fn new(attributes: *const pthread_attr_t) -> Result<Stack, c_int> {
         let mut size = 0;
         // SAFETY: the attributes are either the caller's or initialised here. The new mapping is no other
         // memory.
@@ -212,7 +220,7 @@ impl Stack {
             } else {
                 libc::pthread_attr_getstacksize(attributes, &mut size);
             }
-            let size = size.next_multiple_of(PAGE) + PAGE;
+            let size = size.next_multiple_of(PAGE) + HEADROOM + PAGE;
             let access = libc::PROT_READ | libc::PROT_WRITE;
             let kind =
                 libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_STACK | libc::MAP_NORESERVE;
@@ -230,11 +238,7 @@ impl Stack {
     /// # Safety
     ///
     /// As for `pthread_create(3)`, and the stack outlives the thread.
-    unsafe fn start(
-        &self,
-        routine: Routine,
-        argument: *mut c_void,
-    ) -> Result<libc::pthread_t, c_int> {
+    unsafe fn start(&self, routine: Routine, argument: *mut c_void) -> Result<pthread_t, c_int> {
         let mut thread = 0;
         // SAFETY: the caller's, and nothing else uses the stack.
         let error = unsafe {
@@ -245,11 +249,23 @@ impl Stack {
                 self.start.byte_add(PAGE),
                 self.size - PAGE,
             );
-            let error = real::pthread_create(&mut thread, &attributes, routine, argument);
+            let error = real_pthread_create(&mut thread, &attributes, routine, argument);
             libc::pthread_attr_destroy(&mut attributes);
             error
         };
         if error == 0 { Ok(thread) } else { Err(error) }
+    }
+
+    /// Frees the pages below a stack pointer. The others stay for ever: statics may have their addresses.
+    fn abandon(&self, pointer: usize) {
+        // A handler of a signal may have been on another stack.
+        let unused = (pointer / PAGE * PAGE).wrapping_sub(self.start as usize);
+        let unused = if unused < self.size { unused } else { 0 };
+        // SAFETY: no thread uses the stack. Without the guard, Linux merges the mappings of such stacks.
+        unsafe {
+            libc::mprotect(self.start, PAGE, libc::PROT_READ | libc::PROT_WRITE);
+            libc::madvise(self.start, unused, libc::MADV_DONTNEED);
+        }
     }
 }
 
@@ -263,74 +279,99 @@ impl Drop for Stack {
 impl Fiber {
     /// Creates a fiber that will run `routine`. Of the attributes, only the size of the stack counts.
     pub(crate) fn new(
-        attributes: *const libc::pthread_attr_t,
+        attributes: *const pthread_attr_t,
         routine: Routine,
         argument: *mut c_void,
+        owner: *mut State,
     ) -> Result<Box<Fiber>, c_int> {
-        let mut fiber = Box::new(Fiber {
-            context: Context { stack: 0, local: 0 },
-            state: AtomicU32::new(STARTING),
+        let stack = Stack::new(attributes)?;
+        let mut start = Start { context: Context { stack: 0, local: 0 }, fiber: null_mut() };
+        let mut fiber = Box::<Fiber>::new_uninit();
+        start.fiber = fiber.as_mut_ptr();
+        // SAFETY: the stack outlives the real thread, and so does `start`: Linux clears the tid at the thread's end.
+        let thread = unsafe {
+            let thread = stack.start(begin, (&raw mut start).cast())?;
+            let word = tid_of(thread);
+            while let tid @ 1.. = word.load(Ordering::Acquire) {
+                let _ = on_linux(
+                    Sysno::futex,
+                    [word.as_ptr() as u64, libc::FUTEX_WAIT as u64, tid.into()],
+                );
+            }
+            thread
+        };
+        let offset = RSEQ.load(Ordering::Relaxed);
+        if offset != 0 {
+            // SAFETY: the area begins with two copies of the number of the real processor.
+            unsafe {
+                (start.context.local.wrapping_add_signed(offset) as *mut [u32; 2]).write([0; 2])
+            };
+        }
+        let value = Fiber {
+            context: start.context,
             home: null_mut(),
+            switches: traps::switches(),
             routine,
             argument,
-            thread: 0,
-            stack: Stack::new(attributes)?,
-            finished: false,
-            destructors: Vec::new(),
+            thread,
+            stack: ManuallyDrop::new(stack),
+            generation: traps::generation(),
+            has_finished: false,
             is_detached: false,
-            owner: null_mut(),
+            owner,
             id: ThreadId(0),
-        });
-        let pointer: *mut Fiber = &mut *fiber;
-        // SAFETY: a signal handler would write to the stack of the parked thread, so the thread gets no
-        // signals. The fiber outlives the thread: it is dropped after the thread has been joined, or never.
-        // Until the thread has parked, nothing else uses the fiber.
-        unsafe {
-            let (mut all, mut before) = (std::mem::zeroed(), std::mem::zeroed());
-            libc::sigfillset(&mut all);
-            libc::pthread_sigmask(libc::SIG_SETMASK, &all, &mut before);
-            let thread = (*pointer).stack.start(begin, pointer.cast());
-            libc::pthread_sigmask(libc::SIG_SETMASK, &before, null_mut());
-            (*pointer).thread = thread?;
-            while (*pointer).state.load(Ordering::Acquire) == STARTING {
-                real::futex(&(*pointer).state, libc::FUTEX_WAIT, STARTING);
-            }
-        }
-        Ok(fiber)
+        };
+        Ok(Box::write(fiber, value))
+    }
+
+    /// Gives a new fiber its numbers in the kernel.
+    pub(crate) fn identify(&mut self, id: ThreadId, tid: i32) {
+        self.id = id;
+        // SAFETY: the descriptor lies on the stack.
+        unsafe { tid_of(self.thread) }.store(tid as u32 | TID_MARK, Ordering::Relaxed);
+    }
+
+    /// Lets the thread count as ended for glibc. Returns the futex on which it is joined.
+    pub(crate) fn clear_tid(&self) -> *mut u32 {
+        // SAFETY: as above.
+        let word = unsafe { tid_of(self.thread) };
+        word.store(0, Ordering::Relaxed);
+        word.as_ptr()
     }
 
     /// Identifies the thread for C functions.
-    pub(crate) fn thread(&self) -> libc::pthread_t {
+    pub(crate) fn thread(&self) -> pthread_t {
         self.thread
     }
 
     /// The fiber that runs, or null on any other thread.
     #[inline]
-    pub(crate) fn current() -> *mut Fiber {
-        // At the end of a thread, its variables may be gone.
-        CURRENT.try_with(Cell::get).unwrap_or(null_mut())
+    pub(crate) fn own() -> *mut Fiber {
+        CURRENT.get()
     }
 
-    /// Sets the fiber that [`current`](Fiber::current) returns on the calling thread.
+    /// The number of the calling thread, which must be a fiber.
     #[inline]
-    pub(crate) fn set_current(fiber: *mut Fiber) {
-        // Without its variables, the thread has no current fiber either.
-        let _ = CURRENT.try_with(|current| current.set(fiber));
+    pub(crate) fn thread_id() -> ThreadId {
+        // SAFETY: a fiber that runs is alive.
+        unsafe { Self::own().as_ref() }.expect("only fibers have a number").id
     }
 
-    /// Runs the fiber until it is suspended or has finished. Returns true if it has finished.
+    /// Runs the fiber until it is suspended.
     ///
     /// # Safety
     ///
-    /// The fiber must neither run nor have finished.
-    pub(crate) unsafe fn resume(fiber: *mut Fiber) -> bool {
+    /// The fiber must neither run nor have finished. The calling thread has created its process.
+    pub(crate) unsafe fn resume(fiber: *mut Fiber) {
         let mut home = Context { stack: 0, local: local_storage() };
         // SAFETY: the fiber is suspended, so its context is saved and nothing else uses it. `home` lives
         // until the fiber switches back.
         unsafe {
+            let is_inside = &(*(*fiber).switches).is_inside;
             (*fiber).home = &mut home;
+            is_inside.set(true);
             switch(&mut home, &raw const (*fiber).context);
-            (*fiber).finished
+            is_inside.set(false);
         }
     }
 
@@ -340,48 +381,45 @@ impl Fiber {
     ///
     /// Must be called on a fiber.
     pub(crate) unsafe fn suspend() {
-        let fiber = Self::current();
+        let fiber = Self::own();
         // SAFETY: the fiber runs, so `home` is the context that has resumed it.
         unsafe { switch(&raw mut (*fiber).context, (*fiber).home) };
     }
+}
 
-    /// Runs a destructor at the end of the fiber, as thread-local variables ask for.
-    pub(crate) fn at_end(
-        &mut self,
-        destructor: unsafe extern "C" fn(*mut c_void),
-        object: *mut c_void,
-    ) {
-        self.destructors.push((destructor, object));
-    }
-
-    /// Lets the real thread of a finished fiber end, and returns the result of its routine.
-    #[expect(clippy::boxed_local, reason = "the real thread uses the fiber at its address")]
-    pub(crate) fn join(self: Box<Self>) -> *mut c_void {
-        assert!(self.finished, "only a finished fiber can be joined");
-        self.state.store(RELEASED, Ordering::Release);
-        real::futex(&self.state, libc::FUTEX_WAKE, 1);
-        let mut result = null_mut();
-        // SAFETY: the thread has not been joined, since that consumes the fiber.
-        unsafe { real::pthread_join(self.thread, &mut result) };
-        result
+impl Drop for Fiber {
+    fn drop(&mut self) {
+        if !self.has_finished {
+            self.clear_tid();
+        }
+        if self.generation == traps::generation() {
+            // SAFETY: glibc takes the thread from its list, unless the program has joined it already.
+            unsafe { libc::pthread_join(self.thread, null_mut()) };
+        }
+        if self.has_finished {
+            // SAFETY: it is not used again.
+            unsafe { ManuallyDrop::drop(&mut self.stack) };
+        } else {
+            self.stack.abandon(self.context.stack);
+        }
     }
 }
 
+/// The argument of a new thread. It lives until the real thread has ended.
+struct Start {
+    context: Context,
+    fiber: *mut Fiber,
+}
+
 /// The start routine of the real thread.
-extern "C" fn begin(fiber: *mut c_void) -> *mut c_void {
-    let fiber: *mut Fiber = fiber.cast();
-    // SAFETY: the fiber lives until this thread has been joined. From here to the last switch, only the
-    // code of the fiber runs, on the thread of the simulation.
+extern "C-unwind" fn begin(start: *mut c_void) -> *mut c_void {
+    let start: *mut Start = start.cast();
+    // SAFETY: after `leave` only the code of the fiber runs, on the thread of the simulation.
     unsafe {
-        park(fiber);
-        Fiber::set_current(fiber);
-        let result = ((*fiber).routine)((*fiber).argument);
-        while let Some((destructor, object)) = (*fiber).destructors.pop() {
-            destructor(object);
-        }
-        Fiber::set_current(null_mut());
-        (*fiber).finished = true;
-        switch(&raw mut (*fiber).context, (*fiber).home);
-        result
+        let fiber = std::hint::black_box((*start).fiber);
+        leave(&raw mut (*start).context);
+        CURRENT.set(fiber);
+        signals::handle_pending();
+        ((*fiber).routine)((*fiber).argument)
     }
 }

@@ -1,17 +1,26 @@
 //! Child processes that begin with a copy of this one's memory.
 
+use std::cell::RefCell;
+use std::ffi::{c_int, c_void};
 use std::io::{self, Read, Write};
+use std::mem::ManuallyDrop;
 use std::os::unix::process::ExitStatusExt as _;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::ExitStatus;
-use std::sync::PoisonError;
+use std::sync::{Arc, PoisonError};
 
+use crate::fiber::{Routine, real_pthread_create};
 use crate::panics::keep_panics;
 use crate::process::TURN;
-use crate::statics;
+use crate::{coverage, streams};
 
 /// Exit status of a child in which `child` has panicked, as of any Rust program.
 const PANICKED: i32 = 101;
+
+thread_local! {
+    /// Only in a process of [`fork`]: each further thread has a clone while it runs.
+    static THREADS: RefCell<ManuallyDrop<Option<Arc<()>>>> = const { RefCell::new(ManuallyDrop::new(None)) };
+}
 
 /// Calls `child` in a new process, which ends after it and not later than the calling thread. Meanwhile
 /// calls `parent`, which reads what `child` writes. Returns how the new process has ended.
@@ -38,11 +47,14 @@ pub fn fork(
         let process = libc::fork();
         if process == 0 {
             drop((turn, reader));
-            statics::separate();
+            THREADS.set(ManuallyDrop::new(Some(Arc::default())));
+            streams::stop_buffering();
+            coverage::reset();
             libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL);
             // Otherwise the parent has ended before.
             if libc::getppid() == this {
                 let ended = catch_unwind(AssertUnwindSafe(|| child(&mut writer)));
+                coverage::write();
                 libc::_exit(if ended.is_ok() { 0 } else { PANICKED });
             }
             libc::_exit(PANICKED);
@@ -65,6 +77,47 @@ pub fn fork(
         }
     }
     Ok(ExitStatus::from_raw(status))
+}
+
+/// True for the first thread of a process of [`fork`].
+pub(crate) fn is_child() -> bool {
+    THREADS.with_borrow(|threads| threads.is_some())
+}
+
+/// True while a thread runs that this one has started since the [`fork`].
+pub(crate) fn has_other_threads() -> bool {
+    THREADS.with_borrow(|threads| threads.as_ref().is_some_and(|all| Arc::strong_count(all) > 1))
+}
+
+/// Creates a thread that belongs to no node.
+///
+/// # Safety
+///
+/// As for `pthread_create(3)`.
+pub(crate) unsafe fn create_real_thread(
+    thread: *mut libc::pthread_t,
+    attributes: *const libc::pthread_attr_t,
+    routine: Routine,
+    argument: *mut c_void,
+) -> c_int {
+    type Start = (Routine, *mut c_void, Arc<()>);
+    extern "C-unwind" fn counted(start: *mut c_void) -> *mut c_void {
+        // SAFETY: it was made of such a box.
+        let (routine, argument, _running) = *unsafe { Box::from_raw(start.cast::<Start>()) };
+        routine(argument)
+    }
+    // SAFETY: the caller's. The box is freed once.
+    unsafe {
+        let Some(running) = THREADS.with_borrow(|threads| Option::clone(threads)) else {
+            return real_pthread_create(thread, attributes, routine, argument);
+        };
+        let start = Box::<Start>::into_raw(Box::new((routine, argument, running)));
+        let error = real_pthread_create(thread, attributes, counted, start.cast());
+        if error != 0 {
+            drop(Box::from_raw(start));
+        }
+        error
+    }
 }
 
 /// Lets the programs that this thread starts have the same addresses in each run, if the system allows

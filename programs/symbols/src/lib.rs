@@ -1,8 +1,9 @@
-//! Runs unmodified programs on a simulated operating system.
+//! Runs unmodified functions as processes of a simulated operating system.
 //!
-//! This crate defines the C functions by which programs reach the operating system: those of sockets,
-//! clocks, threads and so on. If the calling thread belongs to a [`Process`], its simulated
-//! [`Kernel`](stormglass_kernel::Kernel) answers. Every other thread gets the function of the C library.
+//! Each system call of a [`Process`] reaches its simulated [`Kernel`](stormglass_kernel::Kernel), whichever code
+//! makes it: Linux reports the call as a signal, and does not carry it out. Frequent calls take a faster way,
+//! since this crate defines their C functions. It also defines those for which the C library keeps state of the
+//! real process, such as its threads and its environment. Every other thread gets the function of the C library.
 //!
 //! All threads of all processes take turns on the thread that calls [`Process::run`]. One runs until it
 //! waits: for a descriptor, another thread, or a time.
@@ -12,30 +13,32 @@
 #![allow(unsafe_code, reason = "defines C functions, and switches between the stacks of threads")]
 #![deny(unsafe_op_in_unsafe_fn, clippy::undocumented_unsafe_blocks)]
 
-mod attributes;
-mod calls;
-mod clocks;
-mod direct;
+mod caller;
+mod children;
+mod coverage;
+mod environment;
+mod exits;
+mod fast;
 mod fiber;
-mod files;
-mod folders;
 mod fork;
-mod locks;
+mod gate;
 mod memory;
 mod names;
-mod options;
+mod objects;
 mod panics;
-mod paths;
-mod polls;
 mod process;
 mod real;
-mod refused;
-mod sockets;
+mod signals;
+mod start;
+mod state;
 mod statics;
+mod streams;
 mod threads;
+mod traps;
+mod vdso;
 
-pub use direct::{portable_path, simulates_direct_calls};
-pub use files::new_files;
+pub use caller::portable_path;
 pub use fork::{fix_addresses, fork, try_to_fix_addresses};
 pub use panics::Panic;
-pub use process::{Ended, Process, fault, last_published, publish};
+pub use process::{Ended, Process, fault, last_published, new_files, publish};
+pub use traps::simulates_direct_calls;

@@ -1,80 +1,120 @@
 //! The memory of a node, which is that of the real process.
 
-use libc::{c_int, c_void};
+use std::ops::Range;
+use std::os::fd::AsRawFd;
+
 use stormglass_kernel::calls::{Map, Memory, Source, Sysno};
 use stormglass_kernel::{Errno, Result};
 
-use std::os::fd::AsRawFd;
+use crate::fiber::PAGE;
+use crate::traps::on_linux;
 
-use crate::real;
+/// The addresses that Linux can give to a program.
+const MAPPABLE: Range<u64> = PAGE as u64..1 << 47;
 
-/// Addresses below this one are never mapped.
-const LOWEST: u64 = 4096;
-/// The end of the addresses of programs.
-const HIGHEST: u64 = 1 << 47;
+/// The addresses at which a node has mapped its memory file. They are unmapped at its end.
+#[derive(Default)]
+pub(crate) struct Shared(Vec<Range<u64>>);
 
-/// The address space of the real process. Only calls of a program use it, with that program's addresses.
-pub(crate) struct Own;
-
-fn check(address: u64, length: usize) -> Result<()> {
-    let is_valid = (LOWEST..HIGHEST).contains(&address);
-    if is_valid || length == 0 { Ok(()) } else { Err(Errno::EFAULT) }
+fn pages(address: u64, length: u64) -> Range<u64> {
+    address..address.saturating_add(length).min(MAPPABLE.end).next_multiple_of(PAGE as u64)
 }
 
-/// # Safety
-///
-/// As for the call.
-unsafe fn on_linux(call: Sysno, arguments: [u64; 6]) -> Result<u64> {
-    // SAFETY: the caller's.
-    match unsafe { real::syscall(call.id() as usize, arguments.map(|value| value as usize)) } {
-        -1 => Err(Errno(std::io::Error::last_os_error().raw_os_error().unwrap_or_default())),
-        value => Ok(value as u64),
+impl Shared {
+    pub(crate) fn overlaps(&self, address: u64, length: u64) -> bool {
+        let asked = pages(address, length);
+        self.0.iter().any(|range| range.start < asked.end && asked.start < range.end)
+    }
+
+    /// Notes that pages have new content, or none.
+    fn replace(&mut self, address: u64, length: u64, is_shared: bool) {
+        let new = pages(address, length);
+        if self.overlaps(address, length) {
+            let rest = |old: &Range<u64>| {
+                [old.start..old.end.min(new.start), old.start.max(new.end)..old.end]
+            };
+            self.0 = self.0.iter().flat_map(rest).filter(|range| !range.is_empty()).collect();
+        }
+        self.0.extend(is_shared.then_some(new));
     }
 }
 
-impl Memory for Own {
+impl Drop for Shared {
+    fn drop(&mut self) {
+        for range in &self.0 {
+            // SAFETY: the node that has mapped the pages never runs again.
+            let _ = unsafe { on_linux(Sysno::munmap, [range.start, range.end - range.start]) };
+        }
+    }
+}
+
+/// The address space of the real process. Only calls of a program use it, with that program's addresses.
+pub(crate) struct Own<'a> {
+    pub(crate) shared: &'a mut Shared,
+}
+
+impl Memory for Own<'_> {
     fn read(&mut self, address: u64, into: &mut [u8]) -> Result<()> {
-        check(address, into.len())?;
-        if !into.is_empty() {
+        if MAPPABLE.contains(&address) {
             // SAFETY: the program has passed this memory to a system call.
             unsafe { into.as_mut_ptr().copy_from(address as *const u8, into.len()) };
+        } else if !into.is_empty() {
+            return Err(Errno::EFAULT);
         }
         Ok(())
     }
 
     fn write(&mut self, address: u64, bytes: &[u8]) -> Result<()> {
-        check(address, bytes.len())?;
-        if !bytes.is_empty() {
+        if MAPPABLE.contains(&address) {
             // SAFETY: the program has passed this memory to a system call.
             unsafe { bytes.as_ptr().copy_to(address as *mut u8, bytes.len()) };
+        } else if !bytes.is_empty() {
+            return Err(Errno::EFAULT);
         }
         Ok(())
     }
 
     fn map(&mut self, map: &Map<'_>) -> Result<u64> {
-        let from = |descriptor: c_int| {
+        let from = |descriptor: u64| {
             let (access, flags) = (map.protection as u64, map.flags as u64);
-            let arguments = [map.address, map.length, access, flags, descriptor as u64, map.offset];
             // SAFETY: the program has asked for this mapping.
-            unsafe { on_linux(Sysno::mmap, arguments) }
-        };
-        match map.source {
-            Source::Shared(file) => from(file.as_raw_fd()),
-            Source::Real(path) => {
-                let (path, flags) = (path.as_ptr().cast::<c_void>() as u64, libc::O_CLOEXEC as u64);
-                // SAFETY: the path ends with a zero byte, and nothing else has the new descriptor.
-                unsafe {
-                    let file = on_linux(Sysno::open, [path, flags, 0, 0, 0, 0])?;
-                    let mapped = from(file as c_int);
-                    on_linux(Sysno::close, [file, 0, 0, 0, 0, 0]).and(mapped)
-                }
+            unsafe {
+                on_linux(
+                    Sysno::mmap,
+                    [map.address, map.length, access, flags, descriptor, map.offset],
+                )
             }
-            _ => from(-1),
-        }
+        };
+        let address = match map.source {
+            Source::Shared(file) => from(file.as_raw_fd() as u64),
+            // SAFETY: the path ends with a zero byte, and nothing else has the new descriptor.
+            Source::Real(path) => unsafe {
+                let file = on_linux(Sysno::open, [path.as_ptr() as u64, libc::O_CLOEXEC as u64])?;
+                let mapped = from(file);
+                on_linux(Sysno::close, [file]).and(mapped)
+            },
+            _ => from(u64::MAX),
+        }?;
+        self.shared.replace(address, map.length, matches!(map.source, Source::Shared(_)));
+        Ok(address)
     }
 
     fn change(&mut self, call: Sysno, arguments: [u64; 6]) -> Result<u64> {
         // SAFETY: the program has made this call.
-        unsafe { on_linux(call, arguments) }
+        let value = unsafe { on_linux(call, arguments)? };
+        let [address, length, new_length, ..] = arguments;
+        if matches!(call, Sysno::munmap | Sysno::mremap) {
+            let was_shared = self.shared.overlaps(address, length);
+            self.shared.replace(address, length, false);
+            if call == Sysno::mremap {
+                self.shared.replace(value, new_length, was_shared);
+            }
+        }
+        Ok(value)
+    }
+
+    fn stack_pointer(&self) -> Option<u64> {
+        // The kernel runs on the stack of the calling thread.
+        Some(std::ptr::from_ref(self) as u64)
     }
 }

@@ -11,10 +11,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Once};
 use std::thread;
 
-use libc::c_int;
-
-use crate::process::{Ended, is_outside, is_simulated, return_inside, stop, with};
-use crate::real::real;
+use crate::process::Ended;
+use crate::state::{is_outside, is_simulated, return_inside, stop, with};
 
 /// A panic of a thread.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -43,9 +41,6 @@ type Hook = dyn Fn(&PanicHookInfo<'_>) + Send + Sync;
 
 /// Address of the hook that this module has set last.
 static LATEST: AtomicUsize = AtomicUsize::new(0);
-
-/// The exit status that a shell reports after `abort`.
-const ABORTED: c_int = 128 + libc::SIGABRT;
 
 thread_local! {
     /// True while the program's hook runs. It may call an earlier hook of this module.
@@ -141,24 +136,4 @@ pub(crate) fn end_after_panic_of_system() -> ! {
     });
     with(|state| state.end(Ended::Panicked(panic)));
     stop()
-}
-
-/// Ends the process: see `abort(3)`. A program that reacts to a panic or to an error of its disk ends alone.
-///
-/// # Safety
-///
-/// As for the function of the C library.
-#[unsafe(no_mangle)]
-pub unsafe extern "C" fn abort() -> ! {
-    if is_outside() && thread::panicking() {
-        end_after_panic_of_system();
-    }
-    if with(|state| thread::panicking() || state.kernel.has_disk_failed()) == Some(true) {
-        with(|state| state.end(Ended::Exited(ABORTED)));
-        stop();
-    }
-    let abort = real!(abort as fn() -> c_int);
-    // SAFETY: the caller's.
-    unsafe { abort() };
-    unreachable!("it does not return")
 }

@@ -1,29 +1,21 @@
 //! The processes of nodes: each is a kernel, and the fibers that run on it.
 
 use std::any::{Any, TypeId};
-use std::cell::Cell;
-use std::collections::{BTreeMap, VecDeque};
+use std::ffi::c_void;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr::{null, null_mut};
 use std::sync::{Mutex, PoisonError};
 
-use libc::c_void;
-use stormglass_kernel::{Kernel, Reported, ThreadId, Wait, Woken};
-use stormglass_machine::{FaultFamily, Point, Time};
+use stormglass_kernel::files::{Files, Layout};
+use stormglass_kernel::{Kernel, Wait};
+use stormglass_machine::{FaultFamily, Point};
 
-use crate::direct::Watched;
-use crate::fiber::{Fiber, Routine};
-use crate::folders::Lists;
-use crate::panics::{
-    Panic, end_after_panic_of_system, keep_panics, message_of, wrap_hook_of_program,
-};
+use crate::exits::killed_by;
+use crate::fiber::Fiber;
+use crate::panics::{Panic, keep_panics, message_of, wrap_hook_of_program};
+use crate::state::{State, Work, ask, suspend, with};
 use crate::statics::Statics;
-
-/// Work for a thread of a process.
-type Work = Box<dyn FnOnce()>;
-
-/// Returns true if a program may continue after a panic.
-type Tolerance = Box<dyn FnMut(&Panic, &Kernel) -> bool>;
+use crate::{fast, fork, start, traps};
 
 /// Held by the simulation whose programs run.
 pub(crate) static TURN: Mutex<()> = Mutex::new(());
@@ -33,46 +25,14 @@ pub(crate) static TURN: Mutex<()> = Mutex::new(());
 /// Dropping it ends the program as a crash does: no destructor runs.
 pub struct Process(*mut State, Statics);
 
-/// What the C functions use. Only one thread of the whole simulation runs at a time, and none keeps a
-/// reference while it lets others run.
-pub(crate) struct State {
-    pub(crate) kernel: Kernel,
-    /// By thread. Nothing if the thread was joined.
-    pub(crate) fibers: Vec<Option<Box<Fiber>>>,
-    /// Work for the thread that does nothing else.
-    calls: VecDeque<Work>,
-    /// There is such a thread.
-    answers_calls: bool,
-    pub(crate) has_own_statics: bool,
-    tolerates: Tolerance,
-    /// The last panic of any thread that was tolerated.
-    panicked: Option<Panic>,
-    /// Number of threads that wait in the middle of a panic.
-    panicking: u32,
-    /// The end of the program.
-    ended: Option<Ended>,
-    /// What it has printed since the simulation has taken the last text.
-    printed: Vec<u8>,
-    /// The folders that it lists.
-    pub(crate) lists: Lists,
-    /// Buffer for the descriptors that are ready.
-    pub(crate) reported: Vec<Reported>,
-    /// What the program has published, by type.
-    published: BTreeMap<TypeId, Box<dyn Any>>,
-    /// The thread that has asked for a [`fault`]. It continues before all others.
-    asking: Option<(ThreadId, Point)>,
-    /// The parameters of that fault, if it occurs.
-    fault: Option<[u64; 4]>,
-}
-
 /// The end of a program by itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ended {
     /// A panic was not [tolerated](Process::tolerate_panics), or has ended the main function.
     Panicked(Panic),
-    /// It has exited with this status.
+    /// It has exited with this status. After a fatal signal, that is 128 and the number of the signal.
     Exited(i32),
-    /// It has made a system call that is not simulated, without the C library.
+    /// It has made a system call that is not simulated.
     Escaped {
         /// Name of the call.
         call: String,
@@ -81,34 +41,10 @@ pub enum Ended {
     },
 }
 
-/// Most bytes of output that are kept until the simulation takes them.
-const MOST_PRINTED: usize = 64 * 1024;
-
-impl State {
-    /// Keeps what the program prints before its end.
-    pub(crate) fn print(&mut self, bytes: &[u8]) {
-        if self.ended.is_some() {
-            return;
-        }
-        let room = MOST_PRINTED.saturating_sub(self.printed.len());
-        self.printed.extend_from_slice(&bytes[..bytes.len().min(room)]);
-    }
-
-    /// Notes a panic. Ends the program and returns false unless the panic is tolerated.
-    pub(crate) fn continues_after(&mut self, panic: Panic) -> bool {
-        self.print(format!("panicked at {}: {}\n", panic.place, panic.message).as_bytes());
-        if self.ended.is_none() && (self.tolerates)(&panic, &self.kernel) {
-            self.panicked = Some(panic);
-            return true;
-        }
-        self.end(Ended::Panicked(panic));
-        false
-    }
-
-    /// Ends the program as soon as the calling thread waits. Only its first end counts.
-    pub(crate) fn end(&mut self, ended: Ended) {
-        self.ended.get_or_insert(ended);
-    }
+/// The file system of a new node. It has an empty folder `/tmp`. System folders and the real working
+/// folder can be read.
+pub fn new_files() -> Files {
+    Layout::system().package(std::env::current_dir().unwrap_or_default()).files()
 }
 
 /// Shows a value to the properties of a simulation. It replaces an earlier one of the same type. Outside
@@ -120,17 +56,9 @@ pub fn publish<T: Any>(value: T) {
 /// Returns the parameters of a fault of this family, if one occurs at this call. The program then carries it out.
 /// No other thread runs meanwhile. Always `None` outside of a simulation and after the fault phase.
 pub fn fault<const N: usize>(family: &FaultFamily<N>) -> Option<[u64; N]> {
-    let fiber = Fiber::current();
-    if fiber.is_null() {
-        return None;
-    }
-    // SAFETY: the current fiber is alive. No reference to the state exists while it is suspended.
-    unsafe {
-        let state = (*fiber).owner;
-        (*state).asking = Some(((*fiber).id, *family.point()));
-        suspend(state);
-        (*state).fault.take()?.first_chunk().copied()
-    }
+    with(|state| state.asking = Some((Fiber::thread_id(), *family.point())))?;
+    suspend();
+    with(|state| state.fault.take())??.first_chunk().copied()
 }
 
 /// The last value of this type that the calling program has [published](publish).
@@ -145,28 +73,19 @@ impl Process {
     /// # Panics
     ///
     /// If no thread can be created.
-    pub fn new(kernel: Kernel, main: impl FnOnce() + 'static) -> Process {
+    pub fn new(mut kernel: Kernel, main: impl FnOnce() + 'static) -> Process {
         keep_panics();
+        // As the runtime of Rust does before `main`.
+        kernel.ignore_signal(libc::SIGPIPE);
         let statics = Statics::new();
-        let state = Box::into_raw(Box::new(State {
-            kernel,
-            fibers: Vec::new(),
-            calls: VecDeque::new(),
-            answers_calls: false,
-            has_own_statics: statics.are_separate(),
-            tolerates: Box::new(|_, _| false),
-            panicked: None,
-            panicking: 0,
-            ended: None,
-            printed: Vec::new(),
-            lists: Lists::new(),
-            reported: Vec::new(),
-            published: BTreeMap::new(),
-            asking: None,
-            fault: None,
-        }));
+        let state = Box::into_raw(Box::new(State::new(kernel, statics.are_separate())));
         // SAFETY: the state has just been created, and no thread runs on it yet.
-        unsafe { begin(state, Box::new(main)) };
+        unsafe {
+            (*state).own = state;
+            if start::obstacle().is_none() {
+                begin(&mut *state, Box::new(main));
+            }
+        }
         Process(state, statics)
     }
 
@@ -190,24 +109,21 @@ impl Process {
 
     /// Calls a function on a thread of the process with the next [`run`](Process::run). It must not wait.
     pub fn call(&mut self, work: impl FnOnce() + 'static) {
-        // SAFETY: no thread of the process runs while the simulation does, and the reference ends here.
-        let has_thread = unsafe {
-            let state = &mut *self.0;
-            state.calls.push_back(Box::new(work));
-            state.kernel.wake(Wait::Futex(CALLS), 1);
-            std::mem::replace(&mut state.answers_calls, true)
-        };
-        if !has_thread {
-            // SAFETY: as above.
-            unsafe { begin(self.0, Box::new(answer_calls)) };
+        // SAFETY: no thread of the process runs while the simulation does, and it has this reference only.
+        let state = unsafe { &mut *self.0 };
+        state.calls.push_back(Box::new(work));
+        state.kernel.wake(Wait::Futex(CALLS), 1);
+        if !std::mem::replace(&mut state.answers_calls, true) && start::obstacle().is_none() {
+            begin(state, Box::new(answer_calls));
         }
     }
 
     /// What the program has printed since the last call.
     pub fn take_printed(&mut self) -> String {
-        // SAFETY: no thread of the process runs while the simulation does.
-        let printed = unsafe { std::mem::take(&mut (*self.0).printed) };
-        String::from_utf8_lossy(&printed).into_owned()
+        // SAFETY: no thread of the process runs while the simulation does, and it has this reference only.
+        let state = unsafe { &mut *self.0 };
+        let printed = state.kernel.take_printed();
+        state.last_output.as_mut().map_or(printed, std::mem::take)
     }
 
     /// Decides the [`fault`] for which a thread has asked. Returns false if none has.
@@ -223,18 +139,35 @@ impl Process {
     ///
     /// # Errors
     ///
-    /// If the program ends by itself. It must not be run again.
+    /// If the program ends by itself, or cannot run on this computer. It must not be run again.
     pub fn run(&mut self) -> Result<(), Ended> {
         // Programs share locks with those of other simulations, such as that of the standard output. A
         // thread that waited for one would wait in virtual time, which does not advance for that.
         let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+        self.prepare()
+            .map_err(|message| Ended::Panicked(Panic { place: "start".to_owned(), message }))?;
         // SAFETY: only the code of the program uses statics until they are exchanged again.
         unsafe {
             self.1.exchange();
+            let outer = (*self.0).environment.enter();
             let result = Self::run_threads(self.0);
+            outer.restore();
             self.1.exchange();
             result
         }
+    }
+
+    /// Returns the reason for which the program must not run, if there is one.
+    fn prepare(&self) -> Result<(), String> {
+        if let Some(obstacle) = start::obstacle() {
+            return Err(obstacle.to_owned());
+        }
+        if self.1.are_separate() && fork::has_other_threads() {
+            let message = "the process of a seed has started a thread outside of its nodes, which would see \
+                their statics. Join it before the next step";
+            return Err(message.to_owned());
+        }
+        traps::turn_on()
     }
 
     /// # Safety
@@ -248,35 +181,42 @@ impl Process {
                 wrap_hook_of_program(None);
             }
             let mut asked = (*state).asking.take().map(|(thread, _)| thread);
-            while (*state).asking.is_none()
-                && let Some(thread) = asked.take().or_else(|| (*state).kernel.next_runnable())
-            {
-                let fiber = (&mut (*state).fibers)[thread.0 as usize].as_deref_mut();
-                let fiber: *mut Fiber = fiber.expect("a thread that can run was not joined");
-                let watched = Watched::new();
-                let has_finished = Fiber::resume(fiber);
-                drop(watched);
-                if let Some(ended) = (*state).ended.take() {
-                    return Err(ended);
+            loop {
+                if let Some((_, status)) = (*state).kernel.take_ended() {
+                    (*state).end(Ended::Exited(exit_status(status)));
                 }
-                if has_finished {
-                    (*state).kernel.wake(Wait::Thread(thread), usize::MAX);
-                    if (*fiber).is_detached {
-                        join(state, thread);
-                    }
+                if let Some(ended) = &(*state).ended {
+                    return Err(ended.clone());
                 }
+                if (*state).asking.is_some() {
+                    return Ok(());
+                }
+                let next = asked.take().or_else(|| (*state).kernel.next_runnable());
+                let Some(place) = next.map(|thread| thread.0 as usize) else { return Ok(()) };
+                let fiber = (&mut (*state).fibers)[place].as_deref_mut();
+                Fiber::resume(fiber.expect("a thread that can run was not joined"));
+                (&mut (*state).fibers)[place].take_if(|it| it.has_finished && it.is_detached);
             }
         }
-        Ok(())
     }
 }
 
 impl Drop for Process {
     fn drop(&mut self) {
         // SAFETY: the simulation runs, so no thread of the process does, and none will.
-        let state = unsafe { *Box::from_raw(self.0) };
-        // The parked threads look at their fibers.
-        std::mem::forget(state.fibers);
+        drop(unsafe { Box::from_raw(self.0) });
+        if !self.1.are_separate() {
+            traps::release_counter();
+        }
+    }
+}
+
+/// Converts a status of `wait4(2)` as a shell does.
+fn exit_status(status: i32) -> i32 {
+    if libc::WIFSIGNALED(status) {
+        killed_by(libc::WTERMSIG(status))
+    } else {
+        libc::WEXITSTATUS(status)
     }
 }
 
@@ -285,28 +225,31 @@ const CALLS: usize = 1;
 
 /// Does the work that the simulation has for the process.
 fn answer_calls() {
+    // The program does not know this thread, so it gets no signal.
+    let all = u64::MAX;
+    // SAFETY: the set has 8 bytes.
+    unsafe {
+        fast::call(libc::SYS_rt_sigprocmask, [libc::SIG_BLOCK as u64, &raw const all as u64, 0, 8])
+    };
     loop {
         while let Some(work) = with(|state| state.calls.pop_front()).flatten() {
             work();
         }
-        pause(Wait::Futex(CALLS), None);
+        ask(|kernel| kernel.wait(Fiber::thread_id(), Wait::Futex(CALLS), None));
+        suspend();
     }
 }
 
 /// Creates a thread for work of the simulation.
-///
-/// # Safety
-///
-/// Nothing else uses the state.
-unsafe fn begin(state: *mut State, work: Work) {
+fn begin(state: &mut State, work: Work) {
     let argument = Box::into_raw(Box::new(work)).cast();
-    // SAFETY: the caller's, and the routine takes such a box.
-    let created = unsafe { create_thread(state, null(), do_work, argument) };
+    // SAFETY: the routine takes such a box.
+    let created = unsafe { state.create_thread(null(), do_work, argument) };
     created.unwrap_or_else(|error| panic!("no thread can be created: error {error}"));
 }
 
 /// The start routine of threads that the simulation creates.
-extern "C" fn do_work(work: *mut c_void) -> *mut c_void {
+extern "C-unwind" fn do_work(work: *mut c_void) -> *mut c_void {
     // SAFETY: `begin` has made it of such a box.
     let work = unsafe { *Box::from_raw(work.cast::<Work>()) };
     if let Err(payload) = catch_unwind(AssertUnwindSafe(work)) {
@@ -318,132 +261,4 @@ extern "C" fn do_work(work: *mut c_void) -> *mut c_void {
         });
     }
     null_mut()
-}
-
-/// Creates a thread of a process. It runs when all others wait.
-///
-/// # Safety
-///
-/// Nothing else uses the state, and the other arguments are those of `pthread_create(3)`.
-pub(crate) unsafe fn create_thread(
-    state: *mut State,
-    attributes: *const libc::pthread_attr_t,
-    routine: Routine,
-    argument: *mut c_void,
-) -> Result<libc::pthread_t, libc::c_int> {
-    let mut fiber = Fiber::new(attributes, routine, argument)?;
-    fiber.owner = state;
-    let thread = fiber.thread();
-    // SAFETY: the caller's.
-    let state = unsafe { &mut *state };
-    fiber.id = state.kernel.create_thread();
-    state.fibers.push(Some(fiber));
-    Ok(thread)
-}
-
-/// Removes a thread that has finished. Returns the result of its routine.
-///
-/// # Safety
-///
-/// Nothing else uses the state, and the thread has finished.
-pub(crate) unsafe fn join(state: *mut State, thread: ThreadId) -> *mut c_void {
-    // SAFETY: the caller's.
-    let fiber = unsafe { (&mut (*state).fibers)[thread.0 as usize].take() };
-    fiber.expect("a thread is joined once").join()
-}
-
-/// The state of the process to which the calling thread belongs, or null.
-#[inline]
-pub(crate) fn current() -> *mut State {
-    let fiber = Fiber::current();
-    // SAFETY: the current fiber is alive.
-    if fiber.is_null() { null_mut() } else { unsafe { (*fiber).owner } }
-}
-
-/// True if the calling thread belongs to a node.
-#[inline]
-pub(crate) fn is_simulated() -> bool {
-    !Fiber::current().is_null()
-}
-
-/// Gives the state of the calling thread's process to a function. Nothing if it belongs to none.
-///
-/// Meanwhile the thread counts as one of the simulation: it gets the functions of the C library. A panic of
-/// the function ends the program, since it cannot unwind through the C function that the program has called.
-#[inline]
-pub(crate) fn with<T>(work: impl FnOnce(&mut State) -> T) -> Option<T> {
-    let fiber = Fiber::current();
-    if fiber.is_null() {
-        return None;
-    }
-    OUTSIDE.set(fiber);
-    Fiber::set_current(null_mut());
-    // SAFETY: the calling thread is the only one that runs, and cannot let others run before `work` ends.
-    let state = unsafe { &mut *(*fiber).owner };
-    let Ok(done) = catch_unwind(AssertUnwindSafe(|| work(state))) else {
-        end_after_panic_of_system()
-    };
-    return_inside();
-    Some(done)
-}
-
-thread_local! {
-    /// The fiber of the calling thread, while that counts as one of the simulation.
-    static OUTSIDE: Cell<*mut Fiber> = const { Cell::new(null_mut()) };
-}
-
-/// True if the calling thread belongs to a node, and is in a call of [`with`].
-pub(crate) fn is_outside() -> bool {
-    !OUTSIDE.get().is_null()
-}
-
-/// Lets a thread that [is outside](is_outside) count as one of its node again.
-#[inline]
-pub(crate) fn return_inside() {
-    Fiber::set_current(OUTSIDE.replace(null_mut()));
-}
-
-/// Lets the calling thread wait for ever, since its program has ended.
-pub(crate) fn stop() -> ! {
-    loop {
-        pause(Wait::Sleep, None);
-    }
-}
-
-/// Returns to the simulation until the calling thread runs again.
-///
-/// # Safety
-///
-/// The thread belongs to this state, to which no reference exists.
-pub(crate) unsafe fn suspend(state: *mut State) {
-    let panicking = u32::from(std::thread::panicking());
-    // SAFETY: the caller's.
-    unsafe {
-        (*state).panicking += panicking;
-        Fiber::suspend();
-        (*state).panicking -= panicking;
-    }
-}
-
-/// Lets the calling thread wait. Returns the reason for which it continues.
-pub(crate) fn pause(on: Wait, until: Option<Time>) -> Woken {
-    let fiber = Fiber::current();
-    // SAFETY: only fibers wait, and the current one is alive. No reference to the state exists while it is
-    // suspended.
-    unsafe {
-        let (state, thread) = ((*fiber).owner, (*fiber).id);
-        (*state).kernel.wait(thread, on, until);
-        suspend(state);
-        (*state).kernel.woken(thread)
-    }
-}
-
-/// Lets all other threads of the process run that can.
-pub(crate) fn give_way() {
-    let fiber = Fiber::current();
-    // SAFETY: as above.
-    unsafe {
-        (*(*fiber).owner).kernel.give_way((*fiber).id);
-        suspend((*fiber).owner);
-    }
 }

@@ -1,10 +1,7 @@
-//! The functions of the C library behind those that this crate defines.
+//! Defines C functions, and finds those of the C library behind them.
 
-use std::sync::atomic::{AtomicPtr, AtomicU32, Ordering};
-
-use libc::{c_int, c_void};
-
-use crate::fiber::Routine;
+use std::ffi::{c_char, c_void};
+use std::sync::atomic::{AtomicPtr, Ordering};
 
 /// Finds a function behind the one of this crate, once.
 ///
@@ -19,7 +16,7 @@ macro_rules! real {
         );
         // SAFETY: the C library defines the function with this type.
         unsafe {
-            std::mem::transmute::<*mut libc::c_void, unsafe extern "C" fn($($type),*) -> $result>(
+            std::mem::transmute::<*mut libc::c_void, unsafe extern "C-unwind" fn($($type),*) -> $result>(
                 address,
             )
         }
@@ -27,8 +24,34 @@ macro_rules! real {
 }
 pub(crate) use real;
 
+/// Defines C functions. The body runs on threads of nodes, and the function of the C library on all others.
+macro_rules! symbols {
+    ($(
+        $(#[$attribute:meta])*
+        fn $name:ident($($argument:ident: $type:ty),* $(,)?) -> $result:ty $body:block
+    )*) => {$(
+        $(#[$attribute])*
+        /// See the manual page of the function.
+        ///
+        /// # Safety
+        ///
+        /// As for the function of the C library.
+        #[unsafe(no_mangle)]
+        pub unsafe extern "C-unwind" fn $name($($argument: $type),*) -> $result {
+            if $crate::state::is_simulated() {
+                $body
+            } else {
+                let real = $crate::real::real!($name as fn($($type),*) -> $result);
+                // SAFETY: the caller's.
+                unsafe { real($($argument),*) }
+            }
+        }
+    )*};
+}
+pub(crate) use symbols;
+
 /// Address of the next definition of a symbol. Kept in `found`.
-pub(crate) fn find(found: &AtomicPtr<c_void>, name: *const libc::c_char) -> *mut c_void {
+pub(crate) fn find(found: &AtomicPtr<c_void>, name: *const c_char) -> *mut c_void {
     let known = found.load(Ordering::Relaxed);
     if !known.is_null() {
         return known;
@@ -38,52 +61,4 @@ pub(crate) fn find(found: &AtomicPtr<c_void>, name: *const libc::c_char) -> *mut
     assert!(!address.is_null(), "the C library defines all functions that are simulated");
     found.store(address, Ordering::Relaxed);
     address
-}
-
-/// # Safety
-///
-/// As `pthread_create(3)`.
-pub(crate) unsafe fn pthread_create(
-    thread: *mut libc::pthread_t,
-    attributes: *const libc::pthread_attr_t,
-    routine: Routine,
-    argument: *mut c_void,
-) -> c_int {
-    let create = real!(
-        pthread_create
-            as fn(*mut libc::pthread_t, *const libc::pthread_attr_t, Routine, *mut c_void) -> c_int
-    );
-    // SAFETY: the caller's.
-    unsafe { create(thread, attributes, routine, argument) }
-}
-
-/// # Safety
-///
-/// As `pthread_join(3)`.
-pub(crate) unsafe fn pthread_join(thread: libc::pthread_t, result: *mut *mut c_void) -> c_int {
-    let join = real!(pthread_join as fn(libc::pthread_t, *mut *mut c_void) -> c_int);
-    // SAFETY: the caller's.
-    unsafe { join(thread, result) }
-}
-
-/// # Safety
-///
-/// As `syscall(2)`.
-pub(crate) unsafe fn syscall(number: usize, [a, b, c, d, e, f]: [usize; 6]) -> isize {
-    let call = real!(syscall as fn(usize, usize, usize, usize, usize, usize, usize) -> isize);
-    // SAFETY: the caller's.
-    unsafe { call(number, a, b, c, d, e, f) }
-}
-
-/// Addresses of two functions of the C library, which may lie in two files.
-pub(crate) fn addresses() -> [usize; 2] {
-    [c"exit", c"pthread_create"].map(|name| find(&AtomicPtr::default(), name.as_ptr()) as usize)
-}
-
-/// Waits for, or wakes, the waiting threads of this process.
-pub(crate) fn futex(word: &AtomicU32, operation: c_int, value: u32) {
-    let operation = operation | libc::FUTEX_PRIVATE_FLAG;
-    let arguments = [word.as_ptr() as usize, operation as usize, value as usize, 0, 0, 0];
-    // SAFETY: the word is alive, and neither operation uses the further arguments.
-    unsafe { syscall(libc::SYS_futex as usize, arguments) };
 }

@@ -1,162 +1,166 @@
 //! The statics of programs. Each node has its own, as in a process of its own.
 //!
-//! They lie in one segment of the executable, which is small: constants are elsewhere. A copy of it is made
-//! before anything has changed it. The simulation and each program keep only the blocks in which their statics
-//! differ from this copy. So an exchange mostly reads memory that is in the processor's cache. Statics of shared
-//! libraries are not exchanged.
+//! They lie in one segment of the executable and of each library, which is small: constants are elsewhere. A copy
+//! is made between the constructors and `main`. The simulation and each program keep only the blocks in which their
+//! statics differ from this copy. So an exchange mostly reads memory that is in the processor's cache. The statics of
+//! the C library are not exchanged.
 //!
 //! Other threads would notice. So this happens only in [forked](crate::fork()) processes, where there are none.
 
-use std::cell::Cell;
+use std::ops::Range;
 use std::ptr::slice_from_raw_parts_mut;
 use std::sync::OnceLock;
 
-use libc::{c_int, c_void, dl_phdr_info};
-
-use crate::fiber;
+use crate::streams::Streams;
+use crate::{coverage, fork, objects};
 
 /// The unit in which statics are compared and saved.
 #[derive(Clone, Copy)]
 #[repr(align(32))]
 struct Block([u64; 16]);
 
-thread_local! {
-    /// True if this is the only thread of the process but for those of programs.
-    static IS_ALONE: Cell<bool> = const { Cell::new(false) };
+const BLOCK: usize = size_of::<Block>();
+
+/// Statics that lie together.
+struct Segment {
+    /// The address of the first block.
+    start: usize,
+    /// Their values when `main` began.
+    new: Box<[Block]>,
 }
 
-/// The statics as they were when the process began.
-static NEW: OnceLock<Box<[Block]>> = OnceLock::new();
+static SEGMENTS: OnceLock<Vec<Segment>> = OnceLock::new();
 
-/// Copies the statics before `main` begins.
-#[used]
-#[unsafe(link_section = ".init_array")]
-static COPY: extern "C" fn() = copy;
-
-extern "C" fn copy() {
-    fiber::prepare();
-    // SAFETY: no other thread exists, and the segment is readable.
-    let new = unsafe { segment().as_ref() }.map(Box::from);
-    let _ = NEW.set(new.unwrap_or_default());
-}
-
-/// The segment with the statics of the executable. Empty if there is none.
-fn segment() -> *mut [Block] {
-    let mut found: *mut [Block] = slice_from_raw_parts_mut(std::ptr::dangling_mut(), 0);
-    // SAFETY: the function gets the address of a pointer to a slice, as it expects.
-    unsafe { libc::dl_iterate_phdr(Some(find), (&raw mut found).cast()) };
-    found
-}
-
-/// Finds the writable segment of the first object, which is the executable.
+/// Copies the statics.
 ///
 /// # Safety
 ///
-/// For `dl_iterate_phdr`, with the address of a pointer to a slice.
-unsafe extern "C" fn find(info: *mut dl_phdr_info, _: usize, found: *mut c_void) -> c_int {
-    // SAFETY: the C library passes valid headers.
-    let (base, headers) = unsafe {
-        let info = &*info;
-        (info.dlpi_addr, std::slice::from_raw_parts(info.dlpi_phdr, info.dlpi_phnum.into()))
+/// No other thread runs.
+pub(crate) unsafe fn copy() {
+    let counters = coverage::counters();
+    let without_counters = |all: Range<usize>| match all.contains(&counters.start) {
+        true => [all.start..counters.start, counters.end..all.end],
+        false => [all, 0..0],
     };
-    // The part that becomes constant after the program is loaded.
-    let constant = headers.iter().find(|header| header.p_type == libc::PT_GNU_RELRO);
-    let constant_end = constant.map_or(0, |header| header.p_vaddr + header.p_memsz);
-    let writable = headers.iter().rfind(|header| {
-        header.p_type == libc::PT_LOAD
-            && header.p_flags & libc::PF_W != 0
-            && header.p_vaddr + header.p_memsz > constant_end
-    });
-    if let Some(header) = writable {
+    let ranges = objects::exchanged().flat_map(|object| without_counters(object.statics.clone()));
+    let mut segments: Vec<Segment> = Vec::new();
+    for range in ranges.filter(|range| !range.is_empty()) {
         // Whole blocks do not reach into other pages.
-        let size = size_of::<Block>() as u64;
-        let start = (base + header.p_vaddr.max(constant_end)) / size;
-        let end = (base + header.p_vaddr + header.p_memsz).div_ceil(size);
-        let blocks = slice_from_raw_parts_mut((start * size) as *mut Block, (end - start) as usize);
-        // SAFETY: the caller's.
-        unsafe { *found.cast() = blocks };
+        let blocks = range.start / BLOCK..range.end.div_ceil(BLOCK);
+        // SAFETY: the caller's, and the statics are readable.
+        let new = unsafe {
+            std::slice::from_raw_parts((blocks.start * BLOCK) as *const Block, blocks.len())
+        };
+        segments.push(Segment { start: blocks.start * BLOCK, new: new.into() });
     }
-    1
-}
-
-/// Lets programs of this thread have their own statics.
-///
-/// # Safety
-///
-/// The process has no other thread.
-pub(crate) unsafe fn separate() {
-    IS_ALONE.set(true);
+    let _ = SEGMENTS.set(segments);
 }
 
 /// The statics of a program while it does not run.
 pub(crate) struct Statics {
-    segment: *mut [Block],
     /// Empty if the program shares the statics of the simulation.
-    new: &'static [Block],
-    /// The changed blocks of the side that does not run, with their positions.
-    saved: Vec<(usize, Block)>,
+    segments: &'static [Segment],
+    /// The changed blocks of the side that does not run, with their addresses.
+    saved: Vec<(*mut Block, Block)>,
     /// Room for those of the other side, so that an exchange does not allocate.
-    spare: Vec<(usize, Block)>,
+    spare: Vec<(*mut Block, Block)>,
+    streams: Streams,
     has_avx2: bool,
 }
 
 impl Statics {
     pub(crate) fn new() -> Statics {
-        let new = NEW.get().filter(|_| IS_ALONE.get()).map_or(&[][..], |new| new);
-        let [saved, spare] = [(); 2].map(|()| Vec::with_capacity(new.len()));
-        Statics {
-            segment: segment(),
-            new,
-            saved,
-            spare,
-            has_avx2: is_x86_feature_detected!("avx2"),
-        }
+        let segments = SEGMENTS.get().filter(|_| fork::is_child()).map_or(&[][..], |all| all);
+        let blocks = segments.iter().map(|segment| segment.new.len()).sum();
+        let [saved, spare] = [(); 2].map(|()| Vec::with_capacity(blocks));
+        let has_avx2 = is_x86_feature_detected!("avx2");
+        Statics { segments, saved, spare, streams: Streams::new(), has_avx2 }
     }
 
     /// True unless the program shares the statics of the simulation.
     pub(crate) fn are_separate(&self) -> bool {
-        !self.new.is_empty()
+        !self.segments.is_empty()
     }
 
     /// Exchanges the statics of the program and those of the simulation.
     ///
     /// # Safety
     ///
-    /// No reference to a changeable static exists but in the code that is about to continue.
+    /// No other thread exists. No reference to a changeable static is used but by the side that has made it.
     pub(crate) unsafe fn exchange(&mut self) {
         if !self.are_separate() {
             return;
         }
-        // SAFETY: the caller's, and no other thread uses the segment.
-        let segment = unsafe { &mut *self.segment };
-        // Without optimisation, the comparison of the C library is faster.
-        if self.has_avx2 && !cfg!(debug_assertions) {
-            // SAFETY: the processor has these instructions.
-            unsafe { self.exchange_with_avx2(segment) }
-        } else {
-            self.exchange_blocks(segment, |one, other| one.0 != other.0);
+        // SAFETY: the caller's. The processor has the instructions that are used.
+        unsafe {
+            let edges = Edges::save();
+            // Without optimisation, the comparison of the C library is faster.
+            if self.has_avx2 && !cfg!(debug_assertions) {
+                self.exchange_with_avx2();
+            } else {
+                self.exchange_blocks(|one, other| one.0 != other.0);
+            }
+            edges.inspect(|edges| edges.restore());
+            self.streams.exchange();
         }
     }
 
+    /// # Safety
+    ///
+    /// As for [`exchange`](Statics::exchange).
     #[target_feature(enable = "avx2")]
-    fn exchange_with_avx2(&mut self, segment: &mut [Block]) {
-        self.exchange_blocks(segment, |one, other| {
+    unsafe fn exchange_with_avx2(&mut self) {
+        let differ = |one: &Block, other: &Block| {
             one.0.iter().zip(&other.0).fold(0, |bits, (one, other)| bits | (one ^ other)) != 0
-        });
+        };
+        // SAFETY: the caller's.
+        unsafe { self.exchange_blocks(differ) };
     }
 
+    /// # Safety
+    ///
+    /// As for [`exchange`](Statics::exchange).
     #[inline(always)]
-    fn exchange_blocks(&mut self, segment: &mut [Block], differ: impl Fn(&Block, &Block) -> bool) {
-        for (position, (block, new)) in segment.iter_mut().zip(self.new).enumerate() {
-            if differ(block, new) {
-                self.spare.push((position, *block));
-                *block = *new;
+    unsafe fn exchange_blocks(&mut self, differ: impl Fn(&Block, &Block) -> bool) {
+        for Segment { start, new } in self.segments {
+            // SAFETY: the caller's.
+            let blocks = unsafe { &mut *slice_from_raw_parts_mut(*start as *mut Block, new.len()) };
+            for (block, new) in blocks.iter_mut().zip(new) {
+                if differ(block, new) {
+                    self.spare.push((&raw mut *block, *block));
+                    *block = *new;
+                }
             }
         }
-        for (position, block) in &self.saved {
-            segment[*position] = *block;
+        for (address, block) in &self.saved {
+            // SAFETY: the caller's.
+            unsafe { address.write(*block) };
         }
         self.saved.clear();
         std::mem::swap(&mut self.saved, &mut self.spare);
+    }
+}
+
+/// The counters of coverage that share a block with other statics.
+struct Edges([(Range<usize>, [u8; BLOCK]); 2]);
+
+impl Edges {
+    fn save() -> Option<Edges> {
+        let Range { start, end } = Some(coverage::counters()).filter(|all| !all.is_empty())?;
+        let edges =
+            [start..start.next_multiple_of(BLOCK).min(end), (end - end % BLOCK).max(start)..end];
+        Some(Edges(edges.map(|edge| {
+            let mut bytes = [0; BLOCK];
+            // SAFETY: the counters are readable.
+            unsafe { bytes.as_mut_ptr().copy_from(edge.start as *const u8, edge.len()) };
+            (edge, bytes)
+        })))
+    }
+
+    fn restore(&self) {
+        for (edge, bytes) in &self.0 {
+            // SAFETY: counters may have any value.
+            unsafe { bytes.as_ptr().copy_to(edge.start as *mut u8, edge.len()) };
+        }
     }
 }

@@ -17,9 +17,7 @@ fn run(program: impl FnOnce() + 'static) -> Result<(), Ended> {
 
 #[test]
 fn they_get_to_the_simulated_system() {
-    if !simulates_direct_calls() {
-        return println!("this computer does not report them");
-    }
+    assert!(simulates_direct_calls());
     let seen = Rc::new(RefCell::new(None));
     let inside = seen.clone();
     run(move || {
@@ -36,18 +34,17 @@ fn they_get_to_the_simulated_system() {
 }
 
 #[inline(never)]
-fn ask_for_parent() {
-    let _ = rustix::process::getppid();
+#[allow(unsafe_code, reason = "makes a system call")]
+fn load_no_module() {
+    // SAFETY: the call gets no addresses, and fails on a real system.
+    unsafe { libc::syscall(libc::SYS_finit_module, -1, 0, 0) };
 }
 
 #[test]
 fn one_that_is_not_simulated_ends_the_program_with_its_name_and_its_caller() {
-    if !simulates_direct_calls() {
-        return println!("this computer does not report them");
-    }
-    let ended = run(ask_for_parent);
+    let ended = run(load_no_module);
     let Err(Ended::Escaped { call, caller }) = ended else { panic!("{ended:?}") };
-    assert_eq!(call, "getppid");
-    // Without debug information it is the first function that the compiler has not inlined.
-    assert!(caller.contains("rustix") || caller.contains("ask_for_parent"), "{caller}");
+    assert_eq!(call, "finit_module");
+    // Without debug information it is the name of the function.
+    assert!(caller.contains("tests/direct.rs") || caller.contains("load_no_module"), "{caller}");
 }

@@ -5,6 +5,7 @@
 mod direct;
 mod files;
 mod fork;
+mod isolation;
 mod linux;
 mod sockets;
 mod standard;

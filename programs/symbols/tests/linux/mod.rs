@@ -29,6 +29,7 @@ mod harness;
 mod descriptors;
 mod futexes;
 mod identity;
+mod library;
 mod maps;
 mod net;
 mod polls;

@@ -1,0 +1,192 @@
+//! The arguments and the environment variables of a node.
+
+use std::ffi::{CStr, CString, c_char, c_int};
+use std::ptr::null_mut;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use stormglass_kernel::Launch;
+
+use crate::fast::with_errno;
+use crate::objects::words_with;
+use crate::real::symbols;
+use crate::state::with;
+
+unsafe extern "C" {
+    static mut environ: *mut *mut c_char;
+}
+
+/// The statics in which Rust's standard library keeps the number of the arguments and their list.
+static ARGUMENTS: OnceLock<[&AtomicUsize; 2]> = OnceLock::new();
+
+/// Finds these statics, which have no public names: without either of them there are no arguments.
+///
+/// # Safety
+///
+/// No other thread runs, and these are the arguments of `main`.
+pub(crate) unsafe fn find_arguments(count: usize, list: usize) {
+    let find = |value: usize| {
+        // SAFETY: each word gets its value back before anything but `args_os` reads it. The word that this
+        // function reads is an atomic.
+        words_with(value).find_map(|word| unsafe {
+            word.write_volatile(0);
+            let is_needed =
+                std::hint::black_box(std::env::args_os as fn() -> std::env::ArgsOs)().len() == 0;
+            word.write_volatile(value);
+            is_needed.then(|| AtomicUsize::from_ptr(word))
+        })
+    };
+    if let Some(found) = find(count).zip(find(list)) {
+        let _ = ARGUMENTS.set(found.into());
+    }
+}
+
+/// The arguments and variables of a node. Their texts are never freed, since programs keep their addresses.
+pub(crate) struct Environment {
+    /// Both lists end with null.
+    arguments: &'static [*mut c_char],
+    variables: Vec<*mut c_char>,
+    /// True if no other real thread would notice a change of the process's lists.
+    is_alone: bool,
+}
+
+/// The lists of the simulation while a node runs.
+pub(crate) struct Outer {
+    arguments: Option<usize>,
+    variables: Option<*mut *mut c_char>,
+}
+
+fn leak(text: &[u8]) -> *mut c_char {
+    let end = text.iter().position(|byte| *byte == 0).unwrap_or(text.len());
+    CString::new(&text[..end]).expect("it ends before the first zero").into_raw()
+}
+
+fn name_of(variable: &[u8]) -> &[u8] {
+    variable.split(|byte| *byte == b'=').next().unwrap_or_default()
+}
+
+impl Environment {
+    /// The arguments of a launch, and its variables on top of those of the real process.
+    pub(crate) fn new(launch: &Launch, is_alone: bool) -> Environment {
+        let mut arguments: Vec<_> = launch.arguments.iter().map(|text| leak(text)).collect();
+        if arguments.is_empty() {
+            arguments.push(c"program".as_ptr().cast_mut());
+        }
+        arguments.push(null_mut());
+        // SAFETY: the list ends with null. It is unsafe to change it while other threads run.
+        let real = unsafe { (0..).map_while(|nth| environ.as_ref().map(|_| *environ.add(nth))) };
+        let variables = real.take_while(|text| !text.is_null()).chain([null_mut()]).collect();
+        let mut environment = Environment { arguments: arguments.leak(), variables, is_alone };
+        for variable in &launch.environment {
+            environment.set(name_of(variable), Some(leak(variable)));
+        }
+        environment
+    }
+
+    /// Gives the lists of the node to the real process, until [`Outer::restore`].
+    pub(crate) fn enter(&mut self) -> Outer {
+        let length = self.arguments.len() - 1;
+        // Other threads would see the arguments, too. The standard library stops at the null of a shorter list.
+        let statics = ARGUMENTS.get().filter(|_| self.is_alone || length > 1);
+        let arguments = statics.map(|[count, list]| {
+            count.fetch_max(length, Ordering::Relaxed);
+            list.swap(self.arguments.as_ptr() as usize, Ordering::Relaxed)
+        });
+        // SAFETY: no other thread exists.
+        let variables = self.is_alone.then(|| unsafe { environ });
+        self.show();
+        Outer { arguments, variables }
+    }
+
+    /// Lets the C library's own code and `std::env::vars` find the variables.
+    fn show(&mut self) {
+        if self.is_alone {
+            // SAFETY: no other thread exists.
+            unsafe { environ = self.variables.as_mut_ptr() };
+        }
+    }
+
+    fn position(&self, name: &[u8]) -> Option<usize> {
+        // SAFETY: each text ends with a zero byte, and the comparison stops there.
+        let has_name = |text: &*mut c_char| unsafe {
+            libc::strncmp(*text, name.as_ptr().cast(), name.len()) == 0
+                && *text.add(name.len()) == b'=' as c_char
+        };
+        self.variables[..self.variables.len() - 1].iter().position(has_name)
+    }
+
+    /// Sets a variable to a text of the form `NAME=value`, or removes it.
+    fn set(&mut self, name: &[u8], text: Option<*mut c_char>) {
+        let end = self.variables.len() - 1;
+        let place = self.position(name).map_or(end..end, |place| place..place + 1);
+        self.variables.splice(place, text);
+    }
+}
+
+impl Outer {
+    pub(crate) fn restore(self) {
+        if let Some(([_, list], outer)) = ARGUMENTS.get().zip(self.arguments) {
+            list.store(outer, Ordering::Relaxed);
+        }
+        if let Some(outer) = self.variables {
+            // SAFETY: no other thread exists.
+            unsafe { environ = outer };
+        }
+    }
+}
+
+/// Changes the variable with a name, as `setenv` does.
+fn change(name: &[u8], work: impl FnOnce(&mut Environment)) -> c_int {
+    if name.is_empty() || name.contains(&b'=') {
+        return with_errno(-i64::from(libc::EINVAL)) as c_int;
+    }
+    with(|state| {
+        work(&mut state.environment);
+        state.environment.show();
+    });
+    0
+}
+
+/// # Safety
+///
+/// The text is null, or ends with a zero byte.
+unsafe fn bytes<'a>(text: *const c_char) -> &'a [u8] {
+    // SAFETY: the caller's.
+    if text.is_null() { &[] } else { unsafe { CStr::from_ptr(text) }.to_bytes() }
+}
+
+symbols! {
+    fn getenv(name: *const c_char) -> *mut c_char {
+        // SAFETY: the caller's.
+        let name = unsafe { bytes(name) };
+        let found = with(|state| Some(state.environment.variables[state.environment.position(name)?]));
+        found.flatten().map_or(null_mut(), |text| text.wrapping_add(name.len() + 1))
+    }
+
+    fn setenv(name: *const c_char, value: *const c_char, replaces: c_int) -> c_int {
+        // SAFETY: the caller's.
+        let (name, value) = unsafe { (bytes(name), bytes(value)) };
+        change(name, |environment| {
+            if replaces != 0 || environment.position(name).is_none() {
+                environment.set(name, Some(leak(&[name, b"=", value].concat())));
+            }
+        })
+    }
+
+    fn unsetenv(name: *const c_char) -> c_int {
+        // SAFETY: the caller's.
+        let name = unsafe { bytes(name) };
+        change(name, |environment| environment.set(name, None))
+    }
+
+    fn putenv(text: *mut c_char) -> c_int {
+        // SAFETY: the caller's.
+        let variable = unsafe { bytes(text) };
+        let name = name_of(variable);
+        change(name, |environment| environment.set(name, (name != variable).then_some(text)))
+    }
+
+    fn clearenv() -> c_int {
+        change(b"all", |environment| environment.variables = vec![null_mut()])
+    }
+}

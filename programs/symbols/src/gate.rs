@@ -1,0 +1,134 @@
+//! Passes each system call of a node to the table of its kernel, and carries out the outcome.
+
+use std::ffi::CStr;
+
+use stormglass_kernel::calls::{Outcome, Sysno};
+use stormglass_kernel::{Errno, Result};
+
+use crate::caller::caller;
+use crate::fiber::{Fiber, TID_MARK};
+use crate::memory::Own;
+use crate::process::Ended;
+use crate::state::{stop, suspend, with};
+use crate::traps::on_linux;
+use crate::{objects, signals, threads};
+
+/// True if a call that returns this value has failed. The value is then the negated number of the error.
+pub(crate) fn is_error(value: i64) -> bool {
+    (-4095..0).contains(&value)
+}
+
+/// Makes a system call of the calling thread, which belongs to a node. Returns its value.
+///
+/// # Safety
+///
+/// The arguments are those of the call.
+#[inline]
+pub(crate) unsafe fn call(number: u64, arguments: [u64; 6]) -> i64 {
+    let thread = Fiber::thread_id();
+    loop {
+        let attempt = with(|state| {
+            let memory = &mut Own { shared: &mut state.shared };
+            let outcome = state.kernel.call(thread, number, arguments, memory);
+            (outcome, state.kernel.take_signal(thread))
+        });
+        let (outcome, signal) = attempt.expect("only threads of nodes make calls");
+        let value = match outcome {
+            Outcome::Returned(value) => Some(value),
+            Outcome::Waits => {
+                suspend();
+                None
+            }
+            Outcome::Restarts => None,
+            Outcome::Exited => stop(),
+            Outcome::Refused(name) => refuse(&name),
+            _ => refuse(Sysno::new(number as usize).map_or("", |name| name.name())),
+        };
+        if let Some(signal) = signal {
+            signals::handle(signal);
+        }
+        if let Some(value) = value {
+            return value;
+        }
+    }
+}
+
+/// Like [`call`], for a call of any kind. It may come from inside the C library.
+///
+/// # Safety
+///
+/// The arguments are those of the call.
+pub(crate) unsafe fn trapped(number: u64, mut arguments: [u64; 6]) -> i64 {
+    if let Some(name) = Sysno::new(number as usize) {
+        // SAFETY: the caller's.
+        if let Some(result) = unsafe { of_real_process(name, arguments) } {
+            return result.map_or_else(|Errno(number)| -i64::from(number), |value| value as i64);
+        }
+        match name {
+            Sysno::exit => threads::finish(),
+            Sysno::tgkill | Sysno::rt_tgsigqueueinfo => arguments[1] &= !u64::from(TID_MARK),
+            Sysno::sched_getaffinity
+            | Sysno::sched_setaffinity
+            | Sysno::sched_getparam
+            | Sysno::sched_setparam
+            | Sysno::sched_getscheduler
+            | Sysno::sched_setscheduler => arguments[0] &= !u64::from(TID_MARK),
+            _ => {}
+        }
+    }
+    // SAFETY: the caller's.
+    unsafe { call(number, arguments) }
+}
+
+/// Answers the calls that concern the real process: those for its private memory, and for the locks of its C
+/// library.
+///
+/// `malloc` makes them while it holds a lock, so nothing may be allocated. They also depend on the earlier use of the
+/// heap, so the kernel must not count them.
+///
+/// # Safety
+///
+/// The arguments are those of the call.
+unsafe fn of_real_process(name: Sysno, arguments: [u64; 6]) -> Option<Result<u64>> {
+    let [address, length, _, flags, ..] = arguments;
+    let is_private = || with(|state| !state.shared.overlaps(address, length)) == Some(true);
+    let is_real = match name {
+        Sysno::brk => true,
+        Sysno::mmap => {
+            let kind = flags as i32 & (libc::MAP_TYPE | libc::MAP_ANONYMOUS);
+            kind == libc::MAP_PRIVATE | libc::MAP_ANONYMOUS && is_private()
+        }
+        Sysno::munmap | Sysno::mprotect | Sysno::madvise => is_private(),
+        Sysno::mremap => flags as i32 & libc::MREMAP_FIXED == 0 && is_private(),
+        // Other real threads may hold these locks, or wait for them.
+        Sysno::futex => {
+            objects::is_lock_of_c_library(address as usize)
+                && with(|state| state.has_own_statics) == Some(false)
+        }
+        // SAFETY: the caller's.
+        Sysno::openat if unsafe { is_read_by_malloc(arguments[1]) } => {
+            return Some(Err(Errno::ENOENT));
+        }
+        _ => false,
+    };
+    // SAFETY: the caller's.
+    is_real.then(|| unsafe { on_linux(name, arguments) })
+}
+
+/// True for the path of the setting that `malloc` reads before it first shrinks a heap.
+///
+/// # Safety
+///
+/// The address is that of a path.
+unsafe fn is_read_by_malloc(path: u64) -> bool {
+    // SAFETY: the caller's.
+    objects::is_in_c_library(path as usize)
+        && unsafe { CStr::from_ptr(path as *const _) } == c"/proc/sys/vm/overcommit_memory"
+}
+
+/// Ends the program because of a call that is not simulated.
+pub(crate) fn refuse(call: &str) -> ! {
+    // Names of functions are read from the real program.
+    with(|state| state.end(Ended::Escaped { call: call.to_owned(), caller: caller() }));
+    stop()
+}

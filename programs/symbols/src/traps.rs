@@ -1,0 +1,292 @@
+//! Lets Linux report the system calls and the `RDTSC` instructions of nodes as signals.
+//!
+//! Syscall user dispatch reports each call of a thread while a byte of that thread says so. Only the few
+//! instructions in this file are exempt.
+
+use std::arch::{asm, global_asm};
+use std::cell::Cell;
+use std::ffi::c_void;
+use std::sync::OnceLock;
+
+use libc::{REG_RAX, REG_RCX, REG_RDX, REG_RIP, c_int, siginfo_t, ucontext_t};
+use stormglass_kernel::calls::Sysno;
+use stormglass_kernel::{Errno, Result};
+
+use crate::fiber::Fiber;
+use crate::gate;
+use crate::state::{ask, is_simulated};
+
+const PR_SET_SYSCALL_USER_DISPATCH: c_int = 59;
+const PR_SYS_DISPATCH_ON: u64 = 1;
+/// The `si_code` of a reported call.
+const SYS_USER_DISPATCH: c_int = 2;
+const SA_RESTORER: c_int = 0x0400_0000;
+
+// Unwinders know the return from a handler by its bytes, and gdb also by the word in its name.
+global_asm!(
+    ".pushsection .text.stormglass_exempt, \"ax\", @progbits",
+    ".globl stormglass_exempt_call, stormglass_sigaction_return, stormglass_exempt_end",
+    ".hidden stormglass_exempt_call, stormglass_sigaction_return, stormglass_exempt_end",
+    "stormglass_exempt_call:",
+    "syscall",
+    "ret",
+    "nop",
+    "stormglass_sigaction_return:",
+    ".byte 0x48, 0xc7, 0xc0, 15, 0, 0, 0",
+    "syscall",
+    "ud2",
+    "stormglass_exempt_end:",
+    "ud2",
+    ".popsection",
+);
+
+unsafe extern "C" {
+    /// The instruction `syscall`, and a return.
+    pub(crate) fn stormglass_exempt_call();
+    fn stormglass_sigaction_return();
+    fn stormglass_exempt_end();
+}
+
+fn address_of(code: unsafe extern "C" fn()) -> u64 {
+    code as *const () as u64
+}
+
+/// Makes a call of the real system, even on a thread of a node. It does not change `errno`.
+///
+/// # Safety
+///
+/// As for the call.
+pub(crate) unsafe fn on_linux<const N: usize>(call: Sysno, given: [u64; N]) -> Result<u64> {
+    let mut arguments = [0; 6];
+    arguments[..N].copy_from_slice(&given);
+    let value: i64;
+    // SAFETY: the caller's.
+    unsafe {
+        asm!(
+            "call {}",
+            sym stormglass_exempt_call,
+            inout("rax") i64::from(call.id()) => value,
+            in("rdi") arguments[0],
+            in("rsi") arguments[1],
+            in("rdx") arguments[2],
+            in("r10") arguments[3],
+            in("r8") arguments[4],
+            in("r9") arguments[5],
+            out("rcx") _,
+            out("r11") _,
+        );
+    }
+    if gate::is_error(value) { Err(Errno(-value as i32)) } else { Ok(value as u64) }
+}
+
+/// The settings of a real thread that runs nodes.
+pub(crate) struct Switches {
+    /// True while the code of a node runs. Linux reads it at each system call of the thread.
+    pub(crate) is_inside: Cell<bool>,
+    reports_calls: Cell<bool>,
+    reports_counter: Cell<bool>,
+    /// Number of forks between the first process and this one.
+    generation: Cell<u32>,
+}
+
+thread_local! {
+    static SWITCHES: Switches = const {
+        Switches {
+            is_inside: Cell::new(false),
+            reports_calls: Cell::new(false),
+            reports_counter: Cell::new(false),
+            generation: Cell::new(0),
+        }
+    };
+}
+
+/// The settings of the real thread on which the caller runs. They live as long as that thread.
+pub(crate) fn switches() -> *const Switches {
+    let fiber = Fiber::own();
+    // SAFETY: a fiber that runs is alive.
+    if fiber.is_null() { SWITCHES.with(std::ptr::from_ref) } else { unsafe { (*fiber).switches } }
+}
+
+/// True if this computer can report system calls, which all programs need. It takes Linux 5.11.
+pub fn simulates_direct_calls() -> bool {
+    report_calls().is_ok()
+}
+
+/// Prepares the calling thread for the code of nodes. Returns the reason if the computer cannot run them.
+pub(crate) fn turn_on() -> std::result::Result<(), String> {
+    report_calls().map_err(|error| {
+        format!(
+            "programs need syscall user dispatch, and this computer refuses it with {error:?}. Use Linux 5.11 \
+             or later, without an emulator such as gVisor, QEMU's user mode, Rosetta or Valgrind"
+        )
+    })?;
+    report_counter(true).map_err(|error| {
+        format!("programs need prctl(PR_SET_TSC), and this computer refuses it with {error:?}")
+    })
+}
+
+fn report_calls() -> Result<()> {
+    SWITCHES.with(|switches| {
+        if switches.reports_calls.get() {
+            return Ok(());
+        }
+        set_handlers();
+        let start = address_of(stormglass_exempt_call);
+        let length = address_of(stormglass_exempt_end) - start;
+        let (option, selector) = (PR_SET_SYSCALL_USER_DISPATCH as u64, switches.is_inside.as_ptr());
+        let signals: u64 = 1 << (libc::SIGSYS - 1) | 1 << (libc::SIGSEGV - 1);
+        // SAFETY: the selector lives as long as the thread, and the set has 8 bytes.
+        unsafe {
+            let unblock = [libc::SIG_UNBLOCK as u64, &raw const signals as u64, 0, 8];
+            on_linux(Sysno::rt_sigprocmask, unblock)?;
+            on_linux(Sysno::prctl, [option, PR_SYS_DISPATCH_ON, start, length, selector as u64])?;
+        }
+        switches.reports_calls.set(true);
+        Ok(())
+    })
+}
+
+/// Turns the reports of `RDTSC` on or off. That takes microseconds in a virtual machine, so they stay on between
+/// steps.
+fn report_counter(reports: bool) -> Result<()> {
+    // SAFETY: they outlive the caller.
+    let switch = unsafe { &(*switches()).reports_counter };
+    if switch.get() != reports {
+        let mode = if reports { libc::PR_TSC_SIGSEGV } else { libc::PR_TSC_ENABLE };
+        // SAFETY: the signal has its handler.
+        unsafe { on_linux(Sysno::prctl, [libc::PR_SET_TSC as u64, mode as u64])? };
+        switch.set(reports);
+    }
+    Ok(())
+}
+
+/// Lets `RDTSC` work again until the next node runs. New threads and processes inherit the setting, and the
+/// loader of a new program would die of it.
+pub(crate) fn release_counter() {
+    let _ = report_counter(false);
+}
+
+/// Called in a new process, which inherits only the reports of `RDTSC`.
+pub(crate) extern "C" fn after_fork() {
+    SWITCHES.with(|switches| {
+        switches.reports_calls.set(false);
+        switches.generation.update(|earlier| earlier + 1);
+    });
+    release_counter();
+}
+
+/// Differs between a real process and its children.
+pub(crate) fn generation() -> u32 {
+    // SAFETY: they outlive the caller.
+    unsafe { (*switches()).generation.get() }
+}
+
+type Handler = extern "C-unwind" fn(c_int, *mut siginfo_t, *mut c_void);
+
+/// The argument of `rt_sigaction(2)`: handler, flags, restorer and mask.
+type Action = [u64; 4];
+
+/// The handler of `SIGSEGV` before that of this module. Rust has one for the overflow of stacks.
+static EARLIER: OnceLock<Action> = OnceLock::new();
+
+fn set_handlers() {
+    EARLIER.get_or_init(|| {
+        // A thread can wait in this handler while others run.
+        set_action(libc::SIGSYS, on_call as Handler as usize, libc::SA_NODEFER);
+        set_action(libc::SIGBUS, libc::SIG_DFL, 0);
+        set_action(libc::SIGSEGV, on_fault as Handler as usize, libc::SA_ONSTACK)
+    });
+}
+
+/// Returns the earlier action.
+fn set_action(signal: c_int, handler: usize, flags: c_int) -> Action {
+    let flags = (flags | libc::SA_SIGINFO | SA_RESTORER) as u64;
+    let action: Action = [handler as u64, flags, address_of(stormglass_sigaction_return), 0];
+    let mut earlier = Action::default();
+    let arguments = [signal as u64, &raw const action as u64, &raw mut earlier as u64, 8];
+    // SAFETY: the handlers of this module have the type that SA_SIGINFO asks for.
+    let _ = unsafe { on_linux(Sysno::rt_sigaction, arguments) };
+    earlier
+}
+
+extern "C-unwind" fn on_call(signal: c_int, info: *mut siginfo_t, context: *mut c_void) {
+    use libc::{REG_R8, REG_R9, REG_R10, REG_RDI, REG_RSI};
+    // SAFETY: Linux passes the registers of the interrupted thread. Nothing else uses them, and they are
+    // those of a system call.
+    unsafe {
+        if (*info).si_code != SYS_USER_DISPATCH {
+            return die_of(signal);
+        }
+        let registers = &mut (*context.cast::<ucontext_t>()).uc_mcontext.gregs;
+        let number = registers[REG_RAX as usize];
+        if number == libc::SYS_rt_sigreturn {
+            // The handler of a real signal has interrupted the node, as that of a profiler does.
+            registers[REG_RIP as usize] = address_of(stormglass_sigaction_return) as i64;
+            return;
+        }
+        let arguments = [REG_RDI, REG_RSI, REG_RDX, REG_R10, REG_R8, REG_R9];
+        let arguments = arguments.map(|register| registers[register as usize] as u64);
+        let errno = *libc::__errno_location();
+        registers[REG_RAX as usize] = gate::trapped(number as u64, arguments);
+        *libc::__errno_location() = errno;
+    }
+}
+
+/// Ends the real process as a signal without a handler does.
+fn die_of(signal: c_int) {
+    set_action(signal, libc::SIG_DFL, 0);
+    // SAFETY: these calls take no addresses.
+    let _ = unsafe {
+        on_linux(Sysno::gettid, []).and_then(|own| on_linux(Sysno::tkill, [own, signal as u64]))
+    };
+}
+
+extern "C-unwind" fn on_fault(signal: c_int, info: *mut siginfo_t, context: *mut c_void) {
+    // SAFETY: Linux passes the registers of the interrupted thread. With this code, it has fetched the instruction.
+    let (registers, length) = unsafe {
+        let registers = &mut (*context.cast::<ucontext_t>()).uc_mcontext.gregs;
+        let code = registers[REG_RIP as usize] as *const u8;
+        (registers, if (*info).si_code == libc::SI_KERNEL { counter_reading(code) } else { None })
+    };
+    match (length, EARLIER.get()) {
+        (Some(length), _) if is_simulated() => {
+            // The counter has one tick for each nanosecond.
+            let time = ask(|kernel| kernel.read_clock(libc::CLOCK_MONOTONIC));
+            let ticks = time.map_or(0, |time| time.as_nanos());
+            registers[REG_RAX as usize] = (ticks & 0xffff_ffff) as i64;
+            registers[REG_RDX as usize] = (ticks >> 32) as i64;
+            if length == RDTSCP.len() {
+                registers[REG_RCX as usize] = 0;
+            }
+            registers[REG_RIP as usize] += length as i64;
+        }
+        (Some(_), _) => {
+            // SAFETY: they outlive the caller.
+            unsafe { (*switches()).reports_counter.set(true) };
+            release_counter();
+        }
+        (None, Some([handler, ..]))
+            if *handler > libc::SIG_IGN as u64 && Fiber::own().is_null() =>
+        {
+            // SAFETY: it was set as the handler of this signal.
+            let handler = unsafe { std::mem::transmute::<u64, Handler>(*handler) };
+            handler(signal, info, context);
+        }
+        (None, _) => die_of(signal),
+    }
+}
+
+const RDTSC: &[u8] = &[0x0f, 0x31];
+const RDTSCP: &[u8] = &[0x0f, 0x01, 0xf9];
+
+/// The length of an instruction, if it reads the time stamp counter.
+///
+/// # Safety
+///
+/// The instruction is readable.
+unsafe fn counter_reading(code: *const u8) -> Option<usize> {
+    // SAFETY: each byte that is read belongs to the instruction, since those before it are no whole one.
+    let is_there =
+        |bytes: &&[u8]| (0..).zip(*bytes).all(|(nth, byte)| unsafe { *code.add(nth) } == *byte);
+    [RDTSC, RDTSCP].into_iter().find(is_there).map(<[u8]>::len)
+}
