@@ -144,6 +144,11 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         if let Some(Running::Function(process)) = &self.running { Some(process) } else { None }
     }
 
+    /// Its files as its processes read them, if it has started.
+    pub(crate) fn copy_files(&self) -> Option<Files> {
+        self.running.as_ref()?.copy_files()
+    }
+
     /// Its files after the changes that were [restored](Machine::restore).
     pub(crate) fn take_files(&mut self) -> Files {
         self.files.take().unwrap_or_else(|| self.boot.layout.files())

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use stormglass_host::{End as HostEnd, Processes};
 use stormglass_kernel::Kernel;
+use stormglass_kernel::files::Files;
 use stormglass_machine::{Point, Time};
 use stormglass_symbols::{Ended, Panic, Process};
 
@@ -125,6 +126,14 @@ impl Running {
             Running::Function(process) => process.kernel(),
             Running::Executable(processes) => processes.kernel(),
             Running::Waiting(kernel, _) => kernel,
+        }
+    }
+
+    pub(crate) fn copy_files(&self) -> Option<Files> {
+        match self {
+            Running::Function(_) => None,
+            Running::Executable(processes) => Some(processes.copy_files()),
+            Running::Waiting(kernel, _) => Some(kernel.copy_files()),
         }
     }
 

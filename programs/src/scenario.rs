@@ -63,9 +63,12 @@ where
     A: Clone + Hash + Debug + 'static,
     C: Checker<Program<Q, A>>,
 {
-    /// The files of a node at this moment of a run, as a new process would find them. For a
-    /// [`Watch`](stormglass_simulator::Watch) or a property, also if the node is down.
+    /// The files of a node at this moment of a run, for a property or a
+    /// [`Watch`](stormglass_simulator::Watch): as its processes read them, or as it will find them if it is down.
     pub fn files_of(&self, cluster: &Cluster<Program<Q, A>>, node: NodeId) -> Files {
+        if let Some(files) = cluster.get(node).and_then(Program::copy_files) {
+            return files;
+        }
         let mut program = self.tuned_machine(node, cluster.count(), cluster.knobs());
         cluster.records(node).for_each(|change| program.restore(change.clone()));
         program.take_files()

@@ -5,7 +5,7 @@ use std::fs;
 use std::io::Read as _;
 use std::net::TcpStream;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use stormglass_campaign::{Runnable as _, check};
 use stormglass_machine::NodeId;
 use stormglass_process::faults::{FULL_DISK, GRACEFUL_STOP};
 use stormglass_process::{Executable, Programs};
-use stormglass_replay::{Verdict, log_of, replay};
+use stormglass_replay::{Form, Verdict, log_of, replay};
 use stormglass_simulator::{Faults, Scenario, Settings, ensure};
 
 use crate::programs::Word;
@@ -120,7 +120,7 @@ fn a_story_shows_output_and_calls() {
     let (plain, traced) = (programs().run(0, true), programs().show_calls().run(0, true));
     assert_contains(&plain.story.join("\n"), &["[log: hello]"]);
     assert_eq!(plain.chain, traced.chain);
-    let steps = format!("{:?}", traced.timeline.unwrap().steps());
+    let steps = traced.timeline.unwrap().story(Form { full: true, ..Form::default() }).join("\n");
     assert_contains(&steps, &["[call: ", "execve("]);
 }
 
@@ -232,7 +232,9 @@ fn a_program_that_cannot_start_is_an_error_and_no_violation() {
 
     let programs = nodes(1, Executable::new("no-such-server"));
     let panic = catch_unwind(AssertUnwindSafe(|| check(&programs, 0..1))).unwrap_err();
-    assert_eq!(panic.downcast_ref(), Some(&format!("executables: {missing}")));
+    // A worker ends with a panic, too.
+    let message = panic.downcast::<String>().unwrap_or_else(|other| resume_unwind(other));
+    assert_eq!(*message, format!("executables: {missing}"));
 }
 
 #[test]

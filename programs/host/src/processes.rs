@@ -96,6 +96,11 @@ impl Processes {
         &mut self.kernel
     }
 
+    /// See [`Kernel::copy_files`].
+    pub fn copy_files(&self) -> stormglass_kernel::files::Files {
+        self.kernel.copy_files()
+    }
+
     /// The real paths of all executables and libraries that were mapped, in alphabetical order.
     pub fn loaded(&self) -> impl Iterator<Item = &Path> {
         self.loaded.iter().map(PathBuf::as_path)

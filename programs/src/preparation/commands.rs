@@ -131,7 +131,7 @@ impl Commands<'_> {
             let stepped = rehearsal.step(LIMIT).map_err(|(_, message)| message)?;
             let actor = rehearsal.actor(id);
             let problem = match actor.end.clone() {
-                Some(End::Exited(0)) => return Ok(actor.kernel().files(|files| files.clone())),
+                Some(End::Exited(0)) => return Ok(actor.kernel().copy_files()),
                 Some(end) => format!("it {end}"),
                 None if stepped.is_some() => continue,
                 None => format!("it has not ended after {LIMIT:?} of virtual time"),

@@ -163,6 +163,10 @@ pub(super) fn ioctl(call: &mut Call<'_>, descriptor: i32, request: u32, at: u64)
         libc::TCGETS | libc::TCGETS2 | libc::TIOCGWINSZ | libc::TIOCGPGRP | libc::TIOCSPGRP => {
             Err(Errno::ENOTTY.into())
         }
+        // As on ext4, files share no blocks. `cp` asks for that first.
+        libc::FICLONE | libc::FICLONERANGE if matches!(object, Object::File(_)) => {
+            Err(Errno(libc::EOPNOTSUPP).into())
+        }
         request if object.is_socket() => interfaces::ioctl(call, descriptor, request, at),
         _ => refuse(format!("ioctl({request:#x})")),
     }

@@ -40,6 +40,11 @@ impl Kernel {
         result
     }
 
+    /// A copy of the files as programs read them now, in which none is open. It shares their contents.
+    pub fn copy_files(&self) -> Files {
+        self.files.reopened()
+    }
+
     /// Calls the file system with the open file of a descriptor.
     pub fn file<T>(
         &mut self,
