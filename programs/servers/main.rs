@@ -1,4 +1,7 @@
 //! Tests of real servers as nodes. Each module has scenarios for one server, which must be installed.
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 
+mod nats;
+mod numbers;
+mod redis;
 mod support;

@@ -70,7 +70,8 @@ pub(super) fn epoll_ctl(
     if let Ok(Object::File(_) | Object::Null) = kernel.descriptors.object(descriptor) {
         return Err(Errno::EPERM.into());
     }
-    if kernel.descriptors.find(epoll).is_ok_and(|id| kernel.descriptors.find(descriptor) == Ok(id)) {
+    if kernel.descriptors.find(epoll).is_ok_and(|id| kernel.descriptors.find(descriptor) == Ok(id))
+    {
         return Err(Errno::EINVAL.into());
     }
     let mut interest = || memory.get(event).map(|(events, data): Event| Interest { events, data });

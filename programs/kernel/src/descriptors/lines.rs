@@ -64,9 +64,7 @@ impl Kernel {
     /// [`take_answers`](Kernel::take_answers).
     #[must_use]
     pub fn with_requests(mut self) -> Self {
-        let end = |other, access| {
-            Object::Pipe(Pipe { buffer: Buffer::default(), other, access })
-        };
+        let end = |other, access| Object::Pipe(Pipe { buffer: Buffer::default(), other, access });
         let writing = self.descriptors.add(end(None, O_WRONLY));
         let reading = self.descriptors.add(end(Some(writing), O_RDONLY));
         self.descriptors.get_mut(writing).object = end(Some(reading), O_WRONLY);

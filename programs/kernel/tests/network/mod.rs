@@ -1,5 +1,7 @@
 //! Sockets of two nodes, with a network between them that this file plays.
 
+mod timers;
+
 use std::net::{Ipv4Addr, SocketAddrV4};
 
 use stormglass_kernel::{Action, Errno, Interest, Kernel, Packet, Readiness, address_of};
@@ -309,4 +311,34 @@ fn a_listener_that_closes_during_the_handshake_resets_the_connection() {
     network.0[1].close(listener).unwrap();
     assert_eq!(network.deliver(), ["accept from 80", "confirm to 80", "reset of 80"]);
     assert_eq!(read(&mut network.0[0], socket), Err(Errno::ECONNRESET));
+}
+
+#[test]
+fn a_connected_socket_learns_that_its_datagram_is_refused() {
+    let mut network = Network::new();
+    let [connected, other] = [(); 2].map(|()| network.0[0].datagram_socket().unwrap());
+    network.0[0].send_to(other, b"x", Some(service(53))).unwrap();
+    assert_eq!(network.deliver(), ["to 53"]);
+    network.0[0].connect(connected, service(53)).unwrap();
+    network.0[0].write(connected, b"x").unwrap();
+    assert_eq!(network.deliver(), ["to 53", "no socket at 53"]);
+    assert_eq!(read(&mut network.0[0], connected), Err(Errno::ECONNREFUSED));
+
+    // The operating system of a node without a process answers, too.
+    network.0[0].write(connected, b"x").unwrap();
+    let packet = network.sent(0).remove(0);
+    assert_eq!(format!("{packet:?}"), "to 53 \"x\"");
+    network.0[0].deliver(NodeId(1), packet.refusal().unwrap());
+    assert_eq!(read(&mut network.0[0], connected), Err(Errno::ECONNREFUSED));
+}
+
+#[test]
+fn names_of_the_test_resolve() {
+    let [kernel, _] = Network::new().0;
+    let kernel = kernel.with_names(vec![("db".to_owned(), NodeId(1))]);
+    for (name, ip) in kernel.hosts() {
+        assert_eq!(kernel.look_up(&name), Some(ip), "{name}");
+    }
+    assert_eq!(kernel.look_up("DB"), Some(address_of(NodeId(1)).into()));
+    assert_eq!(kernel.look_up("web"), None);
 }

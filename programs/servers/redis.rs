@@ -1,0 +1,124 @@
+//! Redis: one server that syncs each write, and three with Sentinel, which may lose acknowledged writes.
+
+use std::time::Duration;
+
+use stormglass_process::{Executable, Node, Programs, StoreAnswer, StoreRequest};
+use stormglass_simulator::{Scenario, Settings};
+use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::net::TcpStream;
+use tokio::time::sleep;
+
+use crate::numbers::{Answer, KEPT, Request, attempt, insist, with_numbers};
+use crate::support::{assert_found, assert_no_false_alarm, assert_repeats};
+
+/// Sends a command. Returns the strings of its reply, or `None` after an error.
+async fn command(address: &str, words: &[&str]) -> Option<Vec<String>> {
+    let mut stream = BufReader::new(TcpStream::connect(address).await.ok()?);
+    let parts: String = words.iter().map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
+    stream.write_all(format!("*{}\r\n{parts}", words.len()).as_bytes()).await.ok()?;
+    let (mut lines, mut strings, mut missing) = (stream.lines(), Vec::new(), 1);
+    while missing > 0 {
+        missing -= 1;
+        match lines.next_line().await.ok()??.split_at_checked(1)? {
+            ("-", _) => return None,
+            ("$" | "*", "-1") => {}
+            ("*", count) => missing += count.parse::<usize>().ok()?,
+            ("$", _) => strings.push(lines.next_line().await.ok()??),
+            (_, text) => strings.push(text.to_owned()),
+        }
+    }
+    Some(strings)
+}
+
+/// A server that makes each write durable before it answers.
+fn server(more: &str) -> Executable {
+    let settings = format!("protected-mode no\nappendonly yes\nappendfsync always\n{more}");
+    let server = Executable::new("redis-server").arg("/data/redis.conf").working_folder("/data");
+    server.file("redis.conf", settings).ready_at(6379)
+}
+
+fn single() -> impl Scenario {
+    Programs::executables("redis", 1, |_| server("")).store(20, |request| async move {
+        match request {
+            StoreRequest::Read { key } => {
+                let key = key.to_string();
+                let value = insist(async |_| command("node-0:6379", &["GET", &key]).await).await;
+                StoreAnswer::Value(value.first().map(|value| value.parse().unwrap()))
+            }
+            StoreRequest::Write { key, value } => {
+                let words = ["SET", &key.to_string(), &value.to_string()];
+                let reply = attempt(command("node-0:6379", &words)).await;
+                reply.map_or(StoreAnswer::Unknown, |_| StoreAnswer::Written)
+            }
+        }
+    })
+}
+
+#[test]
+fn runs_of_one_server_repeat() {
+    assert_repeats(&single(), 4);
+}
+
+#[test]
+fn one_server_that_syncs_is_linearizable() {
+    assert_no_false_alarm(&single(), 20);
+}
+
+/// The first server begins as the master.
+fn replica(node: Node) -> Executable {
+    match node.index() {
+        0 => server("repl-diskless-sync-delay 0"),
+        _ => server("repl-diskless-sync-delay 0\nreplicaof 10.0.0.1 6379"),
+    }
+}
+
+fn sentinel() -> Executable {
+    let settings = "protected-mode no
+        sentinel monitor main 10.0.0.1 6379 2
+        sentinel known-replica main 10.0.0.2 6379
+        sentinel known-replica main 10.0.0.3 6379
+        sentinel down-after-milliseconds main 500
+        sentinel failover-timeout main 2000";
+    let sentinel = Executable::new("redis-sentinel").arg("/data/sentinel.conf");
+    sentinel.working_folder("/data").file("sentinel.conf", settings).ready_after("+sentinel ")
+}
+
+/// Sends a command to the server that one of the sentinels takes for the master.
+async fn ask_master(nth: u64, words: &[&str]) -> Option<Vec<String>> {
+    let sentinel = format!("sentinel-{}:26379", nth % 3);
+    let master = command(&sentinel, &["SENTINEL", "get-master-addr-by-name", "main"]).await?;
+    command(&master.join(":"), words).await
+}
+
+fn with_sentinel() -> impl Scenario {
+    let servers =
+        Programs::executables("redis-sentinel", 3, replica).beside("sentinel", 3, |_| sentinel());
+    let scenario = with_numbers(servers, 30, |request| async move {
+        match request {
+            Request::Add(number) => {
+                let reply =
+                    attempt(ask_master(number, &["SADD", "all", &number.to_string()])).await;
+                reply.map_or(Answer::Unknown, |_| Answer::Added)
+            }
+            Request::ReadAll => {
+                // The sentinels exchange their views every two seconds.
+                sleep(Duration::from_millis(2_500)).await;
+                let all = insist(|nth| ask_master(nth, &["SMEMBERS", "all"])).await;
+                Answer::All(all.iter().map(|number| number.parse().unwrap()).collect())
+            }
+        }
+    });
+    let (storm, calm) = (Duration::from_secs(5), Duration::from_secs(4));
+    scenario.settings(Settings { storm, calm, ..Settings::default() })
+}
+
+/// Replication is asynchronous, and a master that is cut off goes on to acknowledge writes.
+#[test]
+fn sentinel_loses_acknowledged_writes() {
+    println!("{}", assert_found(&with_sentinel(), KEPT, 5, 100));
+}
+
+#[test]
+fn runs_with_sentinel_repeat() {
+    assert_repeats(&with_sentinel(), 2);
+}
