@@ -50,11 +50,10 @@ impl Kernel {
         Ok(())
     }
 
-    /// True if a TCP socket listens at this port, or a UDP socket is bound to it.
+    /// True if a TCP socket listens at this port.
     pub fn is_listening(&self, port: u16) -> bool {
         self.descriptors.iter().any(|(_, open)| match &open.object {
             Object::Listener(listener) => listener.local.port() == port,
-            Object::Datagrams(socket) => socket.bound.is_some_and(|bound| bound.port() == port),
             _ => false,
         })
     }
