@@ -146,7 +146,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
 
     /// Its files as its processes read them, if it has started.
     pub(crate) fn copy_files(&self) -> Option<Files> {
-        self.running.as_ref()?.copy_files()
+        self.running.as_ref().map(Running::copy_files)
     }
 
     /// Its files after the changes that were [restored](Machine::restore).

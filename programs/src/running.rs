@@ -129,11 +129,11 @@ impl Running {
         }
     }
 
-    pub(crate) fn copy_files(&self) -> Option<Files> {
+    pub(crate) fn copy_files(&self) -> Files {
         match self {
-            Running::Function(_) => None,
-            Running::Executable(processes) => Some(processes.copy_files()),
-            Running::Waiting(kernel, _) => Some(kernel.copy_files()),
+            Running::Function(process) => process.copy_files(),
+            Running::Executable(processes) => processes.copy_files(),
+            Running::Waiting(kernel, _) => kernel.copy_files(),
         }
     }
 

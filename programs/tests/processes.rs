@@ -1,14 +1,14 @@
 //! A function as a process: its arguments, environment, files, names and date; its exits and graceful stops.
 #![allow(clippy::disallowed_methods, reason = "the programs run in virtual time")]
 
-use std::net::{TcpListener, TcpStream, ToSocketAddrs as _};
+use std::net::{TcpListener, TcpStream, ToSocketAddrs as _, UdpSocket};
 use std::process::ExitCode;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use std::{env, fs, thread};
 
 use stormglass_campaign::Runnable as _;
 use stormglass_machine::NodeId;
-use stormglass_process::faults::GRACEFUL_STOP;
+use stormglass_process::faults::{FULL_DISK, GRACEFUL_STOP};
 use stormglass_process::{Executable, Node, Programs, publish};
 use stormglass_replay::{RawLog, Verdict, log_of, replay, write};
 use stormglass_simulator::{Faults, Knob, Scenario, Settings, ensure};
@@ -222,6 +222,34 @@ fn requests_and_faults_wait_until_all_nodes_are_ready() {
     };
     assert_ne!(search(&connects(false), 5), []);
     assert_eq!(search(&connects(true), 5), []);
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_fault_of_network_timers_or_disk_disturbs_the_warm_up() {
+    let punctual = |node: Node| {
+        checking(move || {
+            let (socket, start) = (UdpSocket::bind("0.0.0.0:7").unwrap(), Instant::now());
+            for count in 1..=15 {
+                if node.id() == 0 {
+                    thread::sleep(SECOND / 10);
+                    fs::write("/count", [count]).unwrap();
+                    fs::File::open("/count").unwrap().sync_all().unwrap();
+                    socket.send_to(&[count], "node-1:7").unwrap();
+                } else {
+                    let mut received = [0];
+                    socket.recv(&mut received).unwrap();
+                    let expected = (count, u128::from(count) * 100 + 10);
+                    assert_eq!((received[0], start.elapsed().as_millis()), expected);
+                }
+            }
+        })
+    };
+    let faults = Faults { crash: false, blackout: false, clock_drift_ppm: 0, ..Faults::ALL };
+    let faults = Faults { crash_loop: false, failing_flush: false, full_disk: false, ..faults };
+    let pair = || Programs::executables("punctual", 2, punctual).switch(FULL_DISK.on());
+    assert_ne!(search(&pair().settings(with(faults.clone())), 10), []);
+    assert_checked(pair().warm_up(2 * SECOND), faults, 60);
 }
 
 #[test]

@@ -1,9 +1,9 @@
 //! Runs nodes without faults and outside of a world, which cannot exist before the preparation has ended.
 
 use std::collections::BTreeMap;
-use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
+use rustix::process::{Resource, Rlimit, setrlimit};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stormglass_kernel::Packet;
@@ -15,11 +15,8 @@ use crate::{NoRequest, Program, Wake};
 
 pub(super) type Actor = Program<NoRequest, ()>;
 
-/// Real time after which a rehearsal counts as endless.
+/// Processor time after which a rehearsal counts as endless.
 const LIMIT: Duration = Duration::from_secs(600);
-
-/// The status with which its process exits then.
-const OUT_OF_TIME: i32 = 124;
 
 /// Nodes, and the events that they wait for.
 pub(super) struct Rehearsal {
@@ -128,20 +125,18 @@ pub(super) fn elsewhere<T: Serialize + DeserializeOwned>(
     let mut bytes = Vec::new();
     let ended = fork(
         &mut |out| {
-            let (_working, watch) = mpsc::channel::<()>();
-            std::thread::spawn(move || {
-                if watch.recv_timeout(LIMIT) == Err(RecvTimeoutError::Timeout) {
-                    std::process::exit(OUT_OF_TIME);
-                }
-            });
+            let limit = Some(LIMIT.as_secs());
+            // It fails only if the limit is lower already.
+            let _ = setrlimit(Resource::Cpu, Rlimit { current: limit, maximum: limit });
             // If it fails, the parent finds no result.
             let _ = out.write_all(&encode(&work()));
         },
         &mut |from| drop(from.read_to_end(&mut bytes)),
     );
     let status = ended.map_err(|error| format!("no process can be started: {error}"))?;
-    decode(&bytes).unwrap_or_else(|| match status.code() {
-        Some(OUT_OF_TIME) => Err(format!("it has not ended after {LIMIT:?} of real time")),
-        _ => Err(format!("its process has ended: {status}")),
+    decode(&bytes).unwrap_or_else(|| {
+        Err(format!(
+            "the process that prepares the nodes has ended: {status}; it may compute for {LIMIT:?}"
+        ))
     })
 }

@@ -101,6 +101,12 @@ impl Process {
         unsafe { &mut (*self.0).kernel }
     }
 
+    /// See [`Kernel::copy_files`].
+    pub fn copy_files(&self) -> Files {
+        // SAFETY: no thread of the process runs while the simulation does.
+        unsafe { (*self.0).kernel.copy_files() }
+    }
+
     /// The last value of this type that the program has [published](publish).
     pub fn published<T: Any>(&self) -> Option<&T> {
         // SAFETY: no thread of the process runs while the simulation does.
