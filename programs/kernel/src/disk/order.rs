@@ -22,6 +22,8 @@ pub(crate) enum Scope {
     File(Ino),
     /// The attributes of a folder, and its names. On ext4 also those in all other folders.
     Folder(Ino),
+    /// The names in all folders.
+    Names,
     All,
 }
 
@@ -48,6 +50,7 @@ impl CrashModel {
     pub(super) fn covers(self, scope: Scope, edit: &Edit) -> bool {
         match (scope, edit.inode()) {
             (Scope::All, _) => true,
+            (Scope::Names, inode) => inode.is_none(),
             (Scope::File(synced) | Scope::Folder(synced), Some(inode)) => inode == synced,
             (Scope::File(_), None) => false,
             (Scope::Folder(synced), None) => {

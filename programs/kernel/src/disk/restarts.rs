@@ -18,7 +18,9 @@ impl Kernel {
         self.write_back.written.start_with(&files);
         if let Some(left) = left {
             self.write_back.inherit(&left, &mut files);
-            self.actions.extend([Action::Write(Change::empty()), Action::Flush]);
+            self.actions.push(Action::Write(Change::empty()));
+            self.write_back.events.push((self.actions.len(), Event::Commit));
+            self.actions.push(Action::Flush);
         }
         self.files = files;
         self.enter_files();
@@ -70,7 +72,8 @@ impl Kernel {
         next.syncs.may_be_slow = self.syncs.may_be_slow;
         next.write_back = std::mem::take(&mut self.write_back);
         next.actions = std::mem::take(&mut self.actions);
-        next.write_back.events.push((next.actions.len(), Event::Restart));
+        let events = [Event::Commit, Event::Restart].map(|event| (next.actions.len(), event));
+        next.write_back.events.extend(events);
         next.actions.extend([Action::Write(next.files.checkpoint()), Action::Flush]);
         next
     }

@@ -69,7 +69,9 @@ impl Kernel {
         }
         self.files(|files| files.collect(inode, start..end));
         if fails {
-            self.write_back.events.push((self.actions.len(), Event::SyncFails(inode)));
+            // With a failed journal, ext4 would refuse all further changes.
+            let event = if is_folder { Event::Commit } else { Event::SyncFails(inode) };
+            self.write_back.events.push((self.actions.len(), event));
             self.report_to_open_files(inode);
         } else {
             self.flush(if is_folder { Scope::Folder(inode) } else { Scope::File(inode) }, thread);

@@ -36,6 +36,8 @@ pub(super) enum Event {
     /// A sync succeeds. A slow one has its thread.
     Synced(Scope, Option<ThreadId>),
     SyncFails(Ino),
+    /// The journal of ext4 is written, with all changes of names.
+    Commit,
     /// The program has ended, and a checkpoint follows.
     Restart,
 }
@@ -131,6 +133,7 @@ impl Step<'_, '_> {
                     }
                     Event::Synced(scope, thread) => self.sync(scope, thread),
                     Event::SyncFails(inode) => self.fail(inode),
+                    Event::Commit => self.commit(),
                     Event::Restart => keeps_cache = self.restart(),
                 }
                 events = rest;
@@ -268,10 +271,16 @@ impl Step<'_, '_> {
         let file = match scope {
             Scope::File(file) => Some(file),
             Scope::All => None,
-            Scope::Folder(_) => return,
+            Scope::Folder(_) | Scope::Names => return,
         };
         let synced = self.state.synced.entry(file).or_default();
         *synced = last.max(*synced);
+    }
+
+    fn commit(&mut self) {
+        if self.state.cache.model == CrashModel::Ext4 {
+            self.write_out(Scope::Names, Serial::MAX);
+        }
     }
 
     /// Loses the writes to a file since its last sync.

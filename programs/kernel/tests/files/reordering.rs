@@ -1,8 +1,8 @@
 //! Changes that stay in the page cache.
 
 use stormglass_kernel::files::{Change, Files, O_CREAT, O_RDONLY, O_RDWR};
-use stormglass_kernel::{Action, Errno, Kernel};
-use stormglass_machine::{NodeId, Rng};
+use stormglass_kernel::{Action, CrashModel, DiskCall, Errno, Kernel, Wait};
+use stormglass_machine::{NodeId, Point, Rng};
 
 use super::dump::dump;
 use super::operations::{Operation, SLOTS};
@@ -117,4 +117,97 @@ fn disk_and_page_cache_together_have_all_changes() {
         }
     }
     assert!(cached > 1_000, "{cached}");
+}
+
+/// Decides each fault at random, with any value of its parameter.
+fn sometimes(rng: &mut Rng) -> impl FnMut(&Point) -> Option<[u64; 4]> {
+    |_| (rng.below(4) == 0).then(|| [rng.within(1..=254); 4])
+}
+
+/// Starts a kernel from the records of a disk.
+fn boot(disk: &Files, model: CrashModel) -> Kernel {
+    kernel().with_files(disk.clone()).with_disk_errors(vec![DiskCall::Sync]).with_crash_model(model)
+}
+
+fn write_back(
+    kernel: &mut Kernel,
+    disk: &mut Files,
+    fires: &mut dyn FnMut(&Point) -> Option<[u64; 4]>,
+) {
+    kernel.write_back(fires);
+    kernel.actions().filter_map(change).for_each(|change| disk.restore(&change));
+}
+
+#[test]
+fn kills_lose_nothing_and_a_sync_of_everything_saves_all_in_each_model() {
+    for (seed, model) in (0..60).zip([CrashModel::Ext4, CrashModel::Posix].into_iter().cycle()) {
+        let mut rng = Rng::new(seed, "files", 0);
+        let (mut kernel, mut open, mut disk) = (boot(&empty(), model), [None; SLOTS], empty());
+        for step in 0..200 {
+            let _ = kernel.files(|files| Operation::draw(&mut rng).run(files, &mut open));
+            match rng.below(40) {
+                0 => kernel.sync(),
+                1..=3 => sync_folder(&mut kernel),
+                _ => {}
+            }
+            write_back(&mut kernel, &mut disk, &mut sometimes(&mut rng));
+            if rng.below(20) == 0 {
+                let before = kernel.files(|files| dump(files));
+                kernel.page_cache(0).iter().for_each(|cache| disk.restore(cache));
+                (kernel, open) = (boot(&disk, model), [None; SLOTS]);
+                assert!(kernel.files(|files| dump(files)) == before, "seed {seed}, step {step}");
+            }
+        }
+        kernel.sync();
+        write_back(&mut kernel, &mut disk, &mut sometimes(&mut rng));
+        assert!(dump(&disk) == kernel.files(|files| dump(files)), "seed {seed}");
+    }
+}
+
+#[test]
+fn the_page_cache_of_a_killed_process_is_not_durable() {
+    let (mut kernel, mut disk) = (kernel(), empty());
+    write(&mut kernel, "log", "text");
+    sync_folder(&mut kernel);
+    end_step(&mut kernel, "a write", &mut disk);
+    disk.restore(&kernel.page_cache(0).unwrap());
+    let mut next = boot(&disk, CrashModel::Ext4);
+    end_step(&mut next, "no fault", &mut disk);
+    assert_eq!(next.files(|files| load(files, "log")).as_deref(), Ok("text"));
+    let after_power_failure = boot(&disk, CrashModel::Ext4).files(|files| load(files, "log"));
+    assert_eq!(after_power_failure.as_deref(), Ok(""));
+}
+
+fn fail_sync(kernel: &mut Kernel, file: i32) {
+    let thread = kernel.create_thread();
+    assert_eq!(kernel.next_runnable(), Some(thread));
+    kernel.wait(thread, Wait::Disk(DiskCall::Sync), None);
+    assert!(kernel.resume_disk_call(|_| true));
+    assert_eq!((kernel.next_runnable(), kernel.sync_file(file)), (Some(thread), Err(Errno::EIO)));
+}
+
+#[test]
+fn a_failed_sync_loses_earlier_writes_until_their_page_is_written_again() {
+    let (mut kernel, mut disk) = (boot(&empty(), CrashModel::Ext4), empty());
+    let file = write(&mut kernel, "log", "old");
+    kernel.sync_file(file).unwrap();
+    kernel.write(file, b" lost").unwrap();
+    write_back(&mut kernel, &mut disk, &mut |_| None);
+    fail_sync(&mut kernel, file);
+    kernel.sync_file(file).unwrap();
+    write_back(&mut kernel, &mut disk, &mut |_| None);
+    assert_eq!(load(&mut disk, "log").as_deref(), Ok("old"));
+    kernel.write(file, b" new").unwrap();
+    write_back(&mut kernel, &mut disk, &mut |_| None);
+    assert_eq!(load(&mut disk, "log").as_deref(), Ok("old lost new"));
+}
+
+#[test]
+fn each_open_file_reports_a_failed_sync_once() {
+    let mut kernel = boot(&empty(), CrashModel::Ext4);
+    let [first, second, other] =
+        ["log", "log", "other"].map(|name| write(&mut kernel, name, "text"));
+    fail_sync(&mut kernel, first);
+    let results = [first, second, second, other].map(|file| kernel.sync_file(file));
+    assert_eq!(results, [Ok(()), Err(Errno::EIO), Ok(()), Ok(())]);
 }
