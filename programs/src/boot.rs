@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stormglass_kernel::files::{Files, Layout, O_CREAT, O_TRUNC, O_WRONLY};
-use stormglass_kernel::{Classifier, DiskCall, Kernel, Launch};
+use stormglass_kernel::{Classifier, CrashModel, DiskCall, Kernel, Launch};
 use stormglass_machine::{NodeId, Rng};
 
 use crate::inputs::Loaded;
@@ -16,6 +16,7 @@ use crate::panics::Rules;
 pub(crate) struct Common {
     pub(crate) classifiers: Vec<(u16, Classifier)>,
     pub(crate) rules: Rules,
+    pub(crate) crash_model: CrashModel,
     pub(crate) shows_calls: bool,
     pub(crate) loaded: Arc<Loaded>,
 }
@@ -68,6 +69,7 @@ impl Boot {
             .with_files(files)
             .with_classifiers(self.common.classifiers.clone())
             .with_disk_errors(self.disk_errors.clone())
+            .with_crash_model(self.common.crash_model)
             .with_names(self.names.clone())
             .with_launch(self.launch.clone())
     }

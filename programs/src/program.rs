@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_host::Processes;
 use stormglass_kernel::faults::{
-    self, CONNECTION_FORGOTTEN, CONNECTION_RESET, SPLIT_SEGMENT, THREAD_ORDER,
+    CONNECTION_FORGOTTEN, CONNECTION_RESET, SPLIT_SEGMENT, THREAD_ORDER,
 };
 use stormglass_kernel::files::{Change, Files};
 use stormglass_kernel::{Action, Kernel, Packet};
@@ -226,9 +226,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         let mut result = running.run();
         while result.is_ok()
             && (running.decide_fault(&mut *fires)
-                || running
-                    .kernel()
-                    .resume_disk_call(|name| fires(faults::of_disk(name).point()).is_some())
+                || running.kernel().decide_disk_call(fires)
                 || running.kernel().deliver_rest())
         {
             result = running.run();
@@ -305,7 +303,7 @@ where
     fn finish_step(&mut self, env: &mut Env<'_, Self>) {
         let is_alive = self.is_alive();
         let running = self.running.as_mut().expect("it has been started");
-        running.kernel().reorder_writes(|name| env.fault(faults::of_disk(name)).is_some());
+        running.kernel().write_back(&mut |point| env.fires(point));
         for action in running.kernel().actions() {
             match action {
                 Action::Send { to, packet } => env.send(to, packet),
@@ -396,11 +394,22 @@ where
                 kernel.take_back(*to, message);
             }
         }
-        let is_write_or_packet = |effect: &&Effect<Self>| {
-            matches!(effect, Effect::Write(_) | Effect::Checkpoint(_) | Effect::Send { .. })
-        };
-        for change in kernel.cached_writes(undone.iter().filter(is_write_or_packet).count()) {
-            env.write(change);
+        let mut undone_actions = 0;
+        for effect in undone {
+            match effect {
+                Effect::Write(change) | Effect::Checkpoint(change)
+                    if kernel.has_stored_to_files() =>
+                {
+                    env.write(change.clone());
+                }
+                Effect::Write(_) | Effect::Checkpoint(_) | Effect::Send { .. } => {
+                    undone_actions += 1
+                }
+                _ => {}
+            }
+        }
+        if let Some(cache) = kernel.page_cache(undone_actions) {
+            env.write(cache);
         }
         kernel.kill();
         for action in kernel.actions() {

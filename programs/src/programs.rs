@@ -6,7 +6,7 @@ use std::rc::Rc;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use stormglass_kernel::{Classifier, plane_of};
+use stormglass_kernel::{Classifier, CrashModel, plane_of};
 use stormglass_machine::{FaultSwitch, Kind, NodeId, Rng, Time};
 use stormglass_simulator::builder::{Checks, Draw, Receivers, Setup, Workload};
 use stormglass_simulator::{
@@ -388,6 +388,13 @@ where
     #[must_use]
     pub fn allow_panic_at(mut self, place: impl Into<String>) -> Self {
         self.servers.common.rules.places.push(place.into());
+        self
+    }
+
+    /// Sets the guarantees of the file system in a power failure. The default is [`CrashModel::Ext4`].
+    #[must_use]
+    pub fn crash_model(mut self, model: CrashModel) -> Self {
+        self.servers.common.crash_model = model;
         self
     }
 

@@ -3,6 +3,7 @@
 
 mod builder;
 mod check;
+mod crashes;
 mod executables;
 mod files;
 mod panics;

@@ -43,6 +43,7 @@ impl Kernel {
     /// that replaces no other. After [`Files::restore`], the next kernel has them in its page cache: programs
     /// read them, and a power failure still loses them.
     pub fn page_cache(&mut self, undone: usize) -> Option<Change> {
+        let undone = if self.has_stored_to_files() { 0 } else { undone };
         let mut left: Vec<_> = self.write_back.left(undone).cloned().collect();
         self.files.collect_all();
         let pages =
