@@ -22,14 +22,15 @@ fn pages(address: u64, length: u64) -> Range<u64> {
 
 impl Shared {
     pub(crate) fn overlaps(&self, address: u64, length: u64) -> bool {
-        let asked = pages(address, length);
+        // `mremap` copies a mapping if the length is 0.
+        let asked = pages(address, length.max(1));
         self.0.iter().any(|range| range.start < asked.end && asked.start < range.end)
     }
 
     /// Notes that pages have new content, or none.
     fn replace(&mut self, address: u64, length: u64, is_shared: bool) {
         let new = pages(address, length);
-        if self.overlaps(address, length) {
+        if length > 0 && self.overlaps(address, length) {
             let rest = |old: &Range<u64>| {
                 [old.start..old.end.min(new.start), old.start.max(new.end)..old.end]
             };

@@ -42,7 +42,7 @@ symbols! {
                 hints.ai_family = libc::AF_INET;
             }
             let kinds = match (hints.ai_socktype, hints.ai_protocol) {
-                (0, 0) => &[libc::SOCK_STREAM, libc::SOCK_DGRAM, libc::SOCK_RAW][..],
+                (0, 0) => &[libc::SOCK_STREAM, libc::SOCK_DGRAM][..],
                 _ => &[hints.ai_socktype],
             };
             let (mut end, mut error) = (found, 0);

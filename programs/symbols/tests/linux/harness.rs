@@ -86,6 +86,8 @@ pub(crate) fn as_node(test: impl Fn(&Seen) + Clone + 'static) -> String {
             std::env::set_current_dir("/tmp").unwrap();
             test(&inside);
             flag.store(true, Ordering::Relaxed);
+            // The end of the thread would unblock its pending signals.
+            std::thread::park();
         });
         seen.line(run(process, &has_returned));
     })

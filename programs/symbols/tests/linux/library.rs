@@ -107,7 +107,9 @@ fn numeric_addresses_and_ports_are_converted() {
             let hints = libc::addrinfo { ai_socktype, ai_flags, ..std::mem::zeroed() };
             let mut list = null_mut();
             see!(seen, libc::getaddrinfo(name.as_ptr(), c"80".as_ptr(), &hints, &mut list));
-            for entry in std::iter::successors(list.as_ref(), |entry| entry.ai_next.as_ref()) {
+            let entries = std::iter::successors(list.as_ref(), |entry| entry.ai_next.as_ref());
+            // A node has no raw sockets.
+            for entry in entries.filter(|entry| entry.ai_socktype != libc::SOCK_RAW) {
                 let address = entry.ai_addr.cast::<u8>();
                 see!(seen, (entry.ai_socktype, entry.ai_protocol));
                 see!(seen, std::slice::from_raw_parts(address, entry.ai_addrlen as usize));

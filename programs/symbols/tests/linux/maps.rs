@@ -96,7 +96,8 @@ fn a_map_outlives_its_name_and_its_descriptor() {
         see!(seen, sys!(SYS_msync, all, PAGE, libc::MS_SYNC));
         see!(
             seen,
-            sys!(SYS_mmap, all, PAGE, BOTH, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1i64, 0) == all
+            sys!(SYS_mmap, all, PAGE, BOTH, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1i64, 0)
+                == all
         );
         let other = map(&create(1), 0..1, BOTH, MAP_SHARED);
         see!(seen, (load(all, 0), load(all, 2 * PAGE), load(all, 2 * PAGE + 1), load(other, 0)));

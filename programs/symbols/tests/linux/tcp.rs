@@ -239,7 +239,10 @@ fn a_listener_on_all_addresses_takes_both_families() {
             set(listener, IPPROTO_IPV6, IPV6_V6ONLY, i32::from(is_limited));
             bind_to(listener, &Address::ip("::", 0));
             let port = name_of(listening(listener)).port();
-            assert_eq!(connect_to(new_socket(AF_INET6, SOCK_STREAM), &Address::ip("fd00::1", port)), 0);
+            assert_eq!(
+                connect_to(new_socket(AF_INET6, SOCK_STREAM), &Address::ip("fd00::1", port)),
+                0
+            );
             assert_eq!(name_of(take(listener)).host().to_string(), "fd00::1");
             assert_eq!(connect_to(tcp(), &Address::ip("127.0.0.1", port)) < 0, is_limited);
             assert_eq!(bind_to(tcp(), &Address::ip("0.0.0.0", port)) == 0, is_limited);
