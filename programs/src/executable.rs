@@ -8,6 +8,8 @@ use std::path::{Path, PathBuf};
 use std::process::{ExitCode, Termination};
 use std::sync::Arc;
 
+use stormglass_symbols::import;
+
 /// The program of a node, with its arguments, environment and files.
 ///
 /// It is an executable file in any language, or a function of the test.
@@ -73,7 +75,8 @@ impl Executable {
     /// Runs a blocking function as the `main` of a process, also one with `#[tokio::main]`. The process exits
     /// when it returns.
     pub fn from_fn<T: Termination>(main: impl Fn() -> T + Send + Sync + 'static) -> Self {
-        Executable::of(Code::Function(Arc::new(move || exit(main().report()))))
+        let main = Arc::new(main);
+        Executable::of(Code::Function(Arc::new(move || exit(import(&main)().report()))))
     }
 
     /// Like [`from_fn`](Executable::from_fn), for an async function on a single-threaded tokio runtime.

@@ -12,7 +12,7 @@ use stormglass_simulator::builder::{Checks, Draw, Receivers, Setup, Workload};
 use stormglass_simulator::{
     Checker, Knob, LoggedRequest, Property, Reply, Settings, Verdict, World, ensure,
 };
-use stormglass_symbols::fix_addresses;
+use stormglass_symbols::{fix_addresses, import};
 
 use crate::boot::Common;
 use crate::desk::Desk;
@@ -75,7 +75,7 @@ fn everlasting<F: Future<Output = ()>>(
         Executable::of(Code::Function(Arc::new(move || {
             block_on(|| {
                 // Large futures do not fit on the stack.
-                let main = Box::pin(program(node));
+                let main = Box::pin(import(&program)(node));
                 async {
                     main.await;
                     pending().await
@@ -142,8 +142,10 @@ impl Programs {
         F: Future<Output = A> + 'static,
     {
         self.assert_no_world_is_taken();
+        let client = Arc::new(client);
         let client: Client<Q, A> = Arc::new(move |desk| {
             block_on(|| async {
+                let client = import(&client);
                 loop {
                     let (id, request) = desk.next().await;
                     let (answer, desk) = (client(request), desk.clone());

@@ -124,3 +124,22 @@ fn random_addresses_fail_no_correct_program_and_are_named_otherwise() {
         assert!(errors.contains("refuses personality(ADDR_NO_RANDOMIZE)"), "{errors}");
     }
 }
+
+#[test]
+fn references_into_statics_pass_between_the_test_and_its_nodes() {
+    use std::sync::{LazyLock, Mutex, OnceLock};
+    static STARTED: LazyLock<Mutex<Vec<u32>>> = LazyLock::new(|| vec![7].into());
+    static OWN: OnceLock<Vec<u32>> = OnceLock::new();
+    let started: &'static Mutex<Vec<u32>> = &STARTED;
+    let programs = Programs::new("references", 2, move |node| async move {
+        started.lock().unwrap().push(node.id());
+        stormglass_process::publish(OWN.get_or_init(|| vec![node.id()]));
+    })
+    .settings(crate::with(stormglass_simulator::Faults::NONE))
+    .finally_published("each side has its values", |published| {
+        let own: Vec<_> = published.all::<&'static Vec<u32>>().map(|(_, ids)| ids[0]).collect();
+        let seen = (own, STARTED.lock().unwrap().iter().sum::<u32>(), OWN.get());
+        stormglass_simulator::ensure(seen == (vec![0, 1], 8, None), || format!("{seen:?}"))
+    });
+    assert_eq!(crate::search(&programs, 2), []);
+}

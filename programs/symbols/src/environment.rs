@@ -9,7 +9,7 @@ use stormglass_kernel::Launch;
 
 use crate::fast::with_errno;
 use crate::objects::words_with;
-use crate::real::symbols;
+use crate::real::{real, symbols};
 use crate::state::with;
 
 unsafe extern "C" {
@@ -155,14 +155,36 @@ unsafe fn bytes<'a>(text: *const c_char) -> &'a [u8] {
     if text.is_null() { &[] } else { unsafe { CStr::from_ptr(text) }.to_bytes() }
 }
 
-symbols! {
-    fn getenv(name: *const c_char) -> *mut c_char {
-        // SAFETY: the caller's.
-        let name = unsafe { bytes(name) };
-        let found = with(|state| Some(state.environment.variables[state.environment.position(name)?]));
-        found.flatten().map_or(null_mut(), |text| text.wrapping_add(name.len() + 1))
-    }
+/// Lets OpenSSL, BoringSSL and aws-lc ignore `RDRAND` and `RDSEED`, which Linux cannot report. They read this
+/// variable in their constructors, so the whole real process has it.
+const NO_RANDOM_INSTRUCTIONS: (&CStr, &CStr) =
+    (c"OPENSSL_ia32cap", c"~0x4000000000000000:~0x40000");
 
+/// Reads a variable: see `getenv(3)`.
+///
+/// # Safety
+///
+/// As for the function of the C library.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn getenv(asked: *const c_char) -> *mut c_char {
+    // SAFETY: the caller's.
+    let name = unsafe { bytes(asked) };
+    let own = with(|state| {
+        let place = state.environment.position(name);
+        place.map_or(null_mut(), |place| {
+            state.environment.variables[place].wrapping_add(name.len() + 1)
+        })
+    });
+    let value = own.unwrap_or_else(|| {
+        let get = real!(getenv as fn(*const c_char) -> *mut c_char);
+        // SAFETY: the caller's.
+        unsafe { get(asked) }
+    });
+    let (special, default) = NO_RANDOM_INSTRUCTIONS;
+    if value.is_null() && name == special.to_bytes() { default.as_ptr().cast_mut() } else { value }
+}
+
+symbols! {
     fn setenv(name: *const c_char, value: *const c_char, replaces: c_int) -> c_int {
         // SAFETY: the caller's.
         let (name, value) = unsafe { (bytes(name), bytes(value)) };

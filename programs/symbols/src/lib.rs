@@ -23,6 +23,7 @@ mod fiber;
 mod fork;
 mod gate;
 mod memory;
+mod mirrors;
 mod names;
 mod objects;
 mod panics;
@@ -39,6 +40,7 @@ mod vdso;
 
 pub use caller::portable_path;
 pub use fork::{fix_addresses, fork, try_to_fix_addresses};
+pub use mirrors::import;
 pub use panics::Panic;
 pub use process::{Ended, Process, fault, last_published, new_files, publish};
 pub use traps::simulates_direct_calls;

@@ -102,9 +102,13 @@ pub(crate) fn is_lock_of_c_library(address: usize) -> bool {
     heap != 0 && (8..=64).contains(&(address - heap)) && is_arena() || is_in_c_library(address)
 }
 
+pub(crate) fn statics_of_executable() -> Range<usize> {
+    all().first().map_or(0..0, |executable| executable.statics.clone())
+}
+
 /// The words of the executable's statics that have this value.
 pub(crate) fn words_with(value: usize) -> impl Iterator<Item = *mut usize> {
-    let statics = exchanged().next().map_or(0..0, |executable| executable.statics.clone());
+    let statics = statics_of_executable();
     let words = (statics.start.div_ceil(8)..statics.end / 8).map(|nth| (nth * 8) as *mut usize);
     // SAFETY: the statics are readable.
     words.filter(move |word| unsafe { word.read_volatile() } == value)

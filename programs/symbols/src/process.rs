@@ -14,8 +14,7 @@ use crate::exits::killed_by;
 use crate::fiber::Fiber;
 use crate::panics::{Panic, keep_panics, message_of, wrap_hook_of_program};
 use crate::state::{State, Work, ask, suspend, with};
-use crate::statics::Statics;
-use crate::{fast, fork, start, traps};
+use crate::{fast, fork, mirrors, start, traps};
 
 /// Held by the simulation whose programs run.
 pub(crate) static TURN: Mutex<()> = Mutex::new(());
@@ -23,7 +22,7 @@ pub(crate) static TURN: Mutex<()> = Mutex::new(());
 /// A running program with its threads, on a simulated operating system.
 ///
 /// Dropping it ends the program as a crash does: no destructor runs.
-pub struct Process(*mut State, Statics);
+pub struct Process(*mut State);
 
 /// The end of a program by itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,8 +48,14 @@ pub fn new_files() -> Files {
 
 /// Shows a value to the properties of a simulation. It replaces an earlier one of the same type. Outside
 /// of a simulation, nothing happens.
-pub fn publish<T: Any>(value: T) {
-    with(|state| state.published.insert(TypeId::of::<T>(), Box::new(value)));
+pub fn publish<T: Any>(mut value: T) {
+    mirrors::export(&mut value);
+    // The earlier value is dropped inside of the node.
+    with(|state| {
+        let mut earlier = state.published.insert(TypeId::of::<T>(), Box::new(value))?;
+        state.statics.inner_mirror.inspect(|mirror| mirror.release(&mut *earlier));
+        Some(earlier)
+    });
 }
 
 /// Returns the parameters of a fault of this family, if one occurs at this call. The program then carries it out.
@@ -77,8 +82,7 @@ impl Process {
         keep_panics();
         // As the runtime of Rust does before `main`.
         kernel.ignore_signal(libc::SIGPIPE);
-        let statics = Statics::new();
-        let state = Box::into_raw(Box::new(State::new(kernel, statics.are_separate())));
+        let state = Box::into_raw(Box::new(State::new(kernel)));
         // SAFETY: the state has just been created, and no thread runs on it yet.
         unsafe {
             (*state).own = state;
@@ -86,7 +90,7 @@ impl Process {
                 begin(&mut *state, Box::new(main));
             }
         }
-        Process(state, statics)
+        Process(state)
     }
 
     /// Lets a thread unwind after each panic for which `tolerates` returns true. Any other panic ends the program.
@@ -154,11 +158,11 @@ impl Process {
             .map_err(|message| Ended::Panicked(Panic { place: "start".to_owned(), message }))?;
         // SAFETY: only the code of the program uses statics until they are exchanged again.
         unsafe {
-            self.1.exchange();
+            (*self.0).statics.enter();
             let outer = (*self.0).environment.enter();
             let result = Self::run_threads(self.0);
             outer.restore();
-            self.1.exchange();
+            (*self.0).statics.leave();
             result
         }
     }
@@ -168,7 +172,8 @@ impl Process {
         if let Some(obstacle) = start::obstacle() {
             return Err(obstacle.to_owned());
         }
-        if self.1.are_separate() && fork::has_other_threads() {
+        // SAFETY: no thread of the process runs while the simulation does.
+        if unsafe { (*self.0).has_own_statics } && fork::has_other_threads() {
             let message = "the process of a seed has started a thread outside of its nodes, which would see \
                 their statics. Join it before the next step";
             return Err(message.to_owned());
@@ -210,8 +215,8 @@ impl Process {
 impl Drop for Process {
     fn drop(&mut self) {
         // SAFETY: the simulation runs, so no thread of the process does, and none will.
-        drop(unsafe { Box::from_raw(self.0) });
-        if !self.1.are_separate() {
+        let state = unsafe { Box::from_raw(self.0) };
+        if !state.has_own_statics {
             traps::release_counter();
         }
     }

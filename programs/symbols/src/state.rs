@@ -13,6 +13,7 @@ use crate::fiber::Fiber;
 use crate::memory::Shared;
 use crate::panics::{Panic, end_after_panic_of_system};
 use crate::process::Ended;
+use crate::statics::Statics;
 
 /// Work for a thread of a process.
 pub(crate) type Work = Box<dyn FnOnce()>;
@@ -32,6 +33,7 @@ pub(crate) struct State {
     pub(crate) calls: VecDeque<Work>,
     /// There is such a thread.
     pub(crate) answers_calls: bool,
+    pub(crate) statics: Statics,
     pub(crate) has_own_statics: bool,
     pub(crate) environment: Environment,
     pub(crate) shared: Shared,
@@ -56,7 +58,9 @@ pub(crate) struct State {
 }
 
 impl State {
-    pub(crate) fn new(kernel: Kernel, has_own_statics: bool) -> State {
+    pub(crate) fn new(kernel: Kernel) -> State {
+        let statics = Statics::new();
+        let has_own_statics = statics.are_separate();
         State {
             own: std::ptr::null_mut(),
             environment: Environment::new(kernel.launch(), has_own_statics),
@@ -64,6 +68,7 @@ impl State {
             fibers: Vec::new(),
             calls: VecDeque::new(),
             answers_calls: false,
+            statics,
             has_own_statics,
             shared: Shared::default(),
             keys: Vec::new(),

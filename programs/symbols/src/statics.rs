@@ -7,10 +7,13 @@
 //!
 //! Other threads would notice. So this happens only in [forked](crate::fork()) processes, where there are none.
 
+use std::cell::Cell;
 use std::ops::Range;
 use std::ptr::slice_from_raw_parts_mut;
+use std::rc::Rc;
 use std::sync::OnceLock;
 
+use crate::mirrors::Mirror;
 use crate::streams::Streams;
 use crate::{coverage, fork, objects};
 
@@ -30,6 +33,11 @@ struct Segment {
 }
 
 static SEGMENTS: OnceLock<Vec<Segment>> = OnceLock::new();
+
+thread_local! {
+    /// The mirror for the statics of the simulation, as soon as a node has needed it.
+    static OUTER_MIRROR: Rc<Cell<Option<Mirror>>> = Rc::default();
+}
 
 /// Copies the statics.
 ///
@@ -64,6 +72,8 @@ pub(crate) struct Statics {
     saved: Vec<(*mut Block, Block)>,
     /// Room for those of the other side, so that an exchange does not allocate.
     spare: Vec<(*mut Block, Block)>,
+    pub(crate) inner_mirror: Option<Mirror>,
+    outer_mirror: Rc<Cell<Option<Mirror>>>,
     streams: Streams,
     has_avx2: bool,
 }
@@ -74,7 +84,16 @@ impl Statics {
         let blocks = segments.iter().map(|segment| segment.new.len()).sum();
         let [saved, spare] = [(); 2].map(|()| Vec::with_capacity(blocks));
         let has_avx2 = is_x86_feature_detected!("avx2");
-        Statics { segments, saved, spare, streams: Streams::new(), has_avx2 }
+        let (inner_mirror, outer_mirror) = (None, OUTER_MIRROR.with(Rc::clone));
+        Statics {
+            segments,
+            saved,
+            spare,
+            inner_mirror,
+            outer_mirror,
+            streams: Streams::new(),
+            has_avx2,
+        }
     }
 
     /// True unless the program shares the statics of the simulation.
@@ -82,14 +101,81 @@ impl Statics {
         !self.segments.is_empty()
     }
 
-    /// Exchanges the statics of the program and those of the simulation.
+    /// The mirror that has the statics of the program between its steps. Called while it runs.
+    pub(crate) fn inner_mirror(&mut self) -> Mirror {
+        *self.inner_mirror.get_or_insert_with(Mirror::new)
+    }
+
+    /// The mirror that has the statics of the simulation while a program runs. Called while this one does.
+    pub(crate) fn outer_mirror(&mut self) -> Mirror {
+        self.outer_mirror.get().unwrap_or_else(|| {
+            let mirror = Mirror::new();
+            self.fill(mirror);
+            self.outer_mirror.set(Some(mirror));
+            mirror
+        })
+    }
+
+    /// Each block of the executable, with its first value and its place in a mirror.
+    fn mirrored(
+        &self,
+        mirror: Mirror,
+    ) -> impl Iterator<Item = (*mut Block, &'static Block, *mut Block)> + use<> {
+        let blocks = self.segments.iter().flat_map(|it| (it.start..).step_by(BLOCK).zip(&it.new));
+        let mirrored = blocks.filter(|(address, _)| is_mirrored(*address));
+        mirrored.map(move |(address, new)| (address as _, new, mirror.place_of(address) as _))
+    }
+
+    /// Writes the statics of the side that does not run to its mirror.
+    fn fill(&self, mirror: Mirror) {
+        // SAFETY: the mirror has room for whole blocks, and no code that uses it runs.
+        unsafe {
+            self.mirrored(mirror).for_each(|(_, new, place)| place.write(*new));
+            for (address, block) in self.saved.iter().filter(|it| is_mirrored(it.0 as usize)) {
+                (mirror.place_of(*address as usize) as *mut Block).write(*block);
+            }
+        }
+    }
+
+    /// Reads them back, since the other side may have changed them.
+    fn absorb(&mut self, mirror: Mirror) {
+        self.saved.retain(|(address, _)| !is_mirrored(*address as usize));
+        for (address, new, place) in self.mirrored(mirror) {
+            // SAFETY: as above.
+            let block = unsafe { place.read() };
+            self.saved.extend((block.0 != new.0).then_some((address, block)));
+        }
+    }
+
+    /// Gives the addresses of the statics to the program.
     ///
     /// # Safety
     ///
+    /// The simulation has them. No other thread exists.
+    pub(crate) unsafe fn enter(&mut self) {
+        // SAFETY: the caller's.
+        unsafe { self.change_sides(self.inner_mirror, self.outer_mirror.get()) };
+    }
+
+    /// Gives them back to the simulation.
+    ///
+    /// # Safety
+    ///
+    /// The program has them. No other thread exists.
+    pub(crate) unsafe fn leave(&mut self) {
+        // SAFETY: the caller's.
+        unsafe { self.change_sides(self.outer_mirror.get(), self.inner_mirror) };
+    }
+
+    /// # Safety
+    ///
     /// No other thread exists. No reference to a changeable static is used but by the side that has made it.
-    pub(crate) unsafe fn exchange(&mut self) {
+    unsafe fn change_sides(&mut self, coming: Option<Mirror>, going: Option<Mirror>) {
         if !self.are_separate() {
             return;
+        }
+        if let Some(mirror) = coming {
+            self.absorb(mirror);
         }
         // SAFETY: the caller's. The processor has the instructions that are used.
         unsafe {
@@ -103,11 +189,14 @@ impl Statics {
             edges.inspect(|edges| edges.restore());
             self.streams.exchange();
         }
+        if let Some(mirror) = going {
+            self.fill(mirror);
+        }
     }
 
     /// # Safety
     ///
-    /// As for [`exchange`](Statics::exchange).
+    /// As for [`change_sides`](Statics::change_sides).
     #[target_feature(enable = "avx2")]
     unsafe fn exchange_with_avx2(&mut self) {
         let differ = |one: &Block, other: &Block| {
@@ -119,7 +208,7 @@ impl Statics {
 
     /// # Safety
     ///
-    /// As for [`exchange`](Statics::exchange).
+    /// As for [`change_sides`](Statics::change_sides).
     #[inline(always)]
     unsafe fn exchange_blocks(&mut self, differ: impl Fn(&Block, &Block) -> bool) {
         for Segment { start, new } in self.segments {
@@ -139,6 +228,12 @@ impl Statics {
         self.saved.clear();
         std::mem::swap(&mut self.saved, &mut self.spare);
     }
+}
+
+/// True for the address of a block with statics of the executable.
+fn is_mirrored(block: usize) -> bool {
+    let Range { start, end } = objects::statics_of_executable();
+    start < block + BLOCK && block < end
 }
 
 /// The counters of coverage that share a block with other statics.

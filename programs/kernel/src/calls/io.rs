@@ -186,6 +186,9 @@ pub(super) fn write(call: &mut Call<'_>, descriptor: i32, from: u64, length: usi
 
 pub(super) fn writev(call: &mut Call<'_>, descriptor: i32, list: u64, count: usize) -> Done<usize> {
     let buffers = Buffers::list(call.memory, list, count)?;
+    if buffers.length == 0 && call.kernel.descriptors.object(descriptor)?.is_socket() {
+        return Ok(0);
+    }
     write_from(call, descriptor, buffers, true)
 }
 

@@ -49,6 +49,9 @@ impl Kernel {
             }
             // Linux has no such file, so the folder does not list it.
             ["dev", "sdk.jsonl"] => Some(Body::Device(Device::Reports)),
+            // Counts the restores of a virtual machine. Without it, aws-lc takes its entropy from the timing of the
+            // processor, and aborts when that never varies.
+            ["dev", "sysgenid"] => Some(text([0; 4])),
             ["dev", name] => {
                 let device = DEVICES.iter().find(|it| it.0 == name).map(|it| Body::Device(it.1));
                 device.or_else(|| DEVICE_LINKS.iter().find(|it| it.0 == name).map(|it| link(it.1)))
