@@ -8,7 +8,7 @@ use super::lower::split;
 use super::path::Follow;
 use super::real::{Mount, RealDisk};
 use super::shared::hash_of;
-use super::{Bytes, Files, O_CREAT, O_TRUNC, O_WRONLY, Tree};
+use super::{Bytes, Files, O_CREAT, O_TRUNC, O_WRONLY, PathAt, Tree};
 use crate::{Errno, Result};
 
 /// The real folders with programs, libraries and their settings.
@@ -181,6 +181,23 @@ impl Layout {
 }
 
 impl Files {
+    /// Prepares a new entry at a path. If the node has read its folder in the package so far, it gets an
+    /// empty one of its own.
+    pub(super) fn leave_package(&mut self, path: PathAt<'_>) -> Result<()> {
+        let Some(slash) = path.path.iter().rposition(|byte| *byte == b'/') else { return Ok(()) };
+        let folder = PathAt { path: &path.path[..=slash], ..path };
+        let is_last = slash + 1 == path.path.len();
+        if !is_last
+            && self.in_package(folder).is_some()
+            && self.locate(path, Follow::Never).err() == Some(Errno::ENOENT)
+            && self.resolve(folder, Follow::Always).is_ok()
+        {
+            self.give_folder(folder.path)?;
+            self.record_checkpoint();
+        }
+        Ok(())
+    }
+
     fn give_folder(&mut self, path: &[u8]) -> Result<()> {
         let path = [b"/", path, b"/"].concat();
         for end in (1..path.len()).filter(|end| path[*end] == b'/') {

@@ -100,6 +100,10 @@ impl Lower {
         Lower { path: path.into(), stat, body, is_writable: false }
     }
 
+    pub(super) fn way(path: &[u8]) -> Lower {
+        Lower { is_writable: true, ..Lower::new(path, Body::Way) }
+    }
+
     pub(super) fn file_type(&self) -> u32 {
         self.stat.attributes.mode & S_IFMT
     }

@@ -214,6 +214,7 @@ impl Files {
 
     /// The folder and the name for a new entry.
     fn vacant(&mut self, path: PathAt<'_>, is_folder: bool) -> Result<(Ino, Bytes)> {
+        self.leave_package(path)?;
         let place = self.locate(path, Follow::Never)?;
         let name = place.name().ok_or(Errno::EEXIST)?;
         if place.occupant().is_some() {

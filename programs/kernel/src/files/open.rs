@@ -93,6 +93,9 @@ impl Files {
     /// Opens a file, and creates it if the flags say so.
     pub fn open(&mut self, path: PathAt<'_>, flags: i32, mode: u32) -> Result<FileId> {
         let flags = effective(flags);
+        if flags & O_CREAT != 0 {
+            self.leave_package(path)?;
+        }
         let opening = self.opening(path, flags, None)?;
         self.finish_opening(opening, flags, mode)
     }

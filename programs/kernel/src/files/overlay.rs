@@ -84,7 +84,7 @@ impl Files {
             None if generated.is_some() => return Err(Errno::EROFS),
             None if is_setting => Some(Body::Text(Bytes::from(&b""[..]))),
             _ => {
-                let way = || Arc::new(Lower::new(&path, Body::Way));
+                let way = || Arc::new(Lower::way(&path));
                 let found = real.find(&path).or_else(|| (path == b"/etc").then(way));
                 return Ok(found.map(Handle::Lower));
             }

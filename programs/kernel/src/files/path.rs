@@ -191,7 +191,7 @@ impl Files {
     }
 
     /// The path in the package that stands for a relative one, if the tree lacks its first part.
-    fn in_package(&self, PathAt { folder, path }: PathAt<'_>) -> Option<Vec<u8>> {
+    pub(super) fn in_package(&self, PathAt { folder, path }: PathAt<'_>) -> Option<Vec<u8>> {
         let package = self.real.as_ref()?.package.as_ref()?;
         let first = path.split(|byte| *byte == b'/').find(|part| *part != b".")?;
         let is_in_root = folder.is_none() && self.process.working_folder.inode() == ROOT;

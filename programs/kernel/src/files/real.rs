@@ -79,8 +79,7 @@ impl RealDisk {
 
     fn way(&self, path: &[u8]) -> Option<Lower> {
         let leads_on = |mount: &Mount| *mount.at != *path && is_inside(&mount.at, path);
-        let way = || Lower { is_writable: true, ..Lower::new(path, Body::Way) };
-        self.mounts.iter().any(leads_on).then(way)
+        self.mounts.iter().any(leads_on).then(|| Lower::way(path))
     }
 
     /// The real paths that were looked up, whether they exist or not, each with true if it was listed.

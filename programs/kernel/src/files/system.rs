@@ -150,6 +150,9 @@ impl Kernel {
     /// Opens a file.
     pub fn open_file(&mut self, path: PathAt<'_>, flags: i32, mode: u32) -> Result<i32> {
         let flags = effective(flags);
+        if flags & O_CREAT != 0 {
+            self.files(|files| files.leave_package(path))?;
+        }
         self.descriptors.table.free(0)?;
         let opening = self.files.opening(path, flags, Some(&|path| self.generated(path)))?;
         if let Opening::Existing(file) = &opening

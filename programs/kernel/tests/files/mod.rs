@@ -3,6 +3,8 @@
 mod content;
 mod dump;
 mod durability;
+#[cfg(unix)]
+mod layout;
 mod locks;
 mod names;
 mod open;

@@ -23,7 +23,7 @@ fn a_rename_replaces_files_and_empty_folders_only() {
     assert_eq!(rename(&mut files, "full", "empty"), Ok(()));
     assert_eq!(rename(&mut files, "empty", "empty/inner/below"), Err(Errno::EINVAL));
     assert!(files.stat(at("empty/inner"), false).is_ok());
-    assert_eq!(files.rename(at("old"), at("other"), 2), Err(Errno::EINVAL), "an unknown flag");
+    assert_eq!(files.rename(at("old"), at("other"), 8), Err(Errno::EINVAL), "an unknown flag");
 }
 
 #[test]
