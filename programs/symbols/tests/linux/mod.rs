@@ -27,6 +27,8 @@ macro_rules! sys {
 mod harness;
 
 mod descriptors;
+mod file_sequences;
+mod files;
 mod futexes;
 mod identity;
 mod library;
