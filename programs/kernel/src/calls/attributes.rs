@@ -7,7 +7,7 @@ use stormglass_machine::Time;
 
 use super::descriptors::check_flags;
 use super::{Call, Done};
-use crate::files::{Attributes, DIRECT_ALIGNMENT, Handle, Mounted, NAME_MAX, O_PATH, Status};
+use crate::files::{Attributes, DIRECT_ALIGNMENT, Handle, Mounted, NAME_MAX, Status};
 use crate::files::{S_IFDIR, S_IFMT, S_IFREG};
 use crate::process::USER;
 use crate::{Errno, Result};
@@ -33,10 +33,8 @@ impl Call<'_> {
 
     /// The file of a descriptor that was not opened with `O_PATH`.
     fn opened(&self, descriptor: i32) -> Result<Handle> {
-        match self.kernel.file_of(descriptor) {
-            Ok(file) if self.kernel.files.flags(file)? & O_PATH != 0 => Err(Errno::EBADF),
-            _ => self.kernel.handle_of(descriptor),
-        }
+        self.check_usable(descriptor)?;
+        self.kernel.handle_of(descriptor)
     }
 
     fn put_stat(&mut self, file: &Handle, to: u64) -> Done {

@@ -20,7 +20,7 @@ struct End {
 
 impl End {
     fn new(call: &mut Call<'_>, descriptor: i32, address: u64) -> Result<End> {
-        call.kernel.descriptors.find(descriptor)?;
+        call.check_usable(descriptor)?;
         let offset = call.memory.get_optional::<i64>(address)?;
         if offset.is_some() {
             call.kernel.file_of(descriptor)?;

@@ -14,6 +14,7 @@ use crate::{DiskCall, Errno, Result};
 impl Call<'_> {
     /// The open file of a descriptor that has a position. `None` for a device, which ignores it.
     fn seekable(&self, descriptor: i32) -> Result<Option<FileId>> {
+        self.check_usable(descriptor)?;
         match self.kernel.descriptors.object(descriptor)? {
             Object::File(file) => Ok(Some(*file)),
             Object::Null | Object::Zeros | Object::Full | Object::Random => Ok(None),

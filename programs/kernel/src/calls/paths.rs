@@ -4,7 +4,10 @@ use libc::{AT_EMPTY_PATH, AT_FDCWD, AT_REMOVEDIR, AT_SYMLINK_FOLLOW, AT_SYMLINK_
 
 use super::descriptors::check_flags;
 use super::{Call, Done, refuse};
-use crate::files::{FileId, Files, Handle, PathAt, S_IFDIR, S_IFIFO, S_IFMT, S_IFREG, S_IFSOCK};
+use crate::descriptors::Object;
+use crate::files::{
+    FileId, Files, Handle, O_PATH, PathAt, S_IFDIR, S_IFIFO, S_IFMT, S_IFREG, S_IFSOCK,
+};
 use crate::{Errno, Result};
 
 /// A path that a program has passed.
@@ -26,12 +29,24 @@ impl Call<'_> {
         if folder == AT_FDCWD || path.is_empty() || path.starts_with(b"/") {
             return Ok(PassedPath { folder: None, path });
         }
-        Ok(PassedPath { folder: Some(self.file_or(folder, Errno::ENOTDIR)?), path })
+        self.kernel.descriptors.find(folder)?;
+        let folder = self.kernel.file_of(folder).map_err(|_| Errno::ENOTDIR)?;
+        Ok(PassedPath { folder: Some(folder), path })
+    }
+
+    /// Fails with `EBADF` if a descriptor is closed, or was opened with `O_PATH`.
+    pub(super) fn check_usable(&self, descriptor: i32) -> Result<()> {
+        match self.kernel.descriptors.object(descriptor)? {
+            Object::File(file) if self.kernel.files.flags(*file)? & O_PATH != 0 => {
+                Err(Errno::EBADF)
+            }
+            _ => Ok(()),
+        }
     }
 
     /// The open file of a descriptor. Fails with `error` for other objects.
     pub(super) fn file_or(&self, descriptor: i32, error: Errno) -> Result<FileId> {
-        self.kernel.descriptors.find(descriptor)?;
+        self.check_usable(descriptor)?;
         self.kernel.file_of(descriptor).map_err(|_| error)
     }
 
