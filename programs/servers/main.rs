@@ -5,3 +5,4 @@ mod nats;
 mod numbers;
 mod redis;
 mod support;
+mod tickets;
