@@ -193,7 +193,7 @@ pub(crate) fn getsockopt(
         (SOL_SOCKET, libc::SO_DOMAIN) => socket.family,
         (SOL_SOCKET, libc::SO_PROTOCOL) if socket.is_tcp() => IPPROTO_TCP,
         (SOL_SOCKET, libc::SO_PROTOCOL) if socket.is_udp() => SOL_UDP,
-        (SOL_SOCKET, libc::SO_PROTOCOL) => 0,
+        (SOL_SOCKET, libc::SO_PROTOCOL | libc::SO_INCOMING_NAPI_ID) => 0,
         (SOL_SOCKET, libc::SO_RCVLOWAT | libc::SO_SNDLOWAT) => 1,
         (IPPROTO_IP, libc::IP_MTU) | (IPPROTO_IPV6, libc::IPV6_MTU) => {
             call.kernel.remote_ip(socket.id).map(|_| MTU)?
