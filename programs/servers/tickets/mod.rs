@@ -53,6 +53,10 @@ fn tickets(name: &'static str, server: Executable) -> Programs<Draw, Option<u64>
             let different: BTreeSet<_> = numbers.iter().collect();
             ensure(different.len() == numbers.len(), || format!("{numbers:?}"))
         })
+        .finally("the last request gets a number", |world| {
+            let last = world.history().calls().last().and_then(|call| *call.result()?);
+            ensure(last.is_some(), || "it has failed".to_owned())
+        })
 }
 
 #[test]
