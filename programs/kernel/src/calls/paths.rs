@@ -128,7 +128,11 @@ pub(super) fn renameat2(
         return refuse("renameat2(RENAME_WHITEOUT)");
     }
     let old = call.path_at(from, old)?;
-    call.change_at((to, new), |files, new| files.rename(old.at(), new, flags))
+    // An error on the way to the old name comes before a wrong second descriptor.
+    let new = call
+        .path_at(to, new)
+        .or_else(|error| call.kernel.files.check_way(old.at()).and(Err(error)))?;
+    Ok(call.kernel.files(|files| files.rename(old.at(), new.at(), flags))?)
 }
 
 pub(super) fn link(call: &mut Call<'_>, old: u64, new: u64) -> Done {

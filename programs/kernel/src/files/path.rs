@@ -94,6 +94,11 @@ impl Files {
         self.locate_with(path, follow, None)
     }
 
+    /// Fails unless a path can be followed up to its last part.
+    pub(crate) fn check_way(&self, path: PathAt<'_>) -> Result<()> {
+        self.locate(path, Follow::Never).map(drop)
+    }
+
     pub(super) fn locate_with<'a>(
         &self,
         path: PathAt<'a>,
