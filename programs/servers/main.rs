@@ -3,6 +3,7 @@
 
 mod nats;
 mod numbers;
+mod postgres;
 mod redis;
 mod support;
 mod tickets;

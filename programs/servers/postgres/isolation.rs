@@ -1,0 +1,96 @@
+//! Each level of isolation allows the anomalies that the manual names, and no others.
+
+use std::io::{self, ErrorKind};
+use std::time::Duration;
+
+use stormglass_checkers::{Data, Level, Step, Transactions};
+use stormglass_process::{Programs, TransactionAnswer};
+use stormglass_simulator::{Faults, Scenario, Settings};
+use tokio::time::sleep;
+
+use super::client::Connection;
+use super::postgres;
+use crate::support::{assert_found, assert_no_false_alarm};
+
+/// Runs a transaction, with a round trip for each step. Returns the lists that it has read.
+async fn attempt(connection: &mut Connection, steps: &[Step]) -> io::Result<Vec<Vec<u64>>> {
+    let mut reads = Vec::new();
+    connection.query("begin").await?;
+    for step in steps {
+        let key = step.key();
+        if let Some(value) = step.value() {
+            let append =
+                "on conflict (key) do update set value = lists.value || ' ' || excluded.value";
+            connection
+                .query(&format!("insert into lists values ({key}, '{value}') {append}"))
+                .await?;
+        } else {
+            let rows =
+                connection.query(&format!("select value from lists where key = {key}")).await?;
+            let elements = rows.iter().flat_map(|row| row.split(' '));
+            reads.push(elements.map(|element| element.parse().expect("it is a number")).collect());
+        }
+    }
+    connection.query("commit").await?;
+    Ok(reads)
+}
+
+async fn client(steps: Vec<Step>) -> TransactionAnswer {
+    let writes = steps.iter().any(|step| step.value().is_some());
+    loop {
+        if let Ok(mut connection) = Connection::get().await {
+            match attempt(&mut connection, &steps).await {
+                Ok(reads) => {
+                    connection.release();
+                    return TransactionAnswer::Committed(reads);
+                }
+                Err(_) if !writes => {}
+                Err(error) if error.kind() == ErrorKind::Deadlock => {
+                    return TransactionAnswer::Aborted;
+                }
+                Err(_) => return TransactionAnswer::Unknown,
+            }
+        }
+        sleep(Duration::from_millis(200)).await;
+    }
+}
+
+/// PostgreSQL at one of its levels, with the promise of a level of the checker.
+fn lists(name: &'static str, (setting, promise): (&str, Level), faults: Faults) -> impl Scenario {
+    let setting = format!("default_transaction_isolation={setting}");
+    Programs::executables(name, 1, move |_| postgres(&[&setting]))
+        .named("db")
+        .settings(Settings { faults, ..Settings::default() })
+        .transactions(promise, Data::Lists, 40, |transaction| client(transaction.steps))
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_level_keeps_its_promise() {
+    for (name, levels) in [
+        ("postgres-read-committed", ("read committed", Level::ReadCommitted)),
+        ("postgres-repeatable-read", ("repeatable read", Level::SnapshotIsolation)),
+        ("postgres-serializable", ("serializable", Level::Serializable)),
+    ] {
+        assert_no_false_alarm(&lists(name, levels, Settings::default().faults), 2);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn read_committed_has_no_snapshot() {
+    let levels = ("read committed", Level::SnapshotIsolation);
+    assert_found(&lists("postgres-read-skew", levels, Faults::NONE), Transactions::ISOLATED, 0, 30);
+}
+
+#[test]
+#[ignore = "slow"]
+fn repeatable_read_allows_write_skew() {
+    let levels = ("repeatable read", Level::Serializable);
+    assert_found(
+        &lists("postgres-write-skew", levels, Faults::NONE),
+        Transactions::ISOLATED,
+        0,
+        30,
+    );
+}
