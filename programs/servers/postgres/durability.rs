@@ -82,5 +82,5 @@ fn each_acknowledged_commit_lasts() {
 #[test]
 #[ignore = "slow"]
 fn without_fsync_a_commit_is_lost() {
-    assert_found(&store("postgres-without-fsync", "fsync=off"), Store::LINEARIZABLE, 5, 60);
+    assert_found(&store("postgres-without-fsync", "fsync=off"), Store::CONSISTENT, 5, 60);
 }

@@ -152,6 +152,11 @@ pub(super) fn prctl(call: &mut Call<'_>, option: i32, value: u64) -> Done<u64> {
         libc::PR_SET_CHILD_SUBREAPER => process.is_subreaper = value != 0,
         libc::PR_GET_CHILD_SUBREAPER => call.memory.put(value, i32::from(process.is_subreaper))?,
         libc::PR_GET_SECCOMP | libc::PR_GET_SECUREBITS => {}
+        // A process has no ambient capability, and can get none.
+        libc::PR_CAP_AMBIENT if value == libc::PR_CAP_AMBIENT_RAISE as u64 => {
+            return Err(Errno::EPERM.into());
+        }
+        libc::PR_CAP_AMBIENT => {}
         libc::PR_CAPBSET_READ if value <= LAST_CAPABILITY => return Ok(1),
         // The last two are optional features of Linux.
         libc::PR_SET_PDEATHSIG

@@ -108,7 +108,11 @@ impl Kernel {
     /// Ends a thread whose code has finished. Its process lives on, even without threads.
     pub fn end_thread(&mut self, thread: ThreadId) {
         self.remove_thread(thread);
-        self.route_signals(self.process_of(thread));
+        let process = self.process_of(thread);
+        // The signals that the last thread has blocked stay pending.
+        if !self.processes[process].threads.is_empty() {
+            self.route_signals(process);
+        }
     }
 
     fn remove_thread(&mut self, thread: ThreadId) {

@@ -1,6 +1,7 @@
 //! Clocks, sleeps and timers.
 #![expect(clippy::disallowed_methods, reason = "the tests read the clocks of both systems")]
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use libc::{CLOCK_MONOTONIC, CLOCK_REALTIME};
@@ -64,6 +65,28 @@ fn all_wall_clocks_agree() {
         let (before, mut day) = (sys!(SYS_time, 0), [0_i64; 2]);
         sys!(SYS_gettimeofday, &raw mut day, 0);
         see!(seen, [before, day[0], soon(CLOCK_REALTIME)[0], before + 60].is_sorted());
+    });
+}
+
+#[test]
+fn a_loop_that_polls_sees_a_sleeping_thread_continue() {
+    static IS_SET: AtomicBool = AtomicBool::new(false);
+    let polls: [fn(); 4] = [
+        std::thread::yield_now,
+        || _ = Instant::now(),
+        || _ = sys!(SYS_poll, 0, 0, 0),
+        || _ = sys!(SYS_nanosleep, [0_i64; 2].as_ptr(), 0),
+    ];
+    same(move |_| {
+        for poll in polls {
+            std::thread::spawn(|| {
+                std::thread::sleep(Duration::from_millis(20));
+                IS_SET.store(true, Ordering::SeqCst);
+            });
+            while !IS_SET.swap(false, Ordering::SeqCst) {
+                poll();
+            }
+        }
     });
 }
 
