@@ -61,8 +61,9 @@ impl Limits {
 /// Attempts to get an answer, at intervals that double.
 #[derive(Clone, Copy)]
 struct Backoff {
+    /// The time of the next attempt.
     next: Time,
-    /// The interval after the next attempt.
+    /// The interval before it.
     wait: Duration,
     gives_up: Time,
     /// The other side has had a chance to answer.
@@ -70,9 +71,8 @@ struct Backoff {
 }
 
 impl Backoff {
-    fn new(now: Time, first: Duration, timeout: Duration) -> Backoff {
-        let wait = (first * 2).min(LONGEST);
-        Backoff { next: now + first, wait, gives_up: now + timeout, has_tried: false }
+    fn new(now: Time, wait: Duration, timeout: Duration) -> Backoff {
+        Backoff { next: now + wait, wait, gives_up: now + timeout, has_tried: false }
     }
 
     /// Plans the attempt after the one that is due. False if it is time to give up.
@@ -82,8 +82,8 @@ impl Backoff {
         }
         // After a pause of the node, the other side still gets time for one answer.
         let last = if now < self.gives_up { self.gives_up } else { now + SHORTEST };
-        self.next = (now + self.wait).min(last);
         (self.wait, self.has_tried) = ((self.wait * 2).min(LONGEST), true);
+        self.next = (now + self.wait).min(last);
         true
     }
 }
@@ -148,7 +148,7 @@ impl Stream {
             Backoff::new(now, SHORTEST.min(timeout / 4), timeout)
         } else if !self.is_service || *writes > 1 || self.is_forgotten {
             // An early probe would reveal a dead peer that has acknowledged the data, which Linux does not notice.
-            Backoff { wait: FIRST_CONNECT, ..Backoff::new(now, timeout - LONGEST, timeout) }
+            Backoff { wait: SHORTEST, ..Backoff::new(now, timeout - LONGEST, timeout) }
         } else {
             // A single answer of a service counts as acknowledged, so that idle services have no timers.
             return;
@@ -202,7 +202,7 @@ impl Kernel {
         // The probes of a full window go on, at longer intervals.
         let timeout = timers.limits.timeout();
         let tried = timers.backoff.filter(|old| old.has_tried);
-        let wait = tried.map_or(SHORTEST, |old| old.wait / 2).min(timeout / 4);
+        let wait = tried.map_or(SHORTEST, |old| old.wait).min(timeout / 4);
         timers.backoff = is_full.then(|| Backoff::new(now, wait, timeout));
         self.arm(id);
     }

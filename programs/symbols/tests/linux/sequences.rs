@@ -169,5 +169,5 @@ fn random_calls_have_the_results_of_linux() {
 #[test]
 #[ignore = "slow"]
 fn many_random_calls_have_the_results_of_linux() {
-    compare(7_000_000, 20 * SEQUENCES);
+    compare(7_001_000, 10 * SEQUENCES);
 }

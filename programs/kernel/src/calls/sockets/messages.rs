@@ -179,7 +179,7 @@ impl Call<'_> {
             && !self.has_timed_out()
             && !self.kernel.is_nonblocking(descriptor)?;
         let skip = self.progress.done;
-        // An error is left for the next call.
+        // TCP leaves an error for the next call.
         if skip > 0 && !waits && self.kernel.unread(id)? == 0 {
             return Ok(Received { length: skip, from: None });
         }
@@ -188,6 +188,10 @@ impl Call<'_> {
             received => received?,
         };
         received.length += skip;
+        // Unix sockets drop an error that follows some data.
+        if !socket.is_tcp() && received.length < buffers.length && self.kernel.unread(id)? == 0 {
+            self.kernel.take_error(descriptor)?;
+        }
         if !waits || received.length == buffers.length || room.used > 0 || room.is_truncated {
             return Ok(received);
         }
