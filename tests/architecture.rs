@@ -106,6 +106,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-exchange",
             "stormglass-nats",
             "stormglass-nightly",
+            "stormglass-manifest",
             "stormglass-scenarios",
             "stormglass-fabric",
         ],
@@ -143,6 +144,18 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-kernel",
             "stormglass-symbols",
             "stormglass-host",
+        ],
+    ),
+    (
+        "stormglass-manifest",
+        &[
+            "stormglass-machine",
+            "stormglass-history",
+            "stormglass-simulator",
+            "stormglass-checkers",
+            "stormglass-replay",
+            "stormglass-kernel",
+            "stormglass-process",
         ],
     ),
     // Hold tests only.

@@ -43,6 +43,8 @@ pub struct Executable {
     pub(crate) ready_ports: Vec<u16>,
     pub(crate) ready_text: Option<String>,
     pub(crate) restarts: bool,
+    /// It has a [`Duty`](crate::Duty).
+    pub(crate) is_driven: bool,
 }
 
 /// The code of a program.
@@ -101,6 +103,7 @@ impl Executable {
             ready_ports: Vec::new(),
             ready_text: None,
             restarts: false,
+            is_driven: false,
         }
     }
 

@@ -27,6 +27,7 @@ mod boot;
 mod cache;
 mod checkers;
 mod desk;
+mod driver;
 mod executable;
 mod groups;
 mod inputs;
@@ -43,6 +44,8 @@ mod scenario;
 mod stop;
 
 pub use checkers::{Members, StoreAnswer, StoreRequest, Transaction, TransactionAnswer};
+#[doc(hidden)]
+pub use driver::{Driver, Duty, Protocol};
 pub use executable::Executable;
 pub use node::Node;
 pub use program::{NoRequest, Program, Wake};

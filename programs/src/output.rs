@@ -16,6 +16,8 @@ pub(crate) struct Output {
     step: usize,
     /// The system calls of the current step, if they are shown.
     pub(crate) calls: Rc<RefCell<String>>,
+    /// The lines that the current step has written to `/dev/sdk.jsonl`.
+    pub(crate) reports: String,
 }
 
 impl Output {
@@ -30,6 +32,17 @@ impl Output {
         }
         self.step = self.text.len();
         self.text.push_str(printed);
+    }
+
+    /// Adds reports. Returns the output that stands for them: that of a node that is ready, or none.
+    pub(crate) fn add_reports(&mut self, reports: String) -> &'static str {
+        self.reports += &reports;
+        if reports.contains("\"antithesis_setup\"") { "antithesis_setup\n" } else { "" }
+    }
+
+    /// Forgets the output of an earlier process.
+    pub(crate) fn forget(&mut self) {
+        (self.text, self.step) = (String::new(), 0);
     }
 
     /// The output of the last step that has any.

@@ -20,6 +20,7 @@ use stormglass_symbols::{Process, publish};
 
 use crate::boot::Boot;
 use crate::desk::Desk;
+use crate::driver::{Duty, OnDuty};
 use crate::node::Tunables;
 use crate::output::Output;
 use crate::panics::Panics;
@@ -55,6 +56,7 @@ pub struct Program<Q, A> {
     stop: Stop,
     /// The end of a [command](Boot::is_command).
     pub(crate) end: Option<End>,
+    duty: Option<OnDuty<Q, A>>,
     pub(crate) output: Output,
     /// Number of files that its executable has loaded.
     loaded: usize,
@@ -117,6 +119,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             armed: None,
             stop: Stop::None(Time::ZERO),
             end: None,
+            duty: None,
             output: Output::default(),
             loaded: 0,
             elapsed: Cell::default(),
@@ -137,6 +140,28 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     /// [shows](crate::Programs::show_calls) them.
     pub fn calls(&self) -> String {
         self.output.calls.borrow().clone()
+    }
+
+    /// The lines that its processes have written to `/dev/sdk.jsonl` in the last step.
+    #[doc(hidden)]
+    pub fn reports(&self) -> &str {
+        &self.output.reports
+    }
+
+    /// What is wrong with the first line of a client that is no valid answer.
+    #[doc(hidden)]
+    pub fn wrong_answer(&self) -> Option<&str> {
+        self.duty.as_ref()?.wrong_answer.as_deref()
+    }
+
+    pub(crate) fn on_duty(mut self, duty: Duty<Q, A>) -> Self {
+        self.duty = Some(OnDuty::new(duty));
+        self
+    }
+
+    /// True if it is a command that waits for a request.
+    fn is_idle(&self) -> bool {
+        self.duty.as_ref().is_some_and(OnDuty::is_idle)
     }
 
     /// Its function's process.
@@ -183,6 +208,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         let main: Rc<dyn Fn()> = match &self.code {
             Code::File => {
                 let kernel = kernel.with_low_descriptors();
+                let kernel = self.duty.iter().fold(kernel, |kernel, duty| duty.connect(kernel));
                 self.running = Some(Running::Waiting(kernel.into(), now + delay));
                 return;
             }
@@ -204,6 +230,9 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
 
     /// Loads the executable, if its time has come.
     fn load(&mut self, now: Time) -> Result<(), String> {
+        if self.is_idle() {
+            return Ok(());
+        }
         let is_due =
             |running: &mut Running| matches!(running, Running::Waiting(_, start) if *start <= now);
         let Some(Running::Waiting(kernel, _)) = self.running.take_if(is_due) else { return Ok(()) };
@@ -235,8 +264,12 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         if std::mem::replace(&mut self.loaded, loaded) != loaded {
             self.boot.common.loaded.add(running.loaded());
         }
-        let printed = running.take_printed();
+        let mut printed = running.take_printed();
+        printed += self.output.add_reports(running.kernel().take_reports());
         self.output.add(&printed);
+        if let Some(duty) = &mut self.duty {
+            duty.collect(running.kernel(), &mut self.desk.answers.borrow_mut());
+        }
         match result {
             Ok(()) => true,
             Err(end) => self.ends(end, &printed, now) && (!self.is_alive() || self.run(now, fires)),
@@ -249,6 +282,14 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         if self.boot.is_command && matches!(end, End::Exited(_) | End::Killed(_)) {
             kernel.kill();
             self.end = Some(end);
+            return true;
+        }
+        if let Some(answer) = self.duty.as_mut().and_then(|it| it.ended(&end, self.output.latest()))
+        {
+            self.desk.answers.borrow_mut().push(answer);
+            kernel.kill();
+            let kernel = kernel.restarted();
+            self.spawn(kernel, now, Duration::ZERO);
             return true;
         }
         if matches!(self.stop, Stop::Signalled(_)) && end.is_orderly() {
@@ -268,8 +309,17 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         true
     }
 
-    /// Leaves a request for the client's function.
+    /// Leaves a request for the client's function, or passes it to the executable.
     fn take_request(&mut self, id: RequestId, request: Q) -> Result<(), String> {
+        if self.is_idle() {
+            self.output.forget();
+        }
+        if let (Some(duty), Some(running)) = (&mut self.duty, &mut self.running) {
+            let is_taken = duty.take(id, request, running.kernel());
+            return is_taken
+                .then_some(())
+                .ok_or_else(|| "this node takes other requests".to_owned());
+        }
         // The shrinker tries requests at other nodes. Silence there would look like a stuck service.
         let (Code::Client(_), Some(Running::Function(process))) = (&self.code, &mut self.running)
         else {
@@ -301,7 +351,7 @@ where
 
     /// Turns the actions of a step into effects.
     fn finish_step(&mut self, env: &mut Env<'_, Self>) {
-        let is_alive = self.is_alive();
+        let is_alive = self.is_alive() && !self.is_idle();
         let running = self.running.as_mut().expect("it has been started");
         running.kernel().write_back(&mut |point| env.fires(point));
         for action in running.kernel().actions() {
@@ -347,6 +397,7 @@ where
             self.start(env.now(), env.rng());
         }
         self.output.calls.borrow_mut().clear();
+        self.output.reports.clear();
         let kernel = self.running.as_mut().expect("it has been started").kernel();
         kernel.begin_step(env.now(), env.wall());
         if env.fault(&THREAD_ORDER).is_some() {

@@ -20,7 +20,7 @@ use crate::executable::{Code, block_on};
 use crate::groups::{Describe, Group, NODE};
 use crate::preparation::Prepared;
 use crate::published::{Kept, When};
-use crate::{Executable, NoRequest, Node, Program, Published};
+use crate::{Driver, Executable, NoRequest, Node, Program, Published};
 
 /// A cluster whose nodes run programs: async functions, or any [`Executable`].
 ///
@@ -38,6 +38,7 @@ where
     pub(crate) checks: Checks<Self>,
     pub(crate) servers: Servers,
     pub(crate) client: Option<Client<Q, A>>,
+    pub(crate) driver: Option<Arc<dyn Driver<Q, A, C>>>,
     pub(crate) reply: fn(&Q, &A) -> Reply,
 }
 
@@ -166,7 +167,7 @@ where
     A: Clone + Hash + Debug + 'static,
     C: Checker<Program<Q, A>>,
 {
-    fn of(
+    pub(crate) fn of(
         setup: Setup,
         workload: Workload<Q>,
         mut servers: Servers,
@@ -175,7 +176,7 @@ where
     ) -> Self {
         servers.prepared.take();
         let (checks, published) = (Checks::new(C::properties()), take(&mut servers.published));
-        let programs = Programs { setup, workload, checks, servers, client, reply };
+        let programs = Programs { setup, workload, checks, servers, client, driver: None, reply };
         published.into_iter().fold(programs, Programs::keep)
     }
 
@@ -185,7 +186,7 @@ where
     /// the new type has no such world. A copy would cost as much as the disks for each event, and its
     /// history or ghost state would stay empty, so that a property about them could never fail.
     #[track_caller]
-    fn assert_no_world_is_taken(&self) {
+    pub(crate) fn assert_no_world_is_taken(&self) {
         let is_kept = |name: &&str| self.servers.published.iter().any(|kept| kept.name == *name);
         let mut names = self.checks.properties.iter().map(Property::name);
         let (what, remedy) = if let Some(name) = names.find(|name| !is_kept(name)) {

@@ -12,8 +12,8 @@ use stormglass_kernel::files::Files;
 use stormglass_kernel::{DiskCall, Launch};
 use stormglass_machine::{FaultFamily, FaultSwitch, Kind, Machine as _, NodeId, Rng, Time};
 use stormglass_simulator::{
-    Asked, Checker, Clients, Cluster, Event, Isolation, Knob, Knobs, LoggedRequest, MachineInfo,
-    Property, Scenario, Settings, USUAL_STEP_LIMIT, World, panic_at,
+    Asked, Checker, Clients, Cluster, Counters, Event, Isolation, Knob, Knobs, LoggedRequest,
+    MachineInfo, Property, Scenario, Settings, USUAL_STEP_LIMIT, World, panic_at,
 };
 use stormglass_symbols::{fork, try_to_fix_addresses};
 
@@ -129,6 +129,10 @@ where
                 (boot, Code::Client(Rc::new(move |desk| client(desk))))
             }
         };
+        if let Some(duty) = self.driver.as_ref().and_then(|driver| driver.duty(id)) {
+            // It belongs to the test, so it meets no errors of its disk and no signals.
+            return Program::new(Boot { stops: None, ..boot }, code).on_duty(duty);
+        }
         let faults = &self.setup.settings.faults;
         let calls = [
             (DiskCall::Write, faults.full_disk || self.is_on(FULL_DISK)),
@@ -174,6 +178,9 @@ where
             // A node that starts at the end of the fault phase needs its time again.
             request.at += if nth < self.workload.times { warm_up } else { 2 * warm_up };
         }
+        if let Some(driver) = &self.driver {
+            driver.requests(warm_up, rng, asked);
+        }
     }
 
     fn observe(
@@ -186,6 +193,15 @@ where
             cluster.machine(node).elapsed.set(cluster.now().since(Time::ZERO));
         }
         checker.observe(cluster, event);
+        if let Some(driver) = &self.driver {
+            driver.observe(checker, Scenario::warm_up(self), cluster, event);
+        }
+    }
+
+    fn counters(&self, world: &World<'_, Self>, counters: &mut Counters) {
+        if let Some(driver) = &self.driver {
+            driver.count(world.ghost(), counters);
+        }
     }
 
     fn nodes(&self) -> std::ops::RangeInclusive<u32> {
@@ -226,7 +242,9 @@ where
 
     /// The hashes of the executables and libraries that were loaded.
     fn inputs(&self) -> Vec<(String, String)> {
-        self.servers.common.loaded.hashes()
+        let mut inputs = self.servers.common.loaded.hashes();
+        inputs.extend(self.driver.iter().flat_map(|driver| driver.inputs()));
+        inputs
     }
 
     fn step_limit(&self) -> Duration {
@@ -260,7 +278,9 @@ where
     }
 
     fn clients(&self) -> Option<Clients<Program<Q, A>>> {
-        self.client.as_ref()?;
+        if self.client.is_none() && self.driver.is_none() {
+            return None;
+        }
         let patience = self.servers.patience.unwrap_or(PATIENCE);
         Some(Clients::new(self.reply).latency(Duration::ZERO).timeout(patience).attempts(1))
     }

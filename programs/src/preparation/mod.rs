@@ -114,7 +114,7 @@ impl Prepared {
     /// Starts the first version of all nodes.
     fn rehearsal(&self, all: &[Versions], stage: &Stage<'_>) -> Result<Rehearsal, String> {
         let mut actors = BTreeMap::new();
-        for (node, programs) in all {
+        for (node, programs) in all.iter().filter(|(_, programs)| !programs[0].is_driven) {
             let boot = self.boot((*node, stage.nodes), &programs[0], programs, stage.common)?;
             actors.insert(node.id, Actor::new(boot, Code::of(&programs[0], stage.knobs)));
         }

@@ -1,0 +1,170 @@
+//! Assertions of Antithesis' SDKs, which report each as a line of JSON.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use serde_json::Value;
+use stormglass_simulator::{Counters, Verdict, Violation};
+
+use crate::error::excerpt;
+
+/// Most assertions whose coverage a run reports.
+const MOST_COUNTED: usize = 1_000;
+/// Longest part of a message or of details that is shown.
+const QUOTED: usize = 300;
+
+/// The value of the key `antithesis_assert`.
+#[derive(Deserialize)]
+struct Assertion {
+    id: String,
+    assert_type: Type,
+    /// False if the line only declares the assertion.
+    hit: bool,
+    must_hit: bool,
+    condition: bool,
+    #[serde(default)]
+    location: Value,
+    #[serde(default)]
+    details: Value,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Type {
+    Always,
+    Sometimes,
+    Reachability,
+}
+
+/// The results of the assertions of a run.
+#[derive(Default)]
+pub(crate) struct Assertions {
+    /// For each assertion that some run should meet, true if this one has.
+    met: BTreeMap<String, bool>,
+}
+
+impl Assertions {
+    /// Judges a line of a host. Lines about other subjects than assertions pass.
+    pub(crate) fn read(&mut self, host: &str, line: &str) -> Verdict {
+        let unreadable = |error: serde_json::Error| {
+            let line = excerpt(line, QUOTED);
+            Violation::new(format!(
+                "{host} has reported a line that cannot be read: {error}: {line}"
+            ))
+            .because("unreadable assertion")
+        };
+        let report: Value = serde_json::from_str(line).map_err(unreadable)?;
+        let Some(assertion) = report.get("antithesis_assert") else { return Ok(()) };
+        let assertion = Assertion::deserialize(assertion).map_err(unreadable)?;
+        let holds = match assertion.assert_type {
+            Type::Always | Type::Sometimes => assertion.condition,
+            Type::Reachability => assertion.must_hit,
+        };
+        if assertion.must_hit && self.met.len() < MOST_COUNTED {
+            self.met.entry(assertion.id.clone()).or_default();
+        }
+        match (assertion.hit, holds, assertion.assert_type) {
+            (true, true, _) => {
+                self.met.entry(assertion.id).and_modify(|is_met| *is_met = true);
+                Ok(())
+            }
+            (true, false, Type::Always) => Err(assertion.violation(host, "is false")),
+            (true, false, Type::Reachability) => Err(assertion.violation(host, "is reached")),
+            _ => Ok(()),
+        }
+    }
+
+    /// True if this run has met the assertion with this message.
+    pub(crate) fn has_met(&self, message: &str) -> bool {
+        self.met.get(message) == Some(&true)
+    }
+
+    pub(crate) fn count(&self, counters: &mut Counters) {
+        for (id, is_met) in &self.met {
+            let result = if *is_met { "met" } else { "not met" };
+            counters.add(&format!("assertion \"{}\": {result}", excerpt(id, QUOTED)), 1);
+        }
+    }
+}
+
+impl Assertion {
+    fn violation(&self, host: &str, what: &str) -> Violation {
+        let id = excerpt(&self.id, QUOTED);
+        let mut detail = format!("\"{id}\" {what} on {host}");
+        if let (Some(file), Some(line)) =
+            (self.location["file"].as_str(), self.location["begin_line"].as_u64())
+        {
+            detail += &format!(", at {}:{line}", excerpt(file, QUOTED));
+        }
+        if !self.details.is_null() && self.details.as_object().is_none_or(|all| !all.is_empty()) {
+            detail += &format!(": {}", excerpt(&self.details.to_string(), QUOTED));
+        }
+        Violation::new(detail).because(id)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn line(kind: &str, [hit, must_hit, condition]: [bool; 3]) -> String {
+        let assertion = json!({
+            "id": "a", "message": "a", "assert_type": kind, "hit": hit, "must_hit": must_hit,
+            "condition": condition, "location": { "file": "api.py", "begin_line": 4 },
+            "details": { "x": 2 },
+        });
+        json!({ "antithesis_assert": assertion }).to_string()
+    }
+
+    #[test]
+    fn each_kind_fails_and_is_met_as_in_the_sdks() {
+        // The flags are `hit`, `must_hit` and `condition`.
+        for (kind, flags, fails, is_met) in [
+            ("always", [true, true, true], false, true),
+            ("always", [true, true, false], true, false),
+            ("always", [true, false, false], true, false),
+            ("always", [false, true, false], false, false),
+            ("sometimes", [true, true, true], false, true),
+            ("sometimes", [true, true, false], false, false),
+            ("reachability", [true, true, true], false, true),
+            ("reachability", [false, true, true], false, false),
+            ("reachability", [true, false, false], true, false),
+            ("reachability", [true, false, true], true, false),
+            ("reachability", [false, false, false], false, false),
+        ] {
+            let mut assertions = Assertions::default();
+            let verdict = assertions.read("api-0", &line(kind, flags));
+            assert_eq!(
+                (verdict.is_err(), assertions.has_met("a")),
+                (fails, is_met),
+                "{kind} {flags:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_violation_names_message_host_place_and_details() {
+        let verdict = Assertions::default().read("api-0", &line("always", [true, true, false]));
+        let expected = Violation::new(r#""a" is false on api-0, at api.py:4: {"x":2}"#);
+        assert_eq!(verdict, Err(expected.because("a")));
+    }
+
+    #[test]
+    fn other_reports_pass_and_damaged_ones_fail() {
+        let read = |line| Assertions::default().read("api-0", line);
+        assert_eq!(read(r#"{"antithesis_setup": {"status": "complete"}}"#), Ok(()));
+        for damaged in [r#"{"antithesis_assert": {"id": "a"}}"#, r#"{"antithesis_ass"#] {
+            assert_eq!(read(damaged).expect_err(damaged).cause, "unreadable assertion");
+        }
+    }
+
+    #[test]
+    fn declared_assertions_are_counted_even_if_they_are_not_met() {
+        let (mut assertions, mut counters) = (Assertions::default(), Counters::default());
+        assert_eq!(assertions.read("api-0", &line("sometimes", [false, true, false])), Ok(()));
+        assertions.count(&mut counters);
+        assert_eq!(counters.get("assertion \"a\": not met").runs, 1);
+    }
+}

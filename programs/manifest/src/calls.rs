@@ -1,0 +1,52 @@
+//! Lists the system calls of a run.
+
+use stormglass_replay::RawLog;
+use stormglass_simulator::{Cluster, Event, Watch, World};
+
+use crate::judges::Node;
+use crate::logs::Replay;
+use crate::{Error, Manifest};
+
+/// Gets a line for each call or signal.
+type Each<'e> = &'e mut dyn FnMut(&str);
+
+struct Tracer<'e> {
+    hosts: Vec<String>,
+    each: Each<'e>,
+}
+
+impl Watch<Node> for Tracer<'_> {
+    fn event(&mut self, cluster: &Cluster<Node>, event: Event<'_, Node>) {
+        let Event::Stepped { node, .. } = event else { return };
+        for call in cluster.get(node).map(Node::calls).unwrap_or_default().lines() {
+            let seconds = cluster.now().as_nanos() as f64 / 1e9;
+            (self.each)(&format!("{seconds:.6} {} {call}", self.hosts[node.index()]));
+        }
+    }
+}
+
+impl Manifest {
+    /// Runs a seed, and passes a line for each system call and signal to a function: the virtual time in seconds, the
+    /// host, and the call as `strace` shows it.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`scenario`](Manifest::scenario).
+    pub fn calls_of_seed(&self, seed: u64, each: Each<'_>) -> Result<(), Error> {
+        let scenario = self.prepared(self.programs().show_calls())?;
+        World::new(&scenario).watch(seed, &mut Tracer { hosts: self.hosts(), each });
+        Ok(())
+    }
+
+    /// Like [`calls_of_seed`](Manifest::calls_of_seed), for the run of a log.
+    ///
+    /// # Errors
+    ///
+    /// Also if the log is invalid.
+    pub fn calls_of_log(&self, log: &RawLog, each: Each<'_>) -> Result<(), Error> {
+        let scenario = self.prepared(self.programs().show_calls())?;
+        let mut replay = Replay::new(&scenario, log)?;
+        replay.run(&mut Tracer { hosts: self.hosts(), each });
+        Ok(())
+    }
+}

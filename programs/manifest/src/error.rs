@@ -1,0 +1,50 @@
+use std::fmt;
+use std::path::{Path, PathBuf};
+
+/// A manifest that cannot be used. Its text names the file, the line and the remedy.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Error {
+    file: PathBuf,
+    line: Option<usize>,
+    problem: String,
+}
+
+impl Error {
+    pub(crate) fn new(file: &Path, line: Option<usize>, problem: impl Into<String>) -> Error {
+        Error { file: file.to_owned(), line, problem: problem.into() }
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{}", self.file.display())?;
+        if let Some(line) = self.line {
+            write!(formatter, ":{line}")?;
+        }
+        write!(formatter, ": {}", self.problem)
+    }
+}
+
+impl std::error::Error for Error {}
+
+/// Longer names are not compared with others, which would take long.
+const LONGEST_COMPARED: usize = 100;
+
+/// The remedy for a name that is none of `all`: the nearest one, or the whole list.
+pub(crate) fn remedy(name: &str, all: &[&str]) -> String {
+    let comparable = all.iter().filter(|_| name.len() <= LONGEST_COMPARED);
+    let rated =
+        comparable.map(|known| (strsim::normalized_damerau_levenshtein(name, known), known));
+    match rated.max_by(|(one, _), (other, _)| one.total_cmp(other)) {
+        Some((similarity, nearest)) if similarity >= 0.5 => format!("did you mean `{nearest}`?"),
+        _ => format!("use one of: {}", all.join(", ")),
+    }
+}
+
+/// The beginning of a user's text, for a message.
+pub(crate) fn excerpt(text: &str, letters: usize) -> String {
+    match text.char_indices().nth(letters) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}

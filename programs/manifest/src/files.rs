@@ -1,0 +1,134 @@
+//! Copies the files of a node out of the run of a log.
+
+use std::ffi::OsStr;
+use std::fs::{self, OpenOptions};
+use std::io::{self, Write as _};
+use std::os::unix::ffi::OsStrExt as _;
+use std::os::unix::fs::{OpenOptionsExt as _, symlink};
+use std::path::{Path, PathBuf};
+
+use stormglass_kernel::files::{Files, S_IFDIR, S_IFLNK, S_IFMT, S_IFREG};
+use stormglass_machine::NodeId;
+use stormglass_replay::{RawLog, Timeline};
+use stormglass_simulator::{Cluster, Event, Watch};
+
+use crate::error::{excerpt, remedy};
+use crate::judges::Node;
+use crate::logs::Replay;
+use crate::scenario::Simulated;
+use crate::{Error, Manifest};
+
+/// Takes the files of a node after a number of its inputs and crashes.
+struct Snapshot<'s> {
+    scenario: &'s Simulated,
+    node: NodeId,
+    wanted: Option<usize>,
+    seen: usize,
+    files: Option<Files>,
+}
+
+impl Watch<Node> for Snapshot<'_> {
+    fn event(&mut self, cluster: &Cluster<Node>, event: Event<'_, Node>) {
+        match event {
+            // By now the disk has all changes of the step before, also those that waited for a flush.
+            Event::Input { node, .. } | Event::Crashed { node, .. } if node == self.node => {
+                if self.wanted == Some(self.seen) {
+                    self.files = Some(self.scenario.files_of(cluster, node));
+                }
+                self.seen += 1;
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Manifest {
+    /// Copies the files of a node to a new folder, as they are after a step of a log's story, or at its end. `node`
+    /// is a host name or a number. Returns the paths of the files in the node.
+    ///
+    /// # Errors
+    ///
+    /// If the log is invalid, there is no such node or step, or the folder cannot be created.
+    pub fn copy_files(
+        &self,
+        log: &RawLog,
+        node: &str,
+        step: Option<usize>,
+        into: &Path,
+    ) -> Result<Vec<PathBuf>, Error> {
+        let node = self.node_called(node)?;
+        if fs::symlink_metadata(into).is_ok() {
+            return Err(Error::new(into, None, "exists already; name a new folder with --into"));
+        }
+        let files = self.files_at(log, node, step)?;
+        write(&files, into).map_err(|error| {
+            Error::new(into, None, format!("{error}; name another folder with --into"))
+        })
+    }
+
+    fn node_called(&self, name: &str) -> Result<NodeId, Error> {
+        let hosts = self.hosts();
+        let number = hosts.iter().position(|host| host == name).or_else(|| name.parse().ok());
+        number.filter(|number| *number < hosts.len()).map(|it| NodeId(it as u32)).ok_or_else(|| {
+            let remedy = remedy(name, &Vec::from_iter(hosts.iter().map(String::as_str)));
+            Error::new(&self.file, None, format!("has no node `{}`; {remedy}", excerpt(name, 60)))
+        })
+    }
+
+    fn files_at(&self, log: &RawLog, node: NodeId, step: Option<usize>) -> Result<Files, Error> {
+        let scenario = &self.prepared(self.programs())?;
+        let mut replay = Replay::new(scenario, log)?;
+        let later = step.map_or(Ok(0), |step| events_after(&replay.timeline, node, step));
+        let later = later.map_err(|problem| Error::new(log.path(), None, problem))?;
+        let mut run = |wanted| {
+            let mut snapshot = Snapshot { scenario, node, wanted, seen: 0, files: None };
+            let end = replay.run(&mut snapshot);
+            (snapshot.seen, snapshot.files.unwrap_or_else(|| scenario.files_of(end, node)))
+        };
+        // A long story lacks its first steps, so they are counted from the end.
+        let (all, last) = run(None);
+        Ok(if later == 0 { last } else { run(Some(all.saturating_sub(later))).1 })
+    }
+}
+
+/// Number of the inputs and crashes of a node after a step.
+fn events_after(timeline: &Timeline, node: NodeId, step: usize) -> Result<usize, String> {
+    let steps = timeline.steps();
+    let [first, last] = [steps.first(), steps.last()].map(|step| step.map_or(0, |it| it.number));
+    if !(first..=last).contains(&step) {
+        return Err(format!("its run has no step {step}; name one from {first} to {last}"));
+    }
+    let later = steps.iter().filter(|later| later.number > step && later.node == Some(node.0));
+    let kinds = ["start", "message", "timer", "request", "crash"];
+    Ok(later.filter(|later| kinds.contains(&later.kind)).count())
+}
+
+/// Writes files, folders and links. No path leads through a link, so nothing is written outside of `into`.
+fn write(files: &Files, into: &Path) -> io::Result<Vec<PathBuf>> {
+    let unreadable = |error: stormglass_kernel::Errno| io::Error::from_raw_os_error(error.0);
+    let mut written = Vec::new();
+    fs::create_dir_all(into)?;
+    for (path, stat) in files.all() {
+        let in_node = Path::new(OsStr::from_bytes(&path));
+        let real = into.join(in_node.strip_prefix("/").expect("the path is absolute"));
+        match stat.attributes.mode & S_IFMT {
+            S_IFDIR if in_node != Path::new("/") => {
+                fs::create_dir(real)?;
+                continue;
+            }
+            S_IFREG => {
+                let mode = stat.attributes.mode & 0o777 | 0o600;
+                let mut file =
+                    OpenOptions::new().write(true).create_new(true).mode(mode).open(real)?;
+                file.write_all(&files.load((&path).into()).map_err(unreadable)?)?;
+            }
+            S_IFLNK => {
+                let target = files.readlink((&path).into()).map_err(unreadable)?;
+                symlink(OsStr::from_bytes(&target), real)?;
+            }
+            _ => continue,
+        }
+        written.push(in_node.to_owned());
+    }
+    Ok(written)
+}

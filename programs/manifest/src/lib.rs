@@ -1,0 +1,35 @@
+//! Tests executables without Rust: reads a file `stormglass.toml`, and turns it into a scenario.
+//!
+//! The manifest names groups of nodes with their commands, and three kinds of judges: clients that speak lines of
+//! JSON, commands that must succeed, and the assertions of Antithesis' SDKs. The command `stormglass` uses this crate,
+//! and so can a test:
+//!
+//! ```no_run
+//! let manifest = stormglass_manifest::Manifest::open("stormglass.toml".as_ref())?;
+//! stormglass_campaign::check(&manifest.scenario()?, 0..100);
+//! # Ok::<(), stormglass_manifest::Error>(())
+//! ```
+//!
+//! The simulation is no sandbox for hostile code. The crate is empty except on x86-64 Linux with glibc.
+#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+#![forbid(unsafe_code)]
+
+mod assertions;
+mod calls;
+mod checkers;
+mod error;
+mod example;
+mod files;
+mod judges;
+mod logs;
+mod manifest;
+mod protocol;
+mod read;
+mod requests;
+mod scenario;
+mod workload;
+
+pub use error::Error;
+pub use example::example;
+pub use logs::Source;
+pub use manifest::Manifest;

@@ -1,0 +1,147 @@
+//! The manifest in a log, and the choice of the one with which a log is replayed.
+//!
+//! A log is untrusted input, and the commands of a manifest run without a sandbox. So a replay takes the user's own
+//! manifest from the disk, as a test takes today's code. The copy in the log runs only if the user asks for that.
+
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+
+use stormglass_replay::{Comparison, RawLog, Timeline};
+use stormglass_simulator::{Cluster, Deviation, Watch, World};
+
+use crate::error::excerpt;
+use crate::judges::Node;
+use crate::manifest::Content;
+use crate::scenario::Simulated;
+use crate::{Error, Manifest};
+
+/// The names of the inputs with the text of the manifest, and with the name of its file.
+const TEXT: &str = "manifest";
+const FILE: &str = "manifest file";
+
+/// The manifest with which a log is replayed.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub enum Source<'s> {
+    /// The file in this folder that has the name which the log remembers.
+    Folder(&'s Path),
+    /// This file.
+    File(&'s Path),
+    /// The copy in the log, with its paths relative to this folder. Only for trusted logs.
+    Log(&'s Path),
+}
+
+impl Manifest {
+    /// The manifest for a log. `None` if the log is not of a manifest.
+    ///
+    /// # Errors
+    ///
+    /// If the source has no valid manifest with the name of the log's scenario.
+    pub fn of_log(log: &RawLog, source: Source<'_>) -> Result<Option<Manifest>, Error> {
+        // The reader of the whole log reports damage.
+        let input = |name| log.input(name).ok().flatten();
+        let Some(text) = input(TEXT) else { return Ok(None) };
+        let is_plain = |name: &String| Path::new(name).file_name() == Some(name.as_ref());
+        let name = input(FILE).filter(is_plain).unwrap_or_else(|| "stormglass.toml".to_owned());
+        let manifest = match source {
+            Source::File(file) => Manifest::open(file)?,
+            Source::Folder(folder) if folder.join(&name).is_file() => {
+                Manifest::open(&folder.join(&name))?
+            }
+            Source::Folder(_) => {
+                return Err(refusal(
+                    log,
+                    &format!("{} is not in this folder", excerpt(&name, 100)),
+                ));
+            }
+            Source::Log(folder) => {
+                let file = PathBuf::from(format!("the manifest in {}", log.path().display()));
+                Manifest::parse(&file, text.as_bytes(), folder)?
+            }
+        };
+        let scenario = &log.head().scenario;
+        if manifest.name != *scenario {
+            let (file, other) = (manifest.file.display(), &manifest.name);
+            return Err(refusal(log, &format!("it is of {scenario:?}, and {file} is {other:?}")));
+        }
+        Ok(Some(Manifest { file_name: name, ..manifest }))
+    }
+
+    pub(crate) fn log_inputs(&self) -> Vec<(String, String)> {
+        let mut inputs =
+            vec![(FILE.to_owned(), self.file_name.clone()), (TEXT.to_owned(), self.text.clone())];
+        inputs.extend(self.named_files.iter().cloned());
+        inputs
+    }
+
+    /// Text that differs if the manifest does, or a file in its folder that it names.
+    pub fn fingerprint(&self) -> String {
+        format!("{:?}", (&self.text, &self.named_files))
+    }
+
+    /// The checksums of the files in its folder that are words of commands, such as scripts, or are given to nodes.
+    pub(crate) fn checksums(&self) -> Vec<(String, String)> {
+        let mut paths = BTreeSet::new();
+        for (_, node) in self.nodes() {
+            let words = node.commands().flat_map(|command| &command.words);
+            paths.extend(words.map(|word| self.folder.join(word)));
+            paths.extend(node.files.iter().filter_map(|(_, content)| match content {
+                Content::Path(path) => Some(path.clone()),
+                Content::Text(_) => None,
+            }));
+        }
+        let named = |path: PathBuf| {
+            let name = path.strip_prefix(&self.folder).ok().filter(|_| path.is_file())?;
+            Some((format!("./{}", name.display()), checksum(&path).ok()?))
+        };
+        paths.into_iter().filter_map(named).collect()
+    }
+}
+
+/// The run of a log with today's executables, which can be watched.
+pub(crate) struct Replay<'s> {
+    world: World<'s, Simulated>,
+    seed: u64,
+    plan: Vec<Deviation>,
+    pub(crate) timeline: Timeline,
+}
+
+impl<'s> Replay<'s> {
+    pub(crate) fn new(scenario: &'s Simulated, log: &RawLog) -> Result<Self, Error> {
+        let read = log.read(scenario).map_err(|error| {
+            let prefix = format!("{}: ", log.path().display());
+            Error::new(log.path(), None, error.to_string().trim_start_matches(&prefix))
+        })?;
+        let Comparison { seed, deviations, timeline, .. } =
+            stormglass_replay::replay(scenario, &read);
+        let mut world = World::new(scenario);
+        let keep = |one: Deviation<_>| one.with_request(|request| world.keep_request(request));
+        let plan = deviations.into_iter().map(keep).collect();
+        Ok(Replay { world, seed, plan, timeline })
+    }
+
+    /// Makes the run. Returns the cluster at its end.
+    pub(crate) fn run(&mut self, watch: &mut dyn Watch<Node>) -> &Cluster<Node> {
+        self.world.replay_plan_watched(self.seed, &self.plan, u64::MAX, watch);
+        &self.world
+    }
+}
+
+fn checksum(path: &Path) -> std::io::Result<String> {
+    let (mut file, mut hasher, mut block) =
+        (File::open(path)?, crc32fast::Hasher::new(), vec![0; 1 << 16]);
+    while let count @ 1.. = file.read(&mut block)? {
+        hasher.update(&block[..count]);
+    }
+    Ok(format!("{:08x}", hasher.finalize()))
+}
+
+fn refusal(log: &RawLog, problem: &str) -> Error {
+    let problem = format!(
+        "the log needs its manifest, but {problem}; name yours with --manifest FILE, or add --trust-log \
+         to run the commands that the log contains, which no sandbox confines"
+    );
+    Error::new(log.path(), None, problem)
+}

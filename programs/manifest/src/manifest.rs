@@ -1,0 +1,194 @@
+//! The content of a manifest, with all placeholders filled in.
+
+use std::fs::{self, File};
+use std::io::Read;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use stormglass_machine::{FaultSwitch, NodeId};
+use stormglass_simulator::Faults;
+
+use crate::workload::Workload;
+use crate::{Error, read};
+
+/// Largest manifest, in bytes.
+const LARGEST: usize = 64 * 1024;
+
+/// A checked `stormglass.toml`.
+#[derive(Clone, Debug)]
+pub struct Manifest {
+    pub(crate) file: PathBuf,
+    /// The name under which a replay looks for it.
+    pub(crate) file_name: String,
+    /// The files of its folder that it names, with their checksums.
+    pub(crate) named_files: Vec<(String, String)>,
+    /// The absolute folder to which its paths are relative.
+    pub(crate) folder: PathBuf,
+    pub(crate) text: String,
+    pub(crate) name: String,
+    /// Servers, clients and checks, in the order of the numbers of their nodes.
+    pub(crate) groups: Vec<Group>,
+    pub(crate) clients: Option<Clients>,
+    pub(crate) checks: Checks,
+    pub(crate) phases: Phases,
+    pub(crate) faults: Faults,
+    pub(crate) switches: Vec<FaultSwitch>,
+}
+
+/// Nodes that have the same job. Their hosts are `NAME-0`, `NAME-1` and so on.
+#[derive(Clone, Debug)]
+pub(crate) struct Group {
+    pub(crate) name: String,
+    pub(crate) role: Role,
+    pub(crate) nodes: Vec<Node>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Role {
+    Server,
+    Client,
+    /// Runs its command at random times of the fault phase.
+    Anytime,
+    /// Runs its command after the recovery.
+    Finally,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Node {
+    pub(crate) run: Command,
+    pub(crate) upgrade: Option<Command>,
+    pub(crate) prepare: Vec<Command>,
+    pub(crate) env: Vec<(String, String)>,
+    /// The given files, by their paths in the node.
+    pub(crate) files: Vec<(String, Content)>,
+    pub(crate) root: Option<PathBuf>,
+    pub(crate) ready_at: Option<u16>,
+    pub(crate) ready_after: Option<String>,
+    pub(crate) restarts: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Command {
+    /// The executable and its arguments.
+    pub(crate) words: Vec<String>,
+    /// Its line in the manifest.
+    pub(crate) line: usize,
+}
+
+impl Command {
+    /// The command as one would type it.
+    pub(crate) fn text(&self) -> String {
+        shlex::try_join(self.words.iter().map(String::as_str)).expect("no word has a zero byte")
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Content {
+    /// A file of this computer.
+    Path(PathBuf),
+    Text(String),
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Clients {
+    pub(crate) workload: Workload,
+    /// Number of requests in the fault phase.
+    pub(crate) operations: u32,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Checks {
+    /// Number of times that each `anytime` command runs.
+    pub(crate) times: u32,
+    /// The messages of assertions that some seed must meet.
+    pub(crate) sometimes: Vec<String>,
+}
+
+/// The durations of a run.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Phases {
+    pub(crate) latency: Duration,
+    /// Duration of the fault phase.
+    pub(crate) faults: Duration,
+    /// Time after the faults from which the system must work again.
+    pub(crate) recovery: Duration,
+    /// Time for which a client waits for an answer.
+    pub(crate) patience: Duration,
+    /// Time within which a `finally` command must end.
+    pub(crate) check: Duration,
+}
+
+impl Manifest {
+    /// Reads a manifest. Its paths are relative to its folder.
+    ///
+    /// # Errors
+    ///
+    /// If the file cannot be read, or is no valid manifest.
+    pub fn open(file: &Path) -> Result<Manifest, Error> {
+        let unreadable = |error| {
+            let remedy = "check the path; `stormglass new NAME --executables` writes an example";
+            Error::new(file, None, format!("{error}; {remedy}"))
+        };
+        // Opening a named pipe would wait for ever.
+        if !fs::metadata(file).map_err(unreadable)?.is_file() {
+            return Err(Error::new(file, None, "is no regular file; name a stormglass.toml"));
+        }
+        let mut bytes = Vec::new();
+        let opened = File::open(file).map_err(unreadable)?;
+        opened.take(LARGEST as u64 + 1).read_to_end(&mut bytes).map_err(unreadable)?;
+        let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
+        Manifest::parse(file, &bytes, folder.unwrap_or(Path::new(".")))
+    }
+
+    /// Reads a manifest whose paths are relative to `folder`. `file` is its name in errors and logs.
+    ///
+    /// # Errors
+    ///
+    /// If it is no valid manifest.
+    pub fn parse(file: &Path, bytes: &[u8], folder: &Path) -> Result<Manifest, Error> {
+        if bytes.len() > LARGEST {
+            let problem = "a manifest has at most 64 KiB; move long texts to files";
+            return Err(Error::new(file, None, problem));
+        }
+        let text = str::from_utf8(bytes).map_err(|error| {
+            let line = read::line_at(bytes, error.valid_up_to());
+            Error::new(file, Some(line), "the text is not UTF-8; save the file in that encoding")
+        })?;
+        let folder = fs::canonicalize(folder).map_err(|error| {
+            Error::new(file, None, format!("its folder cannot be read: {error}; check the path"))
+        })?;
+        read::manifest(file, &text.trim_start_matches('\u{feff}').replace("\r\n", "\n"), folder)
+    }
+
+    /// The name of its scenario.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The host names of all nodes, in the order of their numbers.
+    pub fn hosts(&self) -> Vec<String> {
+        let hosts = |group: &Group| -> Vec<String> {
+            (0..group.nodes.len()).map(|index| format!("{}-{index}", group.name)).collect()
+        };
+        self.groups.iter().flat_map(hosts).collect()
+    }
+
+    pub(crate) fn host(&self, node: NodeId) -> String {
+        self.hosts().swap_remove(node.index())
+    }
+
+    pub(crate) fn node(&self, node: NodeId) -> (Role, &Node) {
+        self.nodes().nth(node.index()).expect("the cluster has only these nodes")
+    }
+
+    /// All nodes with their roles, in the order of their numbers.
+    pub(crate) fn nodes(&self) -> impl Iterator<Item = (Role, &Node)> {
+        self.groups.iter().flat_map(|group| group.nodes.iter().map(|node| (group.role, node)))
+    }
+}
+
+impl Node {
+    pub(crate) fn commands(&self) -> impl Iterator<Item = &Command> {
+        self.prepare.iter().chain([&self.run]).chain(&self.upgrade)
+    }
+}

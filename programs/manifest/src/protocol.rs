@@ -1,0 +1,248 @@
+//! Requests and answers as lines of JSON, with the fields of Maelstrom's message bodies.
+
+use serde_json::{Value, json};
+use stormglass_checkers::Step;
+use stormglass_machine::RequestId;
+use stormglass_process::Protocol;
+
+use crate::error::excerpt;
+use crate::requests::{Answer, Request, Text};
+
+/// The error code of a read whose key has no value.
+const NO_SUCH_KEY: u64 = 20;
+/// The error codes that say that a request has not taken effect.
+const DEFINITE: [u64; 9] = [1, 10, 11, 12, 14, NO_SUCH_KEY, 21, 22, 30];
+
+/// Longest part of a line that a message repeats.
+const QUOTED: usize = 200;
+
+/// The requests that one process of a client has got.
+#[derive(Default)]
+pub(crate) struct Session {
+    /// Each request at its `msg_id` less one, until it is answered.
+    requests: Vec<Option<(RequestId, Request)>>,
+}
+
+impl Protocol<Request, Answer> for Session {
+    fn line(&mut self, id: RequestId, request: Request) -> Option<String> {
+        let mut body = body(&request)?;
+        self.requests.push(Some((id, request)));
+        body["msg_id"] = self.requests.len().into();
+        Some(body.to_string())
+    }
+
+    fn answer(&mut self, line: &str) -> Result<(RequestId, Answer), String> {
+        let wrong = |problem: &str| format!("{problem}; the line is: {}", excerpt(line, QUOTED));
+        let Ok(body @ Value::Object(_)) = serde_json::from_str(line) else {
+            return Err(wrong("the output is no JSON object: print other text to standard error"));
+        };
+        let position = body["in_reply_to"].as_u64().and_then(|id| id.checked_sub(1));
+        let open = position.and_then(|position| self.requests.get_mut(position as usize)?.take());
+        let (id, request) = open
+            .ok_or_else(|| wrong("`in_reply_to` must be the `msg_id` of an unanswered request"))?;
+        Ok((id, answer(&request, body).map_err(|problem| wrong(&problem))?))
+    }
+}
+
+fn body(request: &Request) -> Option<Value> {
+    let step = |step: &Step| match step {
+        Step::Read(key) => json!(["r", key, null]),
+        Step::Append(key, value) => json!(["append", key, value]),
+        Step::Write(key, value) => json!(["w", key, value]),
+    };
+    Some(match request {
+        Request::Read { key } => json!({ "type": "read", "key": key }),
+        Request::Write { key, value } => json!({ "type": "write", "key": key, "value": value }),
+        Request::Add { delta } => json!({ "type": "add", "delta": delta }),
+        Request::Insert { element } => json!({ "type": "add", "element": element }),
+        Request::ReadCounter | Request::ReadSet => json!({ "type": "read" }),
+        Request::Generate => json!({ "type": "generate" }),
+        Request::Transaction { steps } => {
+            json!({ "type": "txn", "txn": Value::from_iter(steps.iter().map(step)) })
+        }
+        // It may come from a log.
+        Request::Listed(Text(text)) => {
+            serde_json::from_str(text).ok().filter(|body: &Value| body["type"].is_string())?
+        }
+        Request::Check => return None,
+    })
+}
+
+fn answer(request: &Request, mut body: Value) -> Result<Answer, String> {
+    if body["type"] == "error" {
+        return error(request, &body);
+    }
+    let asked = self::body(request).expect("the request has been sent");
+    let expected = format!("{}_ok", asked["type"].as_str().expect("a request has a type"));
+    if body["type"] != expected.as_str() {
+        return Err(format!("`type` must be \"{expected}\" or \"error\""));
+    }
+    let value = body.get("value");
+    match request {
+        Request::Read { .. } if value == Some(&Value::Null) => Ok(Answer::Value(None)),
+        Request::Read { .. } => (value.and_then(Value::as_i64).map(Some).map(Answer::Value))
+            .ok_or("`value` must be an integer, or null if the key has none"),
+        Request::ReadCounter => {
+            value.and_then(Value::as_i64).map(Answer::Count).ok_or("`value` must be an integer")
+        }
+        Request::ReadSet => {
+            value.and_then(numbers).map(Answer::Elements).ok_or("`value` must list the elements")
+        }
+        Request::Generate => (body.get("id").filter(|id| !id.is_null()))
+            .map(|id| Answer::Identifier(Text(id.to_string())))
+            .ok_or("`id` must be the identifier"),
+        Request::Transaction { steps } => (reads(steps, &body["txn"]).map(Answer::Committed))
+            .ok_or("`txn` must repeat the steps of the request, with the result of each read"),
+        Request::Listed(_) => {
+            body.as_object_mut().expect("it is an object").remove("in_reply_to");
+            Ok(Answer::Answered(Text(body.to_string())))
+        }
+        _ => Ok(Answer::Done),
+    }
+    .map_err(str::to_owned)
+}
+
+fn error(request: &Request, body: &Value) -> Result<Answer, String> {
+    let code = body["code"].as_u64().ok_or(
+        "an error needs a `code`: 11 if the request has had no effect, 0 if that is unknown",
+    )?;
+    let text = Text(match body["text"].as_str() {
+        Some(text) => format!("error {code}: {}", excerpt(text, QUOTED)),
+        None => format!("error {code}"),
+    });
+    Ok(match (request, code) {
+        (Request::Read { .. }, NO_SUCH_KEY) => Answer::Value(None),
+        _ if DEFINITE.contains(&code) => Answer::Failed(text),
+        _ => Answer::Unknown(text),
+    })
+}
+
+fn numbers(list: &Value) -> Option<Vec<u64>> {
+    list.as_array()?.iter().map(Value::as_u64).collect()
+}
+
+/// The results of the reads among the steps of a transaction.
+fn reads(steps: &[Step], answered: &Value) -> Option<Vec<Vec<u64>>> {
+    let answered = answered.as_array().filter(|answered| answered.len() == steps.len())?;
+    let reads = steps.iter().zip(answered).filter(|(step, _)| step.value().is_none());
+    let result = |(step, answered): (&Step, &Value)| match &answered.as_array()?[..] {
+        [kind, key, _] if kind != "r" || key != step.key() => None,
+        [_, _, Value::Null] => Some(Vec::new()),
+        [_, _, Value::Number(value)] => Some(vec![value.as_u64()?]),
+        [_, _, list] => numbers(list),
+        _ => None,
+    };
+    reads.map(result).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The line of a request, and the meaning of an answer with these fields.
+    fn exchange(request: Request, fields: &str) -> (String, Result<Answer, String>) {
+        let mut session = Session::default();
+        let line = session.line(RequestId(7), request).expect("it is for a client");
+        let answer = session.answer(&format!(r#"{{"in_reply_to":1,{fields}}}"#));
+        (line, answer.map(|(_, answer)| answer))
+    }
+
+    #[test]
+    fn requests_and_answers_have_the_fields_of_maelstrom() {
+        let steps = vec![Step::Read(1), Step::Append(1, 5), Step::Read(2), Step::Write(3, 4)];
+        let text = |text: &str| Text(text.to_owned());
+        for (request, line, fields, answer) in [
+            (
+                Request::Write { key: 1, value: 9 },
+                r#"{"key":1,"msg_id":1,"type":"write","value":9}"#,
+                r#""type":"write_ok""#,
+                Answer::Done,
+            ),
+            (
+                Request::Read { key: 1 },
+                r#"{"key":1,"msg_id":1,"type":"read"}"#,
+                r#""type":"error","code":20"#,
+                Answer::Value(None),
+            ),
+            (
+                Request::Add { delta: 2 },
+                r#"{"delta":2,"msg_id":1,"type":"add"}"#,
+                r#""type":"error","code":13,"text":"lost""#,
+                Answer::Unknown(text("error 13: lost")),
+            ),
+            (
+                Request::Insert { element: 2 },
+                r#"{"element":2,"msg_id":1,"type":"add"}"#,
+                r#""type":"error","code":11"#,
+                Answer::Failed(text("error 11")),
+            ),
+            (
+                Request::ReadSet,
+                r#"{"msg_id":1,"type":"read"}"#,
+                r#""type":"read_ok","value":[2,1]"#,
+                Answer::Elements(vec![2, 1]),
+            ),
+            (
+                Request::Generate,
+                r#"{"msg_id":1,"type":"generate"}"#,
+                r#""type":"generate_ok","id":[1, "a"]"#,
+                Answer::Identifier(text(r#"[1,"a"]"#)),
+            ),
+            (
+                Request::Transaction { steps },
+                r#"{"msg_id":1,"txn":[["r",1,null],["append",1,5],["r",2,null],["w",3,4]],"type":"txn"}"#,
+                r#""type":"txn_ok","txn":[["r",1,[3]],["append",1,5],["r",2,null],["w",3,4]]"#,
+                Answer::Committed(vec![vec![3], vec![]]),
+            ),
+            (
+                Request::Listed(text(r#"{"type":"buy"}"#)),
+                r#"{"msg_id":1,"type":"buy"}"#,
+                r#""type":"buy_ok","left":0"#,
+                Answer::Answered(text(r#"{"left":0,"type":"buy_ok"}"#)),
+            ),
+        ] {
+            let (written, read) = exchange(request, fields);
+            let json = |text: &str| serde_json::from_str::<Value>(text).expect("it is JSON");
+            assert_eq!((json(&written), read), (json(line), Ok(answer)));
+        }
+    }
+
+    #[test]
+    fn a_wrong_answer_is_described() {
+        let read = || Request::Read { key: 1 };
+        let transaction = || Request::Transaction { steps: vec![Step::Read(1)] };
+        for (request, fields, problem) in [
+            (read(), r#""type":"write_ok""#, r#"`type` must be "read_ok""#),
+            (read(), r#""type":"read_ok""#, "`value` must be an integer, or null"),
+            (read(), r#""type":"read_ok","value":"9""#, "`value` must be an integer, or null"),
+            (read(), r#""type":"error""#, "needs a `code`"),
+            (read(), "hello", "no JSON object"),
+            (transaction(), r#""type":"txn_ok","txn":[]"#, "must repeat the steps"),
+            (transaction(), r#""type":"txn_ok","txn":[["r",2,null]]"#, "must repeat the steps"),
+        ] {
+            let error = exchange(request, fields).1.expect_err(fields);
+            assert!(error.contains(problem) && error.contains(fields), "{error}");
+        }
+    }
+
+    #[test]
+    fn each_request_has_one_answer_in_any_order() {
+        let mut session = Session::default();
+        for id in [7, 8] {
+            session.line(RequestId(id), Request::Add { delta: 1 });
+        }
+        let mut answered = |msg_id| {
+            let line = format!(r#"{{"type":"add_ok","in_reply_to":{msg_id}}}"#);
+            session.answer(&line).ok().map(|(RequestId(id), _)| id)
+        };
+        assert_eq!([2, 1, 1, 0, 3].map(&mut answered), [Some(8), Some(7), None, None, None]);
+    }
+
+    #[test]
+    fn a_request_from_a_damaged_log_is_refused() {
+        for text in ["", "7", "{}", "{\"type\":\"a\"}\n{}"] {
+            let request = Request::Listed(Text(text.to_owned()));
+            assert_eq!(Session::default().line(RequestId(0), request), None);
+        }
+    }
+}

@@ -1,0 +1,236 @@
+//! Reads the text of a manifest, and checks it.
+
+mod faults;
+mod node;
+mod placeholders;
+mod values;
+
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use stormglass_checkers::{Data, Level};
+use stormglass_simulator::Faults;
+
+use self::node::Reader;
+use self::placeholders::{Cluster, Place};
+pub(crate) use self::values::line_at;
+use self::values::{Table, Value};
+use crate::Error;
+use crate::manifest::{Checks, Clients, Group, Manifest, Phases, Role};
+use crate::workload::Workload;
+
+const KEYS: &[&str] = &["name", "nodes", "clients", "checks", "faults"];
+const SERVER_KEYS: &[&str] =
+    &["count", "run", "prepare", "env", "files", "root", "ready", "restart", "upgrade"];
+const CLIENT_KEYS: &[&str] = &[
+    "count",
+    "run",
+    "prepare",
+    "env",
+    "files",
+    "root",
+    "checker",
+    "level",
+    "data",
+    "requests",
+    "operations",
+    "patience",
+];
+const CHECK_KEYS: &[&str] =
+    &["finally", "anytime", "times", "within", "sometimes", "env", "files", "root"];
+const FAULT_KEYS: &[&str] = &["lasts", "recovery", "latency", "off", "only"];
+
+/// The groups of the nodes of clients and checks.
+const CLIENT: &str = "client";
+const ANYTIME: &str = "anytime";
+const FINALLY: &str = "finally";
+
+/// Most nodes, with those of clients and checks.
+const MOST_NODES: u32 = 100;
+const MOST_OPERATIONS: u32 = 10_000;
+const LONGEST_NAME: usize = 40;
+const TIMES: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_hours(1);
+const LATENCIES: RangeInclusive<Duration> = Duration::from_micros(1)..=Duration::from_secs(1);
+
+/// A group whose nodes have not been read yet.
+struct Outline<'t, 'm> {
+    name: &'m str,
+    role: Role,
+    table: &'t Table<'m>,
+    /// The command of each node.
+    commands: Vec<Value<'m>>,
+}
+
+pub(crate) fn manifest(file: &Path, text: &str, folder: PathBuf) -> Result<Manifest, Error> {
+    let parsed = values::parse(file, text)?;
+    let top = Value::root(file, text, &parsed).table(KEYS)?;
+    let name = top.require("name", "name = \"orders\" as the first line")?;
+    let servers = servers(&top)?;
+    let clients = top.read("clients", |table| table.table(CLIENT_KEYS))?;
+    let checks = top.read("checks", |table| table.table(CHECK_KEYS))?;
+    let faults = top.read("faults", |table| table.table(FAULT_KEYS))?;
+    let (clients, checks, faults) = (clients.as_ref(), checks.as_ref(), faults.as_ref());
+    let (allowed, switches) = faults.map_or(Ok((Faults::ALL, Vec::new())), faults::faults)?;
+    let manifest = Manifest {
+        file: file.to_owned(),
+        file_name: file.file_name().unwrap_or_default().display().to_string(),
+        named_files: Vec::new(),
+        text: text.to_owned(),
+        name: check_name(name.string()?).map_err(|remedy| name.error(remedy))?.to_owned(),
+        groups: groups(&outlines(&servers, clients, checks)?, &folder)?,
+        folder,
+        clients: clients.map(self::clients).transpose()?,
+        checks: checks.map(self::checks).transpose()?.unwrap_or_default(),
+        phases: phases(clients, checks, faults)?,
+        faults: allowed,
+        switches,
+    };
+    Ok(Manifest { named_files: manifest.checksums(), ..manifest })
+}
+
+/// Checks a name that becomes a part of host names and file names.
+pub(crate) fn check_name(name: &str) -> Result<&str, String> {
+    let is_part = |letter| matches!(letter, 'a'..='z' | '0'..='9' | '-');
+    let begins_well = name.starts_with(|letter: char| letter.is_ascii_lowercase());
+    match begins_well && name.chars().all(is_part) && name.len() <= LONGEST_NAME {
+        true => Ok(name),
+        false => Err(format!(
+            "write a name that begins with a letter, and has at most {LONGEST_NAME} of a-z, 0-9 and -"
+        )),
+    }
+}
+
+fn servers<'m>(top: &Table<'m>) -> Result<Vec<(&'m str, Table<'m>)>, Error> {
+    const EXAMPLE: &str = "a group such as [nodes.api], with its `run`";
+    let nodes = top.require("nodes", EXAMPLE)?;
+    let group = |(name, group): (&'m str, Value<'m>)| {
+        if !group.is_table() {
+            return Err(group.error(format!("is no group; put it into {EXAMPLE}")));
+        }
+        if [CLIENT, ANYTIME, FINALLY].contains(&name) {
+            return Err(group.error("the nodes of [clients] or [checks] have this name; rename it"));
+        }
+        Ok((check_name(name).map_err(|remedy| group.error(remedy))?, group.table(SERVER_KEYS)?))
+    };
+    match nodes.entries()? {
+        groups if groups.is_empty() => Err(nodes.error(format!("is empty; add {EXAMPLE}"))),
+        groups => groups.into_iter().map(group).collect(),
+    }
+}
+
+fn outlines<'t, 'm>(
+    servers: &'t [(&'m str, Table<'m>)],
+    clients: Option<&'t Table<'m>>,
+    checks: Option<&'t Table<'m>>,
+) -> Result<Vec<Outline<'t, 'm>>, Error> {
+    let mut outlines = Vec::new();
+    let servers = servers.iter().map(|(name, table)| (*name, Role::Server, table, 1));
+    for (name, role, table, usual) in servers.chain(clients.map(|it| (CLIENT, Role::Client, it, 2)))
+    {
+        let count = table.read("count", |count| count.number(1..=MOST_NODES))?.unwrap_or(usual);
+        let run = table.require("run", "run = \"EXECUTABLE ARGUMENTS\"")?;
+        outlines.push(Outline { name, role, table, commands: vec![run.clone(); count as usize] });
+    }
+    for (name, role) in [(ANYTIME, Role::Anytime), (FINALLY, Role::Finally)] {
+        let outline =
+            checks.map(|table| Outline { name, role, table, commands: table.items(name) });
+        outlines.extend(outline.filter(|outline| !outline.commands.is_empty()));
+    }
+    let mut all =
+        outlines.iter().flat_map(|outline| outline.commands.iter().map(|_| outline.table));
+    match all.nth(MOST_NODES as usize) {
+        None => Ok(outlines),
+        Some(table) => Err(table.whole.error(format!(
+            "there are more than {MOST_NODES} nodes, with those of clients and checks; lower a `count`"
+        ))),
+    }
+}
+
+fn groups(outlines: &[Outline], folder: &Path) -> Result<Vec<Group>, Error> {
+    let sizes = outlines.iter().map(|group| (group.name.to_owned(), group.commands.len() as u32));
+    let cluster = &Cluster::new(sizes.collect());
+    let group = |(group, Outline { name, role, table, commands }): (usize, &Outline)| {
+        let nodes = (0..).zip(commands).map(|(index, run)| {
+            Reader { place: Place { cluster, group, index }, folder }.node(table, run)
+        });
+        Ok(Group { name: (*name).to_owned(), role: *role, nodes: nodes.collect::<Result<_, _>>()? })
+    };
+    outlines.iter().enumerate().map(group).collect()
+}
+
+fn clients(table: &Table) -> Result<Clients, Error> {
+    let workload = match (table.get("checker"), table.get("requests")) {
+        (Some(checker), None) => checker.one_of(&[
+            ("store", Workload::Store),
+            ("counter", Workload::Counter),
+            ("set", Workload::Set),
+            ("identifiers", Workload::Identifiers),
+            ("transactions", transactions(table)?),
+        ])?,
+        (None, Some(requests)) => Workload::Listed(listed(requests)?),
+        (Some(checker), Some(_)) => {
+            return Err(checker.error("a checker has its own requests; remove it or `requests`"));
+        }
+        (None, None) => {
+            let remedy = "add checker = \"store\", or requests = [{ type = \"…\" }]";
+            return Err(table.whole.error(format!("the clients have no requests; {remedy}")));
+        }
+    };
+    let stray = table.get("level").or(table.get("data"));
+    if let Some(key) = stray.filter(|_| !matches!(workload, Workload::Transactions(..))) {
+        return Err(key.error("only checker = \"transactions\" has this key; remove it"));
+    }
+    let operations = table.read("operations", |count| count.number(1..=MOST_OPERATIONS))?;
+    Ok(Clients { workload, operations: operations.unwrap_or(30) })
+}
+
+fn transactions(table: &Table) -> Result<Workload, Error> {
+    let levels = Vec::from_iter(Level::ALL.iter().map(|level| (level.name(), *level)));
+    let level = table.read("level", |level| level.one_of(&levels))?;
+    let kinds = [("lists", Data::Lists), ("registers", Data::Registers)];
+    let data = table.read("data", |data| data.one_of(&kinds))?;
+    Ok(Workload::Transactions(level.unwrap_or(Level::Serializable), data.unwrap_or(Data::Lists)))
+}
+
+fn listed(requests: &Value) -> Result<Vec<serde_json::Value>, Error> {
+    let request = |request: &Value| {
+        let json = request.json()?;
+        match (json["type"].is_string(), json.get("msg_id")) {
+            (true, None) => Ok(json),
+            (true, Some(_)) => Err(request.error("the simulator sets `msg_id`; remove it")),
+            (false, _) => Err(request.error("a request needs a type; write { type = \"…\" }")),
+        }
+    };
+    match requests.items() {
+        items if items.is_empty() => Err(requests.error("is empty; add { type = \"…\" }")),
+        items => items.iter().map(request).collect(),
+    }
+}
+
+fn checks(table: &Table) -> Result<Checks, Error> {
+    let messages = table.items("sometimes").into_iter().map(|it| it.string().map(str::to_owned));
+    let mut sometimes: Vec<_> = messages.collect::<Result<_, _>>()?;
+    sometimes.sort();
+    sometimes.dedup();
+    let times = table.read("times", |times| times.number(1..=100))?.unwrap_or(3);
+    Ok(Checks { times, sometimes })
+}
+
+fn phases(
+    clients: Option<&Table>,
+    checks: Option<&Table>,
+    faults: Option<&Table>,
+) -> Result<Phases, Error> {
+    let time = |table: Option<&Table>, key, allowed, usual| {
+        let value = table.and_then(|table| table.get(key));
+        value.map_or(Ok(Duration::from_millis(usual)), |value| value.duration(allowed))
+    };
+    Ok(Phases {
+        latency: time(faults, "latency", LATENCIES, 10)?,
+        faults: time(faults, "lasts", TIMES, 10_000)?,
+        recovery: time(faults, "recovery", TIMES, 5_000)?,
+        patience: time(clients, "patience", TIMES, 3_000)?,
+        check: time(checks, "within", TIMES, 30_000)?,
+    })
+}

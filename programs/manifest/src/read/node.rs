@@ -1,0 +1,125 @@
+//! The keys that servers, clients and checks share.
+
+use std::path::{Component, Path, PathBuf};
+
+use super::placeholders::Place;
+use super::values::{Table, Value};
+use crate::Error;
+use crate::error::excerpt;
+use crate::manifest::{Command, Content, Node};
+
+/// Words that only a shell understands.
+const OPERATORS: [&str; 9] = ["|", "||", "&", "&&", ";", "<", ">", ">>", "2>&1"];
+
+/// Reads the keys of one node.
+#[derive(Clone, Copy)]
+pub(super) struct Reader<'r> {
+    pub(super) place: Place<'r>,
+    /// The folder of the manifest.
+    pub(super) folder: &'r Path,
+}
+
+impl Reader<'_> {
+    /// Reads a node that runs this command.
+    pub(super) fn node(self, table: &Table, run: &Value) -> Result<Node, Error> {
+        let prepare = table.items("prepare").into_iter().map(|item| self.command(&item));
+        let (ready_at, ready_after) = table.read("ready", |it| self.ready(it))?.unwrap_or_default();
+        Ok(Node {
+            run: self.command(run)?,
+            upgrade: table.read("upgrade", |value| self.command(value))?,
+            prepare: prepare.collect::<Result<_, _>>()?,
+            env: table.read("env", |value| self.env(value))?.unwrap_or_default(),
+            files: table.read("files", |value| self.files(value))?.unwrap_or_default(),
+            root: table.read("root", |value| self.path(value, Path::is_dir, "folder"))?,
+            ready_at,
+            ready_after,
+            restarts: table.read("restart", Value::boolean)?.unwrap_or(false),
+        })
+    }
+
+    /// The port at which a ready node listens, and the text that it has printed.
+    fn ready(self, value: &Value) -> Result<(Option<u16>, Option<String>), Error> {
+        let table = value.table(&["port", "output"])?;
+        let port = table.read("port", |port| port.number(1..=u16::MAX.into()))?;
+        match (port, table.read("output", |output| self.text(output))?) {
+            (None, None) => Err(value.error("is empty; write { port = 80 } or { output = \"…\" }")),
+            (port, output) => Ok((port.map(|port| port as u16), output)),
+        }
+    }
+
+    fn fill(self, text: &str, value: &Value) -> Result<String, Error> {
+        self.place.fill(text).map_err(|problem| value.error(problem))
+    }
+
+    fn text(self, value: &Value) -> Result<String, Error> {
+        self.fill(value.string()?, value)
+    }
+
+    /// Splits a command before it fills in placeholders, so that their values stay in their words.
+    fn command(self, value: &Value) -> Result<Command, Error> {
+        let text = value.string()?;
+        let words = shlex::split(text).ok_or_else(|| {
+            value.error("a quote is open, or a backslash is at the end; close it")
+        })?;
+        let Some(executable) = words.first().filter(|first| !first.is_empty()) else {
+            return Err(value.error("the command is empty; name an executable"));
+        };
+        let is_bare = |operator: &&str| {
+            text.split_whitespace().any(|part| part == *operator)
+                && words.iter().any(|word| word == operator)
+        };
+        if let Some(operator) = OPERATORS.into_iter().find(is_bare) {
+            return Err(value.error(format!(
+                "no shell runs the command, so `{operator}` would be an argument; quote it, or \
+                 write sh -c '…'"
+            )));
+        }
+        if executable.contains('=') && !executable.contains('/') {
+            return Err(value.error("no shell runs the command; set variables with env = { … }"));
+        }
+        let words = words.iter().map(|word| self.fill(word, value)).collect::<Result<_, _>>()?;
+        Ok(Command { words, line: value.line() })
+    }
+
+    fn env(self, table: &Value) -> Result<Vec<(String, String)>, Error> {
+        let variable = |(name, value): (&str, Value)| {
+            if name.is_empty() || name.contains(['=', '\0']) {
+                return Err(value.error("this is no name of a variable; write one without `=`"));
+            }
+            Ok((name.to_owned(), self.text(&value)?))
+        };
+        table.entries()?.into_iter().map(variable).collect()
+    }
+
+    fn files(self, table: &Value) -> Result<Vec<(String, Content)>, Error> {
+        let file = |(path, value): (&str, Value)| {
+            let goes_up = Path::new(path).components().any(|part| part == Component::ParentDir);
+            if !path.starts_with('/') || path.ends_with('/') || path.contains('\0') || goes_up {
+                let remedy = "write its whole path in the node, such as \"/etc/api.conf\"";
+                return Err(value.error(format!("this is no path of a file; {remedy}")));
+            }
+            let content = match value.is_table() {
+                true => {
+                    let table = value.table(&["text"])?;
+                    Content::Text(self.text(table.require("text", "text = \"…\"")?)?)
+                }
+                false => Content::Path(self.path(&value, Path::is_file, "file")?),
+            };
+            Ok((self.fill(path, &value)?, content))
+        };
+        table.entries()?.into_iter().map(file).collect()
+    }
+
+    /// A path of this computer, which must be of the given kind.
+    fn path(self, value: &Value, is: fn(&Path) -> bool, kind: &str) -> Result<PathBuf, Error> {
+        let text = self.text(value)?;
+        let path = self.folder.join(&text);
+        match is(&path) {
+            true => Ok(path),
+            false => Err(value.error(format!(
+                "there is no {kind} `{}`; write its path from the folder of the manifest",
+                excerpt(&text, 200)
+            ))),
+        }
+    }
+}

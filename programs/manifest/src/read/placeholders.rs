@@ -1,0 +1,110 @@
+//! Placeholders such as `{index}` in the texts of a node.
+
+use std::cell::Cell;
+
+use stormglass_kernel::address_of;
+use stormglass_machine::NodeId;
+
+use crate::error::{excerpt, remedy};
+
+/// Most bytes of all texts of all nodes, with their placeholders filled in.
+const MOST_BYTES: usize = 16 << 20;
+
+/// The groups that placeholders can name.
+pub(super) struct Cluster {
+    /// Name and number of nodes of each group.
+    groups: Vec<(String, u32)>,
+    bytes: Cell<usize>,
+}
+
+/// The node whose texts are filled in.
+#[derive(Clone, Copy)]
+pub(super) struct Place<'c> {
+    pub(super) cluster: &'c Cluster,
+    /// Position of its group.
+    pub(super) group: usize,
+    /// Its number in the group.
+    pub(super) index: u32,
+}
+
+impl Cluster {
+    pub(super) fn new(groups: Vec<(String, u32)>) -> Self {
+        Cluster { groups, bytes: Cell::new(0) }
+    }
+
+    /// The hosts of `GROUP` or `GROUP:PORT`, separated by commas.
+    fn hosts(&self, wanted: &str) -> Option<String> {
+        let (name, port) = wanted.split_at(wanted.find(':').unwrap_or(wanted.len()));
+        let (_, count) = self.groups.iter().find(|(group, _)| group == name)?;
+        let is_valid = port.is_empty() || port[1..].parse::<u16>().is_ok();
+        let hosts = (0..*count).map(|index| format!("{name}-{index}{port}"));
+        is_valid.then(|| Vec::from_iter(hosts).join(","))
+    }
+
+    /// Counts bytes against the limit.
+    pub(super) fn spend(&self, bytes: usize) -> Result<(), String> {
+        self.bytes.set(self.bytes.get() + bytes);
+        match self.bytes.get() <= MOST_BYTES {
+            true => Ok(()),
+            false => Err("the texts of all nodes exceed 16 MiB; use fewer placeholders".to_owned()),
+        }
+    }
+}
+
+/// The name in the braces at the beginning of a text, if it has the form of a placeholder.
+fn name_at(text: &str) -> Option<&str> {
+    let is_part = |letter: char| letter.is_ascii_alphanumeric() || "-_.:".contains(letter);
+    let rest = text.strip_prefix('{')?;
+    let (name, after) = rest.split_at(rest.find(|letter| !is_part(letter))?);
+    let begins_well = name.starts_with(|letter: char| letter.is_ascii_alphabetic());
+    (begins_well && after.starts_with('}')).then_some(name)
+}
+
+impl Place<'_> {
+    /// Fills in the placeholders. Other braces stay, such as those of `${HOME}` and of JSON.
+    pub(super) fn fill(self, text: &str) -> Result<String, String> {
+        self.cluster.spend(text.len())?;
+        let (mut filled, mut rest) = (String::new(), text);
+        while let Some(brace) = rest.find('{') {
+            let (before, from) = rest.split_at(brace);
+            filled.push_str(before);
+            let escaped =
+                name_at(&from[1..]).filter(|name| from[name.len() + 3..].starts_with('}'));
+            rest = if let Some(name) = escaped {
+                filled.push_str(&from[1..name.len() + 3]);
+                &from[name.len() + 4..]
+            } else if let Some(name) = name_at(from).filter(|_| !before.ends_with('$')) {
+                let value = self.value(name).ok_or_else(|| self.unknown(name))?;
+                self.cluster.spend(value.len())?;
+                filled.push_str(&value);
+                &from[name.len() + 2..]
+            } else {
+                filled.push('{');
+                &from[1..]
+            };
+        }
+        Ok(filled + rest)
+    }
+
+    fn value(self, name: &str) -> Option<String> {
+        let (group, count) = &self.cluster.groups[self.group];
+        Some(match name {
+            "index" => self.index.to_string(),
+            "count" => count.to_string(),
+            "name" => format!("{group}-{}", self.index),
+            "ip" => {
+                let earlier = self.cluster.groups[..self.group].iter().map(|(_, count)| count);
+                address_of(NodeId(earlier.sum::<u32>() + self.index)).to_string()
+            }
+            _ => self.cluster.hosts(name.strip_prefix("nodes.")?)?,
+        })
+    }
+
+    fn unknown(self, name: &str) -> String {
+        let groups = self.cluster.groups.iter().map(|(group, _)| format!("nodes.{group}"));
+        let groups = Vec::from_iter(groups);
+        let all = ["index", "count", "name", "ip"].into_iter().chain(groups.iter().map(|it| &**it));
+        let (remedy, name) = (remedy(name, &Vec::from_iter(all)), excerpt(name, 60));
+        format!("{{{name}}} is no placeholder ({{{{{name}}}}} keeps the braces); {remedy}")
+    }
+}

@@ -1,0 +1,105 @@
+//! The requests of clients and checks, and their answers.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use stormglass_checkers::Step;
+use stormglass_machine::Kind;
+use stormglass_simulator::Reply;
+
+/// A request to the node of a client or a check. Logs contain it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
+pub(crate) enum Request {
+    Read {
+        key: u64,
+    },
+    Write {
+        key: u64,
+        value: u64,
+    },
+    Add {
+        delta: u32,
+    },
+    ReadCounter,
+    Insert {
+        element: u64,
+    },
+    ReadSet,
+    Generate,
+    Transaction {
+        steps: Vec<Step>,
+    },
+    /// A JSON object that the manifest lists.
+    Listed(Text),
+    /// Runs the command of a check.
+    Check,
+}
+
+/// The result of a [`Request`].
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Answer {
+    /// A change has taken effect, or a check has passed.
+    Done,
+    /// The value of a key, if it has one.
+    Value(Option<i64>),
+    Count(i64),
+    Elements(Vec<u64>),
+    /// An identifier, in JSON.
+    Identifier(Text),
+    /// The results of the reads of a transaction.
+    Committed(Vec<Vec<u64>>),
+    /// The answer to a listed request, in JSON.
+    Answered(Text),
+    /// The request has not taken effect, and never will.
+    Failed(Text),
+    /// The request may have taken effect, or may yet.
+    Unknown(Text),
+    /// The command of a check has failed.
+    Objection(Text),
+}
+
+/// Text that stories show without escapes.
+#[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Text(pub(crate) String);
+
+impl fmt::Debug for Text {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.0)
+    }
+}
+
+impl Request {
+    /// True if a client can repeat it until it succeeds.
+    pub(crate) fn is_repeatable(&self) -> bool {
+        match self {
+            Request::Read { .. } | Request::ReadCounter | Request::ReadSet | Request::Generate => {
+                true
+            }
+            Request::Transaction { steps } => steps.iter().all(|step| step.value().is_none()),
+            _ => false,
+        }
+    }
+
+    /// The requests that the shrinker tries in its place.
+    pub(crate) fn simpler(&self) -> Vec<Request> {
+        match self {
+            Request::Add { delta: 2.. } => vec![Request::Add { delta: 1 }],
+            Request::Transaction { steps } if steps.len() > 1 => (0..steps.len())
+                .map(|step| [&steps[..step], &steps[step + 1..]].concat())
+                .map(|steps| Request::Transaction { steps })
+                .collect(),
+            _ => Vec::new(),
+        }
+    }
+}
+
+impl Answer {
+    /// Its meaning for the history.
+    pub(crate) fn reply(&self) -> Reply {
+        match self {
+            Answer::Failed(_) => Reply::Failed,
+            Answer::Unknown(_) => Reply::Unclear(None),
+            _ => Reply::Done,
+        }
+    }
+}

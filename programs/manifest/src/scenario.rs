@@ -1,0 +1,211 @@
+//! Turns a manifest into a cluster of executables.
+
+use std::path::Path;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use stormglass_machine::{NodeId, Rng};
+use stormglass_process::{Driver, Duty, Executable, Programs};
+use stormglass_replay::{Build, Listed};
+use stormglass_simulator::{Asked, Cluster, Counters, Event, Scenario, Settings};
+
+use crate::judges::{self, Judges};
+use crate::manifest::{Command, Content, Group, Node, Role};
+use crate::protocol::Session;
+use crate::requests::{Answer, Request, Text};
+use crate::{Error, Manifest};
+
+/// The working folder of each node, which shows the folder of the manifest.
+const FOLDER: &str = "/project";
+
+/// The name of the version whose groups run their `upgrade` commands.
+const UPGRADE: &str = "upgrade";
+
+/// The variables of each node, unless the manifest sets them.
+const VARIABLES: [(&str, &str); 4] = [
+    ("ANTITHESIS_OUTPUT_DIR", "/dev"),
+    ("ANTITHESIS_SDK_LOCAL_OUTPUT", "/dev/sdk.jsonl"),
+    ("HOME", "/tmp"),
+    // Otherwise Python keeps its output until it exits.
+    ("PYTHONUNBUFFERED", "1"),
+];
+
+pub(crate) type Simulated = Programs<Request, Answer, Judges>;
+
+/// Scenarios and properties have names that live for ever.
+fn leaked(name: &str) -> &'static str {
+    name.to_owned().leak()
+}
+
+impl Manifest {
+    /// Creates its scenario: finds the executables, runs the `prepare` commands, and waits until the nodes are
+    /// ready.
+    ///
+    /// # Errors
+    ///
+    /// If an executable is missing, a preparation fails, or a node does not get ready.
+    pub fn scenario(&self) -> Result<impl Scenario + use<>, Error> {
+        self.prepared(self.programs())
+    }
+
+    /// Its [`scenario`](Manifest::scenario) for a registry.
+    ///
+    /// # Errors
+    ///
+    /// The same.
+    pub fn listed(&self) -> Result<Listed, Error> {
+        // Most commands build it only once, and so need no second preparation.
+        let (first, manifest) = (Mutex::new(Some(self.prepared(self.programs())?)), self.clone());
+        let build: Build = Box::new(move |_| {
+            let first = first.lock().ok().and_then(|mut first| first.take());
+            Box::new(first.unwrap_or_else(|| manifest.programs()))
+        });
+        let about = "the executables of a manifest";
+        Ok(Listed { name: leaked(&self.name), about, bugs: Vec::new(), build })
+    }
+
+    pub(crate) fn prepared(&self, programs: Simulated) -> Result<Simulated, Error> {
+        programs.prepare().map_err(|problem| self.located(&problem))?;
+        Ok(programs)
+    }
+
+    pub(crate) fn programs(&self) -> Simulated {
+        let (first, others) = self.groups.split_first().expect("a manifest has a group");
+        let count = |group: &Group| group.nodes.len() as u32;
+        let mut programs =
+            Programs::executables(leaked(&self.name), count(first), self.describe(first, false))
+                .named(leaked(&first.name));
+        for group in others {
+            programs =
+                programs.beside(leaked(&group.name), count(group), self.describe(group, false));
+        }
+        for group in self.groups.iter().filter(|group| group.nodes[0].upgrade.is_some()) {
+            programs = programs.upgrade_group(&group.name, UPGRADE, self.describe(group, true));
+        }
+        let has_clients = self.clients.is_some();
+        let mut programs = programs
+            .driven(Arc::new(self.clone()), |_, answer| answer.reply())
+            .settings(self.settings())
+            .patience(if has_clients { self.phases.patience } else { self.phases.check })
+            .simpler(Request::simpler)
+            .settled(|world| world.ghost().are_done());
+        if let Some(workload) = self.clients.as_ref().map(|clients| clients.workload.clone())
+            && let Some(property) = workload.property()
+        {
+            programs = programs.finally(property, move |world| workload.verdict(world));
+        }
+        for message in self.checks.sometimes.iter().map(|message| leaked(message)) {
+            programs = programs
+                .sometimes(message, move |world, _| world.ghost().assertions.has_met(message));
+        }
+        self.switches.iter().copied().fold(programs, Programs::switch)
+    }
+
+    fn settings(&self) -> Settings {
+        let has_finally = self.nodes().any(|(role, _)| role == Role::Finally);
+        // The last request of a store follows one that may take all patience.
+        let rest = if has_finally { self.phases.check } else { self.phases.patience };
+        let settings = Settings {
+            latency: self.phases.latency,
+            faults: self.faults.clone(),
+            ..Settings::default()
+        };
+        settings
+            .with_fault_phase(self.phases.faults)
+            .with_recovery_phase(self.time_of_finally() + rest)
+    }
+
+    /// The function that returns the executable of each node of a group.
+    fn describe(
+        &self,
+        group: &Group,
+        is_upgraded: bool,
+    ) -> impl Fn(stormglass_process::Node) -> Executable + Send + Sync + use<> {
+        let executables = Vec::from_iter(group.nodes.iter().map(|node| {
+            let upgrade = node.upgrade.as_ref().filter(|_| is_upgraded);
+            let executable = self.executable(node, upgrade.unwrap_or(&node.run));
+            if group.role == Role::Server { executable } else { executable.driven() }
+        }));
+        move |node| executables[node.index() as usize].clone()
+    }
+
+    fn executable(&self, node: &Node, command: &Command) -> Executable {
+        let words = words(command);
+        let mut executable = Executable::new(&words[0]).args(&words[1..]).restart(node.restarts);
+        if let Some(root) = &node.root {
+            executable = executable.root(root);
+        }
+        executable = executable.mount(FOLDER, &self.folder).working_folder(FOLDER);
+        for (name, value) in VARIABLES.into_iter().chain(node.env.iter().map(|(a, b)| (&**a, &**b)))
+        {
+            executable = executable.env(name, value);
+        }
+        for (path, content) in &node.files {
+            executable = match content {
+                Content::Path(real) => executable.mount(path, real),
+                Content::Text(text) => executable.file(path, text),
+            };
+        }
+        executable = node.prepare.iter().map(self::words).fold(executable, Executable::prepare);
+        executable = node.ready_at.into_iter().fold(executable, Executable::ready_at);
+        node.ready_after.iter().fold(executable, Executable::ready_after)
+    }
+
+    /// Adds the line of the command to a problem that begins with the name of a host.
+    fn located(&self, problem: &str) -> Error {
+        let host = problem.split([' ', ':']).next();
+        let position = self.hosts().iter().position(|name| Some(&**name) == host);
+        let line = position.map(|position| {
+            let (_, node) = self.node(NodeId(position as u32));
+            let summary = problem.lines().next().unwrap_or_default();
+            let named = node.commands().find(|command| summary.contains(&words(command)[0]));
+            named.unwrap_or(&node.run).line
+        });
+        Error::new(&self.file, line, problem)
+    }
+}
+
+/// The words of a command. A relative path of its executable begins in the folder of the manifest.
+fn words(command: &Command) -> Vec<String> {
+    let mut words = command.words.clone();
+    if words[0].contains('/') {
+        let path = Path::new(FOLDER).join(words[0].trim_start_matches("./"));
+        words[0] = path.display().to_string();
+    }
+    words
+}
+
+impl Driver<Request, Answer, Judges> for Manifest {
+    fn duty(&self, node: NodeId) -> Option<Duty<Request, Answer>> {
+        match self.node(node).0 {
+            Role::Server => None,
+            Role::Client => Some(Duty::Client(Box::new(Session::default()))),
+            Role::Anytime | Role::Finally => Some(Duty::Command {
+                starts: |request| *request == Request::Check,
+                answer: |failure| failure.map_or(Answer::Done, |end| Answer::Objection(Text(end))),
+            }),
+        }
+    }
+
+    fn requests(&self, warm_up: Duration, rng: &mut Rng, asked: &mut Vec<Asked<Request>>) {
+        self.draw_requests(warm_up, rng, asked);
+    }
+
+    fn observe(
+        &self,
+        judges: &mut Judges,
+        warm_up: Duration,
+        cluster: &Cluster<judges::Node>,
+        event: Event<'_, judges::Node>,
+    ) {
+        judges.judge(self, warm_up, cluster, event);
+    }
+
+    fn count(&self, judges: &Judges, counters: &mut Counters) {
+        judges.assertions.count(counters);
+    }
+
+    fn inputs(&self) -> Vec<(String, String)> {
+        self.log_inputs()
+    }
+}

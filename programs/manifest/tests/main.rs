@@ -1,0 +1,55 @@
+//! Tests of manifests.
+#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+
+mod judges;
+mod logs;
+mod reading;
+
+use std::fs;
+
+use stormglass_campaign::{Run, Runnable as _};
+use stormglass_manifest::Manifest;
+use tempfile::TempDir;
+
+/// A folder with a manifest and further files.
+struct Project(TempDir);
+
+impl Project {
+    fn new(manifest: &str) -> Project {
+        Project(TempDir::new().expect("a folder")).with("stormglass.toml", manifest)
+    }
+
+    fn with(self, file: &str, content: impl AsRef<[u8]>) -> Project {
+        fs::write(self.0.path().join(file), content).expect("the folder is writable");
+        self
+    }
+
+    fn open(&self) -> Result<Manifest, String> {
+        let file = self.0.path().join("stormglass.toml");
+        Manifest::open(&file).map_err(|error| self.without_folder(error))
+    }
+
+    fn without_folder(&self, error: impl ToString) -> String {
+        error.to_string().replace(&format!("{}/", self.0.path().display()), "")
+    }
+
+    /// The first of these seeds that fails.
+    #[track_caller]
+    fn failure(&self, seeds: u64) -> Option<Run> {
+        let scenario = self.open().expect("it is valid").scenario().expect("its nodes start");
+        (0..seeds).map(|seed| scenario.run(seed, false)).find(|run| !run.passed)
+    }
+
+    /// Asserts that one of these seeds fails with this signature, and with this text in its detail.
+    #[track_caller]
+    fn assert_fails(&self, seeds: u64, signature: &str, detail: &str) {
+        let run = self.failure(seeds).expect("a seed fails");
+        let (found, details) = (run.signature.unwrap_or_default(), run.detail.unwrap_or_default());
+        assert!(found.starts_with(signature) && details.contains(detail), "{found}: {details}");
+    }
+
+    #[track_caller]
+    fn assert_passes(&self, seeds: u64) {
+        assert_eq!(self.failure(seeds).map(|run| (run.seed, run.signature, run.detail)), None);
+    }
+}

@@ -1,0 +1,34 @@
+"""A client that answers from its own memory. One of them is a correct system, and two are not."""
+
+import json
+import sys
+
+values, lists, elements, count = {}, {}, [], 0
+
+
+def step(kind, key, value):
+    if kind == "append":
+        lists.setdefault(key, []).append(value)
+    return [kind, key, list(lists.get(key, [])) if kind == "r" else value]
+
+
+for line in sys.stdin:
+    request, fields = json.loads(line), {}
+    match sys.argv[1], request["type"]:
+        case "store", "write":
+            values[request["key"]] = request["value"]
+        case "store", "read":
+            fields["value"] = values.get(request["key"])
+        case "counter", _:
+            count += request.get("delta", 0)
+            fields["value"] = count
+        case "set", "add":
+            elements.append(request["element"])
+        case "set", "read":
+            fields["value"] = elements
+        case "identifiers", "generate":
+            count += 1
+            fields["id"] = count
+        case "transactions", "txn":
+            fields["txn"] = [step(*each) for each in request["txn"]]
+    print(json.dumps({"type": request["type"] + "_ok", "in_reply_to": request["msg_id"], **fields}))

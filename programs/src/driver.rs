@@ -1,0 +1,167 @@
+//! Executables that take requests: clients that speak in lines, and commands that run on request. The scenarios
+//! of manifests are built on this. Not a stable API.
+
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::sync::Arc;
+use std::time::Duration;
+
+use stormglass_kernel::Kernel;
+use stormglass_machine::{Kind, NodeId, RequestId, Rng};
+use stormglass_simulator::{Asked, Checker, Cluster, Counters, Event, LoggedRequest, Reply};
+
+use crate::output::with_output;
+use crate::running::End;
+use crate::{Executable, Program, Programs};
+
+/// Number of lines of output in the failure of a command.
+const LAST_LINES: usize = 5;
+
+/// The part of a scenario that sends requests to its executables, and judges them with the ghost state `C`.
+/// `warm_up` is the time in which nodes get ready.
+pub trait Driver<Q, A, C>: Send + Sync
+where
+    Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
+    A: Clone + Hash + Debug + 'static,
+{
+    /// The duty of a node for one of its starts, if it is [driven](Executable::driven).
+    fn duty(&self, node: NodeId) -> Option<Duty<Q, A>>;
+
+    /// Draws the requests of a run.
+    fn requests(&self, warm_up: Duration, rng: &mut Rng, asked: &mut Vec<Asked<Q>>);
+
+    /// Updates the ghost state after an event.
+    fn observe(
+        &self,
+        ghost: &mut C,
+        warm_up: Duration,
+        cluster: &Cluster<Program<Q, A>>,
+        event: Event<'_, Program<Q, A>>,
+    );
+
+    /// Adds to the counters at the end of a run.
+    fn count(&self, ghost: &C, counters: &mut Counters);
+
+    /// Further [inputs](stormglass_simulator::Scenario::inputs) for logs.
+    fn inputs(&self) -> Vec<(String, String)>;
+}
+
+/// The way in which an executable takes requests.
+#[non_exhaustive]
+pub enum Duty<Q, A> {
+    /// It reads requests from its standard input, and prints the answers.
+    Client(Box<dyn Protocol<Q, A>>),
+    /// It starts for a request, unless it is still running. Its end is the answer.
+    Command {
+        /// True for the requests that start it.
+        starts: fn(&Q) -> bool,
+        /// Gets the description of its end, unless that is an exit with status 0.
+        answer: fn(Option<String>) -> A,
+    },
+}
+
+/// The lines of a client.
+pub trait Protocol<Q, A> {
+    /// The line for a request. `None` if it is not one for a client.
+    fn line(&mut self, id: RequestId, request: Q) -> Option<String>;
+
+    /// Reads a line of the client's output.
+    ///
+    /// # Errors
+    ///
+    /// What is wrong with the line.
+    fn answer(&mut self, line: &str) -> Result<(RequestId, A), String>;
+}
+
+/// A duty, and its progress.
+pub(crate) struct OnDuty<Q, A> {
+    duty: Duty<Q, A>,
+    /// The request for which a command runs.
+    running_for: Option<RequestId>,
+    /// The first line of a client that is no valid answer.
+    pub(crate) wrong_answer: Option<String>,
+}
+
+impl<Q, A> OnDuty<Q, A> {
+    pub(crate) fn new(duty: Duty<Q, A>) -> Self {
+        OnDuty { duty, running_for: None, wrong_answer: None }
+    }
+
+    /// True if it is a command that has no request.
+    pub(crate) fn is_idle(&self) -> bool {
+        matches!(self.duty, Duty::Command { .. }) && self.running_for.is_none()
+    }
+
+    /// Prepares a kernel for the first process.
+    pub(crate) fn connect(&self, kernel: Kernel) -> Kernel {
+        if matches!(self.duty, Duty::Client(_)) { kernel.with_requests() } else { kernel }
+    }
+
+    /// Takes a request. Returns false if it is of the wrong kind.
+    pub(crate) fn take(&mut self, id: RequestId, request: Q, kernel: &mut Kernel) -> bool {
+        match &mut self.duty {
+            Duty::Client(protocol) => {
+                protocol.line(id, request).map(|line| kernel.give_line(&line)).is_some()
+            }
+            Duty::Command { starts, .. } => {
+                self.running_for.get_or_insert(id);
+                starts(&request)
+            }
+        }
+    }
+
+    /// Collects the answers that a client has printed.
+    pub(crate) fn collect(&mut self, kernel: &mut Kernel, answers: &mut Vec<(RequestId, A)>) {
+        let Duty::Client(protocol) = &mut self.duty else { return };
+        for line in kernel.take_answers().lines().filter(|line| !line.trim().is_empty()) {
+            match protocol.answer(line) {
+                Ok(answer) => answers.push(answer),
+                Err(problem) => drop(self.wrong_answer.get_or_insert(problem)),
+            }
+        }
+    }
+
+    /// The answer for the end of a command with this output. `None` if the end fails the run.
+    pub(crate) fn ended(&mut self, end: &End, output: &str) -> Option<(RequestId, A)> {
+        let Duty::Command { answer, .. } = self.duty else { return None };
+        let failure = match end {
+            End::Exited(0) => None,
+            End::Exited(_) | End::Killed(_) => {
+                Some(with_output(&end.to_string(), output, LAST_LINES))
+            }
+            _ => return None,
+        };
+        Some((self.running_for.take()?, answer(failure)))
+    }
+}
+
+impl Executable {
+    /// Marks it as one with a [`Duty`]. It takes no part in the measurement of the warm-up.
+    #[doc(hidden)]
+    pub fn driven(mut self) -> Self {
+        self.is_driven = true;
+        self
+    }
+}
+
+impl Programs {
+    /// Lets a driver make the requests. Changes the type of the scenario, as [`clients`](Programs::clients) does.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn driven<Q, A, C>(
+        self,
+        driver: Arc<dyn Driver<Q, A, C>>,
+        reply: fn(&Q, &A) -> Reply,
+    ) -> Programs<Q, A, C>
+    where
+        Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
+        A: Clone + Hash + Debug + 'static,
+        C: Checker<Program<Q, A>>,
+    {
+        self.assert_no_world_is_taken();
+        let workload = self.workload.with_other_requests();
+        let mut programs = Programs::of(self.setup, workload, self.servers, None, reply);
+        programs.driver = Some(driver);
+        programs
+    }
+}
