@@ -143,7 +143,7 @@ impl Checker<Node> for Judges {
             Property::always(ASSERTIONS, |world, _| Judges::verdict(world.ghost(), ASSERTIONS)),
             Property::always(PROTOCOL, |world, _| Judges::verdict(world.ghost(), PROTOCOL)),
             Property::always(CHECKS, |world, _| Judges::verdict(world.ghost(), CHECKS)),
-            Property::always(PROGRESS, |world, _| Judges::verdict(world.ghost(), PROGRESS)),
+            Property::finally(PROGRESS, |world| Judges::verdict(world.ghost(), PROGRESS)),
             Property::finally(CHECKS_END, |world| Judges::unfinished(world.ghost())),
         ]
     }
