@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 use stormglass_process::{Executable, Node, Programs};
-use stormglass_simulator::{Scenario, Settings};
+use stormglass_simulator::{Faults, Scenario, Settings};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
 
@@ -57,7 +57,7 @@ async fn read_all(nth: u64) -> Option<Vec<u64>> {
     subjects.map(|(subject, _)| subject.strip_prefix("numbers.")?.parse().ok()).collect()
 }
 
-fn jetstream() -> impl Scenario {
+fn jetstream(faults: Faults) -> impl Scenario {
     let admin = |_| Executable::from_async(administer).ready_after("the stream exists");
     let servers = Programs::executables("jetstream", 3, server).beside("admin", 1, admin);
     let scenario = with_numbers(servers, 6, |asked| async move {
@@ -72,15 +72,16 @@ fn jetstream() -> impl Scenario {
         }
     });
     let (storm, calm) = (Duration::from_secs(2), Duration::from_secs(10));
-    scenario.settings(Settings { storm, calm, ..Settings::default() })
+    scenario.settings(Settings { storm, calm, faults, ..Settings::default() })
 }
 
 #[test]
 fn runs_repeat() {
-    assert_repeats(&jetstream(), 2);
+    assert_repeats(&jetstream(Faults::ALL), 2);
 }
 
 #[test]
 fn the_default_sync_loses_acknowledged_messages() {
-    println!("{}", assert_found(&jetstream(), KEPT, 5, 100));
+    let faults = Faults { crash: true, lose_unflushed: true, blackout: true, ..Faults::NONE };
+    println!("{}", assert_found(&jetstream(faults), KEPT, 5, 20));
 }

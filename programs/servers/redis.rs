@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use stormglass_process::{Executable, Node, Programs, StoreAnswer, StoreRequest};
-use stormglass_simulator::{Scenario, Settings};
+use stormglass_simulator::{Faults, Scenario, Settings};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
 use tokio::time::sleep;
@@ -90,7 +90,7 @@ async fn ask_master(nth: u64, words: &[&str]) -> Option<Vec<String>> {
     command(&master.join(":"), words).await
 }
 
-fn with_sentinel() -> impl Scenario {
+fn with_sentinel(faults: Faults) -> impl Scenario {
     let servers =
         Programs::executables("redis-sentinel", 3, replica).beside("sentinel", 3, |_| sentinel());
     let scenario = with_numbers(servers, 30, |request| async move {
@@ -109,16 +109,17 @@ fn with_sentinel() -> impl Scenario {
         }
     });
     let (storm, calm) = (Duration::from_secs(5), Duration::from_secs(4));
-    scenario.settings(Settings { storm, calm, ..Settings::default() })
+    scenario.settings(Settings { storm, calm, faults, ..Settings::default() })
 }
 
 /// Replication is asynchronous, and a master that is cut off goes on to acknowledge writes.
 #[test]
 fn sentinel_loses_acknowledged_writes() {
-    println!("{}", assert_found(&with_sentinel(), KEPT, 5, 100));
+    let faults = Faults { cut: true, ..Faults::NONE };
+    println!("{}", assert_found(&with_sentinel(faults), KEPT, 5, 20));
 }
 
 #[test]
 fn runs_with_sentinel_repeat() {
-    assert_repeats(&with_sentinel(), 2);
+    assert_repeats(&with_sentinel(Faults::ALL), 2);
 }
