@@ -183,7 +183,8 @@ impl Executable {
         let candidates: Vec<_> = match is_path {
             true => [self.absolute(program)].into_iter().chain(real).collect(),
             false => {
-                let own = self.program().map(|own| self.absolute(own));
+                let own = self.program().filter(|own| bytes(own).contains(&b'/'));
+                let own = own.map(|own| self.absolute(own));
                 let beside = own.as_deref().and_then(Path::parent).map(Path::to_owned);
                 let folders = beside.into_iter().chain(env::split_paths(&path));
                 real.into_iter().chain(folders.map(|folder| folder.join(program))).collect()

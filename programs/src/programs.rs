@@ -12,6 +12,8 @@ use stormglass_simulator::builder::{Checks, Draw, Receivers, Setup, Workload};
 use stormglass_simulator::{
     Checker, Knob, LoggedRequest, Property, Reply, Settings, Verdict, World, ensure,
 };
+#[cfg(doc)]
+use stormglass_simulator::{MachineInfo, Scenario};
 use stormglass_symbols::{fix_addresses, import};
 
 use crate::boot::Common;

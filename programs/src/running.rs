@@ -52,11 +52,15 @@ pub(crate) fn file_name(path: &str) -> &str {
 /// The status of a function that a signal has killed is the signal plus this, as in a shell.
 const SIGNALLED: i32 = 128;
 const SIGABRT: i32 = 6;
+/// The statuses of executables that have panicked.
+const PANIC_OF_GO: i32 = 2;
+const PANIC_OF_RUST: i32 = 101;
 
 impl End {
     /// True if it is no crash, but a possible answer to `SIGTERM`.
     pub(crate) fn is_orderly(&self) -> bool {
         match *self {
+            End::Exited(PANIC_OF_GO | PANIC_OF_RUST) => false,
             End::Exited(status) => !(SIGNALLED + 1..SIGNALLED + SIGTERM).contains(&status),
             End::Killed(signal) => signal == SIGTERM,
             _ => false,

@@ -85,7 +85,7 @@ where
                 knobs: &self.usual_knobs(),
                 common: &self.servers.common,
                 date: Scenario::start_date(self),
-                latency: self.setup.settings.latency,
+                settings: &self.setup.settings,
             };
             Prepared::new(&self.servers.groups, &stage)
         })

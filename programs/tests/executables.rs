@@ -154,15 +154,16 @@ fn an_exit_for_a_disk_error_is_counted() {
 fn an_executable_is_stopped_gracefully() {
     let stopped = |handler: &str| {
         let script =
-            format!("mkdir /running || exit 9; trap '{handler}' TERM; while sleep 0.2; do :; done");
-        nodes(1, shell(&script).prepare(["true"]))
-            .warm_up(Duration::from_millis(100))
-            .switch(GRACEFUL_STOP.on())
+            format!("mkdir /running || exit 9; trap '{handler}' TERM; while sleep 0.3; do :; done");
+        nodes(1, shell(&script)).warm_up(Duration::from_millis(100)).switch(GRACEFUL_STOP.on())
     };
-    assert_eq!(search(&stopped("rmdir /running; exit"), 30), []);
-    for (handler, cause) in [("", "exit of sh"), ("rmdir /running; kill -SEGV $$", "SIGSEGV of sh")]
-    {
-        let failures = search(&stopped(handler), 30);
+    assert_eq!(search(&stopped("rmdir /running; exit 1"), 12), []);
+    for (handler, cause) in [
+        ("", "exit of sh"),
+        ("rmdir /running; exit 101", "exit of sh"),
+        ("rmdir /running; kill -SEGV $$", "SIGSEGV of sh"),
+    ] {
+        let failures = search(&stopped(handler), 12);
         assert!(
             !failures.is_empty() && failures.iter().all(|it| it.violation.cause == cause),
             "{failures:?}"

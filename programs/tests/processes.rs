@@ -253,6 +253,18 @@ fn no_fault_of_network_timers_or_disk_disturbs_the_warm_up() {
 }
 
 #[test]
+fn the_warm_up_allows_for_a_slow_disk() {
+    let syncing = checking(|| {
+        fs::File::create("/log").unwrap().sync_all().unwrap();
+        println!("synced");
+    });
+    let programs =
+        Programs::executables("syncing", 1, move |_| syncing.clone().ready_after("synced"))
+            .settings(Settings { flush: SECOND, ..Settings::default() });
+    assert_eq!(Scenario::warm_up(&programs), Duration::from_millis(2_250));
+}
+
+#[test]
 fn a_node_that_never_gets_ready_is_an_error_with_its_output() {
     let deaf =
         Programs::executables("deaf", 1, |_| checking(|| println!("port 81 is open")).ready_at(80));

@@ -12,6 +12,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stormglass_kernel::files::Layout;
 use stormglass_machine::{NodeId, Rng, Time};
+use stormglass_simulator::Settings;
 
 use self::commands::Commands;
 use self::rehearsal::{Actor, Rehearsal, elsewhere};
@@ -58,7 +59,7 @@ pub(crate) struct Stage<'s> {
     pub(crate) common: &'s Common,
     pub(crate) knobs: &'s Tunables,
     pub(crate) date: Time,
-    pub(crate) latency: Duration,
+    pub(crate) settings: &'s Settings,
 }
 
 /// A node, and its programs in all versions.
@@ -76,7 +77,9 @@ impl Prepared {
         let of_clients = Layout::system().package(".");
         let mut prepared = Prepared { names: names.0, bases, of_clients, warm_up: Duration::ZERO };
         if all.iter().any(|(_, programs)| programs[0].is_awaited()) {
-            let ready = elsewhere(|| time_until_ready(&all, prepared.rehearsal(&all, stage)?))?;
+            let ready = elsewhere(|| {
+                time_until_ready(&all, prepared.rehearsal(&all, stage)?, stage.settings.flush)
+            })?;
             let units = (2 * ready).as_nanos() / WARM_UP_UNIT.as_nanos() + 1;
             prepared.warm_up = WARM_UP_UNIT * units as u32;
         }
@@ -118,7 +121,7 @@ impl Prepared {
             let boot = self.boot((*node, stage.nodes), &programs[0], programs, stage.common)?;
             actors.insert(node.id, Actor::new(boot, Code::of(&programs[0], stage.knobs)));
         }
-        Ok(Rehearsal::new(actors, stage.date, stage.latency, Rng::new(0, "rehearsal", 0)))
+        Ok(Rehearsal::new(actors, stage.date, stage.settings.latency, Rng::new(0, "rehearsal", 0)))
     }
 }
 
@@ -138,7 +141,11 @@ impl Base {
 }
 
 /// Runs the nodes until all are ready.
-fn time_until_ready(all: &[Versions], mut rehearsal: Rehearsal) -> Result<Duration, String> {
+fn time_until_ready(
+    all: &[Versions],
+    mut rehearsal: Rehearsal,
+    flush: Duration,
+) -> Result<Duration, String> {
     let name = |node: NodeId| all[node.index()].0.name();
     // Each with the conditions that it has not met yet.
     let mut awaited =
@@ -146,7 +153,7 @@ fn time_until_ready(all: &[Versions], mut rehearsal: Rehearsal) -> Result<Durati
     loop {
         awaited.retain(|_, program| program.is_awaited());
         let Some((&first, program)) = awaited.first_key_value() else {
-            return Ok(rehearsal.now.since(Time::ZERO));
+            return Ok(rehearsal.now.since(Time::ZERO) + flush * rehearsal.flushes);
         };
         match rehearsal.step(READY_WITHIN) {
             Ok(Some(node)) => {

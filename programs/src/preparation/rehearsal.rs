@@ -22,6 +22,8 @@ const LIMIT: Duration = Duration::from_secs(600);
 pub(super) struct Rehearsal {
     nodes: BTreeMap<NodeId, Actor>,
     pub(super) now: Time,
+    /// Number of flushes, which take no time here.
+    pub(super) flushes: u32,
     date: Time,
     latency: Duration,
     rng: Rng,
@@ -45,6 +47,7 @@ impl Rehearsal {
         Rehearsal {
             nodes,
             now: Time::ZERO,
+            flushes: 0,
             date,
             latency,
             rng,
@@ -99,6 +102,7 @@ impl Rehearsal {
                 self.timers.insert(node, place);
             }
             Effect::CancelTimer { .. } => self.cancel_timer(node),
+            Effect::Flush => self.flushes += 1,
             _ => {}
         }
     }
