@@ -5,5 +5,6 @@ mod nats;
 mod numbers;
 mod postgres;
 mod redis;
+mod etcd;
 mod support;
 mod tickets;

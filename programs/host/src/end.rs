@@ -23,7 +23,7 @@ pub enum End {
     Loops {
         /// The path of the process's executable.
         executable: String,
-        /// The file with the code of the loop, and the address in it.
+        /// The function of the loop if the file names it, the file, and the address in it.
         place: String,
     },
     /// The real computer has failed: it has killed a real process, or has no room for another.

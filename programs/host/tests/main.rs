@@ -1,1 +1,9 @@
 //! Executables on Linux and as nodes.
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
+mod ends;
+mod like_linux;
+mod loading;
+mod node;
+mod real_processes;
+mod repeatable;

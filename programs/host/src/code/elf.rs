@@ -57,6 +57,14 @@ pub(crate) struct Segment {
     pub(crate) alignment: u64,
 }
 
+/// A section header.
+pub(crate) struct Section {
+    name: u32,
+    pub(crate) address: u64,
+    pub(crate) offset: u64,
+    size: u64,
+}
+
 /// Size of a program header.
 pub(crate) const SEGMENT_SIZE: u64 = 56;
 
@@ -110,19 +118,44 @@ impl Elf {
         })
     }
 
-    /// The address and the position in the file of the first section whose name ends like this.
-    pub(crate) fn section(&self, ending: &[u8]) -> Option<(u64, u64)> {
+    /// The first section whose name ends like this.
+    pub(crate) fn section(&self, ending: &[u8]) -> Option<Section> {
         let table: u64 = self.content.get(40)?;
         let [size, count, names]: [u16; 3] = self.content.get(58)?;
         let header = |index: u16| {
             let at = table.checked_add(u64::from(index) * u64::from(size))?;
-            self.content.get::<(u32, u32, u64, u64, u64, u64)>(at)
+            let (name, _, [_, address, offset, size]): (u32, u32, [u64; 4]) = self.content.get(at)?;
+            Some(Section { name, address, offset, size })
         };
-        let (.., offset, length) = header(names)?;
-        let names = self.content.read(offset, length)?;
-        (0..count).filter_map(header).find_map(|(name, _, _, address, offset, _)| {
-            let name = names.get(name as usize..)?.split(|byte| *byte == 0).next()?;
-            name.ends_with(ending).then_some((address, offset))
+        let names = self.read(&header(names)?)?;
+        let is_meant = |it: &Section| name_at(&names, it.name).is_some_and(|name| name.ends_with(ending));
+        (0..count).filter_map(header).find(is_meant)
+    }
+
+    fn read(&self, section: &Section) -> Option<Vec<u8>> {
+        self.content.read(section.offset, section.size)
+    }
+
+    /// The address at which a position in the file is loaded, before relocation.
+    pub(crate) fn address_of(&self, offset: u64) -> Option<u64> {
+        self.of_kind(libc::PT_LOAD).find_map(|segment| {
+            let within = offset.checked_sub(segment.offset).filter(|at| *at < segment.file_size)?;
+            segment.address.checked_add(within)
         })
     }
+
+    /// The name of the symbol around an address.
+    pub(crate) fn symbol_at(&self, address: u64) -> Option<String> {
+        [(b".symtab", b".strtab"), (b".dynsym", b".dynstr")].into_iter().find_map(|(symbols, names)| {
+            let symbols = self.read(&self.section(symbols)?)?;
+            let mut symbols = symbols.chunks_exact(24).map(<(u32, u32, u64, u64)>::decode);
+            let (name, ..) = symbols.find(|(_, _, start, size)| address.wrapping_sub(*start) < *size)?;
+            let names = self.read(&self.section(names)?)?;
+            Some(String::from_utf8_lossy(name_at(&names, name)?).into_owned())
+        })
+    }
+}
+
+fn name_at(names: &[u8], offset: u32) -> Option<&[u8]> {
+    names.get(offset as usize..)?.split(|byte| *byte == 0).next()
 }

@@ -107,13 +107,13 @@ fn unwound_function(elf: &Elf, address: u64) -> Option<Range<u64>> {
 
 /// The function around an address, by the table of a Go program.
 fn go_function(elf: &Elf, address: u64) -> Option<Range<u64>> {
-    let (_, table) = elf.section(b".gopclntab")?;
+    let table = elf.section(b".gopclntab")?.offset;
     let (version, _, words): (u32, u32, [u64; 8]) = elf.content.get(table)?;
     // Since Go 1.18, entries are offsets from the start of the code. Newer versions leave that out.
     let (entries, text) = match version {
         0xffff_fffb => (16, None),
         0xffff_fffa => (words[6], None),
-        0xffff_fff0 | 0xffff_fff1 if words[2] == 0 => (words[7], Some(elf.section(b".text")?.0)),
+        0xffff_fff0 | 0xffff_fff1 if words[2] == 0 => (words[7], Some(elf.section(b".text")?.address)),
         0xffff_fff0 | 0xffff_fff1 => (words[7], Some(words[2])),
         _ => return None,
     };

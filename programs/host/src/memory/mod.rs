@@ -20,6 +20,7 @@ use stormglass_kernel::calls::{Map, Memory, Source, Sysno};
 pub(crate) use self::fetched::Fetched;
 use self::regions::{Region, Regions};
 use crate::Error;
+use crate::code::elf::{Content, Elf};
 use crate::code::scan;
 use crate::protocol::{Registers, Trap, VDSO};
 use crate::stub::{MEMORY_FILE, Stub};
@@ -91,12 +92,16 @@ impl Space {
         Ok(message.trap)
     }
 
-    /// The file and the position in it that an address shows.
+    /// Names the code at an address: its function, its file, and the address that `addr2line` takes.
     pub(crate) fn describe(&self, address: u64) -> String {
-        match self.regions.at(address).and_then(|region| region.file.as_ref()) {
-            Some((path, base)) => format!("{}+{:#x}", path.display(), address.wrapping_sub(*base)),
-            None => format!("{address:#x}"),
-        }
+        let in_file = || {
+            let (path, base) = self.regions.at(address)?.file.as_ref()?;
+            let elf = Elf::parse(Content::open(path)?)?;
+            let address = elf.address_of(address.wrapping_sub(*base))?;
+            let place = format!("{} {address:#x}", path.file_name()?.display());
+            Some(elf.symbol_at(address).map(|name| format!("{name} ({place})")).unwrap_or(place))
+        };
+        in_file().unwrap_or_else(|| format!("{address:#x}"))
     }
 
     /// Chooses the pages of a new mapping.

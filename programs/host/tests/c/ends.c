@@ -1,0 +1,20 @@
+// Ends in the way that its argument names.
+#include "see.h"
+#include <sched.h>
+#include <sys/syscall.h>
+#include <time.h>
+
+void stand_still(void) { for (;;) {} }
+void count_for_ever(void) { for (volatile long count = 0;; count++) {} }
+
+int main(int count, char **arguments) {
+    const char *way = arguments[1];
+    if (!strcmp(way, "abort")) abort();
+    if (!strcmp(way, "fault")) *(volatile int *)8 = 0;
+    if (!strcmp(way, "unknown")) syscall(SYS_lookup_dcookie, 0, 0, 0);
+    if (!strcmp(way, "clone")) syscall(SYS_clone, CLONE_FILES | SIGCHLD, 0, 0, 0, 0);
+    if (!strcmp(way, "stand")) stand_still();
+    if (!strcmp(way, "count")) count_for_ever();
+    if (!strcmp(way, "clock")) for (time_t start = time(0); time(0) == start;) {}
+    return 3;
+}

@@ -1,0 +1,55 @@
+//! The ends of a node.
+
+use std::time::Duration;
+
+use stormglass_host::End;
+
+use crate::node::{Compiled, finish, output, shell};
+
+#[test]
+fn each_end_is_named() {
+    let program = Compiled::new("ends", &[]);
+    let end = |way| finish(&mut program.start(0, &[way])).0.to_string();
+    assert_eq!(end("return"), "exited with code 3");
+    assert_eq!(end("abort"), "was killed by SIGABRT");
+    assert_eq!(end("fault"), "was killed by SIGSEGV");
+    let refusal = |call| format!("/app/program made the system call {call}, which is not simulated");
+    assert_eq!(end("unknown"), refusal("lookup_dcookie"));
+    assert_eq!(end("clone"), refusal("clone(0x411)"));
+}
+
+#[test]
+fn an_endless_loop_is_named_by_its_function() {
+    for flags in [&["-no-pie"][..], &["-fPIE", "-pie"]] {
+        let program = Compiled::new("ends", flags);
+        for (way, function) in [("stand", "stand_still"), ("count", "count_for_ever")] {
+            let mut processes = program.start(0, &[way]);
+            if way == "count" {
+                processes.limit_computation(Duration::from_millis(30));
+            }
+            let (End::Loops { executable, place }, _) = finish(&mut processes) else { panic!("{way}") };
+            assert_eq!(executable, "/app/program");
+            assert!(place.starts_with(&format!("{function} (")), "{place}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn time_passes_for_a_loop_that_reads_the_clock() {
+    assert_eq!(finish(&mut Compiled::new("ends", &[]).start(0, &["clock"])).0, End::Exited(3));
+}
+
+#[test]
+fn only_the_first_process_ends_the_node() {
+    assert_eq!(output(shell("(exit 3); echo $?; sleep 1000 & echo done")), "3\ndone\n");
+}
+
+#[test]
+fn a_signal_from_outside_runs_a_handler() {
+    let mut processes = shell("trap 'echo stopping; exit 4' TERM; sleep 1000 & wait");
+    assert_eq!(processes.run(), Ok(()));
+    processes.kernel().signal_node(libc::SIGTERM);
+    assert_eq!(finish(&mut processes), (End::Exited(4), "stopping\n".to_owned()));
+    assert_eq!(processes.run(), Err(End::Exited(4)));
+}

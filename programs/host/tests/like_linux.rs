@@ -1,0 +1,50 @@
+//! Programs print the same on Linux and as a node. They touch only their own processes and memory.
+
+use std::process::Command;
+
+use crate::node::{Compiled, output};
+
+#[track_caller]
+fn same(name: &str, flags: &[&str]) {
+    let program = Compiled::new(name, flags);
+    let mut command = Command::new(program.path());
+    let real = command.current_dir(program.folder()).env_clear().env("PATH", "/usr/bin:/bin").output();
+    let real = real.unwrap();
+    assert!(real.status.success() && !real.stdout.is_empty(), "{real:?}");
+    assert_eq!(output(program.start(0, &[])), String::from_utf8(real.stdout).unwrap());
+}
+
+#[test]
+fn all_kinds_of_executables_start() {
+    for flags in [&["-fPIE", "-pie"][..], &["-no-pie"], &["-static"], &["-fPIE", "-static-pie"]] {
+        same("start", flags);
+    }
+}
+
+#[test]
+fn threads() {
+    same("threads", &["-lm"]);
+    same("threads", &["-static", "-lm"]);
+}
+
+#[test]
+fn processes() {
+    same("processes", &[]);
+    same("processes", &["-static"]);
+}
+
+#[test]
+fn signals() {
+    same("signals", &["-lm"]);
+}
+
+#[test]
+fn memory() {
+    same("memory", &[]);
+}
+
+#[test]
+fn loops_that_wait_for_another_thread_or_process() {
+    same("spins", &["-O0"]);
+    same("spins", &["-O2"]);
+}

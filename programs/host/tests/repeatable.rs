@@ -1,0 +1,78 @@
+//! Nothing that a program sees depends on the host.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use stormglass_host::Processes;
+use stormglass_kernel::files::Layout;
+
+use crate::node::{Compiled, output, shell, start};
+
+fn calls(mut processes: Processes) -> Vec<String> {
+    let lines = Rc::new(RefCell::new(Vec::new()));
+    let printed = lines.clone();
+    processes.trace_calls(move |line| printed.borrow_mut().push(line.to_owned()));
+    output(processes);
+    lines.take()
+}
+
+#[test]
+fn addresses_random_numbers_and_the_processor_depend_only_on_the_seed() {
+    for flags in [&[][..], &["-static"]] {
+        let program = Compiled::new("host", flags);
+        let [first, again, other] = [1, 1, 2].map(|seed| output(program.start(seed, &[])));
+        assert_eq!(first, again);
+        let differing = first.lines().zip(other.lines()).filter(|(first, other)| first != other);
+        assert_eq!(Vec::from_iter(differing.map(|(line, _)| &line[..6])), ["random"]);
+        let fixed = [
+            "carry 1, high bits 0, core 0",
+            "Stormglass simulated processor, number 0, RDRAND 0",
+            "constant a20fa20f",
+            "2000 million ticks, time 1800000001",
+        ];
+        assert_eq!(Vec::from_iter(first.lines().skip(2)), fixed);
+    }
+}
+
+#[test]
+fn an_executable_in_the_files_of_the_node_behaves_like_a_real_file() {
+    let program = Compiled::new("host", &[]);
+    let bytes = std::fs::read(program.path()).unwrap();
+    let layout = Layout::system().file("/app/program", bytes, 0o755).unwrap();
+    let given = output(start(&layout, 1, &["/app/program"]).unwrap());
+    assert_eq!(given, output(program.start(1, &[])));
+}
+
+#[test]
+fn the_real_timer_leaves_no_trace_in_loops() {
+    let program = Compiled::new("spins", &[]);
+    let [first, second] = [(); 2].map(|()| output(program.start(0, &["times"])));
+    assert_eq!(first, second);
+    let time = |name| first.lines().find_map(|line| line.strip_prefix(name)).unwrap();
+    assert_eq!(time("signal "), time("counter "), "work takes no virtual time");
+}
+
+#[test]
+fn all_calls_repeat() {
+    for name in ["threads", "processes", "signals"] {
+        let program = Compiled::new(name, &["-lm"]);
+        assert_eq!(calls(program.start(0, &[])), calls(program.start(0, &[])), "{name}");
+    }
+}
+
+#[test]
+fn calls_are_shown_with_paths_data_and_errors() {
+    let calls = calls(shell("echo hello >note; read word <note; cd /missing; /bin/sleep 2"));
+    for expected in [
+        r#"[100] write(1, "hello\n", 6) = 6"#,
+        r#"[100] read(0, "h"#,
+        r#"[100] openat(AT_FDCWD, "note", 0"#,
+        r#""/missing""#,
+        "= -1 ENOENT (no such file or folder)",
+        r#"execve("/bin/sleep", ["/bin/sleep", "2"], 0x"#,
+        "clock_nanosleep(0, 0, 2.000000000) <unfinished ...>",
+        "[100] exit_group(0) = ?",
+    ] {
+        assert!(calls.iter().any(|line| line.contains(expected)), "{expected}: {calls:#?}");
+    }
+}
