@@ -1,10 +1,11 @@
 //! Tests of real servers as nodes. Each module has scenarios for one server, which must be installed.
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 
+mod etcd;
 mod nats;
 mod numbers;
 mod postgres;
 mod redis;
-mod etcd;
+mod register;
 mod support;
 mod tickets;

@@ -145,7 +145,10 @@ impl Running {
     pub(crate) fn run(&mut self) -> Result<(), End> {
         match self {
             Running::Function(process) => Ok(process.run()?),
-            Running::Executable(processes) => Ok(processes.run()?),
+            Running::Executable(processes) => {
+                stormglass_symbols::trap_counter();
+                Ok(processes.run()?)
+            }
             Running::Waiting(..) => Ok(()),
         }
     }

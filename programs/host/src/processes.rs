@@ -207,10 +207,11 @@ impl Processes {
         let [monotonic, wall] = self.kernel.clocks();
         clocks.monotonic = [monotonic.as_secs(), monotonic.subsec_nanos().into()];
         clocks.wall = [wall.as_secs(), wall.subsec_nanos().into()];
-        let (mut interruptions, mut is_suspect) = (0_u64, !thread.spun.is_zero());
+        let mut steps = if thread.spun.is_zero() { 0 } else { spins::LONGEST };
+        let mut interruptions = 0_u64;
         loop {
-            if is_suspect {
-                match spins::examine(space, registers)? {
+            if steps > 0 {
+                match spins::examine(space, registers, steps)? {
                     Finding::Spins => return Ok(None),
                     Finding::Trapped(trap) => return Ok(Some(trap)),
                     Finding::Works => {}
@@ -220,9 +221,11 @@ impl Processes {
             if trap.signal != SIGVTALRM {
                 return Ok(Some(trap));
             }
-            // The stub reports every second tick. Single steps are slow, so they become rarer.
+            // The stub reports every second tick. Single steps are slow, so their number grows with the
+            // time of the computation, and they become rarer.
             interruptions += 1;
-            is_suspect = interruptions.is_power_of_two() || interruptions.is_multiple_of(64);
+            let is_due = interruptions.is_power_of_two() || interruptions.is_multiple_of(64);
+            steps = if is_due { spins::LONGEST.min(32 * interruptions as usize) } else { 0 };
             if Duration::from_micros(2 * TICK * interruptions) > self.patience {
                 return Err(self.endless_loop(space, registers));
             }
@@ -239,7 +242,8 @@ impl Processes {
 
     /// Lets a thread sleep that waits in a loop. The longer it has waited, the longer it sleeps.
     fn pause(&mut self, thread: &mut Thread) -> Result<(), End> {
-        if thread.spun >= LONGEST_SPIN {
+        let is_alone = self.threads.is_empty() && self.kernel.deadline().is_none();
+        if is_alone || thread.spun >= LONGEST_SPIN {
             return Err(self.endless_loop(&thread.space.borrow(), &thread.registers));
         }
         let pause = (thread.spun / 4).clamp(Duration::from_millis(1), Duration::from_secs(1));
@@ -256,6 +260,7 @@ impl Processes {
         }
         thread.is_in_call = true;
         let space = &mut *thread.space.borrow_mut();
+        space.count_call();
         let clocks = &mut space.stub.message().clocks;
         if clocks.readings == 0 {
             clocks.readings = READINGS - 1;

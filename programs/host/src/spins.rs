@@ -14,7 +14,7 @@ use crate::protocol::Trap;
 use crate::registers::{FLAGS, RIP, Registers, SINGLE_STEP};
 
 /// Number of instructions of the longest loop that is recognized.
-const LONGEST: usize = 500;
+pub(crate) const LONGEST: usize = 500;
 
 /// The result of single-stepping a thread.
 pub(crate) enum Finding {
@@ -35,13 +35,38 @@ struct State {
     operand: [u8; 8],
 }
 
-pub(crate) fn examine(space: &mut Space, registers: &mut Registers) -> Result<Finding, Error> {
+/// Looks for a loop of at most `length` instructions.
+pub(crate) fn examine(
+    space: &mut Space,
+    registers: &mut Registers,
+    length: usize,
+) -> Result<Finding, Error> {
+    let first = registers.general;
+    for _ in 0..length {
+        if shows_single_steps(&decode(space, registers.general[RIP])) {
+            break;
+        }
+        if let Some(trap) = step(space, registers)? {
+            return Ok(Finding::Trapped(trap));
+        }
+        if registers.general == first {
+            return confirm(space, registers);
+        }
+    }
+    Ok(Finding::Works)
+}
+
+/// True if the program could see from the instruction that it is single-stepped.
+fn shows_single_steps(instruction: &Instruction) -> bool {
+    matches!(instruction.mnemonic(), Mnemonic::Syscall | Mnemonic::Pushf | Mnemonic::Pushfq)
+}
+
+/// Compares whole states, for a thread whose general registers have repeated.
+fn confirm(space: &mut Space, registers: &mut Registers) -> Result<Finding, Error> {
     let mut states = Vec::new();
     while states.len() < 2 * LONGEST {
         let instruction = decode(space, registers.general[RIP]);
-        // These would show the flag for single steps to the program.
-        if matches!(instruction.mnemonic(), Mnemonic::Syscall | Mnemonic::Pushf | Mnemonic::Pushfq)
-        {
+        if shows_single_steps(&instruction) {
             break;
         }
         states.push(state(&instruction, space, registers));

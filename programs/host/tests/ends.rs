@@ -13,7 +13,8 @@ fn each_end_is_named() {
     assert_eq!(end("return"), "exited with code 3");
     assert_eq!(end("abort"), "was killed by SIGABRT");
     assert_eq!(end("fault"), "was killed by SIGSEGV");
-    let refusal = |call| format!("/app/program made the system call {call}, which is not simulated");
+    let refusal =
+        |call| format!("/app/program made the system call {call}, which is not simulated");
     assert_eq!(end("unknown"), refusal("lookup_dcookie"));
     assert_eq!(end("clone"), refusal("clone(0x411)"));
 }
@@ -22,12 +23,16 @@ fn each_end_is_named() {
 fn an_endless_loop_is_named_by_its_function() {
     for flags in [&["-no-pie"][..], &["-fPIE", "-pie"]] {
         let program = Compiled::new("ends", flags);
-        for (way, function) in [("stand", "stand_still"), ("count", "count_for_ever")] {
+        for (way, function) in
+            [("stand", "stand_still"), ("stand beside", "stand_still"), ("count", "count_for_ever")]
+        {
             let mut processes = program.start(0, &[way]);
             if way == "count" {
                 processes.limit_computation(Duration::from_millis(30));
             }
-            let (End::Loops { executable, place }, _) = finish(&mut processes) else { panic!("{way}") };
+            let (End::Loops { executable, place }, _) = finish(&mut processes) else {
+                panic!("{way}")
+            };
             assert_eq!(executable, "/app/program");
             assert!(place.starts_with(&format!("{function} (")), "{place}");
         }

@@ -8,7 +8,8 @@ use crate::node::{Compiled, output};
 fn same(name: &str, flags: &[&str]) {
     let program = Compiled::new(name, flags);
     let mut command = Command::new(program.path());
-    let real = command.current_dir(program.folder()).env_clear().env("PATH", "/usr/bin:/bin").output();
+    let real =
+        command.current_dir(program.folder()).env_clear().env("PATH", "/usr/bin:/bin").output();
     let real = real.unwrap();
     assert!(real.status.success() && !real.stdout.is_empty(), "{real:?}");
     assert_eq!(output(program.start(0, &[])), String::from_utf8(real.stdout).unwrap());

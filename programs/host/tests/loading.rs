@@ -9,7 +9,9 @@ use stormglass_machine::Rng;
 use crate::node::{Compiled, finish, output, shell, start};
 
 fn with(files: &[(&str, &[u8])]) -> Layout {
-    let add = |layout: Layout, (path, bytes): &(&str, &[u8])| layout.file(path, bytes.to_vec(), 0o755).unwrap();
+    let add = |layout: Layout, (path, bytes): &(&str, &[u8])| {
+        layout.file(path, bytes.to_vec(), 0o755).unwrap()
+    };
     files.iter().fold(Layout::system(), add)
 }
 
@@ -26,7 +28,8 @@ fn a_script_passes_its_path_to_its_interpreter() {
 
 #[test]
 fn an_error_names_the_file_that_has_caused_it() {
-    let layout = with(&[("/text", b"words"), ("/script", b"#!/missing\n"), ("/loop", b"#!/loop\n")]);
+    let layout =
+        with(&[("/text", b"words"), ("/script", b"#!/missing\n"), ("/loop", b"#!/loop\n")]);
     assert_eq!(error(&layout, "/missing"), "cannot execute /missing: no such file or folder");
     assert_eq!(error(&layout, "/text"), "cannot execute /text: not an executable");
     assert_eq!(
@@ -47,7 +50,9 @@ fn damaged_headers_are_an_error_or_an_end_of_the_program() {
         }
         let layout = Layout::system().file("/damaged", bytes, 0o755).unwrap();
         match start(&layout, 0, &["/damaged", "return"]) {
-            Err(error) => refused += usize::from(error.to_string().starts_with("cannot execute /damaged")),
+            Err(error) => {
+                refused += usize::from(error.to_string().starts_with("cannot execute /damaged"))
+            }
             Ok(mut processes) => {
                 processes.limit_computation(Duration::from_millis(100));
                 let (end, _) = finish(&mut processes);

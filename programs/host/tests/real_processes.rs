@@ -12,7 +12,7 @@ use stormglass_kernel::files::Layout;
 use crate::node::{finish, output, shell, start};
 
 /// Three processes that wait: one that was started, a copy of it, and one that has executed a program.
-const THREE: &str = "mkfifo pipe; (read line <pipe) & sleep 1000; true";
+const THREE: &str = "sleep 1000 | read line";
 
 /// The real children of the calling thread, including zombies.
 fn children() -> Vec<String> {
@@ -28,7 +28,9 @@ fn field(process: &str, name: &str) -> Option<String> {
 /// Runs one test of this program in another process.
 fn test_command(program: &Path, test: &str) -> Command {
     let mut command = Command::new(program);
-    command.args(["--exact", &format!("real_processes::{test}"), "--nocapture"]).env("AS_CHILD", "1");
+    command
+        .args(["--exact", &format!("real_processes::{test}"), "--nocapture"])
+        .env("AS_CHILD", "1");
     command
 }
 
@@ -66,7 +68,8 @@ fn processes_die_with_a_killed_simulator() {
         eprintln!("{}", children().join(" "));
         return std::io::stdin().read_exact(&mut [0]).unwrap();
     }
-    let mut command = test_command(&std::env::current_exe().unwrap(), "processes_die_with_a_killed_simulator");
+    let mut command =
+        test_command(&std::env::current_exe().unwrap(), "processes_die_with_a_killed_simulator");
     command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped());
     let mut simulator = command.spawn().unwrap();
     let stubs = BufReader::new(simulator.stderr.take().unwrap()).lines().next().unwrap().unwrap();
@@ -87,7 +90,9 @@ fn the_death_of_a_stub_is_noticed() {
     processes.run().unwrap();
     let kill = format!("kill -9 {}", children().join(" "));
     assert!(Command::new("sh").args(["-c", &kill]).status().unwrap().success());
-    let (End::Host(error), _) = finish(&mut processes) else { panic!("the program has no part in it") };
+    let (End::Host(error), _) = finish(&mut processes) else {
+        panic!("the program has no part in it")
+    };
     assert!(error.to_string().contains("has died (signal: 9"), "{error}");
 }
 

@@ -43,4 +43,4 @@ pub use fork::{fix_addresses, fork, try_to_fix_addresses};
 pub use mirrors::import;
 pub use panics::Panic;
 pub use process::{Ended, Process, fault, last_published, new_files, publish};
-pub use traps::simulates_direct_calls;
+pub use traps::{simulates_direct_calls, trap_counter};

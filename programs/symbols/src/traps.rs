@@ -160,6 +160,12 @@ fn report_counter(reports: bool) -> Result<()> {
     Ok(())
 }
 
+/// Lets `RDTSC` trap in the calling thread, as it does in executables. In a virtual machine, a switch between two
+/// processes takes three times as long if they differ in that. The thread's own next `RDTSC` undoes it.
+pub fn trap_counter() {
+    let _ = turn_on();
+}
+
 /// Lets `RDTSC` work again until the next node runs. New threads and processes inherit the setting, and the
 /// loader of a new program would die of it.
 pub(crate) fn release_counter() {

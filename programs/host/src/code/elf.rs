@@ -124,15 +124,17 @@ impl Elf {
         let [size, count, names]: [u16; 3] = self.content.get(58)?;
         let header = |index: u16| {
             let at = table.checked_add(u64::from(index) * u64::from(size))?;
-            let (name, _, [_, address, offset, size]): (u32, u32, [u64; 4]) = self.content.get(at)?;
+            let (name, _, [_, address, offset, size]): (u32, u32, [u64; 4]) =
+                self.content.get(at)?;
             Some(Section { name, address, offset, size })
         };
         let names = self.read(&header(names)?)?;
-        let is_meant = |it: &Section| name_at(&names, it.name).is_some_and(|name| name.ends_with(ending));
+        let is_meant =
+            |it: &Section| name_at(&names, it.name).is_some_and(|name| name.ends_with(ending));
         (0..count).filter_map(header).find(is_meant)
     }
 
-    fn read(&self, section: &Section) -> Option<Vec<u8>> {
+    pub(crate) fn read(&self, section: &Section) -> Option<Vec<u8>> {
         self.content.read(section.offset, section.size)
     }
 
@@ -146,13 +148,16 @@ impl Elf {
 
     /// The name of the symbol around an address.
     pub(crate) fn symbol_at(&self, address: u64) -> Option<String> {
-        [(b".symtab", b".strtab"), (b".dynsym", b".dynstr")].into_iter().find_map(|(symbols, names)| {
-            let symbols = self.read(&self.section(symbols)?)?;
-            let mut symbols = symbols.chunks_exact(24).map(<(u32, u32, u64, u64)>::decode);
-            let (name, ..) = symbols.find(|(_, _, start, size)| address.wrapping_sub(*start) < *size)?;
-            let names = self.read(&self.section(names)?)?;
-            Some(String::from_utf8_lossy(name_at(&names, name)?).into_owned())
-        })
+        [(b".symtab", b".strtab"), (b".dynsym", b".dynstr")].into_iter().find_map(
+            |(symbols, names)| {
+                let symbols = self.read(&self.section(symbols)?)?;
+                let mut symbols = symbols.chunks_exact(24).map(<(u32, u32, u64, u64)>::decode);
+                let (name, ..) =
+                    symbols.find(|(_, _, start, size)| address.wrapping_sub(*start) < *size)?;
+                let names = self.read(&self.section(names)?)?;
+                Some(String::from_utf8_lossy(name_at(&names, name)?).into_owned())
+            },
+        )
     }
 }
 

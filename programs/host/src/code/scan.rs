@@ -3,13 +3,15 @@
 //! Their bytes also occur inside other instructions, and in tables. So each function that has these bytes is
 //! decoded from its start, which `.eh_frame` or Go's table of functions gives.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::rc::Rc;
 
 use iced_x86::{Decoder, DecoderOptions, Mnemonic};
+use stormglass_kernel::calls::Value;
 
 use super::elf::{Content, Elf, Segment};
 use crate::real::occurrences;
@@ -23,23 +25,27 @@ pub(crate) const HLT: u8 = 0xf4;
 const CHUNK: u64 = 256 << 10;
 
 /// The positions of the opcodes in a file, in ascending order.
-pub(crate) fn opcodes(path: &Path) -> Arc<[u64]> {
+pub(crate) fn opcodes(path: &Path) -> Rc<[u64]> {
     type Version = (u64, u64, i64, i64);
-    static CACHE: Mutex<BTreeMap<Version, Arc<[u64]>>> = Mutex::new(BTreeMap::new());
-    let Ok(file) = path.metadata() else { return Arc::default() };
-    let mut cache = CACHE.lock().unwrap_or_else(PoisonError::into_inner);
-    let known = cache.entry((file.dev(), file.ino(), file.ctime(), file.ctime_nsec()));
-    let elf = || Content::open(path).and_then(Elf::parse);
-    known.or_insert_with(|| elf().map(|elf| scan(&elf)).unwrap_or_default().into()).clone()
+    // Without a lock, which a forked simulator could find taken.
+    thread_local!(static CACHE: RefCell<BTreeMap<Version, Rc<[u64]>>> = RefCell::default());
+    let Ok(file) = path.metadata() else { return Rc::default() };
+    let version = (file.dev(), file.ino(), file.ctime(), file.ctime_nsec());
+    let scan =
+        || Content::open(path).and_then(Elf::parse).map(|elf| scan(&elf)).unwrap_or_default();
+    CACHE.with_borrow_mut(|cache| cache.entry(version).or_insert_with(|| scan().into()).clone())
 }
 
 /// Like [`opcodes`], without the cache.
 pub(crate) fn scan(elf: &Elf) -> Vec<u64> {
     let code = elf.of_kind(libc::PT_LOAD).filter(|segment| segment.flags & libc::PF_X != 0);
-    let mut functions: Vec<Range<u64>> = code
-        .flat_map(|segment| candidates(elf, segment))
-        .filter_map(|address| unwound_function(elf, address).or_else(|| go_function(elf, address)))
-        .collect();
+    let listed = listed_functions(elf).unwrap_or_default();
+    let function = |address| {
+        let listed = || listed.iter().find(|function| function.contains(&address)).cloned();
+        unwound_function(elf, address).or_else(listed).or_else(|| go_function(elf, address))
+    };
+    let mut functions: Vec<Range<u64>> =
+        code.flat_map(|segment| candidates(elf, segment)).filter_map(function).collect();
     functions.sort_by_key(|function| function.start);
     functions.dedup();
     functions.into_iter().filter_map(|function| opcodes_in(elf, function)).flatten().collect()
@@ -105,6 +111,24 @@ fn unwound_function(elf: &Elf, address: u64) -> Option<Range<u64>> {
     Some(start..start.checked_add(length.into())?).filter(|function| function.contains(&address))
 }
 
+/// All functions in `.eh_frame`, if it has no sorted table. Static executables often lack that.
+fn listed_functions(elf: &Elf) -> Option<Vec<Range<u64>>> {
+    let is_sorted = elf.of_kind(libc::PT_GNU_EH_FRAME).next().is_some();
+    let section = elf.section(b".eh_frame").filter(|_| !is_sorted)?;
+    let (bytes, mut at, mut functions) = (elf.read(&section)?, 0, Vec::new());
+    while let Some(entry) = bytes.get(at..at + 16) {
+        let (size, common, start, length) = <(u32, u32, i32, u32)>::decode(entry);
+        // The others hold data that several functions have in common.
+        if size != 0 && common != 0 {
+            let start =
+                section.address.wrapping_add(at as u64 + 8).wrapping_add_signed(start.into());
+            functions.push(start..start.saturating_add(length.into()));
+        }
+        at += 4 + size as usize;
+    }
+    Some(functions)
+}
+
 /// The function around an address, by the table of a Go program.
 fn go_function(elf: &Elf, address: u64) -> Option<Range<u64>> {
     let table = elf.section(b".gopclntab")?.offset;
@@ -113,7 +137,9 @@ fn go_function(elf: &Elf, address: u64) -> Option<Range<u64>> {
     let (entries, text) = match version {
         0xffff_fffb => (16, None),
         0xffff_fffa => (words[6], None),
-        0xffff_fff0 | 0xffff_fff1 if words[2] == 0 => (words[7], Some(elf.section(b".text")?.address)),
+        0xffff_fff0 | 0xffff_fff1 if words[2] == 0 => {
+            (words[7], Some(elf.section(b".text")?.address))
+        }
         0xffff_fff0 | 0xffff_fff1 => (words[7], Some(words[2])),
         _ => return None,
     };

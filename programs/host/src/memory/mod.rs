@@ -35,6 +35,10 @@ const MAPPINGS: Range<u64> = 1 << 32..VDSO - (1 << 30);
 /// The same for `MAP_32BIT`.
 const LOW_MAPPINGS: Range<u64> = 1 << 30..1 << 31;
 
+/// Number of system calls for which `CPUID` traps after a process has first generated code. Java asks it there,
+/// at its start. For longer it would cost too much: each call takes twice as long.
+const WATCHED_CALLS: u32 = 1000;
+
 /// The memory of one real process.
 pub(crate) struct Space {
     pub(crate) stub: Stub,
@@ -46,8 +50,8 @@ pub(crate) struct Space {
     pub(crate) loaded: Vec<PathBuf>,
     /// The stack pointer of the thread that makes a call.
     pub(crate) stack_pointer: u64,
-    /// The process has code that was not scanned.
-    has_unknown_code: bool,
+    /// Once it has code that was not scanned: the number of further calls during which `CPUID` traps.
+    watched_calls: Option<u32>,
 }
 
 /// The pages from an address on, if it is aligned and they are all usable.
@@ -62,22 +66,14 @@ fn pages(address: u64, length: u64) -> Result<Range<u64>, Errno> {
 impl Space {
     pub(crate) fn new(stub: Stub) -> Space {
         let (fetched, regions, loaded) = Default::default();
-        Space {
-            stub,
-            fetched,
-            regions,
-            heap: 0..0,
-            loaded,
-            stack_pointer: 0,
-            has_unknown_code: false,
-        }
+        Space { stub, fetched, regions, heap: 0..0, loaded, stack_pointer: 0, watched_calls: None }
     }
 
     pub(crate) fn fork(&mut self) -> Result<Space, Error> {
         Ok(Space {
             regions: self.regions.clone(),
             heap: self.heap.clone(),
-            has_unknown_code: self.has_unknown_code,
+            watched_calls: self.watched_calls,
             ..Space::new(self.stub.fork()?)
         })
     }
@@ -169,13 +165,28 @@ impl Space {
         self.regions.insert(range, region);
     }
 
+    /// Only some processors can do this.
+    fn trap_cpuid(&mut self, traps: bool) {
+        const ARCH_SET_CPUID: u64 = 0x1012;
+        let _ = self.stub.try_call(Sysno::arch_prctl, [ARCH_SET_CPUID, (!traps).into()]);
+    }
+
+    /// Notes that the process makes a system call.
+    pub(crate) fn count_call(&mut self) {
+        if let Some(left @ 1..) = self.watched_calls {
+            self.watched_calls = Some(left - 1);
+            if left == 1 {
+                self.trap_cpuid(false);
+            }
+        }
+    }
+
     /// Lets those instructions in new code trap whose results depend on the host.
     fn replace_instructions(&mut self, range: &Range<u64>, region: &Region) {
-        const ARCH_SET_CPUID: u64 = 0x1012;
         let Some((path, base)) = &region.file else {
-            // Some processors can trap CPUID. That slows down all switches between processes.
-            if !std::mem::replace(&mut self.has_unknown_code, true) {
-                let _ = self.stub.try_call(Sysno::arch_prctl, [ARCH_SET_CPUID, 0]);
+            if self.watched_calls.is_none() {
+                self.watched_calls = Some(WATCHED_CALLS);
+                self.trap_cpuid(true);
             }
             return;
         };

@@ -13,6 +13,7 @@ int main(int count, char **arguments) {
     if (!strcmp(way, "fault")) *(volatile int *)8 = 0;
     if (!strcmp(way, "unknown")) syscall(SYS_lookup_dcookie, 0, 0, 0);
     if (!strcmp(way, "clone")) syscall(SYS_clone, CLONE_FILES | SIGCHLD, 0, 0, 0, 0);
+    if (!strcmp(way, "stand beside")) fork() ? stand_still() : (void)pause();
     if (!strcmp(way, "stand")) stand_still();
     if (!strcmp(way, "count")) count_for_ever();
     if (!strcmp(way, "clock")) for (time_t start = time(0); time(0) == start;) {}

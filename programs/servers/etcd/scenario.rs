@@ -1,4 +1,4 @@
-//! Three members of etcd are a linearizable store.
+//! Three members of etcd, and clients of their JSON gateway.
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::io;
@@ -11,8 +11,6 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
-use crate::support::{assert_found, assert_no_false_alarm, assert_repeats};
-
 const MEMBERS: u32 = 3;
 
 fn member(node: Node) -> Executable {
@@ -20,8 +18,18 @@ fn member(node: Node) -> Executable {
     let cluster: Vec<_> = node.all().map(|it| format!("{}={}", it.name(), url(it, 2380))).collect();
     Executable::new("etcd")
         .args(["--name", &node.name(), "--data-dir", "/tmp/etcd", "--enable-v2=false"])
-        .args(["--listen-client-urls", &url(node, 2379), "--advertise-client-urls", &url(node, 2379)])
-        .args(["--listen-peer-urls", &url(node, 2380), "--initial-advertise-peer-urls", &url(node, 2380)])
+        .args([
+            "--listen-client-urls",
+            &url(node, 2379),
+            "--advertise-client-urls",
+            &url(node, 2379),
+        ])
+        .args([
+            "--listen-peer-urls",
+            &url(node, 2380),
+            "--initial-advertise-peer-urls",
+            &url(node, 2380),
+        ])
         .args(["--initial-cluster", &cluster.join(",")])
         .ready_after("ready to serve client requests")
 }
@@ -47,8 +55,7 @@ fn encode(number: u64) -> String {
     format!("{number:020}")
 }
 
-/// A member answers a `serializable` read from its own state, which may be stale.
-async fn ask(request: StoreRequest, serializable: bool) -> StoreAnswer {
+async fn ask(request: StoreRequest) -> StoreAnswer {
     let mut member = RandomState::new().hash_one(()) as u32 % MEMBERS;
     loop {
         match request {
@@ -58,7 +65,7 @@ async fn ask(request: StoreRequest, serializable: bool) -> StoreAnswer {
                 return answer.map_or(StoreAnswer::Unknown, |_| StoreAnswer::Written);
             }
             StoreRequest::Read { key } => {
-                let body = json!({ "key": encode(key), "serializable": serializable });
+                let body = json!({ "key": encode(key) });
                 if let Some(answer) = post(member, "range", body).await {
                     let value = answer["kvs"][0]["value"].as_str();
                     return StoreAnswer::Value(value.map(|it| it.parse().expect("it is a number")));
@@ -70,16 +77,6 @@ async fn ask(request: StoreRequest, serializable: bool) -> StoreAnswer {
     }
 }
 
-fn etcd(serializable: bool) -> Programs<StoreRequest, StoreAnswer, Store> {
-    Programs::executables("etcd", MEMBERS, member).store(20, move |request| ask(request, serializable))
-}
-
-#[test]
-fn runs_repeat() {
-    assert_repeats(&etcd(false), 4);
-}
-
-#[test]
-fn is_linearizable() {
-    assert_no_false_alarm(&etcd(false), 6);
+pub fn etcd() -> Programs<StoreRequest, StoreAnswer, Store> {
+    Programs::executables("etcd", MEMBERS, member).store(20, ask)
 }
