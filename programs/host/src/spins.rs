@@ -5,6 +5,7 @@
 //! them. That state does not depend on the timer. Any other thread continues as if nothing had happened.
 
 use iced_x86::{Instruction, Mnemonic, OpKind, Register};
+use libc::{SIGTRAP, SIGVTALRM, TRAP_TRACE};
 use stormglass_kernel::calls::Memory;
 
 use crate::Error;
@@ -90,7 +91,9 @@ fn step(space: &mut Space, registers: &mut Registers) -> Result<Option<Trap>, Er
     registers.general[FLAGS] |= SINGLE_STEP;
     let trap = space.run(registers)?;
     registers.general[FLAGS] &= !SINGLE_STEP;
-    Ok(Some(trap).filter(|trap| (trap.signal, trap.code) != (libc::SIGTRAP, libc::TRAP_TRACE)))
+    // After `POPF`, only the timer may stop the thread.
+    let is_step = matches!((trap.signal, trap.code), (SIGTRAP, TRAP_TRACE) | (SIGVTALRM, _));
+    Ok((!is_step).then_some(trap))
 }
 
 fn state(instruction: &Instruction, space: &mut Space, registers: &Registers) -> State {

@@ -28,7 +28,7 @@ fn addresses_random_numbers_and_the_processor_depend_only_on_the_seed() {
             "carry 1, high bits 0, core 0",
             "Stormglass simulated processor, number 0, RDRAND 0",
             "constant a20fa20f",
-            "2000 million ticks, time 1800000001",
+            "1000 million ticks, time 1800000001",
         ];
         assert_eq!(Vec::from_iter(first.lines().skip(2)), fixed);
     }

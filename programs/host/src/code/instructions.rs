@@ -33,7 +33,7 @@ pub(crate) fn reads_clock(instruction: &Instruction) -> bool {
     matches!(instruction.mnemonic(), Mnemonic::Rdtsc | Mnemonic::Rdtscp)
 }
 
-/// The time stamp counter of a node. It counts at 2 GHz, and no two readings are equal.
+/// The time stamp counter of a node. It counts nanoseconds, and no two readings are equal.
 #[derive(Default)]
 pub(crate) struct Counter(u64);
 
@@ -52,7 +52,7 @@ pub(crate) fn emulate(
         }
         mnemonic @ (Mnemonic::Rdtsc | Mnemonic::Rdtscp) => {
             let [monotonic, _] = kernel.clocks();
-            counter.0 = (2 * monotonic.as_nanos() as u64).max(counter.0 + 1);
+            counter.0 = (monotonic.as_nanos() as u64).max(counter.0 + 1);
             (general[RAX], general[RDX]) = (counter.0 & 0xffff_ffff, counter.0 >> 32);
             if mnemonic == Mnemonic::Rdtscp {
                 general[RCX] = 0;
