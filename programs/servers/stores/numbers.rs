@@ -1,0 +1,93 @@
+//! A server that keeps numbers, its clients, and its promise.
+//!
+//! A client sends one line: a number to keep, or nothing. The server answers with one line: that number, or all
+//! numbers. If its store fails, it closes the connection.
+
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::TcpListener;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use stormglass_machine::Kind;
+use stormglass_process::{Executable, Programs};
+use stormglass_simulator::ensure;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+
+pub const PORT: u16 = 7000;
+pub const KEPT: &str = "a kept number stays";
+/// The data beside each number, so that writes span sectors and pages.
+pub const FILLING: &[u8] = &[b'x'; 1500];
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
+pub enum Request {
+    Keep(u64),
+    Read,
+}
+
+pub type Numbers = Programs<Request, Option<Vec<u64>>>;
+
+/// An embedded store. It panics if it cannot continue.
+pub trait Store {
+    /// Returns true once the number is durable.
+    fn keep(&mut self, number: u64) -> bool;
+    fn read(&mut self) -> Option<Vec<u64>>;
+}
+
+/// The server as a function.
+pub fn server<S: Store>(open: impl Fn() -> S + Send + Sync + 'static) -> Executable {
+    Executable::from_fn(move || {
+        let mut store = open();
+        for stream in TcpListener::bind(("0.0.0.0", PORT)).unwrap().incoming().flatten() {
+            let mut line = String::new();
+            stream.set_read_timeout(Some(Duration::from_millis(200))).unwrap();
+            if BufReader::new(&stream).read_line(&mut line).is_err() || !line.ends_with('\n') {
+                continue;
+            }
+            let numbers = match line.trim().parse() {
+                Ok(number) => store.keep(number).then(|| vec![number]),
+                Err(_) => store.read(),
+            };
+            if let Some(numbers) = numbers {
+                let _ = (&stream).write_all(format!("{numbers:?}\n").as_bytes());
+            }
+        }
+    })
+}
+
+async fn ask(request: Request) -> Option<Vec<u64>> {
+    let line =
+        if let Request::Keep(number) = request { format!("{number}\n") } else { "\n".into() };
+    let asking = async {
+        let (mut stream, mut answer) =
+            (TcpStream::connect(("node-0", PORT)).await.ok()?, String::new());
+        stream.write_all(line.as_bytes()).await.ok()?;
+        stream.read_to_string(&mut answer).await.ok()?;
+        serde_json::from_str(&answer).ok()
+    };
+    tokio::time::timeout(Duration::from_secs(1), asking).await.ok()?
+}
+
+/// One server and two clients.
+pub fn numbers(name: &'static str, server: Executable) -> Numbers {
+    Programs::executables(name, 1, move |_| server.clone().ready_at(PORT))
+        .clients(2, ask)
+        .ask_numbered(
+            40,
+            |nth, rng| if rng.below(4) == 0 { Request::Read } else { Request::Keep(nth) },
+        )
+        .always(KEPT, |world, _| {
+            let calls = world.history().calls();
+            let lost = calls.iter().find_map(|read| {
+                let (Request::Read, Some(Some(numbers))) = (&read.operation, read.result()) else {
+                    return None;
+                };
+                calls.iter().find(|kept| {
+                    matches!(kept.operation, Request::Keep(number) if !numbers.contains(&number))
+                        && matches!(kept.result(), Some(Some(_)))
+                        && kept.precedes(read)
+                })
+            });
+            ensure(lost.is_none(), || format!("{lost:?}"))
+        })
+}
