@@ -16,10 +16,19 @@ const DISK_ERROR: &str = "caused by a disk error";
 const LAST_LINES: [usize; 2] = [3, 8];
 
 /// Names of `ENOSPC` in the messages of Rust, of the C library and of SQLite, in lower case.
-const FULL_DISK: &[&str] =
-    &["no space left", "os error 28)", "storagefull", "enospc", "disk is full", "diskfull"];
+const FULL_DISK: &[&str] = &[
+    "no space left",
+    "os error 28)",
+    "storagefull",
+    "enospc",
+    "disk is full",
+    "diskfull",
+    SQLITE_IO,
+];
 /// The same for `EIO`.
-const FAILED_SYNC: &[&str] = &["input/output error", "os error 5)", "disk i/o error"];
+const FAILED_SYNC: &[&str] = &["input/output error", "os error 5)", SQLITE_IO];
+/// SQLite also reports a full disk in this way, if it cannot extend its shared memory.
+const SQLITE_IO: &str = "disk i/o error";
 
 /// Parts of the messages with which a thread or a task passes on the panic of another one.
 const PASSED_ON: [&str; 7] = [
