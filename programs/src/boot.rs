@@ -1,5 +1,6 @@
 //! All that a node needs to start, from its scenario.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,6 +18,8 @@ pub(crate) struct Common {
     pub(crate) classifiers: Vec<(u16, Classifier)>,
     pub(crate) rules: Rules,
     pub(crate) crash_model: CrashModel,
+    /// The folders whose files may be damaged, each with its node.
+    pub(crate) damaged: Vec<(NodeId, PathBuf)>,
     pub(crate) shows_calls: bool,
     pub(crate) loaded: Arc<Loaded>,
 }

@@ -26,6 +26,7 @@
 mod boot;
 mod cache;
 mod checkers;
+mod damage;
 mod desk;
 mod driver;
 mod executable;

@@ -19,6 +19,7 @@ use stormglass_simulator::LoggedRequest;
 use stormglass_symbols::{Process, publish};
 
 use crate::boot::Boot;
+use crate::damage::damage;
 use crate::desk::Desk;
 use crate::driver::{Duty, OnDuty};
 use crate::node::Tunables;
@@ -405,7 +406,12 @@ where
         }
         let is_first = matches!(input, Input::Start);
         let taken = match input {
-            Input::Start => self.boot.rewrite_files(kernel).map_err(|message| ("start", message)),
+            Input::Start => {
+                let damaged =
+                    self.boot.common.damaged.iter().filter(|(node, _)| *node == self.boot.node);
+                damaged.for_each(|(_, folder)| damage(kernel, folder, env));
+                self.boot.rewrite_files(kernel).map_err(|message| ("start", message))
+            }
             Input::Timer(Wake) => {
                 self.armed = None;
                 Ok(())

@@ -403,6 +403,14 @@ where
         self
     }
 
+    /// Lets faults damage the files in a folder of a node before each start: a flipped bit, a file that is cut
+    /// off, or an empty folder. Call it for as many nodes as the service can lose. A relative path begins at `/`.
+    #[must_use]
+    pub fn damage_files(mut self, node: NodeId, folder: impl Into<std::path::PathBuf>) -> Self {
+        self.servers.common.damaged.push((node, folder.into()));
+        self
+    }
+
     /// Fails the run if a program panics or exits because of `ENOSPC` or `EIO`. By default that is only counted.
     #[must_use]
     pub fn must_survive_disk_errors(mut self) -> Self {

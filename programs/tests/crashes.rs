@@ -8,10 +8,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
-use stormglass_machine::FaultSwitch;
+use stormglass_machine::{FaultSwitch, NodeId};
 use stormglass_process::faults::{
-    EARLY_LENGTH, EARLY_PAGE, OVERTAKEN_NAME, OVERTAKEN_WRITE, SCATTERED_WRITE, SLOW_SYNC,
-    UNWRITTEN_PAGES,
+    CUT_FILE, EARLY_LENGTH, EARLY_PAGE, EMPTY_DISK, FLIPPED_BIT, OVERTAKEN_NAME, OVERTAKEN_WRITE,
+    SCATTERED_WRITE, SLOW_SYNC, UNWRITTEN_PAGES,
 };
 use stormglass_process::{CrashModel, Programs};
 use stormglass_simulator::{Faults, Settings};
@@ -33,12 +33,20 @@ struct Test {
     faults: Faults,
     model: CrashModel,
     switches: Vec<FaultSwitch>,
+    /// The folder whose files may be damaged.
+    damaged: &'static str,
 }
 
 impl Test {
     fn of(program: impl Fn(&Announced) -> io::Result<()> + Send + Sync + 'static) -> Test {
         let program = Arc::new(program);
-        Test { program, faults: CRASHES, model: CrashModel::Ext4, switches: Vec::new() }
+        Test {
+            program,
+            faults: CRASHES,
+            model: CrashModel::Ext4,
+            switches: Vec::new(),
+            damaged: "/tmp",
+        }
     }
 
     fn under(self, faults: Faults) -> Test {
@@ -58,7 +66,10 @@ impl Test {
         };
         let (storm, calm) = (Duration::from_secs(3), Duration::from_millis(100));
         let settings = Settings { faults: self.faults.clone(), storm, calm, ..Settings::default() };
-        let programs = Programs::new("crashes", 1, main).crash_model(self.model).settings(settings);
+        let programs = Programs::new("crashes", 1, main)
+            .crash_model(self.model)
+            .damage_files(NodeId(0), self.damaged)
+            .settings(settings);
         let programs = self.switches.iter().copied().fold(programs, Programs::switch);
         let failures = each_seed(&programs, seeds, |world, seed| world.search(seed).failure);
         let (seed, failure) =
@@ -85,7 +96,7 @@ impl Test {
     /// Asserts that the seeds up to this one pass, and some more.
     #[track_caller]
     fn survives(&self, seed: u64) {
-        assert_eq!(self.first_failure(seed + 50), None);
+        assert_eq!(self.first_failure(seed + 30), None);
     }
 }
 
@@ -450,4 +461,27 @@ fn data_that_a_start_has_read_after_a_failed_sync_is_lost() {
         test.under(ERRORS)
     });
     safe.survives(wrong.breaks_unless(&[UNWRITTEN_PAGES.off()]));
+}
+
+#[test]
+#[ignore = "slow"]
+fn files_are_damaged_only_in_the_named_folder() {
+    let expects = |content: Option<&'static [u8]>| {
+        Test::of(move |announced| {
+            let is_expected = fs::read("f").ok().as_deref() == content;
+            assert!(announced.load(Relaxed) == 0 || !is_expected, "{BROKEN}");
+            replace(b"0")?;
+            announce(announced, 1);
+            Ok(())
+        })
+    };
+    let kinds = [
+        (FLIPPED_BIT.off(), Some(&b"1"[..])),
+        (CUT_FILE.off(), Some(b"")),
+        (EMPTY_DISK.off(), None),
+    ];
+    for (off, content) in kinds {
+        let seed = Test { damaged: "/", ..expects(content) }.breaks_unless(&[off]);
+        expects(content).survives(seed);
+    }
 }

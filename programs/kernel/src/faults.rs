@@ -56,6 +56,18 @@ pub const UNWRITTEN_PAGES: FaultFamily =
     FaultFamily::new("the data of a failed sync is still unwritten after a restart", [])
         .at_most_one_in(1);
 
+/// A node starts with a flipped bit in a file. Only in the folders of `Programs::damage_files`.
+pub const FLIPPED_BIT: FaultFamily<2> =
+    FaultFamily::new("a bit is flipped in file {}, at {} in 10,000", [0..=255, 0..=9_999])
+        .at_most_one_in(1);
+
+/// Like [`FLIPPED_BIT`], for a file that has lost its end.
+pub const CUT_FILE: FaultFamily<2> =
+    FaultFamily::new("file {} is cut off, at {} in 10,000", [0..=255, 0..=9_999]).at_most_one_in(1);
+
+/// Like [`FLIPPED_BIT`], for the loss of all files in the folder.
+pub const EMPTY_DISK: FaultFamily = FaultFamily::new("the files are gone", []);
+
 /// For 500 ms, calls that need more space fail with `ENOSPC`. Off by default if `Faults::full_disk` is off.
 pub const FULL_DISK: FaultFamily = FaultFamily::new("the disk fills up", []);
 
