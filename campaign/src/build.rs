@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 /// On Linux the very file that is running, even if another one has been built in its place since.
 pub(crate) fn this_program() -> io::Result<PathBuf> {
@@ -11,8 +11,24 @@ pub(crate) fn this_program() -> io::Result<PathBuf> {
     if running.exists() { Ok(running.to_owned()) } else { std::env::current_exe() }
 }
 
-/// The length and the checksum of the running program, or `unknown` if it cannot be read.
+/// The digest of a program that has read its scenarios from files.
+static EXTENDED: Mutex<Option<&'static str>> = Mutex::new(None);
+
+/// The length and the checksum of the running program, or `unknown` if it cannot be read. The checksum of the
+/// manifests that it has read follows.
 pub fn build_digest() -> &'static str {
+    EXTENDED.lock().unwrap_or_else(PoisonError::into_inner).unwrap_or_else(program_digest)
+}
+
+/// Counts the files that define scenarios to the build, so that checkpoints, parts and workers of other
+/// versions of them are not mixed.
+#[doc(hidden)]
+pub fn extend_build(content: &[u8]) {
+    let digest = format!("{}-{:08x}", program_digest(), crc32fast::hash(content));
+    *EXTENDED.lock().unwrap_or_else(PoisonError::into_inner) = Some(digest.leak());
+}
+
+fn program_digest() -> &'static str {
     static DIGEST: OnceLock<String> = OnceLock::new();
     DIGEST.get_or_init(|| digest().unwrap_or_else(|_| "unknown".to_owned()))
 }

@@ -82,7 +82,7 @@ mod registry;
 mod exhaustive;
 mod parts;
 
-pub use build::build_digest;
+pub use build::{build_digest, extend_build};
 pub use check::check;
 pub use clock::Stopwatch;
 pub use exhaustive::{Certificate, Counterexample, ExhaustError, SmallWorld};

@@ -21,7 +21,9 @@
 //!   file, it replaces only a file of the same kind.
 //! * A command continues its work after the reader of its standard output has closed the pipe.
 //! * Commands reach scenarios through the [`Registry`] only. The exception is `prove` (feature
-//!   `scenarios`), which builds clusters of the fabric.
+//!   `scenarios`), which builds clusters of the fabric. If a command names manifests, their
+//!   scenarios replace the registry (feature `manifests`).
+//! * The commands in a log's manifest run only with `--trust-log`.
 
 #![forbid(unsafe_code)]
 
@@ -31,6 +33,7 @@ mod exit;
 mod form;
 mod interrupt;
 mod log;
+mod manifests;
 mod pattern;
 mod problem;
 mod project;
@@ -48,6 +51,7 @@ use stormglass_campaign::{Registry, quoted};
 
 use crate::arguments::Arguments;
 use crate::exit::Exit;
+use crate::manifests::Manifests;
 use crate::problem::Problem;
 use crate::screen::Screen;
 use crate::session::Session;
@@ -64,7 +68,8 @@ pub fn main(registry: &Registry) -> ExitCode {
         INTERRUPT.heed();
     }
     signals::listen(&INTERRUPT);
-    if stormglass_campaign::serve(registry) {
+    let manifests = stormglass_campaign::is_worker().then(manifests_of_parent).flatten();
+    if stormglass_campaign::serve(manifests.as_ref().map_or(registry, |read| &read.registry)) {
         return ExitCode::SUCCESS;
     }
     let out = std::io::stdout();
@@ -78,6 +83,12 @@ pub fn main(registry: &Registry) -> ExitCode {
     };
     let code = run_at_width(registry, std::env::args_os(), terminal, width());
     signals::exit(&INTERRUPT, code)
+}
+
+/// The manifests of a worker process, which has the arguments of its parent.
+fn manifests_of_parent() -> Option<Manifests> {
+    let Arguments { command, .. } = Arguments::read(&Vec::from_iter(std::env::args_os())).ok()?;
+    Manifests::of(&command).ok()?
 }
 
 /// True if a terminal with these variables has colours, and the user wants them.
@@ -140,9 +151,23 @@ pub fn run_at_width(
         Err(misuse) => Err(Problem::from(misuse)),
         Ok(Arguments { command, json }) => {
             let (program, line) = (program(arguments.first()), &arguments[1..]);
-            let mut session =
-                Session { registry, program, line, screen, json, width, progress, interrupt };
-            let exit = commands::execute(&mut session, command);
+            let (manifests, problem) = match Manifests::of(&command) {
+                Ok(manifests) => (manifests.map(|read| &*Box::leak(Box::new(read))), None),
+                Err(problem) => (None, Some(problem)),
+            };
+            let registry = manifests.map_or(registry, |read| &read.registry);
+            let mut session = Session {
+                registry,
+                manifests,
+                program,
+                line,
+                screen,
+                json,
+                width,
+                progress,
+                interrupt,
+            };
+            let exit = problem.map_or_else(|| commands::execute(&mut session, command), Err);
             screen = session.screen;
             exit
         }

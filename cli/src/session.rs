@@ -9,6 +9,7 @@ use stormglass_campaign::{Entry, Registry, Runnable, Stopwatch, UnknownName};
 use crate::arguments::ALL;
 use crate::exit::Exit;
 use crate::interrupt::Interrupt;
+use crate::manifests::Manifests;
 use crate::pattern::{closest, distance, is_pattern};
 use crate::problem::Problem;
 use crate::screen::Screen;
@@ -16,6 +17,8 @@ use crate::screen::Screen;
 /// Context of a command.
 pub(crate) struct Session<'t> {
     pub(crate) registry: &'t Registry,
+    /// The manifests of the command, if it has any. The registry is then theirs.
+    pub(crate) manifests: Option<&'t Manifests>,
     /// Name of this program, for lines to paste.
     pub(crate) program: String,
     /// The arguments after that name.
@@ -128,8 +131,9 @@ impl<'t> Session<'t> {
         }
     }
 
-    /// The scenario of this name.
+    /// The scenario of this name, or of this manifest.
     pub(crate) fn scenario(&self, name: &str) -> Result<&'t Entry, Problem> {
+        let name = self.manifests.and_then(|read| read.name_of(name)).unwrap_or(name);
         self.registry.find(name).map_err(|unknown| self.unknown(unknown))
     }
 

@@ -101,7 +101,7 @@ impl PartFile {
         let Head { format, build } = serde_json::from_str(&text).map_err(invalid)?;
         if format != FORMAT || build != build_digest() {
             return Err(failed(format!(
-                "is of the build {build:.64}, and this program is {}; run all parts and the merge with copies of one program",
+                "is of the build {build:.64}, and this program is {}; run all parts and the merge with copies of one program, and with the same --manifest if they have one",
                 build_digest()
             )));
         }

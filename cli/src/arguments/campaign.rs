@@ -18,6 +18,7 @@ const NIGHTS: &str = "Nightly campaigns";
 Examples:
   stormglass campaign SCENARIO
   stormglass campaign SCENARIO --fail-fast
+  stormglass campaign stormglass.toml --seeds 100
   stormglass campaign all --seeds 100000 -j 4
   stormglass campaign SCENARIO --seeds 1000.. --fail-fast
   stormglass campaign SCENARIO OTHER 'NAME-*'
@@ -52,7 +53,7 @@ With --ledger, the exit code is 1 only if a failure is new, back or overdue, if 
 is worse, if seeds are missing, or if the canary was not found. With --part it is 0 once the part \
 is written, since `merge` gives the verdict.")]
 pub(crate) struct Campaign {
-    /// Names of scenarios, patterns such as 'NAME-*', or all.
+    /// Names of scenarios, patterns such as 'NAME-*', or all; or manifests.
     #[arg(required = true, value_name = "SCENARIO")]
     pub(crate) scenarios: Vec<String>,
     /// Seeds to run: 20 for the first twenty, 10..30 without its end, or 10.. with no end [default:

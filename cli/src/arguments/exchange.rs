@@ -25,6 +25,9 @@ pub(crate) struct Merge {
     /// Files that campaign --part has written, or folders with them.
     #[arg(required = true, value_name = "PART")]
     pub(crate) parts: Vec<PathBuf>,
+    /// Manifest with which the parts were run; repeat it for each.
+    #[arg(long, value_name = "FILE.toml")]
+    pub(crate) manifest: Vec<PathBuf>,
     #[command(flatten)]
     pub(crate) reporting: Reporting,
 }
@@ -35,6 +38,7 @@ pub(crate) struct Merge {
 Examples:
   stormglass worker --exchange /shared/exchange
   stormglass worker --exchange nats://HOST --stay
+  stormglass worker --exchange /shared/exchange --manifest stormglass.toml
 
 A worker takes only the work of its own build: start a copy of the program that runs the campaign. \
 After Ctrl-C or SIGTERM it delivers the seeds that it has run. The login for NATS is in the \
@@ -52,6 +56,9 @@ pub(crate) struct Worker {
     /// Wait for further campaigns, without a time limit.
     #[arg(long, conflicts_with = "idle")]
     pub(crate) stay: bool,
+    /// Work for the campaigns of this manifest; repeat it for each. It must equal that of the campaign.
+    #[arg(long, value_name = "FILE.toml")]
+    pub(crate) manifest: Vec<PathBuf>,
 }
 
 /// Show the campaigns on an exchange: seeds, failures and workers.

@@ -2,6 +2,7 @@
 
 mod campaign;
 mod exchange;
+mod executables;
 mod exhaust;
 mod history;
 mod incident;
@@ -17,6 +18,7 @@ use stormglass_campaign::SHRINK_ATTEMPTS;
 
 pub(crate) use campaign::{Campaign, Reporting};
 pub(crate) use exchange::{Fraction, Merge, Status, Worker};
+pub(crate) use executables::{Files, LogManifest};
 pub(crate) use exhaust::Exhaust;
 pub(crate) use history::{History, Model};
 pub(crate) use incident::Incident;
@@ -51,6 +53,7 @@ First steps:
   stormglass list
   stormglass campaign all --seeds 1000
   stormglass new NAME
+  stormglass new NAME --executables
   stormglass help COMMAND";
 
 /// The subcommands by task, in the order of the help.
@@ -58,7 +61,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
     ("Start", &["new", "list"]),
     ("Search", &["campaign", "run", "exhaust", "prove"]),
     ("Many machines", &["merge", "worker", "status"]),
-    ("Logs", &["replay", "story", "explain", "walk", "shrink", "convert", "corpus"]),
+    ("Logs", &["replay", "story", "explain", "walk", "files", "shrink", "convert", "corpus"]),
     ("Real systems", &["history", "incident"]),
     ("Test the tests", &["planted", "mutants"]),
 ];
@@ -114,6 +117,7 @@ pub(crate) enum Command {
     Story(Story),
     Explain(Explain),
     Walk(Walk),
+    Files(Files),
     Shrink(Shrink),
     #[command(hide = true)]
     Shrinking(Shrinking),
@@ -125,14 +129,15 @@ pub(crate) enum Command {
     Prove(Prove),
 }
 
-/// Create a Cargo project with a machine, a test and a CI workflow.
+/// Create a Cargo project with a test, or an example without Rust.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   stormglass new rumours
   stormglass new rumours --path ../stormglass
+  stormglass new counter --executables
 
-The project runs its scenarios in two ways: by `cargo test`, and by a command of its own, `cargo \
+The Cargo project has a machine, a test and a CI workflow. It runs its scenarios in two ways: by `cargo test`, and by a command of its own, `cargo \
 run --example simulate`, which has the subcommands of this one.")]
 pub(crate) struct New {
     /// Name of the package and of its folder, which must not exist yet.
@@ -143,6 +148,9 @@ pub(crate) struct New {
     /// Depend on the git repository of stormglass at this URL.
     #[arg(long, value_name = "URL", conflicts_with = "path")]
     pub(crate) git: Option<String>,
+    /// Write a manifest and a Python service on Redis in place of a Cargo project.
+    #[arg(long, conflicts_with_all = ["path", "git"])]
+    pub(crate) executables: bool,
 }
 
 /// List scenarios, or the bugs that can be planted in them.
@@ -165,9 +173,10 @@ pub(crate) struct List {
 Examples:
   stormglass run SCENARIO --seed 7
   stormglass run SCENARIO --seed 7 --story
-  stormglass run SCENARIO --seed 7 --planted BUG --json")]
+  stormglass run SCENARIO --seed 7 --planted BUG --json
+  stormglass run stormglass.toml --seed 7 --calls")]
 pub(crate) struct Run {
-    /// Name of the scenario; `list` prints all.
+    /// Name of the scenario, or a manifest; `list` prints all names.
     pub(crate) scenario: String,
     /// Seed of the run.
     #[arg(long, value_name = "N", value_parser = parse_seed)]
@@ -181,6 +190,9 @@ pub(crate) struct Run {
     /// Print long values of the story in full.
     #[arg(long, requires = "story")]
     pub(crate) full: bool,
+    /// Print the system calls of executables, each with its time and node.
+    #[arg(long, conflicts_with = "story")]
+    pub(crate) calls: bool,
 }
 
 const DEFAULT_OUT: &str = "stormglass-logs";
@@ -306,6 +318,9 @@ pub(crate) struct Replay {
     /// Print long values of the story in full.
     #[arg(long, requires = "story", conflicts_with = "repair")]
     pub(crate) full: bool,
+    /// Print the system calls of executables, each with its time and node.
+    #[arg(long, conflicts_with_all = ["story", "repair", "bisect"])]
+    pub(crate) calls: bool,
     /// Search for a similar log that fails today, and write it.
     #[arg(long, conflicts_with = "bisect")]
     pub(crate) repair: bool,
@@ -319,6 +334,8 @@ pub(crate) struct Replay {
     /// Time that the search may take, such as 90s or 8h.
     #[arg(long = "for", value_name = "TIME", value_parser = parse_time, requires = "repair")]
     pub(crate) time_limit: Option<Duration>,
+    #[command(flatten)]
+    pub(crate) manifest: LogManifest,
 }
 
 const DEFAULT_TRIES: u64 = 10_000;
@@ -347,6 +364,8 @@ pub(crate) struct Story {
     /// Write only the diagram; - is standard output.
     #[arg(long, value_name = "FILE")]
     pub(crate) svg: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) manifest: LogManifest,
 }
 
 /// Explain why the run of a log fails.
@@ -367,6 +386,8 @@ Ctrl-C ends the command with what is known by then.")]
 pub(crate) struct Explain {
     /// Log to explain, .json or .bin.
     pub(crate) log: PathBuf,
+    #[command(flatten)]
+    pub(crate) manifest: LogManifest,
 }
 
 /// Walk through the run of a log step by step, back and forth.
@@ -381,6 +402,8 @@ r to run to it, h for all commands.")]
 pub(crate) struct Walk {
     /// Log of the run, .json or .bin.
     pub(crate) log: PathBuf,
+    #[command(flatten)]
+    pub(crate) manifest: LogManifest,
 }
 
 /// Shrink a log to fewer and simpler deviations that still fail.
@@ -419,6 +442,8 @@ pub(crate) struct Shrink {
     /// Number of events after which --prove ends a run [default: twice those of the log, plus 100].
     #[arg(long, value_name = "EVENTS", requires = "prove")]
     pub(crate) within: Option<u64>,
+    #[command(flatten)]
+    pub(crate) manifest: LogManifest,
 }
 
 /// Moved to `stormglass-bench`.
@@ -445,6 +470,8 @@ pub(crate) struct Convert {
     /// File to write; its extension selects the form.
     #[arg(value_name = "OUT")]
     pub(crate) to: PathBuf,
+    #[command(flatten)]
+    pub(crate) manifest: LogManifest,
 }
 
 /// Replay all logs below a folder; each must be exact.
@@ -457,4 +484,7 @@ pub(crate) struct Corpus {
     /// Folder with the logs.
     #[arg(default_value = "corpus")]
     pub(crate) folder: PathBuf,
+    /// Manifest of the logs, if they are of executables.
+    #[arg(long, value_name = "FILE.toml")]
+    pub(crate) manifest: Vec<PathBuf>,
 }

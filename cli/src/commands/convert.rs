@@ -15,7 +15,7 @@ struct Converted<'r> {
 }
 
 pub(crate) fn convert(session: &mut Session, arguments: &Convert) -> Result<Exit, Problem> {
-    let Convert { from, to } = arguments;
+    let Convert { from, to, .. } = arguments;
     let log = Opened::open(session, from, false)?;
     check_name(to)?;
     log.scenario.convert(&log.raw, to)?;

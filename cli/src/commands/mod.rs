@@ -1,11 +1,13 @@
 //! One module per subcommand.
 
+mod calls;
 mod campaign;
 mod convert;
 mod corpus;
 mod exchange;
 mod exhaust;
 mod explain;
+mod files;
 mod history;
 mod incident;
 mod list;
@@ -32,6 +34,7 @@ pub(crate) fn execute(session: &mut Session, command: Command) -> Result<Exit, P
     match command {
         Command::New(arguments) => new::new(session, &arguments),
         Command::List(arguments) => list::list(session, &arguments),
+        Command::Run(arguments) if arguments.calls => calls::of_seed(session, &arguments),
         Command::Run(arguments) => run::run(session, &arguments),
         Command::Campaign(arguments) => campaign::campaign(session, &arguments),
         Command::Merge(arguments) => campaign::merge(session, &arguments),
@@ -40,11 +43,13 @@ pub(crate) fn execute(session: &mut Session, command: Command) -> Result<Exit, P
         Command::Planted(arguments) => planted::planted(session, &arguments),
         Command::Mutants(arguments) => mutants::mutants(session, &arguments),
         Command::Exhaust(arguments) => exhaust::exhaust(session, &arguments),
+        Command::Replay(arguments) if arguments.calls => calls::of_log(session, &arguments),
         Command::Replay(arguments) if arguments.repair => repair::repair(session, &arguments),
         Command::Replay(arguments) => replay::replay(session, &arguments),
         Command::Story(arguments) => story::story(session, &arguments),
         Command::Explain(arguments) => explain::explain(session, &arguments),
         Command::Walk(arguments) => walk::walk(session, &arguments, &mut std::io::stdin().lock()),
+        Command::Files(arguments) => files::files(session, &arguments),
         Command::Shrink(arguments) => shrink::shrink(session, &arguments),
         Command::Shrinking(arguments) => Err(shrinking::moved(&arguments)),
         Command::Convert(arguments) => convert::convert(session, &arguments),

@@ -8,6 +8,7 @@ use serde::Serialize;
 use self::origin::{DEPENDENCIES, Origin};
 use crate::arguments::New;
 use crate::exit::Exit;
+use crate::manifests;
 use crate::problem::Problem;
 use crate::session::{Session, folder};
 
@@ -27,15 +28,16 @@ const FILES: [(&str, &str); 7] = [
 #[derive(Serialize)]
 struct Created<'n> {
     folder: &'n str,
-    files: [&'n str; FILES.len()],
+    files: Vec<&'n str>,
 }
 
 pub(crate) fn new(session: &mut Session, arguments: &New) -> Result<Exit, Problem> {
-    let New { name, path, git } = arguments;
-    check_name(name)?;
-    if fs::symlink_metadata(name).is_ok() {
-        return Err(Problem::new(format!("{name}: exists already; choose another name")));
+    let New { name, path, git, executables } = arguments;
+    if *executables {
+        return new_executables(session, name);
     }
+    check_name(name)?;
+    check_free(name)?;
     let origin = match (path, git) {
         (Some(path), _) => Origin::checkout(path),
         (_, Some(url)) => Origin::git(url),
@@ -52,10 +54,7 @@ pub(crate) fn new(session: &mut Session, arguments: &New) -> Result<Exit, Proble
         }
         (file, text)
     });
-    create(name, &files).map_err(|error| {
-        Problem::file(Path::new(name), &error, "run the command in a folder that can be written to")
-    })?;
-    let created = Created { folder: name, files: FILES.map(|(file, _)| file) };
+    let created = create(name, &files)?;
     session.print(&created, || {
         let mut text = format!(
             "{name}: created; next:\n  cd {name}\n  cargo test\n  \
@@ -76,6 +75,28 @@ pub(crate) fn new(session: &mut Session, arguments: &New) -> Result<Exit, Proble
         text
     });
     Ok(Exit::Fine)
+}
+
+/// Writes an example of executables.
+fn new_executables(session: &mut Session, name: &str) -> Result<Exit, Problem> {
+    let files = manifests::example(name)?;
+    check_free(name)?;
+    let (created, program) = (create(name, &files)?, session.program.clone());
+    session.print(&created, || {
+        format!(
+            "{name}: created; it needs python3 and redis-server; next:\n  cd {name}\n  \
+             {program} campaign stormglass.toml --seeds 20 --fail-fast\n\
+             service.py has a bug, and its repair in a comment\n"
+        )
+    });
+    Ok(Exit::Fine)
+}
+
+fn check_free(name: &str) -> Result<(), Problem> {
+    match fs::symlink_metadata(name) {
+        Ok(_) => Err(Problem::new(format!("{name}: exists already; choose another name"))),
+        Err(_) => Ok(()),
+    }
 }
 
 /// Longest name that crates.io accepts.
@@ -106,8 +127,15 @@ fn check_name(name: &str) -> Result<(), Problem> {
     Err(Problem::new(format!("{name:?}: {problem}")))
 }
 
+fn create<'n>(name: &'n str, files: &[(&'n str, String)]) -> Result<Created<'n>, Problem> {
+    write(name, files).map_err(|error| {
+        Problem::file(Path::new(name), &error, "run the command in a folder that can be written to")
+    })?;
+    Ok(Created { folder: name, files: files.iter().map(|(file, _)| *file).collect() })
+}
+
 /// Writes all files into a temporary folder, which is renamed when it is complete.
-fn create(name: &str, files: &[(&str, String)]) -> std::io::Result<()> {
+fn write(name: &str, files: &[(&str, String)]) -> std::io::Result<()> {
     let temporary = tempfile::Builder::new().prefix(".stormglass-new-").tempdir_in(".")?;
     let project = temporary.path().join(name);
     for (file, text) in files {

@@ -6,6 +6,7 @@ use stormglass_replay::{Step, Timeline, write_line};
 
 use crate::arguments::Run;
 use crate::exit::Exit;
+use crate::manifests::is_manifest;
 use crate::problem::Problem;
 use crate::screen::lines;
 use crate::session::{Session, is_many};
@@ -57,6 +58,10 @@ fn text(run: &campaign::Run, arguments: &Run, program: &str) -> String {
         counted(*events, "event"),
     );
     if run.signature.is_some() && *seed < u64::MAX {
+        let scenario = match is_manifest(&arguments.scenario) {
+            true => campaign::quoted(arguments.scenario.as_ref()),
+            false => scenario.clone(),
+        };
         let mut more = String::new();
         if let Some(bug) = &arguments.planted {
             let _ = write!(more, " --planted {bug}");

@@ -18,6 +18,7 @@ mod hostile;
 mod interrupts;
 mod junit;
 mod logs;
+mod manifests;
 mod new;
 mod process;
 mod prove;

@@ -1,0 +1,97 @@
+//! The manifests that a command names, directly or through a log.
+
+use std::path::Path;
+
+use stormglass_campaign::Registry;
+
+use crate::arguments::{Command, LogManifest};
+use crate::problem::Problem;
+
+#[cfg_attr(
+    not(all(
+        feature = "manifests",
+        target_os = "linux",
+        target_arch = "x86_64",
+        target_env = "gnu"
+    )),
+    path = "manifests/unsupported.rs"
+)]
+mod supported;
+
+pub(crate) use supported::{Manifest, calls_of_log, calls_of_seed, copy_files, example};
+
+/// Manifests and their scenarios.
+pub(crate) struct Manifests {
+    pub(crate) registry: Registry,
+    /// Each with the argument that has named it.
+    pub(crate) all: Vec<(String, Manifest)>,
+}
+
+/// True if an argument is the path of a manifest, and not the name of a scenario.
+pub(crate) fn is_manifest(argument: &str) -> bool {
+    argument.ends_with(".toml")
+}
+
+impl Manifests {
+    /// Reads the manifests of a command, and prepares their scenarios. `None` if it has none.
+    pub(crate) fn of(command: &Command) -> Result<Option<Manifests>, Problem> {
+        let all = match command {
+            Command::Run(it) => named(std::slice::from_ref(&it.scenario)),
+            Command::Exhaust(it) => named(std::slice::from_ref(&it.scenario)),
+            Command::Campaign(it) => named(&it.scenarios),
+            Command::Merge(it) => open(&it.manifest),
+            Command::Worker(it) => open(&it.manifest),
+            Command::Corpus(it) => open(&it.manifest),
+            Command::Replay(it) => of_log(&it.log, &it.manifest),
+            Command::Explain(it) => of_log(&it.log, &it.manifest),
+            Command::Walk(it) => of_log(&it.log, &it.manifest),
+            Command::Shrink(it) => of_log(&it.log, &it.manifest),
+            Command::Convert(it) => of_log(&it.from, &it.manifest),
+            Command::Story(it) => of_log(&it.log, &it.manifest),
+            _ => return Ok(None),
+        };
+        let read = all.and_then(|all| match all.is_empty() {
+            true => Ok(None),
+            false => Ok(Some(Manifests { registry: supported::registry(&all)?, all })),
+        });
+        match command {
+            // The log has its story.
+            Command::Story(it) if it.manifest.manifest.is_none() && !it.manifest.trust_log => {
+                Ok(read.unwrap_or(None))
+            }
+            _ => read,
+        }
+    }
+
+    /// The name of the scenario of the manifest that this argument has named.
+    pub(crate) fn name_of(&self, argument: &str) -> Option<&str> {
+        self.all.iter().find(|(named, _)| named == argument).map(|(_, manifest)| manifest.name())
+    }
+}
+
+fn named(scenarios: &[String]) -> Result<Vec<(String, Manifest)>, Problem> {
+    match scenarios.iter().find(|name| !is_manifest(name)) {
+        None => open(scenarios),
+        Some(name) if scenarios.iter().any(|other| is_manifest(other)) => {
+            Err(Problem::new(format!(
+                "{name}: manifests and other scenarios need campaigns of their own; name only one kind"
+            )))
+        }
+        Some(_) => Ok(Vec::new()),
+    }
+}
+
+fn open(files: &[impl AsRef<Path>]) -> Result<Vec<(String, Manifest)>, Problem> {
+    let files = files.iter().map(AsRef::as_ref);
+    files.map(|file| Ok((file.display().to_string(), supported::open(file)?))).collect()
+}
+
+/// The manifest of a log, if it has one.
+pub(crate) fn of_log(log: &Path, choice: &LogManifest) -> Result<Vec<(String, Manifest)>, Problem> {
+    // The command reports a log that cannot be read, or finds it elsewhere.
+    let Ok(raw) = stormglass_replay::RawLog::open(log) else {
+        return open(choice.manifest.as_slice());
+    };
+    let manifest = supported::of_log(&raw, choice)?;
+    Ok(Vec::from_iter(manifest.map(|manifest| (log.display().to_string(), manifest))))
+}

@@ -1,0 +1,76 @@
+//! Manifests on x86-64 Linux.
+
+use std::path::{Path, PathBuf};
+
+use stormglass_campaign::Registry;
+pub(crate) use stormglass_manifest::Manifest;
+use stormglass_manifest::{Error, Source};
+use stormglass_replay::RawLog;
+
+use crate::arguments::{Files, LogManifest};
+use crate::problem::Problem;
+
+/// Keeps the lines of a node's output apart.
+impl From<Error> for Problem {
+    fn from(error: Error) -> Problem {
+        Problem::new(Vec::from_iter(error.to_string().lines().map(str::trim)).join(" | "))
+    }
+}
+
+pub(super) fn open(file: &Path) -> Result<Manifest, Problem> {
+    Ok(Manifest::open(file)?)
+}
+
+pub(super) fn of_log(log: &RawLog, choice: &LogManifest) -> Result<Option<Manifest>, Problem> {
+    let source = match &choice.manifest {
+        Some(file) => Source::File(file),
+        None if choice.trust_log => Source::Log(Path::new(".")),
+        None => Source::Folder(Path::new("")),
+    };
+    Ok(Manifest::of_log(log, source)?)
+}
+
+/// Prepares the scenarios, and counts their manifests to the build.
+pub(super) fn registry(all: &[(String, Manifest)]) -> Result<Registry, Problem> {
+    let (mut registry, mut fingerprints) = (Registry::new(), Vec::new());
+    for (file, manifest) in all {
+        let name = manifest.name();
+        if registry.entries().iter().any(|entry| entry.name == name) {
+            let problem = format!("{file}: another manifest is called {name:?}, too; rename one");
+            return Err(Problem::new(problem));
+        }
+        registry = registry.with_list(vec![manifest.listed()?]);
+        fingerprints.push(manifest.fingerprint());
+    }
+    fingerprints.sort();
+    stormglass_campaign::extend_build(fingerprints.concat().as_bytes());
+    Ok(registry)
+}
+
+pub(crate) fn example(name: &str) -> Result<Vec<(&'static str, String)>, Problem> {
+    Ok(stormglass_manifest::example(name)?)
+}
+
+pub(crate) fn copy_files(
+    manifest: &Manifest,
+    log: &RawLog,
+    Files { node, step, into, .. }: &Files,
+) -> Result<Vec<PathBuf>, Problem> {
+    Ok(manifest.copy_files(log, node, *step, into)?)
+}
+
+pub(crate) fn calls_of_seed(
+    manifest: &Manifest,
+    seed: u64,
+    print: &mut dyn FnMut(&str),
+) -> Result<(), Problem> {
+    Ok(manifest.calls_of_seed(seed, print)?)
+}
+
+pub(crate) fn calls_of_log(
+    manifest: &Manifest,
+    log: &RawLog,
+    print: &mut dyn FnMut(&str),
+) -> Result<(), Problem> {
+    Ok(manifest.calls_of_log(log, print)?)
+}

@@ -1,0 +1,71 @@
+//! The errors of a build that cannot run executables.
+
+use std::path::{Path, PathBuf};
+
+use stormglass_campaign::Registry;
+use stormglass_replay::RawLog;
+
+use crate::arguments::{Files, LogManifest};
+use crate::problem::Problem;
+
+/// There is none in this build.
+pub(crate) enum Manifest {}
+
+impl Manifest {
+    pub(super) fn name(&self) -> &str {
+        match *self {}
+    }
+}
+
+fn unsupported(subject: &Path) -> Problem {
+    let remedy = match cfg!(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")) {
+        true => "this program cannot run executables; use the installed command stormglass",
+        false => {
+            "executables run only on x86-64 Linux with glibc; use such a computer or virtual machine"
+        }
+    };
+    Problem::new(format!("{}: {remedy}", subject.display()))
+}
+
+pub(super) fn open(file: &Path) -> Result<Manifest, Problem> {
+    Err(unsupported(file))
+}
+
+pub(super) fn of_log(log: &RawLog, _: &LogManifest) -> Result<Option<Manifest>, Problem> {
+    match log.input("manifest") {
+        Ok(Some(_)) => Err(unsupported(log.path())),
+        _ => Ok(None),
+    }
+}
+
+pub(super) fn registry(_: &[(String, Manifest)]) -> Result<Registry, Problem> {
+    Ok(Registry::new())
+}
+
+pub(crate) fn example(name: &str) -> Result<Vec<(&'static str, String)>, Problem> {
+    Err(unsupported(Path::new(name)))
+}
+
+pub(crate) fn copy_files(
+    manifest: &Manifest,
+    _: &RawLog,
+    _: &Files,
+) -> Result<Vec<PathBuf>, Problem> {
+    match *manifest {}
+}
+
+pub(crate) fn calls_of_seed(
+    manifest: &Manifest,
+    _: u64,
+    _: &mut dyn FnMut(&str),
+) -> Result<(), Problem> {
+    match *manifest {}
+}
+
+pub(crate) fn calls_of_log(
+    manifest: &Manifest,
+    _: &RawLog,
+    _: &mut dyn FnMut(&str),
+) -> Result<(), Problem> {
+    match *manifest {}
+}

@@ -1,0 +1,125 @@
+//! Executables, described by manifests.
+
+#![cfg(all(feature = "scenarios", feature = "manifests"))]
+#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use tempfile::{TempDir, tempdir};
+
+use crate::{Ran, text};
+
+const MANIFEST: &str = "name = \"short\"\n[faults]\nonly = []\n[nodes.db]\n\
+                        run = \"sh -c 'echo kept >/tmp/data; sleep 1; exit 3'\"\n";
+
+/// Runs the installed command in a folder. Its arguments have no spaces.
+fn stormglass(folder: &Path, line: &str) -> Ran {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_stormglass"));
+    command.env_remove("CARGO_MANIFEST_DIR").env("STORMGLASS_CACHE", env!("CARGO_TARGET_TMPDIR"));
+    Ran::of(command.args(line.split(' ')).current_dir(folder))
+}
+
+fn project(manifest: &str) -> TempDir {
+    let folder = tempdir().expect("a folder");
+    fs::write(folder.path().join("stormglass.toml"), manifest).expect("the folder is writable");
+    folder
+}
+
+/// Runs a campaign that fails. Returns its first failure, and a copy of its log called `log.json`.
+#[track_caller]
+fn failure(folder: &Path, line: &str) -> serde_json::Value {
+    let ran = stormglass(folder, &format!("{line} --json"));
+    assert_eq!(ran.code, 1, "{ran:?}");
+    let found = ran.object()["failures"][0].clone();
+    let log = folder.join(found["log"].as_str().expect("it has a log"));
+    fs::copy(log, folder.join("log.json")).expect("it is a file");
+    found
+}
+
+#[test]
+fn wrong_manifests_and_arguments_are_refused() {
+    let folder = project(&MANIFEST.replace("run", "rnu"));
+    for (line, problem) in [
+        (
+            "campaign stormglass.toml",
+            "stormglass.toml:5: nodes.db.rnu: unknown key; did you mean `run`?",
+        ),
+        ("run other.toml --seed 0", "other.toml: No such file"),
+        ("campaign stormglass.toml all", "name only one kind"),
+        ("run raft-steady --seed 0 --calls", "only executables make calls"),
+        ("new My_Shop --executables", "write a name that begins with a letter"),
+    ] {
+        stormglass(folder.path(), line).assert_refused(&[problem]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_log_is_replayed_with_the_manifest_of_the_user_unless_it_is_trusted() {
+    let (folder, elsewhere) = (project(MANIFEST), tempdir().expect("a folder"));
+    let (here, elsewhere) = (folder.path(), elsewhere.path());
+    failure(here, "campaign stormglass.toml --seeds 1");
+    assert!(stormglass(here, "replay log.json").out.starts_with("exact"));
+    assert!(stormglass(here, "replay log.json --calls").out.contains("\"/tmp/data\""));
+    assert_eq!(stormglass(here, "files log.json --node db-0 --into dump").code, 0);
+    assert_eq!(fs::read_to_string(here.join("dump/tmp/data")).expect("it was copied"), "kept\n");
+    assert_eq!(stormglass(here, "convert log.json log.bin").code, 0);
+
+    fs::copy(here.join("log.bin"), elsewhere.join("log.bin")).expect("it is a file");
+    for command in ["replay", "explain", "shrink", "files --node 0 --into dump"] {
+        stormglass(elsewhere, &format!("{command} log.bin")).assert_refused(&["--trust-log"]);
+    }
+    assert!(stormglass(elsewhere, "story log.bin").out.contains("exited with status 3"));
+    for choice in ["--trust-log".to_owned(), format!("--manifest {}/stormglass.toml", text(here))] {
+        assert!(
+            stormglass(elsewhere, &format!("replay log.bin {choice}")).out.starts_with("exact")
+        );
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn parts_and_workers_need_the_manifest_of_their_campaign() {
+    let folder = project(MANIFEST);
+    let here = folder.path();
+    for part in ["1/2", "2/2"] {
+        let line = format!("campaign stormglass.toml --seeds 2 --out parts --part {part}");
+        assert_eq!(stormglass(here, &line).code, 0);
+    }
+    failure(here, "merge parts --manifest stormglass.toml");
+    fs::write(here.join("other.toml"), MANIFEST.replace("exit 3", "exit 4"))
+        .expect("it is writable");
+    stormglass(here, "merge parts --manifest other.toml").assert_refused(&["the same --manifest"]);
+
+    let line = "campaign stormglass.toml --seeds 2 --exchange shared --coordinate-only";
+    std::thread::scope(|scope| {
+        let campaign = scope.spawn(|| failure(here, line));
+        while !campaign.is_finished() {
+            let worker =
+                stormglass(here, "worker --exchange shared --manifest stormglass.toml --idle 1s");
+            assert_eq!(worker.code, 0, "{worker:?}");
+        }
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_bug_of_the_example_is_found_shrunk_replayed_and_repaired() {
+    let folder = tempdir().expect("a folder");
+    assert_eq!(stormglass(folder.path(), "new counter --executables").code, 0);
+    let here = &folder.path().join("counter");
+    let found = failure(here, "campaign stormglass.toml --seeds 20 --fail-fast");
+    assert_eq!(found["property"], "results are consistent", "{found}");
+    let replay = stormglass(here, "replay log.json --json").object();
+    // Two additions, and a read.
+    assert_eq!((&replay["verdict"], &replay["deviations"]), (&"exact".into(), &3.into()));
+
+    let service = fs::read_to_string(here.join("service.py")).expect("it is text");
+    let repaired = service.replace("# The repair is one command: ", "");
+    fs::write(here.join("service.py"), repaired).expect("it is writable");
+    assert!(stormglass(here, "replay log.json").out.starts_with("absent"));
+    let campaign = stormglass(here, "campaign stormglass.toml --seeds 10");
+    assert_eq!(campaign.code, 0, "{campaign:?}");
+}
