@@ -160,7 +160,9 @@ impl Executable {
         let beside = own.and_then(|own| Some(self.find_real(own)?.parent()?.to_owned()));
         let given = self.environment.get(&OsString::from("PATH")).cloned();
         let path = given.or_else(|| env::var_os("PATH")).unwrap_or_default();
-        beside.into_iter().chain(env::split_paths(&path)).collect()
+        // The scripts of version managers such as pyenv need the user's home folder.
+        let folders = env::split_paths(&path).filter(|folder| !folder.ends_with("shims"));
+        beside.into_iter().chain(folders).collect()
     }
 
     /// The absolute path of a program on this computer, if it is there and the node has no other root.
