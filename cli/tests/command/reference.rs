@@ -77,7 +77,8 @@ fn collect(folder: &Path, all: &mut BTreeSet<String>) {
     for entry in fs::read_dir(folder).expect("it is a folder").flatten() {
         let (path, name) = (entry.path(), entry.file_name().display().to_string());
         // The names in `nats` are those of streams.
-        let skipped = ["published", "tools", "tests", "target", "nats"].contains(&&*name);
+        let skipped =
+            ["published", "tools", "tests", "servers", "target", "nats"].contains(&&*name);
         if path.is_dir() && !skipped && !name.starts_with('.') {
             collect(&path, all);
         } else if name.ends_with(".rs") {
