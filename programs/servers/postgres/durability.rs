@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use stormglass_checkers::Store;
 use stormglass_process::{Executable, Programs, StoreAnswer, StoreRequest};
-use stormglass_simulator::Scenario;
+use stormglass_simulator::{Faults, Scenario, Settings};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{sleep, timeout};
@@ -60,27 +60,31 @@ async fn client(request: StoreRequest) -> StoreAnswer {
     }
 }
 
-fn store(name: &'static str, setting: &'static str) -> impl Scenario {
+fn store(name: &'static str, setting: &'static str, faults: Faults) -> impl Scenario {
     Programs::executables(name, 1, move |_| postgres(&[setting]))
         .named("db")
         .beside("service", 1, |_| Executable::from_async(service).ready_at(7000))
+        .settings(Settings { faults, ..Settings::default() })
         .store(20, client)
 }
 
+fn durable() -> impl Scenario {
+    store("postgres", "fsync=on", Settings::default().faults)
+}
+
 #[test]
-#[ignore = "slow"]
 fn runs_repeat() {
-    assert_repeats(&store("postgres", "fsync=on"), 2);
+    assert_repeats(&durable(), 2);
 }
 
 #[test]
-#[ignore = "slow"]
 fn each_acknowledged_commit_lasts() {
-    assert_no_false_alarm(&store("postgres", "fsync=on"), 8);
+    assert_no_false_alarm(&durable(), 8);
 }
 
 #[test]
-#[ignore = "slow"]
 fn without_fsync_a_commit_is_lost() {
-    assert_found(&store("postgres-without-fsync", "fsync=off"), Store::CONSISTENT, 5, 60);
+    // If writes also overtake each other, the server may not start at all.
+    let faults = Faults { sites: false, ..Settings::default().faults };
+    assert_found(&store("postgres-without-fsync", "fsync=off", faults), Store::CONSISTENT, 5, 60);
 }

@@ -65,7 +65,6 @@ fn lists(name: &'static str, (setting, promise): (&str, Level), faults: Faults) 
 }
 
 #[test]
-#[ignore = "slow"]
 fn each_level_keeps_its_promise() {
     for (name, levels) in [
         ("postgres-read-committed", ("read committed", Level::ReadCommitted)),
@@ -77,20 +76,15 @@ fn each_level_keeps_its_promise() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn read_committed_has_no_snapshot() {
     let levels = ("read committed", Level::SnapshotIsolation);
     assert_found(&lists("postgres-read-skew", levels, Faults::NONE), Transactions::ISOLATED, 0, 30);
 }
 
 #[test]
-#[ignore = "slow"]
 fn repeatable_read_allows_write_skew() {
     let levels = ("repeatable read", Level::Serializable);
-    assert_found(
-        &lists("postgres-write-skew", levels, Faults::NONE),
-        Transactions::ISOLATED,
-        0,
-        30,
-    );
+    let scenario = lists("postgres-write-skew", levels, Faults::NONE);
+    let story = assert_found(&scenario, Transactions::ISOLATED, 0, 30);
+    assert!(story.contains("G2-item"), "{story}");
 }

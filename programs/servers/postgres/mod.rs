@@ -4,8 +4,6 @@ mod client;
 mod durability;
 mod isolation;
 
-use std::path::PathBuf;
-
 use stormglass_process::Executable;
 
 const TABLES: &str = "\
@@ -13,22 +11,24 @@ create table registers (key bigint primary key, value bigint not null);
 create table lists (key bigint primary key, value text not null);
 ";
 
-/// The executable of a version that Debian has installed.
-fn installed() -> PathBuf {
+/// A power failure during the start can leave an empty lock file. PostgreSQL then refuses to start until an
+/// operator removes it.
+const START: &str = r#"rm -f /data/postmaster.pid; exec postgres -D /data "$@""#;
+
+/// The search path, with the programs of a version that Debian has installed.
+fn path() -> String {
     let versions = std::fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
-    let found =
-        versions.map(|version| version.path().join("bin/postgres")).filter(|it| it.exists());
-    found.max().expect("the package postgresql is installed")
+    let folders = versions.map(|version| version.path().join("bin"));
+    let found = folders.filter(|folder| folder.join("postgres").exists()).max();
+    format!("{}:/usr/bin:/bin", found.expect("the package postgresql is installed").display())
 }
 
 /// A server with empty tables, and with further settings.
 fn postgres(settings: &[&str]) -> Executable {
-    let server = installed();
-    let create = format!("{} --single -D /data postgres < /etc/tables.sql", server.display());
     let usual = [
         "listen_addresses=0.0.0.0",
         "hba_file=/etc/clients.conf",
-        "unix_socket_directories=/tmp",
+        "unix_socket_directories=",
         "shared_buffers=4MB",
         "max_connections=40",
         "deadlock_timeout=100ms",
@@ -36,13 +36,14 @@ fn postgres(settings: &[&str]) -> Executable {
         "idle_in_transaction_session_timeout=1s",
         "idle_session_timeout=5s",
     ];
-    Executable::new(server)
-        .args(["-D", "/data"])
+    Executable::new("sh")
+        .env("PATH", path())
+        .args(["-c", START, "start"])
         .args(usual.iter().chain(settings).flat_map(|setting| ["-c", setting]))
         .file("/etc/clients.conf", "host all all all trust\n")
         .file("/etc/tables.sql", TABLES)
-        .prepare(["initdb", "-D", "/data", "-U", "postgres", "--no-locale", "--wal-segsize=1"])
-        .prepare(["sh", "-c", &create])
+        .prepare(["sh", "-c", "initdb -D /data -U postgres --no-locale --wal-segsize=1"])
+        .prepare(["sh", "-c", "postgres --single -D /data postgres < /etc/tables.sql"])
         .ready_after("ready to accept connections")
         // It exits if its recovery meets a full disk.
         .restart(true)
