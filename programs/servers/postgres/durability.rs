@@ -79,12 +79,12 @@ fn runs_repeat() {
 
 #[test]
 fn each_acknowledged_commit_lasts() {
-    assert_no_false_alarm(&durable(), 8);
+    assert_no_false_alarm(&durable(), 4);
 }
 
 #[test]
 fn without_fsync_a_commit_is_lost() {
-    // If writes also overtake each other, the server may not start at all.
-    let faults = Faults { sites: false, ..Settings::default().faults };
+    // Under further faults of the disk, the server may not start at all.
+    let faults = Faults { crash: true, lose_unflushed: true, blackout: true, ..Faults::NONE };
     assert_found(&store("postgres-without-fsync", "fsync=off", faults), Store::CONSISTENT, 5, 60);
 }

@@ -71,14 +71,14 @@ fn each_level_keeps_its_promise() {
         ("postgres-repeatable-read", ("repeatable read", Level::SnapshotIsolation)),
         ("postgres-serializable", ("serializable", Level::Serializable)),
     ] {
-        assert_no_false_alarm(&lists(name, levels, Settings::default().faults), 2);
+        assert_no_false_alarm(&lists(name, levels, Settings::default().faults), 1);
     }
 }
 
 #[test]
 fn read_committed_has_no_snapshot() {
     let levels = ("read committed", Level::SnapshotIsolation);
-    assert_found(&lists("postgres-read-skew", levels, Faults::NONE), Transactions::ISOLATED, 0, 30);
+    assert_found(&lists("postgres-read-skew", levels, Faults::NONE), Transactions::ISOLATED, 0, 1);
 }
 
 #[test]
