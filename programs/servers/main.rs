@@ -4,7 +4,6 @@
 mod etcd;
 mod nats;
 mod numbers;
-mod postgres;
 mod redis;
 mod register;
 mod support;
