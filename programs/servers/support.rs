@@ -84,6 +84,7 @@ pub fn assert_found<S: Scenario>(
     let path = report.failures[0].log.as_ref().expect("a failure has a log");
     let log = RawLog::open(path).and_then(|raw| raw.read(scenario)).expect("the log can be read");
     let story = log.story.join("\n");
+    assert!(!log.deviations.is_empty(), "it fails without faults and requests:\n{story}");
     let is_fault = |deviation: &&Deviation<_>| !matches!(deviation, Deviation::Request { .. });
     let faults = log.deviations.iter().filter(is_fault).count();
     assert!(faults <= most, "{faults} deviations besides requests in {}:\n{story}", path.display());

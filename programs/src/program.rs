@@ -71,8 +71,10 @@ pub(crate) enum Code<Q, A> {
     File,
     Server(Rc<dyn Fn()>),
     /// A function that answers requests.
-    Client(Rc<dyn Fn(Rc<Desk<Q, A>>)>),
+    Client(Rc<Answer<Q, A>>),
 }
+
+type Answer<Q, A> = dyn Fn(Rc<Desk<Q, A>>);
 
 impl<Q, A> Code<Q, A> {
     pub(crate) fn of(program: &Executable, knobs: &Tunables) -> Self {
