@@ -159,6 +159,9 @@ pub(super) fn symlink(call: &mut Call<'_>, target: u64, path: u64) -> Done {
 
 pub(super) fn symlinkat(call: &mut Call<'_>, target: u64, folder: i32, path: u64) -> Done {
     let target = call.memory.path(target)?;
+    if target.is_empty() {
+        return Err(Errno::ENOENT.into());
+    }
     call.change_at((folder, path), |files, path| files.symlink(&target, path))
 }
 

@@ -74,7 +74,12 @@ impl Sequence {
             }
             8..=9 => {
                 flags = self.rng.below(3) as i32;
-                call!(SYS_renameat2, from, path, to, other, flags)
+                let has_slash = [&old, &new].iter().any(|path| path.to_bytes().ends_with(b"/"));
+                // Versions of Linux differ in whether they check the slash or the ancestors first.
+                match -sys!(SYS_renameat2, from, path, to, other, flags) as i32 {
+                    ENOTDIR | EINVAL | ENOTEMPTY if has_slash => "SYS_renameat2: fails".to_owned(),
+                    error => format!("SYS_renameat2: {}", -error),
+                }
             }
             10 => call!(SYS_linkat, from, path, to, other, self.flags(&[AT_SYMLINK_FOLLOW])),
             11 => call!(SYS_symlinkat, other, from, path),
