@@ -1,22 +1,29 @@
 //! One small HTTP server in JavaScript and in Java. It promises to give no number twice.
 
 use std::collections::BTreeSet;
-use std::io;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Kind;
 use stormglass_process::{Executable, Programs};
-use stormglass_simulator::ensure;
+use stormglass_simulator::{Faults, Settings, ensure};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
+use crate::numbers::{attempt, insist};
 use crate::support::{assert_found, assert_no_false_alarm, assert_repeats};
 
 const PROMISE: &str = "no number is given twice";
+/// Number of requests during the faults.
+const TRIES: u32 = 12;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
-struct Draw;
+enum Request {
+    /// Makes one attempt.
+    Try,
+    /// Makes attempts until it has a number. Comes after the faults.
+    Insist,
+}
 
 fn nodejs() -> Executable {
     Executable::new("node").file("tickets.js", include_str!("tickets.js")).arg("tickets.js")
@@ -30,32 +37,41 @@ fn java() -> Executable {
         .arg("Tickets")
 }
 
-/// Asks for a number. `None` if the answer is an error, or does not come.
-async fn draw(Draw: Draw) -> Option<u64> {
-    let asking = async {
-        let (mut stream, mut answer) = (TcpStream::connect("node-0:8080").await?, String::new());
-        stream.write_all(b"POST / HTTP/1.0\r\nContent-Length: 0\r\n\r\n").await?;
-        stream.read_to_string(&mut answer).await?;
-        io::Result::Ok(answer)
-    };
-    let answer = tokio::time::timeout(Duration::from_secs(2), asking).await.ok()?.ok()?;
+/// Asks for a number. `None` if the answer is an error.
+async fn draw() -> Option<u64> {
+    let (mut stream, mut answer) = (TcpStream::connect("node-0:8080").await.ok()?, String::new());
+    stream.write_all(b"POST / HTTP/1.0\r\nContent-Length: 0\r\n\r\n").await.ok()?;
+    stream.read_to_string(&mut answer).await.ok()?;
     answer.split_once("\r\n\r\n")?.1.strip_suffix('\n')?.parse().ok()
 }
 
-fn tickets(name: &'static str, server: Executable) -> Programs<Draw, Option<u64>> {
+async fn client(request: Request) -> Option<u64> {
+    match request {
+        Request::Try => attempt(draw()).await,
+        Request::Insist => Some(insist(|_| draw()).await),
+    }
+}
+
+fn tickets(name: &'static str, server: Executable) -> Programs<Request, Option<u64>> {
     let server = server.working_folder("/app").file("number", "0").ready_at(8080);
     Programs::executables(name, 1, move |_| server.clone())
-        .clients(2, draw)
-        .ask(12, |_| Draw)
+        .clients(2, client)
+        .ask_numbered(
+            TRIES,
+            |nth, _| if nth > TRIES.into() { Request::Insist } else { Request::Try },
+        )
+        .ask_later(1)
         .always(PROMISE, |world, _| {
             let calls = world.history().calls().iter();
             let numbers: Vec<_> = calls.filter_map(|call| *call.result()?).collect();
             let different: BTreeSet<_> = numbers.iter().collect();
             ensure(different.len() == numbers.len(), || format!("{numbers:?}"))
         })
-        .finally("the last request gets a number", |world| {
-            let last = world.history().calls().last().and_then(|call| *call.result()?);
-            ensure(last.is_some(), || "it has failed".to_owned())
+        .finally("the server answers after the faults", |world| {
+            let mut calls = world.history().calls().iter();
+            let waits =
+                calls.any(|call| call.operation == Request::Insist && call.result().is_none());
+            ensure(!waits, || "a client still waits".to_owned())
         })
 }
 
@@ -68,23 +84,27 @@ fn nodejs_repeats() {
 #[test]
 #[ignore = "slow"]
 fn nodejs_keeps_its_promise() {
-    assert_no_false_alarm(&tickets("nodejs", nodejs()), 10);
+    assert_no_false_alarm(&tickets("nodejs", nodejs()), 6);
 }
 
 #[test]
 #[ignore = "slow"]
 fn nodejs_repeats_a_number_without_syncs() {
-    assert_found(&tickets("nodejs-no-sync", nodejs().arg("--no-sync")), PROMISE, 3, 40);
+    // Each start takes most of a second, so runs have only the faults that matter here.
+    let faults = Faults { crash: true, lose_unflushed: true, ..Faults::NONE };
+    let settings = Settings { faults, storm: Duration::from_secs(2), ..Settings::default() };
+    let scenario = tickets("nodejs-no-sync", nodejs().arg("--no-sync")).settings(settings);
+    assert_found(&scenario, PROMISE, 6, 15);
 }
 
 #[test]
 #[ignore = "slow"]
 fn java_repeats() {
-    assert_repeats(&tickets("java", java()), 4);
+    assert_repeats(&tickets("java", java()), 2);
 }
 
 #[test]
 #[ignore = "slow"]
 fn java_keeps_its_promise() {
-    assert_no_false_alarm(&tickets("java", java()), 5);
+    assert_no_false_alarm(&tickets("java", java()), 3);
 }

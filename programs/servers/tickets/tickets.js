@@ -22,7 +22,7 @@ async function sync(path) {
 }
 
 fs.readFile("number", "utf8").then((text) => {
-  let last = Number(text);
+  let last = Number(text) || 0;
   let queue = Promise.resolve();
   const server = http.createServer((_request, response) => {
     queue = queue
