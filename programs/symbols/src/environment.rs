@@ -93,7 +93,7 @@ impl Environment {
             list.swap(self.arguments.as_ptr() as usize, Ordering::Relaxed)
         });
         // SAFETY: no other thread exists.
-        let variables = self.is_alone.then(|| unsafe { environ });
+        let variables = if self.is_alone { Some(unsafe { environ }) } else { None };
         self.show();
         Outer { arguments, variables }
     }

@@ -12,7 +12,7 @@ use std::arch::naked_asm;
 use std::cell::Cell;
 use std::mem::{ManuallyDrop, offset_of};
 use std::ptr::null_mut;
-use std::sync::atomic::{AtomicBool, AtomicIsize, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicIsize, AtomicU32, AtomicUsize, Ordering};
 
 use libc::{c_int, c_void, pthread_attr_t, pthread_t};
 use stormglass_kernel::ThreadId;
@@ -50,6 +50,8 @@ pub(crate) struct Fiber {
     /// Identifies the real process whose C library knows the thread.
     generation: u32,
     pub(crate) has_finished: bool,
+    /// The program has joined it.
+    pub(crate) is_joined: bool,
     /// It is freed as soon as it has finished.
     pub(crate) is_detached: bool,
     /// The process to which the fiber belongs, and its number there.
@@ -85,6 +87,9 @@ static WRITES_BASE: AtomicBool = AtomicBool::new(false);
 /// Distance from the thread-local storage to the area of `rseq(2)`, or 0.
 static RSEQ: AtomicIsize = AtomicIsize::new(0);
 
+/// Position of the word in the descriptor that Linux clears at the end of the thread. Older versions of glibc take the tid.
+static END: AtomicUsize = AtomicUsize::new(TID);
+
 /// Examines the processor and the C library. Called before `main` begins.
 pub(crate) fn prepare() -> Result<(), String> {
     // SAFETY: the functions have no preconditions. The symbol is such a number, and the descriptor is larger.
@@ -92,15 +97,20 @@ pub(crate) fn prepare() -> Result<(), String> {
         WRITES_BASE.store(libc::getauxval(libc::AT_HWCAP2) & FSGSBASE != 0, Ordering::Relaxed);
         let offset = libc::dlsym(libc::RTLD_DEFAULT, c"__rseq_offset".as_ptr()).cast::<isize>();
         RSEQ.store(offset.as_ref().map_or(0, |offset| *offset), Ordering::Relaxed);
+        let mut end = 0_usize;
+        if on_linux(Sysno::prctl, [libc::PR_GET_TID_ADDRESS as u64, &raw mut end as u64]).is_ok() {
+            END.store(end.wrapping_sub(libc::pthread_self() as usize), Ordering::Relaxed);
+        }
         let tid = tid_of(libc::pthread_self()).load(Ordering::Relaxed);
-        let is_known = on_linux(Sysno::gettid, []) == Ok(tid.into());
+        let is_known =
+            on_linux(Sysno::gettid, []) == Ok(tid.into()) && END.load(Ordering::Relaxed) < PAGE;
         is_known
             .then_some(())
             .ok_or_else(|| "this version of glibc has threads of an unknown form".to_owned())
     }
 }
 
-/// The word in the descriptor of a thread that has its tid, and 0 after its end.
+/// The word in the descriptor of a thread that has its tid.
 ///
 /// # Safety
 ///
@@ -108,6 +118,16 @@ pub(crate) fn prepare() -> Result<(), String> {
 unsafe fn tid_of<'a>(thread: pthread_t) -> &'a AtomicU32 {
     // SAFETY: the caller's.
     unsafe { AtomicU32::from_ptr((thread as usize + TID) as *mut u32) }
+}
+
+/// The word in the descriptor of a thread that is 0 after its end. Other threads join it on this futex.
+///
+/// # Safety
+///
+/// The descriptor outlives the reference.
+unsafe fn end_of<'a>(thread: pthread_t) -> &'a AtomicU32 {
+    // SAFETY: the caller's.
+    unsafe { AtomicU32::from_ptr((thread as usize + END.load(Ordering::Relaxed)) as *mut u32) }
 }
 
 /// # Safety
@@ -285,19 +305,21 @@ impl Fiber {
         owner: *mut State,
     ) -> Result<Box<Fiber>, c_int> {
         let stack = Stack::new(attributes)?;
-        let mut start = Start { context: Context { stack: 0, local: 0 }, fiber: null_mut() };
+        let mut start =
+            Start { context: Context { stack: 0, local: 0 }, fiber: null_mut(), running: 0 };
         let mut fiber = Box::<Fiber>::new_uninit();
         start.fiber = fiber.as_mut_ptr();
-        // SAFETY: the stack outlives the real thread, and so does `start`: Linux clears the tid at the thread's end.
+        // SAFETY: the stack outlives the real thread, and so does `start`: Linux clears the word at the thread's end.
         let thread = unsafe {
             let thread = stack.start(begin, (&raw mut start).cast())?;
-            let word = tid_of(thread);
-            while let tid @ 1.. = word.load(Ordering::Acquire) {
+            let word = end_of(thread);
+            while let running @ 1.. = word.load(Ordering::Acquire) {
                 let _ = on_linux(
                     Sysno::futex,
-                    [word.as_ptr() as u64, libc::FUTEX_WAIT as u64, tid.into()],
+                    [word.as_ptr() as u64, libc::FUTEX_WAIT as u64, running.into()],
                 );
             }
+            word.store(start.running, Ordering::Relaxed);
             thread
         };
         let offset = RSEQ.load(Ordering::Relaxed);
@@ -317,6 +339,7 @@ impl Fiber {
             stack: ManuallyDrop::new(stack),
             generation: traps::generation(),
             has_finished: false,
+            is_joined: false,
             is_detached: false,
             owner,
             id: ThreadId(0),
@@ -332,9 +355,9 @@ impl Fiber {
     }
 
     /// Lets the thread count as ended for glibc. Returns the futex on which it is joined.
-    pub(crate) fn clear_tid(&self) -> *mut u32 {
+    pub(crate) fn mark_as_ended(&self) -> *mut u32 {
         // SAFETY: as above.
-        let word = unsafe { tid_of(self.thread) };
+        let word = unsafe { end_of(self.thread) };
         word.store(0, Ordering::Relaxed);
         word.as_ptr()
     }
@@ -390,10 +413,10 @@ impl Fiber {
 impl Drop for Fiber {
     fn drop(&mut self) {
         if !self.has_finished {
-            self.clear_tid();
+            self.mark_as_ended();
         }
-        if self.generation == traps::generation() {
-            // SAFETY: glibc takes the thread from its list, unless the program has joined it already.
+        if !self.is_joined && self.generation == traps::generation() {
+            // SAFETY: glibc takes the thread from its list, once.
             unsafe { libc::pthread_join(self.thread, null_mut()) };
         }
         if self.has_finished {
@@ -409,6 +432,8 @@ impl Drop for Fiber {
 struct Start {
     context: Context,
     fiber: *mut Fiber,
+    /// The value of its [word](end_of) before the end.
+    running: u32,
 }
 
 /// The start routine of the real thread.
@@ -417,6 +442,7 @@ extern "C-unwind" fn begin(start: *mut c_void) -> *mut c_void {
     // SAFETY: after `leave` only the code of the fiber runs, on the thread of the simulation.
     unsafe {
         let fiber = std::hint::black_box((*start).fiber);
+        (*start).running = end_of(libc::pthread_self()).load(Ordering::Relaxed);
         leave(&raw mut (*start).context);
         CURRENT.set(fiber);
         signals::handle_pending();

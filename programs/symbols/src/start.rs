@@ -61,11 +61,11 @@ unsafe fn prepare(count: usize, arguments: usize) -> Result<(), String> {
     }
     // SAFETY: the caller's.
     unsafe {
-        // The usual limit. Otherwise `malloc` would ask a node for the number of processors.
-        libc::mallopt(
-            libc::M_ARENA_MAX,
-            8 * libc::sysconf(libc::_SC_NPROCESSORS_ONLN).max(1) as c_int,
-        );
+        if std::env::var_os("MALLOC_ARENA_MAX").is_none() {
+            // The usual limit. Otherwise `malloc` would ask a node for the number of processors.
+            let processors = libc::sysconf(libc::_SC_NPROCESSORS_ONLN).max(1) as c_int;
+            libc::mallopt(libc::M_ARENA_MAX, 8 * processors);
+        }
         libc::pthread_atfork(None, None, Some(traps::after_fork));
         environment::find_arguments(count, arguments);
         vdso::disable().map_err(|error| {

@@ -43,12 +43,12 @@ impl State {
     }
 
     /// Frees a thread as soon as it has finished. Returns false if it is none of this node.
-    fn detach(&mut self, thread: pthread_t) -> bool {
+    fn detach(&mut self, thread: pthread_t, is_joined: bool) -> bool {
         let is_meant = |fiber: &Fiber| fiber.thread() == thread;
         let slot = self.fibers.iter_mut().rfind(|slot| slot.as_deref().is_some_and(is_meant));
         let Some(slot) = slot else { return false };
         slot.take_if(|fiber| {
-            fiber.is_detached = true;
+            (fiber.is_detached, fiber.is_joined) = (true, is_joined);
             fiber.has_finished
         });
         true
@@ -59,7 +59,7 @@ impl State {
 pub(crate) fn finish() -> ! {
     // SAFETY: a fiber that runs is alive.
     let word = unsafe {
-        let word = (*Fiber::own()).clear_tid();
+        let word = (*Fiber::own()).mark_as_ended();
         (*Fiber::own()).has_finished = true;
         word
     };
@@ -93,19 +93,33 @@ pub unsafe extern "C" fn pthread_create(
     }
 }
 
-symbols! {
-    fn pthread_join(thread: pthread_t, result: *mut *mut c_void) -> c_int {
-        let join = real!(pthread_join as fn(pthread_t, *mut *mut c_void) -> c_int);
-        // SAFETY: the caller's.
-        let error = unsafe { join(thread, result) };
-        if error == 0 {
-            with(|state| state.detach(thread));
-        }
-        error
-    }
+/// Defines functions that join a thread as those of the C library do, and then free its stack.
+macro_rules! joins {
+    ($(fn $name:ident($($argument:ident: $type:ty),*);)*) => {
+        symbols! {$(
+            fn $name(thread: pthread_t, $($argument: $type),*) -> c_int {
+                let join = real!($name as fn(pthread_t, $($type),*) -> c_int);
+                // SAFETY: the caller's.
+                let error = unsafe { join(thread, $($argument),*) };
+                if error == 0 {
+                    with(|state| state.detach(thread, true));
+                }
+                error
+            }
+        )*}
+    };
+}
 
+joins! {
+    fn pthread_join(result: usize);
+    fn pthread_tryjoin_np(result: usize);
+    fn pthread_timedjoin_np(result: usize, until: usize);
+    fn pthread_clockjoin_np(result: usize, clock: c_int, until: usize);
+}
+
+symbols! {
     fn pthread_detach(thread: pthread_t) -> c_int {
-        if with(|state| state.detach(thread)) == Some(true) { 0 } else { libc::ESRCH }
+        if with(|state| state.detach(thread, false)) == Some(true) { 0 } else { libc::ESRCH }
     }
 
     fn pthread_getattr_np(thread: pthread_t, attributes: *mut pthread_attr_t) -> c_int {

@@ -199,6 +199,7 @@ fn set_handlers() {
     EARLIER.get_or_init(|| {
         // A thread can wait in this handler while others run.
         set_action(libc::SIGSYS, on_call as Handler as usize, libc::SA_NODEFER);
+        // The handler of Rust would ask the node to restore the default, and then fault again for ever.
         set_action(libc::SIGBUS, libc::SIG_DFL, 0);
         set_action(libc::SIGSEGV, on_fault as Handler as usize, libc::SA_ONSTACK)
     });

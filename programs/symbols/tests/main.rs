@@ -2,6 +2,7 @@
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "they run in virtual time")]
 
+mod allocator;
 mod direct;
 mod files;
 mod fork;
