@@ -2,6 +2,8 @@
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 
 mod etcd;
+#[cfg(feature = "crates")]
+mod functions;
 mod nats;
 mod numbers;
 mod redis;
