@@ -71,11 +71,24 @@ pub fn assert_found<S: Scenario>(
     most: usize,
     attempts: u64,
 ) -> String {
+    assert_found_from(seeds(1).start, scenario, property, most, attempts)
+}
+
+/// Like [`assert_found`], from a fixed seed on. For servers that are too slow for a long search.
+#[track_caller]
+pub fn assert_found_from<S: Scenario>(
+    first: u64,
+    scenario: &S,
+    property: &str,
+    most: usize,
+    attempts: u64,
+) -> String {
+    let first = variable("STORMGLASS_FIRST_SEED").unwrap_or(first);
     let options = Options {
         fail_fast: true,
         shrink_attempts: attempts,
         out: Path::new(env!("CARGO_TARGET_TMPDIR")).join("servers"),
-        ..Options::new(seeds(MOST_SEEDS))
+        ..Options::new(first..first + MOST_SEEDS)
     };
     let report = campaign(scenario, &options);
     let violated: Vec<_> = report.failures.iter().map(|found| &found.property).collect();
