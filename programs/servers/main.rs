@@ -6,6 +6,7 @@ mod etcd;
 mod functions;
 mod nats;
 mod numbers;
+mod postgres;
 mod redis;
 mod register;
 mod support;

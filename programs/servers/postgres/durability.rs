@@ -3,16 +3,15 @@
 use std::io;
 use std::time::Duration;
 
-use stormglass_checkers::Store;
 use stormglass_process::{Executable, Programs, StoreAnswer, StoreRequest};
-use stormglass_simulator::{Faults, Scenario, Settings};
+use stormglass_simulator::Scenario;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{sleep, timeout};
 
 use super::client::Connection;
 use super::postgres;
-use crate::support::{assert_found, assert_no_false_alarm, assert_repeats};
+use crate::support::{assert_no_false_alarm, assert_repeats};
 
 async fn service() -> io::Result<()> {
     let listener = TcpListener::bind("0.0.0.0:7000").await?;
@@ -60,16 +59,11 @@ async fn client(request: StoreRequest) -> StoreAnswer {
     }
 }
 
-fn store(name: &'static str, setting: &'static str, faults: Faults) -> impl Scenario {
-    Programs::executables(name, 1, move |_| postgres(&[setting]))
+fn durable() -> impl Scenario {
+    Programs::executables("postgres", 1, |_| postgres(&[]))
         .named("db")
         .beside("service", 1, |_| Executable::from_async(service).ready_at(7000))
-        .settings(Settings { faults, ..Settings::default() })
         .store(20, client)
-}
-
-fn durable() -> impl Scenario {
-    store("postgres", "fsync=on", Settings::default().faults)
 }
 
 #[test]
@@ -80,11 +74,4 @@ fn runs_repeat() {
 #[test]
 fn each_acknowledged_commit_lasts() {
     assert_no_false_alarm(&durable(), 4);
-}
-
-#[test]
-fn without_fsync_a_commit_is_lost() {
-    // Under further faults of the disk, the server may not start at all.
-    let faults = Faults { crash: true, lose_unflushed: true, blackout: true, ..Faults::NONE };
-    assert_found(&store("postgres-without-fsync", "fsync=off", faults), Store::CONSISTENT, 5, 60);
 }

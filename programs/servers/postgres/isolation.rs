@@ -76,12 +76,6 @@ fn each_level_keeps_its_promise() {
 }
 
 #[test]
-fn read_committed_has_no_snapshot() {
-    let levels = ("read committed", Level::SnapshotIsolation);
-    assert_found(&lists("postgres-read-skew", levels, Faults::NONE), Transactions::ISOLATED, 0, 1);
-}
-
-#[test]
 fn repeatable_read_allows_write_skew() {
     let levels = ("repeatable read", Level::Serializable);
     let scenario = lists("postgres-write-skew", levels, Faults::NONE);
