@@ -9,9 +9,8 @@ use stormglass_machine::Rng;
 use crate::node::{Compiled, finish, output, shell, start};
 
 fn with(files: &[(&str, &[u8])]) -> Layout {
-    let add = |layout: Layout, (path, bytes): &(&str, &[u8])| {
-        layout.file(path, bytes, 0o755).unwrap()
-    };
+    let add =
+        |layout: Layout, (path, bytes): &(&str, &[u8])| layout.file(path, bytes, 0o755).unwrap();
     files.iter().fold(Layout::system(), add)
 }
 

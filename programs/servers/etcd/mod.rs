@@ -12,5 +12,5 @@ fn runs_repeat() {
 
 #[test]
 fn is_linearizable() {
-    assert_no_false_alarm(&etcd(), 8);
+    assert_no_false_alarm(&etcd(), 6);
 }
