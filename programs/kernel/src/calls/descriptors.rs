@@ -10,6 +10,8 @@ use crate::descriptors::pipes::Pipe;
 use crate::descriptors::tables::MOST;
 use crate::{Errno, Result};
 
+const F_SET_RW_HINT: i32 = 1036;
+
 impl Call<'_> {
     /// Applies `O_NONBLOCK` and `O_CLOEXEC` to a new descriptor. All calls have these values for their flags.
     pub(super) fn created(&mut self, descriptor: i32, flags: i32) -> Done<i32> {
@@ -137,6 +139,8 @@ pub(super) fn fcntl(call: &mut Call<'_>, descriptor: i32, command: i32, value: u
         libc::F_GETLK..=libc::F_SETLKW | libc::F_OFD_GETLK..=libc::F_OFD_SETLKW => {
             super::locks::control(call, descriptor, command, value).map(|()| 0)
         }
+        // The expected lifetime of data only changes the wear of a disk.
+        F_SET_RW_HINT => Ok(kernel.descriptors.find(descriptor).map(|_| 0)?),
         _ => refuse(format!("fcntl({command})")),
     }
 }
@@ -166,6 +170,10 @@ pub(super) fn ioctl(call: &mut Call<'_>, descriptor: i32, request: u32, at: u64)
         // As on ext4, files share no blocks. `cp` asks for that first.
         libc::FICLONE | libc::FICLONERANGE if matches!(object, Object::File(_)) => {
             Err(Errno(libc::EOPNOTSUPP).into())
+        }
+        // The number of an inode is not used again, so it has one generation.
+        libc::FS_IOC_GETVERSION if matches!(object, Object::File(_)) => {
+            Ok(call.memory.put(at, 0_i32)?)
         }
         request if object.is_socket() => interfaces::ioctl(call, descriptor, request, at),
         _ => refuse(format!("ioctl({request:#x})")),
