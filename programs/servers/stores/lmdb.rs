@@ -5,8 +5,8 @@ use std::fs::{self, File};
 use std::io;
 use std::ptr::{null, null_mut};
 
-use crate::numbers::{FILLING, KEPT, Numbers, Store, numbers, server};
-use crate::support::{assert_found, assert_no_false_alarm, assert_repeats};
+use crate::numbers::{FILLING, Numbers, Store, assert_loses, numbers, server};
+use crate::support::{assert_no_false_alarm, assert_repeats};
 
 type Handle = *mut c_void;
 
@@ -151,5 +151,5 @@ fn commits_through_a_map_are_kept() {
 #[test]
 #[ignore = "slow"]
 fn the_last_commit_is_lost_without_a_sync_of_its_root() {
-    assert_found(&lmdb(MDB_NOMETASYNC), KEPT, 5, 200);
+    assert_loses(lmdb(MDB_NOMETASYNC));
 }

@@ -10,12 +10,14 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Kind;
 use stormglass_process::{Executable, Programs};
-use stormglass_simulator::ensure;
+use stormglass_simulator::{Faults, Settings, ensure};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
+use crate::support::assert_found;
+
 pub const PORT: u16 = 7000;
-pub const KEPT: &str = "a kept number stays";
+const KEPT: &str = "a kept number stays";
 /// The data beside each number, so that writes span sectors and pages.
 pub const FILLING: &[u8] = &[b'x'; 1500];
 
@@ -90,4 +92,11 @@ pub fn numbers(name: &'static str, server: Executable) -> Numbers {
             });
             ensure(lost.is_none(), || format!("{lost:?}"))
         })
+}
+
+/// Asserts that crashes and power failures lose a number, and that few of them suffice.
+#[track_caller]
+pub fn assert_loses(numbers: Numbers) {
+    let faults = Faults { crash: true, lose_unflushed: true, ..Faults::NONE };
+    assert_found(&numbers.settings(Settings { faults, ..Settings::default() }), KEPT, 5, 60);
 }

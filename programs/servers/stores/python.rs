@@ -2,8 +2,8 @@
 
 use stormglass_process::Executable;
 
-use crate::numbers::{KEPT, Numbers, numbers};
-use crate::support::{assert_found, assert_no_false_alarm, assert_repeats};
+use crate::numbers::{Numbers, assert_loses, numbers};
+use crate::support::{assert_no_false_alarm, assert_repeats};
 
 const SERVER: &str = r#"
 import socket, sqlite3, sys
@@ -58,5 +58,5 @@ fn synchronous_commits_are_kept() {
 #[test]
 #[ignore = "slow"]
 fn commits_without_syncs_are_lost() {
-    assert_found(&python("off"), KEPT, 5, 100);
+    assert_loses(python("off"));
 }

@@ -4,8 +4,8 @@ use std::ffi::{CStr, c_char, c_void};
 use std::fs::{self, File};
 use std::ptr::null;
 
-use crate::numbers::{FILLING, KEPT, Numbers, Store, numbers, server};
-use crate::support::{assert_found, assert_no_false_alarm, assert_repeats};
+use crate::numbers::{FILLING, Numbers, Store, assert_loses, numbers, server};
+use crate::support::{assert_no_false_alarm, assert_repeats};
 
 type Handle = *mut c_void;
 type Error = *const c_char;
@@ -15,6 +15,7 @@ unsafe extern "C" {
     fn rocksdb_options_create() -> Handle;
     fn rocksdb_options_set_create_if_missing(options: Handle, creates: bool);
     fn rocksdb_options_set_write_buffer_size(options: Handle, size: usize);
+    fn rocksdb_options_set_db_log_dir(options: Handle, path: *const c_char);
     fn rocksdb_open(options: Handle, path: *const c_char, error: &mut Error) -> Handle;
     fn rocksdb_writeoptions_create() -> Handle;
     fn rocksdb_writeoptions_set_sync(options: Handle, syncs: bool);
@@ -62,6 +63,8 @@ impl RocksDb {
             rocksdb_options_set_create_if_missing(options, true);
             // The smallest one, so that runs flush it.
             rocksdb_options_set_write_buffer_size(options, 64 << 10);
+            // Its text log has addresses, which differ between runs. This folder is not on the disk.
+            rocksdb_options_set_db_log_dir(options, c"/dev/shm".as_ptr());
             rocksdb_writeoptions_set_sync(writing, syncs);
             let database = checked(|error| rocksdb_open(options, c"numbers".as_ptr(), error));
             RocksDb { database, writing, reading: rocksdb_readoptions_create() }
@@ -118,5 +121,5 @@ fn synchronous_writes_are_kept() {
 #[test]
 #[ignore = "slow"]
 fn writes_without_syncs_are_lost() {
-    assert_found(&rocksdb(false), KEPT, 5, 100);
+    assert_loses(rocksdb(false));
 }
