@@ -2,6 +2,7 @@
 
 use std::ffi::{CStr, c_char, c_void};
 use std::fs::{self, File};
+use std::hash::{BuildHasher as _, RandomState};
 use std::ptr::null;
 
 use crate::numbers::{FILLING, Numbers, Store, assert_loses, numbers, server};
@@ -36,6 +37,12 @@ unsafe extern "C" {
     fn rocksdb_iter_next(iterator: Handle);
     fn rocksdb_iter_get_error(iterator: Handle, error: &mut Error);
     fn rocksdb_iter_destroy(iterator: Handle);
+}
+
+/// Replaces `std::random_device` of libstdc++, which asks the processor. RocksDB writes such numbers to its files.
+#[unsafe(export_name = "_ZNSt13random_device9_M_getvalEv")]
+extern "C" fn random_device(_: Handle) -> u32 {
+    RandomState::new().hash_one(()) as u32
 }
 
 /// Makes a call, and panics with its error.
