@@ -112,9 +112,11 @@ fn fixed_defects_of_replica_and_raft_are_absent() {
 #[test]
 fn the_logs_of_fixed_defects_of_the_fabric_pass() {
     for (path, raw) in regressions("fabric") {
-        let failure = match Fabric::named(&raw.head().scenario) {
+        let name = &raw.head().scenario;
+        let failure = match Fabric::named(name) {
             Some(composed) => failure_of(&composed, &raw),
-            None => failure_of(&Gossip::new(None), &raw),
+            None if name == Gossip::NAME => failure_of(&Gossip::new(None), &raw),
+            None => failure_of(&Gossip::with_varied_options(), &raw),
         };
         assert_eq!(failure, None, "{}", path.display());
     }

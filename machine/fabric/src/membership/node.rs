@@ -60,8 +60,6 @@ pub struct Membership {
     pub(crate) own: Option<Arc<SignedRecord>>,
     /// Number of own records that this process has published.
     published: u64,
-    /// True if the latest of them is in some message.
-    has_sent_own: bool,
     pub(crate) table: MemberTable,
     /// Number of rounds since another member was last alive.
     lonely_rounds: u32,
@@ -80,7 +78,6 @@ impl Membership {
             heartbeat: 0,
             own: None,
             published: 0,
-            has_sent_own: false,
             table,
             lonely_rounds: 0,
             #[cfg(feature = "first-release")]
@@ -144,7 +141,13 @@ impl Membership {
 
     #[flawed_by(IncarnationFromClock)]
     fn begin_next_life(&mut self, env: &mut Env<'_, Self>) {
-        let next = life::next(self.incarnation, self.has_gap, env.rng());
+        let is_first = self.incarnation == 0 && !self.has_gap;
+        #[cfg(feature = "first-release")]
+        let is_first = is_first && !self.imitates_first_release;
+        let next = match is_first {
+            true => life::first(env.rng()),
+            false => life::next(self.incarnation, self.has_gap, env.rng()),
+        };
         self.begin_life(next, env);
     }
 
@@ -159,7 +162,6 @@ impl Membership {
         let signed = SignedRecord::sign(cluster, self.incarnation, version, record, signer);
         self.own = Some(Arc::new(signed));
         self.published += 1;
-        self.has_sent_own = false;
     }
 
     fn gossip(&mut self, env: &mut Env<'_, Self>) {
@@ -204,13 +206,13 @@ impl Membership {
                     return;
                 }
                 self.record_heartbeats(&digest, env);
-                let (delta, digest) = (self.reply(&digest, from, env), self.digest(env));
+                let (delta, digest) = (self.delta(&digest, from, env), self.digest(env));
                 env.send(from, MembershipMessage::SynAck { digest, delta });
             }
             MembershipMessage::SynAck { digest, delta } => {
                 self.record_heartbeats(&digest, env);
                 self.learn(delta, env);
-                let delta = self.reply(&digest, from, env);
+                let delta = self.delta(&digest, from, env);
                 env.send(from, MembershipMessage::Ack { delta });
             }
             MembershipMessage::Ack { delta } => self.learn(delta, env),
@@ -241,28 +243,6 @@ impl Membership {
             digest.push(entry(peer.heartbeat(), peer.record()));
         }
         digest
-    }
-
-    /// The [`delta`](Self::delta) for a digest that has arrived.
-    fn reply(&mut self, known: &Digest, to: NodeId, env: &Env<'_, Self>) -> Delta {
-        if let Some(own) = self.own.clone().filter(|own| self.has_twin(own, known)) {
-            self.publish(own.record.clone(), own.version + 1);
-        }
-        let delta = self.delta(known, to, env);
-        self.has_sent_own |= delta.iter().any(|entry| Some(&entry.record) == self.own.as_ref());
-        delta
-    }
-
-    /// True if the digest has the version of a record that has never left this node. Then it stands for
-    /// another record, from before the loss of a disk. All first versions are equal.
-    fn has_twin(&self, own: &SignedRecord, known: &Digest) -> bool {
-        #[cfg(feature = "first-release")]
-        if self.imitates_first_release {
-            return false;
-        }
-        let is_same =
-            |one: &DigestEntry| (one.identity, one.version) == (own.identity(), own.version);
-        !self.has_sent_own && own.version > 1 && known.iter().any(is_same)
     }
 
     /// The records that `to` lacks, by its digest: first those of unknown lives, and its own if it

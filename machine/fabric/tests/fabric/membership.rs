@@ -111,11 +111,12 @@ fn a_restarted_member_is_seen_with_its_new_record_despite_a_wrong_clock() {
         let mut nodes = cluster(3, Planted::default());
         nodes.ahead = vec![Duration::from_secs(1_000); 3];
         seconds(&mut nodes, 20);
+        let before = nodes.node(2).incarnation();
         nodes.crash(2);
         // Within the same second, or with a clock that was set back.
         nodes.ahead[2] = Duration::from_secs(1_000) - ahead;
         nodes.boot(2);
-        assert_eq!(nodes.node(2).incarnation(), 2);
+        assert_eq!(nodes.node(2).incarnation(), before + 1);
         let mut said = record(2);
         said.roles.insert(NodeRole::Worker);
         nodes.ask(2, MembershipRequest::Publish(Box::new(said.clone())));
@@ -150,19 +151,20 @@ fn an_incarnation_from_the_clock_hides_a_quick_restart() {
 
 #[test]
 fn a_node_with_an_empty_disk_starts_a_later_life_than_any_known_one() {
-    let mut nodes = cluster(3, Planted::default());
+    let (mut nodes, mut began_earlier) = (cluster(3, Planted::default()), 0);
     for _ in 0..4 {
         seconds(&mut nodes, 2);
-        nodes.restart(2);
+        let known = nodes.node(2).incarnation();
+        nodes.crash(2);
+        nodes.wipe(2);
+        nodes.boot(2);
+        assert_ne!(nodes.node(2).incarnation(), known);
+        began_earlier += u32::from(nodes.node(2).incarnation() < known);
+        until(&mut nodes, 2_000, |nodes| nodes.node(2).incarnation() > known);
+        assert_ne!(nodes.node(2).incarnation(), known + 1, "an unreachable member may know it");
+        until(&mut nodes, 2_000, |nodes| all_see(nodes, &[0, 1, 2]));
     }
-    seconds(&mut nodes, 2);
-    nodes.crash(2);
-    nodes.wipe(2);
-    nodes.boot(2);
-    assert_eq!(nodes.node(2).incarnation(), 1);
-    until(&mut nodes, 2_000, |nodes| nodes.node(2).incarnation() > 5);
-    assert_ne!(nodes.node(2).incarnation(), 6, "an unreachable member may know that life");
-    until(&mut nodes, 2_000, |nodes| all_see(nodes, &[0, 1, 2]));
+    assert!(began_earlier > 0);
 }
 
 /// Two lives with the same number would look like one.
@@ -182,12 +184,12 @@ fn a_node_that_lost_the_number_of_its_life_draws_a_later_one() {
     assert!(lives.len() == 8 && lives.iter().all(|life| *life > 3), "{lives:?}");
 }
 
-/// The next life gets the same number.
 #[test]
 fn a_node_that_loses_its_disk_in_its_first_life_returns_soon() {
     for away in [0, 10] {
         let mut nodes = forgetful(Planted::default());
         seconds(&mut nodes, 8);
+        let first = nodes.node(3).incarnation();
         nodes.crash(3);
         nodes.wipe(3);
         seconds(&mut nodes, away);
@@ -195,7 +197,7 @@ fn a_node_that_loses_its_disk_in_its_first_life_returns_soon() {
         until(&mut nodes, 2_000, |nodes| all_see(nodes, &[0, 1, 2, 3]));
         nodes.run(Duration::from_millis(500));
         assert!(all_see(&nodes, &[0, 1, 2, 3]));
-        assert!(nodes.node(3).incarnation() > 1, "after {away} s");
+        assert!(nodes.node(3).incarnation() > first, "after {away} s");
     }
 }
 
@@ -280,7 +282,7 @@ fn a_forged_record_is_rejected_unless_the_bug_is_planted() {
         seconds(&mut nodes, 3);
         let mut lie = record(1);
         lie.roles.insert(NodeRole::Quarantined);
-        let forged = SignedRecord::sign(CLUSTER, 9, 9, lie.clone(), &key(2));
+        let forged = SignedRecord::sign(CLUSTER, u64::MAX, 9, lie.clone(), &key(2));
         let entry = DeltaEntry { heartbeat: 1_000_000, record: Arc::new(forged) };
         nodes.inject(2, 0, MembershipMessage::Ack { delta: vec![entry] });
         nodes.run(Duration::from_millis(50));

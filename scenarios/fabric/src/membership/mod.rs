@@ -56,6 +56,11 @@ impl Gossip {
         Gossip { bugs: Bugs::compatible(), defects: DEFECTS, ..Gossip::default() }
     }
 
+    /// A scenario without bugs whose seeds vary the options of the nodes.
+    pub fn with_varied_options() -> Gossip {
+        Gossip { varies_options: true, ..Gossip::default() }
+    }
+
     /// Checks only the property with this number.
     #[must_use]
     pub fn only(self, number: &'static str) -> Gossip {
@@ -99,7 +104,7 @@ pub fn register<C: Catalogue>(catalogue: C) -> C {
         Gossip::OPTIONS,
         "Gossip with varied message sizes, grace periods, seed nodes and failure detectors.",
         Vec::new(),
-        |_| Gossip { varies_options: true, ..Gossip::default() },
+        |_| Gossip::with_varied_options(),
     )
 }
 
