@@ -117,7 +117,7 @@ pub mod scenarios {
 
 /// Simulated clients, which wait for responses, retry, and follow redirections.
 pub mod clients {
-    pub use stormglass_simulator::{Attempt, ClientEvent, Clients, Reply};
+    pub use stormglass_simulator::{Attempt, ClientEvent, Clients, Earlier, Generator, Reply};
 }
 
 /// The faults of a run. Each is a `Deviation` from the fault-free run.

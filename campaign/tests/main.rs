@@ -21,3 +21,4 @@ mod smallest;
 mod support;
 mod tuned;
 mod unfinished;
+mod workloads;

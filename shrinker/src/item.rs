@@ -32,4 +32,10 @@ pub trait Item: Clone + Hash {
     fn moved_to(&self, _at: u64) -> Self {
         self.clone()
     }
+
+    /// True if a simpler version lacks the choices that were passed over for it, as in a binary search.
+    /// The shrinker then tries each choice in its order, and takes one step at a time.
+    fn is_stepwise(&self) -> bool {
+        false
+    }
 }

@@ -233,7 +233,9 @@ impl<'a, T: Item> Passes<'a, T> {
     }
 }
 
-/// Applies the steps to an item. `None` if its simpler versions end before.
+/// Applies the steps to an item. `None` if its simpler versions end before, or if it skips none.
 fn walk<T: Item>(item: T, steps: &Steps) -> Option<T> {
-    (0..steps.count).try_fold(item, |item, _| item.simpler().into_iter().nth(steps.choice))
+    let next =
+        |item: T| item.simpler().into_iter().nth(steps.choice).filter(|_| !item.is_stepwise());
+    (0..steps.count).try_fold(item, |item, _| next(item))
 }

@@ -115,6 +115,7 @@ pub use scenario::USUAL_STEP_LIMIT;
 pub use scenario::builder;
 #[doc(hidden)]
 pub use scenario::closures::Closures;
+pub use scenario::generator::Generator;
 pub use scenario::isolation::Isolation;
 pub use scenario::knob::{Knob, Knobs};
 pub use scenario::machine_info::MachineInfo;
@@ -130,7 +131,7 @@ pub use world::any;
 pub use world::checkpoints::Checkpoints;
 #[doc(hidden)]
 pub use world::checkpoints::Copies;
-pub use world::clients::{Attempt, ClientEvent, Clients, Reply};
+pub use world::clients::{Attempt, ClientEvent, Clients, Earlier, Reply};
 pub use world::clock::MAX_DRIFT_PPM;
 #[doc(hidden)]
 pub use world::clock::USUAL_START_DATE;

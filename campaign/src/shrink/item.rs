@@ -28,6 +28,10 @@ const NODE: u64 = 2 << 32;
 const CLIENT: u64 = 3 << 32;
 
 impl Item for DeviationItem<'_> {
+    fn is_stepwise(&self) -> bool {
+        matches!(self.deviation, Deviation::Request { .. }) && self.world.scenario().has_generator()
+    }
+
     fn labels(&self, labels: &mut Vec<u64>) {
         labels.push(VARIANT | u64::from(self.deviation.variant()));
         if let Deviation::Request { client, .. }

@@ -75,6 +75,7 @@ pub(crate) fn shrink_plan(
     observer: &dyn Observer,
 ) -> Option<ShrunkLog> {
     let (watch, world) = (Stopwatch::start(), runs.world());
+    world.scenario().prepare_shrinking(seed);
     let original = world.replay(seed, &deviations, u64::MAX).outcome;
     let signature = original.failure.as_ref()?.signature();
     let before = Size { deviations: deviations.len(), events: original.events };
@@ -85,7 +86,10 @@ pub(crate) fn shrink_plan(
     while minimal && let Some(other) = shrinking.replacement(&best) {
         let (smaller, is_minimal) = shrinking.passes(other)?;
         let rank = |best: &Best| rank_plan(world, &best.deviations, best.events);
-        assert!(rank(&smaller) < rank(&best), "what is found is simpler than what it replaces");
+        // The rank does not tell requests apart that have very many simpler versions.
+        if rank(&smaller) >= rank(&best) {
+            break;
+        }
         (best, minimal) = (smaller, is_minimal);
     }
     let log = scenario.log_of(world, seed, best.deviations, None)?;

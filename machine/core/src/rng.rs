@@ -17,7 +17,15 @@ use rand_chacha::rand_core::{Rng as _, SeedableRng, TryRng};
     derive(serde::Serialize, serde::Deserialize),
     serde(from = "Place", into = "Place")
 )]
-pub struct Rng(ChaCha8Rng);
+pub struct Rng {
+    stream: ChaCha8Rng,
+    /// Selects the preferred numbers during [`Rng::focused`]. Otherwise 0.
+    focus: u64,
+}
+
+/// The bounds below which a [focused](Rng::focused) generator prefers few numbers. Smaller ones choose between
+/// kinds. Programs may rely on numbers of larger ranges to differ.
+const FOCUSED: RangeInclusive<u64> = 5..=1 << 16;
 
 /// The serialised form of a generator.
 #[cfg(feature = "serde")]
@@ -32,7 +40,7 @@ struct Place {
 #[cfg(feature = "serde")]
 impl From<Rng> for Place {
     fn from(rng: Rng) -> Place {
-        Place { key: rng.0.get_seed(), position: rng.position() as u64 }
+        Place { key: rng.stream.get_seed(), position: rng.position() as u64 }
     }
 }
 
@@ -41,7 +49,7 @@ impl From<Place> for Rng {
     fn from(Place { key, position }: Place) -> Rng {
         let mut rng = ChaCha8Rng::from_seed(key);
         rng.set_word_pos(position.into());
-        Rng(rng)
+        Rng { stream: rng, focus: 0 }
     }
 }
 
@@ -57,25 +65,45 @@ impl Rng {
         key[..8].copy_from_slice(&seed.to_le_bytes());
         key[8..16].copy_from_slice(&index.to_le_bytes());
         key[16..16 + purpose.len()].copy_from_slice(purpose.as_bytes());
-        Rng(ChaCha8Rng::from_seed(key))
+        Rng { stream: ChaCha8Rng::from_seed(key), focus: 0 }
+    }
+
+    /// Calls a function for which [`below`](Rng::below) mostly returns one of at most four numbers, such as the
+    /// hot keys of a workload. `focus` selects them. Every number stays possible.
+    #[doc(hidden)]
+    pub fn focused<T>(&mut self, focus: u64, draw: impl FnOnce(&mut Rng) -> T) -> T {
+        self.focus = focus;
+        let drawn = draw(self);
+        self.focus = 0;
+        drawn
+    }
+
+    #[cold]
+    fn next_focused(&mut self) -> u64 {
+        let any = self.next_u64();
+        if any.is_multiple_of(8) {
+            return any;
+        }
+        let nth = (any >> 3) % (1 + self.focus % 4);
+        self.focus.wrapping_add(nth.wrapping_mul(0x9e37_79b9_7f4a_7c15))
     }
 
     /// Position in the stream. Two generators of the same stream draw the same numbers from the
     /// same position on.
     pub fn position(&self) -> u128 {
-        self.0.get_word_pos()
+        self.stream.get_word_pos()
     }
 
     /// Draws a 32-bit number.
     #[inline]
     pub fn next_u32(&mut self) -> u32 {
-        self.0.next_u32()
+        self.stream.next_u32()
     }
 
     /// Draws a 64-bit number.
     #[inline]
     pub fn next_u64(&mut self) -> u64 {
-        self.0.next_u64()
+        self.stream.next_u64()
     }
 
     /// Draws a number below `bound`.
@@ -89,7 +117,9 @@ impl Rng {
     #[inline]
     pub fn below(&mut self, bound: u64) -> u64 {
         assert!(bound > 0, "no number is below zero");
-        ((u128::from(self.next_u64()) * u128::from(bound)) >> 64) as u64
+        let is_focused = FOCUSED.contains(&bound) && self.focus != 0;
+        let drawn = if is_focused { self.next_focused() } else { self.next_u64() };
+        ((u128::from(drawn) * u128::from(bound)) >> 64) as u64
     }
 
     /// Draws a number from an inclusive range.
@@ -134,15 +164,15 @@ impl TryRng for Rng {
     type Error = Infallible;
 
     fn try_next_u32(&mut self) -> Result<u32, Infallible> {
-        Ok(self.0.next_u32())
+        Ok(self.stream.next_u32())
     }
 
     fn try_next_u64(&mut self) -> Result<u64, Infallible> {
-        Ok(self.0.next_u64())
+        Ok(self.stream.next_u64())
     }
 
     fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), Infallible> {
-        self.0.fill_bytes(bytes);
+        self.stream.fill_bytes(bytes);
         Ok(())
     }
 }

@@ -62,6 +62,8 @@ mod queue;
 mod set;
 mod settled;
 mod store;
+#[cfg(feature = "proptest")]
+mod strategy;
 mod stream;
 mod transactions;
 
@@ -75,5 +77,7 @@ pub use queue::{Delivery, MessageQueue, Queue};
 pub use set::{Set, SetStore};
 pub use store::{Consistency, Operation, ReplicatedStore, Store};
 pub use stormglass_history::isolation::{Data, Level, Step};
+#[cfg(feature = "proptest")]
+pub use strategy::strategy;
 pub use stream::{EventStream, Stream};
 pub use transactions::{TransactionalStore, Transactions, isolated};

@@ -13,6 +13,8 @@ mod queue;
 mod raft;
 mod set;
 mod store;
+#[cfg(feature = "proptest")]
+mod strategy;
 mod stream;
 mod transactions;
 

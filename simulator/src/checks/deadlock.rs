@@ -2,7 +2,6 @@
 
 use stormglass_machine::Machine;
 
-use crate::decisions::deviation::Deviation;
 use crate::world::cluster::{Cluster, QueuedEvent};
 
 impl<M: Machine> Cluster<M> {
@@ -27,11 +26,11 @@ impl<M: Machine> Cluster<M> {
             QueuedEvent::Timer { node, token } => {
                 !self.nodes[node.index()].timers.iter().any(|(_, set)| *set == token)
             }
-            QueuedEvent::Planned(position) => match &self.plan[position] {
+            QueuedEvent::Planned(position) => match self.request_at(position) {
                 // The client will ask another node.
-                Deviation::Request { .. } if self.clients.clients.is_some() => false,
-                Deviation::Request { node, .. } => self.stays_down(*node),
-                _ => !self.in_fault_phase(),
+                Some(_) if self.clients.clients.is_some() => false,
+                Some(operation) => self.stays_down(operation.node),
+                None => !self.in_fault_phase(),
             },
             QueuedEvent::ImpairmentEnds(position) => !self.network.is_impaired_by(position),
             QueuedEvent::BadDiskEnds(position) => !self.bad_disks.contains(&position),
@@ -44,7 +43,7 @@ impl<M: Machine> Cluster<M> {
                 answer.is_none_or(|answer| self.clients.awaiting(answer.attempt).is_none())
             }
             QueuedEvent::Wake { position, attempt } => !self.is_waited_for(position, attempt),
-            QueuedEvent::Heal | QueuedEvent::End => false,
+            QueuedEvent::Load { .. } | QueuedEvent::Heal | QueuedEvent::End => false,
         }
     }
 }

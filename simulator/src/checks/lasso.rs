@@ -10,9 +10,9 @@ use std::time::Duration;
 
 use stormglass_machine::{Kind as _, Machine, NodeId, Time};
 
-use crate::decisions::deviation::Deviation;
 use crate::run::Run;
 use crate::world::cluster::{Cluster, QueuedEvent, request_id};
+use crate::world::operations::Operation;
 use crate::world::run_hash::Chain;
 use crate::{Scenario, World};
 
@@ -166,6 +166,7 @@ impl<M: Machine> Cluster<M> {
                 answer.map(|answer| (answer.attempt.id(), &answer.response)).hash(chain);
             }
             QueuedEvent::Wake { position, attempt } => (position, attempt).hash(chain),
+            QueuedEvent::Load { nth } => nth.hash(chain),
             QueuedEvent::Heal | QueuedEvent::End => {}
         }
     }
@@ -187,12 +188,13 @@ impl<M: Machine> Cluster<M> {
                 Some(timer) => format!("timer {} of node {node}", timer.kind()),
                 None => format!("a timer of node {node}"),
             },
-            QueuedEvent::Planned(plan) => match &self.plan[*plan] {
-                Deviation::Request { client, nth, node, .. } => {
-                    format!("request {} to node {node}", request_id(*client, *nth).0)
+            QueuedEvent::Planned(position) => match self.request_at(*position) {
+                Some(Operation { client, nth, node, .. }) => {
+                    format!("request {} to node {node}", request_id(client, nth).0)
                 }
-                episode => episode.begins().unwrap_or_default(),
+                None => self.plan[*position].begins().unwrap_or_default(),
             },
+            QueuedEvent::Load { .. } => "a request of the load".to_owned(),
             QueuedEvent::Flushed { node, .. } => format!("a flush of node {node}"),
             QueuedEvent::ImpairmentEnds(_) => "links are whole again".to_owned(),
             QueuedEvent::BadDiskEnds(_) => "a disk recovers".to_owned(),

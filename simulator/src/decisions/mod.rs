@@ -17,7 +17,7 @@ use hashbrown::HashMap;
 use stormglass_machine::{FiredPoint, NodeId, Rng, Sites};
 
 use crate::decisions::deviation::Deviation;
-use crate::faults::{Change, ENTRIES, Fate, Odds};
+use crate::faults::{Change, ENTRIES, Fate, Lies, Odds};
 use crate::world::disk::RecordOutcome;
 use crate::world::run_hash::Chain;
 
@@ -119,8 +119,9 @@ impl Decisions for Decider<'_> {
 /// Draws outcomes from a seed.
 pub(crate) struct Search {
     odds: Odds,
-    /// Number of messages in a million that do not simply arrive.
+    /// Number of messages in a million that may not simply arrive.
     faulty: u32,
+    lies: Option<Lies>,
     network: Rng,
     garbage: Rng,
     timers: Rng,
@@ -150,20 +151,44 @@ impl Search {
                 false => sites.list([]),
             }
         }
-        Search { odds, faulty, network, garbage, timers, disks, disk_faults, client_links, sites }
+        let lies = None;
+        Search {
+            odds,
+            faulty,
+            lies,
+            network,
+            garbage,
+            timers,
+            disks,
+            disk_faults,
+            client_links,
+            sites,
+        }
+    }
+
+    /// Lets faulty nodes misbehave. Then any message may have a fault.
+    pub(crate) fn with_lies(mut self, lies: Option<Lies>) -> Self {
+        if lies.is_some() {
+            (self.faulty, self.lies) = (1_000_000, lies);
+        }
+        self
     }
 
     /// The outcome of a message that has drawn a number below `faulty`.
-    fn fault(&mut self, draw: u32) -> Fate {
-        let Odds { drop, duplicate, delay, longest, .. } = self.odds;
-        if draw < drop {
+    fn fault(&mut self, from: NodeId, draw: u32) -> Fate {
+        let Odds { drop, duplicate, delay, corrupt, longest, .. } = self.odds;
+        if let Some(lie) = self.lies.as_mut().and_then(|lies| lies.fate(from)) {
+            lie
+        } else if draw < drop {
             Fate::Dropped
         } else if draw < drop + duplicate {
             Fate::Duplicated { by: long_tailed(&mut self.network, longest) }
         } else if draw < drop + duplicate + delay {
             Fate::Delayed { by: long_tailed(&mut self.network, longest) }
-        } else {
+        } else if draw < drop + duplicate + delay + corrupt {
             Fate::Corrupted { value: self.garbage.next_u64() }
+        } else {
+            Fate::Dull
         }
     }
 }
@@ -176,13 +201,13 @@ fn long_tailed(rng: &mut Rng, longest: Duration) -> Duration {
 
 impl Decisions for Search {
     #[inline]
-    fn message(&mut self, _: NodeId, _: NodeId, _: &'static str) -> Fate {
+    fn message(&mut self, from: NodeId, _: NodeId, _: &'static str) -> Fate {
         // Most messages simply arrive, which takes one comparison.
         if self.faulty == 0 {
             return Fate::Dull;
         }
         let draw = self.network.below(1_000_000) as u32;
-        if draw >= self.faulty { Fate::Dull } else { self.fault(draw) }
+        if draw >= self.faulty { Fate::Dull } else { self.fault(from, draw) }
     }
 
     #[inline]

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_machine::{Rng, Time};
 
 use super::{Drawn, Entry, Episodes, Family, Fault, Fields, Onset, Setting, Size, Words};
+use super::{FAULTY_NODE, LOAD};
 use crate::Deviation;
 use crate::decisions::candidates::{Listing, Place};
 
@@ -69,12 +70,14 @@ impl Fault for Tuned {
     fn measure(&self, _: &mut Size) {}
 
     fn words(&self) -> Words {
-        let begins = match self.start_date() {
-            Some(date) => {
+        let begins = match (self.start_date(), self.name.as_str(), self.value) {
+            (Some(date), ..) => {
                 let date = UNIX_EPOCH + Duration::from_nanos(date.as_nanos());
                 format!("the run starts on {}", humantime::format_rfc3339(date))
             }
-            None => format!("knob {:?} is at {}", self.name, self.value),
+            (None, FAULTY_NODE, node) => format!("node {node} is faulty"),
+            (None, LOAD, rate) => format!("clients send {rate} requests per second"),
+            (None, name, value) => format!("knob {name:?} is at {value}"),
         };
         Words::Episode { begins, ends: None }
     }

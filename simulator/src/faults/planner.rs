@@ -103,6 +103,8 @@ impl Planner {
             }
         }
         episodes.knobs();
+        episodes.faulty_nodes();
+        episodes.load();
         odds
     }
 

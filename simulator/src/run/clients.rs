@@ -6,11 +6,11 @@ use std::time::Duration;
 use stormglass_machine::{Input, Machine, NodeId, RequestId, Time};
 
 use super::Run;
-use crate::decisions::deviation::Deviation;
 use crate::decisions::{Decisions, Passage};
 use crate::faults::{Fate, Way};
 use crate::world::clients::{Answer, Attempt, ClientEvent, MOST_CLIENTS, Step};
 use crate::world::cluster::QueuedEvent;
+use crate::world::operations::Operation;
 use crate::{Event, Scenario};
 
 impl<S: Scenario> Run<'_, '_, S> {
@@ -18,29 +18,42 @@ impl<S: Scenario> Run<'_, '_, S> {
     #[cold]
     #[inline(never)]
     pub(super) fn operation_is_due(&mut self, position: usize) {
-        let Deviation::Request { client, .. } = self.cluster.plan[position] else {
-            unreachable!("clients make requests")
-        };
+        let client = self.cluster.operation(position).client;
         // Higher numbers come only from logs of scenarios without such clients.
         if client < MOST_CLIENTS && self.world.cluster.clients.is_free_for(client, position) {
-            self.begin_operation(position);
+            self.begin_operation(client, position);
         }
     }
 
-    fn begin_operation(&mut self, position: usize) {
-        let Deviation::Request { client, nth, node, ref request, .. } = self.cluster.plan[position]
-        else {
-            unreachable!("clients make requests")
+    /// Begins an operation. If the client skips it, begins its next one that is due.
+    fn begin_operation(&mut self, client: u32, mut position: usize) {
+        let made = loop {
+            if let Some(made) = self.recalled(position) {
+                break made;
+            }
+            let Some(next) = self.world.cluster.clients.end(client) else { return };
+            position = next;
         };
-        let (request, now) = (self.cluster.requests[request].clone(), self.cluster.now);
-        self.world.applied[position] = true;
+        self.world.mark_requested(position);
+        let Operation { nth, node, request, .. } = self.cluster.operation(made);
+        let (request, now) = (request.clone(), self.cluster.now);
         let what = ClientEvent::Invoked { request: &request };
         self.emit(Event::Client { client, nth, what });
         let seed = self.seed;
         let clients = &mut self.world.cluster.clients;
         clients.history_of(client).invoke(now, request);
-        clients.begin(seed, position, Attempt { client, nth, attempt: 0 }, node);
+        clients.begin(seed, made, Attempt { client, nth, attempt: 0 }, node);
         self.client_asks(client);
+    }
+
+    /// The position of the request that a client makes of a drawn one and its earlier answers. `None` if it
+    /// skips the operation.
+    fn recalled(&mut self, position: usize) -> Option<usize> {
+        let cluster = &mut self.world.cluster;
+        let Some(recall) = cluster.clients.policy().recall else { return Some(position) };
+        let Operation { client, nth, node, request } = cluster.operation(position);
+        let request = recall(request, cluster.clients.earlier(client))?;
+        Some(cluster.made.add(Operation { client, nth, node, request }))
     }
 
     /// Sends the request of a client and starts its timeout.
@@ -93,12 +106,9 @@ impl<S: Scenario> Run<'_, '_, S> {
             slot.hold(QueuedEvent::Ask { position, attempt, node });
             return None;
         }
-        let Deviation::Request { client, nth, ref request, .. } = cluster.plan[position as usize]
-        else {
-            unreachable!("clients make requests")
-        };
+        let Operation { client, nth, request, .. } = cluster.operation(position as usize);
         let attempt = Attempt { client, nth, attempt };
-        let request = cluster.clients.stamped(attempt, &cluster.requests[request]);
+        let request = cluster.clients.stamped(attempt, request);
         Some((node, Input::Request { id: attempt.id(), request }))
     }
 
@@ -133,11 +143,9 @@ impl<S: Scenario> Run<'_, '_, S> {
         let what = ClientEvent::Answered { attempt: attempt.attempt, response: &response };
         self.emit(Event::Client { client, nth, what });
         let cluster = &mut self.world.cluster;
-        let Deviation::Request { ref request, .. } = cluster.plan[position] else {
-            unreachable!("clients make requests")
-        };
-        let request = &cluster.requests[request];
-        let step = cluster.clients.answered(attempt, (request, &response), (now, count));
+        let (policy, request) = (cluster.clients.policy(), cluster.operation(position).request);
+        let (reply, repeats) = ((policy.reply)(request, &response), (policy.repeat)(request));
+        let step = cluster.clients.answered(attempt, (reply, repeats), (now, count));
         self.client_goes_on(attempt.client, step, Some((attempt, response)));
     }
 
@@ -149,11 +157,9 @@ impl<S: Scenario> Run<'_, '_, S> {
         if !cluster.is_waited_for(position, attempt) {
             return;
         }
-        let Deviation::Request { client, ref request, .. } = cluster.plan[position as usize] else {
-            unreachable!("clients make requests")
-        };
-        let count = cluster.count();
-        let step = cluster.clients.woken(client, &cluster.requests[request], count);
+        let Operation { client, request, .. } = cluster.operation(position as usize);
+        let (repeats, count) = ((cluster.clients.policy().repeat)(request), cluster.count());
+        let step = cluster.clients.woken(client, repeats, count);
         self.client_goes_on(client, step, None);
     }
 
@@ -180,6 +186,7 @@ impl<S: Scenario> Run<'_, '_, S> {
             }
             (Step::Complete, Some((attempt, response))) => {
                 emit(ClientEvent::Completed { response: &response });
+                self.world.cluster.made.note_answer(client, now);
                 self.world.cluster.clients.complete(attempt, now, response);
             }
             (Step::Complete, None) => unreachable!("only an answer completes an operation"),
@@ -193,7 +200,7 @@ impl<S: Scenario> Run<'_, '_, S> {
             }
         }
         if let Some(next) = self.world.cluster.clients.end(client) {
-            self.begin_operation(next);
+            self.begin_operation(client, next);
         }
     }
 }

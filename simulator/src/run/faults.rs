@@ -12,6 +12,7 @@ use crate::decisions::Decisions;
 use crate::decisions::deviation::Deviation;
 use crate::faults::{Crash, Episode, Onset};
 use crate::world::cluster::{Armed, QueuedEvent, request_id};
+use crate::world::operations::Operation;
 use crate::{Event, Scenario, World};
 
 impl<S: Scenario> Run<'_, '_, S> {
@@ -21,7 +22,7 @@ impl<S: Scenario> Run<'_, '_, S> {
         if cluster.is_warming_up() {
             return None;
         }
-        if let Deviation::Request { client, nth, node, ref request, .. } = cluster.plan[position] {
+        if let Some(Operation { client, nth, node, .. }) = cluster.request_at(position) {
             if cluster.clients.clients.is_some() {
                 self.operation_is_due(position);
                 return None;
@@ -31,8 +32,9 @@ impl<S: Scenario> Run<'_, '_, S> {
                 slot.hold(QueuedEvent::Planned(position));
                 return None;
             }
-            let (id, request) = (request_id(client, nth), cluster.requests[request].clone());
-            self.world.applied[position] = true;
+            let (id, request) =
+                (request_id(client, nth), cluster.operation(position).request.clone());
+            self.world.mark_requested(position);
             return Some((node, Input::Request { id, request }));
         }
         if cluster.in_fault_phase() {

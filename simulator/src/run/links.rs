@@ -58,6 +58,7 @@ impl<S: Scenario> Run<'_, '_, S> {
         }
         if !matches!(fate, Fate::Dull) {
             fate = fate.at_most(self.cluster.until_heal(arrives, Duration::MAX));
+            fate = self.within_honesty(from, fate);
             if message.is_retransmitted() {
                 fate = fate.if_retransmitted();
             }
@@ -87,6 +88,19 @@ impl<S: Scenario> Run<'_, '_, S> {
                     queue.push(arrives, QueuedEvent::Message { from, to, message });
                 }
             }
+        }
+    }
+
+    /// Restricts lies to the faulty nodes, if the scenario has such. A list that is made smaller then never
+    /// fails because too many nodes lie.
+    fn within_honesty(&self, from: NodeId, fate: Fate) -> Fate {
+        let is_honest =
+            || self.scenario.most_faulty(self.cluster.count()) > 0 && !self.cluster.is_faulty(from);
+        match fate {
+            Fate::Corrupted { .. } if is_honest() && self.settings.faults.corrupt => Fate::Dropped,
+            Fate::Corrupted { .. } if is_honest() => Fate::Dull,
+            Fate::Duplicated { .. } if !self.settings.faults.duplicate && is_honest() => Fate::Dull,
+            _ => fate,
         }
     }
 

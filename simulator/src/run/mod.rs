@@ -12,13 +12,14 @@ use crate::scenario::Scenario;
 use crate::world::clock::first_reading;
 use crate::world::cluster::{Armed, QueuedEvent, node_rng};
 use crate::world::disk::Kind;
-use crate::{Event, Watch, World};
+use crate::{Attempt, Event, Watch, World};
 
 mod clients;
 mod disk;
 mod down;
 mod faults;
 mod links;
+mod load;
 mod panics;
 mod recorded;
 
@@ -203,6 +204,12 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
                 Some(request) => request,
                 None => return,
             },
+            QueuedEvent::Load { nth } => {
+                match self.next_of_load(nth).and_then(|position| self.planned(position)) {
+                    Some(request) => request,
+                    None => return,
+                }
+            }
             QueuedEvent::Flushed { node, boot } => return self.flush_is_due(node, boot),
             QueuedEvent::ImpairmentEnds(position) => return self.impairment_ends(position),
             QueuedEvent::BadDiskEnds(position) => return self.bad_disk_ends(position),
@@ -382,8 +389,10 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
                 }
                 Effect::Respond { id, response } => {
                     // Without simulated clients the answer is only reported, as an `Event::Effect`.
-                    if self.cluster.clients.clients.is_some() {
-                        self.respond(id, response);
+                    let cluster = &mut self.world.cluster;
+                    match cluster.clients.clients.is_some() {
+                        true => self.respond(id, response),
+                        false => cluster.made.note_answer(Attempt::of(id).client, cluster.now),
                     }
                 }
             }

@@ -9,6 +9,7 @@ use stormglass_machine::{FaultSwitch, NodeId};
 
 use crate::checks::property::Property;
 use crate::scenario::closures::Closures;
+pub use crate::scenario::generator::Generated;
 use crate::scenario::knob::Knob;
 pub use crate::scenario::workload::{Draw, Receivers, Workload};
 use crate::scenario::{Scenario, Settings};
@@ -33,6 +34,8 @@ pub struct Setup {
     pub domains: fn(u32) -> Vec<Vec<NodeId>>,
     /// Number of nodes that must be enough for liveness.
     pub core: Option<u32>,
+    /// Most nodes that are faulty.
+    pub faulty: u32,
     /// The world always counts as settled.
     pub ends_early: bool,
 }
@@ -49,6 +52,7 @@ impl Setup {
             versions: Vec::new(),
             domains: |_| Vec::new(),
             core: None,
+            faulty: 0,
             ends_early: false,
         }
     }
@@ -91,6 +95,51 @@ macro_rules! builder_methods {
             request: impl Fn(&mut Rng) -> $request + Send + Sync + 'static,
         ) -> Self {
             self.drawing(times, Draw::closure(move |_, rng| request(rng)))
+        }
+
+        /// Lets clients make the requests of a generator, such as a proptest strategy. The shrinker then
+        /// simplifies them, too.
+        #[must_use]
+        pub fn ask_from(
+            self,
+            times: u32,
+            generator: impl $crate::Generator<$request> + 'static,
+        ) -> Self {
+            self.drawing(times, Draw::generator(generator))
+        }
+
+        /// Adds a steady load of so many requests per second, for the whole run; see [`Scenario::load`].
+        /// `request` gets a number that no other request has.
+        ///
+        /// # Panics
+        ///
+        /// If the rate is not from 1 to a million.
+        #[must_use]
+        pub fn steady_load(
+            mut self,
+            per_second: u32,
+            request: impl Fn(u64, &mut Rng) -> $request + Send + Sync + 'static,
+        ) -> Self {
+            self.workload.set_load(per_second, Draw::closure(request));
+            self
+        }
+
+        /// Adds the property "throughput returns": from `within` after the faults on, nine of ten requests of
+        /// the [steady load](Self::steady_load) are answered within `latency`.
+        #[must_use]
+        pub fn throughput_returns(self, within: Duration, latency: Duration) -> Self {
+            self.$finally("throughput returns", move |world| {
+                let has_load = Scenario::load(world.scenario()).is_some();
+                assert!(has_load, "`throughput_returns` needs a `steady_load`");
+                world.serves_load(within, latency)
+            })
+        }
+
+        /// Lets at most so many nodes be faulty; see [`Scenario::most_faulty`].
+        #[must_use]
+        pub fn faulty(mut self, most: u32) -> Self {
+            self.setup.faulty = most;
+            self
         }
 
         fn drawing(mut self, times: u32, draw: Draw<$request>) -> Self {
@@ -260,6 +309,30 @@ macro_rules! scenario_methods {
 
         fn core(&self, _: u32) -> Option<u32> {
             self.setup.core
+        }
+
+        fn has_generator(&self) -> bool {
+            matches!(self.workload.draw, Some(Draw::Generated(_)))
+        }
+
+        fn trace_requests(&self, rng: &mut Rng) {
+            self.workload.trace(&self.setup.settings, *self.nodes().start(), rng);
+        }
+
+        fn simpler(&self, request: &$request) -> Vec<$request> {
+            self.workload.simpler_requests(request)
+        }
+
+        fn load(&self) -> Option<u32> {
+            self.workload.load()
+        }
+
+        fn load_request(&self, nth: u32, count: u32, rng: &mut Rng) -> Option<(NodeId, $request)> {
+            self.workload.load_request(nth, count, rng)
+        }
+
+        fn most_faulty(&self, _: u32) -> u32 {
+            self.setup.faulty
         }
 
         fn properties(&self) -> Vec<Property<Self>> {

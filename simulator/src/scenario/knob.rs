@@ -2,9 +2,10 @@
 
 use std::ops::RangeInclusive;
 
-use stormglass_machine::Rng;
+use stormglass_machine::{NodeId, Rng};
 
 use crate::decisions::simpler::smaller;
+use crate::faults::FaultyNodes;
 
 /// A tunable that seeds vary: a batch size, a timeout, a limit. Many bugs need unusual values, such
 /// as a queue for one item or a timeout shorter than a round trip.
@@ -128,6 +129,7 @@ impl Knob {
 #[derive(Clone, Debug, Default)]
 pub struct Knobs {
     all: Vec<(Knob, u64)>,
+    pub(crate) faulty: FaultyNodes,
 }
 
 impl Knobs {
@@ -137,11 +139,27 @@ impl Knobs {
         for Knob { name, .. } in &declared {
             assert!(names.insert(*name), "two knobs are called {name:?}");
         }
-        Knobs { all: declared.into_iter().map(|knob| (knob.clone(), knob.usual)).collect() }
+        let all = declared.into_iter().map(|knob| (knob.clone(), knob.usual)).collect();
+        Knobs { all, faulty: FaultyNodes::new() }
     }
 
     pub(crate) fn reset(&mut self) {
         self.all.iter_mut().for_each(|(knob, value)| *value = knob.usual);
+        self.faulty.clear();
+    }
+
+    /// Makes a node of a cluster of `count` faulty, unless `most` nodes are.
+    pub(crate) fn add_faulty(&mut self, node: u64, count: u32, most: u32) -> bool {
+        let (exists, node) = (node < count.into(), NodeId(node as u32));
+        let adds = exists && self.faulty.len() < most as usize && !self.is_faulty(node);
+        self.faulty.extend(adds.then_some(node));
+        adds
+    }
+
+    /// True if a node is [faulty](crate::Scenario::most_faulty) in this run. Its machine may then misbehave in
+    /// ways of its own.
+    pub fn is_faulty(&self, node: NodeId) -> bool {
+        self.faulty.contains(&node)
     }
 
     /// Sets a knob, if there is one with this name that allows the value.

@@ -2,9 +2,11 @@
 
 pub mod builder;
 pub(crate) mod closures;
+pub(crate) mod generator;
 pub(crate) mod isolation;
 pub(crate) mod knob;
 pub(crate) mod machine_info;
+mod mix;
 pub(crate) mod plain;
 pub(crate) mod tolerance;
 mod workload;
@@ -136,6 +138,31 @@ pub trait Scenario: Sized + Sync {
     /// nodes from 0 to `count` - 1, within a year.
     fn requests(&self, _count: u32, _dice: &mut Rng, _asked: &mut Vec<Asked<RequestOf<Self>>>) {}
 
+    /// Number of requests per second of a steady load, from 1 to a million. It lasts for the whole run, also for
+    /// the recovery phase, and is one deviation. No request of it waits for another. By default there is none.
+    fn load(&self) -> Option<u32> {
+        None
+    }
+
+    /// Draws the nth request of the [`load`](Scenario::load), with the node that gets it. `None` ends the load.
+    fn load_request(
+        &self,
+        _nth: u32,
+        _count: u32,
+        _rng: &mut Rng,
+    ) -> Option<(NodeId, RequestOf<Self>)> {
+        None
+    }
+
+    /// Most nodes of a cluster of `count` that are faulty in a run. By default none.
+    ///
+    /// In the fault phase, a faulty node replays old messages, and sends those of
+    /// [`MachineInfo::corrupt`] in place of its own: other ones to each receiver. The messages of the other
+    /// nodes are then never changed. Properties are about the nodes of [`Cluster::honest`].
+    fn most_faulty(&self, _count: u32) -> u32 {
+        0
+    }
+
     /// Behaviour of clients that wait for answers. If given, each request is an operation of its
     /// client. The client begins it when it is due and the previous one is over, asks the given
     /// node first, follows redirects, retries or gives up. The [history](Cluster::history) has the
@@ -255,6 +282,16 @@ pub trait Scenario: Sized + Sync {
     fn planted(&self) -> Option<&str> {
         None
     }
+
+    /// True if a [`Generator`](crate::Generator) draws and simplifies the requests.
+    #[doc(hidden)]
+    fn has_generator(&self) -> bool {
+        false
+    }
+
+    /// Draws the requests of a seed once more, to learn how they can be simplified.
+    #[doc(hidden)]
+    fn trace_requests(&self, _rng: &mut Rng) {}
 
     /// The closures that properties of this scenario call.
     #[doc(hidden)]

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng, Time};
 
+use crate::world::cluster::request_rng;
 use crate::{
     Crash, Isolation, Knob, Redundancy, Scenario, Settings, USUAL_START_DATE, USUAL_STEP_LIMIT,
 };
@@ -54,6 +55,20 @@ pub trait AnyScenario: Sync {
     fn step_limit(&self) -> Duration {
         USUAL_STEP_LIMIT
     }
+    /// See [`Scenario::most_faulty`].
+    fn most_faulty(&self, _count: u32) -> u32 {
+        0
+    }
+    /// See [`Scenario::load`].
+    fn load(&self) -> Option<u32> {
+        None
+    }
+    /// True if a [`Generator`](crate::Generator) draws and simplifies the requests.
+    fn has_generator(&self) -> bool {
+        false
+    }
+    /// Announces that the requests of a seed will be simplified.
+    fn prepare_shrinking(&self, _seed: u64) {}
 }
 
 impl<S: Scenario> AnyScenario for S {
@@ -123,5 +138,21 @@ impl<S: Scenario> AnyScenario for S {
 
     fn step_limit(&self) -> Duration {
         Scenario::step_limit(self)
+    }
+
+    fn most_faulty(&self, count: u32) -> u32 {
+        Scenario::most_faulty(self, count)
+    }
+
+    fn load(&self) -> Option<u32> {
+        Scenario::load(self)
+    }
+
+    fn has_generator(&self) -> bool {
+        Scenario::has_generator(self)
+    }
+
+    fn prepare_shrinking(&self, seed: u64) {
+        self.trace_requests(&mut request_rng(seed));
     }
 }

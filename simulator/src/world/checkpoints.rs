@@ -18,6 +18,7 @@ use crate::world::clients::Driver;
 use crate::world::cluster::{Cluster, Node, QueuedEvent};
 use crate::world::modes::Outcome;
 use crate::world::network::Network;
+use crate::world::operations::Made;
 use crate::world::run_hash::Chain;
 use crate::{Scenario, World};
 
@@ -71,6 +72,7 @@ struct Saved<S: Scenario> {
     unhealed: Vec<usize>,
     bad_disks: Vec<usize>,
     clients: Driver<S::Machine>,
+    made: Made<RequestOf<S>>,
     knobs: Knobs,
     ghost: S::Ghost,
     chain: Chain,
@@ -217,6 +219,7 @@ impl<S: Scenario<Machine: Clone, Ghost: Clone>> World<'_, S> {
             unhealed: unhealed.clone(),
             bad_disks: bad_disks.clone(),
             clients: clients.clone(),
+            made: self.cluster.made.clone(),
             knobs: knobs.clone(),
             ghost: self.ghost.clone(),
             chain: self.chain,
@@ -239,6 +242,7 @@ impl<S: Scenario<Machine: Clone, Ghost: Clone>> World<'_, S> {
         cluster.bad_disks.clone_from(&saved.bad_disks);
         cluster.beyond = Deviation::goes_beyond(&cluster.plan);
         cluster.clients = saved.clients.clone();
+        cluster.made.clone_from(&saved.made);
         cluster.knobs.clone_from(&saved.knobs);
         self.ghost = saved.ghost.clone();
         self.chain = saved.chain;

@@ -15,6 +15,7 @@ use crate::world::clients::{Clients, Driver};
 use crate::world::clock::Clock;
 use crate::world::disk::Disk;
 use crate::world::network::Network;
+use crate::world::operations::Made;
 use crate::world::queue::EventQueue;
 
 /// The current state of the virtual cluster, as properties see it.
@@ -29,6 +30,7 @@ pub struct Cluster<M: Machine> {
     pub(crate) plan: Vec<Deviation>,
     /// The requests of the plan.
     pub(crate) requests: Requests<M::Request>,
+    pub(crate) made: Made<M::Request>,
     pub(crate) network: Network,
     /// The deviations that outlast the fault phase, by their positions in the plan.
     pub(crate) unhealed: Vec<usize>,
@@ -125,6 +127,10 @@ pub(crate) enum QueuedEvent<M: Machine> {
     },
     /// A request is made or an episode begins.
     Planned(usize),
+    /// The nth request of the steady load is made.
+    Load {
+        nth: u32,
+    },
     ImpairmentEnds(usize),
     BadDiskEnds(usize),
     PauseEnds {
@@ -187,6 +193,7 @@ impl<M: Machine> Clone for QueuedEvent<M> {
             }
             QueuedEvent::Answer { slot } => QueuedEvent::Answer { slot },
             QueuedEvent::Wake { position, attempt } => QueuedEvent::Wake { position, attempt },
+            QueuedEvent::Load { nth } => QueuedEvent::Load { nth },
             QueuedEvent::Heal => QueuedEvent::Heal,
             QueuedEvent::End => QueuedEvent::End,
         }
@@ -311,6 +318,11 @@ pub(crate) fn node_rng(seed: u64, node: NodeId, boot: u32) -> Rng {
     Rng::new(seed, "node", u64::from(node.0) << 32 | u64::from(boot))
 }
 
+/// The random numbers of the requests of a seed.
+pub(crate) fn request_rng(seed: u64) -> Rng {
+    Rng::new(seed, "clients", 0)
+}
+
 /// The id of a client's nth request.
 pub(crate) fn request_id(client: u32, nth: u32) -> RequestId {
     RequestId(u64::from(client) << 32 | u64::from(nth))
@@ -326,6 +338,7 @@ impl<M: Machine> Cluster<M> {
             queue: EventQueue::new(),
             plan: Vec::new(),
             requests: Requests::default(),
+            made: Made::new(),
             network: Network::default(),
             unhealed: Vec::new(),
             bad_disks: Vec::new(),
@@ -344,6 +357,7 @@ impl<M: Machine> Cluster<M> {
         self.unhealed.clear();
         self.bad_disks.clear();
         self.beyond = Deviation::goes_beyond(&self.plan);
+        self.made.clear();
         self.clients.reset();
         self.knobs.reset();
         self.nodes.truncate(count as usize);
@@ -411,6 +425,16 @@ impl<M: Machine> Cluster<M> {
     /// The nodes that are up, with their machines.
     pub fn live(&self) -> impl Iterator<Item = (NodeId, &M)> {
         self.ids().filter_map(|node| Some((node, self.get(node)?)))
+    }
+
+    /// The nodes that are up and not [faulty](crate::Scenario::most_faulty), with their machines.
+    pub fn honest(&self) -> impl Iterator<Item = (NodeId, &M)> {
+        self.live().filter(|(node, _)| !self.is_faulty(*node))
+    }
+
+    /// True if a node is [faulty](crate::Scenario::most_faulty) in this run.
+    pub fn is_faulty(&self, node: NodeId) -> bool {
+        self.knobs.is_faulty(node)
     }
 
     /// The durable and readable records of a node, oldest first. A restart finds these.
@@ -532,9 +556,7 @@ impl<M: Machine> Cluster<M> {
 
     /// True if the client of this operation still waits for this attempt.
     pub(crate) fn is_waited_for(&self, position: u32, attempt: u32) -> bool {
-        let Deviation::Request { client, .. } = self.plan[position as usize] else {
-            unreachable!("clients make requests")
-        };
+        let client = self.operation(position as usize).client;
         self.clients
             .open(client)
             .is_some_and(|open| open.position == position as usize && open.attempt == attempt)

@@ -12,6 +12,7 @@ pub(crate) mod future;
 pub(crate) mod mirror;
 pub(crate) mod modes;
 pub(crate) mod network;
+pub(crate) mod operations;
 pub(crate) mod queue;
 pub(crate) mod run_hash;
 pub mod shared;
@@ -33,7 +34,7 @@ use crate::checks::property::{
     BOUNDED_EVENTS, Check, Failure, TIME_GOES_ON, Violation, bounds_events,
 };
 use crate::decisions::deviation::Deviation;
-use crate::faults::{Onset, Planner, RequestOf, Setting, WrongClock};
+use crate::faults::{FAULTY_NODE, LOAD, Onset, Planner, RequestOf, Setting, WrongClock, load_gap};
 use crate::scenario::closures::{NodeCheck, NodeCondition, WorldCheck};
 use crate::scenario::knob::Knobs;
 use crate::scenario::{Asked, Scenario, Settings};
@@ -327,8 +328,18 @@ impl<'s, S: Scenario> World<'s, S> {
                 }
                 (_, Some(Onset::Start(Setting::Knob(knob)))) => {
                     date = knob.start_date().unwrap_or(date);
-                    self.applied[position] = knob.start_date().is_some()
-                        || self.cluster.knobs.turn(&knob.name, knob.value);
+                    let (knobs, made) = (&mut self.cluster.knobs, &mut self.cluster.made);
+                    self.applied[position] = match knob.name.as_str() {
+                        _ if knob.start_date().is_some() || knobs.turn(&knob.name, knob.value) => true,
+                        LOAD if made.gap.is_none() && self.scenario.load().is_some() => {
+                            made.gap = load_gap(knob.value);
+                            made.gap.is_some()
+                        }
+                        FAULTY_NODE => {
+                            knobs.add_faulty(knob.value, count, self.scenario.most_faulty(count))
+                        }
+                        _ => false,
+                    };
                     continue;
                 }
                 (_, Some(Onset::Heal(nodes, _))) => {
@@ -347,6 +358,10 @@ impl<'s, S: Scenario> World<'s, S> {
         }
         self.cluster.nodes.iter_mut().for_each(|node| node.clock.start_on(date));
         self.cluster.queue.push(Time::ZERO + self.settings.whole(), QueuedEvent::End);
+        if let Some(gap) = self.cluster.made.gap {
+            let first = Time::ZERO + self.scenario.warm_up() + gap;
+            self.cluster.queue.push(first, QueuedEvent::Load { nth: 0 });
+        }
     }
 
     /// Bounds the events of the run, and those of the moment that begins now.

@@ -1,13 +1,15 @@
 //! The ways to run a world: search a seed, record it, or replay a plan.
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::{Machine, Rng, Time};
+use stormglass_machine::{Machine, Time};
 
 use crate::checks::property::{BOUNDED_EVENTS, Failure};
 use crate::decisions::deviation::Deviation;
 use crate::decisions::{ClientChances, Decider, DiskChances, Recorder, Replay, Search};
+use crate::faults::Lies;
 use crate::run::Run;
 use crate::world::clients::MOST_CLIENTS;
+use crate::world::cluster::request_rng;
 use crate::{
     Asked, Cluster, Counters, Event, KnownFailure, RequestNumber, Scenario, Seeds, World,
     checks::panic,
@@ -232,7 +234,7 @@ impl<'s, S: Scenario> World<'s, S> {
         let Cluster { plan, knobs, requests, clients, .. } = &mut self.cluster;
         let mut ask =
             |count, asked: &mut Vec<Asked<RequestNumber>>| {
-                scenario.requests(count, &mut Rng::new(seed, "clients", 0), &mut self.asked);
+                scenario.requests(count, &mut request_rng(seed), &mut self.asked);
                 requests.begin_seed();
                 asked.extend(self.asked.drain(..).map(|Asked { client, at, node, request }| {
                     Asked { client, at, node, request: requests.add(request) }
@@ -248,7 +250,9 @@ impl<'s, S: Scenario> World<'s, S> {
             Some(clients) if faults.client_link => ClientChances::new(seed, clients.timeout),
             _ => ClientChances::default(),
         };
-        Search::new(seed, odds, DiskChances::new(seed, faults), links, self.sites.take())
+        let search =
+            Search::new(seed, odds, DiskChances::new(seed, faults), links, self.sites.take());
+        search.with_lies(Lies::of(seed, plan, self.settings.storm))
     }
 
     /// Runs the plan from start to end, or to the first violation.

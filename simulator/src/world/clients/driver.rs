@@ -7,7 +7,7 @@ use std::time::Duration;
 use stormglass_history::{CallId, ClientId, History};
 use stormglass_machine::{Machine, NodeId, Rng, Time};
 
-use super::{Attempt, Clients, Reply};
+use super::{Attempt, Clients, Earlier, Reply};
 
 /// All clients of a run.
 pub(crate) struct Driver<M: Machine> {
@@ -96,7 +96,7 @@ impl<M: Machine> Driver<M> {
         }
     }
 
-    fn policy(&self) -> Clients<M> {
+    pub(crate) fn policy(&self) -> Clients<M> {
         self.clients.expect("there are clients that wait for answers")
     }
 
@@ -113,6 +113,11 @@ impl<M: Machine> Driver<M> {
     /// The request of an attempt.
     pub(crate) fn stamped(&self, attempt: Attempt, request: &M::Request) -> M::Request {
         (self.policy().stamp)(attempt, request)
+    }
+
+    /// The completed operations of a client.
+    pub(crate) fn earlier(&self, client: u32) -> Earlier<'_, M::Request, M::Response> {
+        Earlier { client: ClientId(client), calls: self.history.calls() }
     }
 
     pub(crate) fn history_of(&mut self, client: u32) -> HistoryOf<'_, M> {
@@ -248,17 +253,16 @@ impl<M: Machine> Driver<M> {
         (open.nth == attempt.nth && attempt.attempt <= open.attempt).then_some(open)
     }
 
-    /// The next step of a client after an answer.
+    /// The next step of a client after an answer. `repeats` is true for an idempotent request.
     pub(crate) fn answered(
         &mut self,
         attempt: Attempt,
-        (request, response): (&M::Request, &M::Response),
+        (reply, repeats): (Reply, bool),
         (now, count): (Time, u32),
     ) -> Step {
         let clients = self.policy();
         let open = self.state(attempt.client).open.as_mut().expect("it waits for it");
         let latest = attempt.attempt == open.attempt && !open.pausing;
-        let reply = (clients.reply)(request, response);
         if matches!(reply, Reply::Failed | Reply::Elsewhere(_)) {
             open.doubtful &= !(1 << attempt.attempt);
         }
@@ -267,7 +271,7 @@ impl<M: Machine> Driver<M> {
             // The client reacts only to the result of its latest attempt.
             _ if !latest => Step::Wait,
             Reply::Failed => open.lost(),
-            Reply::Unclear(_) if !(clients.repeat)(request) => Step::GiveUp,
+            Reply::Unclear(_) if !repeats => Step::GiveUp,
             Reply::Elsewhere(hint) | Reply::Unclear(hint) => {
                 if !open.next_attempt(&clients) {
                     return open.lost();
@@ -284,14 +288,14 @@ impl<M: Machine> Driver<M> {
     }
 
     /// The next step of a client after a pause or a timeout.
-    pub(crate) fn woken(&mut self, client: u32, request: &M::Request, count: u32) -> Step {
+    pub(crate) fn woken(&mut self, client: u32, repeats: bool, count: u32) -> Step {
         let clients = self.policy();
         let open =
             self.state(client).open.as_mut().expect("only a client with an operation is woken");
         if open.pausing {
             return Step::Ask;
         }
-        if !(clients.repeat)(request) || !open.next_attempt(&clients) {
+        if !repeats || !open.next_attempt(&clients) {
             return Step::GiveUp;
         }
         open.go_elsewhere(count);

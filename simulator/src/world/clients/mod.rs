@@ -24,8 +24,10 @@ use crate::decisions::span::LONGEST;
 use crate::faults::{Fate, Way};
 
 mod driver;
+mod earlier;
 
 pub(crate) use driver::{Answer, Driver, Step};
+pub use earlier::Earlier;
 
 /// The behaviour of a scenario's clients.
 ///
@@ -62,8 +64,9 @@ pub(crate) use driver::{Answer, Driver, Step};
 /// .timeout(Duration::from_millis(500));
 /// ```
 pub struct Clients<M: Machine> {
-    reply: Replies<M>,
-    repeat: fn(&M::Request) -> bool,
+    pub(crate) reply: Replies<M>,
+    pub(crate) repeat: fn(&M::Request) -> bool,
+    pub(crate) recall: Option<Recall<M::Request, M::Response>>,
     stamp: fn(Attempt, &M::Request) -> M::Request,
     latency: Duration,
     pub(crate) timeout: Duration,
@@ -73,6 +76,9 @@ pub struct Clients<M: Machine> {
 
 /// Interprets an answer.
 type Replies<M> = fn(&<M as Machine>::Request, &<M as Machine>::Response) -> Reply;
+
+/// Makes a request of a drawn one and the earlier answers.
+type Recall<Q, A> = fn(&Q, Earlier<'_, Q, A>) -> Option<Q>;
 
 impl<M: Machine> Clone for Clients<M> {
     fn clone(&self) -> Self {
@@ -97,6 +103,7 @@ impl<M: Machine> Clients<M> {
         Clients {
             reply,
             repeat: |_| false,
+            recall: None,
             stamp: |_, request| request.clone(),
             latency: Duration::from_millis(1),
             timeout: Duration::from_secs(1),
@@ -111,6 +118,16 @@ impl<M: Machine> Clients<M> {
     #[must_use]
     pub fn repeat(self, repeat: fn(&M::Request) -> bool) -> Self {
         Clients { repeat, ..self }
+    }
+
+    /// Gives clients a memory. When an operation begins, `recall` makes its request of the drawn one and the
+    /// client's earlier answers: it fills in a handle, a version or a token. `None` skips the operation.
+    ///
+    /// Logs contain the drawn request, so they shrink, and survive a change of the answers. Stories and histories
+    /// contain the new one.
+    #[must_use]
+    pub fn recall(self, recall: Recall<M::Request, M::Response>) -> Self {
+        Clients { recall: Some(recall), ..self }
     }
 
     /// Changes the request of each attempt. For example, it adds the client and a sequence number,
@@ -161,8 +178,8 @@ impl<M: Machine> Clients<M> {
     where
         A: Machine<Request = M::Request, Response = M::Response>,
     {
-        let Clients { reply, repeat, stamp, latency, timeout, pause, attempts } = self;
-        Clients { reply, repeat, stamp, latency, timeout, pause, attempts }
+        let Clients { reply, repeat, recall, stamp, latency, timeout, pause, attempts } = self;
+        Clients { reply, repeat, recall, stamp, latency, timeout, pause, attempts }
     }
 }
 

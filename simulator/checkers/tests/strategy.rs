@@ -1,0 +1,51 @@
+//! The requests of a proptest strategy are drawn by seeds, and shrunk within the strategy.
+
+use proptest::collection::vec;
+use proptest::prelude::Strategy as _;
+use serde::{Deserialize, Serialize};
+use stormglass_campaign::shrink;
+use stormglass_checkers::strategy;
+use stormglass_machine::{Env, Input, Kind, Machine};
+use stormglass_shrinker::Budget;
+use stormglass_simulator::{Deviation, Plain, World};
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
+struct Batch(Vec<u32>);
+
+/// Its bug: it cannot store a number above 700.
+struct Sink;
+
+impl Machine for Sink {
+    type Message = ();
+    type Request = Batch;
+    type Response = ();
+    type Timer = ();
+    type Record = ();
+
+    fn restore(&mut self, (): ()) {}
+
+    fn state(&self) -> &'static str {
+        "Storing"
+    }
+
+    fn step(&mut self, input: Input<Self>, _: &mut Env<'_, Self>) {
+        if let Input::Request { request: Batch(numbers), .. } = input {
+            assert!(numbers.iter().all(|number| *number <= 700), "a number is too large");
+        }
+    }
+}
+
+#[test]
+fn a_payload_shrinks_to_the_smallest_one_of_its_strategy() {
+    let batches = vec(100..1_000_u32, 2..12).prop_map(Batch);
+    let scenario = Plain::new("batches", 1, |_| Sink).ask_from(10, strategy(batches));
+    for seed in 0..20 {
+        let recorded = World::new(&scenario).record(seed);
+        let shrunk = shrink(&scenario, seed, recorded.deviations, Budget::new(2_000));
+        let deviations = shrunk.expect("the seed fails").log.deviations;
+        let [Deviation::Request { request: Batch(numbers), .. }] = &deviations[..] else {
+            panic!("{deviations:?}")
+        };
+        assert!(matches!(numbers[..], [100, 701] | [701, 100]), "{numbers:?}");
+    }
+}
