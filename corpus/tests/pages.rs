@@ -48,16 +48,61 @@ fn stories_open_in_a_browser_and_can_be_walked_through() {
     for log in LOGS {
         opened(&mut browser, folder.path(), log);
         assert_eq!(browser.troubles(), [""; 0], "{log}");
+        it_opens_at_the_violation_with_a_linked_summary(&mut browser, log);
         every_message_is_an_arrow(&mut browser, log);
         a_click_shows_what_a_step_did(&mut browser, log);
         keys_walk_through_the_run(&mut browser, log);
         the_slider_shows_the_states_of_all_nodes(&mut browser, log);
+        the_list_is_searched_and_filtered(&mut browser, log);
+        a_passing_run_is_beside_the_failing_one(&mut browser, log);
         assert_eq!(browser.troubles(), [""; 0], "{log}");
         let fetched = browser.ask("performance.getEntriesByType('resource').length");
         assert_eq!(fetched, 0, "{log} needs something else");
     }
     what_is_seen_is_light_or_dark(&mut browser);
     pictures_are_whole(&mut browser, folder.path());
+}
+
+fn it_opens_at_the_violation_with_a_linked_summary(browser: &mut Browser, log: &str) {
+    let is_in_view = |selector| {
+        format!(
+            "(({{ top }}) => top > 0 && top < innerHeight)\
+             (document.querySelector('{selector}').getBoundingClientRect())"
+        )
+    };
+    for selector in [".entry.chosen", "#summary"] {
+        assert_eq!(browser.ask(&is_in_view(selector)), true, "{log}: {selector}");
+    }
+    let linked = browser.ask("Number(document.querySelector('.reasons button').dataset.entry)");
+    browser.click(".reasons button");
+    assert_eq!(linked, chosen(browser), "{log}");
+}
+
+fn the_list_is_searched_and_filtered(browser: &mut Browser, log: &str) {
+    let mut rows = |filter: &str, value: &str| {
+        let rows = browser.ask(&format!(
+            "(() => {{ const filter = document.getElementById('{filter}'); filter.value = '{value}'; \
+             filter.dispatchEvent(new Event('input')); \
+             return [...document.querySelectorAll('#rows [data-entry]')].map((row) => row.innerText); }})()"
+        ));
+        serde_json::from_value::<Vec<String>>(rows).expect("they are texts")
+    };
+    let (all, found) = (rows("search", ""), rows("search", "STARTS"));
+    assert!(found.len() > 1 && found.len() < all.len(), "{log}: {found:?}");
+    assert!(found.iter().all(|row| row.contains("starts")), "{log}: {found:?}");
+    let of_node = rows("place", "node 1");
+    assert!(!of_node.is_empty() && of_node.len() < found.len(), "{log}: {of_node:?}");
+    assert_eq!(rows("kind", "message"), [""; 0], "{log}");
+}
+
+fn a_passing_run_is_beside_the_failing_one(browser: &mut Browser, log: &str) {
+    browser.press("p");
+    let head = browser.ask("document.querySelector('#passing th:last-child').innerText");
+    assert!(head.as_str().is_some_and(|head| head.contains("It lacks: ")), "{log}: {head}");
+    for side in ["failing", "passing", "both"] {
+        let rows = browser.ask(&format!("document.querySelectorAll('#passing tr.{side}').length"));
+        assert_ne!(rows, 0, "{log}: {side}");
+    }
 }
 
 fn every_message_is_an_arrow(browser: &mut Browser, log: &str) {

@@ -124,7 +124,8 @@ impl Check<'_> {
         let world = &*self.scenario.scenario().world(false);
         let raw = RawLog::open(log)?;
         let read = read_repeatable(self.scenario, world, &raw, self.launch.as_ref())?;
-        let page = Picture::of_log(world, &read).with_summary(summary.cloned()).html();
+        let page = Picture::of_log(world, &read).with_summary(summary.cloned());
+        let page = page.with_passing_run(world, &read).html();
         let path = self.out.join(log.file_name().unwrap_or_default()).with_extension("html");
         Ok(without_copy(&path, write_new(&path, page.as_bytes())?))
     }

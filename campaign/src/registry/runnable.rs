@@ -352,7 +352,9 @@ pub trait Runnable {
         let tested = self.tested();
         let world = &*tested.scenario().world(false);
         let read = read_finishing(tested, world, log, Launch::of_command())?;
-        Ok(Picture::of_log(world, &read).with_summary(self.summary(log)?))
+        Ok(Picture::of_log(world, &read)
+            .with_summary(self.summary(log)?)
+            .with_passing_run(world, &read))
     }
 }
 

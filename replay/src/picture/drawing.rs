@@ -3,6 +3,7 @@ use std::rc::Rc;
 use stormglass_simulator::Scenario;
 
 use super::layout::Layout;
+use super::passing::Passing;
 use super::{page, svg};
 use crate::dynamic::runs::{Traced, Until};
 use crate::dynamic::typed::TypedWorld;
@@ -23,6 +24,7 @@ pub struct Picture {
     title: String,
     about: String,
     summary: Option<Summary>,
+    passing: Option<Passing>,
 }
 
 impl Picture {
@@ -46,7 +48,15 @@ impl Picture {
         };
         let count = counted(deviations.len(), "deviation");
         let about = format!("{count}, {} events, {}; {compared}", outcome.events, trace.end);
-        Picture { verdict, trace, chain, title: page::title(log), about, summary: None }
+        Picture {
+            verdict,
+            trace,
+            chain,
+            title: page::title(log),
+            about,
+            summary: None,
+            passing: None,
+        }
     }
 
     /// Adds the summary of the run, for the page. Its irrelevant steps leave the causal chain.
@@ -54,6 +64,14 @@ impl Picture {
     pub fn with_summary(self, summary: Option<Summary>) -> Picture {
         let irrelevant = summary.as_ref().map_or(&[][..], |summary| &summary.irrelevant);
         Picture { chain: CausalChain::without(&self.trace, irrelevant), summary, ..self }
+    }
+
+    /// Adds the closest passing run to the page, if its summary knows one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_passing_run(self, world: &dyn AnyWorld, log: &Log) -> Picture {
+        let passing = self.summary.as_ref().and_then(|summary| Passing::of(world, log, summary));
+        Picture { passing, ..self }
     }
 
     /// The verdict on the log.
@@ -69,6 +87,6 @@ impl Picture {
     /// A page with the diagram, where the steps can be inspected by mouse or keyboard.
     pub fn html(&self) -> String {
         let layout = Layout::of(&self.trace, &self.chain);
-        page::html(&layout, &self.title, &self.about, self.summary.as_ref())
+        page::html(&layout, &self.title, &self.about, self.summary.as_ref(), self.passing.as_ref())
     }
 }

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::time::Duration;
 
 use stormglass_machine::Time;
 
@@ -142,12 +143,17 @@ impl<'t> Layout<'t> {
         let (passed, latency) = (now.since(then), self.trace.latency);
         let unit = (latency.as_nanos() / 4).max(1);
         let room = 5 * (passed.as_nanos() / unit).checked_ilog2().map_or(0, |log| log as i32 + 1);
-        if !latency.is_zero() && passed > latency * LONG {
+        if self.is_long(passed) {
             let room = room.max(20);
             self.pauses.push(Pause { y: y + room / 2, text: format!("{passed:.1?} later") });
             return room;
         }
         room.min(40)
+    }
+
+    /// True if the time between two entries counts as a pause.
+    pub(super) fn is_long(&self, passed: Duration) -> bool {
+        !self.trace.latency.is_zero() && passed > self.trace.latency * LONG
     }
 
     pub(super) fn y(&self, number: usize) -> i32 {

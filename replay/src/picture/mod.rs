@@ -7,5 +7,8 @@ mod arrows;
 pub(crate) mod drawing;
 mod layout;
 pub(crate) mod page;
+mod passing;
+mod steps;
 pub(crate) mod stored;
+mod summary;
 mod svg;

@@ -4,55 +4,40 @@
 //! Template, style and script are files in this folder that become part of every page unchanged. A
 //! test (`corpus/tests/pages.rs`) opens pages in Chromium.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use serde::Serialize;
 
 use super::arrows;
 use super::layout::{Content, Layout};
+use super::passing::Passing;
+use super::steps::steps;
+use super::summary::{cycle, reasons};
 use super::svg::{self, HEAD, STYLE};
 use crate::log::format::{Expected, Log};
 use crate::story::lines::{Form, caption, leads_to, omitted, sentence};
 use crate::story::summary::Summary;
 use crate::text::escape::{escaped, shown};
 use crate::text::plural::counted;
-use crate::trace::entries::{Actor, Snapshot};
+use crate::trace::entries::Snapshot;
 
 const TEMPLATE: &str = include_str!("page.html");
 const STORY_TEMPLATE: &str = include_str!("story.html");
 const PAGE_STYLE: &str = include_str!("page.css");
-const SCRIPT: &str = include_str!("page.js");
+const SCRIPT: &str =
+    concat!(include_str!("page.js"), include_str!("list.js"), include_str!("keys.js"));
 
 /// Maximum number of causal paths.
 const MOST_PATHS: usize = 24;
 /// Maximum number of characters of an entry's name in a causal path.
 const LONGEST_NAME: usize = 60;
 
-/// The details of an entry, which the script shows when it is selected.
-#[derive(Serialize)]
-struct Details<'t> {
-    number: usize,
-    time: String,
-    place: String,
-    name: &'t str,
-    sentence: String,
-    given: &'t str,
-    #[serde(skip_serializing_if = "<[String]>::is_empty")]
-    effects: &'t [String],
-    #[serde(skip_serializing_if = "Option::is_none")]
-    before: Option<[&'t str; 2]>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    after: Option<[&'t str; 2]>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    cause: Option<(usize, &'static str)>,
-}
-
 pub(super) fn html(
     layout: &Layout<'_>,
     title: &str,
     about: &str,
     summary: Option<&Summary>,
+    passing: Option<&Passing>,
 ) -> String {
     let begins_with_chain = arrows::are_too_many(layout) && !layout.chain.paths.is_empty();
     filled(TEMPLATE, |name| match name {
@@ -61,7 +46,11 @@ pub(super) fn html(
         "verdict" => verdict(layout),
         "begins" => if begins_with_chain { "only-chain" } else { "" }.to_owned(),
         "only-chain" => begins_with_chain.to_string(),
-        "reasons" => summary.map(reasons).unwrap_or_default(),
+        "reasons" => summary.map(|summary| reasons(summary, layout.trace)).unwrap_or_default(),
+        "passing" => passing.map(|passing| passing.table(layout.trace)).unwrap_or_default(),
+        "headline" => layout.trace.violation.as_ref().map_or_else(String::new, |violation| {
+            format!("VIOLATED: {}", escaped(&violation.signature))
+        }),
         "part" => part(layout),
         "style" => format!("{STYLE}{PAGE_STYLE}"),
         "width" => layout.width.to_string(),
@@ -72,8 +61,8 @@ pub(super) fn html(
         "sentences" => sentences(layout),
         "nodes" => nodes(layout),
         "chain" => chain(layout),
-        "steps" => json(&steps(layout)),
-        "hidden" => json(&hidden(layout)),
+        "steps" => json(&steps(layout, true)),
+        "undrawn" => json(&steps(layout, false)),
         "script" => SCRIPT.to_owned(),
         other => unreachable!("unknown placeholder {other:?}"),
     })
@@ -123,6 +112,7 @@ fn verdict(layout: &Layout<'_>) -> String {
         return "<p>All properties held.</p>".to_owned();
     };
     violated(&violation.signature, violation.detail.iter().map(String::as_str))
+        + &cycle(&violation.detail)
 }
 
 /// The violated property and the lines of its description.
@@ -132,13 +122,6 @@ fn violated<'d>(signature: &str, detail: impl Iterator<Item = &'d str>) -> Strin
         "<p class=\"violated\"><strong>VIOLATED</strong> {}</p><pre class=\"seen\">{detail}</pre>",
         escaped(signature)
     )
-}
-
-/// The deviations that the violation takes, and the decisive steps.
-fn reasons(summary: &Summary) -> String {
-    let reasons = summary.reasons(Form::default());
-    let reasons = reasons.iter().map(|line| escaped(line)).collect::<Vec<_>>().join("\n");
-    format!("<pre class=\"reasons\">{reasons}</pre>")
 }
 
 /// A note on entries that are not drawn, if there are any.
@@ -151,8 +134,8 @@ fn part(layout: &Layout<'_>) -> String {
     match left_out + forgotten {
         0 => String::new(),
         missing => format!(
-            "<p class=\"part\">This is a part of the run: {missing} of {} entries are not drawn. Where \
-             some are missing the lanes are torn.</p>",
+            "<p class=\"part\">This is a part of the run: {missing} of {} steps are not drawn. Where \
+             some are missing the lanes are torn. The list has all but the first {forgotten}.</p>",
             layout.trace.numbers().end
         ),
     }
@@ -248,52 +231,6 @@ fn chain(layout: &Layout<'_>) -> String {
         list.push_str("<li>(earlier causes are not listed)</li>\n");
     }
     list
-}
-
-fn steps<'t>(layout: &Layout<'t>) -> Vec<Details<'t>> {
-    let drawn = layout.rows.iter().filter_map(|row| match row.content {
-        Content::Entry { number, .. } => Some(number),
-        Content::LeftOut(_) => None,
-    });
-    drawn
-        .map(|number| {
-            let entry = layout.trace.entry(number);
-            Details {
-                number: number + 1,
-                time: entry.time.to_string(),
-                place: match entry.actor {
-                    Actor::Client(client) => format!("client {client}"),
-                    Actor::Node(node) => format!("node {node}"),
-                    Actor::Network => "the network".to_owned(),
-                },
-                name: &entry.name,
-                sentence: sentence(entry, Form::default()).trim_start().to_owned(),
-                given: &entry.text,
-                effects: &entry.effects,
-                before: entry.before.as_ref().map(Snapshot::texts),
-                after: entry.after.as_ref().map(Snapshot::texts),
-                cause: entry.cause.map(|cause| (cause.number + 1, cause.relation.text())),
-            }
-        })
-        .collect()
-}
-
-/// The latest changes of nodes in entries that are not drawn: number, place, state and description.
-fn hidden<'t>(layout: &Layout<'t>) -> Vec<(usize, String, Option<[&'t str; 2]>)> {
-    let mut hidden = Vec::new();
-    for row in &layout.rows {
-        let Content::LeftOut(numbers) = &row.content else { continue };
-        let mut latest = BTreeMap::new();
-        for number in numbers.clone() {
-            let entry = layout.trace.entry(number);
-            if let (Actor::Node(node), true) = (entry.actor, entry.changes()) {
-                let after = entry.after.as_ref().map(Snapshot::texts);
-                latest.insert(node, (number + 1, format!("node {node}"), after));
-            }
-        }
-        hidden.extend(latest.into_values());
-    }
-    hidden
 }
 
 /// JSON for a script element. No text in it can end the element.

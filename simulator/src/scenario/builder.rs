@@ -319,7 +319,7 @@ macro_rules! scenario_methods {
             self.workload.trace(&self.setup.settings, *self.nodes().start(), rng);
         }
 
-        fn simpler(&self, request: &$request) -> Vec<$request> {
+        fn simpler(&self, request: &$crate::RequestOf<Self>) -> Vec<$crate::RequestOf<Self>> {
             self.workload.simpler_requests(request)
         }
 
@@ -327,7 +327,12 @@ macro_rules! scenario_methods {
             self.workload.load()
         }
 
-        fn load_request(&self, nth: u32, count: u32, rng: &mut Rng) -> Option<(NodeId, $request)> {
+        fn load_request(
+            &self,
+            nth: u32,
+            count: u32,
+            rng: &mut Rng,
+        ) -> Option<(NodeId, $crate::RequestOf<Self>)> {
             self.workload.load_request(nth, count, rng)
         }
 

@@ -330,7 +330,9 @@ impl<'s, S: Scenario> World<'s, S> {
                     date = knob.start_date().unwrap_or(date);
                     let (knobs, made) = (&mut self.cluster.knobs, &mut self.cluster.made);
                     self.applied[position] = match knob.name.as_str() {
-                        _ if knob.start_date().is_some() || knobs.turn(&knob.name, knob.value) => true,
+                        _ if knob.start_date().is_some() || knobs.turn(&knob.name, knob.value) => {
+                            true
+                        }
                         LOAD if made.gap.is_none() && self.scenario.load().is_some() => {
                             made.gap = load_gap(knob.value);
                             made.gap.is_some()

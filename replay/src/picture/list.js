@@ -1,0 +1,67 @@
+// The list of all steps, with its search and filters. Only the rows around the selected step exist.
+const ROWS = 200;
+const PRINTED = "printed lines";
+const [search, placeFilter, kindFilter, routine] = ["search", "place", "kind", "routine"].map(byId);
+
+const addOptions = (select, names) => {
+  const sorted = [...new Set(names)].sort((one, other) => one.localeCompare(other, "en", { numeric: true }));
+  select.append(...sorted.map((name) => new Option(name)));
+};
+addOptions(placeFilter, all.map((step) => step.place));
+addOptions(kindFilter, all.flatMap((step) => (step.printed ? [step.kind, PRINTED] : step.kind)));
+
+// The steps that pass the filters. A search or a kind also finds routine steps.
+const listed = () => {
+  const [words, kind] = [search.value.trim().toLowerCase(), kindFilter.value];
+  const hasKind = (step) => (kind === PRINTED ? step.printed : !kind || step.kind === kind);
+  const hasWords = (step) => (step.text ??= (step.sentence + " " + (step.after || "")).toLowerCase()).includes(words);
+  return all.filter(
+    (step) =>
+      hasKind(step) &&
+      (!placeFilter.value || step.place === placeFilter.value) &&
+      (words ? hasWords(step) : kind || routine.checked || !step.routine || step.number === chosen),
+  );
+};
+
+const fold = (...content) => {
+  const cell = element("td", "", ...content);
+  cell.colSpan = 4;
+  return Object.assign(element("tr", "", cell), { className: "fold" });
+};
+
+const more = (text, step) => {
+  const button = Object.assign(element("button", text), { type: "button", className: "more" });
+  button.dataset.entry = step.number;
+  return fold(button);
+};
+
+const listRow = (step) => {
+  const lines = () => step.printed.slice("[log: ".length, -1).replaceAll("] [log: ", "\n");
+  const cells = [String(step.number), step.time, step.place, kindFilter.value === PRINTED ? lines() : step.sentence];
+  const row = element("tr", "", ...cells.map((text) => element("td", text)));
+  row.dataset.entry = step.number;
+  row.classList.toggle("chosen", step.number === chosen);
+  return row;
+};
+
+const showList = () => {
+  const found = listed();
+  const near = Math.max(found.findLastIndex((step) => step.number <= chosen), 0);
+  const first = Math.max(near - ROWS, 0);
+  const shown = found.slice(first, near + ROWS);
+  const follows = (step, nth) => step.idle && shown[nth - 1]?.number === step.number - 1;
+  const rows = shown.flatMap((step, nth) => [...(follows(step, nth) ? [fold(step.idle + " later")] : []), listRow(step)]);
+  if (first > 0) rows.unshift(more("earlier steps", found[first - 1]));
+  if (near + ROWS < found.length) rows.push(more("later steps", found[near + ROWS]));
+  byId("rows").replaceChildren(...rows);
+  byId("count").textContent = found.length + " of " + all.length + " steps";
+  document.querySelector("#rows .chosen")?.scrollIntoView({ block: "nearest" });
+};
+
+for (const filter of [search, placeFilter, kindFilter, routine]) {
+  filter.addEventListener("input", () => {
+    showView("list");
+    showList();
+  });
+}
+

@@ -1,0 +1,69 @@
+//! The steps of a run as data for the script of its page.
+
+use serde::Serialize;
+
+use super::layout::Layout;
+use crate::story::lines::{Form, sentence};
+use crate::trace::entries::{Actor, Snapshot, Weight};
+
+/// A step. The page lists it, and shows the details when it is selected.
+#[derive(Serialize)]
+pub(super) struct Step<'t> {
+    number: usize,
+    time: String,
+    /// The time since the step before, if that is long.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    idle: Option<String>,
+    place: String,
+    kind: &'static str,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    routine: bool,
+    /// The lines that a program has printed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    printed: Option<&'t str>,
+    name: &'t str,
+    sentence: String,
+    given: &'t str,
+    #[serde(skip_serializing_if = "<[String]>::is_empty")]
+    effects: &'t [String],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    before: Option<[&'t str; 2]>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    after: Option<[&'t str; 2]>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cause: Option<(usize, &'static str)>,
+}
+
+/// The steps that are drawn, or the others that the trace has kept. These have states only if they change one.
+pub(super) fn steps<'t>(layout: &Layout<'t>, are_drawn: bool) -> Vec<Step<'t>> {
+    let (trace, whole) = (layout.trace, Form { full: true, ..Form::default() });
+    let step = |number: usize| {
+        let entry = trace.entry(number);
+        let before = number.checked_sub(1).and_then(|before| trace.get(before));
+        let idle = before.map(|before| entry.time.since(before.time));
+        let state = |node: &'t Option<Snapshot>| {
+            node.as_ref().filter(|_| are_drawn || entry.changes()).map(Snapshot::texts)
+        };
+        Step {
+            number: number + 1,
+            time: entry.time.to_string(),
+            idle: idle.filter(|idle| layout.is_long(*idle)).map(|idle| format!("{idle:.1?}")),
+            place: match entry.actor {
+                Actor::Client(client) => format!("client {client}"),
+                Actor::Node(node) => format!("node {node}"),
+                Actor::Network => "the network".to_owned(),
+            },
+            kind: entry.kind.name(),
+            routine: entry.weight == Weight::Quiet && !layout.chain.has(number),
+            printed: entry.printed(),
+            name: &entry.name,
+            sentence: sentence(entry, whole).trim_start().to_owned(),
+            given: if are_drawn { &entry.text } else { "" },
+            effects: if are_drawn { &entry.effects } else { &[] },
+            before: state(&entry.before),
+            after: state(&entry.after),
+            cause: entry.cause.map(|cause| (cause.number + 1, cause.relation.text())),
+        }
+    };
+    trace.numbers().filter(|number| layout.is_drawn(*number) == are_drawn).map(step).collect()
+}
