@@ -170,3 +170,20 @@ fn a_ledger_without_a_file_of_seeds_continues_after_its_report() {
     assert_eq!(changes(&morning), ["as-before no fine"]);
     assert_eq!(morning["scenarios"][0]["first_seed"], 1_000);
 }
+
+#[test]
+fn the_page_has_the_scenarios_and_the_trend_of_the_nights() {
+    let project = Project::with_bugs("");
+    let page = |bug, code| {
+        let night = project.night(bug, code);
+        project.read(night["page"].as_str().expect("it is a path"))
+    };
+    let first = page("fines", 1);
+    assert!(first.contains(" of search</p>") && !first.contains("The last nights"), "{first}");
+    assert_eq!(first.matches("<td>1</td><td>1</td></tr>").count(), 1, "{first}");
+    let second = page("fines", 0);
+    let trend = second.split_once("The last nights").expect("there is a trend").1;
+    let ends = Vec::from_iter(trend.lines().filter_map(|row| row.split_once("s</td><td>")));
+    let ends = Vec::from_iter(ends.into_iter().map(|(_, end)| end));
+    assert_eq!(ends, ["1</td><td>0</td></tr>", "1</td><td>1</td></tr>"]);
+}

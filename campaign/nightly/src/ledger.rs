@@ -17,12 +17,17 @@ use stormglass_replay::{LogError, write_whole};
 
 pub(crate) use self::added::Added;
 use crate::finding::{Finding, Subject};
+use crate::morning::Totals;
 
 const FINDINGS: &str = "findings.jsonl";
 const REPORTS: &str = "reports.jsonl";
 const SEEDS: &str = "seeds.jsonl";
+const NIGHTS: &str = "nights.jsonl";
 const LOGS: &str = "logs";
 const ATTRIBUTES: &str = "*.jsonl merge=union\n";
+
+/// Number of nights whose totals are kept.
+const MOST_NIGHTS: usize = 365;
 
 type Findings = BTreeMap<(Subject, Signature), Finding>;
 
@@ -34,6 +39,8 @@ pub struct Ledger {
     opened: Findings,
     reports: BTreeMap<Subject, LastReport>,
     seeds: BTreeMap<Subject, NextSeed>,
+    /// By the times of their ends.
+    nights: BTreeMap<String, (Totals, Added)>,
     /// The logs that are not saved yet, by name.
     new_logs: BTreeMap<String, Vec<u8>>,
 }
@@ -101,6 +108,7 @@ impl Ledger {
             findings,
             reports: BTreeMap::new(),
             seeds: BTreeMap::new(),
+            nights: BTreeMap::new(),
             new_logs: BTreeMap::new(),
         };
         let mut reports = lines::read::<LastReport>(&folder.join(REPORTS))?;
@@ -110,6 +118,9 @@ impl Ledger {
         }
         for (next, added) in lines::read::<NextSeed>(&folder.join(SEEDS))? {
             ledger.raise_seed(NextSeed { added, ..next });
+        }
+        for (night, added) in lines::read::<Totals>(&folder.join(NIGHTS))? {
+            ledger.nights.insert(night.ended.clone(), (night, added));
         }
         Ok(ledger)
     }
@@ -144,6 +155,10 @@ impl Ledger {
         }
         lines::write(&self.folder.join(FINDINGS), findings.values().map(|it| (it, &it.added)))?;
         lines::write(&self.folder.join(REPORTS), self.reports.values().map(|it| (it, &it.added)))?;
+        lines::write(
+            &self.folder.join(NIGHTS),
+            self.nights.values().map(|(it, added)| (it, added)),
+        )?;
         lines::write(&self.folder.join(SEEDS), self.seeds.values().map(|it| (it, &it.added)))
     }
 
@@ -158,6 +173,17 @@ impl Ledger {
             }
         }
         findings
+    }
+
+    /// Adds the totals of a night. Returns those of all nights in their order, with these as the last.
+    pub(crate) fn add_night(&mut self, tonight: Totals) -> Vec<Totals> {
+        while self.nights.len() >= MOST_NIGHTS {
+            self.nights.pop_first();
+        }
+        let earlier = self.nights.values().map(|(night, _)| night.clone());
+        let all = earlier.chain([tonight.clone()]).collect();
+        self.nights.insert(tonight.ended.clone(), (tonight, Added::default()));
+        all
     }
 
     /// The latest report of a subject.

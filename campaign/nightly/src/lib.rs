@@ -33,5 +33,7 @@ mod recheck;
 pub use bisect::Origin;
 pub use finding::Subject;
 pub use ledger::{Ledger, LedgerError};
-pub use morning::{Canary, Failure, Frequency, Morning, Regression, Related, Searched, Status};
+pub use morning::{
+    Canary, Failure, Frequency, Morning, Overview, Regression, Related, Searched, Status,
+};
 pub use night::Night;

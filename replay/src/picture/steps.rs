@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::layout::Layout;
 use crate::story::lines::{Form, sentence};
-use crate::trace::entries::{Actor, Snapshot, Weight};
+use crate::trace::entries::{Actor, EntryKind, Snapshot, Weight};
 
 /// A step. The page lists it, and shows the details when it is selected.
 #[derive(Serialize)]
@@ -54,7 +54,9 @@ pub(super) fn steps<'t>(layout: &Layout<'t>, are_drawn: bool) -> Vec<Step<'t>> {
                 Actor::Network => "the network".to_owned(),
             },
             kind: entry.kind.name(),
-            routine: entry.weight == Weight::Quiet && !layout.chain.has(number),
+            routine: entry.weight == Weight::Quiet
+                && entry.kind != EntryKind::Note
+                && !layout.chain.has(number),
             printed: entry.printed(),
             name: &entry.name,
             sentence: sentence(entry, whole).trim_start().to_owned(),

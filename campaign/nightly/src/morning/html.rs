@@ -5,16 +5,26 @@ use std::path::Path;
 
 use stormglass_replay::escaped;
 
-use super::Morning;
 use super::outline::{Entry, Section};
+use super::{Morning, Overview};
 
 impl Morning {
     /// The report as a page for the folder of its logs. Command lines in it begin with this program.
     pub fn html(&self, program: &str) -> String {
+        self.page(program, None)
+    }
+
+    /// The same page with the duration, a table of the scenarios, and the trend of the last nights.
+    pub fn html_with(&self, program: &str, overview: &Overview) -> String {
+        self.page(program, Some(overview))
+    }
+
+    fn page(&self, program: &str, overview: Option<&Overview>) -> String {
         let (sentence, style) = (escaped(&self.sentence()), include_str!("page.css"));
         let commit = self.commit.as_ref().map(|commit| format!(", commit {commit:.12}"));
-        let about =
-            escaped(&format!("Morning report of {}{}", self.date, commit.unwrap_or_default()));
+        let duration = overview.map(|overview| format!(", {} of search", overview.duration()));
+        let [commit, duration] = [commit, duration].map(Option::unwrap_or_default);
+        let about = escaped(&format!("Morning report of {}{commit}{duration}", self.date));
         let mut page = format!(
             "<!DOCTYPE html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n\
              <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
@@ -25,10 +35,12 @@ impl Morning {
         );
         let _ = writeln!(page, "<p class=\"about\">{about}</p>\n<h1>{sentence}</h1>");
         page.extend(self.costs().map(|line| format!("<p>{}</p>\n", escaped(&line))));
+        page.extend(overview.map(Overview::scenarios));
         for Section { heading, entries } in self.sections(program) {
             let entries: String = entries.iter().map(article).collect();
             let _ = writeln!(page, "<section>\n<h2>{heading}</h2>\n{entries}</section>");
         }
+        page.extend(overview.map(Overview::trend));
         page + "</main>\n</html>\n"
     }
 }

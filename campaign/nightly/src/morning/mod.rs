@@ -4,12 +4,15 @@ mod github;
 mod html;
 mod junit;
 mod outline;
+mod overview;
 
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 use stormglass_campaign::{Report, SeedSet, rarest_failure};
 
+pub use self::overview::Overview;
+pub(crate) use self::overview::Totals;
 use crate::{Origin, Subject};
 
 /// The changes of a night against those before it.

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 use stormglass_campaign::Report;
-use stormglass_nightly::{Morning, Night};
+use stormglass_nightly::{Morning, Night, Overview};
 use stormglass_replay::{write_new, write_whole};
 
 use super::search::Results;
@@ -31,7 +31,7 @@ pub(super) fn report(
     arguments: &Reporting,
     results: Results,
 ) -> Result<Exit, Problem> {
-    let (mut morning, ledger) = night.end(&results.reports, arguments.bisect_with.as_deref());
+    let (mut morning, mut ledger) = night.end(&results.reports, arguments.bisect_with.as_deref());
     morning.canary = results.canary;
     morning.warnings.extend(results.warnings);
     let program = &session.program.clone();
@@ -39,7 +39,8 @@ pub(super) fn report(
         session.screen.text(morning.text(program));
     }
     let page = arguments.out.join(format!("report-{}.html", morning.date));
-    let page = &write_new(&page, morning.html(program).as_bytes())?;
+    let overview = Overview::record(&morning, &results.reports, &mut ledger);
+    let page = &write_new(&page, morning.html_with(program, &overview).as_bytes())?;
     if let Some(path) = &arguments.junit {
         write_whole(path, morning.junit(program).as_bytes())?;
     }
