@@ -85,12 +85,21 @@ impl Node {
     /// If there is no knob of this name, or if the caller is neither the program nor the function that returns
     /// its [`Executable`](crate::Executable). A property reads `world.knobs()`.
     pub fn knob(self, name: &str) -> u64 {
-        let knobs = last_published().or_else(|| DESCRIBING.with_borrow(Clone::clone));
-        knobs.expect("only a node's program reads knobs from it").get(name)
+        knobs().expect("only a node's program reads knobs from it").get(name)
+    }
+
+    /// True if this node is [faulty](crate::Programs::faulty) in this run. Its program may then lie.
+    pub fn is_faulty(self) -> bool {
+        matches!(knobs(), Some(Tunables::Drawn(knobs)) if knobs.is_faulty(self.id))
     }
 
     /// All nodes of its group, with this one.
     pub fn all(self) -> impl Iterator<Item = Node> {
         (self.first..self.first + self.count).map(move |id| Node { id: NodeId(id), ..self })
     }
+}
+
+/// The knobs of this run, for a program or for the function that describes it.
+fn knobs() -> Option<Tunables> {
+    last_published().or_else(|| DESCRIBING.with_borrow(Clone::clone))
 }

@@ -10,7 +10,7 @@ use stormglass_kernel::{Classifier, CrashModel, plane_of};
 use stormglass_machine::{FaultSwitch, Kind, NodeId, Rng, Time};
 use stormglass_simulator::builder::{Checks, Draw, Receivers, Setup, Workload};
 use stormglass_simulator::{
-    Checker, Knob, LoggedRequest, Property, Reply, Settings, Verdict, World, ensure,
+    Checker, Earlier, Knob, LoggedRequest, Property, Reply, Settings, Verdict, World, ensure,
 };
 #[cfg(doc)]
 use stormglass_simulator::{MachineInfo, Scenario};
@@ -42,7 +42,11 @@ where
     pub(crate) client: Option<Client<Q, A>>,
     pub(crate) driver: Option<Arc<dyn Driver<Q, A, C>>>,
     pub(crate) reply: fn(&Q, &A) -> Reply,
+    pub(crate) recall: Option<Recall<Q, A>>,
 }
+
+/// See [`Clients::recall`].
+type Recall<Q, A> = fn(&Q, Earlier<'_, Q, A>) -> Option<Q>;
 
 /// The options of programs that depend on no type of the scenario.
 #[derive(Default)]
@@ -178,7 +182,7 @@ where
     ) -> Self {
         servers.prepared.take();
         let (checks, published) = (Checks::new(C::properties()), take(&mut servers.published));
-        let programs = Programs { setup, workload, checks, servers, client, driver: None, reply };
+        let programs = Programs { setup, workload, checks, servers, client, driver: None, reply, recall: None };
         published.into_iter().fold(programs, Programs::keep)
     }
 
@@ -214,7 +218,9 @@ where
     #[track_caller]
     pub fn checked<D: Checker<Program<Q, A>>>(self) -> Programs<Q, A, D> {
         self.assert_no_world_is_taken();
-        Programs::of(self.setup, self.workload, self.servers, self.client, self.reply)
+        let checked =
+            Programs::of(self.setup, self.workload, self.servers, self.client, self.reply);
+        Programs { recall: self.recall, ..checked }
     }
 
     /// Adds knobs that seeds vary. A program reads their values with [`Node::knob`].
@@ -423,6 +429,13 @@ where
     #[must_use]
     pub fn reply(mut self, reply: fn(&Q, &A) -> Reply) -> Self {
         self.reply = reply;
+        self
+    }
+
+    /// Lets clients make their requests of earlier answers; see [`Clients::recall`].
+    #[must_use]
+    pub fn recall(mut self, recall: Recall<Q, A>) -> Self {
+        self.recall = Some(recall);
         self
     }
 

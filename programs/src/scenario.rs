@@ -282,6 +282,8 @@ where
             return None;
         }
         let patience = self.servers.patience.unwrap_or(PATIENCE);
-        Some(Clients::new(self.reply).latency(Duration::ZERO).timeout(patience).attempts(1))
+        let clients =
+            Clients::new(self.reply).latency(Duration::ZERO).timeout(patience).attempts(1);
+        Some(self.recall.map_or(clients, |recall| clients.recall(recall)))
     }
 }

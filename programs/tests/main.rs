@@ -12,6 +12,7 @@ mod processes;
 mod programs;
 mod threads;
 mod transactions;
+mod workloads;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;

@@ -149,9 +149,9 @@ impl<'o> Output<'o> {
 fn write_pages(session: &Session, reports: &[Report]) {
     let logs = reports.iter().flat_map(|report| &report.failures).flat_map(|found| &found.log);
     for path in logs.take_while(|_| !session.interrupt.is_raised()) {
-        let picture =
-            RawLog::open(path).and_then(|log| session.registry.of(&log, false)?.picture(&log));
-        let (Ok(picture), page) = (picture, path.with_extension("html")) else { continue };
+        let picture = |log: RawLog| session.registry.of(&log, false).ok()?.picture(&log).ok();
+        let Some(picture) = RawLog::open(path).ok().and_then(picture) else { continue };
+        let page = path.with_extension("html");
         match write_new(&page, picture.html().as_bytes()) {
             Ok(written) => drop(without_copy(&page, written)),
             Err(error) => say(&shown_line(&error.to_string())),
