@@ -129,7 +129,7 @@ macro_rules! builder_methods {
         #[must_use]
         pub fn throughput_returns(self, within: Duration, latency: Duration) -> Self {
             self.$finally("throughput returns", move |world| {
-                let has_load = Scenario::load(world.scenario()).is_some();
+                let has_load = $crate::Scenario::load(world.scenario()).is_some();
                 assert!(has_load, "`throughput_returns` needs a `steady_load`");
                 world.serves_load(within, latency)
             })
@@ -312,7 +312,7 @@ macro_rules! scenario_methods {
         }
 
         fn has_generator(&self) -> bool {
-            matches!(self.workload.draw, Some(Draw::Generated(_)))
+            matches!(self.workload.draw, Some($crate::builder::Draw::Generated(_)))
         }
 
         fn trace_requests(&self, rng: &mut Rng) {
