@@ -47,20 +47,17 @@ impl Manifests {
             Command::Walk(it) => of_log(&it.log, &it.manifest),
             Command::Shrink(it) => of_log(&it.log, &it.manifest),
             Command::Convert(it) => of_log(&it.from, &it.manifest),
+            // The log has its story, so reading it runs no command.
+            Command::Story(it) if it.manifest.manifest.is_none() && !it.manifest.trust_log => {
+                return Ok(None);
+            }
             Command::Story(it) => of_log(&it.log, &it.manifest),
             _ => return Ok(None),
         };
-        let read = all.and_then(|all| match all.is_empty() {
+        all.and_then(|all| match all.is_empty() {
             true => Ok(None),
             false => Ok(Some(Manifests { registry: supported::registry(&all)?, all })),
-        });
-        match command {
-            // The log has its story.
-            Command::Story(it) if it.manifest.manifest.is_none() && !it.manifest.trust_log => {
-                Ok(read.unwrap_or(None))
-            }
-            _ => read,
-        }
+        })
     }
 
     /// The name of the scenario of the manifest that this argument has named.

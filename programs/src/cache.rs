@@ -22,7 +22,10 @@ impl Drop for Lock {
 impl Entry {
     /// The entry for a description of all that the result depends on.
     pub(crate) fn of(kind: &str, description: &str) -> Entry {
-        let description = format!("{} {description}", env!("CARGO_PKG_VERSION"));
+        // Another build of the simulator may have other results. Tests are built too often to count each build.
+        let installed = env::current_exe().ok().filter(|_| folder_of_test().is_none());
+        let build = installed.map(|program| stamp(&program, false)).unwrap_or_default();
+        let description = format!("{} {build} {description}", env!("CARGO_PKG_VERSION"));
         let name = format!("{kind}-{}", &blake3::hash(description.as_bytes()).to_hex()[..32]);
         let folder = folder().filter(|folder| fs::create_dir_all(folder).is_ok());
         Entry(folder.map(|folder| folder.join(name)))
@@ -59,13 +62,14 @@ impl Entry {
 /// The folder of the cache. That of a test lies in Cargo's target folder.
 fn folder() -> Option<PathBuf> {
     let variable = |name| env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
-    let of_test = || {
-        let program = env::current_exe().ok()?;
-        let deps = program.parent().filter(|folder| folder.ends_with("deps"))?;
-        Some(deps.with_file_name("stormglass-cache"))
-    };
     let of_user = || variable("XDG_CACHE_HOME").or_else(|| Some(variable("HOME")?.join(".cache")));
-    variable("STORMGLASS_CACHE").or_else(of_test).or_else(|| Some(of_user()?.join("stormglass")))
+    variable("STORMGLASS_CACHE").or_else(folder_of_test).or_else(|| Some(of_user()?.join("stormglass")))
+}
+
+fn folder_of_test() -> Option<PathBuf> {
+    let program = env::current_exe().ok()?;
+    let deps = program.parent().filter(|folder| folder.ends_with("deps"))?;
+    Some(deps.with_file_name("stormglass-cache"))
 }
 
 /// A text that changes whenever a real file does. The entries of a folder count only if it `is_listed`.

@@ -84,7 +84,9 @@ impl Call<'_> {
             scratch.resize(length, 0);
         }
         let result = work(self, &mut scratch[..length]);
-        self.kernel.scratch = scratch;
+        if scratch.len() <= CHUNK {
+            self.kernel.scratch = scratch;
+        }
         result
     }
 
@@ -181,6 +183,8 @@ pub(super) fn readv(call: &mut Call<'_>, descriptor: i32, list: u64, count: usiz
 }
 
 pub(super) fn write(call: &mut Call<'_>, descriptor: i32, from: u64, length: usize) -> Done<usize> {
+    // A program may pass on the -1 of a failed read.
+    isize::try_from(length).map_err(|_| Errno::EFAULT)?;
     write_from(call, descriptor, Buffers::one(from, length), true)
 }
 

@@ -135,7 +135,7 @@ fn wait_for_events(
     call.kernel.ready_of(epoll, most, &mut reported)?;
     let count = reported.len();
     for (to, Reported { readiness, data }) in
-        (events..).step_by(Event::SIZE).zip(reported.drain(..))
+        (events..=u64::MAX).step_by(Event::SIZE).zip(reported.drain(..))
     {
         call.memory.put::<Event>(to, (readiness.0, data))?;
     }
@@ -170,7 +170,7 @@ fn wait_for_list(
         return Err(Errno::EINVAL.into());
     }
     let mut ready = 0;
-    for at in (list..).step_by(Polled::SIZE).take(count as usize) {
+    for at in (list..=u64::MAX).step_by(Polled::SIZE).take(count as usize) {
         let (descriptor, wanted, before) = call.memory.get::<Polled>(at)?;
         let returned = match call.kernel.poll(descriptor) {
             _ if descriptor < 0 => 0,
@@ -229,7 +229,7 @@ fn wait_for_sets(
     ];
     let words =
         sets.into_iter().zip(wanted).filter(|(set, _)| *set != 0).flat_map(|(set, wanted)| {
-            (0..count).step_by(64).map(move |first| (set + first as u64 / 8, first, wanted))
+            (0..count).step_by(64).map(move |first| (set.wrapping_add(first as u64 / 8), first, wanted))
         });
     let ready_bits =
         |call: &mut Call<'_>, (at, first, wanted): (u64, i32, Readiness)| -> Result<u64> {

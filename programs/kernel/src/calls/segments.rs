@@ -67,7 +67,7 @@ pub(super) fn shmctl(call: &mut Call<'_>, id: i32, command: i32, buffer: u64) ->
     match command {
         libc::IPC_RMID => call.kernel.remove_segment(id)?,
         libc::IPC_SET => {
-            let mode = call.memory.get::<u16>(buffer + MODE)?;
+            let mode = call.memory.get::<u16>(buffer.wrapping_add(MODE))?;
             call.kernel.maps.segments.get(id)?.mode = u32::from(mode) & PERMISSIONS;
         }
         libc::IPC_STAT => {

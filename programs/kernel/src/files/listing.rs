@@ -83,7 +83,7 @@ impl Files {
         all
     }
 
-    /// The whole content of a file.
+    /// The whole content of a file. Fails with `EFBIG` above 4 GiB, holes included.
     pub fn load(&self, path: super::PathAt<'_>) -> Result<Vec<u8>> {
         self.load_handle(&self.resolve(path, Follow::Always)?)
     }
@@ -92,6 +92,9 @@ impl Files {
         match file.body() {
             None => {
                 let content = self.tree.content(file.inode())?;
+                if content.length() > 4 << 30 {
+                    return Err(Errno::EFBIG);
+                }
                 let mut bytes = Vec::new();
                 bytes.try_reserve_exact(content.length() as usize).map_err(|_| Errno::ENOMEM)?;
                 bytes.resize(content.length() as usize, 0);

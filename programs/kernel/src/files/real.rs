@@ -17,6 +17,12 @@ use crate::{Errno, Result};
 /// The folders that the real kernel generates. They are never visible.
 const OF_THE_KERNEL: [&str; 3] = ["/dev", "/proc", "/sys"];
 
+/// The usual folder of a campaign's logs. It changes while seeds run, so mounts hide it.
+const LOGS: &str = "stormglass-logs";
+
+/// The time of all mounted files: the start of 2020.
+const MOUNTED: Time = Time::from_nanos(1_577_836_800_000_000_000);
+
 /// A real file or folder, and its path in a node.
 #[derive(Clone, Debug)]
 pub(super) struct Mount {
@@ -69,12 +75,29 @@ impl RealDisk {
 
     fn look_at(&self, path: &[u8]) -> Option<Lower> {
         if let Some(mount) = self.mounts.iter().rfind(|mount| *mount.at == *path) {
-            return describe(path, mount.real.clone(), mount.is_writable);
+            return self.describe(path, mount.real.clone(), mount.is_writable);
         }
         let (folder, name) = split(path);
         let folder = self.find((!name.is_empty()).then_some(folder)?)?;
         let Body::RealFolder(real, _) = &folder.body else { return None };
-        describe(path, real.join(str::from_utf8(name).ok()?), folder.is_writable)
+        if name == LOGS.as_bytes() && folder.is_writable {
+            return None;
+        }
+        self.describe(path, real.join(str::from_utf8(name).ok()?), folder.is_writable)
+    }
+
+    /// Describes a real file. Mounted files come from checkouts, whose times and umasks differ. Installed ones
+    /// keep their times, on which the caches of Python rely.
+    fn describe(&self, path: &[u8], real: PathBuf, is_writable: bool) -> Option<Lower> {
+        let mut lower = describe(path, real, is_writable)?;
+        let has_it = |mount: &Mount| mount.is_writable && *mount.at != *b"/" && is_inside(path, &mount.at);
+        if matches!(lower.body, Body::RealFile(_)) && self.mounts.iter().any(has_it) {
+            let stat = &mut lower.stat;
+            (stat.attributes.accessed, stat.attributes.modified) = (MOUNTED, MOUNTED);
+            (stat.changed, stat.created) = (MOUNTED, MOUNTED);
+            stat.attributes.mode &= !0o022;
+        }
+        Some(lower)
     }
 
     fn way(&self, path: &[u8]) -> Option<Lower> {
