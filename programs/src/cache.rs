@@ -63,7 +63,9 @@ impl Entry {
 fn folder() -> Option<PathBuf> {
     let variable = |name| env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
     let of_user = || variable("XDG_CACHE_HOME").or_else(|| Some(variable("HOME")?.join(".cache")));
-    variable("STORMGLASS_CACHE").or_else(folder_of_test).or_else(|| Some(of_user()?.join("stormglass")))
+    variable("STORMGLASS_CACHE")
+        .or_else(folder_of_test)
+        .or_else(|| Some(of_user()?.join("stormglass")))
 }
 
 fn folder_of_test() -> Option<PathBuf> {

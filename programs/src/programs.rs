@@ -182,7 +182,16 @@ where
     ) -> Self {
         servers.prepared.take();
         let (checks, published) = (Checks::new(C::properties()), take(&mut servers.published));
-        let programs = Programs { setup, workload, checks, servers, client, driver: None, reply, recall: None };
+        let programs = Programs {
+            setup,
+            workload,
+            checks,
+            servers,
+            client,
+            driver: None,
+            reply,
+            recall: None,
+        };
         published.into_iter().fold(programs, Programs::keep)
     }
 

@@ -229,7 +229,9 @@ fn wait_for_sets(
     ];
     let words =
         sets.into_iter().zip(wanted).filter(|(set, _)| *set != 0).flat_map(|(set, wanted)| {
-            (0..count).step_by(64).map(move |first| (set.wrapping_add(first as u64 / 8), first, wanted))
+            (0..count)
+                .step_by(64)
+                .map(move |first| (set.wrapping_add(first as u64 / 8), first, wanted))
         });
     let ready_bits =
         |call: &mut Call<'_>, (at, first, wanted): (u64, i32, Readiness)| -> Result<u64> {

@@ -90,7 +90,8 @@ impl RealDisk {
     /// keep their times, on which the caches of Python rely.
     fn describe(&self, path: &[u8], real: PathBuf, is_writable: bool) -> Option<Lower> {
         let mut lower = describe(path, real, is_writable)?;
-        let has_it = |mount: &Mount| mount.is_writable && *mount.at != *b"/" && is_inside(path, &mount.at);
+        let has_it =
+            |mount: &Mount| mount.is_writable && *mount.at != *b"/" && is_inside(path, &mount.at);
         if matches!(lower.body, Body::RealFile(_)) && self.mounts.iter().any(has_it) {
             let stat = &mut lower.stat;
             (stat.attributes.accessed, stat.attributes.modified) = (MOUNTED, MOUNTED);
