@@ -7,7 +7,7 @@ pub(crate) use stormglass_manifest::Manifest;
 use stormglass_manifest::{Error, Source};
 use stormglass_replay::RawLog;
 
-use crate::arguments::{Files, LogManifest};
+use crate::arguments::LogManifest;
 use crate::problem::Problem;
 
 /// Keeps the lines of a node's output apart.
@@ -54,9 +54,10 @@ pub(crate) fn example(name: &str) -> Result<Vec<(&'static str, String)>, Problem
 pub(crate) fn copy_files(
     manifest: &Manifest,
     log: &RawLog,
-    Files { node, step, into, .. }: &Files,
+    (node, step): (&str, Option<usize>),
+    into: &Path,
 ) -> Result<Vec<PathBuf>, Problem> {
-    Ok(manifest.copy_files(log, node, *step, into)?)
+    Ok(manifest.copy_files(log, node, step, into)?)
 }
 
 pub(crate) fn calls_of_seed(

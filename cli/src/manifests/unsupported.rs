@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use stormglass_campaign::Registry;
 use stormglass_replay::RawLog;
 
-use crate::arguments::{Files, LogManifest};
+use crate::arguments::LogManifest;
 use crate::problem::Problem;
 
 /// There is none in this build.
@@ -49,7 +49,8 @@ pub(crate) fn example(name: &str) -> Result<Vec<(&'static str, String)>, Problem
 pub(crate) fn copy_files(
     manifest: &Manifest,
     _: &RawLog,
-    _: &Files,
+    _: (&str, Option<usize>),
+    _: &Path,
 ) -> Result<Vec<PathBuf>, Problem> {
     match *manifest {}
 }
