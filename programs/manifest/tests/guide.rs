@@ -19,7 +19,8 @@ async fn add(_: Add) -> Option<u64> {
 }
 
 fn counter() -> impl Scenario {
-    let api = Executable::new("python3").args(["example/service.py", "redis-0"]).ready_at(8000);
+    let api = Executable::new("python3").args(["/service.py", "redis-0"]).ready_at(8000);
+    let api = api.mount("/service.py", "example/service.py");
     let options = "--protected-mode no --dir /tmp --appendonly yes --appendfsync always";
     let redis = Executable::new("redis-server").args(options.split(' ')).ready_at(6379);
     Programs::executables("counter", 1, move |_| api.clone())
