@@ -216,7 +216,7 @@ fn a_disk_error_excuses_nothing_else() {
 #[test]
 #[ignore = "slow"]
 fn a_failure_in_the_step_of_a_buggify_point_is_the_same_in_a_replay() {
-    let failures: [(fn(), &str); 2] = [(bug, "nothing panics"), (|| abort(), "each step returns")];
+    let failures: [(fn(), &str); 2] = [(bug, "nothing panics"), (|| abort(), "nothing panics")];
     for (fail, property) in failures {
         let programs = node(Faults { sites: true, ..Faults::NONE }, move || async move {
             for _ in 0..10 {
