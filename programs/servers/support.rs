@@ -1,13 +1,12 @@
 //! The three claims about each server: its runs repeat, it raises no false alarm, and its losses are found.
 //!
-//! Seeds begin at a random one, which a failing test prints. These variables change the runs:
+//! The seeds are few and fixed, so that a commit has one result. After a change of the kernel, try others:
 //!
 //! | variable | effect |
 //! |---|---|
 //! | `STORMGLASS_FIRST_SEED=7` | seeds begin at this one |
 //! | `STORMGLASS_TIMES=50` | so many times as many seeds and runs |
 
-use std::hash::{BuildHasher as _, RandomState};
 use std::ops::Range;
 use std::path::Path;
 
@@ -23,11 +22,8 @@ fn variable(name: &str) -> Option<u64> {
     Some(text.parse().unwrap_or_else(|_| panic!("{name}={text:?} is no number")))
 }
 
-/// So many seeds, from a random one on.
 fn seeds(count: u64) -> Range<u64> {
-    let random = || RandomState::new().hash_one(()) % 1_000_000_000;
-    let first = variable("STORMGLASS_FIRST_SEED").unwrap_or_else(random);
-    println!("STORMGLASS_FIRST_SEED={first}");
+    let first = variable("STORMGLASS_FIRST_SEED").unwrap_or(0);
     first..first + count
 }
 
@@ -71,10 +67,10 @@ pub fn assert_found<S: Scenario>(
     most: usize,
     attempts: u64,
 ) -> String {
-    assert_found_from(seeds(1).start, scenario, property, most, attempts)
+    assert_found_from(0, scenario, property, most, attempts)
 }
 
-/// Like [`assert_found`], from a fixed seed on. For servers that are too slow for a long search.
+/// Like [`assert_found`], from another seed on. For servers that are too slow for a long search.
 #[track_caller]
 pub fn assert_found_from<S: Scenario>(
     first: u64,
