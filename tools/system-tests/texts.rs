@@ -17,6 +17,14 @@ fn assert_harmless(ran: &Ran) {
     }
 }
 
+/// The logs of a project, without their pages.
+fn logs(project: &Project) -> impl Iterator<Item = std::path::PathBuf> {
+    project
+        .files("logs")
+        .into_iter()
+        .filter(|file| file.extension().is_some_and(|end| end == "json"))
+}
+
 #[test]
 fn no_text_begins_a_line_or_steers_a_terminal_or_a_ci_server() {
     let project = Project::with_bugs("shouts");
@@ -24,7 +32,7 @@ fn no_text_begins_a_line_or_steers_a_terminal_or_a_ci_server() {
     let earlier = project.run(&format!("{CAMPAIGN} ::* --json"));
     assert_harmless(&earlier);
     project.write("earlier.json", earlier.out.replace("error::f", "error::g"));
-    let log = project.files("logs").remove(0);
+    let log = logs(&project).next().unwrap();
     std::fs::rename(log, project.path("log.json")).unwrap();
     for more in ["all", "::*", "::* --compare earlier.json", "::* --exchange x", "::* --ledger l"] {
         run(&format!("{CAMPAIGN} {more}"));
@@ -49,7 +57,7 @@ fn names_of_logs_keep_all_scripts_and_are_no_options() {
     let without_seed = |log: std::path::PathBuf| {
         log.file_name().unwrap().to_str().unwrap().rsplit_once('-').unwrap().0.to_owned()
     };
-    let mut names = Vec::from_iter(project.files("logs").into_iter().map(without_seed));
+    let mut names = Vec::from_iter(logs(&project).map(without_seed));
     names.sort();
     let long = format!("日誌-{}", "長".repeat(51));
     assert_eq!(names, ["plain-name-it-s-ok", "scenario", "выборы-один-лидер", &long]);

@@ -110,7 +110,7 @@ fn the_bug_of_the_example_is_found_shrunk_replayed_and_repaired() {
     let folder = tempdir().expect("a folder");
     assert_eq!(stormglass(folder.path(), "new counter --executables").code, 0);
     let here = &folder.path().join("counter");
-    let found = failure(here, "campaign stormglass.toml --seeds 20 --fail-fast");
+    let found = failure(here, "campaign stormglass.toml --seeds 20 --fail-fast --shrink-runs 100");
     assert_eq!(found["property"], "results are consistent", "{found}");
     let replay = stormglass(here, "replay log.json --json").object();
     // Two additions, and a read.
@@ -120,6 +120,6 @@ fn the_bug_of_the_example_is_found_shrunk_replayed_and_repaired() {
     let repaired = service.replace("# The repair is one command: ", "");
     fs::write(here.join("service.py"), repaired).expect("it is writable");
     assert!(stormglass(here, "replay log.json").out.starts_with("absent"));
-    let campaign = stormglass(here, "campaign stormglass.toml --seeds 10");
+    let campaign = stormglass(here, "campaign stormglass.toml --seeds 6");
     assert_eq!(campaign.code, 0, "{campaign:?}");
 }

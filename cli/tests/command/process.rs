@@ -203,7 +203,11 @@ fn a_killed_campaign_has_its_failure_on_disk_and_can_be_resumed() {
     let uninterrupted = Ran::of(counter().args(campaign(whole.path()))).out;
     assert_eq!(report(&resumed, killed.path()), report(&uninterrupted, whole.path()));
     let count = |folder: &Path| std::fs::read_dir(folder).expect("it is there").count();
-    assert_eq!((count(killed.path()), count(whole.path())), (1, 1), "only the log is left");
+    assert_eq!(
+        (count(killed.path()), count(whole.path())),
+        (2, 2),
+        "only the log and its page are left"
+    );
 }
 
 #[cfg(target_os = "linux")]

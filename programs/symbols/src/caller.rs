@@ -33,7 +33,7 @@ fn is_on_the_way(function: &str, place: Option<&str>) -> bool {
         Some(place) => {
             let own = file!().trim_end_matches("caller.rs");
             function.contains("stormglass_symbols::")
-                || [own, "/rustc/", "/library/std/", "/sysdeps/"]
+                || [own, "/rustc/", "/library/std/", "/sysdeps/", "./nptl/"]
                     .iter()
                     .any(|part| place.contains(part))
         }

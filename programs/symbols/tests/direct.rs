@@ -37,7 +37,9 @@ fn they_get_to_the_simulated_system() {
 #[allow(unsafe_code, reason = "makes a system call")]
 fn load_no_module() {
     // SAFETY: the call gets no addresses, and fails on a real system.
-    unsafe { libc::syscall(libc::SYS_finit_module, -1, 0, 0) };
+    let result = unsafe { libc::syscall(libc::SYS_finit_module, -1, 0, 0) };
+    // A tail call would leave no frame of this function.
+    std::hint::black_box(result);
 }
 
 #[test]

@@ -11,7 +11,7 @@ use serde::Serialize;
 use super::arrows;
 use super::layout::{Content, Layout};
 use super::passing::Passing;
-use super::steps::steps;
+use super::steps::{LISTED, steps};
 use super::summary::{cycle, reasons};
 use super::svg::{self, HEAD, STYLE};
 use crate::log::format::{Expected, Log};
@@ -135,7 +135,7 @@ fn part(layout: &Layout<'_>) -> String {
         0 => String::new(),
         missing => format!(
             "<p class=\"part\">This is a part of the run: {missing} of {} steps are not drawn. Where \
-             some are missing the lanes are torn. The list has all but the first {forgotten}.</p>",
+             some are missing the lanes are torn. The list has the last {LISTED} steps.</p>",
             layout.trace.numbers().end
         ),
     }

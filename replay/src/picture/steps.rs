@@ -1,10 +1,15 @@
 //! The steps of a run as data for the script of its page.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use serde::Serialize;
 
-use super::layout::Layout;
+use super::layout::{Content, Layout};
 use crate::story::lines::{Form, sentence};
 use crate::trace::entries::{Actor, EntryKind, Snapshot, Weight};
+
+/// Number of the latest steps that are all listed, whether they are drawn or not.
+pub(super) const LISTED: usize = 5_000;
 
 /// A step. The page lists it, and shows the details when it is selected.
 #[derive(Serialize)]
@@ -34,7 +39,7 @@ pub(super) struct Step<'t> {
     cause: Option<(usize, &'static str)>,
 }
 
-/// The steps that are drawn, or the others that the trace has kept. These have states only if they change one.
+/// The steps that are drawn, or the other listed ones. These have states only if they change one.
 pub(super) fn steps<'t>(layout: &Layout<'t>, are_drawn: bool) -> Vec<Step<'t>> {
     let (trace, whole) = (layout.trace, Form { full: true, ..Form::default() });
     let step = |number: usize| {
@@ -67,5 +72,22 @@ pub(super) fn steps<'t>(layout: &Layout<'t>, are_drawn: bool) -> Vec<Step<'t>> {
             cause: entry.cause.map(|cause| (cause.number + 1, cause.relation.text())),
         }
     };
-    trace.numbers().filter(|number| layout.is_drawn(*number) == are_drawn).map(step).collect()
+    match are_drawn {
+        true => trace.numbers().filter(|number| layout.is_drawn(*number)).map(step).collect(),
+        false => undrawn(layout).into_iter().map(step).collect(),
+    }
+}
+
+/// The latest steps that are not drawn. Of each earlier gap, the last change of each node.
+fn undrawn(layout: &Layout<'_>) -> BTreeSet<usize> {
+    let (trace, mut undrawn) = (layout.trace, BTreeSet::new());
+    let first = trace.numbers().end.saturating_sub(LISTED);
+    for row in &layout.rows {
+        let Content::LeftOut(numbers) = &row.content else { continue };
+        let earlier =
+            (numbers.start..numbers.end.min(first)).filter(|it| trace.entry(*it).changes());
+        let last_changes = BTreeMap::from_iter(earlier.map(|it| (trace.entry(it).actor, it)));
+        undrawn.extend(last_changes.into_values().chain(numbers.start.max(first)..numbers.end));
+    }
+    undrawn
 }

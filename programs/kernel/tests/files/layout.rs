@@ -72,15 +72,18 @@ fn a_visible_folder_is_read_only() {
 
 #[test]
 fn copies_of_a_real_file_have_the_same_attributes() {
-    let time = std::time::UNIX_EPOCH + std::time::Duration::from_secs(7);
-    let [first, second] = [(); 2].map(|()| {
-        let folder = real(&[("a/b", "text")]);
+    let [first, second] = [7, 9].map(|seconds| {
+        let time = std::time::UNIX_EPOCH + std::time::Duration::from_secs(seconds);
+        let folder = real(&[("a/b", "text"), ("stormglass-logs/log.json", "")]);
         fs::File::open(folder.path().join("a/b")).unwrap().set_modified(time).unwrap();
         let files = Layout::new().mount("/app", folder.path()).files();
+        assert_eq!(files.stat(at("/app/stormglass-logs"), true), Err(Errno::ENOENT));
+        let installed = Layout::new().root(folder.path()).files().stat(at("/a/b"), true).unwrap();
+        assert_eq!(installed.attributes.modified.as_nanos(), seconds * 1_000_000_000);
         ["/app/a", "/app/a/b"].map(|path| files.stat(at(path), true).unwrap())
     });
     assert_eq!(first, second);
-    assert_eq!((first[1].attributes.modified.as_nanos(), first[1].length), (7_000_000_000, 4));
+    assert_eq!(first[1].length, 4);
 }
 
 #[test]

@@ -26,12 +26,6 @@ jobs:
       - run: >
           cargo run --example simulate -- campaign all --junit report.xml
           --seeds ${{ github.run_number }}00000..${{ github.run_number }}10000
-      - name: Draw a page for each failure
-        if: failure()
-        run: |
-          for log in stormglass-logs/*.json; do
-            cargo run --example simulate -- story "$log" --html "${log%.json}.html" || true
-          done
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
