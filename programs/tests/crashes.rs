@@ -27,9 +27,11 @@ const BROKEN: &str = "the files are inconsistent";
 /// A number that a program has announced to others. It outlives crashes.
 type Announced = Arc<AtomicU64>;
 
+type Main = dyn Fn(&Announced) -> io::Result<()> + Send + Sync;
+
 #[derive(Clone)]
 struct Test {
-    program: Arc<dyn Fn(&Announced) -> io::Result<()> + Send + Sync>,
+    program: Arc<Main>,
     faults: Faults,
     model: CrashModel,
     switches: Vec<FaultSwitch>,

@@ -20,7 +20,7 @@ pub fn assert_all_fail(scenarios: fn(Registry) -> Registry) {
 }
 
 /// Replays the log of each planted bug in the folder `tests/planted`. A log contains its run hash, so this also
-/// compares debug and release builds.
+/// compares debug and release builds. `STORMGLASS_REGENERATE=1` renews the logs.
 ///
 /// # Panics
 ///
@@ -29,14 +29,31 @@ pub fn assert_planted(scenarios: fn(Registry) -> Registry) {
     for entry in scenarios(Registry::new()).entries() {
         for bug in &entry.bugs {
             let path = format!("tests/planted/{}-{}.json", entry.name, bug.name);
-            let log = RawLog::open(Path::new(&path)).expect("the bug has a log");
+            let open = || RawLog::open(Path::new(&path)).expect("the bug has a log");
             let scenario = entry.build(Some(bug.name)).expect("the bug can be planted");
+            if std::env::var_os("STORMGLASS_REGENERATE").is_some() {
+                let repair = scenario.repair(&open(), &|runs| runs < 200, Path::new(&path));
+                repair.expect("the log can be written");
+            }
+            let log = open();
             let replay = scenario.replay(&log).expect("the log fits its scenario");
             assert_eq!(replay.verdict, "exact", "{path}: {:?}", replay.first_difference);
             assert_eq!(replay.property.as_deref(), Some(bug.caught_by), "{path}");
             assert!(replay.deviations <= 5, "{path}");
         }
     }
+}
+
+/// Replays the logs that the last release has written, in the folder `tests/released`.
+///
+/// # Panics
+///
+/// If there is none, or if one no longer reproduces its violation.
+pub fn assert_released(scenarios: fn(Registry) -> Registry) {
+    let files = std::fs::read_dir("tests/released").expect("the package has such logs");
+    let paths = Vec::from_iter(files.map(|file| file.expect("the folder can be read").path()));
+    let absent = Vec::from_iter(paths.iter().filter(|path| verdict(scenarios, path) == "absent"));
+    assert!(!paths.is_empty() && absent.is_empty(), "{absent:?}");
 }
 
 /// Replays a log. Returns the property that its run violates.

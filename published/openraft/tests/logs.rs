@@ -13,3 +13,8 @@ fn the_logs_of_the_real_bugs_fail() {
     let violated = logs::violated(scenarios, "logs/gap.json".as_ref());
     assert_eq!(violated.as_deref(), Some(stormglass_simulator::NO_PANIC));
 }
+
+#[test]
+fn the_logs_of_the_last_release_reproduce() {
+    logs::assert_released(published_openraft::scenarios);
+}

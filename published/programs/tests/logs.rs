@@ -15,3 +15,8 @@ fn healthy_programs_pass() {
         assert!(report.failures.is_empty() && report.events > 0, "{report}");
     }
 }
+
+#[test]
+fn the_logs_of_the_last_release_reproduce() {
+    logs::assert_released(programs::scenarios);
+}
