@@ -45,7 +45,7 @@ where
     pub(crate) recall: Option<Recall<Q, A>>,
 }
 
-/// See [`Clients::recall`].
+/// Makes a request of a drawn one and the earlier answers.
 type Recall<Q, A> = fn(&Q, Earlier<'_, Q, A>) -> Option<Q>;
 
 /// The options of programs that depend on no type of the scenario.
@@ -441,7 +441,7 @@ where
         self
     }
 
-    /// Lets clients make their requests of earlier answers; see [`Clients::recall`].
+    /// Lets clients make their requests of earlier answers; see [`recall`](stormglass_simulator::Clients::recall).
     #[must_use]
     pub fn recall(mut self, recall: Recall<Q, A>) -> Self {
         self.recall = Some(recall);

@@ -267,6 +267,8 @@ impl Report {
             let times = counted(*reached, "time");
             match (reached, fired) {
                 (0, _) => write_line!(out, "  buggify point NEVER REACHED: {site}")?,
+                // Each point is off in most seeds, so few seeds say nothing about it.
+                (_, 0) if self.seeds_run < 100 => {}
                 (_, 0) => write_line!(out, "  buggify point reached {times}, NEVER FIRED: {site}")?,
                 _ => write_line!(out, "  buggify point reached {times}, fired {fired}: {site}")?,
             }
