@@ -5,7 +5,7 @@ import socket
 import sys
 
 
-def ask(line):
+def ask(line: str) -> int:
     with socket.create_connection((sys.argv[1], 8000), timeout=1) as connection:
         connection.sendall(f"{line}\n".encode())
         answer = connection.makefile().readline()
@@ -16,6 +16,7 @@ def ask(line):
 
 for line in sys.stdin:
     request = json.loads(line)
+    answer: dict[str, str | int]
     try:
         if request["type"] == "add":
             ask(f"add {request['delta']}")

@@ -5,7 +5,7 @@ import socketserver
 import sys
 
 
-def redis(*command):
+def redis(*command: str | int) -> str | None:
     """Sends one command to Redis, and returns its answer as text."""
     with socket.create_connection((sys.argv[1], 6379), timeout=1) as connection:
         connection.sendall(" ".join(map(str, command)).encode() + b"\r\n")
@@ -18,11 +18,11 @@ def redis(*command):
         return None if line == "$-1\n" else line[1:].split()[-1]
 
 
-def read():
+def read() -> int:
     return int(redis("GET", "count") or 0)
 
 
-def add(delta):
+def add(delta: int) -> int:
     # The bug: another request can change the count between these two commands.
     # The repair is one command: return redis("INCRBY", "count", delta)
     count = read() + delta
@@ -31,7 +31,7 @@ def add(delta):
 
 
 class Handler(socketserver.StreamRequestHandler):
-    def handle(self):
+    def handle(self) -> None:
         try:
             match self.rfile.readline().split():
                 case [b"add", delta]:

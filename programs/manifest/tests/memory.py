@@ -3,17 +3,21 @@
 import json
 import sys
 
-values, lists, elements, count = {}, {}, [], 0
+values: dict[int, int] = {}
+lists: dict[int, list[int]] = {}
+elements: list[int] = []
+count = 0
 
 
-def step(kind, key, value):
+def step(kind: str, key: int, value: int) -> list[object]:
     if kind == "append":
         lists.setdefault(key, []).append(value)
     return [kind, key, list(lists.get(key, [])) if kind == "r" else value]
 
 
 for line in sys.stdin:
-    request, fields = json.loads(line), {}
+    request = json.loads(line)
+    fields: dict[str, object] = {}
     match sys.argv[1], request["type"]:
         case "store", "write":
             values[request["key"]] = request["value"]

@@ -4,6 +4,7 @@ const http = require("node:http");
 
 const syncs = !process.argv.includes("--no-sync");
 
+/** @param {number} number */
 async function save(number) {
   await fs.writeFile("number.new", String(number));
   await sync("number.new");
@@ -12,6 +13,7 @@ async function save(number) {
   return number;
 }
 
+/** @param {string} path */
 async function sync(path) {
   const file = await fs.open(path);
   try {
