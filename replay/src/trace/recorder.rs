@@ -1,9 +1,11 @@
 //! Makes a trace of the events of a run.
 
+mod notes;
+
 use std::time::Duration;
 
 use stormglass_machine::{Effect, Input, Kind as _, NodeId, RequestId, Time};
-use stormglass_simulator::{Deviation, Event, Failure, Fate, Scenario, Settings, bounds_events};
+use stormglass_simulator::{Deviation, Event, Failure, Scenario, Settings, bounds_events};
 
 use super::clients::Conversations;
 use super::entries::{
@@ -307,120 +309,6 @@ impl Recorder {
         });
         let slot = self.node(node);
         (slot.step, slot.since) = (number, now);
-    }
-
-    /// Notes a fault that affects the latest step of a node.
-    fn note(&mut self, now: Time, node: NodeId, weight: Weight, text: String) -> usize {
-        let step = self.nodes[node.index()].step;
-        let relation = Relation::Follows;
-        let cause = self.trace.get(step).map(|_| Cause { number: step, relation });
-        let actor = Actor::Node(node.0);
-        self.trace.push(Entry { cause, weight, ..Entry::new(now, actor, EntryKind::Note, text) })
-    }
-
-    /// Notes a fault of the message that a node is sending.
-    fn note_message(&mut self, now: Time, from: NodeId, weight: Weight, text: String) {
-        let number = self.note(now, from, weight, text);
-        self.flights.noted(number);
-    }
-
-    fn begins(&mut self, now: Time, position: usize) {
-        let deviation = &self.deviations[position];
-        let Some(text) = deviation.begins() else { return };
-        let (actor, lasting) = faults::of(deviation);
-        let text = as_it_is(&text);
-        let entry = Entry::new(now, actor, EntryKind::Begin, text.clone());
-        let from = self.trace.push(Entry { weight: Weight::Deviates, ..entry });
-        if let Some(state) = lasting {
-            // A clock step replaces the earlier error of the clock.
-            let clock = Lasting::WrongClock;
-            self.close(from, |_, other| {
-                state == clock && other.state == clock && other.actor == actor
-            });
-            self.open.push((Some(position), Span { state, actor, from, to: None, text }));
-        }
-    }
-
-    fn ended(&mut self, now: Time, position: usize) {
-        let deviation = &self.deviations[position];
-        let Some(text) = deviation.ends() else { return };
-        let (actor, _) = faults::of(deviation);
-        let number = self.trace.push(Entry::new(now, actor, EntryKind::End, as_it_is(&text)));
-        self.close(number, |episode, _| episode == Some(position));
-    }
-
-    fn healed(&mut self, now: Time) {
-        let text = "every fault is over".to_owned();
-        let number = self.trace.push(Entry::new(now, Actor::Network, EntryKind::Heal, text));
-        // Faults that outlast the fault phase begin only now. Clocks stay wrong, and pauses report
-        // their own end.
-        self.close(number, |episode, span| {
-            episode.is_some() && !matches!(span.state, Lasting::WrongClock | Lasting::Paused)
-        });
-    }
-
-    fn crashed(&mut self, moment: &Moment<'_>, node: NodeId, lost: usize) {
-        let now = moment.now;
-        let slot = &self.nodes[node.index()];
-        let mut text = format!("node {node} CRASHES");
-        let relation = Relation::Follows;
-        let mut cause = slot.disk_fault.map(|number| Cause { number, relation });
-        let interrupts = (slot.happened < slot.effects).then_some((slot.step, slot.happened));
-        if interrupts.is_some() {
-            let (happened, all) = (slot.happened, slot.effects);
-            text.push_str(&format!(" after {happened} of the {all} effects of its step"));
-            cause = cause.or(Some(Cause { number: slot.step, relation }));
-        }
-        if lost > 0 {
-            text.push_str(&format!(", losing {}", counted(lost, "unflushed record")));
-        }
-        let actor = Actor::Node(node.0);
-        let name = format!("node {node} crashes");
-        let before = slot.snapshot.clone();
-        let entry = Entry::new(now, actor, EntryKind::Crash, text);
-        let weight = Weight::Deviates;
-        let number = self.trace.push(Entry { name, before, cause, interrupts, weight, ..entry });
-        let crash = self.flights.crashed(node, now, (moment.has_power)(node));
-        // A crash ends a pause.
-        self.close(number, |_, span| span.state == Lasting::Paused && span.actor == actor);
-        let (state, text) = (Lasting::Down, "is down".to_owned());
-        self.open.push((None, Span { state, actor, from: number, to: None, text }));
-        let slot = self.node(node);
-        (slot.snapshot, slot.disk_fault, slot.effects, slot.happened) = (None, None, 0, 0);
-        slot.crash = Some((number, crash));
-        slot.timers.crash(number);
-    }
-
-    /// Applies the outcome of the message that is being sent. Returns its description, if it is a
-    /// fault.
-    fn message_fault(
-        &mut self,
-        moment: &Moment<'_>,
-        (from, to): (NodeId, NodeId),
-        message: &Value<'_>,
-        fate: Fate,
-    ) -> Option<String> {
-        let corrupted = moment.corrupted.as_ref();
-        self.flights.set_fate(fate, corrupted.map(Value::digest));
-        let kind = as_it_is(message.kind());
-        let fault = match fate {
-            Fate::Dull => return None,
-            Fate::Delayed { by } => format!("is delayed by {}", span(by)),
-            Fate::Dropped => "is lost".to_owned(),
-            Fate::Duplicated { by } => {
-                format!("is duplicated, and arrives again {} later", span(by))
-            }
-            Fate::Corrupted { .. } => match corrupted {
-                Some(other) => format!("is corrupted: {}", in_full(other)),
-                None => "is corrupted, and a checksum detects it".to_owned(),
-            },
-        };
-        Some(format!("{kind} from {from} to {to} {fault}"))
-    }
-
-    fn held_up(&mut self, now: Time, by: Duration) {
-        let base = now + self.trace.latency;
-        self.flights.held_up(by, base, self.heal);
     }
 }
 
