@@ -2,7 +2,8 @@
 
 use stormglass_machine::Machine;
 
-use crate::world::cluster::{Cluster, QueuedEvent};
+use crate::world::cluster::Cluster;
+use crate::world::queued::QueuedEvent;
 
 impl<M: Machine> Cluster<M> {
     /// True if neither `next` nor any event in the queue will have an effect.

@@ -11,8 +11,9 @@ use std::time::Duration;
 use stormglass_machine::{Kind as _, Machine, NodeId, Time};
 
 use crate::run::Run;
-use crate::world::cluster::{Cluster, QueuedEvent, request_id};
+use crate::world::cluster::{Cluster, request_id};
 use crate::world::operations::Operation;
+use crate::world::queued::QueuedEvent;
 use crate::world::run_hash::Chain;
 use crate::{Scenario, World};
 

@@ -13,7 +13,7 @@ use crate::checks::distribution::Distribution;
 use crate::checks::lasso::Lasso;
 use crate::checks::property::{Eventually, Violation};
 use crate::run::Run;
-use crate::world::cluster::QueuedEvent;
+use crate::world::queued::QueuedEvent;
 use crate::{Scenario, World};
 
 /// All must hold for this part of the recovery phase before a run ends early.

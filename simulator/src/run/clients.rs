@@ -9,8 +9,8 @@ use super::Run;
 use crate::decisions::{Decisions, Passage};
 use crate::faults::{Fate, Way};
 use crate::world::clients::{Answer, Attempt, ClientEvent, MOST_CLIENTS, Step};
-use crate::world::cluster::QueuedEvent;
 use crate::world::operations::Operation;
+use crate::world::queued::QueuedEvent;
 use crate::{Event, Scenario};
 
 impl<S: Scenario> Run<'_, '_, S> {

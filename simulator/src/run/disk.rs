@@ -9,8 +9,9 @@ use stormglass_machine::{AfterFlush, AfterGap, FlushError, Gap, Machine, NodeId}
 use super::{FLUSH_FAILED, FLUSHED, GAP, REPLACED, Run};
 use crate::checks::fatal::announce;
 use crate::decisions::{Decisions, FlushOutcome};
-use crate::world::cluster::{Cluster, QueuedEvent};
+use crate::world::cluster::Cluster;
 use crate::world::disk::{Found, Kind, RecordOutcome};
+use crate::world::queued::QueuedEvent;
 use crate::{DiskFault, Event, Scenario, World};
 
 /// Shortest wait before a failed flush is tried again.

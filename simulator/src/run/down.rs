@@ -6,9 +6,10 @@ use std::hash::{Hash, Hasher};
 use stormglass_machine::{Effect, Env, Machine, NodeId};
 
 use super::{Run, SYSTEM_SENDS};
-use crate::world::cluster::{QueuedEvent, Unheard};
 use crate::world::disk::{Kind, RecordOutcome};
 use crate::world::network::retransmission;
+use crate::world::node::Unheard;
+use crate::world::queued::QueuedEvent;
 use crate::{Event, Scenario, World};
 
 /// A process that has ended.

@@ -11,8 +11,10 @@ use crate::checks::fatal::announce;
 use crate::decisions::Decisions;
 use crate::decisions::deviation::Deviation;
 use crate::faults::{Crash, Episode, Onset};
-use crate::world::cluster::{Armed, QueuedEvent, request_id};
+use crate::world::cluster::request_id;
+use crate::world::node::Armed;
 use crate::world::operations::Operation;
+use crate::world::queued::QueuedEvent;
 use crate::{Event, Scenario, World};
 
 impl<S: Scenario> Run<'_, '_, S> {

@@ -8,8 +8,8 @@ use super::Run;
 use crate::checks::property::{KNOWN_RECEIVER, Violation};
 use crate::decisions::Decisions;
 use crate::faults::Fate;
-use crate::world::cluster::QueuedEvent;
 use crate::world::network::Sent;
+use crate::world::queued::QueuedEvent;
 use crate::{Event, Scenario};
 
 impl<S: Scenario> Run<'_, '_, S> {

@@ -6,8 +6,8 @@ use super::Run;
 use crate::Scenario;
 use crate::faults::FIRST_LOAD_CLIENT;
 use crate::world::clients::MOST_CLIENTS;
-use crate::world::cluster::QueuedEvent;
 use crate::world::operations::Operation;
+use crate::world::queued::QueuedEvent;
 
 impl<S: Scenario> Run<'_, '_, S> {
     /// Draws the nth request of the load, and schedules the next one. Returns its position.

@@ -10,8 +10,9 @@ use crate::decisions::{Decider, Decisions};
 use crate::faults::Onset;
 use crate::scenario::Scenario;
 use crate::world::clock::first_reading;
-use crate::world::cluster::{Armed, QueuedEvent, node_rng};
 use crate::world::disk::Kind;
+use crate::world::node::{Armed, node_rng};
+use crate::world::queued::QueuedEvent;
 use crate::{Attempt, Event, Watch, World};
 
 mod clients;

@@ -13,8 +13,9 @@ use crate::decisions::deviation::Deviation;
 use crate::decisions::{Decider, Replay};
 use crate::faults::Onset;
 use crate::world::clock::Clock;
-use crate::world::cluster::{Cluster, QueuedEvent};
+use crate::world::cluster::Cluster;
 use crate::world::disk::{Kind, RecordOutcome};
+use crate::world::queued::QueuedEvent;
 use crate::{Event, Outcome, Scenario, Watch, World};
 
 /// An event of a node outside of the simulator.

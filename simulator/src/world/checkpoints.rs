@@ -15,10 +15,12 @@ use crate::faults::{Change, Onset, RequestOf};
 use crate::run::Run;
 use crate::scenario::knob::Knobs;
 use crate::world::clients::Driver;
-use crate::world::cluster::{Cluster, Node, QueuedEvent};
+use crate::world::cluster::Cluster;
 use crate::world::modes::Outcome;
 use crate::world::network::Network;
+use crate::world::node::Node;
 use crate::world::operations::Made;
+use crate::world::queued::QueuedEvent;
 use crate::world::run_hash::Chain;
 use crate::{Scenario, World};
 

@@ -11,8 +11,9 @@ use stormglass_machine::{NodeId, Time};
 use crate::decisions::deviation::Deviation;
 use crate::decisions::{Decider, Replay};
 use crate::run::Run;
-use crate::world::cluster::{QueuedEvent, node_rng};
 use crate::world::modes::{Outcome, Replayed};
+use crate::world::node::node_rng;
+use crate::world::queued::QueuedEvent;
 use crate::{Scenario, Watch, World};
 
 /// The plan of a seed for a run that has begun already.
