@@ -10,8 +10,8 @@ use stormglass_machine::{Env, Input, NodeId};
 use stormglass_replay::{LogOf, RawLog, Verdict, replay, write};
 use stormglass_shrinker::Budget;
 use stormglass_simulator::{
-    Crash, Cut, Deviation, Fate, Faults, LateTimer, MessageFault, Pause, Plain, Property, Scenario,
-    Settings, Shape, Violation, World, WrongClock, ensure,
+    Crash, Cut, Deviation, Fate, Faults, Knob, LateTimer, MessageFault, Pause, Plain, Property,
+    Scenario, Settings, Shape, Tuned, Violation, World, WrongClock, ensure,
 };
 
 use crate::support::rumours::repeats;
@@ -317,6 +317,19 @@ fn every_simpler_version_comes_earlier_in_the_order() {
         }
     }
     assert!(families.len() > 15 && compared > 10_000, "{compared} of {families:?}");
+}
+
+#[test]
+fn simpler_requests_and_knobs_come_earlier_however_many_there_are() {
+    let scenario = notes_twice()
+        .simpler(|number| Vec::from_iter(number.checked_sub(1)))
+        .tuned([Knob::within("wait", 50_000, 0..=100_000)], |_, _| unreachable!("it never runs"));
+    let alone = |deviation| rank(&scenario, &[deviation], 7);
+    let (at, node) = (Duration::ZERO, NodeId(0));
+    let request = |request| alone(Deviation::Request { client: 0, nth: 0, at, node, request });
+    let knob = |value| alone(Deviation::Knob(Tuned { name: "wait".into(), value }));
+    assert!([9, 10, 998, 999, 1_000, 9_999, 10_000].map(request).is_sorted());
+    assert!([49_999, 50_002, 40_000, 30_000, 99_999, 100_000].map(knob).is_sorted());
 }
 
 #[test]

@@ -86,10 +86,7 @@ pub(crate) fn shrink_plan(
     while minimal && let Some(other) = shrinking.replacement(&best) {
         let (smaller, is_minimal) = shrinking.passes(other)?;
         let rank = |best: &Best| rank_plan(world, &best.deviations, best.events);
-        // The rank does not tell requests apart that have very many simpler versions.
-        if rank(&smaller) >= rank(&best) {
-            break;
-        }
+        assert!(rank(&smaller) < rank(&best), "what is found is simpler than what it replaces");
         (best, minimal) = (smaller, is_minimal);
     }
     let log = scenario.log_of(world, seed, best.deviations, None)?;

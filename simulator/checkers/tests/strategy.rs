@@ -3,11 +3,11 @@
 use proptest::collection::vec;
 use proptest::prelude::Strategy as _;
 use serde::{Deserialize, Serialize};
-use stormglass_campaign::shrink;
+use stormglass_campaign::{rank, shrink};
 use stormglass_checkers::strategy;
 use stormglass_machine::{Env, Input, Kind, Machine};
 use stormglass_shrinker::Budget;
-use stormglass_simulator::{Deviation, Plain, World};
+use stormglass_simulator::{Deviation, Plain, Scenario, World};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
 struct Batch(Vec<u32>);
@@ -48,4 +48,24 @@ fn a_payload_shrinks_to_the_smallest_one_of_its_strategy() {
         };
         assert!(matches!(numbers[..], [100, 701] | [701, 100]), "{numbers:?}");
     }
+}
+
+#[test]
+fn a_simpler_payload_ranks_lower() {
+    let batches = vec(1..100_000_u32, 8..12).prop_map(Batch);
+    let scenario = Plain::new("batches", 1, |_| Sink).ask_from(1, strategy(batches));
+    let recorded = World::new(&scenario).record(0).deviations;
+    // Shrinking finds the origin of the request.
+    shrink(&scenario, 0, recorded.clone(), Budget::new(0));
+    let mut compared = 0;
+    for deviation in recorded {
+        let Deviation::Request { client, nth, at, node, request } = deviation else { continue };
+        let of =
+            |request| rank(&scenario, &[Deviation::Request { client, nth, at, node, request }], 1);
+        for simpler in Scenario::simpler(&scenario, &request) {
+            assert!(of(simpler.clone()) < of(request.clone()), "{simpler:?} than {request:?}");
+            compared += 1;
+        }
+    }
+    assert!(compared > 8, "{compared}");
 }

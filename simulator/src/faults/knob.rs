@@ -66,7 +66,7 @@ impl Fault for Tuned {
         Vec::new()
     }
 
-    /// The shrinker counts the simpler values instead.
+    /// The shrinker adds the distance from the usual value, which only the scenario knows.
     fn measure(&self, _: &mut Size) {}
 
     fn words(&self) -> Words {

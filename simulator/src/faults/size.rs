@@ -32,7 +32,8 @@ impl Size {
         self.times += time.as_nanos();
     }
 
-    pub(crate) fn value(&mut self, value: u64) {
+    /// Adds a number of any size.
+    pub fn value(&mut self, value: u64) {
         self.numbers += u128::from(value);
     }
 

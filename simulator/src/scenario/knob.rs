@@ -105,6 +105,17 @@ impl Knob {
         values
     }
 
+    /// The distance of a value from the usual one. Each [simpler](Knob::simpler) value has a lower one.
+    #[doc(hidden)]
+    pub fn distance(&self, value: u64) -> u64 {
+        match &self.others {
+            Others::Listed(others) => {
+                others.iter().take_while(|other| **other != value).count() as u64
+            }
+            Others::Within(_) => value.abs_diff(self.usual),
+        }
+    }
+
     /// Simpler values to try in place of this one, boldest first. The usual value is not among
     /// them.
     pub fn simpler(&self, value: u64) -> Vec<u64> {
@@ -148,7 +159,7 @@ impl Knobs {
         self.faulty.clear();
     }
 
-    /// Makes a node of a cluster of `count` faulty, unless `most` nodes are.
+    /// Makes one of the first `count` nodes faulty, unless `most` nodes are.
     pub(crate) fn add_faulty(&mut self, node: u64, count: u32, most: u32) -> bool {
         let (exists, node) = (node < count.into(), NodeId(node as u32));
         let adds = exists && self.faulty.len() < most as usize && !self.is_faulty(node);
