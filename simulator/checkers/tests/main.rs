@@ -2,6 +2,7 @@
 
 use stormglass_simulator::{Scenario, World};
 
+mod anomalies;
 mod bank;
 mod crdt;
 mod documented;

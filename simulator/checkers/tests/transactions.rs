@@ -14,7 +14,7 @@ use stormglass_simulator::{Deviation, Plain, Reply, World};
 use crate::assert_only_finds;
 
 #[derive(Clone, Copy, PartialEq)]
-enum Bug {
+pub enum Bug {
     None,
     /// Each write takes effect at once, without a lock.
     DirtyWrites,
@@ -22,6 +22,8 @@ enum Bug {
     LateValidation,
     /// A transaction does not see its own writes.
     HiddenOwnWrites,
+    /// A transaction also sees its later writes.
+    EarlyOwnWrites,
     /// The store responds before the commit is on disk.
     Hasty,
     /// A restart applies each commit twice.
@@ -34,7 +36,7 @@ enum Bug {
     Silent,
 }
 
-struct Database {
+pub struct Database {
     level: Level,
     bug: Bug,
     /// The writes of each commit.
@@ -53,10 +55,10 @@ struct Open {
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Kind, Serialize, Deserialize)]
-struct Transaction(Vec<Step>);
+pub struct Transaction(pub Vec<Step>);
 
 #[derive(Clone, Hash, Debug)]
-enum Response {
+pub enum Response {
     Committed(Vec<Vec<u64>>),
     Aborted,
 }
@@ -68,7 +70,7 @@ fn writes(steps: &[Step]) -> impl Iterator<Item = &Step> {
 }
 
 impl Database {
-    fn new(level: Level, bug: Bug) -> Self {
+    pub fn new(level: Level, bug: Bug) -> Self {
         Database { level, bug, commits: Vec::new(), open: Vec::new(), restarted: false }
     }
 
@@ -100,8 +102,10 @@ impl Database {
         if self.level == ReadUncommitted && self.bug != Bug::DirtyWrites {
             visible.extend(self.open.iter().map(|other| &other.steps[..other.seen.len()]));
         }
-        if !matches!(self.bug, Bug::HiddenOwnWrites | Bug::DirtyWrites) {
-            visible.push(&open.steps[..open.seen.len()]);
+        match self.bug {
+            Bug::HiddenOwnWrites | Bug::DirtyWrites => {}
+            Bug::EarlyOwnWrites => visible.push(&open.steps),
+            _ => visible.push(&open.steps[..open.seen.len()]),
         }
         let mut values = Vec::new();
         for step in visible.into_iter().flatten().filter(|step| *step.key() == key) {
@@ -146,7 +150,7 @@ impl Machine for Database {
         self.restarted = true;
         match self.bug {
             Bug::ReplaysTwice => self.commits.push(writes.clone()),
-            Bug::Damages => writes.push(Step::Append(0, 0)),
+            Bug::Damages => writes = vec![Step::Append(0, writes[0].value().map_or(0, |it| !it))],
             _ => {}
         }
         self.commits.push(writes);
@@ -263,20 +267,7 @@ fn stores_show_the_anomalies_of_their_level_at_the_next() {
 
 #[test]
 #[ignore = "slow"]
-fn each_bug_is_found_with_its_anomaly() {
-    let bugs: [(&str, Level, Create); _] = [
-        ("G0", ReadUncommitted, |_| Database::new(ReadUncommitted, Bug::DirtyWrites)),
-        ("G1a", ReadCommitted, |_| Database::new(ReadCommitted, Bug::LateValidation)),
-        ("internal", ReadCommitted, |_| Database::new(ReadCommitted, Bug::HiddenOwnWrites)),
-        ("incompatible-order", ReadCommitted, |_| Database::new(ReadCommitted, Bug::Hasty)),
-        ("duplicate-element", ReadCommitted, |_| Database::new(ReadCommitted, Bug::ReplaysTwice)),
-        ("garbage-read", ReadCommitted, |_| Database::new(ReadCommitted, Bug::Damages)),
-        ("G-nonadjacent", SnapshotIsolation, |_| Database::new(SnapshotIsolation, Bug::Forks)),
-    ];
-    for (anomaly, level, create) in bugs {
-        let causes = causes(&lists(create, level));
-        assert!(causes.iter().any(|cause| cause == anomaly), "{anomaly} is not in {causes:?}");
-    }
+fn only_the_property_of_progress_finds_a_silent_store() {
     let silent = lists(|_| Database::new(Serializable, Bug::Silent), Serializable);
     assert_only_finds(Transactions::PROGRESS, &silent);
 }
