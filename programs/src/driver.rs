@@ -3,11 +3,13 @@
 
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
 use stormglass_kernel::Kernel;
 use stormglass_machine::{Kind, NodeId, RequestId, Rng};
+use stormglass_simulator::builder::Receivers;
 use stormglass_simulator::{Asked, Checker, Cluster, Counters, Event, LoggedRequest, Reply};
 
 use crate::output::with_output;
@@ -146,11 +148,13 @@ impl Executable {
 
 impl Programs {
     /// Lets a driver make the requests. Changes the type of the scenario, as [`clients`](Programs::clients) does.
+    /// `clients` are the nodes that get a steady load. All nodes before them are servers.
     #[doc(hidden)]
     #[must_use]
     pub fn driven<Q, A, C>(
         self,
         driver: Arc<dyn Driver<Q, A, C>>,
+        clients: Range<u32>,
         reply: fn(&Q, &A) -> Reply,
     ) -> Programs<Q, A, C>
     where
@@ -159,7 +163,9 @@ impl Programs {
         C: Checker<Program<Q, A>>,
     {
         self.assert_no_world_is_taken();
-        let workload = self.workload.with_other_requests();
+        let mut workload = self.workload.with_other_requests();
+        workload.receivers =
+            Receivers::After { servers: clients.start, clients: clients.len() as u32 };
         let mut programs = Programs::of(self.setup, workload, self.servers, None, reply);
         programs.driver = Some(driver);
         programs

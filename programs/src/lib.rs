@@ -26,6 +26,7 @@
 mod boot;
 mod cache;
 mod checkers;
+mod clients;
 mod damage;
 mod desk;
 mod driver;
@@ -44,7 +45,11 @@ mod running;
 mod scenario;
 mod stop;
 
-pub use checkers::{Members, StoreAnswer, StoreRequest, Transaction, TransactionAnswer};
+pub use checkers::{
+    BankAnswer, BankRequest, Members, NewIdentifier, SetAnswer, SetRequest, StoreAnswer,
+    StoreRequest, StreamAnswer, StreamRequest, Transaction, TransactionAnswer,
+};
+pub use clients::Answers;
 #[doc(hidden)]
 pub use driver::{Driver, Duty, Protocol};
 pub use executable::Executable;

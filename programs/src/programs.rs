@@ -2,7 +2,6 @@ use std::fmt::Debug;
 use std::future::{Future, pending};
 use std::hash::Hash;
 use std::mem::take;
-use std::rc::Rc;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -17,7 +16,7 @@ use stormglass_simulator::{MachineInfo, Scenario};
 use stormglass_symbols::{fix_addresses, import};
 
 use crate::boot::Common;
-use crate::desk::Desk;
+use crate::clients::Client;
 use crate::executable::{Code, block_on};
 use crate::groups::{Describe, Group, NODE};
 use crate::preparation::Prepared;
@@ -68,9 +67,6 @@ pub(crate) struct Servers {
 
 /// Name of the first version of a program that has upgrades.
 const ORIGINAL: &str = "original";
-
-/// The main function of a client's node.
-type Client<Q, A> = Arc<dyn Fn(Rc<Desk<Q, A>>) + Send + Sync>;
 
 /// Describes the nodes of an async function whose tasks go on after it has returned.
 fn everlasting<F: Future<Output = ()>>(
@@ -128,42 +124,6 @@ impl Programs {
         Programs::of(Setup::new(name, nodes), Workload::default(), servers, None, |_, _| {
             Reply::Done
         })
-    }
-
-    /// Adds `count` nodes with a client each. `client` handles one request, by asking the other nodes
-    /// with whatever library real clients use.
-    ///
-    /// # Panics
-    ///
-    /// If it is called after a method whose function takes the [`World`].
-    #[must_use]
-    #[track_caller]
-    pub fn clients<Q, A, F>(
-        self,
-        count: u32,
-        client: impl Fn(Q) -> F + Clone + Send + Sync + 'static,
-    ) -> Programs<Q, A>
-    where
-        Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
-        A: Clone + Hash + Debug + 'static,
-        F: Future<Output = A> + 'static,
-    {
-        self.assert_no_world_is_taken();
-        let client = Arc::new(client);
-        let client: Client<Q, A> = Arc::new(move |desk| {
-            block_on(|| async {
-                let client = import(&client);
-                loop {
-                    let (id, request) = desk.next().await;
-                    let (answer, desk) = (client(request), desk.clone());
-                    tokio::task::spawn_local(async move { desk.answer(id, answer.await) });
-                }
-            })
-        });
-        let mut workload = self.workload.with_other_requests();
-        workload.clients = Some(count);
-        workload.receivers = Receivers::After(self.setup.nodes);
-        Programs::of(self.setup, workload, self.servers, Some(client), |_, _| Reply::Done)
     }
 }
 
@@ -227,6 +187,7 @@ where
     #[track_caller]
     pub fn checked<D: Checker<Program<Q, A>>>(self) -> Programs<Q, A, D> {
         self.assert_no_world_is_taken();
+        assert!(self.driver.is_none(), "a driver has its own checker");
         let checked =
             Programs::of(self.setup, self.workload, self.servers, self.client, self.reply);
         Programs { recall: self.recall, ..checked }
@@ -300,7 +261,7 @@ where
     ) -> Self {
         self.servers.groups.push(Group::new(group, count, Arc::new(executable)));
         self.setup.nodes += count;
-        if let Receivers::After(servers) = &mut self.workload.receivers {
+        if let Receivers::After { servers, .. } = &mut self.workload.receivers {
             *servers = self.setup.nodes;
         }
         self.changed()

@@ -36,7 +36,7 @@ int main(int count, char **arguments) {
     }
 }"#;
 
-fn compile(folder: &Path, source: &str, flags: &[&str]) -> PathBuf {
+pub fn compile(folder: &Path, source: &str, flags: &[&str]) -> PathBuf {
     fs::write(folder.join("main.c"), source).unwrap();
     let mut cc = Command::new("cc");
     assert!(

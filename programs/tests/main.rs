@@ -3,9 +3,11 @@
 
 mod builder;
 mod check;
+mod checkers;
 mod crashes;
 mod executables;
 mod files;
+mod journal;
 mod panics;
 mod ports;
 mod processes;

@@ -1,14 +1,12 @@
 //! Judges the history of the clients by the checker of their workload.
 
-use std::collections::BTreeMap;
-
-use stormglass_checkers::{Identifiers, Store, Transactions, isolated};
+use stormglass_checkers::{Bank, Identifiers, Store, Stream, Transactions, isolated};
+use stormglass_history::Bounds;
 use stormglass_history::models::counter::{Counter, CounterOperation, CounterResult};
 use stormglass_history::models::map::{Map, MapOperation, MapResult};
 use stormglass_history::models::set::{Set, SetOperation, SetResult};
-use stormglass_history::{Bounds, History};
 use stormglass_machine::Machine;
-use stormglass_simulator::{Scenario, Verdict, Violation, World};
+use stormglass_simulator::{Scenario, Verdict, World};
 
 use crate::requests::{Answer, Request, Text};
 use crate::workload::Workload;
@@ -17,7 +15,11 @@ impl Workload {
     /// The name of its checker's property, if it has a checker.
     pub(crate) fn property(&self) -> Option<&'static str> {
         match self {
-            Workload::Store | Workload::Counter | Workload::Set => Some(Store::CONSISTENT),
+            Workload::Store
+            | Workload::Counter
+            | Workload::Set
+            | Workload::Bank
+            | Workload::Stream => Some(Store::CONSISTENT),
             Workload::Identifiers => Some(Identifiers::UNIQUE),
             Workload::Transactions(..) => Some(Transactions::ISOLATED),
             Workload::Listed(_) => None,
@@ -34,7 +36,9 @@ impl Workload {
             Workload::Store => world.linearizable(&Map::new(), bounds, of_store, from_store),
             Workload::Counter => world.linearizable(&Counter, bounds, of_counter, from_counter),
             Workload::Set => world.linearizable(&Set::new(), bounds, of_set, from_set),
-            Workload::Identifiers => unique(world.history()),
+            Workload::Identifiers => Identifiers::verdict(world.history(), identifier),
+            Workload::Bank => Bank::verdict(world.history(), balances),
+            Workload::Stream => Stream::verdict(world.history(), watched, events),
             Workload::Transactions(level, _) => isolated(
                 world,
                 *level,
@@ -97,14 +101,18 @@ fn from_set(_: &Request, answer: &Answer) -> SetResult<u64> {
     }
 }
 
-fn unique(history: &History<Request, Answer>) -> Verdict {
-    let mut owners = BTreeMap::new();
-    for (id, call) in history.numbered() {
-        let Some(Answer::Identifier(Text(identifier))) = call.result() else { continue };
-        if let Some((other, owner)) = owners.insert(identifier, (id, call.client)) {
-            let detail = format!("{} has got {identifier}, which {owner} had got too", call.client);
-            return Err(Violation::new(detail).shown_by([id, other]));
-        }
-    }
-    Ok(())
+fn identifier(answer: &Answer) -> Option<String> {
+    if let Answer::Identifier(Text(identifier)) = answer { Some(identifier.clone()) } else { None }
+}
+
+fn balances(_: &Request, answer: &Answer) -> Option<Vec<i64>> {
+    if let Answer::Balances(balances) = answer { Some(balances.clone()) } else { None }
+}
+
+fn watched(request: &Request) -> Option<u64> {
+    if let Request::Watch { from } = request { Some(*from) } else { None }
+}
+
+fn events(answer: &Answer) -> Vec<(u64, u64)> {
+    if let Answer::Events(events) = answer { events.clone() } else { Vec::new() }
 }

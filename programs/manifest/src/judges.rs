@@ -73,7 +73,8 @@ impl Judges {
         effects: &[Effect<Node>],
     ) {
         let Some(program) = cluster.get(node) else { return };
-        for line in program.reports().lines().filter(|line| !line.trim().is_empty()) {
+        let reports = if cluster.is_faulty(node) { "" } else { program.reports() };
+        for line in reports.lines().filter(|line| !line.trim().is_empty()) {
             if let Err(violation) = self.assertions.read(&manifest.host(node), line) {
                 self.report(ASSERTIONS, violation);
             }

@@ -33,6 +33,8 @@ pub struct Manifest {
     pub(crate) phases: Phases,
     pub(crate) faults: Faults,
     pub(crate) switches: Vec<FaultSwitch>,
+    /// Most servers that are faulty in a run.
+    pub(crate) faulty: u32,
 }
 
 /// Nodes that have the same job. Their hosts are `NAME-0`, `NAME-1` and so on.
@@ -94,6 +96,8 @@ pub(crate) struct Clients {
     pub(crate) workload: Workload,
     /// Number of requests in the fault phase.
     pub(crate) operations: u32,
+    /// Number of further requests per second, for the whole run.
+    pub(crate) load: Option<u32>,
 }
 
 #[derive(Clone, Debug, Default)]

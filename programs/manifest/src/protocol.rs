@@ -1,5 +1,7 @@
 //! Requests and answers as lines of JSON, with the fields of Maelstrom's message bodies.
 
+use serde::Deserialize as _;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use stormglass_checkers::Step;
 use stormglass_machine::RequestId;
@@ -19,7 +21,7 @@ const QUOTED: usize = 200;
 /// The requests that one process of a client has got.
 #[derive(Default)]
 pub(crate) struct Session {
-    /// Each request at its `msg_id` less one, until it is answered.
+    /// Each request at its `msg_id` less one, until it is answered. A watch stays.
     requests: Vec<Option<(RequestId, Request)>>,
 }
 
@@ -37,7 +39,11 @@ impl Protocol<Request, Answer> for Session {
             return Err(wrong("the output is no JSON object: print other text to standard error"));
         };
         let position = body["in_reply_to"].as_u64().and_then(|id| id.checked_sub(1));
-        let open = position.and_then(|position| self.requests.get_mut(position as usize)?.take());
+        let open =
+            position.and_then(|position| match self.requests.get_mut(position as usize)? {
+                watch @ Some((_, Request::Watch { .. })) => watch.clone(),
+                other => other.take(),
+            });
         let (id, request) = open
             .ok_or_else(|| wrong("`in_reply_to` must be the `msg_id` of an unanswered request"))?;
         Ok((id, answer(&request, body).map_err(|problem| wrong(&problem))?))
@@ -55,11 +61,18 @@ fn body(request: &Request) -> Option<Value> {
         Request::Write { key, value } => json!({ "type": "write", "key": key, "value": value }),
         Request::Add { delta } => json!({ "type": "add", "delta": delta }),
         Request::Insert { element } => json!({ "type": "add", "element": element }),
-        Request::ReadCounter | Request::ReadSet => json!({ "type": "read" }),
+        Request::ReadCounter | Request::ReadSet | Request::ReadAccounts => {
+            json!({ "type": "read" })
+        }
         Request::Generate => json!({ "type": "generate" }),
         Request::Transaction { steps } => {
             json!({ "type": "txn", "txn": Value::from_iter(steps.iter().map(step)) })
         }
+        Request::Transfer { from, to, amount } => {
+            json!({ "type": "transfer", "from": from, "to": to, "amount": amount })
+        }
+        Request::Publish { value } => json!({ "type": "publish", "value": value }),
+        Request::Watch { from } => json!({ "type": "watch", "from": from }),
         // It may come from a log.
         Request::Listed(Text(text)) => {
             serde_json::from_str(text).ok().filter(|body: &Value| body["type"].is_string())?
@@ -86,13 +99,18 @@ fn answer(request: &Request, mut body: Value) -> Result<Answer, String> {
             value.and_then(Value::as_i64).map(Answer::Count).ok_or("`value` must be an integer")
         }
         Request::ReadSet => {
-            value.and_then(numbers).map(Answer::Elements).ok_or("`value` must list the elements")
+            value.and_then(list).map(Answer::Elements).ok_or("`value` must list the elements")
         }
         Request::Generate => (body.get("id").filter(|id| !id.is_null()))
             .map(|id| Answer::Identifier(Text(id.to_string())))
             .ok_or("`id` must be the identifier"),
         Request::Transaction { steps } => (reads(steps, &body["txn"]).map(Answer::Committed))
             .ok_or("`txn` must repeat the steps of the request, with the result of each read"),
+        Request::ReadAccounts => {
+            value.and_then(list).map(Answer::Balances).ok_or("`value` must list the balances")
+        }
+        Request::Watch { .. } => (list(&body["events"]).map(Answer::Events))
+            .ok_or("`events` must list each event as [position, value]"),
         Request::Listed(_) => {
             body.as_object_mut().expect("it is an object").remove("in_reply_to");
             Ok(Answer::Answered(Text(body.to_string())))
@@ -117,8 +135,8 @@ fn error(request: &Request, body: &Value) -> Result<Answer, String> {
     })
 }
 
-fn numbers(list: &Value) -> Option<Vec<u64>> {
-    list.as_array()?.iter().map(Value::as_u64).collect()
+fn list<T: DeserializeOwned>(items: &Value) -> Option<Vec<T>> {
+    Vec::deserialize(items).ok()
 }
 
 /// The results of the reads among the steps of a transaction.
@@ -129,7 +147,7 @@ fn reads(steps: &[Step], answered: &Value) -> Option<Vec<Vec<u64>>> {
         [kind, key, _] if kind != "r" || key != step.key() => None,
         [_, _, Value::Null] => Some(Vec::new()),
         [_, _, Value::Number(value)] => Some(vec![value.as_u64()?]),
-        [_, _, list] => numbers(list),
+        [_, _, values] => list(values),
         _ => None,
     };
     reads.map(result).collect()
@@ -216,6 +234,8 @@ mod tests {
             (read(), r#""type":"read_ok""#, "`value` must be an integer, or null"),
             (read(), r#""type":"read_ok","value":"9""#, "`value` must be an integer, or null"),
             (read(), r#""type":"error""#, "needs a `code`"),
+            (Request::ReadAccounts, r#""type":"read_ok","value":7"#, "must list the balances"),
+            (Request::Watch { from: 0 }, r#""type":"watch_ok","events":[7]"#, "[position, value]"),
             (read(), "hello", "no JSON object"),
             (transaction(), r#""type":"txn_ok","txn":[]"#, "must repeat the steps"),
             (transaction(), r#""type":"txn_ok","txn":[["r",2,null]]"#, "must repeat the steps"),

@@ -29,6 +29,18 @@ pub(crate) enum Request {
     Transaction {
         steps: Vec<Step>,
     },
+    Transfer {
+        from: usize,
+        to: usize,
+        amount: i64,
+    },
+    ReadAccounts,
+    Publish {
+        value: u64,
+    },
+    Watch {
+        from: u64,
+    },
     /// A JSON object that the manifest lists.
     Listed(Text),
     /// Runs the command of a check.
@@ -48,6 +60,9 @@ pub(crate) enum Answer {
     Identifier(Text),
     /// The results of the reads of a transaction.
     Committed(Vec<Vec<u64>>),
+    Balances(Vec<i64>),
+    /// The next events of a watch: the position and the value of each.
+    Events(Vec<(u64, u64)>),
     /// The answer to a listed request, in JSON.
     Answered(Text),
     /// The request has not taken effect, and never will.
@@ -72,9 +87,12 @@ impl Request {
     /// True if a client can repeat it until it succeeds.
     pub(crate) fn is_repeatable(&self) -> bool {
         match self {
-            Request::Read { .. } | Request::ReadCounter | Request::ReadSet | Request::Generate => {
-                true
-            }
+            Request::Read { .. }
+            | Request::ReadCounter
+            | Request::ReadSet
+            | Request::Generate
+            | Request::ReadAccounts
+            | Request::Watch { .. } => true,
             Request::Transaction { steps } => steps.iter().all(|step| step.value().is_none()),
             _ => false,
         }

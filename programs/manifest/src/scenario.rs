@@ -10,7 +10,7 @@ use stormglass_replay::{Build, Listed};
 use stormglass_simulator::{Asked, Cluster, Counters, Event, Scenario, Settings};
 
 use crate::judges::{self, Judges};
-use crate::manifest::{Command, Content, Group, Node, Role};
+use crate::manifest::{Clients, Command, Content, Group, Node, Role};
 use crate::protocol::Session;
 use crate::requests::{Answer, Request, Text};
 use crate::{Error, Manifest};
@@ -20,6 +20,9 @@ const FOLDER: &str = "/project";
 
 /// The name of the version whose groups run their `upgrade` commands.
 const UPGRADE: &str = "upgrade";
+
+/// The variable that only a faulty node has.
+const FAULTY: &str = "STORMGLASS_FAULTY";
 
 /// The variables of each node, unless the manifest sets them.
 const VARIABLES: [(&str, &str); 4] = [
@@ -84,15 +87,23 @@ impl Manifest {
         }
         let has_clients = self.clients.is_some();
         let mut programs = programs
-            .driven(Arc::new(self.clone()), |_, answer| answer.reply())
+            .driven(Arc::new(self.clone()), self.client_nodes(), |_, answer| answer.reply())
             .settings(self.settings())
             .patience(if has_clients { self.phases.patience } else { self.phases.check })
             .simpler(Request::simpler)
+            .faulty(self.faulty)
             .settled(|world| world.ghost().are_done());
         if let Some(workload) = self.clients.as_ref().map(|clients| clients.workload.clone())
             && let Some(property) = workload.property()
         {
             programs = programs.finally(property, move |world| workload.verdict(world));
+        }
+        if let Some(Clients { workload, operations, load: Some(rate) }) = self.clients.clone() {
+            programs = programs
+                .steady_load(rate, move |number, rng| {
+                    workload.draw(operations + number as u32, rng)
+                })
+                .throughput_returns(self.phases.recovery, self.phases.patience);
         }
         for message in self.checks.sometimes.iter().map(|message| leaked(message)) {
             programs = programs
@@ -126,7 +137,10 @@ impl Manifest {
             let executable = self.executable(node, upgrade.unwrap_or(&node.run));
             if group.role == Role::Server { executable } else { executable.driven() }
         }));
-        move |node| executables[node.index() as usize].clone()
+        move |node| {
+            let executable = executables[node.index() as usize].clone();
+            if node.is_faulty() { executable.env(FAULTY, "1") } else { executable }
+        }
     }
 
     fn executable(&self, node: &Node, command: &Command) -> Executable {

@@ -1,11 +1,13 @@
 //! Draws the requests of clients and checks.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use serde_json::Value;
-use stormglass_checkers::{Data, Level, Transactions};
-use stormglass_machine::{NodeId, Rng};
+use stormglass_checkers::{Bank, Data, Level, Stream, Transactions};
+use stormglass_machine::{Kind as _, NodeId, Rng};
 use stormglass_simulator::Asked;
+use stormglass_simulator::builder::Mix;
 
 use crate::manifest::{Clients, Manifest, Phases, Role};
 use crate::requests::{Request, Text};
@@ -25,13 +27,25 @@ pub(crate) enum Workload {
     Set,
     Identifiers,
     Transactions(Level, Data),
+    Bank,
+    Stream,
     /// The objects that the manifest lists. They have no checker.
     Listed(Vec<Value>),
 }
 
 impl Workload {
+    /// Draws the request with this number in the mix of a seed. The kind of a listed request is its `type`.
+    fn draw_mixed(&self, mix: &Mix, number: u32, rng: &mut Rng) -> Request {
+        let Workload::Listed(all) = self else {
+            return mix.request(rng, |rng| self.draw(number, rng), |request| request.kind());
+        };
+        let chosen =
+            mix.request(rng, |rng| rng.pick(all), |it| it["type"].as_str().unwrap_or_default());
+        numbered(chosen, number)
+    }
+
     /// Draws the request with this number, from 1.
-    fn draw(&self, number: u32, rng: &mut Rng) -> Request {
+    pub(crate) fn draw(&self, number: u32, rng: &mut Rng) -> Request {
         let unique = u64::from(number);
         match self {
             Workload::Store => match (rng.below(KEYS), rng.below(2)) {
@@ -47,11 +61,15 @@ impl Workload {
             Workload::Transactions(_, data) => {
                 Request::Transaction { steps: Transactions::draw(*data, unique, number, rng) }
             }
-            Workload::Listed(all) => {
-                let mut request = all[rng.below(all.len() as u64) as usize].clone();
-                fill_in(&mut request, number);
-                Request::Listed(Text(request.to_string()))
-            }
+            Workload::Bank => match Bank::draw(unique, number, rng) {
+                Some((from, to, amount)) => Request::Transfer { from, to, amount },
+                None => Request::ReadAccounts,
+            },
+            Workload::Stream => match Stream::draw(unique, number, rng) {
+                Some(from) => Request::Watch { from },
+                None => Request::Publish { value: unique },
+            },
+            Workload::Listed(all) => numbered(rng.pick(all), number),
         }
     }
 
@@ -66,9 +84,17 @@ impl Workload {
                 // A number beyond the last one reads all keys.
                 vec![Request::Transaction { steps: Transactions::draw(*data, 1, 0, rng) }]
             }
+            Workload::Bank => vec![Request::ReadAccounts],
+            Workload::Stream => vec![Request::Watch { from: 0 }],
             Workload::Listed(_) => Vec::new(),
         }
     }
+}
+
+fn numbered(listed: &Value, number: u32) -> Request {
+    let mut request = listed.clone();
+    fill_in(&mut request, number);
+    Request::Listed(Text(request.to_string()))
 }
 
 /// Puts the number of a request into its strings. One that is only the placeholder becomes a number.
@@ -94,6 +120,13 @@ impl Manifest {
         all.filter_map(|(node, (its, _))| (its == role).then_some(node)).collect()
     }
 
+    /// The numbers of the nodes of clients. All nodes before them are servers.
+    pub(crate) fn client_nodes(&self) -> Range<u32> {
+        let [servers, clients] =
+            [Role::Server, Role::Client].map(|it| self.nodes_of(it).len() as u32);
+        servers..servers + clients
+    }
+
     /// Time after the faults at which `finally` commands begin. The clients are done by then.
     pub(crate) fn time_of_finally(&self) -> Duration {
         let Phases { recovery, patience, .. } = self.phases;
@@ -110,12 +143,12 @@ impl Manifest {
         asked: &mut Vec<Asked<Request>>,
     ) {
         let Phases { faults, recovery, latency, .. } = self.phases;
-        let servers = self.nodes_of(Role::Server).len() as u32;
+        let (servers, mix) = (self.client_nodes().start, Mix::of(rng));
         let healed = faults + warm_up;
         let mut ask = |node: NodeId, at: Duration, request| {
             asked.push(Asked { client: node.0 - servers, at: warm_up + at, node, request });
         };
-        if let Some(Clients { workload, operations }) = &self.clients {
+        if let Some(Clients { workload, operations, .. }) = &self.clients {
             let clients = self.nodes_of(Role::Client);
             let mut numbers = 1..=*operations;
             // Some neighbours send their requests in a burst, so that these overlap.
@@ -125,7 +158,7 @@ impl Manifest {
                 let burst = clients.iter().cycle().skip(first).take(others + 1);
                 for (node, number) in burst.zip(&mut numbers) {
                     let at = faults.min(begins + time_within(latency * BURST, rng));
-                    ask(*node, at, workload.draw(number, rng));
+                    ask(*node, at, workload.draw_mixed(&mix, number, rng));
                 }
             }
             for node in clients {

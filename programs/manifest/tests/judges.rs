@@ -5,14 +5,14 @@ use stormglass_campaign::{Options, campaign};
 use crate::Project;
 
 /// A project with an idle server and no faults.
-fn project(tables: &str) -> Project {
+pub fn project(tables: &str) -> Project {
     Project::new(&format!(
         "name = \"test\"\n[faults]\nonly = []\nlasts = \"1s\"\n[nodes.idle]\nrun = \"sleep 1000\"\n{tables}"
     ))
 }
 
 /// A client in the shell, which runs `answer` for each request. The variable `id` has its `msg_id`.
-fn client(keys: &str, answer: &str) -> Project {
+pub fn client(keys: &str, answer: &str) -> Project {
     let script = format!(
         "while read -r line; do id=${{line#*msg_id\\\":}}; id=${{id%%[!0-9]*}}; {answer}; done"
     );
@@ -21,7 +21,7 @@ fn client(keys: &str, answer: &str) -> Project {
 }
 
 /// A command of the shell that reports an assertion.
-fn assertion(kind: &str, condition: &str) -> String {
+pub fn assertion(kind: &str, condition: &str) -> String {
     format!(
         r#"echo '{{"antithesis_assert":{{"id":"in stock","assert_type":"{kind}","hit":true,"must_hit":true,"condition":'{condition}'}}}}' >>$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"#
     )
@@ -130,11 +130,13 @@ fn each_checker_notices_clients_that_do_not_share_their_data() {
         ("counter", "results are consistent"),
         ("set", "results are consistent"),
         ("identifiers", "identifiers are unique"),
+        ("bank", "results are consistent [the total is constant]"),
+        ("stream", "results are consistent [watches agree]"),
         ("transactions", "transactions are isolated"),
     ] {
         let clients = |count| {
             let keys = format!("count = {count}\nchecker = \"{checker}\"");
-            project(&format!("[clients]\nrun = \"python3 memory.py {checker}\"\n{keys}"))
+            project(&format!("[clients]\nrun = \"python3 memory.py {checker} {{index}}\"\n{keys}"))
                 .with("memory.py", include_str!("memory.py"))
         };
         clients(1).assert_passes(2);

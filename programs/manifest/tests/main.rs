@@ -5,6 +5,7 @@ mod guide;
 mod judges;
 mod logs;
 mod reading;
+mod workloads;
 
 use std::fs;
 

@@ -6,6 +6,7 @@ import sys
 values: dict[int, int] = {}
 lists: dict[int, list[int]] = {}
 elements: list[int] = []
+balances = [100] * 4
 count = 0
 
 
@@ -33,6 +34,17 @@ for line in sys.stdin:
         case "identifiers", "generate":
             count += 1
             fields["id"] = count
+        case "bank", "transfer":
+            amount = min(request["amount"], balances[request["from"]])
+            balances[request["from"]] -= amount
+            # A second client forgets the credit.
+            balances[request["to"]] += amount if sys.argv[2] == "0" else 0
+        case "bank", "read":
+            fields["value"] = balances
+        case "stream", "publish":
+            elements.append(request["value"])
+        case "stream", "watch":
+            fields["events"] = list(enumerate(elements))[request["from"] :]
         case "transactions", "txn":
             fields["txn"] = [step(*each) for each in request["txn"]]
     print(json.dumps({"type": request["type"] + "_ok", "in_reply_to": request["msg_id"], **fields}))

@@ -58,6 +58,11 @@ const WRONG: &[(&str, &str)] = &[
         "[clients]\nrun = \"c\"\nrequests = [{ type = \"a\", b = nan }]",
         "6: clients.requests.b: JSON has no such number",
     ),
+    (
+        "[clients]\nrun = \"c\"\nchecker = \"set\"\nload = 8",
+        "7: clients.load: a load consists of your own `requests`",
+    ),
+    ("[faults]\nfaulty = -1", "5: faults.faulty: is out of range"),
     ("[faults]\nlasts = 30", "5: faults.lasts: is an integer; write a time from \"1ms\" to \"1h\""),
     ("[faults]\nlasts = \"2h\"", "5: faults.lasts: write a time from"),
     (

@@ -1,6 +1,8 @@
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::time::Duration;
 
+use stormglass_history::History;
 use stormglass_machine::{Machine, NodeId};
 use stormglass_simulator::{
     Checker, Cluster, Event, Holds, LoggedRequest, Plain, Property, Reply, Scenario, Verdict,
@@ -48,18 +50,27 @@ impl Identifiers {
             .ask_later(6)
             .clients(CLIENTS, patient(|_, response| M::reply(response)))
     }
-}
 
-fn unique<M: IdentifierSource>(cluster: &Cluster<M>) -> Verdict {
-    let mut owners = BTreeMap::new();
-    for (id, call) in cluster.history().numbered() {
-        let Some(identifier) = call.result().and_then(M::identifier) else { continue };
-        if let Some((other, owner)) = owners.insert(identifier, (id, call.client)) {
-            let detail = format!("{} has got {identifier}, which {owner} had got too", call.client);
-            return Err(Violation::new(detail).shown_by([id, other]));
+    /// Judges any history. `identifier` returns the one in an answer.
+    ///
+    /// # Errors
+    ///
+    /// If two calls have got the same identifier.
+    pub fn verdict<Q, A, I: Ord + Display + Clone>(
+        history: &History<Q, A>,
+        identifier: fn(&A) -> Option<I>,
+    ) -> Verdict {
+        let mut owners = BTreeMap::new();
+        for (id, call) in history.numbered() {
+            let Some(identifier) = call.result().and_then(identifier) else { continue };
+            if let Some((other, owner)) = owners.insert(identifier.clone(), (id, call.client)) {
+                let detail =
+                    format!("{} has got {identifier}, which {owner} had got too", call.client);
+                return Err(Violation::new(detail).shown_by([id, other]));
+            }
         }
+        Ok(())
     }
-    Ok(())
 }
 
 impl<M: IdentifierSource> Checker<M> for Identifiers {
@@ -74,7 +85,9 @@ impl<M: IdentifierSource> Checker<M> for Identifiers {
 
     fn properties<S: Scenario<Machine = M, Ghost: Holds<Self>>>() -> Vec<Property<S>> {
         vec![
-            Property::<S>::finally(Identifiers::UNIQUE, |world| unique::<M>(world)),
+            Property::<S>::finally(Identifiers::UNIQUE, |world| {
+                Identifiers::verdict(world.history(), M::identifier)
+            }),
             progress!(Identifiers),
         ]
     }

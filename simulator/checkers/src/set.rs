@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use stormglass_history::{Call, CallId};
-use stormglass_machine::{Machine, NodeId};
+use stormglass_machine::{Machine, NodeId, Rng};
 use stormglass_simulator::{
     Checker, Cluster, Event, Holds, LoggedRequest, Plain, Property, Reply, Scenario, Verdict,
     Violation,
@@ -57,13 +57,18 @@ impl Set {
     ) -> Plain<M, Set> {
         const TIMES: u32 = 30;
         Plain::checked(name, nodes, machine)
-            .ask_numbered(TIMES, |number, rng| match number > TIMES.into() || rng.below(4) == 0 {
-                true => M::read(),
-                false => M::add(number),
+            .ask_numbered(TIMES, |number, rng| {
+                Set::draw(number, TIMES, rng).map_or_else(M::read, M::add)
             })
             .bursts(CLIENTS)
             .ask_later(3)
             .clients(CLIENTS, patient(|_, response| M::reply(response)))
+    }
+
+    /// Draws the operation with this number, from 1: the number to add, or `None` for a read. Those after the first
+    /// `times` are reads.
+    pub fn draw(number: u64, times: u32, rng: &mut Rng) -> Option<u64> {
+        (number <= times.into() && rng.below(4) > 0).then_some(number)
     }
 }
 

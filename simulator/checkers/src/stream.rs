@@ -1,8 +1,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use stormglass_history::CallId;
-use stormglass_machine::{Machine, NodeId};
+use stormglass_history::{CallId, ClientId, History};
+use stormglass_machine::{Machine, NodeId, Rng};
 use stormglass_simulator::{
     Checker, Cluster, Event, Holds, LoggedRequest, Plain, Property, Reply, Scenario, Verdict,
     Violation,
@@ -61,13 +61,35 @@ impl Stream {
     ) -> Plain<M, Stream> {
         const TIMES: u32 = 30;
         Plain::checked(name, nodes, machine)
-            .ask_numbered(TIMES, |number, rng| match number > TIMES.into() || rng.below(4) == 0 {
-                true => M::watch(rng.below(8)),
-                false => M::publish(number),
+            .ask_numbered(TIMES, |number, rng| {
+                Stream::draw(number, TIMES, rng).map_or_else(|| M::publish(number), M::watch)
             })
             .bursts(CLIENTS)
             .ask_later(3)
             .clients(CLIENTS, patient(|_, response| M::reply(response)).repeat(is_watch::<M>))
+    }
+
+    /// Draws the operation with this number, from 1: the position of a watch, or `None` to publish the number. Those
+    /// after the first `times` are watches.
+    pub fn draw(number: u64, times: u32, rng: &mut Rng) -> Option<u64> {
+        (number > times.into() || rng.below(4) == 0).then(|| rng.below(8))
+    }
+
+    /// Judges the watches of any history. `watched` and `events` are those of an [`EventStream`].
+    ///
+    /// # Errors
+    ///
+    /// The first wrong watch, with the name of the property as the cause.
+    pub fn verdict<Q, A>(
+        history: &History<Q, A>,
+        watched: fn(&Q) -> Option<u64>,
+        events: fn(&A) -> Vec<(u64, u64)>,
+    ) -> Verdict {
+        let all = watches(history, watched, events);
+        each(&all, Watch::wrong_start).map_err(|it| it.because(Stream::RESUMED))?;
+        each(&all, Watch::wrong_order).map_err(|it| it.because(Stream::ORDERED))?;
+        each(&all, Watch::gap).map_err(|it| it.because(Stream::COMPLETE))?;
+        agreed(&all).map_err(|it| it.because(Stream::AGREED))
     }
 }
 
@@ -78,22 +100,34 @@ fn is_watch<M: EventStream>(request: &M::Request) -> bool {
 /// A watch, with all events that its client has received.
 struct Watch {
     call: CallId,
+    client: ClientId,
     from: u64,
     events: Vec<(u64, u64)>,
 }
 
+fn watches<Q, A>(
+    history: &History<Q, A>,
+    watched: fn(&Q) -> Option<u64>,
+    events: fn(&A) -> Vec<(u64, u64)>,
+) -> Vec<Watch> {
+    let all = history.numbered().filter_map(|(id, call)| {
+        let from = watched(&call.operation)?;
+        let events = history.answers(id).flat_map(|(_, answer)| events(answer)).collect();
+        Some(Watch { call: id, client: call.client, from, events })
+    });
+    all.collect()
+}
+
+fn watches_of<M: EventStream>(cluster: &Cluster<M>) -> Vec<Watch> {
+    watches(cluster.history(), M::watched, M::events)
+}
+
 /// Holds if all watches are right. `flaw` describes a wrong one.
-fn each_watch<M: EventStream>(
-    cluster: &Cluster<M>,
-    mut flaw: impl FnMut(&Watch) -> Option<String>,
-) -> Verdict {
-    let history = cluster.history();
-    for (id, call) in history.numbered() {
-        let Some(from) = M::watched(&call.operation) else { continue };
-        let events = history.answers(id).flat_map(|(_, response)| M::events(response)).collect();
-        if let Some(flaw) = flaw(&Watch { call: id, from, events }) {
-            let detail = format!("the watch {id} of {} from position {from} {flaw}", call.client);
-            return Err(Violation::new(detail).shown_by([id]));
+fn each(watches: &[Watch], mut flaw: impl FnMut(&Watch) -> Option<String>) -> Verdict {
+    for watch @ Watch { call, client, from, .. } in watches {
+        if let Some(flaw) = flaw(watch) {
+            let detail = format!("the watch {call} of {client} from position {from} {flaw}");
+            return Err(Violation::new(detail).shown_by([*call]));
         }
     }
     Ok(())
@@ -123,9 +157,9 @@ impl Watch {
     }
 }
 
-fn agreed<M: EventStream>(cluster: &Cluster<M>) -> Verdict {
+fn agreed(watches: &[Watch]) -> Verdict {
     let mut known = BTreeMap::new();
-    each_watch(cluster, |watch| {
+    each(watches, |watch| {
         watch.events.iter().find_map(|&(position, number)| {
             let (other, call) = *known.entry(position).or_insert((number, watch.call));
             (other != number)
@@ -147,13 +181,15 @@ impl<M: EventStream> Checker<M> for Stream {
     fn properties<S: Scenario<Machine = M, Ghost: Holds<Self>>>() -> Vec<Property<S>> {
         vec![
             Property::<S>::finally(Stream::RESUMED, |world| {
-                each_watch::<M>(world, Watch::wrong_start)
+                each(&watches_of::<M>(world), Watch::wrong_start)
             }),
             Property::<S>::finally(Stream::ORDERED, |world| {
-                each_watch::<M>(world, Watch::wrong_order)
+                each(&watches_of::<M>(world), Watch::wrong_order)
             }),
-            Property::<S>::finally(Stream::COMPLETE, |world| each_watch::<M>(world, Watch::gap)),
-            Property::<S>::finally(Stream::AGREED, |world| agreed::<M>(world)),
+            Property::<S>::finally(Stream::COMPLETE, |world| {
+                each(&watches_of::<M>(world), Watch::gap)
+            }),
+            Property::<S>::finally(Stream::AGREED, |world| agreed(&watches_of::<M>(world))),
             progress!(Stream),
         ]
     }

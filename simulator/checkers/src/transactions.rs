@@ -71,7 +71,7 @@ impl Transactions {
             })
             .bursts(4)
             .ask_later(3)
-            .simpler(without_a_step::<M>)
+            .simpler(Transactions::simpler::<M>)
             .clients(4, patient(reply).repeat(only_reads::<M>))
             .finally_fn(Transactions::ISOLATED, move |world| Transactions::verdict(world, level))
     }
@@ -94,6 +94,15 @@ impl Transactions {
             }
         }
         steps
+    }
+
+    /// The transactions that the shrinker tries in place of one: each lacks a step.
+    pub fn simpler<M: TransactionalStore>(request: &M::Request) -> Vec<M::Request> {
+        let Some(steps) = M::steps(request).filter(|steps| steps.len() > 1) else {
+            return Vec::new();
+        };
+        let without = |step| M::request([&steps[..step], &steps[step + 1..]].concat());
+        (0..steps.len()).map(without).collect()
     }
 
     /// [`isolated`] for the requests and responses of a [`TransactionalStore`].
@@ -139,12 +148,6 @@ pub fn isolated<M: Machine>(
 
 fn only_reads<M: TransactionalStore>(request: &M::Request) -> bool {
     M::steps(request).is_some_and(|steps| steps.iter().all(|step| step.value().is_none()))
-}
-
-fn without_a_step<M: TransactionalStore>(request: &M::Request) -> Vec<M::Request> {
-    let Some(steps) = M::steps(request).filter(|steps| steps.len() > 1) else { return Vec::new() };
-    let without = |step| M::request([&steps[..step], &steps[step + 1..]].concat());
-    (0..steps.len()).map(without).collect()
 }
 
 impl<M: TransactionalStore> Checker<M> for Transactions {

@@ -1,4 +1,4 @@
-//! Faulty nodes: they lie, tell different nodes different things, and replay old messages.
+//! Faulty nodes: they lie, equivocate, and replay old messages.
 //!
 //! One deviation makes a node faulty; [`Deviation`] is closed, so a log has it as a knob. Each lie is a further
 //! one: a corrupted or a duplicated message, which arrives only if its sender is faulty.
@@ -20,7 +20,8 @@ pub(crate) type FaultyNodes = SmallVec<[NodeId; 4]>;
 impl Episodes<'_> {
     /// Draws faulty nodes in three seeds of four.
     pub(super) fn faulty_nodes(&mut self) {
-        let most = self.scenario.most_faulty(self.count).min(self.count);
+        let servers = self.scenario.server_count(self.count);
+        let most = self.scenario.most_faulty(self.count).min(servers);
         if most == 0 {
             return;
         }
@@ -29,7 +30,7 @@ impl Episodes<'_> {
             return;
         }
         let mut nodes = self.planner.side(self.count);
-        nodes.extend((0..self.count).map(NodeId));
+        nodes.extend((0..servers).map(NodeId));
         rng.shuffle(&mut nodes);
         for node in &nodes[..rng.within(1..=most.into()) as usize] {
             let name = self.planner.name(FAULTY_NODE);

@@ -11,6 +11,7 @@ use crate::checks::property::Property;
 use crate::scenario::closures::Closures;
 pub use crate::scenario::generator::Generated;
 use crate::scenario::knob::Knob;
+pub use crate::scenario::mix::Mix;
 pub use crate::scenario::workload::{Draw, Receivers, Workload};
 use crate::scenario::{Scenario, Settings};
 use crate::world::World;
@@ -135,7 +136,8 @@ macro_rules! builder_methods {
             })
         }
 
-        /// Lets at most so many nodes be faulty; see [`Scenario::most_faulty`].
+        /// Lets at most so many nodes be faulty; see [`Scenario::most_faulty`]. A node that only runs a client
+        /// never is.
         #[must_use]
         pub fn faulty(mut self, most: u32) -> Self {
             self.setup.faulty = most;
@@ -338,6 +340,10 @@ macro_rules! scenario_methods {
 
         fn most_faulty(&self, _: u32) -> u32 {
             self.setup.faulty
+        }
+
+        fn server_count(&self, count: u32) -> u32 {
+            self.workload.servers(count)
         }
 
         fn properties(&self) -> Vec<Property<Self>> {

@@ -5,7 +5,7 @@
 
 use std::hash::Hasher as _;
 
-use stormglass_machine::{Kind, Rng};
+use stormglass_machine::Rng;
 
 use crate::world::run_hash::Chain;
 
@@ -14,7 +14,7 @@ const MOST_DRAWS: usize = 16;
 
 /// The preferences of a seed. Every second seed has none.
 #[derive(Default)]
-pub(super) struct Mix {
+pub struct Mix {
     /// Selects the kinds that are left out, each with a chance of one half.
     omits: Option<u64>,
     /// See [`Rng::focused`].
@@ -25,7 +25,7 @@ pub(super) struct Mix {
 
 impl Mix {
     /// Draws the mix for a stream of requests, and leaves the stream as it is.
-    pub(super) fn of(requests: &Rng) -> Mix {
+    pub fn of(requests: &Rng) -> Mix {
         let mut rng = Rng::new(requests.clone().next_u64(), "mix", 0);
         if rng.per_million(500_000) {
             return Mix::default();
@@ -35,15 +35,20 @@ impl Mix {
         Mix { omits, focus, burst: sometimes().map(|size| 2 << (size % 3)) }
     }
 
-    /// Draws a request of this mix.
-    pub(super) fn request<R: Kind>(&self, rng: &mut Rng, draw: impl Fn(&mut Rng) -> R) -> R {
+    /// Draws a request of this mix. `kind` names the kind of a request.
+    pub fn request<R>(
+        &self,
+        rng: &mut Rng,
+        draw: impl Fn(&mut Rng) -> R,
+        kind: fn(&R) -> &str,
+    ) -> R {
         let mut draw = || match self.focus {
             Some(focus) => rng.focused(focus, &draw),
             None => draw(rng),
         };
         let mut request = draw();
         for _ in 1..MOST_DRAWS {
-            if !self.leaves_out(request.kind()) {
+            if !self.leaves_out(kind(&request)) {
                 break;
             }
             request = draw();

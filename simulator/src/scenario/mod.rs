@@ -283,6 +283,12 @@ pub trait Scenario: Sized + Sync {
         None
     }
 
+    /// Number of the first nodes of a cluster of `count` that run the system. The others only send it requests.
+    #[doc(hidden)]
+    fn server_count(&self, count: u32) -> u32 {
+        count
+    }
+
     /// True if a [`Generator`](crate::Generator) draws and simplifies the requests.
     #[doc(hidden)]
     fn has_generator(&self) -> bool {

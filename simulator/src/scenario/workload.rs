@@ -45,8 +45,13 @@ pub enum Receivers {
     Random,
     /// All its requests go to the same node.
     Sticky,
-    /// It runs on a node of its own. The clients' nodes follow this number of servers.
-    After(u32),
+    /// It runs on a node of its own.
+    After {
+        /// Number of the nodes before those of the clients.
+        servers: u32,
+        /// Number of the nodes of clients.
+        clients: u32,
+    },
 }
 
 /// The function that draws a request. A function pointer is not boxed, since its request type may
@@ -113,7 +118,7 @@ impl<R> Workload<R> {
 
     /// Number of the nodes of a cluster of `count` that are not those of clients.
     pub fn servers(&self, count: u32) -> u32 {
-        if let Receivers::After(servers) = self.receivers { servers } else { count }
+        if let Receivers::After { servers, .. } = self.receivers { servers } else { count }
     }
 
     /// Adds a steady load.
@@ -134,8 +139,10 @@ impl<R> Workload<R> {
     /// See [`Scenario::load_request`](crate::Scenario::load_request). Its numbers follow those of the other
     /// requests.
     pub fn load_request(&self, nth: u32, count: u32, rng: &mut Rng) -> Option<(NodeId, R)> {
-        let first = if let Receivers::After(servers) = self.receivers { servers } else { 0 };
-        let node = NodeId(rng.within(first.into()..=(count - 1).into()) as u32);
+        let node = NodeId(match self.receivers {
+            Receivers::After { servers, clients } => servers + rng.below(clients.into()) as u32,
+            _ => rng.below(count.into()) as u32,
+        });
         let number =
             u64::from(self.times) + u64::from(self.later.unwrap_or(0)) + u64::from(nth) + 1;
         Some((node, self.load.as_ref()?.1.request(number, rng)))
@@ -201,10 +208,10 @@ impl<R: Kind + Debug> Workload<R> {
             let number = u64::from(index) + 1;
             // The requests after the faults show whether all kinds work again.
             let request = |rng: &mut Rng| match index < self.times {
-                true => mix.request(rng, |rng| draw(number, rng)),
+                true => mix.request(rng, |rng| draw(number, rng), |request| request.kind()),
                 false => draw(number, rng),
             };
-            let (client, node, request) = if let Receivers::After(servers) = self.receivers {
+            let (client, node, request) = if let Receivers::After { servers, .. } = self.receivers {
                 let client = draw_client(rng);
                 (client, servers + client, request(rng))
             } else {

@@ -59,6 +59,10 @@ pub trait AnyScenario: Sync {
     fn most_faulty(&self, _count: u32) -> u32 {
         0
     }
+    /// See [`Scenario::server_count`].
+    fn server_count(&self, count: u32) -> u32 {
+        count
+    }
     /// See [`Scenario::load`].
     fn load(&self) -> Option<u32> {
         None
@@ -142,6 +146,10 @@ impl<S: Scenario> AnyScenario for S {
 
     fn most_faulty(&self, count: u32) -> u32 {
         Scenario::most_faulty(self, count)
+    }
+
+    fn server_count(&self, count: u32) -> u32 {
+        Scenario::server_count(self, count)
     }
 
     fn load(&self) -> Option<u32> {

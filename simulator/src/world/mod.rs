@@ -341,7 +341,8 @@ impl<'s, S: Scenario> World<'s, S> {
                             made.gap.is_some()
                         }
                         FAULTY_NODE => {
-                            knobs.add_faulty(knob.value, count, self.scenario.most_faulty(count))
+                            let servers = self.scenario.server_count(count);
+                            knobs.add_faulty(knob.value, servers, self.scenario.most_faulty(count))
                         }
                         _ => false,
                     };

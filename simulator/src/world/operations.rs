@@ -101,7 +101,8 @@ impl<S: Scenario> World<'_, S> {
     /// nine of ten requests are answered within `latency`. For a property that is checked
     /// [at the end](crate::Property::finally).
     ///
-    /// Requests to nodes outside the [core](Cluster::core) do not count.
+    /// Nodes also get the time of their [warm-up](Scenario::warm_up), since they may just have restarted. Requests to
+    /// nodes outside the [core](Cluster::core) do not count.
     ///
     /// # Errors
     ///
@@ -111,14 +112,15 @@ impl<S: Scenario> World<'_, S> {
     ///
     /// If the recovery phase is not longer than both times together.
     pub fn serves_load(&self, within: Duration, latency: Duration) -> Verdict {
-        let recovery = self.settings.calm;
+        let warm_up = self.warm.since(Time::ZERO);
+        let recovery = self.settings.calm.saturating_sub(warm_up);
         assert!(
             within + latency < recovery,
             "no request can be judged from {within:?} after the faults on with a latency of \
              {latency:?}, since the recovery phase lasts {recovery:?}: make it longer"
         );
         let is_judged = |served: &&Served| {
-            served.sent >= self.heal + within
+            served.sent >= self.heal + warm_up + within
                 && served.sent + latency <= self.now
                 && self.core().any(|node| node == served.node)
         };

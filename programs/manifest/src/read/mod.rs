@@ -35,11 +35,12 @@ const CLIENT_KEYS: &[&str] = &[
     "data",
     "requests",
     "operations",
+    "load",
     "patience",
 ];
 const CHECK_KEYS: &[&str] =
     &["finally", "anytime", "times", "within", "sometimes", "env", "files", "root"];
-const FAULT_KEYS: &[&str] = &["lasts", "recovery", "latency", "off", "only"];
+const FAULT_KEYS: &[&str] = &["lasts", "recovery", "latency", "off", "only", "faulty"];
 
 /// The groups of the nodes of clients and checks.
 const CLIENT: &str = "client";
@@ -49,6 +50,8 @@ const FINALLY: &str = "finally";
 /// Most nodes, with those of clients and checks.
 const MOST_NODES: u32 = 100;
 const MOST_OPERATIONS: u32 = 10_000;
+/// Most requests per second of a steady load.
+const MOST_LOAD: u32 = 1_000;
 const LONGEST_NAME: usize = 40;
 const TIMES: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_hours(1);
 const LATENCIES: RangeInclusive<Duration> = Duration::from_micros(1)..=Duration::from_secs(1);
@@ -72,6 +75,7 @@ pub(crate) fn manifest(file: &Path, text: &str, folder: PathBuf) -> Result<Manif
     let faults = top.read("faults", |table| table.table(FAULT_KEYS))?;
     let (clients, checks, faults) = (clients.as_ref(), checks.as_ref(), faults.as_ref());
     let (allowed, switches) = faults.map_or(Ok((Faults::ALL, Vec::new())), faults::faults)?;
+    let faulty = faults.and_then(|table| table.get("faulty"));
     let manifest = Manifest {
         file: file.to_owned(),
         file_name: file.file_name().unwrap_or_default().display().to_string(),
@@ -85,6 +89,7 @@ pub(crate) fn manifest(file: &Path, text: &str, folder: PathBuf) -> Result<Manif
         phases: phases(clients, checks, faults)?,
         faults: allowed,
         switches,
+        faulty: faulty.map_or(Ok(0), |count| count.number(0..=MOST_NODES))?,
     };
     Ok(Manifest { named_files: manifest.checksums(), ..manifest })
 }
@@ -167,6 +172,8 @@ fn clients(table: &Table) -> Result<Clients, Error> {
             ("set", Workload::Set),
             ("identifiers", Workload::Identifiers),
             ("transactions", transactions(table)?),
+            ("bank", Workload::Bank),
+            ("stream", Workload::Stream),
         ])?,
         (None, Some(requests)) => Workload::Listed(listed(requests)?),
         (Some(checker), Some(_)) => {
@@ -181,8 +188,12 @@ fn clients(table: &Table) -> Result<Clients, Error> {
     if let Some(key) = stray.filter(|_| !matches!(workload, Workload::Transactions(..))) {
         return Err(key.error("only checker = \"transactions\" has this key; remove it"));
     }
+    if let Some(load) = table.get("load").filter(|_| !matches!(workload, Workload::Listed(_))) {
+        return Err(load.error("a load consists of your own `requests`; remove it or `checker`"));
+    }
+    let load = table.read("load", |rate| rate.number(1..=MOST_LOAD))?;
     let operations = table.read("operations", |count| count.number(1..=MOST_OPERATIONS))?;
-    Ok(Clients { workload, operations: operations.unwrap_or(30) })
+    Ok(Clients { workload, operations: operations.unwrap_or(30), load })
 }
 
 fn transactions(table: &Table) -> Result<Workload, Error> {

@@ -1,5 +1,10 @@
 //! Ready-made checkers for programs.
 
+mod bank;
+mod identifiers;
+mod set;
+mod stream;
+
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -10,7 +15,14 @@ use stormglass_checkers::{
 use stormglass_machine::{Kind, NodeId};
 use stormglass_simulator::Reply;
 
+pub use self::bank::{BankAnswer, BankRequest};
+pub use self::identifiers::NewIdentifier;
+pub use self::set::{SetAnswer, SetRequest};
+pub use self::stream::{StreamAnswer, StreamRequest};
 use crate::{NoRequest, Program, Programs};
+
+/// Number of the clients of a checker whose requests come in bursts.
+const CLIENTS: u32 = 4;
 
 /// The [numbers](crate::Node::id) of the members in a node's view, including its own. The program
 /// [publishes](crate::publish) them for [`Programs::membership`].
@@ -102,21 +114,27 @@ impl Programs {
     #[must_use]
     #[track_caller]
     pub fn transactions<F: Future<Output = TransactionAnswer> + 'static>(
-        mut self,
+        self,
         level: Level,
         data: Data,
         times: u32,
         client: impl Fn(Transaction) -> F + Clone + Send + Sync + 'static,
     ) -> Programs<Transaction, TransactionAnswer, Transactions> {
-        self.workload.burst.get_or_insert(4);
-        self.with_final_reads()
-            .clients(4, client)
+        self.with_bursts()
+            .clients(CLIENTS, client)
             .checked()
             .reply(|_, answer| <Program<Transaction, _> as TransactionalStore>::reply(answer))
             .ask_numbered(times, move |number, rng| Transaction {
                 steps: Transactions::draw(data, number, times, rng),
             })
+            .simpler(Transactions::simpler::<Program<Transaction, TransactionAnswer>>)
             .finally(Transactions::ISOLATED, move |world| Transactions::verdict(world, level))
+    }
+
+    /// Like [`with_final_reads`](Programs::with_final_reads), and lets the other requests overlap.
+    fn with_bursts(mut self) -> Self {
+        self.workload.burst.get_or_insert(CLIENTS);
+        self.with_final_reads()
     }
 
     /// Sets the defaults for the requests after the faults. The test's own values stay.

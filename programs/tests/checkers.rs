@@ -1,0 +1,102 @@
+//! The checkers pass correct clients of a function and of an executable, and find a planted bug.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use stormglass_checkers::{Bank, Identifiers, Set, Stream};
+use stormglass_process::{
+    Answers, BankAnswer, BankRequest, Programs, SetAnswer, SetRequest, StreamAnswer, StreamRequest,
+};
+use stormglass_simulator::Scenario;
+
+use crate::journal::{append, read, with_each_server};
+use crate::search;
+
+/// Only this property fails, and only if `scenario` gets true for the bug.
+fn assert_finds<S: Scenario>(property: &str, scenario: impl Fn(Programs, bool) -> S) {
+    with_each_server(|server| {
+        assert_eq!(search(&scenario(server(), false), 3), []);
+        let failures = search(&scenario(server(), true), 3).into_iter();
+        assert_eq!(
+            BTreeSet::from_iter(failures.map(|it| it.property)),
+            [property.to_owned()].into()
+        );
+    });
+}
+
+/// Its bug: the money rests in a further account between the debit and the credit.
+async fn bank(request: BankRequest, has_bug: bool) -> BankAnswer {
+    if let BankRequest::Transfer { from, to, amount } = request {
+        let path: &[usize] = if has_bug { &[from, Bank::ACCOUNTS, to] } else { &[from, to] };
+        for pair in path.windows(2) {
+            append(amount as u64 * 100 + (pair[0] * 10 + pair[1]) as u64).await;
+        }
+        return BankAnswer::Transferred;
+    }
+    let mut balances = [Bank::BALANCE; Bank::ACCOUNTS + 1];
+    for entry in read().await {
+        let (from, to) = (entry as usize / 10 % 10, entry as usize % 10);
+        let amount = balances[from].min(entry as i64 / 100);
+        balances[from] -= amount;
+        balances[to] += amount;
+    }
+    BankAnswer::Balances(balances[..Bank::ACCOUNTS].to_vec())
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_bank_notices_a_transfer_in_two_steps() {
+    assert_finds(Bank::TOTAL, |server, has_bug| server.bank(30, move |it| bank(it, has_bug)));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_set_notices_a_number_that_is_not_read() {
+    assert_finds(Set::KEPT, |server, has_bug| {
+        server.set(10, move |request| async move {
+            let SetRequest::Add(number) = request else {
+                return SetAnswer::Numbers(read().await.into_iter().skip(has_bug.into()).collect());
+            };
+            append(number).await;
+            SetAnswer::Added
+        })
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn identifiers_notice_a_read_before_the_increment() {
+    assert_finds(Identifiers::UNIQUE, |server, has_bug| {
+        server.identifiers(10, move || async move {
+            let (before, after) = (read().await, append(1).await);
+            Some(if has_bug { before.len() } else { after.len() } as u128)
+        })
+    });
+}
+
+/// A watch polls three times. Its bug: it goes on one position too late.
+async fn stream(request: StreamRequest, answers: Answers<StreamAnswer>, has_bug: bool) {
+    match request {
+        StreamRequest::Publish(number) => {
+            append(number).await;
+            answers.send(StreamAnswer::Published);
+        }
+        StreamRequest::Watch(mut next) => {
+            for _ in 0..3 {
+                let events = Vec::from_iter((0..).zip(read().await).skip(next as usize));
+                next = events.last().map_or(next, |(last, _)| last + 1 + u64::from(has_bug));
+                answers.send(StreamAnswer::Events(events));
+                tokio::time::sleep(Duration::from_millis(300)).await;
+            }
+        }
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_stream_notices_a_gap_between_the_answers_of_a_watch() {
+    assert_finds(Stream::COMPLETE, |server, has_bug| {
+        server.stream(30, move |request, answers| stream(request, answers, has_bug))
+    });
+}
