@@ -136,3 +136,17 @@ fn errors_of_the_connection_say_what_to_do() {
     server.process = None;
     project.run(&status).refuses("start nats-server");
 }
+
+/// The full tier builds rustls with two providers, as the crates of a user may.
+#[test]
+fn a_failed_handshake_of_tls_is_an_error() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("nats://{}", listener.local_addr().unwrap());
+    let server = std::thread::spawn(move || {
+        let (mut client, _) = listener.accept().unwrap();
+        client.write_all(b"INFO {\"tls_required\":true}\r\n").unwrap();
+    });
+    let status = format!("status --exchange {url}");
+    Project::with_bugs("").run(&status).refuses("check the certificate");
+    server.join().unwrap();
+}

@@ -5,6 +5,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use async_nats::connection::State;
+use async_nats::rustls::crypto::ring;
 use async_nats::{
     Client, ConnectErrorKind, ConnectOptions, Event, Message, Request, RequestErrorKind,
     ServerAddr, ServerError,
@@ -44,6 +45,8 @@ impl Connection {
             tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
         let runtime =
             runtime.map_err(|error| failed(&error, "check the limits of this process"))?;
+        // If the program's crates enable two providers, rustls chooses none and panics. An installed one stays.
+        let _ = ring::default_provider().install_default();
         let refusal = Arc::default();
         let options = options(login, Arc::clone(&refusal));
         let client =
