@@ -268,7 +268,10 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             self.boot.common.loaded.add(running.loaded());
         }
         let mut printed = running.take_printed();
-        printed += self.output.add_reports(running.kernel().take_reports());
+        let reports = running.kernel().take_reports();
+        if !reports.is_empty() {
+            printed += self.output.add_reports(reports);
+        }
         self.output.add(&printed);
         if let Some(duty) = &mut self.duty {
             duty.collect(running.kernel(), &mut self.desk.answers.borrow_mut());

@@ -1,5 +1,4 @@
 use std::net::Ipv4Addr;
-use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng, Time};
 
@@ -74,7 +73,8 @@ pub enum Action {
 /// Readings of the clock in one step that all return the same time. Further ones let it go on, since
 /// a program may wait for it in a loop.
 const SAME_READINGS: u32 = 10_000;
-const READING: Duration = Duration::from_micros(1);
+/// Nanoseconds that each further reading takes.
+const READING: u64 = 1000;
 
 impl Kernel {
     /// Starts the operating system of a node in a cluster of `nodes` nodes. Programs get random bytes
@@ -136,10 +136,10 @@ impl Kernel {
 
     /// The time at which the program continues without any other event.
     pub fn deadline(&self) -> Option<Time> {
-        [self.threads.deadline(), self.timer_deadline(), self.network_deadline()]
-            .into_iter()
-            .flatten()
-            .min()
+        let earlier = |one: Option<Time>, other| {
+            one.zip(other).map_or(one.or(other), |(a, b)| Some(a.min(b)))
+        };
+        earlier(earlier(self.threads.deadline(), self.timer_deadline()), self.network_deadline())
     }
 
     /// Reads the monotonic clock.
@@ -156,16 +156,17 @@ impl Kernel {
 
     /// The time of the monotonic clock, without a reading by the program.
     pub(crate) fn time(&self) -> Time {
-        self.now + self.delay()
+        self.delayed(self.now)
     }
 
     /// The time of the wall clock, without a reading by the program.
     pub(crate) fn wall_time(&self) -> Time {
-        self.wall + self.delay()
+        self.delayed(self.wall)
     }
 
-    fn delay(&self) -> Duration {
-        READING * self.readings.saturating_sub(SAME_READINGS)
+    fn delayed(&self, time: Time) -> Time {
+        let delay = READING * u64::from(self.readings.saturating_sub(SAME_READINGS));
+        Time::from_nanos(time.as_nanos().saturating_add(delay))
     }
 
     /// Fills a buffer with random bytes.

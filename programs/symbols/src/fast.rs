@@ -3,8 +3,10 @@
 
 use libc::{c_int, c_uint, clockid_t, off_t};
 
+use crate::fiber::Fiber;
 use crate::gate;
 use crate::real::symbols;
+use crate::state::ask;
 
 /// An address or a length.
 type Word = usize;
@@ -93,7 +95,6 @@ calls! {
     SYS_rename: fn rename(old: Word, new: Word) -> c_int;
     SYS_unlink: fn unlink(path: Word) -> c_int;
 
-    SYS_clock_gettime: fn clock_gettime(clock: clockid_t, to: Word) -> c_int;
     SYS_gettimeofday: fn gettimeofday(to: Word, zone: Word) -> c_int;
     SYS_time: fn time(to: Word) -> i64;
     SYS_nanosleep: fn nanosleep(span: Word, left: Word) -> c_int;
@@ -104,6 +105,17 @@ calls! {
 }
 
 symbols! {
+    fn clock_gettime(clock: clockid_t, to: *mut [u64; 2]) -> c_int {
+        let thread = Fiber::thread_id();
+        if !to.is_null() && let Some(reading) = ask(|kernel| kernel.read_clock_at_once(thread, clock)) {
+            // SAFETY: the caller's.
+            unsafe { to.write_unaligned(reading) };
+            return 0;
+        }
+        // SAFETY: the caller's.
+        with_errno(unsafe { call(libc::SYS_clock_gettime, [clock as u64, to as u64]) }) as c_int
+    }
+
     fn clock_nanosleep(clock: clockid_t, flags: c_int, span: Word, left: Word) -> c_int {
         let arguments = [clock as u64, flags as u64, span as u64, left as u64];
         // SAFETY: the caller's.

@@ -30,9 +30,10 @@ pub(crate) unsafe fn call(number: u64, arguments: [u64; 6]) -> i64 {
         let attempt = with(|state| {
             let memory = &mut Own { shared: &mut state.shared };
             let outcome = state.kernel.call(thread, number, arguments, memory);
-            (outcome, state.kernel.take_signal(thread))
+            (outcome, state.kernel.has_signal(thread))
         });
-        let (outcome, signal) = attempt.expect("only threads of nodes make calls");
+        let (outcome, has_signal) = attempt.expect("only threads of nodes make calls");
+        let signal = has_signal.then(signals::take).flatten();
         let value = match outcome {
             Outcome::Returned(value) => Some(value),
             Outcome::Waits => {

@@ -10,16 +10,22 @@ use crate::state::{ask, stop};
 
 /// Runs the handlers that the calling thread must run before it continues.
 pub(crate) fn handle_pending() {
-    let thread = Fiber::thread_id();
-    if let Some(delivery) = ask(|kernel| kernel.take_signal(thread)) {
+    if let Some(delivery) = take() {
         handle(delivery);
     }
 }
 
+/// The next of these handlers. The box keeps common calls from copying its room.
+#[cold]
+pub(crate) fn take() -> Option<Box<Delivery>> {
+    let thread = Fiber::thread_id();
+    ask(|kernel| kernel.take_signal(thread).map(Box::new))
+}
+
 /// Runs a handler, and then those of further signals.
 #[cold]
-pub(crate) fn handle(first: Delivery) {
-    let (thread, mut next) = (Fiber::thread_id(), Some(first));
+pub(crate) fn handle(first: Box<Delivery>) {
+    let (thread, mut next) = (Fiber::thread_id(), Some(*first));
     while let Some(delivery) = next {
         let mask = run(&delivery);
         let has_ended;

@@ -24,6 +24,13 @@ struct Block([u64; 16]);
 
 const BLOCK: usize = size_of::<Block>();
 
+/// A changed block. It comes first, since a copy that the compiler shifts by the address stalls the processor.
+#[repr(C)]
+struct Saved {
+    block: Block,
+    address: *mut Block,
+}
+
 /// Statics that lie together.
 struct Segment {
     /// The address of the first block.
@@ -68,10 +75,10 @@ pub(crate) unsafe fn copy() {
 pub(crate) struct Statics {
     /// Empty if the program shares the statics of the simulation.
     segments: &'static [Segment],
-    /// The changed blocks of the side that does not run, with their addresses.
-    saved: Vec<(*mut Block, Block)>,
+    /// The changed blocks of the side that does not run.
+    saved: Vec<Saved>,
     /// Room for those of the other side, so that an exchange does not allocate.
-    spare: Vec<(*mut Block, Block)>,
+    spare: Vec<Saved>,
     pub(crate) inner_mirror: Option<Mirror>,
     outer_mirror: Rc<Cell<Option<Mirror>>>,
     streams: Streams,
@@ -131,7 +138,9 @@ impl Statics {
         // SAFETY: the mirror has room for whole blocks, and no code that uses it runs.
         unsafe {
             self.mirrored(mirror).for_each(|(_, new, place)| place.write(*new));
-            for (address, block) in self.saved.iter().filter(|it| is_mirrored(it.0 as usize)) {
+            for Saved { block, address } in
+                self.saved.iter().filter(|it| is_mirrored(it.address as usize))
+            {
                 (mirror.place_of(*address as usize) as *mut Block).write(*block);
             }
         }
@@ -139,11 +148,11 @@ impl Statics {
 
     /// Reads them back, since the other side may have changed them.
     fn absorb(&mut self, mirror: Mirror) {
-        self.saved.retain(|(address, _)| !is_mirrored(*address as usize));
+        self.saved.retain(|saved| !is_mirrored(saved.address as usize));
         for (address, new, place) in self.mirrored(mirror) {
             // SAFETY: as above.
             let block = unsafe { place.read() };
-            self.saved.extend((block.0 != new.0).then_some((address, block)));
+            self.saved.extend((block.0 != new.0).then_some(Saved { block, address }));
         }
     }
 
@@ -216,12 +225,12 @@ impl Statics {
             let blocks = unsafe { &mut *slice_from_raw_parts_mut(*start as *mut Block, new.len()) };
             for (block, new) in blocks.iter_mut().zip(new) {
                 if differ(block, new) {
-                    self.spare.push((&raw mut *block, *block));
+                    self.spare.push(Saved { block: *block, address: block });
                     *block = *new;
                 }
             }
         }
-        for (address, block) in &self.saved {
+        for Saved { block, address } in &self.saved {
             // SAFETY: the caller's.
             unsafe { address.write(*block) };
         }

@@ -43,6 +43,8 @@ macro_rules! handlers {
         where
             H: FnOnce(&mut Call<'_>, $($type),*) -> Done<R>,
         {
+            // Keeps the table a bare jump, without the stack frame of its largest call.
+            #[inline(never)]
             fn handle(self, call: &mut Call<'_>) -> Done<i64> {
                 let _arguments = call.arguments;
                 self(call, $($type::from_register(_arguments[$index])),*).map(R::to_register)

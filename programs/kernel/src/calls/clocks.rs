@@ -5,7 +5,8 @@ use std::time::Duration;
 use stormglass_machine::Time;
 
 use super::{Call, Done, refuse};
-use crate::{Errno, Kernel, Result, Wait};
+use crate::process::pace::Activity;
+use crate::{Errno, Kernel, Result, ThreadId, Wait};
 
 /// The monotonic clock of programs at the start of a run. Go's runtime does not accept zero.
 const UPTIME: Duration = Duration::from_secs(1000);
@@ -46,6 +47,19 @@ impl Kernel {
             Clock::Monotonic => self.now() + UPTIME,
             Clock::Processor => Time::ZERO,
         })
+    }
+
+    /// Does the work of `clock_gettime(2)` for the running thread, if the call would return at once. A runtime
+    /// reads the clock more often than it makes all other calls.
+    #[inline]
+    pub fn read_clock_at_once(&mut self, thread: ThreadId, clock: i32) -> Option<[u64; 2]> {
+        if !self.threads[thread].pace.is_free() || self.has_signal(thread) {
+            return None;
+        }
+        let reading = self.read_clock(clock).ok()?;
+        let now = self.time();
+        self.threads[thread].pace.count(Activity::Reading, now);
+        Some(timespec(reading.since(Time::ZERO)))
     }
 
     /// The monotonic clock and the wall clock of programs. This does not count as a reading.

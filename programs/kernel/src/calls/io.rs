@@ -132,7 +132,7 @@ impl Call<'_> {
 }
 
 /// Reads, and waits for the first byte.
-fn read_into(call: &mut Call<'_>, descriptor: i32, buffers: Buffers) -> Done<usize> {
+pub(super) fn read_into(call: &mut Call<'_>, descriptor: i32, buffers: Buffers) -> Done<usize> {
     let object = call.kernel.descriptors.object(descriptor)?;
     if buffers.length == 0 && object.is_socket() {
         return Ok(0);

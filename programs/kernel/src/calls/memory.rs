@@ -144,6 +144,7 @@ impl dyn Memory + '_ {
     }
 
     /// Writes a value.
+    #[inline]
     pub fn put<T: Value>(&mut self, address: u64, value: T) -> Result<()> {
         const { assert!(T::SIZE <= LARGEST) };
         let bytes = &mut [0; LARGEST][..T::SIZE];

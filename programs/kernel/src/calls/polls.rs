@@ -134,11 +134,12 @@ fn wait_for_events(
     let mut reported = std::mem::take(&mut call.kernel.reported);
     call.kernel.ready_of(epoll, most, &mut reported)?;
     let count = reported.len();
-    for (to, Reported { readiness, data }) in
-        (events..=u64::MAX).step_by(Event::SIZE).zip(reported.drain(..))
-    {
-        call.memory.put::<Event>(to, (readiness.0, data))?;
+    for (nth, &Reported { readiness, data }) in reported.iter().enumerate() {
+        let mut bytes = [0; Event::SIZE];
+        (readiness.0, data).encode(&mut bytes);
+        call.memory.write(events.saturating_add((nth * Event::SIZE) as u64), &bytes)?;
     }
+    reported.clear();
     call.kernel.reported = reported;
     call.ready_or_wait(count, call.kernel.change_of(epoll)?, timeout)
 }

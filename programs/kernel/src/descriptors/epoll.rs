@@ -140,31 +140,27 @@ impl Epoll {
         self.interests.keys().filter_map(|key| key.1)
     }
 
-    /// Adds the descriptors that are ready to `reported`, at most so many.
-    pub(crate) fn report(
-        &mut self,
-        most: usize,
-        readiness: impl Fn(ObjectId) -> Readiness,
-        reported: &mut Vec<Reported>,
-    ) {
-        for _ in 0..self.ready.len() {
-            if reported.len() == most {
-                return;
-            }
-            let Some(key) = self.ready.pop_front() else { return };
-            let Some(watched) = self.interests.get_mut(&key) else { continue };
-            let ready = watched.wanted(key.1.map(&readiness).unwrap_or_default());
-            let events = watched.interest.events;
-            watched.is_muted |= !ready.is_none() && events & ONCE != 0;
-            // Without edges, it is reported again for as long as it is ready.
-            watched.is_queued = !ready.is_none() && events & (EDGE | ONCE) == 0;
-            if watched.is_queued {
-                self.ready.push_back(key);
-            }
-            if !ready.is_none() {
-                reported.push(Reported { readiness: ready, data: watched.interest.data });
-            }
+    /// Number of descriptors that may be ready.
+    pub(crate) fn queued(&self) -> usize {
+        self.ready.len()
+    }
+
+    /// Takes the first of them, for [`report`](Epoll::report).
+    pub(crate) fn take_next(&mut self) -> Option<Key> {
+        self.ready.pop_front()
+    }
+
+    /// Returns the event of a descriptor with this readiness, if the program wants it.
+    pub(crate) fn report(&mut self, key: Key, readiness: Readiness) -> Option<Reported> {
+        let watched = self.interests.get_mut(&key)?;
+        let (ready, Interest { events, data }) = (watched.wanted(readiness), watched.interest);
+        watched.is_muted |= !ready.is_none() && events & ONCE != 0;
+        // Without edges, it is reported again for as long as it is ready.
+        watched.is_queued = !ready.is_none() && events & (EDGE | ONCE) == 0;
+        if watched.is_queued {
+            self.ready.push_back(key);
         }
+        (!ready.is_none()).then_some(Reported { readiness: ready, data })
     }
 }
 

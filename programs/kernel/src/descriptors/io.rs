@@ -99,7 +99,11 @@ impl Kernel {
     }
 
     /// Returns the output of the node since the last call, up to 64 KiB.
+    #[inline]
     pub fn take_printed(&mut self) -> String {
+        if self.printed.is_empty() {
+            return String::new();
+        }
         let text = String::from_utf8_lossy(&self.printed).into_owned();
         self.printed.clear();
         text

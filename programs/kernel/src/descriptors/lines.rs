@@ -54,8 +54,12 @@ impl Lines {
         Ok(bytes.len())
     }
 
+    #[inline]
     fn take(&mut self, channel: Channel) -> String {
-        String::from_utf8_lossy(&std::mem::take(&mut self.written[channel as usize])).into_owned()
+        match &mut self.written[channel as usize] {
+            written if written.is_empty() => String::new(),
+            written => String::from_utf8_lossy(&std::mem::take(written)).into_owned(),
+        }
     }
 }
 

@@ -110,9 +110,14 @@ impl Kernel {
         reported: &mut Vec<Reported>,
     ) -> Result<()> {
         let id = self.descriptors.find(epoll)?;
-        let mut set = std::mem::take(self.epoll_of(id)?);
-        set.report(most, |id| self.ready(id), reported);
-        *self.epoll_of(id)? = set;
+        for _ in 0..self.epoll_of(id)?.queued() {
+            if reported.len() == most {
+                break;
+            }
+            let Some(key) = self.epoll_of(id)?.take_next() else { break };
+            let readiness = key.1.map(|object| self.ready(object)).unwrap_or_default();
+            reported.extend(self.epoll_of(id)?.report(key, readiness));
+        }
         Ok(())
     }
 

@@ -72,6 +72,9 @@ impl Kernel {
     /// Wakes one thread that waits before a call. Returns false if there is none. `fires` gets the name of a
     /// fault, and returns true if it happens.
     pub fn resume_disk_call(&mut self, fires: impl FnOnce(&'static str) -> bool) -> bool {
+        if !self.threads.waits_for_disk() {
+            return false;
+        }
         if self.wake_undecided(DiskCall::Write) {
             if fires(FULL_DISK.name()) && self.disk_errors.full.is_none() {
                 let capacity = self.files.capacity();

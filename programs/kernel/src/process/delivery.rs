@@ -45,16 +45,20 @@ pub struct Delivery {
 }
 
 impl Kernel {
+    /// True if a signal is pending for the process of a thread. Otherwise [`take_signal`](Kernel::take_signal)
+    /// has none.
+    #[inline]
+    pub fn has_signal(&self, thread: ThreadId) -> bool {
+        !self.processes[self.threads[thread].process].signals.pending.is_empty()
+    }
+
     /// Returns a handler that a thread must run before it continues, and blocks the signals of its action.
     /// There is none while the thread has to repeat a call.
     #[inline]
     pub fn take_signal(&mut self, thread: ThreadId) -> Option<Delivery> {
         let state = &self.threads[thread];
         let id = state.process;
-        if self.processes[id].signals.pending.is_empty()
-            || state.progress.is_some()
-            || state.postponed.is_some()
-        {
+        if !self.has_signal(thread) || state.progress.is_some() || state.postponed.is_some() {
             return None;
         }
         let place = self.next_handled(thread)?;

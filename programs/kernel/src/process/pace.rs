@@ -35,6 +35,11 @@ pub(crate) struct Pace {
 }
 
 impl Pace {
+    /// True if the next call costs nothing.
+    pub(crate) fn is_free(&self) -> bool {
+        self.calls < FREE_CALLS
+    }
+
     /// Counts a call. Returns true if the thread must pause now.
     pub(crate) fn count(&mut self, activity: Activity, now: Time) -> bool {
         if now >= self.until || self.has_paused {

@@ -311,6 +311,17 @@ impl Threads {
         }
     }
 
+    /// False if no thread waits for the disk. Each step asks.
+    pub(crate) fn waits_for_disk(&self) -> bool {
+        let first = key_of(ProcessId::FIRST, Wait::Disk(DiskCall::Write)).0;
+        self.waiting
+            .0
+            .iter()
+            .rev()
+            .take_while(|(key, _)| key.0 >= first)
+            .any(|(key, _)| key.0 == first)
+    }
+
     /// The earliest time at which a thread runs again without any other event.
     pub(crate) fn deadline(&self) -> Option<Time> {
         self.timeouts.0.first().map(|(until, _)| *until)

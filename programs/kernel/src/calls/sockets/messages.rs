@@ -5,7 +5,7 @@ use libc::{AF_NETLINK, AF_UNIX, MSG_DONTWAIT, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, 
 use super::addresses::Address;
 use super::control::{Choices, Room};
 use super::{Socket, interfaces};
-use crate::calls::io::{Buffers, CHUNK, write_from};
+use crate::calls::io::{Buffers, CHUNK, read_into, write_from};
 use crate::calls::{Call, Done, Stop, Value, refuse};
 use crate::descriptors::Object;
 use crate::network::datagrams::Sending;
@@ -35,6 +35,11 @@ impl Call<'_> {
     /// True for a socket that another node has left in a static.
     fn is_foreign(&self, descriptor: i32) -> bool {
         matches!(self.kernel.descriptors.object(descriptor), Ok(Object::Foreign))
+    }
+
+    /// True for a TCP socket. Without flags, its sends and receives are plain writes and reads.
+    fn is_stream(&self, descriptor: i32) -> bool {
+        matches!(self.kernel.descriptors.object(descriptor), Ok(Object::Stream(_)))
     }
 
     /// True if a call would wait for input, but the program has shut that down.
@@ -258,6 +263,9 @@ pub(crate) fn sendto(
     to: u64,
     to_length: u32,
 ) -> Done<usize> {
+    if flags & !libc::MSG_NOSIGNAL == 0 && call.is_stream(descriptor) {
+        return write_from(call, descriptor, Buffers::one(from, length), true);
+    }
     if call.is_foreign(descriptor) {
         return Ok(length);
     }
@@ -305,6 +313,9 @@ pub(crate) fn recvfrom(
     from: u64,
     from_length: u64,
 ) -> Done<usize> {
+    if flags == 0 && from == 0 && length > 0 && call.is_stream(descriptor) {
+        return read_into(call, descriptor, Buffers::one(into, length));
+    }
     if call.is_foreign(descriptor) {
         return call.block_unless(flags, descriptor, true);
     }
