@@ -153,7 +153,9 @@ impl Process {
     pub fn run(&mut self) -> Result<(), Ended> {
         // Programs share locks with those of other simulations, such as that of the standard output. A
         // thread that waited for one would wait in virtual time, which does not advance for that.
-        let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+        // SAFETY: no thread of the process runs while the simulation does.
+        let is_alone = unsafe { (*self.0).has_own_statics };
+        let _turn = (!is_alone).then(|| TURN.lock().unwrap_or_else(PoisonError::into_inner));
         self.prepare()
             .map_err(|message| Ended::Panicked(Panic { place: "start".to_owned(), message }))?;
         // SAFETY: only the code of the program uses statics until they are exchanged again.
