@@ -49,9 +49,8 @@ impl Hasher for Chain {
         for word in words {
             self.fold(u64::from_le_bytes(*word));
         }
-        let mut last = [0; 8];
-        last[..rest.len()].copy_from_slice(rest);
-        self.fold(u64::from_le_bytes(last));
+        // A copy into a word would call `memcpy`, and stall the load that follows.
+        self.fold(rest.iter().rfold(0, |word, byte| word << 8 | u64::from(*byte)));
         self.fold(bytes.len() as u64);
     }
 
