@@ -37,6 +37,8 @@ pub(crate) struct Boot {
     /// The given files that depend on the version or on a knob.
     pub(crate) rewritten: Given,
     pub(crate) disk_errors: Vec<DiskCall>,
+    /// The names of the families of single calls, and of those that take time.
+    pub(crate) families: Vec<&'static str>,
     /// The grace period, and the true time until which a graceful stop may begin.
     pub(crate) stops: Option<(Duration, Duration)>,
     /// An end of the first process is no failure, and it does not start again.
@@ -61,6 +63,7 @@ impl Boot {
             layout,
             rewritten: Given::new(),
             disk_errors: Vec::new(),
+            families: Vec::new(),
             stops: None,
             is_command: false,
         }
@@ -72,6 +75,7 @@ impl Boot {
             .with_files(files)
             .with_classifiers(self.common.classifiers.clone())
             .with_disk_errors(self.disk_errors.clone())
+            .with_faults(self.families.clone())
             .with_crash_model(self.common.crash_model)
             .with_names(self.names.clone())
             .with_launch(self.launch.clone())

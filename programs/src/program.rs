@@ -7,13 +7,11 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_host::Processes;
-use stormglass_kernel::faults::{
-    CONNECTION_FORGOTTEN, CONNECTION_RESET, SPLIT_SEGMENT, THREAD_ORDER,
-};
+use stormglass_kernel::faults::THREAD_ORDER;
 use stormglass_kernel::files::{Change, Files};
 use stormglass_kernel::{Action, Kernel, Packet};
 use stormglass_machine::{
-    CaughtPanic, Effect, Env, Input, Kind, Machine, NodeId, Point, RequestId, Rng, Time,
+    CaughtPanic, Effect, Env, Input, Kind, Machine, Point, RequestId, Rng, Time,
 };
 use stormglass_simulator::LoggedRequest;
 use stormglass_symbols::{Process, publish};
@@ -84,27 +82,6 @@ impl<Q, A> Code<Q, A> {
             publish(knobs.clone());
             main();
         }))
-    }
-}
-
-/// Hands a packet to the operating system, unless a fault of the network affects its connection.
-fn deliver<M: Machine>(kernel: &mut Kernel, from: NodeId, packet: Packet, env: &mut Env<'_, M>) {
-    let Some(names) = packet.faults() else { return kernel.deliver(from, packet) };
-    // Each is asked each time, so that their numbers do not depend on each other.
-    let [reset, forget, split] = [
-        CONNECTION_RESET.described_as(names.reset),
-        CONNECTION_FORGOTTEN.described_as(names.forget),
-        SPLIT_SEGMENT.described_as(names.split),
-    ]
-    .map(|family| env.fault(&family).is_some());
-    if reset {
-        kernel.reset(from, &packet);
-    } else if forget {
-        kernel.forget(from, &packet);
-    } else if split {
-        kernel.deliver_part(from, packet);
-    } else {
-        kernel.deliver(from, packet);
     }
 }
 
@@ -255,11 +232,14 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             return false;
         }
         let running = self.running.as_mut().expect("it has been started");
-        let mut result = running.run();
+        let (mut result, mut may_interrupt) = (running.run(), true);
         while result.is_ok()
             && (running.decide_fault(&mut *fires)
                 || running.kernel().decide_disk_call(fires)
-                || running.kernel().deliver_rest())
+                || running.kernel().decide_call(fires)
+                || running.kernel().deliver_rest()
+                || std::mem::take(&mut may_interrupt)
+                    && running.kernel().decide_interruption(fires))
         {
             result = running.run();
         }
@@ -419,10 +399,13 @@ where
             }
             Input::Timer(Wake) => {
                 self.armed = None;
+                kernel.decide_wake("timer", &mut |point| env.fires(point));
                 Ok(())
             }
             Input::Message { from, message } => {
-                deliver(kernel, from, message, env);
+                let (kind, fires) = (message.kind, &mut |point: &Point| env.fires(point));
+                kernel.deliver_with_faults(from, message, fires);
+                kernel.decide_wake(kind, fires);
                 Ok(())
             }
             Input::Request { id, request } => {

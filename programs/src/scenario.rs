@@ -7,7 +7,11 @@ use std::process::ExitStatus;
 use std::rc::Rc;
 use std::time::Duration;
 
-use stormglass_kernel::faults::{FAILING_SYNC, FULL_DISK, GRACEFUL_STOP};
+use stormglass_kernel::faults::{
+    ABORTED_ACCEPT, FAILING_LOOKUP, FAILING_READ, FAILING_SYNC, FAILING_WRITE, FULL_DISK,
+    GRACEFUL_STOP, INTERRUPTED_WAIT, LATE_WAKE, NO_DESCRIPTOR, SHORT_WRITE, SLOW_LOOKUP,
+    SLOW_SEGMENT,
+};
 use stormglass_kernel::files::Files;
 use stormglass_kernel::{DiskCall, Launch};
 use stormglass_machine::{FaultFamily, FaultSwitch, Kind, Machine as _, NodeId, Rng, Time};
@@ -130,8 +134,9 @@ where
             }
         };
         if let Some(duty) = self.driver.as_ref().and_then(|driver| driver.duty(id)) {
-            // It belongs to the test, so it meets no errors of its disk and no signals.
-            return Program::new(Boot { stops: None, ..boot }, code).on_duty(duty);
+            // It belongs to the test, so it meets no errors of calls and no signals.
+            let families = self.families_without_errors().collect();
+            return Program::new(Boot { stops: None, families, ..boot }, code).on_duty(duty);
         }
         let faults = &self.setup.settings.faults;
         let calls = [
@@ -139,7 +144,38 @@ where
             (DiskCall::Sync, faults.failing_flush || self.is_on(FAILING_SYNC)),
         ];
         let disk_errors = calls.into_iter().filter_map(|(call, fails)| fails.then_some(call));
-        Program::new(Boot { disk_errors: disk_errors.collect(), ..boot }, code)
+        let families = self.families_without_errors().chain(self.errors_of_calls()).collect();
+        Program::new(Boot { disk_errors: disk_errors.collect(), families, ..boot }, code)
+    }
+
+    /// The name of a family, if it is on by default or by its switch.
+    fn allowed<const N: usize>(
+        &self,
+        family: FaultFamily<N>,
+        default: bool,
+    ) -> Option<&'static str> {
+        (default || self.is_on(family)).then(|| family.name())
+    }
+
+    /// The allowed families that shorten a call or take time. A test without delays or pauses may rely on that.
+    fn families_without_errors(&self) -> impl Iterator<Item = &'static str> {
+        let faults = &self.setup.settings.faults;
+        let families = [
+            self.allowed(SHORT_WRITE, true),
+            self.allowed(SLOW_SEGMENT, faults.delay),
+            self.allowed(SLOW_LOOKUP, faults.delay),
+            self.allowed(LATE_WAKE, faults.pause),
+        ];
+        families.into_iter().flatten()
+    }
+
+    /// The allowed families that fail a single call.
+    fn errors_of_calls(&self) -> impl Iterator<Item = &'static str> {
+        let rare = [FAILING_LOOKUP, NO_DESCRIPTOR, ABORTED_ACCEPT, FAILING_READ, FAILING_WRITE];
+        let rare = rare.map(|family| self.allowed(family, false));
+        rare.into_iter()
+            .chain([self.allowed(INTERRUPTED_WAIT, self.setup.settings.faults.pause)])
+            .flatten()
     }
 
     /// True if the test has switched a family on.

@@ -2,6 +2,7 @@
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 
 mod builder;
+mod calls;
 mod check;
 mod checkers;
 mod crashes;

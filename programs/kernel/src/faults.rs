@@ -13,6 +13,56 @@ pub const CONNECTION_FORGOTTEN: FaultFamily = FaultFamily::new("connection forgo
 /// The data of a segment arrives in two parts.
 pub const SPLIT_SEGMENT: FaultFamily = FaultFamily::new("arrives in two parts", []);
 
+/// The data of a segment arrives in up to 64 parts, and the program runs after each.
+pub const SHORT_READ: FaultFamily<1> =
+    FaultFamily::new("arrives in {}-byte parts", [1..=100]).at_most_one_in(4);
+
+/// Time passes between two parts of a segment. Off by default if `Faults::delay` is off.
+pub const SLOW_SEGMENT: FaultFamily<2> =
+    FaultFamily::new("the last {} % arrive {} ms later", [1..=99, 1..=500]).at_most_one_in(4);
+
+/// A TCP socket takes a part of a write that does not block. As on Linux, it always takes the first 2 KiB beyond
+/// the acknowledged data.
+pub const SHORT_WRITE: FaultFamily<1> =
+    FaultFamily::new("a write is short by up to {} %", [1..=99]);
+
+/// Both sides of a new connection have buffers of 4 to 32 KiB, which grow after 256 KiB.
+pub const SMALL_BUFFERS: FaultFamily<1> =
+    FaultFamily::new("the socket buffers have 1/{} of their size", [4..=32]).at_most_one_in(1);
+
+/// No thread of a node runs for a while, and its kernel goes on. Off by default if `Faults::pause` is off.
+pub const LATE_WAKE: FaultFamily<1> =
+    FaultFamily::new("the program wakes {} ms late", [1..=200]).at_most_one_in(8);
+
+/// `epoll_wait`, `sigtimedwait` and the calls of sockets with a timeout fail with `EINTR`, without a handler. They
+/// do so after `SIGSTOP` and `SIGCONT`. Off by default if `Faults::pause` is off.
+pub const INTERRUPTED_WAIT: FaultFamily =
+    FaultFamily::new("the wait fails with EINTR", []).at_most_one_in(16);
+
+/// The lookup of a host name takes time, and only its thread waits. Off by default if `Faults::delay` is off.
+pub const SLOW_LOOKUP: FaultFamily<1> =
+    FaultFamily::new("a name lookup takes {} ms", [1..=1000]).at_most_one_in(4);
+
+/// The lookup of a host name fails with `EAI_AGAIN`. Off by default.
+pub const FAILING_LOOKUP: FaultFamily =
+    FaultFamily::new("a name lookup fails", []).off_by_default();
+
+/// `accept` fails with `EMFILE`, and the connection keeps waiting. Off by default.
+pub const NO_DESCRIPTOR: FaultFamily =
+    FaultFamily::new("accept fails with EMFILE", []).off_by_default();
+
+/// `accept` fails with `ECONNABORTED`, and the connection is reset. Off by default.
+pub const ABORTED_ACCEPT: FaultFamily =
+    FaultFamily::new("accept fails with ECONNABORTED", []).off_by_default();
+
+/// A read of a file on the node's disk fails with `EIO`. Off by default.
+pub const FAILING_READ: FaultFamily =
+    FaultFamily::new("a read fails with EIO", []).at_most_one_in(4).off_by_default();
+
+/// A write to a file on the node's disk fails with `EIO`, and changes nothing. Off by default.
+pub const FAILING_WRITE: FaultFamily =
+    FaultFamily::new("a write fails with EIO", []).at_most_one_in(4).off_by_default();
+
 /// Of two threads that can run, the second one runs first.
 pub const THREAD_ORDER: FaultFamily = FaultFamily::new("threads run in another order", []);
 

@@ -39,6 +39,11 @@ pub struct Kernel {
     pub(crate) syncs: Syncs,
     #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
     pub(crate) maps: crate::maps::Maps,
+    /// The names of the fault families that it [may ask for](Kernel::with_faults).
+    pub(crate) families: Vec<&'static str>,
+    /// The thread whose call waits for a decision on its faults.
+    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    pub(crate) asking: Option<(ThreadId, crate::calls::faults::Question)>,
     /// The classifiers of the user, by the port of the service.
     pub(crate) classifiers: Vec<(u16, Classifier)>,
     /// What the program has done in this step.
@@ -99,6 +104,9 @@ impl Kernel {
             syncs: Syncs::default(),
             #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
             maps: crate::maps::Maps::default(),
+            families: Vec::new(),
+            #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+            asking: None,
             classifiers: Vec::new(),
             actions: Vec::new(),
             step: 0,

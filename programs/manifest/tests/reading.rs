@@ -69,6 +69,7 @@ const WRONG: &[(&str, &str)] = &[
         "[faults]\noff = [\"clock-step\"]",
         "5: faults.off: `clock-step` is unknown; did you mean `clock step`?",
     ),
+    ("[faults]\non = []\nonly = []", "6: faults.only: `on` is given, too"),
     ("[faults]\noff = []\nonly = []", "6: faults.only: `off` is given, too"),
 ];
 

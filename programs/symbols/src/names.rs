@@ -6,6 +6,7 @@ use std::ptr::null;
 
 use libc::{addrinfo, c_char, c_int};
 
+use crate::fast::call;
 use crate::real::{real, symbols};
 use crate::state::ask;
 
@@ -21,6 +22,23 @@ fn address_of(name: &CStr, family: c_int) -> Option<CString> {
     CString::new(address).ok()
 }
 
+/// Opens `/etc/hosts` as the resolver of an executable does, and so meets the faults of lookups. False if the
+/// lookup fails for now.
+fn reaches_resolver(name: &CStr) -> bool {
+    if name.to_str().is_ok_and(|name| name.ends_with("localhost") || name.parse::<IpAddr>().is_ok())
+    {
+        return true;
+    }
+    // SAFETY: the path is a C string, and the descriptor is new.
+    unsafe {
+        let file = call(libc::SYS_open, [c"/etc/hosts".as_ptr() as u64, libc::O_PATH as u64]);
+        if file >= 0 {
+            call(libc::SYS_close, [file as u64]);
+        }
+        file != -i64::from(libc::EAGAIN)
+    }
+}
+
 symbols! {
     fn getaddrinfo(
         name: *const c_char,
@@ -34,6 +52,9 @@ symbols! {
             let mut hints = hints.as_ref().copied().unwrap_or_else(|| std::mem::zeroed());
             let name = (!name.is_null()).then(|| CStr::from_ptr(name));
             let takes_names = hints.ai_flags & libc::AI_NUMERICHOST == 0;
+            if takes_names && !name.is_none_or(reaches_resolver) {
+                return libc::EAI_AGAIN;
+            }
             let address = name.filter(|_| takes_names).and_then(|name| address_of(name, hints.ai_family));
             let host = address.as_deref().or(name);
             // The C library only converts the texts. For several addresses it would examine the network.

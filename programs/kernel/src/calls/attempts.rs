@@ -44,6 +44,16 @@ impl Call<'_> {
             Ok(value) => value,
             Err(Stop::Error(error)) => negated(error),
             Err(Stop::Other(outcome)) => return outcome,
+            Err(Stop::Asks(question)) => {
+                self.suspend(name);
+                self.kernel.asking = Some((self.thread, question));
+                self.kernel.threads.is_held = true;
+                return Outcome::Waits;
+            }
+            Err(Stop::Wait(_)) if self.progress.is_interrupted => match self.progress.done {
+                0 => negated(Errno::EINTR),
+                done => done as i64,
+            },
             Err(Stop::Wait(on)) => return self.wait_or_interrupt(name, on),
         };
         if value == negated(Errno::EPIPE) && self.signals_broken_pipe(name) {
@@ -92,10 +102,16 @@ impl Call<'_> {
         {
             until = Some(now + PAUSE);
         }
-        self.caller().progress = Some(self.progress);
-        self.caller().call = (name.id() as u64, self.arguments[0]);
+        self.progress.has_waited = true;
+        self.suspend(name);
         self.kernel.wait(self.thread, on, until);
         Outcome::Waits
+    }
+
+    /// Keeps the state of the call for its next attempt.
+    fn suspend(&mut self, name: Sysno) {
+        self.caller().progress = Some(self.progress);
+        self.caller().call = (name.id() as u64, self.arguments[0]);
     }
 
     /// True if `SA_RESTART` applies to this call. It does not apply to any call with a timeout.

@@ -3,6 +3,7 @@
 use libc::{AT_FDCWD, O_CLOEXEC, O_CREAT, O_TRUNC, O_WRONLY};
 
 use super::descriptors::check_flags;
+use super::faults::HOSTS;
 use super::io::{self, Buffers};
 use super::{Call, Done, refuse};
 use crate::descriptors::Object;
@@ -40,6 +41,9 @@ pub(super) fn openat(
     mode: u32,
 ) -> Done<i32> {
     let path = call.path_at(folder, path)?;
+    if path.at().path == HOSTS {
+        call.meet_lookup_fault()?;
+    }
     let descriptor = call.kernel.open_file(path.at(), flags, mode)?;
     // A pipe that is opened again keeps its mode.
     let mode = if call.kernel.is_nonblocking(descriptor)? { libc::O_NONBLOCK } else { 0 };
@@ -66,6 +70,7 @@ pub(super) fn memfd_create(call: &mut Call<'_>, name: u64, flags: u32) -> Done<i
 fn read_at(call: &mut Call<'_>, descriptor: i32, buffers: Buffers, offset: i64) -> Done<usize> {
     check_offset(offset)?;
     let is_file = call.seekable(descriptor)?.is_some();
+    call.meet_file_fault(descriptor, true)?;
     Ok(call.scatter(buffers, 0, |kernel, into, done| match is_file {
         true => {
             kernel.file(descriptor, |files, file| files.pread(file, into, offset + done as i64))

@@ -137,6 +137,7 @@ pub(super) fn read_into(call: &mut Call<'_>, descriptor: i32, buffers: Buffers) 
     if buffers.length == 0 && object.is_socket() {
         return Ok(0);
     }
+    call.meet_file_fault(descriptor, true)?;
     match call.scatter(buffers, 0, |kernel, into, _| kernel.read(descriptor, into, false)) {
         Err(Errno::EAGAIN) if call.is_read_shut(descriptor, 0) => Ok(0),
         Err(Errno::EAGAIN) => call.block(descriptor, true),
@@ -148,7 +149,7 @@ pub(super) fn read_into(call: &mut Call<'_>, descriptor: i32, buffers: Buffers) 
 pub(super) fn write_from(
     call: &mut Call<'_>,
     descriptor: i32,
-    buffers: Buffers,
+    mut buffers: Buffers,
     waits: bool,
 ) -> Done<usize> {
     let write = |kernel: &mut Kernel, bytes: &[u8]| kernel.write(descriptor, bytes);
@@ -157,6 +158,9 @@ pub(super) fn write_from(
         return Ok(call.gather(buffers, (0, MOST_BYTES), write)?);
     }
     let waits = waits && !call.has_timed_out() && !call.kernel.is_nonblocking(descriptor)?;
+    if !waits && call.is_first() {
+        buffers.length = call.meet_short_write(descriptor, buffers.length)?;
+    }
     loop {
         match call.gather(buffers, (call.progress.done, CHUNK), write) {
             Ok(count) if count < CHUNK && !waits => return Ok(call.progress.done + count),

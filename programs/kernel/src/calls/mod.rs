@@ -10,6 +10,7 @@ mod attributes;
 mod clocks;
 mod copies;
 mod descriptors;
+pub(crate) mod faults;
 mod files;
 mod futexes;
 pub(crate) mod identity;
@@ -62,6 +63,8 @@ pub(crate) enum Stop {
     Error(Errno),
     /// Waits for this, at most until [`Progress::until`].
     Wait(Wait),
+    /// Waits for a decision on its faults.
+    Asks(faults::Question),
     Other(Outcome),
 }
 
@@ -139,9 +142,8 @@ impl Kernel {
             return Outcome::Returned(value);
         }
         self.switch_to_thread(thread);
-        let progress = self.threads[thread].progress.take();
-        let (woken, progress) =
-            (progress.map(|_| self.woken(thread)), progress.unwrap_or_default());
+        let progress = self.threads[thread].progress.take().unwrap_or_default();
+        let woken = progress.has_waited.then(|| self.woken(thread));
         let mut call = Call { kernel: self, memory, thread, arguments, woken, progress };
         let done = table::dispatch(&mut call, name);
         call.conclude(name, done)

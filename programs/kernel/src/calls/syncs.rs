@@ -9,6 +9,7 @@ impl Call<'_> {
     /// Lets the simulation decide whether this call fails or is slow, if the descriptor is that of a file.
     pub(super) fn await_disk(&mut self, descriptor: i32, kind: DiskCall) -> Done {
         let Ok(file) = self.kernel.file_of(descriptor) else { return Ok(()) };
+        self.meet_file_fault(descriptor, false)?;
         self.await_error(kind)?;
         if self.kernel.files.flags(file)? & O_DSYNC != 0 {
             self.await_sync(None)?;

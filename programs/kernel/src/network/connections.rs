@@ -85,19 +85,37 @@ impl Kernel {
         }
     }
 
+    /// Shrinks the receive buffer and tells the other side, unless the program has chosen its size.
+    pub(super) fn shrink_buffer(&mut self, id: ObjectId, size: u32) {
+        let is_chosen = self.descriptors.get(id).is_on(RECEIVE_BUFFER);
+        let stream = self.stream(id);
+        if !is_chosen && stream.input.small.is_none() {
+            stream.input.small = Some(size);
+            let kind = stream.names.buffer;
+            self.notify_peer(id, Notice::Small(size), kind);
+            // The program may have read more than the new size already.
+            self.report_read(id);
+        }
+    }
+
     pub(crate) fn read_stream(
         &mut self,
         id: ObjectId,
         into: &mut [u8],
         peek: bool,
     ) -> Result<usize> {
+        let count = self.stream(id).read(into, peek)?;
+        self.report_read(id);
+        Ok(count)
+    }
+
+    /// Tells the other side how much the program has read, if that is due.
+    fn report_read(&mut self, id: ObjectId) {
         let stream = self.stream(id);
-        let count = stream.read(into, peek)?;
         if let Some(bytes) = stream.report_read() {
             let (connection, kind) = (stream.connection, stream.names.read);
             self.transmit(id, Segment::Read { connection, bytes }, kind);
         }
-        Ok(count)
     }
 
     /// Writes to a connection. Returns the number of bytes that were taken.

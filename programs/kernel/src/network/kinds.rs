@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
 use crate::Kernel;
+use crate::descriptors::{Object, ObjectId};
 use crate::faults::{CONNECTION_FORGOTTEN, CONNECTION_RESET, SPLIT_SEGMENT};
 
 /// Names a datagram, or the bytes of one write to a connection. `None` leaves the usual name.
@@ -16,6 +17,15 @@ impl Kernel {
     pub fn with_classifiers(mut self, classifiers: Vec<(u16, Classifier)>) -> Self {
         self.classifiers = classifiers;
         self
+    }
+
+    /// Names the service of a TCP socket, as in `port 80`.
+    pub(crate) fn service_of(&self, id: ObjectId) -> &'static str {
+        match &self.descriptors.get(id).object {
+            Object::Stream(stream) => stream.names.plane,
+            Object::Listener(listener) => names_of(listener.local.port()).plane,
+            _ => unreachable!("the object is a TCP socket"),
+        }
     }
 
     /// The name that the user gives to data of a service.

@@ -89,7 +89,14 @@ impl Kernel {
         }
     }
 
-    pub(super) fn asked_to_connect(&mut self, route: Route, connection: u32) {
+    /// Resets the connection that has waited longest at a listener.
+    pub(crate) fn abort_oldest(&mut self, id: ObjectId) {
+        let oldest = self.listener(id).ok().and_then(|listener| listener.waiting.pop_front());
+        self.close_waiting(oldest.into_iter().collect());
+    }
+
+    /// Answers a request for a connection. `small` is the size to which a fault shrinks its buffers.
+    pub(super) fn asked_to_connect(&mut self, route: Route, connection: u32, small: Option<u32>) {
         match self.network.connections.get(&route).copied() {
             Some(Connection::Closed { number, .. }) if number == connection => return,
             Some(Connection::Open(id)) if self.stream(id).connection != connection => {
@@ -117,6 +124,9 @@ impl Kernel {
         self.apply_options(id);
         self.network.connections.insert(route, Connection::Open(id));
         self.announce_window(id);
+        if let Some(size) = small {
+            self.shrink_buffer(id, size);
+        }
         self.transmit(id, Segment::Accept(connection), names.accept);
     }
 

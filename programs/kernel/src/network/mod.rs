@@ -1,6 +1,7 @@
 //! Sockets, and the packets between nodes.
 
 pub(crate) mod address;
+mod arrivals;
 mod connections;
 pub(crate) mod datagrams;
 mod hosts;
@@ -24,6 +25,7 @@ use std::net::SocketAddr;
 use stormglass_machine::{NodeId, Time};
 
 use self::address::Route;
+use self::arrivals::Rest;
 use self::connections::Connection;
 use self::ports::{Claim, FIRST_FREE};
 use crate::descriptors::ObjectId;
@@ -40,8 +42,7 @@ pub(crate) struct Network {
     next_port: u16,
     /// The addresses of connections in `TIME_WAIT`, each with the end of that state.
     time_wait: BTreeMap<SocketAddr, (Time, Claim)>,
-    /// The second part of data that arrives in two: its socket, its connection and the bytes.
-    rest: Option<(ObjectId, u32, Vec<u8>)>,
+    rest: Option<Rest>,
 }
 
 impl Network {

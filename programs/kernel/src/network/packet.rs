@@ -92,7 +92,9 @@ impl Packet {
             Some(Content::Datagram(datagram)) if datagram.is_connected => {
                 (Content::Unreachable, "unreachable")
             }
-            None if !matches!(self.segment, Segment::Reset(_)) => reset(self.segment.connection()?),
+            None if !matches!(self.segment, Segment::Reset(_) | Segment::Read { .. }) => {
+                reset(self.segment.connection()?)
+            }
             _ => return None,
         };
         Some(wire::pack((self.to, from), is_v6, answer, kind, self.plane))

@@ -7,7 +7,7 @@ use stormglass_machine::NodeId;
 use super::address::{Route, ip_of, node_of};
 use super::connections::Connection;
 use super::wire::{self, Content};
-use crate::descriptors::{Object, ObjectId};
+use crate::descriptors::ObjectId;
 use crate::{Action, Kernel, Packet, Segment};
 
 impl Kernel {
@@ -29,33 +29,6 @@ impl Kernel {
         if let Some((id, _)) = self.connection_of(from, packet) {
             self.stream(id).is_forgotten = true;
         }
-    }
-
-    /// Takes the first part of the data in a packet. The rest follows with
-    /// [`deliver_rest`](Kernel::deliver_rest).
-    pub fn deliver_part(&mut self, from: NodeId, mut packet: Packet) {
-        let owner = self.connection_of(from, &packet);
-        if let (Some((id, connection)), Segment::Data { nth, bytes, .. }) =
-            (owner, &mut packet.segment)
-            && self.stream(id).is_next(*nth)
-            && bytes.len() > 1
-        {
-            self.network.rest = Some((id, connection, bytes.split_off(bytes.len() / 2)));
-        }
-        self.deliver(from, packet);
-    }
-
-    /// Takes the second part of data that arrives in two. False if there is none.
-    pub fn deliver_rest(&mut self) -> bool {
-        let Some((id, connection, bytes)) = self.network.rest.take() else { return false };
-        // The program may have closed the connection.
-        if let Some(Object::Stream(stream)) = self.descriptors.object_mut(id)
-            && stream.connection == connection
-        {
-            stream.append(bytes);
-            self.changed(id);
-        }
-        true
     }
 
     /// Takes back a packet that was never sent, since the process has crashed before.
@@ -83,7 +56,7 @@ impl Kernel {
     }
 
     /// The route of a packet that arrives.
-    fn route_of(&self, from: NodeId, packet: &Packet) -> Route {
+    pub(super) fn route_of(&self, from: NodeId, packet: &Packet) -> Route {
         let (port, is_v6, _) = wire::head(packet);
         Route {
             remote: SocketAddr::new(ip_of(from, is_v6), port),
@@ -92,7 +65,11 @@ impl Kernel {
     }
 
     /// The open connection of a packet that arrives.
-    fn connection_of(&mut self, from: NodeId, packet: &Packet) -> Option<(ObjectId, u32)> {
+    pub(super) fn connection_of(
+        &mut self,
+        from: NodeId,
+        packet: &Packet,
+    ) -> Option<(ObjectId, u32)> {
         let connection = packet.segment.connection()?;
         match self.connection_at(self.route_of(from, packet), connection)? {
             Connection::Open(id) => Some((id, connection)),

@@ -22,7 +22,7 @@ impl Kernel {
     pub(super) fn receive_segment(&mut self, route: Route, segment: Segment, kind: &'static str) {
         let connection = segment.connection().expect("only datagrams have none");
         match (self.connection_at(route, connection), segment) {
-            (_, Segment::Connect(_)) => self.asked_to_connect(route, connection),
+            (_, Segment::Connect(_)) => self.asked_to_connect(route, connection, None),
             (Some(Connection::Open(id)), _) if self.stream(id).is_forgotten => {}
             (Some(Connection::Open(id)), Segment::Reset(_)) => self.break_stream(id, None),
             (Some(Connection::Open(id)), segment) => self.receive_on(id, segment, kind),
@@ -33,7 +33,9 @@ impl Kernel {
                 self.network.connections.remove(&route);
                 self.refuse(route, connection);
             }
-            (Some(Connection::Closed { .. }), _) | (None, Segment::Reset(_)) => {}
+            // Linux keeps a closed socket until its data has arrived, so a report of reads must not reset that.
+            (Some(Connection::Closed { .. }), _)
+            | (None, Segment::Reset(_) | Segment::Read { .. }) => {}
             (None, _) => self.refuse(route, connection),
         }
     }
@@ -68,10 +70,14 @@ impl Kernel {
 
     pub(super) fn receive_notice(&mut self, route: Route, connection: u32, notice: Notice) {
         match (self.connection_at(route, connection), notice) {
-            (_, Notice::Connect) => self.asked_to_connect(route, connection),
+            (_, Notice::Connect) => self.asked_to_connect(route, connection, None),
             (Some(Connection::Open(id)), _) if self.stream(id).is_forgotten => {}
             (Some(Connection::Open(id)), Notice::Window(size)) => {
                 self.stream(id).output.window = size;
+            }
+            (Some(Connection::Open(id)), Notice::Small(size)) => {
+                self.stream(id).output.small = Some(size);
+                self.shrink_buffer(id, size);
             }
             (Some(Connection::Open(id)), Notice::Alive) => self.note_answer(id),
             (Some(Connection::Open(id)), Notice::Probe) => {
@@ -82,7 +88,7 @@ impl Kernel {
                 self.answer_probe(route, connection);
             }
             (_, Notice::Probe) => self.refuse(route, connection),
-            (_, Notice::Alive | Notice::Window(_)) => {}
+            (_, Notice::Alive | Notice::Window(_) | Notice::Small(_)) => {}
         }
     }
 

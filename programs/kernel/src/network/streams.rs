@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
+use stormglass_machine::Time;
+
 use super::address::Route;
 use super::kinds::{Names, names_of};
 use super::options::TCP_BUFFER;
@@ -11,6 +13,11 @@ use super::timers::Timers;
 use crate::descriptors::buffer::Buffer;
 use crate::descriptors::epoll::Readiness;
 use crate::{Errno, Result};
+
+/// Number of bytes after which small buffers have grown to the default size, as Linux tunes them.
+const GROWN_AFTER: u64 = 256 * 1024;
+/// Number of unacknowledged bytes that the smallest send buffer of Linux takes.
+const ALWAYS_TAKEN: u64 = 2048;
 
 /// A TCP socket.
 pub(crate) struct Stream {
@@ -56,7 +63,11 @@ pub(super) struct Input {
     next: u32,
     /// Segments that came before earlier ones. `None` is the end.
     early: BTreeMap<u32, Option<Vec<u8>>>,
+    /// The end of the last segment, with the time at which it arrives. Later segments wait for it.
+    pub(super) late: Option<(Time, Vec<u8>)>,
     buffer: Buffer,
+    /// The size to which a fault has shrunk the receive buffer.
+    pub(super) small: Option<u32>,
     /// The size of the receive buffer that the other side has been told.
     pub(super) window: u32,
     pub(super) is_ended: bool,
@@ -72,11 +83,15 @@ pub(super) struct Input {
 pub(super) struct Output {
     /// Number of the next segment.
     pub(super) next: u32,
-    written: u64,
+    pub(super) written: u64,
+    /// Number of bytes that were written before the last packet of the other side.
+    pub(super) acknowledged: u64,
     /// Number of bytes that the other side has read, as far as known.
     pub(super) read: u64,
     /// The size of the send buffer, if the program has chosen one.
     pub(super) buffer: Option<u32>,
+    /// The size to which a fault has shrunk both buffers.
+    pub(super) small: Option<u32>,
     /// The size of the other side's receive buffer.
     pub(super) window: u32,
     pub(super) is_ended: bool,
@@ -123,17 +138,34 @@ impl Stream {
     }
 
     /// Takes a segment, which may come too early or for the second time. `None` is the end.
-    pub(super) fn receive(&mut self, nth: u32, mut bytes: Option<Vec<u8>>, kind: &'static str) {
+    pub(super) fn receive(&mut self, nth: u32, bytes: Option<Vec<u8>>, kind: &'static str) {
         if nth < self.input.next {
             return;
         }
         if self.is_service && bytes.is_some() && kind != self.names.to.data {
             self.dialogue.request = Some(kind);
         }
-        if nth > self.input.next {
+        if nth > self.input.next || self.input.late.is_some() {
             self.input.early.insert(nth, bytes);
-            return;
+        } else {
+            self.advance(bytes);
         }
+    }
+
+    /// Takes the late end of a segment, if its time has come. False otherwise.
+    pub(super) fn receive_late(&mut self, now: Time) -> bool {
+        let Some((_, bytes)) = self.input.late.take_if(|(due, _)| *due <= now) else {
+            return false;
+        };
+        self.append(bytes);
+        if let Some(next) = self.input.early.remove(&self.input.next) {
+            self.advance(next);
+        }
+        true
+    }
+
+    /// Takes the next segment, and those that have waited for it.
+    fn advance(&mut self, mut bytes: Option<Vec<u8>>) {
         loop {
             self.input.next += 1;
             match bytes {
@@ -147,7 +179,7 @@ impl Stream {
 
     /// True if a segment is the next one, and no later one waits for it.
     pub(super) fn is_next(&self, nth: u32) -> bool {
-        nth == self.input.next && self.input.early.is_empty()
+        nth == self.input.next && self.input.early.is_empty() && self.input.late.is_none()
     }
 
     /// Takes the next bytes of the other side.
@@ -198,9 +230,10 @@ impl Stream {
 
     /// The number of bytes that this side has read, if the other side should learn it.
     pub(super) fn report_read(&mut self) -> Option<u64> {
+        let most = self.default_buffer(true);
         let Input { read, reported, window, .. } = &mut self.input;
         // The network may have lost the notice of a larger buffer.
-        let is_due = *read - *reported >= u64::from(TCP_BUFFER.min(*window));
+        let is_due = *read - *reported >= u64::from(most.min(*window));
         (is_due && self.phase == Phase::Open).then(|| {
             *reported = *read;
             *read
@@ -223,8 +256,29 @@ impl Stream {
     /// Number of bytes that the buffers of both sides still take.
     pub(super) fn room(&self) -> u64 {
         let Output { buffer, window, written, read, .. } = self.output;
-        let size = u64::from(buffer.unwrap_or(TCP_BUFFER)) + u64::from(window);
+        let default = self.default_buffer(false);
+        let window = if default < TCP_BUFFER { default } else { window };
+        let size = u64::from(buffer.unwrap_or(default)) + u64::from(window);
         size.saturating_sub(written.saturating_sub(read))
+    }
+
+    /// The size of the receive or the send buffer, unless the program chooses one.
+    pub(crate) fn default_buffer(&self, is_reading: bool) -> u32 {
+        // Both sides count the reported bytes, so the reader never grows long before the writer learns it.
+        let (small, reported) = match is_reading {
+            true => (self.input.small, self.input.reported),
+            false => (self.output.small, self.output.read),
+        };
+        small.filter(|_| reported < GROWN_AFTER).unwrap_or(TCP_BUFFER)
+    }
+
+    /// The fewest bytes that Linux could take of a write that does not block. `None` if the write cannot be
+    /// shorter than it is without a fault.
+    pub(crate) fn shortest_write(&self, length: usize) -> Option<usize> {
+        let Output { written, acknowledged, is_ended, .. } = self.output;
+        let least = ALWAYS_TAKEN.saturating_sub(written - acknowledged).max(1);
+        let sends = self.phase == Phase::Open && !is_ended && !self.route().is_internal();
+        (sends && least < self.room().min(length as u64)).then_some(least as usize)
     }
 
     pub(crate) fn readiness(&self) -> Readiness {

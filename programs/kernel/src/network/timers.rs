@@ -164,7 +164,8 @@ impl Stream {
             return backoff;
         }
         let runs = self.is_connected() && !self.route().is_internal();
-        runs.then(|| backoff.into_iter().chain(self.timers.next_keepalive()).min())?
+        let late = self.input.late.as_ref().map(|(due, _)| *due);
+        runs.then(|| [backoff, self.timers.next_keepalive(), late].into_iter().flatten().min())?
     }
 }
 
@@ -179,6 +180,11 @@ impl Kernel {
         self.network.now = now;
         while let Some(&(_, id)) = self.network.timers.first().filter(|(due, _)| *due <= now) {
             let stream = self.stream(id);
+            if stream.receive_late(now) {
+                self.note_answer(id);
+                self.changed(id);
+                continue;
+            }
             let (is_open, names) = (stream.phase == Phase::Open, stream.names);
             match (stream.timers.fire(now, is_open), is_open) {
                 (false, _) => self.break_stream(id, Some(Errno::ETIMEDOUT)),
@@ -197,6 +203,7 @@ impl Kernel {
             return;
         }
         let is_full = stream.room() == 0;
+        stream.output.acknowledged = stream.output.written;
         let timers = &mut stream.timers;
         (timers.heard, timers.probes, timers.writes) = (now, 0, 0);
         // The probes of a full window go on, at longer intervals.

@@ -29,6 +29,8 @@ pub(super) enum Notice {
     Alive,
     /// States the size of the sender's receive buffer.
     Window(u32),
+    /// States the size to which a fault has shrunk that buffer, and asks the receiver to shrink its own.
+    Small(u32),
 }
 
 #[derive(Default)]
@@ -65,6 +67,7 @@ pub(super) fn pack(
         Content::Notice(connection, Notice::Probe) => (Vec::new(), 3, connection, 0),
         Content::Notice(connection, Notice::Alive) => (Vec::new(), 4, connection, 0),
         Content::Notice(connection, Notice::Window(size)) => (Vec::new(), 5, connection, size),
+        Content::Notice(connection, Notice::Small(size)) => (Vec::new(), 6, connection, size),
     };
     bytes.reserve_exact(TRAILER);
     bytes.extend([tag, is_v6.into()]);
@@ -90,6 +93,7 @@ pub(super) fn head(packet: &Packet) -> (u16, bool, Option<Content>) {
         2 => Content::Notice(connection, Notice::Connect),
         3 => Content::Notice(connection, Notice::Probe),
         4 => Content::Notice(connection, Notice::Alive),
+        6 => Content::Notice(connection, Notice::Small(value)),
         _ => Content::Notice(connection, Notice::Window(value)),
     };
     (u16::from_le_bytes([low, high]), family != 0, Some(content))

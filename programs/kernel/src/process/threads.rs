@@ -7,7 +7,7 @@ use stormglass_machine::Time;
 
 use super::pace::Pace;
 use super::{FIRST_PID, ProcessId};
-use crate::{AlternateStack, DiskCall};
+use crate::{AlternateStack, DiskCall, Errno};
 
 /// A thread of a node, by the order of creation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -82,6 +82,21 @@ pub(crate) struct Progress {
     pub(crate) done: usize,
     /// Number of its stages that are over.
     pub(crate) stage: u8,
+    /// It has waited for more than a decision on its faults.
+    pub(crate) has_waited: bool,
+    /// That decision, until the call has used it.
+    pub(crate) answer: Option<Answer>,
+    /// It fails with `EINTR` in place of its next wait.
+    pub(crate) is_interrupted: bool,
+}
+
+/// The decision on the faults of a call.
+#[derive(Clone, Copy)]
+pub(crate) enum Answer {
+    Proceeds,
+    Fails(Errno),
+    /// A write leaves out so many percent of its bytes.
+    Short(u8),
 }
 
 #[derive(Default)]
@@ -184,6 +199,8 @@ pub(crate) struct Threads {
     pub(crate) is_held: bool,
     /// That thread, once it can continue.
     first: Option<ThreadId>,
+    /// No thread runs before this time.
+    pub(crate) late_until: Option<Time>,
 }
 
 impl Threads {
@@ -201,7 +218,7 @@ impl Threads {
     }
 
     pub(crate) fn next_runnable(&mut self) -> Option<ThreadId> {
-        if self.is_held || self.first.is_some() {
+        if self.is_held || self.first.is_some() || self.late_until.is_some() {
             return self.first.take();
         }
         if self.swaps && self.runnable.len() > 1 {
@@ -209,6 +226,16 @@ impl Threads {
             self.runnable.swap(0, 1);
         }
         self.runnable.pop_front()
+    }
+
+    /// True if a thread would run now.
+    pub(crate) fn can_run(&self) -> bool {
+        !self.runnable.is_empty() && self.late_until.is_none()
+    }
+
+    /// The threads that wait. The order of those that wait for futexes may differ between runs.
+    pub(crate) fn waiting(&self) -> impl Iterator<Item = ThreadId> {
+        self.waiting.0.iter().map(|(_, thread)| *thread)
     }
 
     /// Lets the thread that runs go to the end of the queue.
@@ -251,6 +278,19 @@ impl Threads {
     /// Ends the wait of a thread, and lets it run before all others.
     pub(crate) fn resume_first(&mut self, thread: ThreadId) {
         self.first = self.dequeue(thread).then_some(thread);
+    }
+
+    /// Lets a thread that is in no queue run before all others.
+    pub(crate) fn continue_first(&mut self, thread: ThreadId) {
+        self.first = Some(thread);
+    }
+
+    /// Lets the call in which a thread waits fail with `EINTR`.
+    pub(crate) fn fail_wait(&mut self, thread: ThreadId) {
+        if let Some(progress) = &mut self[thread].progress {
+            progress.is_interrupted = true;
+            self.resume(thread);
+        }
     }
 
     /// Ends the wait of a thread for a signal, if it is interruptible.
@@ -303,6 +343,7 @@ impl Threads {
 
     /// Wakes the threads whose time has come, the earliest first.
     pub(crate) fn expire(&mut self, now: Time) {
+        self.late_until.take_if(|until| *until <= now);
         while let Some(&(until, thread)) = self.timeouts.0.first()
             && until <= now
         {
@@ -324,7 +365,7 @@ impl Threads {
 
     /// The earliest time at which a thread runs again without any other event.
     pub(crate) fn deadline(&self) -> Option<Time> {
-        self.timeouts.0.first().map(|(until, _)| *until)
+        self.timeouts.0.first().map(|(until, _)| *until).into_iter().chain(self.late_until).min()
     }
 }
 

@@ -1,5 +1,6 @@
 //! Sockets of two nodes, with a network between them that this file plays.
 
+mod faults;
 mod timers;
 
 use std::net::{Ipv4Addr, SocketAddrV4};

@@ -1,4 +1,4 @@
-//! The keys `off` and `only`, which choose families of faults by name.
+//! The keys `on`, `off` and `only`, which choose families of faults by name.
 
 use std::time::Duration;
 
@@ -47,6 +47,14 @@ const NAMES: &[(&str, Switches)] = &[
     ("connection reset", of_programs!(CONNECTION_RESET)),
     ("connection forgotten", of_programs!(CONNECTION_FORGOTTEN)),
     ("split segment", of_programs!(SPLIT_SEGMENT)),
+    ("short read", of_programs!(SHORT_READ)),
+    ("slow segment", of_programs!(SLOW_SEGMENT)),
+    ("short write", of_programs!(SHORT_WRITE)),
+    ("small buffers", of_programs!(SMALL_BUFFERS)),
+    ("slow lookup", of_programs!(SLOW_LOOKUP)),
+    ("failing lookup", of_programs!(FAILING_LOOKUP)),
+    ("no descriptor", of_programs!(NO_DESCRIPTOR)),
+    ("aborted accept", of_programs!(ABORTED_ACCEPT)),
     ("crash", built_in(|faults, on| faults.crash = on)),
     ("crash loop", built_in(|faults, on| faults.crash_loop = on)),
     ("blackout", built_in(|faults, on| faults.blackout = on)),
@@ -54,6 +62,8 @@ const NAMES: &[(&str, Switches)] = &[
     ("pause", built_in(|faults, on| faults.pause = on)),
     ("upgrade", built_in(|faults, on| faults.upgrade = on)),
     ("thread order", of_programs!(THREAD_ORDER)),
+    ("interrupted wait", of_programs!(INTERRUPTED_WAIT)),
+    ("late wake", of_programs!(LATE_WAKE)),
     ("late timer", built_in(|faults, on| faults.late_timer = on)),
     (
         "clock drift",
@@ -76,6 +86,8 @@ const NAMES: &[(&str, Switches)] = &[
     ("early page", of_programs!(EARLY_PAGE)),
     ("unwritten pages", of_programs!(UNWRITTEN_PAGES)),
     ("slow sync", of_programs!(SLOW_SYNC)),
+    ("failing read", of_programs!(FAILING_READ)),
+    ("failing write", of_programs!(FAILING_WRITE)),
     ("slow flush", built_in(|faults, on| faults.slow_flush = on)),
     ("slow disk", built_in(|faults, on| faults.slow_disk = on)),
     ("full disk", of_programs!(FULL_DISK, |faults, on| faults.full_disk = on)),
@@ -84,16 +96,20 @@ const NAMES: &[(&str, Switches)] = &[
 
 /// Reads the allowed faults from the table `faults`.
 pub(super) fn faults(table: &Table) -> Result<(Faults, Vec<FaultSwitch>), Error> {
-    let (key, on, mut faults) = match (table.get("only"), table.get("off")) {
-        (Some(only), Some(_)) => return Err(only.error("`off` is given, too; remove one of them")),
-        (Some(_), None) => ("only", true, Faults::NONE),
-        (None, _) => ("off", false, Faults::ALL),
-    };
+    let mut faults = Faults::ALL;
+    if let Some(only) = table.get("only") {
+        if let Some(other) = ["on", "off"].into_iter().find(|key| table.get(key).is_some()) {
+            return Err(only.error(format!("`{other}` is given, too; remove one of them")));
+        }
+        faults = Faults::NONE;
+    }
     let mut switches = Vec::new();
-    for name in table.items(key) {
-        let Switches(set, family) = name.one_of(NAMES)?;
-        set(&mut faults, on);
-        switches.extend(family.map(|switch| switch(on)));
+    for (key, on) in [("only", true), ("on", true), ("off", false)] {
+        for name in table.items(key) {
+            let Switches(set, family) = name.one_of(NAMES)?;
+            set(&mut faults, on);
+            switches.extend(family.map(|switch| switch(on)));
+        }
     }
     Ok((faults, switches))
 }

@@ -40,7 +40,7 @@ const CLIENT_KEYS: &[&str] = &[
 ];
 const CHECK_KEYS: &[&str] =
     &["finally", "anytime", "times", "within", "sometimes", "env", "files", "root"];
-const FAULT_KEYS: &[&str] = &["lasts", "recovery", "latency", "off", "only", "faulty"];
+const FAULT_KEYS: &[&str] = &["lasts", "recovery", "latency", "on", "off", "only", "faulty"];
 
 /// The groups of the nodes of clients and checks.
 const CLIENT: &str = "client";

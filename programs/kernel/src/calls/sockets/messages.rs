@@ -9,6 +9,7 @@ use crate::calls::io::{Buffers, CHUNK, read_into, write_from};
 use crate::calls::{Call, Done, Stop, Value, refuse};
 use crate::descriptors::Object;
 use crate::network::datagrams::Sending;
+use crate::process::threads::Answer;
 use crate::{Errno, Kernel, Readiness, Result};
 
 /// `msghdr`: the address and its length, the list of buffers and its length, and the same of control messages.
@@ -290,6 +291,8 @@ pub(crate) fn sendmmsg(
     for nth in 0..count {
         let at = list + ENTRY * u64::from(nth);
         let flags = if nth == 0 { flags } else { flags | MSG_DONTWAIT };
+        // A question about a fault would repeat the earlier messages.
+        call.progress.answer = Some(Answer::Proceeds);
         let sent = match call.send_message(descriptor, at, flags) {
             Err(Stop::Error(_)) if nth > 0 => return Ok(nth),
             sent => sent?,

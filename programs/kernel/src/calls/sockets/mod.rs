@@ -146,6 +146,7 @@ pub(super) fn accept4(
 ) -> Done<i32> {
     check_flags(flags, SOCK_CLOEXEC | SOCK_NONBLOCK)?;
     let socket = call.socket(descriptor)?;
+    call.meet_accept_fault(socket.id)?;
     let accepted = match socket.is_ip() {
         true => call.kernel.accept_tcp(socket.id).map(|(new, peer)| (new, Address::Ip(peer))),
         false => call.kernel.accept_local(socket.id).map(|(new, peer)| (new, Address::Local(peer))),

@@ -198,9 +198,11 @@ pub(crate) fn getsockopt(
         (IPPROTO_IP, libc::IP_MTU) | (IPPROTO_IPV6, libc::IPV6_MTU) => {
             call.kernel.remote_ip(socket.id).map(|_| MTU)?
         }
-        SEND_BUFFER | RECEIVE_BUFFER => {
-            set.unwrap_or(if socket.is_tcp() { TCP_BUFFER } else { BUFFER } as i32)
-        }
+        SEND_BUFFER | RECEIVE_BUFFER => set.unwrap_or(match object {
+            Object::Stream(stream) => stream.default_buffer(option == RECEIVE_BUFFER),
+            Object::Listener(_) => TCP_BUFFER,
+            _ => BUFFER,
+        } as i32),
         _ => match number(option).map(|(default, _)| default).or(is_switch(option).then_some(0)) {
             Some(default) => set.unwrap_or(default),
             None => return refuse(format!("getsockopt({level}, {name})")),

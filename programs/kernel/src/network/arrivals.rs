@@ -1,0 +1,131 @@
+//! The faults that a packet of TCP meets when it arrives.
+//!
+//! A read never returns less than has arrived: programs that use edge-triggered epoll take a short read for an empty
+//! buffer. So a short read is data that arrives in parts, each of which is an event.
+
+use std::time::Duration;
+
+use stormglass_machine::{FaultFamily, NodeId};
+
+use super::options::TCP_BUFFER;
+use crate::deciding::ask;
+use crate::descriptors::{Object, ObjectId};
+use crate::disk::write_back::Fires;
+use crate::faults::{
+    CONNECTION_FORGOTTEN, CONNECTION_RESET, SHORT_READ, SLOW_SEGMENT, SMALL_BUFFERS, SPLIT_SEGMENT,
+};
+use crate::{Kernel, Packet, Segment};
+
+/// Most parts of one segment. The last one has the remaining bytes.
+const MOST_PARTS: usize = 64;
+
+/// The parts of a segment that arrive later in the same step.
+pub(super) struct Rest {
+    id: ObjectId,
+    connection: u32,
+    /// The last part first.
+    parts: Vec<Vec<u8>>,
+}
+
+impl Kernel {
+    /// Like [`deliver`](Kernel::deliver), with the faults of connections. `fires` returns the parameters of a
+    /// fault that happens.
+    #[doc(hidden)]
+    pub fn deliver_with_faults(&mut self, from: NodeId, packet: Packet, fires: &mut Fires<'_>) {
+        if let Segment::Connect(connection) = packet.segment {
+            let small = ask(&SMALL_BUFFERS, packet.kind, fires);
+            let size = small.map(|[divisor]| TCP_BUFFER / divisor as u32);
+            return self.asked_to_connect(self.route_of(from, &packet), connection, size);
+        }
+        let Some(names) = packet.faults() else { return self.deliver(from, packet) };
+        // Each is asked each time, so that their numbers do not depend on each other.
+        let [reset, forget, split] = [
+            CONNECTION_RESET.described_as(names.reset),
+            CONNECTION_FORGOTTEN.described_as(names.forget),
+            SPLIT_SEGMENT.described_as(names.split),
+        ]
+        .map(|family: FaultFamily| fires(family.point()).is_some());
+        let slow = self.ask(&SLOW_SEGMENT, packet.kind, fires);
+        let short = ask(&SHORT_READ, packet.kind, fires);
+        if reset {
+            self.reset(from, &packet);
+        } else if forget {
+            self.forget(from, &packet);
+        } else if let Some([percent, milliseconds]) = slow {
+            self.deliver_slowly(from, packet, percent, Duration::from_millis(milliseconds));
+        } else if let Some([size]) = short {
+            self.deliver_in_parts(from, packet, |_| size as usize, MOST_PARTS);
+        } else if split {
+            self.deliver_part(from, packet);
+        } else {
+            self.deliver(from, packet);
+        }
+    }
+
+    /// Takes the first part of the data in a packet. The rest follows with
+    /// [`deliver_rest`](Kernel::deliver_rest).
+    pub fn deliver_part(&mut self, from: NodeId, packet: Packet) {
+        self.deliver_in_parts(from, packet, |length| length / 2, 2);
+    }
+
+    /// Takes the next part of data that arrives in several. False if there is none.
+    pub fn deliver_rest(&mut self) -> bool {
+        let Some(Rest { id, connection, parts }) = &mut self.network.rest else { return false };
+        let (id, Some(bytes)) = (*id, parts.pop()) else { return false };
+        // The program may have closed the connection.
+        if let Some(Object::Stream(stream)) = self.descriptors.object_mut(id)
+            && stream.connection == *connection
+        {
+            stream.append(bytes);
+            self.changed(id);
+        }
+        true
+    }
+
+    /// Delivers the first of at most so many parts. `size` computes their length from that of the data.
+    fn deliver_in_parts(
+        &mut self,
+        from: NodeId,
+        mut packet: Packet,
+        size: impl FnOnce(usize) -> usize,
+        most: usize,
+    ) {
+        if let Some((id, connection, bytes)) = self.divisible(from, &mut packet) {
+            let size = size(bytes.len());
+            let starts = (1..bytes.len().div_ceil(size).min(most)).rev();
+            let parts = starts.map(|nth| bytes.split_off(nth * size)).collect();
+            self.network.rest = Some(Rest { id, connection, parts });
+        }
+        self.deliver(from, packet);
+    }
+
+    /// Delivers the beginning of the data. Its end and all later segments follow after a delay.
+    fn deliver_slowly(&mut self, from: NodeId, mut packet: Packet, percent: u64, delay: Duration) {
+        let late = self.divisible(from, &mut packet).map(|(id, _, bytes)| {
+            let count = (bytes.len() * percent as usize / 100).max(1);
+            (id, bytes.split_off(bytes.len() - count))
+        });
+        self.deliver(from, packet);
+        let due = self.network.now + delay;
+        // The packet may have ended a handshake whose listener is gone.
+        if let Some((id, bytes)) = late
+            && let Some(Object::Stream(stream)) = self.descriptors.object_mut(id)
+        {
+            stream.input.late = Some((due, bytes));
+            self.arm(id);
+        }
+    }
+
+    /// The socket, the connection and the bytes of a packet, if the program could read a part of them now.
+    fn divisible<'a>(
+        &mut self,
+        from: NodeId,
+        packet: &'a mut Packet,
+    ) -> Option<(ObjectId, u32, &'a mut Vec<u8>)> {
+        let (id, connection) = self.connection_of(from, packet)?;
+        let Segment::Data { nth, bytes, .. } = &mut packet.segment else { return None };
+        let stream = self.stream(id);
+        let is_divisible = stream.is_next(*nth) && !stream.is_forgotten && bytes.len() > 1;
+        is_divisible.then_some((id, connection, bytes))
+    }
+}

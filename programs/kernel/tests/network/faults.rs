@@ -1,0 +1,98 @@
+//! Small buffers, and data that arrives in parts.
+
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::time::Duration;
+
+use stormglass_kernel::faults::{SHORT_READ, SLOW_SEGMENT, SMALL_BUFFERS};
+use stormglass_kernel::{Errno, Packet};
+use stormglass_machine::{FaultFamily, NodeId, Time};
+
+use super::{Network, read, service};
+
+impl Network {
+    /// Delivers the only packet of node 0 with a fault.
+    fn deliver_with<const N: usize>(&mut self, family: FaultFamily<N>, values: [u64; 4]) {
+        let [packet] = <[Packet; 1]>::try_from(self.sent(0)).unwrap();
+        self.0[1].deliver_with_faults(NodeId(0), packet, &mut |point| {
+            point.description.ends_with(family.name()).then_some(values)
+        });
+    }
+
+    /// Like [`connected`](Network::connected), with buffers of 4 KiB.
+    fn with_small_buffers() -> (Network, i32, i32) {
+        let mut network = Network::new();
+        let [client, server] = &mut network.0;
+        let (socket, listener) = (client.stream_socket().unwrap(), server.stream_socket().unwrap());
+        server.bind(listener, SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 80)).unwrap();
+        server.listen(listener).unwrap();
+        assert_eq!(client.connect(socket, service(80)), Err(Errno::EINPROGRESS));
+        network.deliver_with(SMALL_BUFFERS, [32, 0, 0, 0]);
+        network.deliver();
+        let accepted = network.0[1].accept(listener).unwrap().0;
+        (network, socket, accepted)
+    }
+}
+
+#[test]
+fn small_buffers_hold_in_both_directions_and_grow() {
+    let (mut network, client, server) = Network::with_small_buffers();
+    let mut bytes = vec![0; 300_000];
+    for (writer, from, to) in [(0, client, server), (1, server, client)] {
+        let mut taken = Vec::new();
+        for _ in 0..33 {
+            taken.push(network.0[writer].write(from, &bytes).unwrap() / 1024);
+            assert_eq!(network.0[writer].write(from, &bytes), Err(Errno::EAGAIN));
+            network.deliver();
+            network.0[1 - writer].read(to, &mut bytes, false).unwrap();
+            network.deliver();
+        }
+        assert_eq!(taken, [&[8; 32][..], &[256]].concat());
+    }
+}
+
+#[test]
+fn a_report_of_reads_does_not_reset_the_data_of_a_closed_socket() {
+    let (mut network, client, server) = Network::with_small_buffers();
+    network.0[0].shut_down(client, false, true).unwrap();
+    network.0[1].write(server, &[0; 5_000]).unwrap();
+    network.deliver();
+    network.0[1].write(server, b"end").unwrap();
+    network.0[1].close(server).unwrap();
+    let delayed = network.sent(1);
+    assert_eq!(network.0[0].read(client, &mut [0; 5_000], false), Ok(5_000));
+    assert_eq!(network.deliver(), ["window of 80"]);
+    delayed.into_iter().for_each(|packet| network.0[0].deliver(NodeId(1), packet));
+    assert_eq!(read(&mut network.0[0], client), Ok(b"end".to_vec()));
+}
+
+#[test]
+fn data_arrives_in_at_most_64_parts() {
+    let (mut network, client, server) = Network::connected();
+    let sent = Vec::from_iter(0..200);
+    network.0[0].write(client, &sent).unwrap();
+    network.deliver_with(SHORT_READ, [2, 0, 0, 0]);
+    let node = &mut network.0[1];
+    let mut parts = vec![read(node, server).unwrap()];
+    while node.deliver_rest() {
+        parts.push(read(node, server).unwrap());
+    }
+    assert_eq!((parts.len(), parts[62].len(), parts.concat()), (64, 2, sent));
+}
+
+#[test]
+fn later_segments_wait_for_the_end_of_a_slow_one() {
+    let (mut network, client, server) = Network::connected();
+
+    network.0 = network.0.map(|node| node.with_faults(vec![SLOW_SEGMENT.name()]));
+    network.0[0].write(client, b"abcd").unwrap();
+    network.deliver_with(SLOW_SEGMENT, [25, 7, 0, 0]);
+    network.deliver();
+    network.0[0].write(client, b"e").unwrap();
+    network.0[0].close(client).unwrap();
+    network.deliver();
+    let (node, due) = (&mut network.0[1], Time::ZERO + Duration::from_millis(7));
+    assert_eq!([read(node, server), read(node, server)], [Ok(b"abc".into()), Err(Errno::EAGAIN)]);
+    assert_eq!(node.deadline(), Some(due));
+    node.begin_step(due, due);
+    assert_eq!([read(node, server), read(node, server)], [Ok(b"de".into()), Ok(Vec::new())]);
+}
