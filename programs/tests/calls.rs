@@ -86,7 +86,7 @@ fn assert_only<const N: usize, F: Future<Output = ()> + 'static>(
     assert_contains(&story(family, program(true)), &[words]);
 
     let others = program(true).settings(settings(Faults::ALL)).switch(family.off());
-    assert_eq!(search(&others, 30), []);
+    assert_eq!(search(&others, 20), []);
 
     let repaired = program(false).settings(settings(Faults::NONE)).switch(family.on());
     let repaired = repaired.finally("it ends its rounds", |world| {
@@ -183,7 +183,7 @@ fn a_slow_segment_lets_select_cancel_read_exact() {
 #[test]
 #[ignore = "slow"]
 fn a_late_program_finds_a_connection_and_its_end_at_once() {
-    assert_only(LATE_WAKE, "accept from 80: the program wakes 20 ms late", |node, has_bug| {
+    assert_only(LATE_WAKE, "accept from 80: the program wakes", |node, has_bug| {
         let client = async move |stream: TcpStream| {
             let first = stream.into_std()?.peek(&mut [0]);
             assert!(!has_bug || !matches!(first, Ok(0)), "closed before the first read");

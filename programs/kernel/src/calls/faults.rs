@@ -81,7 +81,11 @@ impl Call<'_> {
         if let Object::Listener(listener) = &self.kernel.descriptors.get(id).object
             && !listener.waiting.is_empty()
         {
-            self.ask(Question::Accept(id))?;
+            let answer = self.ask(Question::Accept(id));
+            if let Err(Stop::Error(Errno::ECONNABORTED)) = answer {
+                self.kernel.abort_oldest(id);
+            }
+            answer?;
         }
         Ok(())
     }
@@ -152,17 +156,13 @@ impl Kernel {
         Some(Answer::Fails(Errno::EIO))
     }
 
-    fn decide_accept(&mut self, id: ObjectId, fires: &mut Fires<'_>) -> Option<Answer> {
+    fn decide_accept(&self, id: ObjectId, fires: &mut Fires<'_>) -> Option<Answer> {
         // Each is asked each time, so that their numbers do not depend on each other.
         let [is_exhausted, is_aborted] = [NO_DESCRIPTOR, ABORTED_ACCEPT]
             .map(|family| self.ask(&family, self.service_of(id), fires).is_some());
-        if is_exhausted {
-            return Some(Answer::Fails(Errno::EMFILE));
-        }
-        is_aborted.then(|| {
-            self.abort_oldest(id);
-            Answer::Fails(Errno::ECONNABORTED)
-        })
+        let error =
+            is_exhausted.then_some(Errno::EMFILE).or(is_aborted.then_some(Errno::ECONNABORTED));
+        error.map(Answer::Fails)
     }
 
     /// Asks for [`INTERRUPTED_WAIT`], if a thread is in such a wait. Returns true if threads can run again.
