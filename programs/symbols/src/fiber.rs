@@ -19,9 +19,9 @@ use stormglass_kernel::ThreadId;
 use stormglass_kernel::calls::Sysno;
 
 use crate::real::real;
-use crate::signals;
 use crate::state::State;
 use crate::traps::{self, Switches, on_linux, stormglass_exempt_call};
+use crate::{heap, signals};
 
 /// The start routine of a thread.
 pub(crate) type Routine = extern "C-unwind" fn(*mut c_void) -> *mut c_void;
@@ -244,7 +244,7 @@ impl Stack {
             let access = libc::PROT_READ | libc::PROT_WRITE;
             let kind =
                 libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_STACK | libc::MAP_NORESERVE;
-            let start = libc::mmap(null_mut(), size, access, kind, -1, 0);
+            let start = libc::mmap(heap::place_for_stack(size) as _, size, access, kind, -1, 0);
             if start == libc::MAP_FAILED {
                 return Err(libc::EAGAIN);
             }

@@ -102,6 +102,13 @@ pub(crate) fn is_lock_of_c_library(address: usize) -> bool {
     heap != 0 && (8..=64).contains(&(address - heap)) && is_arena() || is_in_c_library(address)
 }
 
+/// The first address of the executable, and its end.
+pub(crate) fn executable() -> (usize, usize) {
+    all()
+        .first()
+        .map_or((0, 0), |executable| (executable.addresses.start, executable.addresses.end))
+}
+
 pub(crate) fn statics_of_executable() -> Range<usize> {
     all().first().map_or(0..0, |executable| executable.statics.clone())
 }

@@ -14,7 +14,7 @@ use crate::exits::killed_by;
 use crate::fiber::Fiber;
 use crate::panics::{Panic, keep_panics, message_of, wrap_hook_of_program};
 use crate::state::{State, Work, ask, suspend, with};
-use crate::{fast, fork, mirrors, start, traps};
+use crate::{fast, fork, heap, mirrors, start, traps};
 
 /// Held by the simulation whose programs run.
 pub(crate) static TURN: Mutex<()> = Mutex::new(());
@@ -162,7 +162,7 @@ impl Process {
         unsafe {
             (*self.0).statics.enter();
             let outer = (*self.0).environment.enter();
-            let result = Self::run_threads(self.0);
+            let result = heap::lend(|| Self::run_threads(self.0));
             outer.restore();
             (*self.0).statics.leave();
             result

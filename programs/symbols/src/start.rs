@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 use libc::{c_char, c_int};
 
 use crate::real::real;
-use crate::{environment, fiber, objects, statics, traps, vdso};
+use crate::{environment, fiber, objects, random, statics, traps, vdso};
 
 type Main = unsafe extern "C-unwind" fn(c_int, *mut *mut c_char, *mut *mut c_char) -> c_int;
 
@@ -68,7 +68,7 @@ unsafe fn prepare(count: usize, arguments: usize) -> Result<(), String> {
         }
         libc::pthread_atfork(None, None, Some(traps::after_fork));
         environment::find_arguments(count, arguments);
-        vdso::disable().map_err(|error| {
+        vdso::disable().and_then(|()| random::replace_device()).map_err(|error| {
             format!("programs would read the real clock, since /proc/self/mem cannot be written: {error}")
         })?;
     }

@@ -6,8 +6,10 @@ mod allocator;
 mod direct;
 mod files;
 mod fork;
+mod heap;
 mod isolation;
 mod linux;
+mod observed;
 mod sockets;
 mod standard;
 

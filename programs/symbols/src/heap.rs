@@ -1,0 +1,251 @@
+//! The heap and the stacks of nodes, whose addresses are the same in each run.
+//!
+//! The heap of the C library depends on all that the test has done before, and programs write addresses to their logs,
+//! sort by them and seed random numbers with them. So in a [forked](crate::fork()) process the code of nodes allocates
+//! from a heap at a fixed address. The simulation never changes it: a block that it frees stays unused.
+//!
+//! One thread runs at a time and runs are short, so the heap has no locks and never merges free blocks.
+
+use std::cell::UnsafeCell;
+use std::ptr::null_mut;
+
+use stormglass_kernel::calls::Sysno;
+
+use crate::fiber::PAGE;
+use crate::traps::{self, on_linux};
+use crate::{fork, objects};
+
+/// The heap has the addresses that differ from [`START`] only in so many low bits.
+pub(crate) const BITS: u32 = 40;
+/// Linux places no mapping of its own choice near this address.
+pub(crate) const START: usize = 0x40 << BITS;
+const END: usize = START + (1 << BITS);
+
+/// The alignment of `malloc`.
+pub(crate) const ALIGNMENT: usize = 16;
+/// The heap grows by multiples of this size.
+const GROWTH: usize = 1 << 20;
+/// The pages of a free block of this size go back to Linux.
+const LARGE: usize = 4 << 20;
+/// Number of size classes. The largest has more than [`BITS`] bits.
+const CLASSES: usize = 4 * BITS as usize;
+
+/// The bytes before each address that the heap hands out.
+#[repr(C)]
+struct Header {
+    /// Distance from the first address of the block, which a larger alignment causes.
+    offset: u32,
+    class: u16,
+    /// [`IN_USE`] until the block is freed.
+    mark: u16,
+}
+
+const HEADER: usize = size_of::<Header>();
+const IN_USE: u16 = 0xa110;
+
+/// The heap of all nodes of a real process.
+pub(crate) struct Heap {
+    /// The first address of the next new block.
+    next: usize,
+    /// The end of the mapped pages.
+    mapped: usize,
+    /// The latest free block of each class, or 0. Each begins with the address of the one before.
+    free: [usize; CLASSES],
+    next_stack: usize,
+    /// True while the code of a node runs.
+    is_inside: *const bool,
+    /// The addresses of the executable.
+    executable: (usize, usize),
+}
+
+/// The heap during a step of a node that has its own statics, and otherwise null.
+pub(crate) static mut ACTIVE: *mut Heap = null_mut();
+
+thread_local! {
+    static HEAP: UnsafeCell<Heap> = UnsafeCell::new(Heap {
+        next: START + ALIGNMENT,
+        mapped: START,
+        free: [0; CLASSES],
+        next_stack: END,
+        // SAFETY: the switches live as long as this thread.
+        is_inside: unsafe { (*traps::switches()).is_inside.as_ptr() },
+        executable: objects::executable(),
+    });
+}
+
+/// Lets nodes use the heap during a function, if this is a forked process.
+///
+/// # Safety
+///
+/// Called on the thread of the simulation. In a forked process, no other thread exists.
+pub(crate) unsafe fn lend<T>(run: impl FnOnce() -> T) -> T {
+    if !fork::is_child() {
+        return run();
+    }
+    // SAFETY: the caller's.
+    unsafe { ACTIVE = HEAP.with(UnsafeCell::get) };
+    let result = run();
+    // SAFETY: the caller's.
+    unsafe { ACTIVE = null_mut() };
+    result
+}
+
+/// The address for a new stack of this size, or 0 if any will do.
+pub(crate) fn place_for_stack(size: usize) -> usize {
+    // SAFETY: only the thread of the simulation and its fibers get here, and none is in a function of the heap.
+    let heap =
+        unsafe { if fork::is_child() { HEAP.with(UnsafeCell::get) } else { ACTIVE }.as_mut() };
+    heap.map_or(0, |heap| {
+        heap.next_stack += size;
+        heap.next_stack - size
+    })
+}
+
+/// True for an address of the heap.
+#[inline(always)]
+pub(crate) fn contains(address: usize) -> bool {
+    address >> BITS == START >> BITS
+}
+
+/// The heap, if the code of a node runs that uses it.
+///
+/// # Safety
+///
+/// The reference ends before the next call.
+#[inline(always)]
+pub(crate) unsafe fn of_node<'a>() -> Option<&'a mut Heap> {
+    // SAFETY: while it is set, only fibers run, and the real threads on which they begin.
+    unsafe { if ACTIVE as usize != 0 && *(*ACTIVE).is_inside { Some(&mut *ACTIVE) } else { None } }
+}
+
+/// The smallest class whose blocks have this size. There are four for each power of two.
+#[inline(always)]
+fn class_of(size: usize) -> usize {
+    let last = (size - 1) / ALIGNMENT;
+    let shift = (usize::BITS - (last | 4).leading_zeros()) as usize - 3;
+    4 * shift + (last >> shift)
+}
+
+/// The size of the blocks of a class, with their header.
+#[inline(always)]
+fn size_of_class(class: usize) -> usize {
+    ALIGNMENT * if class < 4 { class + 1 } else { (class % 4 + 5) << (class / 4 - 1) }
+}
+
+/// The header of a block. Aborts if there is none, as the C library does.
+///
+/// # Safety
+///
+/// The address is in the heap.
+#[inline(always)]
+unsafe fn header_of<'a>(address: usize) -> &'a mut Header {
+    // SAFETY: the caller's.
+    let header = unsafe { &mut *((address - HEADER) as *mut Header) };
+    if header.mark != IN_USE {
+        let text = "free(): double free or invalid pointer\n";
+        // SAFETY: the text has this length.
+        unsafe { libc::write(libc::STDERR_FILENO, text.as_ptr().cast(), text.len()) };
+        std::process::abort();
+    }
+    header
+}
+
+/// Number of bytes that a program may use of a block.
+///
+/// # Safety
+///
+/// The heap has handed out the address.
+pub(crate) unsafe fn usable_size(address: usize) -> usize {
+    // SAFETY: the caller's.
+    let header = unsafe { header_of(address) };
+    size_of_class(header.class as usize) - HEADER - header.offset as usize
+}
+
+/// Fills memory with zeros. A large range gives its pages back.
+///
+/// # Safety
+///
+/// The range belongs to one block.
+pub(crate) unsafe fn clear(address: usize, size: usize) {
+    let (first, last) = (address.next_multiple_of(PAGE), (address + size) / PAGE * PAGE);
+    // SAFETY: the caller's.
+    unsafe {
+        let pages = || [first as u64, (last - first) as u64, libc::MADV_DONTNEED as u64];
+        if size >= LARGE && on_linux(Sysno::madvise, pages()).is_ok() {
+            (address as *mut u8).write_bytes(0, first - address);
+            (last as *mut u8).write_bytes(0, address + size - last);
+        } else {
+            (address as *mut u8).write_bytes(0, size);
+        }
+    }
+}
+
+impl Heap {
+    /// Allocates for the code at an address. Returns 0 if the C library has to do it.
+    ///
+    /// Libraries whose statics are shared allocate for their first use, which the test may have made.
+    pub(crate) fn allocate(&mut self, size: usize, alignment: usize, caller: usize) -> usize {
+        let is_own = self.executable.0 <= caller && caller < self.executable.1
+            || objects::is_exchanged(caller);
+        if !is_own || size >> BITS != 0 || alignment >> u32::BITS != 0 {
+            return 0;
+        }
+        let class = class_of(HEADER + size + alignment - ALIGNMENT);
+        let block = self.take(class);
+        if block == 0 {
+            return 0;
+        }
+        let address = (block + alignment - 1) & !(alignment - 1);
+        let header = Header { offset: (address - block) as u32, class: class as u16, mark: IN_USE };
+        // SAFETY: a block begins one header before its first address.
+        unsafe { *((address - HEADER) as *mut Header) = header };
+        address
+    }
+
+    /// The first address of an unused block, or 0 if Linux has no memory for it.
+    #[inline(always)]
+    fn take(&mut self, class: usize) -> usize {
+        let block = self.free[class];
+        if block != 0 {
+            // SAFETY: `free` has written the address.
+            self.free[class] = unsafe { *(block as *const usize) };
+            return block;
+        }
+        let (block, end) = (self.next, self.next + size_of_class(class));
+        if end > self.mapped && !self.grow(end.next_multiple_of(GROWTH)) {
+            return 0;
+        }
+        self.next = end;
+        block
+    }
+
+    /// Maps the pages up to an address. False if that fails.
+    fn grow(&mut self, end: usize) -> bool {
+        let access = (libc::PROT_READ | libc::PROT_WRITE) as u64;
+        let kind = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_FIXED_NOREPLACE) as u64;
+        let arguments = [self.mapped as u64, (end - self.mapped) as u64, access, kind, u64::MAX];
+        // SAFETY: the call replaces no other mapping.
+        let has_grown = end <= END && unsafe { on_linux(Sysno::mmap, arguments) }.is_ok();
+        if has_grown {
+            self.mapped = end;
+        }
+        has_grown
+    }
+
+    /// # Safety
+    ///
+    /// The heap has handed out the address, and nothing uses the block any more.
+    pub(crate) unsafe fn free(&mut self, address: usize) {
+        // SAFETY: the caller's. The smallest block has room for an address.
+        unsafe {
+            let header = header_of(address);
+            let (block, class) = (address - header.offset as usize, header.class as usize);
+            header.mark = 0;
+            if size_of_class(class) > LARGE {
+                clear(block, size_of_class(class) - HEADER);
+            }
+            *(block as *mut usize) = self.free[class];
+            self.free[class] = block;
+        }
+    }
+}
