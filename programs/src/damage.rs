@@ -14,7 +14,7 @@ const END: u64 = 10_000;
 
 /// Asks for each fault of the files in a folder, and makes its damage durable. The node's output names it.
 pub(crate) fn damage<M: Machine>(kernel: &mut Kernel, folder: &Path, env: &mut Env<'_, M>) {
-    let inside = PathBuf::from_iter([Path::new("/"), folder, Path::new("")]);
+    let inside = PathBuf::from_iter(Path::new("/").join(folder).components()).join("");
     let mut all = kernel.files(|files| files.all());
     all.retain(|(path, _)| path.starts_with(bytes(&inside)) && path != b"/");
     let kind = |stat: &Stat| stat.attributes.mode & S_IFMT;

@@ -483,7 +483,41 @@ fn files_are_damaged_only_in_the_named_folder() {
         (EMPTY_DISK.off(), None),
     ];
     for (off, content) in kinds {
-        let seed = Test { damaged: "/", ..expects(content) }.breaks_unless(&[off]);
+        let seed = Test { damaged: "./", ..expects(content) }.breaks_unless(&[off]);
         expects(content).survives(seed);
     }
+}
+
+#[test]
+fn damage_needs_a_node_of_the_cluster() {
+    use stormglass_simulator::Scenario as _;
+    let programs = Programs::new("damage", 1, |_| async {}).damage_files(NodeId(1), "/data");
+    assert_eq!(
+        programs.prepare().unwrap_err(),
+        "damage_files names node 1, but the cluster has 1 nodes"
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_mounted_folder_is_synced_by_a_descriptor_from_before_its_first_change() {
+    use stormglass_process::Executable;
+    let (real, announced) = (tempfile::tempdir().unwrap(), Announced::default());
+    let main = move || -> io::Result<()> {
+        let folder = File::open("/data")?;
+        let first = announced.load(Relaxed) + 1;
+        assert!(first == 1 || fs::exists(format!("/data/{}", first - 1))?, "{BROKEN}");
+        for number in first.. {
+            fs::create_dir_all(format!("/data/{number}")).and_then(|()| folder.sync_all())?;
+            fs::write("/other", "x")?;
+            announce(&announced, number);
+            sleep(300);
+        }
+        Ok(())
+    };
+    let executable = Executable::from_fn(main).mount("/data", real.path());
+    let programs = Programs::executables("mounted", 1, move |_| executable.clone())
+        .crash_model(CrashModel::Posix)
+        .settings(crate::with(CRASHES));
+    assert_eq!(crate::search(&programs, 40), []);
 }

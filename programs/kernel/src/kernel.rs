@@ -48,7 +48,7 @@ pub struct Kernel {
     pub(crate) classifiers: Vec<(u16, Classifier)>,
     /// What the program has done in this step.
     pub(crate) actions: Vec<Action>,
-    /// Number of this step.
+    /// Number of this part of a step. A change of files or a sync begins a new one.
     pub(crate) step: u64,
     /// Room for the data of a call on its way from or to the program.
     pub(crate) scratch: Vec<u8>,
@@ -126,7 +126,7 @@ impl Kernel {
     pub fn begin_step(&mut self, now: Time, wall: Time) {
         // Readings of the last step may have been later.
         let last = self.time();
-        (self.now, self.wall, self.readings) = (now.max(last), wall, 0);
+        (self.now, self.wall, self.readings) = (now.max(last), wall + last.since(now), 0);
         self.step += 1;
         self.expire_network_timers(self.now);
         self.threads.swaps = false;
@@ -220,5 +220,19 @@ impl Kernel {
     /// Wakes at most so many threads that wait for this. Returns their number.
     pub fn wake(&mut self, on: Wait, most: usize) -> usize {
         self.threads.wake(self.processes.running, on, most)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_clock_runs_backwards_after_many_readings() {
+        let mut kernel = Kernel::new(NodeId(0), 1, Rng::new(0, "node", 0));
+        kernel.begin_step(Time::ZERO, Time::ZERO);
+        let latest = (0..2 * SAME_READINGS).map(|_| kernel.wall()).last();
+        kernel.begin_step(Time::ZERO + READING, Time::ZERO + READING);
+        assert_eq!([Some(kernel.now()), Some(kernel.wall())], [latest; 2]);
     }
 }

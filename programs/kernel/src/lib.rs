@@ -31,7 +31,7 @@ mod network;
 mod process;
 
 pub use descriptors::epoll::{Interest, Readiness, Reported};
-pub use descriptors::tables::is_simulated;
+pub use descriptors::tables::{is_simulated, reset_descriptor_numbers};
 pub use disk::errors::DiskCall;
 pub use disk::order::CrashModel;
 pub use errno::{Errno, Result};

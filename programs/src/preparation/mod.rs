@@ -67,6 +67,13 @@ type Versions = (Node, Vec<Executable>);
 
 impl Prepared {
     pub(crate) fn new(groups: &[Group], stage: &Stage<'_>) -> Result<Prepared, String> {
+        if let Some((node, _)) = stage.common.damaged.iter().find(|(node, _)| node.0 >= stage.nodes)
+        {
+            return Err(format!(
+                "damage_files names node {}, but the cluster has {} nodes",
+                node.0, stage.nodes
+            ));
+        }
         let all = nodes_of(groups).map(|(group, node)| (node, group.programs(node, stage.knobs)));
         let (all, mut names, mut bases) = (Vec::from_iter(all), Names::default(), Vec::new());
         all.iter().try_for_each(|(node, programs)| names.add(*node, programs))?;

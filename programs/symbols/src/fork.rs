@@ -17,6 +17,9 @@ use crate::{coverage, streams};
 /// Exit status of a child in which `child` has panicked, as of any Rust program.
 const PANICKED: i32 = 101;
 
+/// Higher numbers of descriptors are [simulated](stormglass_kernel::is_simulated).
+const MOST_FILES: u64 = 1 << 16;
+
 thread_local! {
     /// Only in a process of [`fork`]: each further thread has a clone while it runs.
     static THREADS: RefCell<ManuallyDrop<Option<Arc<()>>>> = const { RefCell::new(ManuallyDrop::new(None)) };
@@ -50,6 +53,8 @@ pub fn fork(
             THREADS.set(ManuallyDrop::new(Some(Arc::default())));
             streams::stop_buffering();
             coverage::reset();
+            stormglass_kernel::reset_descriptor_numbers();
+            set_limits();
             libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL);
             // Otherwise the parent has ended before.
             if libc::getppid() == this {
@@ -77,6 +82,22 @@ pub fn fork(
         }
     }
     Ok(ExitStatus::from_raw(status))
+}
+
+/// Lets this process dump no core for a fault of a node, and open as many real files as it may for all nodes.
+fn set_limits() {
+    for (resource, most) in [(libc::RLIMIT_CORE, 0), (libc::RLIMIT_NOFILE, MOST_FILES)] {
+        let mut limit = libc::rlimit { rlim_cur: 0, rlim_max: 0 };
+        // SAFETY: both functions take the address of such a limit.
+        unsafe {
+            if libc::getrlimit(resource, &mut limit) == 0 {
+                libc::setrlimit(
+                    resource,
+                    &libc::rlimit { rlim_cur: limit.rlim_max.min(most), ..limit },
+                );
+            }
+        }
+    }
 }
 
 /// True for the first thread of a process of [`fork`].

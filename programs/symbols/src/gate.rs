@@ -91,15 +91,19 @@ pub(crate) unsafe fn trapped(number: u64, mut arguments: [u64; 6]) -> i64 {
 ///
 /// The arguments are those of the call.
 unsafe fn of_real_process(name: Sysno, arguments: [u64; 6]) -> Option<Result<u64>> {
-    let [address, length, _, flags, ..] = arguments;
+    let [address, length, advice, flags, ..] = arguments;
     let is_private = || with(|state| !state.shared.overlaps(address, length)) == Some(true);
     let is_real = match name {
         Sysno::brk => true,
         Sysno::mmap => {
-            let kind = flags as i32 & (libc::MAP_TYPE | libc::MAP_ANONYMOUS);
+            let kind = flags as i32
+                & (libc::MAP_TYPE | libc::MAP_ANONYMOUS | libc::MAP_LOCKED | libc::MAP_POPULATE);
             kind == libc::MAP_PRIVATE | libc::MAP_ANONYMOUS && is_private()
         }
-        Sysno::munmap | Sysno::mprotect | Sysno::madvise => is_private(),
+        Sysno::munmap | Sysno::mprotect => is_private(),
+        Sysno::madvise => {
+            matches!(advice as i32, libc::MADV_DONTNEED | libc::MADV_HUGEPAGE) && is_private()
+        }
         Sysno::mremap => flags as i32 & libc::MREMAP_FIXED == 0 && is_private(),
         // Other real threads may hold these locks, or wait for them.
         Sysno::futex => {

@@ -171,3 +171,49 @@ fn a_node_with_its_own_statics_does_not_run_beside_a_real_thread() {
     });
     assert!(results.contains("has started a thread") && results.ends_with("Ok(())"), "{results}");
 }
+
+#[test]
+fn descriptors_do_not_depend_on_earlier_nodes() {
+    let first = || {
+        let mut process = start(|| println!("{}", unsafe { libc::eventfd(0, 0) }));
+        process.run().unwrap();
+        process.take_printed()
+    };
+    drop(start(|| ()));
+    assert_eq!(in_child(first), "65536\n");
+}
+
+#[test]
+fn each_node_has_its_machine_id() {
+    let ids = [0, 1].map(|node| {
+        let program = || publish(std::fs::read_to_string("/etc/machine-id").unwrap());
+        let mut process = Process::new(kernel(node, 2).with_files(new_files()), program);
+        process.run().unwrap();
+        process.published::<String>().cloned().unwrap()
+    });
+    assert_eq!(ids, [1, 2].map(|number| format!("{number:032}\n")));
+}
+
+#[test]
+fn a_fault_of_a_node_dumps_no_core() {
+    let limit = || {
+        let mut limit = libc::rlimit { rlim_cur: 1, rlim_max: 1 };
+        unsafe { libc::getrlimit(libc::RLIMIT_CORE, &mut limit) };
+        limit.rlim_cur.to_string()
+    };
+    assert_eq!(in_child(limit), "0");
+}
+
+#[test]
+fn freed_pages_do_not_depend_on_the_memory_of_the_computer() {
+    let mut process = start(|| unsafe {
+        let (access, kind) =
+            (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
+        let page = libc::mmap(std::ptr::null_mut(), 4096, access, kind, -1, 0);
+        page.write_bytes(7, 4096);
+        libc::madvise(page, 4096, libc::MADV_FREE);
+        publish(page.cast::<u8>().read_volatile());
+    });
+    process.run().unwrap();
+    assert_eq!(process.published(), Some(&0_u8));
+}

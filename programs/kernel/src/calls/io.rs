@@ -2,6 +2,7 @@
 
 use super::{Call, Done, Memory};
 use crate::descriptors::Object;
+use crate::network::local::LocalKind;
 use crate::{DiskCall, Errno, Kernel, Result};
 
 /// Most bytes that one call transfers.
@@ -156,6 +157,12 @@ pub(super) fn write_from(
     if call.kernel.file_of(descriptor).is_ok() {
         call.await_disk(descriptor, DiskCall::Write)?;
         return Ok(call.gather(buffers, (0, MOST_BYTES), write)?);
+    }
+    let object = call.kernel.descriptors.object(descriptor)?;
+    if buffers.length >= CHUNK
+        && matches!(object, Object::Local(socket) if socket.kind != LocalKind::Stream)
+    {
+        return Err(Errno::EMSGSIZE.into());
     }
     let waits = waits && !call.has_timed_out() && !call.kernel.is_nonblocking(descriptor)?;
     if !waits && call.is_first() {

@@ -36,6 +36,7 @@ use stormglass_machine::Time;
 pub use syscalls::Sysno;
 
 pub use self::memory::{Map, Memory, Source, Value};
+use crate::descriptors::tables::Entry;
 use crate::process::threads::Progress;
 use crate::{Errno, Kernel, ThreadId, Wait, Woken};
 
@@ -122,7 +123,15 @@ impl Call<'_> {
         if self.has_timed_out() || self.kernel.is_nonblocking(descriptor)? {
             return Err(Errno::EAGAIN.into());
         }
-        self.wait(self.kernel.change_of(descriptor)?, self.kernel.timeout(descriptor, is_reading))
+        let change = self.hold(descriptor)?;
+        self.wait(change, self.kernel.timeout(descriptor, is_reading))
+    }
+
+    /// Lets later attempts find the object of a descriptor, even if another thread closes that. Returns the wait for
+    /// a change of the object.
+    pub(crate) fn hold(&mut self, descriptor: i32) -> Result<Wait, Errno> {
+        self.progress.held = Some((descriptor, self.kernel.descriptors.find(descriptor)?));
+        self.kernel.change_of(descriptor)
     }
 }
 
@@ -145,7 +154,23 @@ impl Kernel {
         let progress = self.threads[thread].progress.take().unwrap_or_default();
         let woken = progress.has_waited.then(|| self.woken(thread));
         let mut call = Call { kernel: self, memory, thread, arguments, woken, progress };
-        let done = table::dispatch(&mut call, name);
-        call.conclude(name, done)
+        let done = match progress.held {
+            None => table::dispatch(&mut call, name),
+            Some((descriptor, object)) => {
+                let own = Some(Entry { object, closes_on_exec: false });
+                let current = call.kernel.descriptors.table.exchange(descriptor, own);
+                let done = table::dispatch(&mut call, name);
+                call.kernel.descriptors.table.exchange(descriptor, current);
+                done
+            }
+        };
+        let outcome = call.conclude(name, done);
+        if let Some(Progress { held: Some((_, object)), .. }) = self.threads[thread].progress {
+            self.retain(object);
+        }
+        if let Some((_, object)) = progress.held {
+            self.release(object);
+        }
+        outcome
     }
 }

@@ -141,7 +141,8 @@ fn wait_for_events(
     }
     reported.clear();
     call.kernel.reported = reported;
-    call.ready_or_wait(count, call.kernel.change_of(epoll)?, timeout)
+    let change = call.hold(epoll)?;
+    call.ready_or_wait(count, change, timeout)
 }
 
 pub(super) fn poll(call: &mut Call<'_>, list: u64, count: u32, timeout: i32) -> Done<usize> {
@@ -222,6 +223,10 @@ fn wait_for_sets(
     if count < 0 {
         return Err(Errno::EINVAL.into());
     }
+    // Linux reads no more of the sets than its table of descriptors has.
+    let open = call.kernel.descriptors.table.entries().map(|(descriptor, _)| descriptor);
+    let count =
+        count.min((open.filter(|descriptor| *descriptor < count).last().unwrap_or(0) | 63) + 1);
     // No object has urgent data, which is the third set.
     let wanted = [
         Readiness::IN | Readiness::HUP | Readiness::ERR,

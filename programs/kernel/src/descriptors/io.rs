@@ -94,17 +94,20 @@ impl Kernel {
 
     /// Adds to the output of the node.
     pub fn print(&mut self, bytes: &[u8]) {
-        let room = MOST_PRINTED.saturating_sub(self.printed.len());
-        self.printed.extend_from_slice(&bytes[..bytes.len().min(room)]);
+        self.printed.extend_from_slice(bytes);
+        if self.printed.len() > 2 * MOST_PRINTED {
+            self.printed.drain(..self.printed.len() - MOST_PRINTED);
+        }
     }
 
-    /// Returns the output of the node since the last call, up to 64 KiB.
+    /// Returns the output of the node since the last call, or its last 64 KiB.
     #[inline]
     pub fn take_printed(&mut self) -> String {
         if self.printed.is_empty() {
             return String::new();
         }
-        let text = String::from_utf8_lossy(&self.printed).into_owned();
+        let last = &self.printed[self.printed.len().saturating_sub(MOST_PRINTED)..];
+        let text = String::from_utf8_lossy(last).into_owned();
         self.printed.clear();
         text
     }

@@ -140,6 +140,7 @@ impl Kernel {
         match open.object {
             Object::Listener(listener) => self.close_waiting(listener.waiting),
             Object::Inotify(_) => self.files.watches.close(id),
+            Object::Lines(writer) => self.lines.close(writer),
             Object::Pipe(pipe) => self.close_pipe(pipe),
             Object::Timer => self.remove_timer(Owner::Descriptor(id)),
             Object::Epoll(epoll) => {

@@ -54,6 +54,14 @@ impl Lines {
         Ok(bytes.len())
     }
 
+    /// Ends the last line of a report, which may lack its newline.
+    pub(super) fn close(&mut self, mut writer: LineWriter) {
+        if writer.channel == Channel::Reports && !writer.unfinished.is_empty() {
+            writer.unfinished.push(b'\n');
+            self.written[writer.channel as usize].append(&mut writer.unfinished);
+        }
+    }
+
     #[inline]
     fn take(&mut self, channel: Channel) -> String {
         match &mut self.written[channel as usize] {

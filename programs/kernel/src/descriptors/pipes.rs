@@ -26,6 +26,8 @@ impl Kernel {
     /// Creates a pipe. Returns the ends for reading and for writing.
     pub(crate) fn pipe(&mut self) -> Result<(i32, i32)> {
         let end = |other, access| Object::Pipe(Pipe { buffer: Buffer::default(), other, access });
+        // It needs two numbers.
+        self.descriptors.table.free(self.descriptors.table.free(0)? + 1)?;
         let reader = self.descriptors.add(end(None, O_RDONLY));
         let writer = self.descriptors.add(end(Some(reader), O_WRONLY));
         self.pipe_of(reader).other = Some(writer);

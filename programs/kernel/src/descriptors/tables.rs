@@ -13,6 +13,15 @@ pub fn is_simulated(descriptor: i32) -> bool {
     descriptor >= MOST
 }
 
+/// Number of tables with [distinct](Table::distinct) numbers.
+static PROCESSES: AtomicI32 = AtomicI32::new(0);
+
+/// Lets the numbers of functions begin anew, so that those of a run do not depend on earlier ones.
+#[doc(hidden)]
+pub fn reset_descriptor_numbers() {
+    PROCESSES.store(0, Ordering::Relaxed);
+}
+
 /// An open descriptor.
 #[derive(Clone, Copy)]
 pub(crate) struct Entry {
@@ -35,7 +44,6 @@ impl Table {
     /// Creates a table whose new numbers differ from those of all other tables. Functions keep descriptors in
     /// statics, which nodes may share and which may outlive a crash.
     pub(super) fn distinct() -> Table {
-        static PROCESSES: AtomicI32 = AtomicI32::new(0);
         let earlier = PROCESSES.fetch_add(1, Ordering::Relaxed);
         let first = MOST * (1 + earlier.rem_euclid(i32::MAX / MOST - 1));
         Table { first, ..Table::default() }
@@ -80,6 +88,11 @@ impl Table {
             entries.resize(place + 1, None);
         }
         Ok(&mut entries[place])
+    }
+
+    /// Replaces the entry of a number that has been open, and counts no reference. Returns the former entry.
+    pub(crate) fn exchange(&mut self, descriptor: i32, entry: Option<Entry>) -> Option<Entry> {
+        std::mem::replace(self.slot(descriptor).expect("the number has been open"), entry)
     }
 
     /// The lowest free number for a new descriptor, from `least` on.

@@ -35,14 +35,17 @@ impl Kernel {
         if self.files.take_lack_of_space() && self.disk_errors.is_full() {
             self.disk_errors.note(Errno::ENOSPC);
         }
-        self.actions.extend(self.files.take_changes().into_iter().map(Action::Write));
+        let changes = self.files.take_changes();
+        // Later data must not join a segment from before, since a kill may fall between the two.
+        self.step += u64::from(!changes.is_empty());
+        self.actions.extend(changes.into_iter().map(Action::Write));
         self.deliver_notices();
         result
     }
 
     /// A copy of the files as programs read them now, in which none is open. It shares their contents.
     pub fn copy_files(&self) -> Files {
-        self.files.reopened()
+        self.files.with_stores()
     }
 
     /// Calls the file system with the open file of a descriptor.

@@ -7,7 +7,8 @@ use crate::files::{Edit, Ino};
 #[non_exhaustive]
 pub enum CrashModel {
     /// A sector of 512 bytes is written whole. Changes of names stay in order, and a sync of any folder
-    /// makes all of them durable.
+    /// makes all of them durable. Unlike on ext4, a sync of a new file does not save its name: `fsync(2)` does not
+    /// promise that.
     #[default]
     Ext4,
     /// A write may be torn at any byte, and may overtake a change of the length. Changes of names overtake

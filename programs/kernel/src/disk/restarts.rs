@@ -70,7 +70,7 @@ impl Kernel {
             .with_faults(self.families.clone())
             .with_disk_errors(self.disk_errors.allowed.clone());
         next.network = self.network.restarted();
-        next.begin_step(self.now(), self.wall);
+        next.begin_step(self.now(), self.wall_time());
         next.syncs.may_be_slow = self.syncs.may_be_slow;
         next.write_back = std::mem::take(&mut self.write_back);
         next.actions = std::mem::take(&mut self.actions);

@@ -55,9 +55,9 @@ impl Kernel {
 
     pub(crate) fn target_of(&self, descriptor: i32) -> Result<Target> {
         let file = self.file_of(descriptor).map_err(|_| Errno::EINVAL)?;
-        let stat = self.files.fstat(file)?;
-        let is_folder = stat.attributes.mode & S_IFMT == S_IFDIR;
-        Ok(Target { is_folder, ..Target::whole(file, stat.inode) })
+        let is_folder = self.files.fstat(file)?.attributes.mode & S_IFMT == S_IFDIR;
+        let inode = self.files.current(self.files.handle(file)?).inode();
+        Ok(Target { is_folder, ..Target::whole(file, inode) })
     }
 
     /// Ends a sync. `thread` has [asked](Kernel::ask_about_sync) about it.

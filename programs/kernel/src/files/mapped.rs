@@ -99,6 +99,17 @@ impl Files {
         changed
     }
 
+    /// Like [`reopened`](Files::reopened), with the changed pages of mapped files.
+    pub(crate) fn with_stores(&self) -> Files {
+        let mut copy = self.reopened();
+        for inode in self.stored_files() {
+            for (at, data) in self.changed_pages(inode, WHOLE) {
+                copy.tree.apply(&Edit::Write { inode, at, data: data[..].into() }, self.now);
+            }
+        }
+        copy
+    }
+
     /// Turns the changed pages in a range of a file into writes.
     pub(crate) fn collect(&mut self, inode: Ino, range: Range<u64>) {
         let changed = self.changed_pages(inode, range);

@@ -11,13 +11,14 @@ use crate::{Errno, Result};
 /// The folders that contain only generated files, except for [`SHM_PATH`].
 const GENERATED_FOLDERS: [&str; 3] = ["/dev", "/proc", "/sys"];
 /// The generated files of `/etc`.
-pub(super) const SETTINGS: [&str; 10] = [
+pub(super) const SETTINGS: [&str; 11] = [
     "gai.conf",
     "group",
     "host.conf",
     "hostname",
     "hosts",
     "localtime",
+    "machine-id",
     "nsswitch.conf",
     "passwd",
     "resolv.conf",
@@ -99,7 +100,7 @@ impl Files {
     }
 
     /// The folder of the tree that has replaced a lower one since it was found, or else that one.
-    pub(super) fn current(&self, folder: &Handle) -> Handle {
+    pub(crate) fn current(&self, folder: &Handle) -> Handle {
         let Some(Body::RealFolder(..) | Body::Way) = folder.body() else { return folder.clone() };
         let path = self.path_of(folder).unwrap_or_default();
         self.find((&path).into(), Follow::Never, None).unwrap_or_else(|_| folder.clone())

@@ -42,6 +42,11 @@ pub(crate) fn node_of(address: IpAddr) -> Option<NodeId> {
     }
 }
 
+/// True for the address of all hosts, of all nodes, or of the whole loopback network.
+pub(crate) fn is_broadcast(address: IpAddr) -> bool {
+    matches!(address, IpAddr::V4(ip) if matches!(ip.octets(), [255 | 10 | 127, 255, 255, 255]))
+}
+
 pub(crate) fn loopback(is_v6: bool) -> IpAddr {
     if is_v6 { Ipv6Addr::LOCALHOST.into() } else { Ipv4Addr::LOCALHOST.into() }
 }

@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use stormglass_machine::Time;
 
-use super::address::{Route, wildcard};
+use super::address::{Route, node_of, wildcard};
 use super::kinds::names_of;
 use super::options::{OVERHEAD, RECEIVE_BUFFER};
 use super::ports::FIRST_FREE;
@@ -25,6 +25,8 @@ pub(crate) struct Datagrams {
     pub(super) route: Option<Route>,
     /// The refusal of an earlier datagram.
     pub(super) error: Option<Errno>,
+    /// Its queue of errors is not empty. A program that reads the queue is refused, so the entries are not kept.
+    pub(crate) has_queued_error: bool,
     /// The program has shut down reading, and writing.
     pub(super) is_shut: [bool; 2],
     waiting: VecDeque<(Envelope, Vec<u8>)>,
@@ -77,7 +79,7 @@ impl Datagrams {
             | Readiness::IN.when(!self.waiting.is_empty() || reading)
             | Readiness::RDHUP.when(reading)
             | Readiness::HUP.when(reading && writing)
-            | Readiness::ERR.when(self.error.is_some())
+            | Readiness::ERR.when(self.error.is_some() || self.has_queued_error)
     }
 }
 
@@ -118,6 +120,9 @@ impl Kernel {
             Some(to) => self.datagram_route(id, to)?,
             None => connected.ok_or(Errno::EDESTADDRREQ)?,
         };
+        if !route.is_internal() && node_of(route.remote.ip()).is_none() {
+            return Err(Errno::ENETUNREACH);
+        }
         if bytes.len() > LONGEST[usize::from(route.remote.is_ipv6())] {
             return Err(Errno::EMSGSIZE);
         }
@@ -136,10 +141,11 @@ impl Kernel {
         let names = names_of(if is_answer { from } else { to });
         let direction = if is_answer { &names.from } else { &names.to };
         let length = if how.segment == 0 { usize::MAX } else { how.segment };
+        let wants_refusal = connected == Some(route)
+            || self.descriptors.get(id).queues_errors(route.remote.is_ipv6());
         for part in bytes.chunks(length).chain(bytes.is_empty().then_some(bytes)) {
             let kind = self.classify(names, part).unwrap_or(direction.data);
-            let is_connected = connected == Some(route);
-            let datagram = Datagram { bytes: part.to_vec(), class: how.class, is_connected };
+            let datagram = Datagram { bytes: part.to_vec(), class: how.class, wants_refusal };
             self.send(route, Content::Datagram(datagram), kind, names.plane);
         }
         Ok(bytes.len())
@@ -156,7 +162,7 @@ impl Kernel {
     /// Queues a datagram, or drops it if the receive buffer is full.
     pub(super) fn receive_datagram(&mut self, route: Route, datagram: Datagram) {
         let Some(id) = self.datagrams_at(route) else {
-            if datagram.is_connected {
+            if datagram.wants_refusal {
                 let names = names_of(route.local.port());
                 self.send(route, Content::Unreachable, names.unreachable, names.plane);
             }
@@ -174,10 +180,12 @@ impl Kernel {
     }
 
     pub(super) fn receive_refusal(&mut self, route: Route) {
-        if let Some(id) = self.datagrams_at(route)
-            && self.datagrams(id).route.is_some()
-        {
-            self.datagrams(id).error = Some(Errno::ECONNREFUSED);
+        let Some(id) = self.datagrams_at(route) else { return };
+        let queues = self.descriptors.get(id).queues_errors(route.remote.is_ipv6());
+        let socket = self.datagrams(id);
+        if queues || socket.route.is_some() {
+            socket.error = Some(Errno::ECONNREFUSED);
+            socket.has_queued_error |= queues;
             self.changed(id);
         }
     }

@@ -4,7 +4,9 @@ use crate::descriptors::Open;
 
 pub(crate) type Name = (i32, i32);
 
+pub(crate) const RECEIVE_ERRORS: Name = (0, 11);
 pub(crate) const REUSE_ADDRESS: Name = (1, 2);
+pub(crate) const BROADCAST: Name = (1, 6);
 pub(crate) const SEND_BUFFER: Name = (1, 7);
 pub(crate) const RECEIVE_BUFFER: Name = (1, 8);
 pub(crate) const KEEP_ALIVE: Name = (1, 9);
@@ -18,6 +20,7 @@ pub(crate) const KEEP_INTERVAL: Name = (6, 5);
 pub(crate) const KEEP_COUNT: Name = (6, 6);
 pub(crate) const SYN_COUNT: Name = (6, 7);
 pub(crate) const USER_TIMEOUT: Name = (6, 18);
+pub(crate) const RECEIVE_ERRORS_V6: Name = (41, 25);
 pub(crate) const V6_ONLY: Name = (41, 26);
 
 /// The [`FAMILY`] of IPv6.
@@ -55,6 +58,11 @@ impl Open {
     /// True for a socket of IPv6.
     pub(crate) fn is_v6(&self) -> bool {
         self.options.get(&FAMILY) == Some(&V6)
+    }
+
+    /// True if it queues the errors of the datagrams of a family.
+    pub(super) fn queues_errors(&self, is_v6: bool) -> bool {
+        self.is_on(if is_v6 { RECEIVE_ERRORS_V6 } else { RECEIVE_ERRORS })
     }
 
     /// The size of a buffer of a UDP or Unix socket.

@@ -8,7 +8,7 @@ use crate::network::wire::{self, Content, Notice};
 /// A packet on the network between two nodes, whose addresses it lacks.
 ///
 /// A datagram from port 0 ends with further fields of the kernel. This is the form of the probes of TCP, and
-/// of the UDP datagrams that are connected, use IPv6 or have a traffic class.
+/// of the UDP datagrams that want a refusal, use IPv6 or have a traffic class.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Packet {
     /// Port of the sender.
@@ -89,7 +89,7 @@ impl Packet {
         let reset = |connection| (Content::Segment(Segment::Reset(connection)), "reset");
         let (answer, kind) = match content {
             Some(Content::Notice(connection, Notice::Connect | Notice::Probe)) => reset(connection),
-            Some(Content::Datagram(datagram)) if datagram.is_connected => {
+            Some(Content::Datagram(datagram)) if datagram.wants_refusal => {
                 (Content::Unreachable, "unreachable")
             }
             None if !matches!(self.segment, Segment::Reset(_) | Segment::Read { .. }) => {

@@ -3,7 +3,7 @@
 use std::net::{IpAddr, SocketAddr, SocketAddrV4};
 use std::time::Duration;
 
-use super::address::{Route, ip_of, loopback, node_of};
+use super::address::{Route, ip_of, is_broadcast, loopback, node_of};
 use super::options::{REUSE_ADDRESS, REUSE_PORT, V6_ONLY};
 use crate::descriptors::{Object, ObjectId, Open};
 use crate::{Errno, Kernel, Result};
@@ -151,11 +151,15 @@ impl Kernel {
         if remote.ip().is_unspecified() {
             remote.set_ip(loopback(is_v6));
         }
+        let is_udp = matches!(self.descriptors.get(id).object, Object::Datagrams(_));
         let usual = match node_of(remote.ip()) {
             _ if !is_v6 && self.descriptors.get(id).is_on(V6_ONLY) => Err(Errno::ENETUNREACH),
+            _ if is_broadcast(remote.ip()) => Err(Errno::ENETUNREACH),
             _ if remote.ip().is_loopback() => Ok(loopback(is_v6)),
             Some(node) if node.0 < self.nodes => Ok(ip_of(self.node(), is_v6)),
             Some(_) => Err(Errno::EHOSTUNREACH),
+            // Programs connect to an outside address to learn their own.
+            None if is_udp => Ok(ip_of(self.node(), is_v6)),
             None => Err(Errno::ENETUNREACH),
         }?;
         let ip = match bound.map(|bound| bound.ip()).filter(|ip| !ip.is_unspecified()) {

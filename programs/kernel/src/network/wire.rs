@@ -15,7 +15,7 @@ pub(super) enum Content {
     /// A message about a TCP connection that the network may lose.
     Notice(u32, Notice),
     Datagram(Datagram),
-    /// No socket takes the datagrams of a connected one.
+    /// No socket takes a datagram whose sender wants to know that.
     Unreachable,
 }
 
@@ -38,8 +38,8 @@ pub(super) struct Datagram {
     pub(super) bytes: Vec<u8>,
     /// The traffic class, with the bits of ECN.
     pub(super) class: u8,
-    /// The sender is connected, and so learns of a refusal.
-    pub(super) is_connected: bool,
+    /// The sender learns of a refusal, since it is connected or has `IP_RECVERR`.
+    pub(super) wants_refusal: bool,
 }
 
 /// The number of a new connection. Its lowest bit is its family.
@@ -56,11 +56,11 @@ pub(super) fn pack(
 ) -> Packet {
     let (mut bytes, tag, connection, value) = match content {
         Content::Segment(segment) => return Packet { from, to, segment, kind, plane },
-        Content::Datagram(Datagram { bytes, class: 0, is_connected: false }) if !is_v6 => {
+        Content::Datagram(Datagram { bytes, class: 0, wants_refusal: false }) if !is_v6 => {
             return Packet { from, to, segment: Segment::Datagram(bytes), kind, plane };
         }
-        Content::Datagram(Datagram { bytes, class, is_connected }) => {
-            (bytes, 0, u32::from(is_connected), class.into())
+        Content::Datagram(Datagram { bytes, class, wants_refusal }) => {
+            (bytes, 0, u32::from(wants_refusal), class.into())
         }
         Content::Unreachable => (Vec::new(), 1, 0, 0),
         Content::Notice(connection, Notice::Connect) => (Vec::new(), 2, connection, 0),
@@ -88,7 +88,7 @@ pub(super) fn head(packet: &Packet) -> (u16, bool, Option<Content>) {
     };
     let [connection, value] = [[a, b, c, d], [e, f, g, h]].map(u32::from_le_bytes);
     let content = match tag {
-        0 => Content::Datagram(Datagram { bytes: Vec::new(), class: e, is_connected: a != 0 }),
+        0 => Content::Datagram(Datagram { bytes: Vec::new(), class: e, wants_refusal: a != 0 }),
         1 => Content::Unreachable,
         2 => Content::Notice(connection, Notice::Connect),
         3 => Content::Notice(connection, Notice::Probe),

@@ -115,8 +115,16 @@ impl Kernel {
         }
     }
 
-    fn remove_thread(&mut self, thread: ThreadId) {
+    /// Ends a thread, with the call in which it waits.
+    fn stop_thread(&mut self, thread: ThreadId) {
         self.threads.end(thread);
+        if let Some((_, object)) = self.threads[thread].progress.take().and_then(|call| call.held) {
+            self.release(object);
+        }
+    }
+
+    fn remove_thread(&mut self, thread: ThreadId) {
+        self.stop_thread(thread);
         let process = &mut self.processes[self.threads[thread].process];
         process.threads.retain(|other| *other != thread);
         process.signals.pending.retain(|pending| pending.thread != Some(thread));
@@ -135,7 +143,7 @@ impl Kernel {
         }
         (process.signals, process.stopped) = Default::default();
         for thread in std::mem::take(&mut process.threads) {
-            self.threads.end(thread);
+            self.stop_thread(thread);
         }
         self.processes.ended.push_back((id, status));
         self.timers.retain(|timer| timer.owner.process() != Some(id));

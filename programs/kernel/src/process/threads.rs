@@ -7,6 +7,7 @@ use stormglass_machine::Time;
 
 use super::pace::Pace;
 use super::{FIRST_PID, ProcessId};
+use crate::descriptors::ObjectId;
 use crate::{AlternateStack, DiskCall, Errno};
 
 /// A thread of a node, by the order of creation.
@@ -82,6 +83,8 @@ pub(crate) struct Progress {
     pub(crate) done: usize,
     /// Number of its stages that are over.
     pub(crate) stage: u8,
+    /// The descriptor at which it waits, and its object. That stays open for the call.
+    pub(crate) held: Option<(i32, ObjectId)>,
     /// It has waited for more than a decision on its faults.
     pub(crate) has_waited: bool,
     /// That decision, until the call has used it.

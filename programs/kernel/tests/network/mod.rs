@@ -343,3 +343,14 @@ fn names_of_the_test_resolve() {
     assert_eq!(kernel.look_up("DB"), Some(address_of(NodeId(1)).into()));
     assert_eq!(kernel.look_up("web"), None);
 }
+
+#[test]
+fn data_does_not_overtake_a_change_of_files() {
+    let (mut network, socket, _) = Network::connected();
+    let kernel = &mut network.0[0];
+    kernel.write(socket, b"before").unwrap();
+    kernel.files(|files| files.mkdir("/folder".into(), 0o755)).unwrap();
+    kernel.write(socket, b"after").unwrap();
+    let are_writes = kernel.actions().map(|action| matches!(action, Action::Write(_)));
+    assert_eq!(Vec::from_iter(are_writes), [false, true, false]);
+}

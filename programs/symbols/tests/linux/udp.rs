@@ -3,7 +3,7 @@
 use libc::*;
 
 use super::net::*;
-use super::{Seen, same};
+use super::{Seen, as_node, same};
 
 const UDP_SEGMENT: i32 = 103;
 
@@ -38,6 +38,50 @@ fn a_connected_socket_learns_of_a_refusal() {
         see!(seen, (put(from, "x"), ready_for(from, 0), get(from, 1), ready(from)));
         see!(seen, (put(from, "x"), ready_for(from, 0), put(from, "x"), pending_error(from)));
         see!(seen, (connect_to(from, &Address(vec![0; 16])), peer_of(from), put(from, "x")));
+    });
+}
+
+/// A socket with `IP_RECVERR`, and an address that takes none of its datagrams.
+fn with_queue_of_errors() -> (i64, Address) {
+    let [from, to] = [udp(), udp()];
+    connect_to(to, &name_of(to));
+    set(from, IPPROTO_IP, IP_RECVERR, 1);
+    (from, name_of(to))
+}
+
+#[test]
+fn with_a_queue_of_errors_any_socket_learns_of_a_refusal() {
+    same(|seen: &Seen| {
+        let (from, to) = with_queue_of_errors();
+        see!(seen, receive(from, 1, MSG_ERRQUEUE));
+        see!(seen, (put_to(from, "x", &to), ready_for(from, 0), get(from, 1), ready(from)));
+        see!(seen, (receive(from, 1, MSG_DONTWAIT), pending_error(from), ready(from)));
+        see!(seen, (set(from, IPPROTO_IP, IP_RECVERR, 0), ready(from)));
+        see!(seen, (put_to(from, "x", &to), receive(from, 1, MSG_DONTWAIT | MSG_ERRQUEUE)));
+    });
+}
+
+#[test]
+fn broadcasts_and_the_entries_of_a_queue_of_errors_are_refused_by_name() {
+    let refused = |name: &str, test: fn()| {
+        let seen = as_node(move |_| test());
+        assert!(seen.contains("Escaped") && seen.contains(name), "{seen}");
+    };
+    refused("MSG_ERRQUEUE", || {
+        let (from, to) = with_queue_of_errors();
+        put_to(from, "x", &to);
+        receive(from, 1, MSG_ERRQUEUE);
+    });
+    refused("sendto or connect with a broadcast", || {
+        let (socket, all) = (udp(), Address::ip("255.255.255.255", 9));
+        assert_eq!(put_to(socket, "x", &all), -i64::from(EACCES));
+        assert_eq!(connect_to(socket, &all), -i64::from(EACCES));
+        assert_eq!(connect_to(tcp(), &all), -i64::from(ENETUNREACH));
+        set(socket, SOL_SOCKET, SO_BROADCAST, 1);
+        put_to(socket, "x", &all);
+    });
+    refused("bind with a broadcast", || {
+        bind_to(new_socket(AF_INET, SOCK_DGRAM), &Address::ip("10.255.255.255", 9));
     });
 }
 
@@ -88,4 +132,17 @@ fn small_datagrams_overflow_the_receive_buffer() {
         ready_for(to, POLLIN);
         see!(seen, (0..200).all(|_| receive(to, 1, MSG_DONTWAIT).0 == 1));
     });
+}
+
+#[test]
+fn a_connect_to_an_outside_address_shows_the_own_one() {
+    let seen = as_node(|seen| {
+        let socket = std::net::UdpSocket::bind("0.0.0.0:0").unwrap();
+        socket.connect("192.0.2.1:80").unwrap();
+        seen.note(
+            "own",
+            (socket.local_addr().unwrap().ip(), socket.send(b"x").unwrap_err().kind()),
+        );
+    });
+    assert_eq!(seen, "own = (10.0.0.1, NetworkUnreachable)\nreturns\n");
 }

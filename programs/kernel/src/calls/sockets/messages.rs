@@ -77,6 +77,7 @@ impl Call<'_> {
         }
         let has_name = name != 0 && name_length != 0 && !socket.is_tcp();
         let to = has_name.then(|| self.address(socket, name, name_length)).transpose()?;
+        to.iter().try_for_each(|to| self.check_receiver(socket, to))?;
         let has_extras = to.is_some() || !choices.rights.is_empty();
         if socket.kind != SOCK_STREAM || has_extras && self.progress.done == 0 {
             let send =
@@ -154,8 +155,10 @@ impl Call<'_> {
         if flags & libc::MSG_OOB != 0 || flags & MSG_TRUNC != 0 && socket.is_tcp() {
             return refuse("recv(MSG_OOB or MSG_TRUNC) of a stream");
         }
-        // No error is ever queued.
         if flags & libc::MSG_ERRQUEUE != 0 && socket.is_ip() {
+            if socket.is_udp() && self.kernel.datagrams(socket.id).has_queued_error {
+                return refuse("recv(MSG_ERRQUEUE) of a queued error");
+            }
             return Err(Errno::EAGAIN.into());
         }
         if flags & MSG_WAITALL != 0 && socket.kind == SOCK_STREAM {

@@ -13,9 +13,10 @@ use self::addresses::Address;
 use super::descriptors::check_flags;
 use super::{Call, Done, refuse};
 use crate::descriptors::{Object, ObjectId};
+use crate::network::address::is_broadcast;
 use crate::network::listeners::MOST_BACKLOG;
 use crate::network::local::{Local, LocalKind};
-use crate::network::options::FAMILY;
+use crate::network::options::{BROADCAST, FAMILY};
 use crate::{Errno, Result};
 
 /// The bits of the second argument of `socket` that are the type, and no flags.
@@ -62,6 +63,17 @@ impl Call<'_> {
         };
         let family = open.options.get(&FAMILY).copied().unwrap_or(usual);
         Ok(Socket { descriptor, id, family, kind })
+    }
+
+    /// Fails if a UDP socket is to send to a broadcast address. Only `SO_BROADCAST` permits that.
+    fn check_receiver(&self, socket: Socket, to: &Address) -> Done {
+        if !socket.is_udp() || !matches!(to, Address::Ip(to) if is_broadcast(to.ip())) {
+            return Ok(());
+        }
+        match self.kernel.descriptors.get(socket.id).is_on(BROADCAST) {
+            true => refuse("sendto or connect with a broadcast address"),
+            false => Err(Errno::EACCES.into()),
+        }
     }
 }
 
@@ -116,6 +128,9 @@ pub(super) fn socketpair(
 pub(super) fn bind(call: &mut Call<'_>, descriptor: i32, at: u64, length: u32) -> Done {
     let socket = call.socket(descriptor)?;
     Ok(match call.address(socket, at, length)? {
+        Address::Ip(address) if is_broadcast(address.ip()) => {
+            return refuse("bind with a broadcast address");
+        }
         Address::Ip(address) => call.kernel.bind_ip(socket.id, address),
         Address::Local(name) => call.kernel.bind_local(socket.id, name),
         // The interfaces of a node never change, so its groups have no messages.
@@ -164,7 +179,9 @@ pub(super) fn accept4(
 
 pub(super) fn connect(call: &mut Call<'_>, descriptor: i32, at: u64, length: u32) -> Done {
     let socket = call.socket(descriptor)?;
-    let result = match call.address(socket, at, length)? {
+    let to = call.address(socket, at, length)?;
+    call.check_receiver(socket, &to)?;
+    let result = match to {
         Address::Ip(address) => call.kernel.connect_ip(socket.id, address),
         Address::Local(name) => call.kernel.connect_local(socket.id, &name),
         Address::Netlink(_) => Ok(()),

@@ -10,7 +10,8 @@ use super::interfaces::MTU;
 use crate::calls::{Call, Done, Value, refuse};
 use crate::descriptors::Object;
 use crate::network::options::{
-    self, BUFFER, LINGER, Name, RECEIVE_BUFFER, SEND_BUFFER, TCP_BUFFER,
+    self, BUFFER, LINGER, Name, RECEIVE_BUFFER, RECEIVE_ERRORS, RECEIVE_ERRORS_V6, SEND_BUFFER,
+    TCP_BUFFER,
 };
 use crate::{Errno, Result};
 
@@ -153,6 +154,9 @@ pub(crate) fn setsockopt(
         _ if is_switch(option) => i32::from(first != 0),
         _ => return refuse(format!("setsockopt({level}, {name})")),
     };
+    if socket.is_udp() && value == 0 && [RECEIVE_ERRORS, RECEIVE_ERRORS_V6].contains(&option) {
+        call.kernel.datagrams(socket.id).has_queued_error = false;
+    }
     Ok(call.kernel.set_option(descriptor, option, value)?)
 }
 

@@ -98,6 +98,7 @@ impl Kernel {
             "hostname" => text(format!("{}\n", self.launch().host_name)),
             "hosts" => text(self.hosts_file()),
             "localtime" => text(universal_time()),
+            "machine-id" => text(format!("{:032x}\n", self.node().index() + 1)),
             "nsswitch.conf" => {
                 let databases = ["passwd", "group", "hosts", "networks", "protocols", "services"];
                 text(databases.map(|database| format!("{database}: files\n")).concat())
