@@ -1,17 +1,38 @@
 //! Passes requests to the function of a client, and its answers back.
+//!
+//! A node has its own statics at the addresses of the test's. So a reference into a static would show another value on
+//! the other side. Both sides hash each request and answer, and the run fails if they disagree.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::future::poll_fn;
+use std::hash::{DefaultHasher, Hash, Hasher as _};
 use std::task::{Poll, Waker};
 
 use stormglass_machine::RequestId;
 
 /// The place where the simulation leaves requests for a program, and the program its answers.
 pub(crate) struct Desk<Q, A> {
-    pub(crate) requests: RefCell<VecDeque<(RequestId, Q)>>,
+    /// Each with its hash in the simulation.
+    requests: RefCell<VecDeque<(RequestId, Q, u64)>>,
     pub(crate) answers: RefCell<Vec<(RequestId, A)>>,
+    /// The hashes of a function's answers in its node.
+    hashes: RefCell<Vec<u64>>,
     pub(crate) waiting: RefCell<Option<Waker>>,
+}
+
+fn hash_of(value: &impl Hash) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    value.hash(&mut hasher);
+    hasher.finish()
+}
+
+/// The message for a request or an answer whose hash has changed.
+fn has_changed(what: &str) -> String {
+    format!(
+        "{what} differs between the test and the client's node, which has its own statics. It must not refer to a \
+         static that can change, such as a `OnceLock`: pass a copy of the value"
+    )
 }
 
 impl<Q, A> Desk<Q, A> {
@@ -19,23 +40,43 @@ impl<Q, A> Desk<Q, A> {
         Desk {
             requests: RefCell::default(),
             answers: RefCell::default(),
+            hashes: RefCell::default(),
             waiting: RefCell::default(),
         }
+    }
+}
+
+impl<Q: Hash, A: Hash> Desk<Q, A> {
+    pub(crate) fn leave(&self, id: RequestId, request: Q) {
+        let hash = hash_of(&request);
+        self.requests.borrow_mut().push_back((id, request, hash));
     }
 
     /// Waits for the next request.
     pub(crate) async fn next(&self) -> (RequestId, Q) {
-        poll_fn(|context| match self.requests.borrow_mut().pop_front() {
+        let (id, request, hash) = poll_fn(|context| match self.requests.borrow_mut().pop_front() {
             Some(request) => Poll::Ready(request),
             None => {
                 self.waiting.replace(Some(context.waker().clone()));
                 Poll::Pending
             }
         })
-        .await
+        .await;
+        assert!(hash_of(&request) == hash, "{}", has_changed("a request"));
+        (id, request)
     }
 
     pub(crate) fn answer(&self, id: RequestId, answer: A) {
+        let hash = hash_of(&answer);
+        self.hashes.borrow_mut().push(hash);
         self.answers.borrow_mut().push((id, answer));
+    }
+
+    /// Checks that the simulation sees the new answers as the node has.
+    pub(crate) fn check_answers(&self) -> Result<(), String> {
+        let (answers, mut hashes) = (self.answers.borrow(), self.hashes.borrow_mut());
+        let mut pairs = answers.iter().zip(hashes.drain(..));
+        let are_same = pairs.all(|((_, answer), hash)| hash_of(answer) == hash);
+        are_same.then_some(()).ok_or_else(|| has_changed("an answer"))
     }
 }

@@ -296,7 +296,11 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     }
 
     /// Leaves a request for the client's function, or passes it to the executable.
-    fn take_request(&mut self, id: RequestId, request: Q) -> Result<(), String> {
+    fn take_request(&mut self, id: RequestId, request: Q) -> Result<(), String>
+    where
+        Q: Hash,
+        A: Hash,
+    {
         if self.is_idle() {
             self.output.forget();
         }
@@ -311,7 +315,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         else {
             return Err("only the nodes of clients take requests".to_owned());
         };
-        self.desk.requests.borrow_mut().push_back((id, request));
+        self.desk.leave(id, request);
         if let Some(waker) = self.desk.waiting.take() {
             process.call(|| waker.wake());
         }
@@ -337,6 +341,9 @@ where
 
     /// Turns the actions of a step into effects.
     fn finish_step(&mut self, env: &mut Env<'_, Self>) {
+        if let Err(message) = self.desk.check_answers() {
+            return self.panics.borrow_mut().fail("answer".to_owned(), message);
+        }
         let is_alive = self.is_alive() && !self.is_idle();
         let running = self.running.as_mut().expect("it has been started");
         running.kernel().write_back(&mut |point| env.fires(point));

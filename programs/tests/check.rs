@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use stormglass_campaign::check;
+use stormglass_machine::Kind;
 use stormglass_process::Programs;
 use tokio::time::sleep;
 
@@ -142,4 +143,30 @@ fn references_into_statics_pass_between_the_test_and_its_nodes() {
         stormglass_simulator::ensure(seen == (vec![0, 1], 8, None), || format!("{seen:?}"))
     });
     assert_eq!(crate::search(&programs, 2), []);
+}
+
+#[test]
+fn a_request_or_an_answer_that_refers_to_a_static_fails_by_name() {
+    use std::sync::{Arc, OnceLock};
+    static LIMIT: OnceLock<u64> = OnceLock::new();
+
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, serde::Serialize)]
+    struct Limits(Vec<&'static u64>);
+    impl<'de> serde::Deserialize<'de> for Limits {
+        fn deserialize<D: serde::Deserializer<'de>>(_: D) -> Result<Self, D::Error> {
+            unreachable!("no log is read")
+        }
+    }
+    let failure = |request: fn() -> Limits| {
+        let programs = Programs::new("references", 1, |_| async {})
+            .clients(1, |_: Limits| async { Arc::new(vec![LIMIT.get_or_init(|| 7)]) })
+            .ask(1, move |_| request())
+            .settings(crate::with(stormglass_simulator::Faults::NONE));
+        format!("{:?}", crate::search(&programs, 1))
+    };
+    assert_contains(
+        &failure(|| Limits(vec![LIMIT.get_or_init(|| 9)])),
+        &["a request differs", "`OnceLock`"],
+    );
+    assert_contains(&failure(|| Limits(vec![&9])), &["an answer differs", "`OnceLock`"]);
 }
