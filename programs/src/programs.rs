@@ -162,6 +162,10 @@ where
     /// history or ghost state would stay empty, so that a property about them could never fail.
     #[track_caller]
     pub(crate) fn assert_no_world_is_taken(&self) {
+        assert!(
+            self.driver.is_none(),
+            "a driver takes the ghost state, so no clients or checkers can follow it"
+        );
         let is_kept = |name: &&str| self.servers.published.iter().any(|kept| kept.name == *name);
         let mut names = self.checks.properties.iter().map(Property::name);
         let (what, remedy) = if let Some(name) = names.find(|name| !is_kept(name)) {

@@ -171,3 +171,27 @@ fn ready_made_checkers_work_before_and_after_other_methods() {
 fn a_property_of_the_world_is_refused_before_clients() {
     let _ = Programs::new("early", 1, |_| shout()).finally("early", |_| Ok(())).clients(1, ask);
 }
+
+#[test]
+#[should_panic(expected = "no clients or checkers can follow it")]
+fn a_checker_is_refused_after_a_driver() {
+    use stormglass_machine::{NodeId, Rng};
+    use stormglass_process::{Driver, Duty, Program};
+    use stormglass_simulator::{Asked, Cluster, Counters, Event, Reply};
+    type Machine = Program<Word, ()>;
+    struct Idle;
+    impl Driver<Word, (), ()> for Idle {
+        fn duty(&self, _: NodeId) -> Option<Duty<Word, ()>> {
+            None
+        }
+        fn requests(&self, _: Duration, _: &mut Rng, _: &mut Vec<Asked<Word>>) {}
+        fn observe(&self, (): &mut (), _: Duration, _: &Cluster<Machine>, _: Event<'_, Machine>) {}
+        fn count(&self, (): &(), _: &mut Counters) {}
+        fn inputs(&self) -> Vec<(String, String)> {
+            Vec::new()
+        }
+    }
+    let driven = Programs::new("driven", 1, |_| shout())
+        .driven(std::sync::Arc::new(Idle), |_, _| Reply::Done);
+    let _ = driven.checked::<()>();
+}
