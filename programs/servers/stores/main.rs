@@ -5,6 +5,7 @@
 mod lmdb;
 mod numbers;
 mod python;
+mod rocksdb;
 mod sqlite;
 #[path = "../support.rs"]
 #[allow(dead_code, reason = "the tests of servers use the rest")]

@@ -5,8 +5,10 @@ use stormglass_process::Executable;
 use crate::numbers::{Numbers, assert_loses, numbers};
 use crate::support::{assert_no_false_alarm, assert_repeats};
 
-const SERVER: &str = r#"
-import socket, sqlite3, sys
+const SQLITE: &str = r#"
+import sqlite3, sys
+
+Failure = sqlite3.OperationalError
 
 def connect():
     db = sqlite3.connect("numbers.db", isolation_level=None)
@@ -23,6 +25,11 @@ def answer(line):
     return [row[0] for row in db.execute("select number from numbers")]
 
 db = connect()
+"#;
+
+const SERVER: &str = r#"
+import socket
+
 listener = socket.create_server(("", 7000))
 while True:
     try:
@@ -31,16 +38,20 @@ while True:
             line = lines.readline()
             if line.endswith("\n"):
                 stream.sendall(b"%a\n" % answer(line))
-    except (OSError, sqlite3.OperationalError) as error:
+    except (OSError, Failure) as error:
         print(error, flush=True)
 "#;
 
-fn python(synchronous: &str) -> Numbers {
-    let server = Executable::new("/usr/bin/python3")
-        .args(["-I", "-S", "server.py", synchronous])
+/// The server for a script that defines `answer`, and the `Failure` after which it continues.
+pub fn server(store: &str) -> Executable {
+    Executable::new("/usr/bin/python3")
+        .args(["-I", "-S", "server.py"])
         .working_folder("/data")
-        .file("server.py", SERVER);
-    numbers("python-sqlite", server)
+        .file("server.py", [store, SERVER].concat())
+}
+
+fn python(synchronous: &str) -> Numbers {
+    numbers("python-sqlite", server(SQLITE).arg(synchronous))
 }
 
 #[test]
