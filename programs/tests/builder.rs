@@ -191,7 +191,8 @@ fn a_checker_is_refused_after_a_driver() {
             Vec::new()
         }
     }
-    let driven = Programs::new("driven", 1, |_| shout())
-        .driven(std::sync::Arc::new(Idle), |_, _| Reply::Done);
+    let driven =
+        Programs::new("driven", 1, |_| shout())
+            .driven(std::sync::Arc::new(Idle), 1..1, |_, _| Reply::Done);
     let _ = driven.checked::<()>();
 }
