@@ -33,6 +33,7 @@ mod driver;
 mod executable;
 mod groups;
 mod inputs;
+mod inspection;
 mod installed;
 mod node;
 mod output;

@@ -20,6 +20,7 @@ use crate::boot::Boot;
 use crate::damage::damage;
 use crate::desk::Desk;
 use crate::driver::{Duty, OnDuty};
+use crate::inspection::Inspection;
 use crate::node::Tunables;
 use crate::output::Output;
 use crate::panics::Panics;
@@ -46,7 +47,7 @@ pub struct Program<Q, A> {
     boot: Boot,
     code: Code<Q, A>,
     panics: Rc<RefCell<Panics>>,
-    running: Option<Running>,
+    pub(crate) running: Option<Running>,
     /// The files that its disk has kept.
     files: Option<Files>,
     desk: Rc<Desk<Q, A>>,
@@ -57,6 +58,7 @@ pub struct Program<Q, A> {
     pub(crate) end: Option<End>,
     duty: Option<OnDuty<Q, A>>,
     pub(crate) output: Output,
+    pub(crate) inspection: Inspection,
     /// Number of files that its executable has loaded.
     loaded: usize,
     /// True time of its latest input, since the start of the run.
@@ -101,6 +103,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             end: None,
             duty: None,
             output: Output::default(),
+            inspection: Inspection::default(),
             loaded: 0,
             elapsed: Cell::default(),
         }
@@ -232,6 +235,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             return false;
         }
         let running = self.running.as_mut().expect("it has been started");
+        self.inspection.prepare(running);
         let (mut result, mut may_interrupt) = (running.run(), true);
         while result.is_ok()
             && (running.decide_fault(&mut *fires)
@@ -243,6 +247,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         {
             result = running.run();
         }
+        self.inspection.collect(running);
         let loaded = running.loaded().count();
         if std::mem::replace(&mut self.loaded, loaded) != loaded {
             self.boot.common.loaded.add(running.loaded());

@@ -17,7 +17,7 @@ use stormglass_kernel::{DiskCall, Launch};
 use stormglass_machine::{FaultFamily, FaultSwitch, Kind, Machine as _, NodeId, Rng, Time};
 use stormglass_simulator::{
     Asked, Checker, Clients, Cluster, Counters, Event, Isolation, Knob, Knobs, LoggedRequest,
-    MachineInfo, Property, Scenario, Settings, USUAL_STEP_LIMIT, World, panic_at,
+    MachineInfo, ProgramInfo, Property, Scenario, Settings, USUAL_STEP_LIMIT, World, panic_at,
 };
 use stormglass_symbols::{fork, try_to_fix_addresses};
 
@@ -294,6 +294,10 @@ where
     /// Programs have statics, which a new run must find as the first one did.
     fn isolation(&self) -> Option<&dyn Isolation> {
         Some(&Forked)
+    }
+
+    fn program_info(&self) -> Option<ProgramInfo<Program<Q, A>>> {
+        Some(crate::inspection::program_info())
     }
 
     /// Describes a program by its last output.

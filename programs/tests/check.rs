@@ -64,7 +64,7 @@ fn a_program_that_aborts_fails_with_its_node() {
     let failed = failed.expect_err("it aborts in each seed");
     // In the other process there is no message.
     let text = failed.downcast::<String>().unwrap_or_else(|end| resume_unwind(end));
-    let found = ["VIOLATED: nothing panics [exit]", "node 1 timer Wake", "SIGABRT"];
+    let found = ["VIOLATED: nothing panics [exit]", "node 1 wakes", "SIGABRT"];
     assert_contains(&text, &found);
     assert_contains(&text, &["In a browser:"]);
 }

@@ -54,7 +54,7 @@ fn shell(script: &str) -> Executable {
     Executable::new("sh").args(["-c", script])
 }
 
-fn nodes(count: u32, executable: Executable) -> Programs {
+pub fn nodes(count: u32, executable: Executable) -> Programs {
     let [storm, calm] = [Duration::from_secs(4), Duration::from_secs(1)];
     Programs::executables("executables", count, move |_| executable.clone()).settings(Settings {
         storm,

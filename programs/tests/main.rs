@@ -6,6 +6,7 @@ mod calls;
 mod check;
 mod checkers;
 mod crashes;
+mod debugging;
 mod executables;
 mod files;
 mod journal;

@@ -104,4 +104,5 @@ pub use {
     files::write::{probe, target, write_whole},
     story::deviations::in_words as words_of,
     text::escape::{escaped, misleads, shown, shown_line, shown_lines},
+    trace::printed::Printed,
 };

@@ -120,6 +120,8 @@ pub use scenario::isolation::Isolation;
 pub use scenario::knob::{Knob, Knobs};
 pub use scenario::machine_info::MachineInfo;
 pub use scenario::plain::Plain;
+#[doc(hidden)]
+pub use scenario::program_info::{AtBreakpoint, Breakpoint, ProgramInfo};
 pub use scenario::tolerance::Redundancy;
 pub use scenario::{Asked, LoggedRequest, Scenario, Settings};
 #[doc(hidden)]

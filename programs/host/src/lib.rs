@@ -15,6 +15,7 @@
 mod code;
 mod end;
 mod frames;
+mod inspection;
 mod memory;
 mod native;
 mod processes;

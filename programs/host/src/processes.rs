@@ -12,6 +12,7 @@ use stormglass_kernel::{Kernel, ProcessId, ThreadId, Wait};
 
 use crate::code::instructions::{self, Counter};
 use crate::code::loader::Program;
+use crate::inspection::Pause;
 use crate::memory::{STACK, Space};
 use crate::protocol::Trap;
 use crate::real::{Channels, Pin, check_processor};
@@ -39,6 +40,8 @@ pub struct Processes {
     loaded: Vec<PathBuf>,
     counter: Counter,
     pub(crate) trace: Option<Trace>,
+    /// Called before the next instruction of any thread.
+    pub(crate) pause: Option<Pause>,
     patience: Duration,
     end: Option<End>,
     _pin: Option<Rc<Pin>>,
@@ -80,6 +83,7 @@ impl Processes {
             loaded: Vec::new(),
             counter: Counter::default(),
             trace: None,
+            pause: None,
             patience: Duration::from_secs(20),
             end: None,
             _pin: Pin::current_thread(),
@@ -203,6 +207,11 @@ impl Processes {
     /// Runs the code of a thread until its next trap. `None` if it waits in a loop.
     fn execute(&mut self, thread: &mut Thread) -> Result<Option<Trap>, End> {
         let (space, registers) = (&mut *thread.space.borrow_mut(), &mut *thread.registers);
+        if let Some(pause) = self.pause.take() {
+            // A debugger needs the code in memory.
+            space.stub.flush();
+            pause(space.stub.id(), registers.general[RIP], space.code_files());
+        }
         let clocks = &mut space.stub.message().clocks;
         let [monotonic, wall] = self.kernel.clocks();
         clocks.monotonic = [monotonic.as_secs(), monotonic.subsec_nanos().into()];

@@ -76,6 +76,11 @@ impl Stub {
         stub
     }
 
+    /// Id of the real process.
+    pub(crate) fn id(&self) -> u32 {
+        self.process.id()
+    }
+
     pub(crate) fn message(&mut self) -> &mut Message {
         self.channel.message()
     }

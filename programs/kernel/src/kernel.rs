@@ -57,6 +57,9 @@ pub struct Kernel {
     /// The output since the simulation has last taken it.
     pub(crate) printed: Vec<u8>,
     pub(crate) lines: Lines,
+    /// The calls on files since the simulation has last taken them, if it wants them.
+    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    pub(crate) file_calls: Option<Vec<crate::calls::FileCall>>,
 }
 
 /// An action of the program that other nodes or the disk notice.
@@ -114,6 +117,8 @@ impl Kernel {
             reported: Vec::new(),
             printed: Vec::new(),
             lines: Lines::default(),
+            #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+            file_calls: None,
         }
     }
 

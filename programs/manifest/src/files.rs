@@ -18,27 +18,23 @@ use crate::logs::Replay;
 use crate::scenario::Simulated;
 use crate::{Error, Manifest};
 
-/// Takes the files of a node after a number of its inputs and crashes.
+/// Takes the files of a node after a number of inputs of all nodes.
 struct Snapshot<'s> {
     scenario: &'s Simulated,
     node: NodeId,
-    wanted: Option<usize>,
-    seen: usize,
+    /// Number of inputs that are still to come.
+    left: u64,
     files: Option<Files>,
 }
 
 impl Watch<Node> for Snapshot<'_> {
     fn event(&mut self, cluster: &Cluster<Node>, event: Event<'_, Node>) {
-        match event {
-            // By now the disk has all changes of the step before, also those that waited for a flush.
-            Event::Input { node, .. } | Event::Crashed { node, .. } if node == self.node => {
-                if self.wanted == Some(self.seen) {
-                    self.files = Some(self.scenario.files_of(cluster, node));
-                }
-                self.seen += 1;
-            }
-            _ => {}
+        let (Event::Input { node, .. } | Event::Crashed { node, .. }) = event else { return };
+        // By now the disk has all changes of the step before, also those that waited for a flush.
+        if node == self.node && self.left == 0 && self.files.is_none() {
+            self.files = Some(self.scenario.files_of(cluster, node));
         }
+        self.left = self.left.saturating_sub(matches!(event, Event::Input { .. }).into());
     }
 }
 
@@ -78,29 +74,22 @@ impl Manifest {
     fn files_at(&self, log: &RawLog, node: NodeId, step: Option<usize>) -> Result<Files, Error> {
         let scenario = &self.prepared(self.programs())?;
         let mut replay = Replay::new(scenario, log)?;
-        let later = step.map_or(Ok(0), |step| events_after(&replay.timeline, node, step));
-        let later = later.map_err(|problem| Error::new(log.path(), None, problem))?;
-        let mut run = |wanted| {
-            let mut snapshot = Snapshot { scenario, node, wanted, seen: 0, files: None };
-            let end = replay.run(&mut snapshot);
-            (snapshot.seen, snapshot.files.unwrap_or_else(|| scenario.files_of(end, node)))
-        };
-        // A long story lacks its first steps, so they are counted from the end.
-        let (all, last) = run(None);
-        Ok(if later == 0 { last } else { run(Some(all.saturating_sub(later))).1 })
+        let left = step.map_or(Ok(u64::MAX), |step| inputs_up_to(&replay.timeline, step));
+        let left = left.map_err(|problem| Error::new(log.path(), None, problem))?;
+        let mut snapshot = Snapshot { scenario, node, left, files: None };
+        let end = replay.run(&mut snapshot);
+        Ok(snapshot.files.unwrap_or_else(|| scenario.files_of(end, node)))
     }
 }
 
-/// Number of the inputs and crashes of a node after a step.
-fn events_after(timeline: &Timeline, node: NodeId, step: usize) -> Result<usize, String> {
+/// Number of the inputs of all nodes up to a step.
+fn inputs_up_to(timeline: &Timeline, step: usize) -> Result<u64, String> {
     let steps = timeline.steps();
     let [first, last] = [steps.first(), steps.last()].map(|step| step.map_or(0, |it| it.number));
     if !(first..=last).contains(&step) {
         return Err(format!("its run has no step {step}; name one from {first} to {last}"));
     }
-    let later = steps.iter().filter(|later| later.number > step && later.node == Some(node.0));
-    let kinds = ["start", "message", "timer", "request", "crash"];
-    Ok(later.filter(|later| kinds.contains(&later.kind)).count())
+    Ok(timeline.inputs_up_to(step))
 }
 
 /// Writes files, folders and links. No path leads through a link, so nothing is written outside of `into`.

@@ -9,16 +9,32 @@ pub(crate) fn caller() -> String {
 }
 
 fn find(backtrace: &str) -> Option<String> {
+    let mut callers = parse(backtrace).filter(|(function, place)| !is_on_the_way(function, *place));
+    callers.next().map(|(function, place)| place.map_or(function, portable_path).to_owned())
+}
+
+/// The functions of a backtrace, each with its line of source if that is known.
+fn parse(backtrace: &str) -> impl Iterator<Item = (&str, Option<&str>)> {
     let mut lines = backtrace.lines().map(str::trim_start).peekable();
-    while let Some(line) = lines.next() {
-        let Some((_, function)) = line.split_once(": ") else { continue };
-        let place = lines.next_if(|line| line.starts_with("at ")).map(|line| &line[3..]);
-        if is_on_the_way(function, place) {
-            continue;
-        }
-        return Some(place.map_or(function, portable_path).to_owned());
-    }
-    None
+    std::iter::from_fn(move || {
+        let (_, function) = lines.by_ref().find_map(|line| line.split_once(": "))?;
+        Some((function, lines.next_if(|line| line.starts_with("at ")).map(|line| &line[3..])))
+    })
+}
+
+/// The program's functions in a backtrace, after the function of the standard library that the innermost one calls.
+pub(crate) fn frames(backtrace: &str) -> Vec<String> {
+    let all = Vec::from_iter(parse(backtrace));
+    let is_own = |(function, place): &(&str, Option<&str>)| {
+        !is_on_the_way(function, *place) && !function.contains("stormglass_process::")
+    };
+    let called = all.iter().take_while(|frame| !is_own(frame)).last();
+    let called = called.filter(|(function, _)| function.contains("std::"));
+    let own = all.iter().filter(|frame| is_own(frame)).map(|(function, place)| match place {
+        Some(place) => format!("{function} at {}", portable_path(place)),
+        None => (*function).to_owned(),
+    });
+    called.map(|(function, _)| (*function).to_owned()).into_iter().chain(own).collect()
 }
 
 /// The path of a published crate's file without the folder of its registry. Returns other paths as they are.

@@ -445,6 +445,7 @@ extern "C-unwind" fn begin(start: *mut c_void) -> *mut c_void {
         (*start).running = end_of(libc::pthread_self()).load(Ordering::Relaxed);
         leave(&raw mut (*start).context);
         CURRENT.set(fiber);
+        crate::inspection::inspect();
         signals::handle_pending();
         ((*fiber).routine)((*fiber).argument)
     }

@@ -23,6 +23,7 @@ mod fiber;
 mod fork;
 mod gate;
 mod heap;
+mod inspection;
 mod malloc;
 mod memory;
 mod mirrors;

@@ -22,7 +22,7 @@ pub(crate) static TURN: Mutex<()> = Mutex::new(());
 /// A running program with its threads, on a simulated operating system.
 ///
 /// Dropping it ends the program as a crash does: no destructor runs.
-pub struct Process(*mut State);
+pub struct Process(pub(crate) *mut State);
 
 /// The end of a program by itself.
 #[derive(Clone, Debug, PartialEq, Eq)]

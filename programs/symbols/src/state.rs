@@ -10,6 +10,7 @@ use stormglass_machine::Point;
 use crate::environment::Environment;
 use crate::exits::AtExit;
 use crate::fiber::Fiber;
+use crate::inspection::{Inspection, inspect};
 use crate::memory::Shared;
 use crate::panics::{Panic, end_after_panic_of_system};
 use crate::process::Ended;
@@ -55,6 +56,8 @@ pub(crate) struct State {
     pub(crate) asking: Option<(ThreadId, Point)>,
     /// The parameters of that fault, if it occurs.
     pub(crate) fault: Option<[u64; 4]>,
+    /// Work for the next thread that is resumed.
+    pub(crate) inspection: Option<Inspection>,
 }
 
 impl State {
@@ -81,6 +84,7 @@ impl State {
             published: BTreeMap::new(),
             asking: None,
             fault: None,
+            inspection: None,
         }
     }
 
@@ -189,6 +193,9 @@ pub(crate) fn suspend() {
         let state = (*Fiber::own()).owner;
         (*state).panicking += panicking;
         Fiber::suspend();
+        if (*state).inspection.is_some() {
+            inspect();
+        }
         (*state).panicking -= panicking;
     }
 }

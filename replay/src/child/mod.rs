@@ -7,6 +7,7 @@
 //! [`Isolation`](stormglass_simulator::Isolation) starts.
 
 pub(crate) mod events;
+mod output;
 mod process;
 pub(crate) mod wire;
 

@@ -13,7 +13,12 @@ use serde::de::DeserializeOwned;
 use stormglass_simulator::FatalStep;
 
 use crate::child::events::LatestStep;
+use crate::child::output::Output;
 use crate::child::wire::{FromChild, lines, receive, send};
+use crate::trace::printed::Printed;
+
+/// Limit of the printed lines that are kept of a child.
+const MOST_LINES: usize = 200_000;
 
 /// Longest time that one poll waits for a message.
 const POLL_EVERY: Duration = Duration::from_millis(100);
@@ -33,6 +38,7 @@ pub struct Child<O, A> {
     /// sleeps or is too busy to run this process does not run the child either.
     polls: Cell<u32>,
     is_debugged: fn() -> bool,
+    output: Output,
 }
 
 /// The result of a poll.
@@ -65,15 +71,41 @@ impl<O: Serialize, A: DeserializeOwned + Send + 'static> Child<O, A> {
         let (sender, messages) = mpsc::channel();
         thread::spawn(move || receive(stdout, output).all(|message| sender.send(message).is_ok()));
         let last_line = thread::spawn(move || lines(stderr).inspect(|line| errors(line)).last());
-        Ok(Child {
-            process,
-            orders: PhantomData,
-            messages,
-            last_line: Some(last_line),
-            latest_step: LatestStep::default(),
-            polls: Cell::new(0),
-            is_debugged,
-        })
+        Ok(Child::new(process, messages, Some(last_line), is_debugged))
+    }
+
+    /// Starts a command, and keeps the lines that it prints in the steps that it reports.
+    ///
+    /// # Errors
+    ///
+    /// If the command cannot be started.
+    pub fn start_listening(mut command: Command, is_debugged: fn() -> bool) -> io::Result<Self> {
+        // One pipe keeps both streams in order with the events.
+        let (reader, writer) = io::pipe()?;
+        let process =
+            command.stdin(Stdio::piped()).stdout(writer.try_clone()?).stderr(writer).spawn()?;
+        let (sender, messages) = mpsc::channel();
+        thread::spawn(move || {
+            // A step that prints for ever must count as silent.
+            let left = Cell::new(MOST_LINES);
+            let keep = |line: &str| {
+                if left.replace(left.get().saturating_sub(1)) > 0 {
+                    let _ = sender.send(FromChild::Printed(line.to_owned()));
+                }
+            };
+            receive(reader, keep).all(|message| sender.send(message).is_ok())
+        });
+        Ok(Child::new(process, messages, None, is_debugged))
+    }
+
+    fn new(
+        process: process::Child,
+        messages: Receiver<FromChild<A>>,
+        last_line: Option<JoinHandle<Option<String>>>,
+        is_debugged: fn() -> bool,
+    ) -> Self {
+        let (orders, latest_step, polls, output) = Default::default();
+        Child { process, orders, messages, last_line, latest_step, polls, is_debugged, output }
     }
 
     /// Gives an order. If the child has ended, the next poll shows it.
@@ -90,9 +122,11 @@ impl<O, A> Child<O, A> {
         loop {
             let polls = self.polls.take();
             match self.messages.recv_timeout(POLL_EVERY) {
-                Ok(FromChild::Event(sent)) => {
-                    sent.report(&mut |event| self.latest_step.follow(event))
-                }
+                Ok(FromChild::Event(sent)) => sent.report(&mut |event| {
+                    self.latest_step.follow(event);
+                    self.output.follow(event);
+                }),
+                Ok(FromChild::Printed(line)) => self.output.add(line),
                 Ok(FromChild::Answer(answer)) => return Polled::Answer(answer),
                 Err(RecvTimeoutError::Timeout) => {
                     self.polls.set(polls + 1);
@@ -120,10 +154,16 @@ impl<O, A> Child<O, A> {
     pub fn end(&mut self) -> String {
         let status = self.process.wait();
         let status = status.map_or_else(|error| error.to_string(), |status| status.to_string());
-        match self.last_line.take().and_then(|thread| thread.join().ok()?) {
+        let last_line = self.last_line.take().and_then(|thread| thread.join().ok()?);
+        match last_line.or_else(|| self.output.last_line()) {
             Some(line) => format!("{status}, {line}"),
             None => status,
         }
+    }
+
+    /// The lines so far of a child that was started [for them](Child::start_listening).
+    pub fn take_printed(&mut self) -> Printed {
+        std::mem::take(&mut self.output).finish()
     }
 
     /// The step in which a child has [ended](Polled::End), or has been [silent](Child::is_silent)

@@ -16,6 +16,8 @@ const MARK: &str = "stormglass-message ";
 pub(crate) enum FromChild<A> {
     Event(SentEvent),
     Answer(A),
+    /// A line that is no message.
+    Printed(String),
 }
 
 /// Sends an answer to the parent.

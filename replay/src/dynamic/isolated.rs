@@ -26,6 +26,7 @@ use stormglass_simulator::{
 use crate::child::events::{LatestStep, Reported};
 use crate::child::wire::{FromChild, receive, send_answer, send_event};
 use crate::dynamic::future::{Future, Orders};
+use crate::dynamic::pause::Pause;
 use crate::dynamic::runs::{Run, RunOf, Traced, Until};
 use crate::dynamic::totals::Totals;
 use crate::dynamic::world::{AnyWorld, Simulate};
@@ -110,6 +111,7 @@ impl<'s> Isolated<'s> {
                 match message {
                     FromChild::Event(event) => event.report(each),
                     FromChild::Answer(answer) => result = Some(answer),
+                    FromChild::Printed(_) => {}
                 }
             }
         };
@@ -300,6 +302,21 @@ impl AnyWorld for Isolated<'_> {
         self.make_plan(seed, plan, &|world, plan, fatal| {
             world.trace(seed, plan, fatal.map_or(until, Until::Fatal), digests)
         })
+    }
+
+    /// Empty if a step of the run ends its process.
+    fn threads(&self, seed: u64, plan: &[Deviation]) -> Vec<Vec<String>> {
+        let plan = portable(&*self.here, plan);
+        let work: &Work<'_, _> = &|world, _| world.threads(seed, &numbered(world, &plan));
+        self.call(work, &mut |_| {}).unwrap_or_default()
+    }
+
+    fn pause_at(&self, seed: u64, plan: &[Deviation], input: u64, pause: Pause) {
+        let plan = portable(&*self.here, plan);
+        let work: &Work<'_, _> =
+            &|world, _| world.pause_at(seed, &numbered(world, &plan), input, pause.clone());
+        // The debugger may end the process.
+        let _ = self.call(work, &mut |_| {});
     }
 
     fn simpler(&self, request: &RequestNumber) -> Vec<RequestNumber> {

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::io::Cursor;
 use std::rc::Rc;
 
+use stormglass_machine::NodeId;
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::{
     Checkpoints, Deviation, FatalStep, Menu, Outcome, Recorded, Replayed, RequestNumber, RequestOf,
@@ -13,6 +14,7 @@ use stormglass_simulator::{
 use crate::child::events::Reported;
 use crate::dynamic::future::{Future, OrderObserver, Orders};
 use crate::dynamic::isolated;
+use crate::dynamic::pause::{Pause, Pausing};
 use crate::dynamic::runs::{self, Run, RunOf, Traced, Until};
 use crate::dynamic::totals::Totals;
 use crate::dynamic::world::{AnyWorld, Simulate};
@@ -223,9 +225,29 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
         digests: Option<&str>,
     ) -> Traced {
         let recorder = Recorder::new(self.world.borrow().scenario(), plan);
-        let traced = Traced::of(recorder, digests, &|observer| {
+        let mut traced = Traced::of(recorder, digests, &|observer| {
             self.observe(seed, Some(plan), until, observer)
         });
-        Traced { inputs: self.world.borrow().scenario().inputs(), ..traced }
+        let world = self.world.borrow();
+        if let Some(info) = world.scenario().program_info() {
+            traced
+                .trace
+                .add_last_calls(|node| world.get(node).map(info.file_calls).unwrap_or_default());
+        }
+        Traced { inputs: world.scenario().inputs(), ..traced }
+    }
+
+    fn threads(&self, seed: u64, plan: &[Deviation]) -> Vec<Vec<String>> {
+        let mut world = self.world.borrow_mut();
+        let Some(info) = world.scenario().program_info() else { return Vec::new() };
+        world.replay_plan(seed, plan, u64::MAX);
+        let of_node = |node| world.get(NodeId(node)).map(info.threads).unwrap_or_default();
+        (0..world.count()).map(of_node).collect()
+    }
+
+    fn pause_at(&self, seed: u64, plan: &[Deviation], input: u64, pause: Pause) {
+        let mut world = self.world.borrow_mut();
+        let watch = &mut Pausing { left: input, programs: world.scenario().program_info(), pause };
+        world.replay_plan_watched(seed, plan, u64::MAX, watch);
     }
 }

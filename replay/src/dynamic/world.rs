@@ -12,6 +12,7 @@ use stormglass_simulator::{Scenario, World};
 
 use crate::child::events::Reported;
 use crate::dynamic::future::{Future, Orders};
+use crate::dynamic::pause::Pause;
 use crate::dynamic::runs::{Run, RunOf, Traced, Until};
 use crate::dynamic::totals::Totals;
 
@@ -114,6 +115,14 @@ pub trait AnyWorld {
         until: Until<'_>,
         digests: Option<&str>,
     ) -> Traced;
+    /// Describes the threads of each node at the end of a plan's run, if the nodes run programs.
+    #[doc(hidden)]
+    fn threads(&self, _seed: u64, _plan: &[Deviation]) -> Vec<Vec<String>> {
+        Vec::new()
+    }
+    /// Runs a plan, and calls `pause` before the step of a machine with this number.
+    #[doc(hidden)]
+    fn pause_at(&self, _seed: u64, _plan: &[Deviation], _input: u64, _pause: Pause) {}
 }
 
 impl dyn AnyWorld + '_ {

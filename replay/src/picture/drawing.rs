@@ -1,6 +1,6 @@
 use std::rc::Rc;
 
-use stormglass_simulator::Scenario;
+use stormglass_simulator::{Deviation, Scenario};
 
 use super::layout::Layout;
 use super::passing::Passing;
@@ -15,6 +15,7 @@ use crate::story::causal_chain::CausalChain;
 use crate::story::summary::Summary;
 use crate::text::plural::counted;
 use crate::trace::entries::Trace;
+use crate::trace::printed::Printed;
 
 /// The run of a log, to be drawn.
 pub struct Picture {
@@ -25,6 +26,9 @@ pub struct Picture {
     about: String,
     summary: Option<Summary>,
     passing: Option<Passing>,
+    /// The seed and the deviations.
+    run: (u64, Vec<Deviation>),
+    printed: Printed,
 }
 
 impl Picture {
@@ -56,6 +60,8 @@ impl Picture {
             about,
             summary: None,
             passing: None,
+            run: (seed, deviations),
+            printed: Printed::default(),
         }
     }
 
@@ -72,6 +78,21 @@ impl Picture {
     pub fn with_passing_run(self, world: &dyn AnyWorld, log: &Log) -> Picture {
         let passing = self.summary.as_ref().and_then(|summary| Passing::of(world, log, summary));
         Picture { passing, ..self }
+    }
+
+    /// Adds the lines that state machines print. The function gets the seed and the deviations of the run.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_printed(mut self, print: impl FnOnce((u64, &[Deviation])) -> Printed) -> Picture {
+        self.printed = print((self.run.0, &self.run.1));
+        self.trace.add_printed(&self.printed);
+        self
+    }
+
+    /// A section of a story with so many of the last of these lines.
+    #[doc(hidden)]
+    pub fn printed_lines(&self, most: usize) -> Vec<String> {
+        self.trace.list_printed(&self.printed, most)
     }
 
     /// The verdict on the log.

@@ -189,15 +189,18 @@ impl dyn AnyWorld + '_ {
         let DecisiveSteps { steps, irrelevant } =
             DecisiveSteps::latest(trace, &mut judge, MOST_STEPS);
         let (stops, repeats, states) = (stops(trace), repeats(trace), states(trace));
-        Some(Summary {
-            violated: shown(&violated),
-            needs,
-            steps,
-            irrelevant,
-            stops,
-            repeats,
-            states,
-        })
+        Some(
+            Summary {
+                violated: shown(&violated),
+                needs,
+                steps,
+                irrelevant,
+                stops,
+                repeats,
+                states,
+            }
+            .for_programs(self, log, trace),
+        )
     }
 
     /// The deviations of a list. Of long lists, requests are only counted.

@@ -8,13 +8,18 @@ use crate::story::causal_chain::CausalChain;
 use crate::story::changes::changed;
 use crate::story::lines::{self, Form};
 use crate::trace::entries::{Actor, Entry, EntryKind, Trace, Weight, without_node};
+use crate::trace::printed::Printed;
+
+/// Number of the last printed lines that a story lists, unless it is printed in full.
+const MOST_PRINTED: usize = 200;
 
 /// The steps of a run in order of time.
 ///
 /// Of a run with tens of thousands of steps, only the last ones are kept.
 #[derive(Clone, Debug)]
 pub struct Timeline {
-    trace: Trace,
+    pub(crate) trace: Trace,
+    printed: Printed,
 }
 
 /// A step of a run: an input of a machine with its effects, a fault, or an action of a client.
@@ -50,18 +55,38 @@ pub struct Step<'t> {
 
 impl Timeline {
     pub(crate) fn new(trace: Trace) -> Timeline {
-        Timeline { trace }
+        Timeline { trace, printed: Printed::default() }
     }
 
     /// The lines of the story.
     pub fn story(&self, form: Form) -> Vec<String> {
-        lines::render(&self.trace, form)
+        [lines::render(&self.trace, form), self.printed_lines(form)].concat()
     }
 
     /// The story with a causal chain that leaves out the [irrelevant](crate::Summary::irrelevant) steps, unless one
     /// sent the message or set the timer of another step in it.
     pub fn story_without(&self, irrelevant: &[usize], form: Form) -> Vec<String> {
-        lines::render_with(&self.trace, &CausalChain::without(&self.trace, irrelevant), form)
+        let chain = CausalChain::without(&self.trace, irrelevant);
+        [lines::render_with(&self.trace, &chain, form), self.printed_lines(form)].concat()
+    }
+
+    /// Adds the lines that state machines have printed in this run.
+    #[doc(hidden)]
+    pub fn add_printed(&mut self, printed: Printed) {
+        self.printed = printed;
+    }
+
+    /// The section of the story with the printed lines of state machines.
+    #[doc(hidden)]
+    pub fn printed_lines(&self, form: Form) -> Vec<String> {
+        self.trace.list_printed(&self.printed, if form.full { usize::MAX } else { MOST_PRINTED })
+    }
+
+    /// Number of steps of machines up to the step with this number. That includes those that are not listed.
+    #[doc(hidden)]
+    pub fn inputs_up_to(&self, number: usize) -> u64 {
+        let earlier = self.trace.numbers().take_while(|nth| *nth < number);
+        earlier.map(|nth| self.trace.entry(nth).input).max().unwrap_or_default()
     }
 
     /// The number of the step that violated a property: the last one if a liveness property did not hold in time.

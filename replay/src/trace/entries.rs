@@ -24,6 +24,8 @@ pub(crate) struct Trace {
     pub(crate) nodes: u32,
     /// Base latency of messages.
     pub(crate) latency: Duration,
+    /// True if the nodes run programs.
+    pub(crate) of_programs: bool,
     /// The entries that are kept. The number of the first is `forgotten`.
     entries: Vec<Entry>,
     /// Number of earlier entries, which are not kept.
@@ -106,6 +108,10 @@ pub(crate) struct Entry {
     /// The timer that fires, if faults can delay it.
     pub(crate) timer: Option<TimerName>,
     pub(crate) weight: Weight,
+    /// If it is a step of a machine: its number among these, from 1. Otherwise 0.
+    pub(crate) input: u64,
+    /// The lines that a state machine has printed, in the form of a program's description.
+    pub(crate) lines: Option<String>,
 }
 
 /// The client or node at which an event happens.
@@ -298,6 +304,8 @@ impl Entry {
             retries: None,
             interrupts: None,
             weight: Weight::Matters,
+            input: 0,
+            lines: None,
         }
     }
 
@@ -312,8 +320,11 @@ impl Entry {
         (before.state != after.state).then_some(&*after.state)
     }
 
-    /// The lines that a program has printed in this step. They are the description of its node.
+    /// The lines that were printed in this step. Those of a program are the description of its node.
     pub(crate) fn printed(&self) -> Option<&str> {
+        if self.lines.is_some() {
+            return self.lines.as_deref();
+        }
         let description = &self.after.as_ref()?.description;
         (description.starts_with("[log: ") && self.changes()).then_some(description)
     }
@@ -330,6 +341,7 @@ impl Trace {
         Trace {
             nodes: 0,
             latency,
+            of_programs: false,
             entries: Vec::new(),
             forgotten: 0,
             messages: Vec::new(),
@@ -366,7 +378,7 @@ impl Trace {
         self.forgotten + self.entries.partition_point(|entry| entry.time <= time)
     }
 
-    pub(super) fn get_mut(&mut self, number: usize) -> Option<&mut Entry> {
+    pub(crate) fn get_mut(&mut self, number: usize) -> Option<&mut Entry> {
         self.entries.get_mut(number.checked_sub(self.forgotten)?)
     }
 
@@ -402,6 +414,11 @@ impl Trace {
         }
         self.entries.push(entry);
         self.forgotten + self.entries.len() - 1
+    }
+
+    /// Removes the latest entry.
+    pub(super) fn pop(&mut self) -> Option<Entry> {
+        self.entries.pop()
     }
 
     fn forget(&mut self, count: usize) {

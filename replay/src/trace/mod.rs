@@ -4,6 +4,8 @@ mod clients;
 pub(crate) mod entries;
 mod faults;
 mod flights;
+pub(crate) mod printed;
+mod programs;
 pub(crate) mod recorder;
 pub(crate) mod steps;
 pub(crate) mod timers;

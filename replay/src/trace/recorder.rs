@@ -14,6 +14,7 @@ use super::entries::{
 };
 use super::faults;
 use super::flights::{Crash, Flights};
+use super::programs;
 use super::timers::{TimerName, Timers};
 use super::words::{as_it_is, briefly, effect_in_full, in_full, kinds, span, summary};
 use crate::text::plural::counted;
@@ -33,6 +34,10 @@ pub(crate) struct Recorder {
     /// The spans that have not ended, each with the position of its episode in the list of
     /// deviations. That a node is down has none.
     open: Vec<(Option<usize>, Span)>,
+    /// Number of steps of machines so far.
+    inputs: u64,
+    /// The latest step, if it is a wake of a program without an effect. It joins the trace only if it violates a property.
+    idle_wake: Option<(usize, Entry)>,
 }
 
 #[derive(Default)]
@@ -83,7 +88,10 @@ impl Recorder {
             }
         }
         let has_clients = scenario.clients().is_some();
-        Recorder::with_settings(&scenario.settings(), deviations, late, has_clients)
+        let mut recorder =
+            Recorder::with_settings(&scenario.settings(), deviations, late, has_clients);
+        recorder.trace.of_programs = scenario.program_info().is_some();
+        recorder
     }
 
     fn with_settings(
@@ -101,6 +109,8 @@ impl Recorder {
             flights: Flights::default(),
             conversations: has_clients.then(Conversations::default),
             open: Vec::new(),
+            inputs: 0,
+            idle_wake: None,
         }
     }
 
@@ -121,13 +131,20 @@ impl Recorder {
         }
         self.trace.spans.sort_by_key(|span| (span.from, span.state, span.actor));
         // Effects that wait for a flush may still set a timer.
-        let idle = self.nodes.iter().filter(|node| node.happened >= node.effects);
+        let has_timers = !self.trace.of_programs;
+        let idle = self.nodes.iter().filter(|node| has_timers && node.happened >= node.effects);
         self.trace.stopped = idle.flat_map(|node| node.timers.stopped()).collect();
         self.trace.last = self.nodes.into_iter().map(|node| node.snapshot).collect();
         let at_an_event = failure.is_some_and(|failure| {
             let property = failure.property.as_str();
             !bounds_events(property) && !self.late.contains(&property)
         });
+        if let Some((number, wake)) = self.idle_wake
+            && at_an_event
+            && number == self.trace.numbers().end
+        {
+            self.trace.push(wake);
+        }
         self.trace.ends(failure, at_an_event, end);
         self.trace
     }
@@ -152,14 +169,18 @@ impl Recorder {
             EntryKind::Start if cause.is_some() => Weight::Matters,
             _ => Weight::Quiet,
         };
-        let text = format!("node {node} [{state}] {text}");
+        let text = match self.trace.of_programs {
+            true => format!("node {node} {text}"),
+            false => format!("node {node} [{state}] {text}"),
+        };
         let [name, brief] = [name, brief].map(|text| format!("node {node} {text}"));
         let actor = Actor::Node(node.0);
         // The machine may panic in this step: then the node stays as it was.
         let after = before.clone();
         let entry = Entry::new(now, actor, kind, text);
         let entry = Entry { name, brief, before, after, cause, timer, weight, ..entry };
-        let number = self.trace.push(entry);
+        (self.inputs, self.idle_wake) = (self.inputs + 1, None);
+        let number = self.trace.push(Entry { input: self.inputs, ..entry });
         let node = self.node(node);
         (node.step, node.effects, node.happened, node.since) = (number, 0, 0, now);
         if kind == EntryKind::Start {
@@ -178,7 +199,10 @@ impl Recorder {
             return Given::new(EntryKind::Start, "starts".to_owned(), "starts".to_owned(), None);
         };
         self.flights.started(node, crash, now);
-        let text = format!("starts again with {}", counted(self.node(node).records, "record"));
+        let text = match self.trace.of_programs {
+            true => "starts again".to_owned(),
+            false => format!("starts again with {}", counted(self.node(node).records, "record")),
+        };
         let cause = Some(Cause { number, relation: Relation::Follows });
         Given::new(EntryKind::Start, "starts again".to_owned(), text, cause)
     }
@@ -200,7 +224,10 @@ impl Recorder {
     fn timer(&mut self, node: NodeId, timer: &Value<'_>, has_faults: bool) -> Given {
         let number = self.trace.numbers().end;
         let (set, name) = self.node(node).timers.fire(timer, number).unzip();
-        let text = format!("timer {}", in_full(timer));
+        let text = match self.trace.of_programs {
+            true => programs::WAKES.to_owned(),
+            false => format!("timer {}", in_full(timer)),
+        };
         let cause = set.map(|number| Cause { number, relation: Relation::Set });
         let timer = name.filter(|_| has_faults);
         Given { timer, ..Given::new(EntryKind::Timer, text.clone(), text, cause) }
@@ -236,7 +263,7 @@ impl Recorder {
         let after = snapshot(moment, node);
         let slot = self.node(node);
         (slot.snapshot, slot.effects) = (after.clone(), effects.len());
-        let step = slot.step;
+        let (step, is_program) = (slot.step, self.trace.of_programs);
         if let Some(entry) = self.trace.get_mut(step) {
             entry.after = after;
             entry.effects = effects.iter().map(effect_in_full).collect();
@@ -245,6 +272,14 @@ impl Recorder {
             if entry.becomes().is_some() || entry.printed().is_some() {
                 entry.weight = entry.weight.max(Weight::Matters);
             }
+            if is_program {
+                programs::describe_effects(entry, effects, (moment.file_calls)(node));
+            }
+        }
+        if is_program && let Some(wake) = self.trace.take_idle_wake(step) {
+            // The next wake follows from the same step as this one.
+            self.node(node).step = wake.cause.map_or(0, |cause| cause.number);
+            self.idle_wake = Some((step, wake));
         }
     }
 

@@ -123,6 +123,8 @@ pub(crate) struct Moment<'a> {
     pub(crate) state: &'a dyn Fn(NodeId) -> Option<&'static str>,
     /// State and description of a node's machine, if the node is up.
     pub(crate) describe: &'a dyn Fn(NodeId) -> Option<(&'static str, String)>,
+    /// The calls on files in the last step of a program, each with the number of effects before it.
+    pub(crate) file_calls: &'a dyn Fn(NodeId) -> Vec<(usize, String)>,
 }
 
 /// Gets every event of a run, in order.
@@ -167,11 +169,18 @@ impl<S: Scenario> Watch<S::Machine> for Observed<'_, S> {
                 let machine = cluster.get(node)?;
                 Some((machine.state(), scenario.describe(machine)))
             },
+            file_calls: &|node| match (scenario.program_info(), cluster.get(node)) {
+                (Some(info), Some(program)) => (info.file_calls)(program),
+                _ => Vec::new(),
+            },
         };
         let mut observe = |event: Event<'_, Untyped<'_>>| self.observer.event(&moment, event);
         match event {
             Event::Started { node } => observe(Event::Started { node }),
             Event::Input { node, input } => {
+                if let Some((info, program)) = scenario.program_info().zip(cluster.get(node)) {
+                    (info.note_file_calls)(program);
+                }
                 observe(Event::Input { node, input: &untyped_input(input) });
             }
             Event::Stepped { node, effects } => {

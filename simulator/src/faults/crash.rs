@@ -106,12 +106,13 @@ impl Fault for Crash {
     }
 
     fn words(&self) -> Words {
-        let Crash { nodes, at, after_effects, down, .. } = self;
+        let Crash { nodes, at, after_effects, down, lose } = self;
         let names: Vec<_> = nodes.iter().map(ToString::to_string).collect();
         let nodes = match &names[..] {
             [name] => format!("node {name} crashes"),
             names => format!("nodes {} crash", names.join(", ")),
         };
+        let cause = if *lose > 0 { " in a power failure" } else { "" };
         let when = match after_effects {
             None => format!("at {}", span_in_words(*at)),
             Some(effects) => {
@@ -119,7 +120,7 @@ impl Fault for Crash {
                 format!("after {effects} {noun} of a step from {} on", span_in_words(*at))
             }
         };
-        Words::Change(format!("{nodes} {when}, for {}", span_in_words(*down)))
+        Words::Change(format!("{nodes}{cause} {when}, for {}", span_in_words(*down)))
     }
 }
 

@@ -8,6 +8,7 @@ pub(crate) mod knob;
 pub(crate) mod machine_info;
 mod mix;
 pub(crate) mod plain;
+pub(crate) mod program_info;
 pub(crate) mod tolerance;
 mod workload;
 
@@ -253,6 +254,12 @@ pub trait Scenario: Sized + Sync {
     /// Campaigns, tests, logs and stories use it. A [`World`] that a program creates itself does
     /// not.
     fn isolation(&self) -> Option<&dyn Isolation> {
+        None
+    }
+
+    /// Access to its machines, if they run programs.
+    #[doc(hidden)]
+    fn program_info(&self) -> Option<crate::ProgramInfo<Self::Machine>> {
         None
     }
 

@@ -88,12 +88,33 @@ impl Space {
         Ok(message.trap)
     }
 
+    /// The real file that is mapped at an address, and the address that the file has for it.
+    pub(crate) fn code_at(&self, address: u64) -> Option<(&Path, Elf, u64)> {
+        let (path, base) = self.regions.at(address)?.file.as_ref()?;
+        let elf = Elf::parse(Content::open(path)?)?;
+        let address = elf.address_of(address.wrapping_sub(*base))?;
+        Some((path, elf, address))
+    }
+
+    /// The real files whose code is mapped, each with the distance of its relocation.
+    pub(crate) fn code_files(&self) -> Vec<(PathBuf, u64)> {
+        let code = self.regions.iter().filter(|region| region.protection & PROT_EXEC != 0);
+        let files = code.filter_map(|region| {
+            let (path, base) = region.file.as_ref()?;
+            let elf = Elf::parse(Content::open(path)?)?;
+            let code = elf.of_kind(libc::PT_LOAD).find(|it| it.flags & libc::PF_X != 0)?;
+            let distance = base.wrapping_add(code.offset).wrapping_sub(code.address);
+            Some((path.to_path_buf(), distance))
+        });
+        let mut files = Vec::from_iter(files);
+        files.dedup();
+        files
+    }
+
     /// Names the code at an address: its function, its file, and the address that `addr2line` takes.
     pub(crate) fn describe(&self, address: u64) -> String {
         let in_file = || {
-            let (path, base) = self.regions.at(address)?.file.as_ref()?;
-            let elf = Elf::parse(Content::open(path)?)?;
-            let address = elf.address_of(address.wrapping_sub(*base))?;
+            let (path, elf, address) = self.code_at(address)?;
             let place = format!("{} {address:#x}", path.file_name()?.display());
             Some(elf.symbol_at(address).map(|name| format!("{name} ({place})")).unwrap_or(place))
         };

@@ -25,6 +25,10 @@ impl Regions {
         (address < *end).then_some(region)
     }
 
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Region> {
+        self.0.values().map(|(_, region)| region)
+    }
+
     pub(crate) fn is_free(&self, range: &Range<u64>) -> bool {
         self.0.range(..range.end).next_back().is_none_or(|(_, (end, _))| *end <= range.start)
     }

@@ -64,6 +64,10 @@ impl RealProcess {
         RealProcess { id, end: None }
     }
 
+    pub(crate) fn id(&self) -> u32 {
+        self.id as u32
+    }
+
     /// Its status, if it has ended.
     pub(crate) fn end(&mut self) -> Option<ExitStatus> {
         self.reap(libc::WNOHANG);

@@ -137,7 +137,7 @@ fn negated(error: Errno) -> i64 {
     -i64::from(error.0)
 }
 
-pub(super) fn awaits_descriptors(name: Sysno) -> bool {
+fn awaits_descriptors(name: Sysno) -> bool {
     use Sysno::{epoll_pwait, epoll_pwait2, epoll_wait, poll, ppoll, pselect6, select};
     [epoll_wait, epoll_pwait, epoll_pwait2, poll, ppoll, select, pselect6].contains(&name)
 }

@@ -11,6 +11,7 @@ mod clocks;
 mod copies;
 mod descriptors;
 pub(crate) mod faults;
+mod file_calls;
 mod files;
 mod futexes;
 pub(crate) mod identity;
@@ -35,6 +36,7 @@ use std::time::Duration;
 use stormglass_machine::Time;
 pub use syscalls::Sysno;
 
+pub(crate) use self::file_calls::FileCall;
 pub use self::memory::{Map, Memory, Source, Value};
 use crate::descriptors::tables::Entry;
 use crate::process::threads::Progress;
@@ -164,6 +166,9 @@ impl Kernel {
                 done
             }
         };
+        if call.kernel.file_calls.is_some() {
+            call.note_file_call(name, &done);
+        }
         let outcome = call.conclude(name, done);
         if let Some(Progress { held: Some((_, object)), .. }) = self.threads[thread].progress {
             self.retain(object);

@@ -1,33 +1,78 @@
 //! Describes what the threads of a node wait for.
 
 use super::Sysno;
-use super::attempts::awaits_descriptors;
 use crate::descriptors::watches::POLLED;
+use crate::descriptors::{Object, ObjectId};
 use crate::process::threads::{CHILDREN, SIGNALS, VFORK};
 use crate::{Kernel, ThreadId, Wait};
+
+/// Most objects that are named for one wait.
+const MOST_NAMED: usize = 4;
+const COUNTER: &str = "an event of its own";
+
+/// Names an object for which threads can wait.
+fn describe(object: &Object) -> Option<String> {
+    Some(match object {
+        Object::Stream(stream) => stream.describe(),
+        Object::Listener(listener) => format!("a new connection on port {}", listener.local.port()),
+        Object::Datagrams(socket) => socket.describe(),
+        Object::Local(_) => "a Unix socket".to_owned(),
+        Object::Pipe(_) => "a pipe".to_owned(),
+        Object::Counter(_) => COUNTER.to_owned(),
+        Object::Timer => "a timer".to_owned(),
+        Object::Signals(_) => "a signal".to_owned(),
+        Object::Inotify(_) => "a change of files".to_owned(),
+        _ => return None,
+    })
+}
 
 impl Kernel {
     /// Describes each thread in one line, for messages about a program that is stuck.
     ///
-    /// An example: `thread 101 (worker) of process 100 waits for descriptor 4 in read`.
+    /// An example: `thread 101 (worker) of process 100 waits for the connection to node 1 port 80 in read`.
     pub fn describe_threads(&self) -> Vec<String> {
+        self.live_threads().into_iter().map(|id| self.describe_thread(id)).collect()
+    }
+
+    /// The threads of all processes, except those that have ended.
+    pub fn live_threads(&self) -> Vec<ThreadId> {
         let processes = self.processes.listed.iter().map(|id| &self.processes[*id]);
-        let threads =
-            processes.flat_map(|process| process.threads.iter().map(move |id| (process, *id)));
-        let lines = threads.map(|(process, id)| {
-            let thread = &self.threads[id];
-            let name = match String::from_utf8_lossy(&thread.name).trim_end_matches('\0') {
-                "" => String::new(),
-                name => format!(" ({})", name.escape_debug()),
-            };
-            let state = if process.stopped.is_some() {
-                "is stopped".to_owned()
-            } else {
-                self.describe_wait(id)
-            };
-            format!("thread {}{name} of process {} {state}", thread.tid, process.pid)
+        processes.flat_map(|process| process.threads.iter().copied()).collect()
+    }
+
+    /// One line of [`describe_threads`](Kernel::describe_threads).
+    pub fn describe_thread(&self, id: ThreadId) -> String {
+        let thread = &self.threads[id];
+        let process = &self.processes[thread.process];
+        let name = match String::from_utf8_lossy(&thread.name).trim_end_matches('\0') {
+            "" => String::new(),
+            name => format!(" ({})", name.escape_debug()),
+        };
+        let state = match process.stopped {
+            Some(_) => "is stopped".to_owned(),
+            None => self.describe_wait(id),
+        };
+        format!("thread {}{name} of process {} {state}", thread.tid, process.pid)
+    }
+
+    /// Names an object, or the members of an epoll set. [`POLLED`] stands for all that any thread polls.
+    fn describe_awaited(&self, on: ObjectId) -> String {
+        let awaited = self.descriptors.iter().filter(|(id, open)| match on {
+            _ if Wait::Object(on) == POLLED => open.is_polled,
+            _ => *id == on || open.watchers.iter().any(|(epoll, _)| *epoll == on),
         });
-        lines.collect()
+        let mut names = Vec::from_iter(awaited.filter_map(|(_, open)| describe(&open.object)));
+        names.sort();
+        names.dedup();
+        // Runtimes wake their own threads through these.
+        if names.iter().any(|name| name != COUNTER) {
+            names.retain(|name| name != COUNTER);
+        }
+        match names.len() {
+            0 => "its descriptors".to_owned(),
+            ..=MOST_NAMED => names.join(" or "),
+            all => format!("{} or {} more", names[..MOST_NAMED].join(" or "), all - MOST_NAMED),
+        }
     }
 
     fn describe_wait(&self, id: ThreadId) -> String {
@@ -40,22 +85,15 @@ impl Kernel {
             Wait::Sleep | SIGNALS => "waits for a signal".to_owned(),
             CHILDREN | VFORK => "waits for a child process".to_owned(),
             Wait::Futex(_) => "waits for a lock or a condition".to_owned(),
-            Wait::Object(_) if on == POLLED || call.is_none_or(awaits_descriptors) => {
-                "waits for its descriptors".to_owned()
-            }
-            Wait::Object(_) => match thread.call.1 as i32 {
-                // The numbers of functions differ between runs.
-                descriptor if crate::is_simulated(descriptor) => {
-                    "waits for a descriptor".to_owned()
-                }
-                descriptor => format!("waits for descriptor {descriptor}"),
-            },
+            Wait::Object(object) => format!("waits for {}", self.describe_awaited(object)),
             Wait::FileLock => "waits for a lock on a file".to_owned(),
             Wait::Disk(_) => "waits for the disk".to_owned(),
             Wait::Thread(other) => format!("waits for the end of thread {}", self.tid(other)),
         };
         text.extend(call.map(|call| format!(" in {}", call.name())));
-        text.extend(until.map(|until| format!(" until {until}")));
+        text.extend(
+            until.map(|until| format!(", for at most {:?} more", until.since(self.time()))),
+        );
         text
     }
 }

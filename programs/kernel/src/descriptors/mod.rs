@@ -37,9 +37,9 @@ pub(crate) struct Open {
     /// Number of descriptors that refer to it.
     references: u32,
     /// The epoll objects that watch it, each with the descriptor by which they know it.
-    watchers: Vec<(ObjectId, i32)>,
+    pub(crate) watchers: Vec<(ObjectId, i32)>,
     /// A thread in `poll` or `select` waits for it.
-    is_polled: bool,
+    pub(crate) is_polled: bool,
 }
 
 pub(crate) enum Object {

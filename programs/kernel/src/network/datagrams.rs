@@ -55,6 +55,12 @@ pub(crate) struct Sending {
 }
 
 impl Datagrams {
+    /// Names the data that the socket receives.
+    pub(crate) fn describe(&self) -> String {
+        let port = self.bound.map(|bound| format!(" on port {}", bound.port()));
+        format!("a datagram{}", port.unwrap_or_default())
+    }
+
     /// Reads a datagram, and drops the bytes that do not fit. Returns its whole length.
     pub(crate) fn read(&mut self, into: &mut [u8], peek: bool) -> Result<(usize, Envelope)> {
         self.error.take().map_or(Ok(()), Err)?;

@@ -3,6 +3,7 @@ use std::fmt;
 use stormglass_machine::Kind;
 
 use crate::network::kinds::{StreamFaults, faults_of};
+use crate::network::protocols::readable;
 use crate::network::wire::{self, Content, Notice};
 
 /// A packet on the network between two nodes, whose addresses it lacks.
@@ -130,6 +131,8 @@ impl fmt::Debug for Packet {
             Segment::Read { bytes, .. } => return write!(formatter, "has read {bytes} bytes"),
             _ => return formatter.write_str(self.kind),
         };
+        let text = readable(bytes).filter(|text| !text.is_empty());
+        let bytes = text.as_deref().map_or(bytes, str::as_bytes);
         let printed = bytes[..bytes.len().min(PRINTED)].escape_ascii();
         write!(formatter, "{} \"{printed}\"", self.kind)?;
         match bytes.len().saturating_sub(PRINTED) {

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 
 use stormglass_machine::Time;
 
-use super::address::Route;
+use super::address::{Route, node_of};
 use super::kinds::{Names, names_of};
 use super::options::TCP_BUFFER;
 use super::protocols::Dialogue;
@@ -126,6 +126,28 @@ impl Stream {
         (self.route, self.connection, self.phase, self.names) = (Some(route), number, phase, names);
         self.is_service = phase == Phase::Accepting;
         self.is_reported = self.is_service;
+    }
+
+    /// Names the connection by its other side and the port of its service.
+    pub(crate) fn describe(&self) -> String {
+        let Some(Route { remote, local }) = self.route else {
+            return "a socket without a connection".to_owned();
+        };
+        let peer = match node_of(remote.ip()) {
+            Some(node) => format!("node {node}"),
+            None => remote.ip().to_string(),
+        };
+        let state = match self.phase {
+            Phase::Connecting => " (not accepted yet)",
+            Phase::Broken => " (broken)",
+            _ if self.is_forgotten => " (forgotten by the network)",
+            _ if self.input.is_ended => " (closed by the other side)",
+            _ => "",
+        };
+        match self.is_service {
+            true => format!("the connection from {peer} on port {}{state}", local.port()),
+            false => format!("the connection to {peer} port {}{state}", remote.port()),
+        }
     }
 
     pub(super) fn route(&self) -> Route {

@@ -67,6 +67,9 @@ impl Recorder {
         let now = moment.now;
         let slot = &self.nodes[node.index()];
         let mut text = format!("node {node} CRASHES");
+        if !(moment.has_power)(node) {
+            text.push_str(" in a power failure");
+        }
         let relation = Relation::Follows;
         let mut cause = slot.disk_fault.map(|number| Cause { number, relation });
         let interrupts = (slot.happened < slot.effects).then_some((slot.step, slot.happened));
@@ -76,7 +79,8 @@ impl Recorder {
             cause = cause.or(Some(Cause { number: slot.step, relation }));
         }
         if lost > 0 {
-            text.push_str(&format!(", losing {}", counted(lost, "unflushed record")));
+            let noun = if self.trace.of_programs { "unsynced change" } else { "unflushed record" };
+            text.push_str(&format!(", losing {}", counted(lost, noun)));
         }
         let actor = Actor::Node(node.0);
         let name = format!("node {node} crashes");

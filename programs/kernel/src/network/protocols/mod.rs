@@ -5,12 +5,14 @@ mod http2;
 mod name;
 mod nats;
 mod postgres;
+mod readable;
 mod redis;
 
 use std::collections::BTreeMap;
 
 use self::http2::Http2;
 use self::name::Name;
+pub(super) use self::readable::readable;
 use crate::Kernel;
 use crate::descriptors::ObjectId;
 

@@ -1,0 +1,87 @@
+//! Looks into the threads of executables, for summaries and debuggers.
+
+use std::path::PathBuf;
+
+use gimli::{
+    BaseAddresses, CfaRule, EhFrame, LittleEndian, RegisterRule, UnwindContext, UnwindSection,
+};
+use stormglass_kernel::calls::Memory;
+
+use crate::Processes;
+use crate::code::elf::Elf;
+use crate::memory::Space;
+use crate::registers::{RIP, Registers};
+
+/// Gets the id of a real process, the address of its next instruction, and its files with their relocations.
+pub(crate) type Pause = Box<dyn FnOnce(u32, u64, Vec<(PathBuf, u64)>)>;
+
+/// Most frames that are unwound.
+const MOST_FRAMES: usize = 24;
+
+/// The indices of [`Registers::general`] in the order of DWARF.
+const DWARF: [usize; 17] = [13, 12, 14, 11, 9, 8, 10, 15, 0, 1, 2, 3, 4, 5, 6, 7, RIP];
+const STACK_POINTER: usize = 7;
+const RETURN_ADDRESS: usize = 16;
+
+type Frame = [u64; DWARF.len()];
+
+impl Processes {
+    /// Describes each thread, with the functions on its stack from the innermost one on. A stack ends at code without
+    /// tables for unwinding, such as that of Go or of a compiler at run time.
+    pub fn stacks(&self) -> Vec<(String, Vec<String>)> {
+        let threads = self.threads.values().map(|thread| {
+            let stack = stack(&mut thread.space.borrow_mut(), &thread.registers);
+            (self.kernel.describe_thread(thread.id), stack)
+        });
+        threads.collect()
+    }
+
+    /// Calls a function before the next instruction of any thread. It gets the id of the real process, the address of
+    /// the instruction, and the files with code, each with the distance of its relocation.
+    #[doc(hidden)]
+    pub fn before_it_runs(&mut self, pause: impl FnOnce(u32, u64, Vec<(PathBuf, u64)>) + 'static) {
+        self.pause = Some(Box::new(pause));
+    }
+}
+
+fn stack(space: &mut Space, registers: &Registers) -> Vec<String> {
+    let (mut names, mut next) = (Vec::new(), Some(DWARF.map(|index| registers.general[index])));
+    // Each address follows a call or a system call, which may be the end of its function.
+    while let Some(frame) = next.filter(|_| names.len() < MOST_FRAMES)
+        && let Some((path, elf, address)) = space.code_at(frame[RETURN_ADDRESS].wrapping_sub(1))
+    {
+        names.push(match elf.symbol_at(address) {
+            Some(name) => format!("{:#}", rustc_demangle::demangle(&name)),
+            None => format!("{} {address:#x}", path.file_name().unwrap_or_default().display()),
+        });
+        next = caller(space, &elf, address, &frame);
+    }
+    names
+}
+
+/// The registers of the function that has called the one at this address of a file.
+fn caller(space: &mut Space, elf: &Elf, address: u64, frame: &Frame) -> Option<Frame> {
+    let section = elf.section(b".eh_frame")?;
+    let (bytes, mut context) = (elf.read(&section)?, UnwindContext::new());
+    let (tables, bases) = (
+        EhFrame::new(&bytes, LittleEndian),
+        BaseAddresses::default().set_eh_frame(section.address),
+    );
+    let row =
+        tables.unwind_info_for_address(&bases, &mut context, address, EhFrame::cie_from_offset);
+    let row = row.ok()?;
+    let CfaRule::RegisterAndOffset { register, offset } = *row.cfa() else { return None };
+    let (base, mut caller) =
+        (frame.get(usize::from(register.0))?.wrapping_add_signed(offset), *frame);
+    (caller[STACK_POINTER], caller[RETURN_ADDRESS]) = (base, 0);
+    for (register, rule) in row.registers() {
+        if let (Some(value), RegisterRule::Offset(offset)) =
+            (caller.get_mut(usize::from(register.0)), rule)
+        {
+            let mut word = [0; 8];
+            space.read(base.wrapping_add_signed(*offset), &mut word).ok()?;
+            *value = u64::from_le_bytes(word);
+        }
+    }
+    Some(caller)
+}

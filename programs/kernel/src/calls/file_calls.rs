@@ -1,0 +1,139 @@
+//! Describes the calls on a node's own files, for stories. A search notes none.
+
+use super::{Call, Done, Stop, Sysno};
+use crate::descriptors::Object;
+use crate::files::Handle;
+use crate::{Errno, Kernel};
+
+/// Longest data that is shown in place of its size.
+const SHOWN: usize = 40;
+
+/// A call, or several long reads or writes of one file in a row.
+pub(crate) struct FileCall {
+    /// Number of the step's actions before it.
+    position: usize,
+    verb: &'static str,
+    subject: String,
+    amount: Option<Amount>,
+    error: Option<Errno>,
+}
+
+enum Amount {
+    Data(Vec<u8>),
+    Bytes(i64),
+}
+
+impl FileCall {
+    fn describe(&self) -> String {
+        let FileCall { verb, subject, amount, error, .. } = self;
+        let to = if *verb == "writes" { "to" } else { "from" };
+        match (error, amount) {
+            (Some(error), _) => format!("{verb} {subject}, which fails with {error:?}"),
+            (None, None) => format!("{verb} {subject}"),
+            (None, Some(Amount::Data(data))) => {
+                format!("{verb} \"{}\" {to} {subject}", data.escape_ascii())
+            }
+            (None, Some(Amount::Bytes(bytes))) => format!("{verb} {bytes} bytes {to} {subject}"),
+        }
+    }
+}
+
+impl Kernel {
+    /// Notes the calls on files from now on.
+    #[doc(hidden)]
+    pub fn note_file_calls(&mut self) {
+        self.file_calls.get_or_insert_default();
+    }
+
+    /// Takes the calls on files in words, each with the number of actions before it.
+    #[doc(hidden)]
+    pub fn take_file_calls(&mut self) -> Vec<(usize, String)> {
+        let calls = self.file_calls.iter_mut().flat_map(std::mem::take);
+        calls.map(|call| (call.position, call.describe())).collect()
+    }
+}
+
+impl Call<'_> {
+    /// Notes a call that has succeeded, or that the disk has failed.
+    #[cold]
+    pub(super) fn note_file_call(&mut self, name: Sysno, done: &Done<i64>) {
+        let (value, error) = match done {
+            Ok(value) => (*value, None),
+            Err(Stop::Error(error @ (Errno::ENOSPC | Errno::EIO))) => (0, Some(*error)),
+            Err(_) => return,
+        };
+        let Some((verb, subject)) = self.describe_file_call(name, value) else { return };
+        let amount = matches!(verb, "reads" | "writes").then(|| self.amount(name, value));
+        let position = self.kernel.actions.len();
+        let calls = self.kernel.file_calls.get_or_insert_default();
+        let last = calls
+            .last_mut()
+            .filter(|last| (last.verb, &last.subject, last.error) == (verb, &subject, error));
+        match last.map(|last| &mut last.amount) {
+            // The read that finds the end of the file tells nothing new.
+            Some(Some(_)) if value == 0 => {}
+            Some(Some(Amount::Bytes(bytes))) => *bytes += value,
+            _ => calls.push(FileCall { position, verb, subject, amount, error }),
+        }
+    }
+
+    /// The data of a read or write of so many bytes, if it is short and in one piece.
+    fn amount(&mut self, name: Sysno, bytes: i64) -> Amount {
+        let mut data = vec![0; (bytes as usize).min(SHOWN + 1)];
+        let is_plain =
+            matches!(name, Sysno::read | Sysno::write | Sysno::pread64 | Sysno::pwrite64);
+        match is_plain
+            && data.len() <= SHOWN
+            && self.memory.read(self.arguments[1], &mut data).is_ok()
+        {
+            true => Amount::Data(data),
+            false => Amount::Bytes(bytes),
+        }
+    }
+
+    fn describe_file_call(&mut self, name: Sysno, value: i64) -> Option<(&'static str, String)> {
+        use Sysno::*;
+        let [a, b, c, d, e, _] = self.arguments;
+        Some(match name {
+            read | readv | pread64 | preadv | preadv2 => ("reads", self.own_file(a)?),
+            write | writev | pwritev2 => ("writes", self.own_file(a)?),
+            pwrite64 | pwritev => ("writes", format!("{} at {d}", self.own_file(a)?)),
+            sync_file_range => ("calls sync_file_range on", self.own_file(a)?),
+            fallocate => ("allocates space for", self.own_file(a)?),
+            fsync | fdatasync => ("syncs", self.own_file(a)?),
+            sync | syncfs => ("syncs", "all files".to_owned()),
+            mmap if d as i32 & libc::MAP_SHARED != 0 => ("maps", self.own_file(e)?),
+            msync => ("syncs", "a mapped file".to_owned()),
+            ftruncate => ("resizes", format!("{} to {b} bytes", self.own_file(a)?)),
+            open | openat | creat if value > 0 => {
+                let flags = if name == open { b } else { c } as i32;
+                let empties = name == creat || flags & libc::O_TRUNC != 0;
+                ("creates or empties", self.own_file(value as u64).filter(|_| empties)?)
+            }
+            mkdir => ("creates the folder", self.passed(a)?),
+            mkdirat => ("creates the folder", self.passed(b)?),
+            unlink | rmdir => ("removes", self.passed(a)?),
+            unlinkat => ("removes", self.passed(b)?),
+            rename => ("renames", format!("{} to {}", self.passed(a)?, self.passed(b)?)),
+            renameat | renameat2 => {
+                ("renames", format!("{} to {}", self.passed(b)?, self.passed(d)?))
+            }
+            _ => return None,
+        })
+    }
+
+    /// The path of a descriptor, unless it is a real or generated file, or no file.
+    fn own_file(&self, descriptor: u64) -> Option<String> {
+        let Ok(Object::File(file)) = self.kernel.descriptors.object(descriptor as i32) else {
+            return None;
+        };
+        let handle =
+            self.kernel.files.handle(*file).ok().filter(|it| matches!(it, Handle::Own(_)))?;
+        let path = self.kernel.files.path_of(handle).unwrap_or_else(|_| b"a removed file".to_vec());
+        Some(String::from_utf8_lossy(&path).into_owned())
+    }
+
+    fn passed(&mut self, address: u64) -> Option<String> {
+        Some(String::from_utf8_lossy(&self.memory.path(address).ok()?).into_owned())
+    }
+}

@@ -1,0 +1,92 @@
+//! Shows programs to stories and debuggers. A search uses none of this.
+
+use std::cell::Cell;
+
+use stormglass_simulator::{AtBreakpoint, Breakpoint, ProgramInfo};
+
+use crate::Program;
+use crate::running::Running;
+
+/// Most functions that are listed of a stack.
+const MOST_FRAMES: usize = 6;
+
+/// The wishes of an observer of a node, and their results.
+#[derive(Default)]
+pub(crate) struct Inspection {
+    notes_file_calls: Cell<bool>,
+    /// Those that the observer has not taken.
+    file_calls: Cell<Vec<(usize, String)>>,
+    pause: Cell<Option<AtBreakpoint>>,
+}
+
+impl Inspection {
+    /// Passes the wishes on, before threads run.
+    pub(crate) fn prepare(&mut self, running: &mut Running) {
+        if self.notes_file_calls.get() {
+            running.kernel().note_file_calls();
+        }
+        match running {
+            Running::Function(process) if let Some(pause) = self.pause.take() => {
+                let (id, files) = (std::process::id(), Vec::new());
+                process.before_it_runs(move |address| {
+                    pause(Breakpoint { process: id, address, files })
+                });
+            }
+            Running::Executable(processes) if let Some(pause) = self.pause.take() => processes
+                .before_it_runs(|process, address, files| {
+                    pause(Breakpoint { process, address, files })
+                }),
+            _ => {}
+        }
+    }
+
+    /// Takes the results, after threads have run.
+    pub(crate) fn collect(&mut self, running: &mut Running) {
+        if self.notes_file_calls.get() {
+            self.file_calls.get_mut().extend(running.kernel().take_file_calls());
+        }
+    }
+}
+
+pub(crate) fn program_info<Q: 'static, A: 'static>() -> ProgramInfo<Program<Q, A>> {
+    ProgramInfo {
+        note_file_calls: |program| program.inspection.notes_file_calls.set(true),
+        file_calls: |program| program.inspection.file_calls.take(),
+        threads: |program| {
+            program.running.as_ref().filter(|_| program.is_alive()).map(threads).unwrap_or_default()
+        },
+        before_it_runs: |program, pause| program.inspection.pause.set(Some(pause)),
+    }
+}
+
+/// Describes each thread with its stack. Threads with equal stacks are counted.
+fn threads(running: &Running) -> Vec<String> {
+    let stacks = match running {
+        Running::Function(process) => process.stacks(),
+        Running::Executable(processes) => processes.stacks(),
+        Running::Waiting(..) => Vec::new(),
+    };
+    let mut different: Vec<(String, Vec<String>, usize)> = Vec::new();
+    for (wait, stack) in stacks {
+        match different.iter_mut().find(|(_, known, _)| !stack.is_empty() && *known == stack) {
+            Some((_, _, others)) => *others += 1,
+            None => different.push((wait, stack, 0)),
+        }
+    }
+    let describe = |(mut text, stack, others): (String, Vec<String>, usize)| {
+        text.extend((others > 0).then(|| format!(" (and {others} more with this stack)")));
+        let frames = telling(&stack);
+        text.extend((!frames.is_empty()).then(|| format!(": {}", frames.join(" ← "))));
+        text
+    };
+    different.into_iter().map(describe).collect()
+}
+
+/// The innermost functions of a stack. Of each run of tokio's functions, only the outermost one tells something.
+fn telling(stack: &[String]) -> Vec<&str> {
+    let is_runtime = |frame: &String| {
+        ["tokio::", "mio::"].iter().any(|name| frame.trim_start_matches('<').starts_with(name))
+    };
+    let runs = stack.chunk_by(|inner, outer| is_runtime(inner) && is_runtime(outer));
+    runs.filter_map(|run| run.last()).map(String::as_str).take(MOST_FRAMES).collect()
+}

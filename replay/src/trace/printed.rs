@@ -1,0 +1,64 @@
+//! The lines that state machines print. Only another process can read them, so they join a trace after its run.
+
+use std::collections::BTreeMap;
+
+use super::entries::{Actor, Trace, Weight};
+use super::words::{as_it_is, clock};
+use crate::text::escape::shown_line;
+use crate::text::plural::counted;
+
+/// The lines of a run, by the number of their step among those of machines.
+#[derive(Clone, Debug, Default)]
+pub struct Printed(BTreeMap<u64, Vec<String>>);
+
+impl Printed {
+    pub(crate) fn add(&mut self, input: u64, line: &str) {
+        self.0.entry(input).or_default().push(as_it_is(without_colours(line).trim_end()));
+    }
+
+    /// True if no line was printed.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+/// Removes the control sequences of terminals, each of which ends with a letter.
+fn without_colours(line: &str) -> String {
+    let mut parts = line.split("\x1b[");
+    let first = parts.next();
+    let rest = parts.filter_map(|part| part.split_once(|end: char| end.is_ascii_alphabetic()));
+    first.into_iter().chain(rest.map(|(_, text)| text)).collect()
+}
+
+impl Trace {
+    /// Adds the lines to their steps.
+    pub(crate) fn add_printed(&mut self, printed: &Printed) {
+        for number in self.numbers() {
+            if let Some(entry) = self.get_mut(number)
+                && let Some(lines) = printed.0.get(&entry.input)
+            {
+                entry.lines = Some(format!("[log: {}]", lines.join("] [log: ")));
+                entry.weight = entry.weight.max(Weight::Matters);
+            }
+        }
+    }
+
+    /// A section with the last lines, each with its time, step and node. Empty if there are none.
+    pub(crate) fn list_printed(&self, printed: &Printed, most: usize) -> Vec<String> {
+        let digits = self.numbers().end.to_string().len().max(2);
+        let mut all = Vec::new();
+        for number in self.numbers() {
+            let entry = self.entry(number);
+            if let (Actor::Node(node), Some(lines)) = (entry.actor, printed.0.get(&entry.input)) {
+                let head = format!("{}  {:>digits$}  node {node}", clock(entry.time), number + 1);
+                all.extend(lines.iter().map(|line| shown_line(&format!("{head}  {line}"))));
+            }
+        }
+        let head = match all.drain(..all.len().saturating_sub(most)).count() {
+            _ if all.is_empty() => return all,
+            0 => "  printed:".to_owned(),
+            earlier => format!("  printed, after {}:", counted(earlier, "earlier line")),
+        };
+        [String::new(), head].into_iter().chain(all).collect()
+    }
+}
