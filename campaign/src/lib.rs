@@ -111,4 +111,5 @@ pub use {
     report::junit,
     tested::Tested,
     words::{counted, quoted, title},
+    worker::debug_log,
 };

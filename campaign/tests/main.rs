@@ -4,6 +4,7 @@ mod campaign;
 mod checks;
 mod clients;
 mod compare;
+mod debugging;
 mod determinism;
 mod disks;
 mod environment;

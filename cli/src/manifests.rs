@@ -45,6 +45,7 @@ impl Manifests {
             Command::Replay(it) => of_log(&it.log, &it.manifest),
             Command::Explain(it) => of_log(&it.log, &it.manifest),
             Command::Walk(it) => of_log(&it.log, &it.manifest),
+            Command::Debug(it) => of_log(&it.log, &it.manifest),
             Command::Shrink(it) => of_log(&it.log, &it.manifest),
             Command::Convert(it) => of_log(&it.from, &it.manifest),
             // The log has its story, so reading it runs no command.

@@ -16,7 +16,9 @@ pub(crate) fn advice(session: &Session, log: &RawLog) -> String {
     let name = format!("{:?}", log.head().scenario);
     let here = std::env::current_dir().unwrap_or_default();
     let path = here.join(log.path());
-    let replay = format!("STORMGLASS_LOG={} cargo test", quoted(&path));
+    let is_debug = session.line.first().is_some_and(|command| command == "debug");
+    let variable = if is_debug { "STORMGLASS_DEBUG" } else { "STORMGLASS_LOG" };
+    let replay = format!("{variable}={} cargo test", quoted(&path));
     let this = std::env::current_exe().unwrap_or_default();
     for project in path.ancestors().chain(here.ancestors()) {
         let manifest = project.join("Cargo.toml");

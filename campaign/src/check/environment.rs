@@ -19,7 +19,7 @@ pub(super) enum Chosen {
 
 /// The choice of the user, if there is one.
 pub(super) fn chosen() -> Result<Option<Chosen>, String> {
-    if let Some(path) = variable("STORMGLASS_LOG") {
+    if let Some(path) = variable("STORMGLASS_DEBUG").or_else(|| variable("STORMGLASS_LOG")) {
         return Ok(Some(Chosen::Log(find(Path::new(&path)))));
     }
     let text = |name| variable(name).map(|value| value.to_string_lossy().into_owned());
@@ -34,6 +34,20 @@ pub(super) fn chosen() -> Result<Option<Chosen>, String> {
     seeds
         .map(|seeds| seeds.map(Chosen::Seeds))
         .map_err(|error| format!("STORMGLASS_SEEDS: {error}"))
+}
+
+/// True if the user wants the log in a debugger.
+pub(super) fn wants_debugger() -> bool {
+    variable("STORMGLASS_DEBUG").is_some()
+}
+
+/// The step at which that debugger stops, if the user has named one.
+pub(super) fn step() -> Result<Option<usize>, String> {
+    let parse = |text: OsString| {
+        let step = text.to_str().and_then(|text| text.parse().ok());
+        step.ok_or_else(|| format!("STORMGLASS_STEP={text:?} is no step; write a number like 7"))
+    };
+    variable("STORMGLASS_STEP").map(parse).transpose()
 }
 
 /// The user's limit of the time after the first failure, if there is one.

@@ -10,7 +10,10 @@ use super::environment;
 use crate::report::{Found, Report};
 use crate::search::OUT_OF_TIME;
 use crate::words::{counted, quoted};
-use crate::worker::read_repeatable;
+use crate::worker::{is_worker, printed_in, read_repeatable};
+
+/// Number of the last printed lines of a new failure that its message lists.
+const MOST_PRINTED: usize = 40;
 
 impl Check<'_> {
     /// The message for a failure that a search of so many seeds has found.
@@ -65,19 +68,21 @@ impl Check<'_> {
         let again = format!("    STORMGLASS_SEED={} cargo test {}\n", found.seed, self.test);
         match &found.log {
             None => format!("Again:\n{again}"),
-            Some(log) => format!(
-                "Again, on this computer, with its story:\n{}Again, on any other:\n{again}{}",
-                self.replays(log),
-                self.uses(found, log),
-            ),
+            Some(log) => {
+                let (printed, page) = self.page_and_lines(log, found.summary.as_ref());
+                format!(
+                    "{printed}Again, on this computer, with its story:\n{}Again, on any other:\n{again}{}",
+                    self.replays(log),
+                    self.uses(found, log, &page),
+                )
+            }
         }
     }
 
     /// The lines with the page of a new log, and with the commands that commit it and shrink it further.
-    pub(super) fn uses(&self, found: &Found, log: &Path) -> String {
+    pub(super) fn uses(&self, found: &Found, log: &Path, page: &str) -> String {
         format!(
-            "{}To replay it in every `cargo test`, commit the log:\n    {}\n{}",
-            self.page(log, found.summary.as_ref()),
+            "{page}To replay it in every `cargo test`, commit the log:\n    {}\n{}",
             copies(log, &environment::committed()),
             self.shrinks(found, log).unwrap_or_default(),
         )
@@ -109,25 +114,55 @@ impl Check<'_> {
         format!("    STORMGLASS_LOG={} cargo test {}\n", quoted(log), self.test)
     }
 
-    /// Draws a log on a page, and returns a line with its path.
-    pub(super) fn page(&self, log: &Path, summary: Option<&Summary>) -> String {
-        match self.write_page(log, summary) {
-            Ok(page) => format!("In a browser:\n    {}\n", page.display()),
-            // Its run cannot be repeated in this process.
-            Err(LogError::NeverReturns { .. }) => String::new(),
-            Err(error) => format!("There is no page for a browser: {error}\n"),
+    /// The lines that start a debugger on a log.
+    pub(super) fn debugs(&self, log: &Path) -> String {
+        match cfg!(target_os = "linux") && self.launch.is_some() {
+            true => {
+                format!("In gdb:\n    STORMGLASS_DEBUG={} cargo test {}\n", quoted(log), self.test)
+            }
+            false => String::new(),
         }
     }
 
-    /// Writes the page to the folder of new logs, since committed ones are in the user's repository.
-    fn write_page(&self, log: &Path, summary: Option<&Summary>) -> Result<PathBuf, LogError> {
-        let world = &*self.scenario.scenario().world(false);
+    /// Draws a log on a page. Returns the lines with its path, and those that start a debugger.
+    pub(super) fn page(&self, log: &Path, summary: Option<&Summary>) -> String {
+        self.page_and_lines(log, summary).1
+    }
+
+    /// The same, after a section with the lines that state machines print in the run.
+    fn page_and_lines(&self, log: &Path, summary: Option<&Summary>) -> (String, String) {
+        let (mut printed, page) = match self.write_page(log, summary) {
+            Ok((printed, page)) => (printed, format!("In a browser:\n    {}\n", page.display())),
+            // Its run cannot be repeated in this process.
+            Err(LogError::NeverReturns { .. }) => Default::default(),
+            Err(error) => (Vec::new(), format!("There is no page for a browser: {error}\n")),
+        };
+        if !printed.is_empty() && !is_worker() {
+            printed.push(
+                "The test has also printed the lines of other runs. Its next run leaves them out."
+                    .to_owned(),
+            );
+        }
+        printed.extend((!printed.is_empty()).then(|| "\n".to_owned()));
+        (printed.join("\n"), page + &self.debugs(log))
+    }
+
+    /// Writes the page to the folder of new logs, since committed ones are in the user's repository. Returns the
+    /// printed lines and its path.
+    fn write_page(
+        &self,
+        log: &Path,
+        summary: Option<&Summary>,
+    ) -> Result<(Vec<String>, PathBuf), LogError> {
+        let (world, launch) = (&*self.scenario.scenario().world(false), self.launch.as_ref());
         let raw = RawLog::open(log)?;
-        let read = read_repeatable(self.scenario, world, &raw, self.launch.as_ref())?;
-        let page = Picture::of_log(world, &read).with_summary(summary.cloned());
-        let page = page.with_passing_run(world, &read).html();
+        let read = read_repeatable(self.scenario, world, &raw, launch)?;
+        let picture = Picture::of_log(world, &read).with_summary(summary.cloned());
+        let picture = picture.with_printed(|run| printed_in(self.scenario, world, run, launch));
+        let printed = picture.printed_lines(MOST_PRINTED);
+        let page = picture.with_passing_run(world, &read).html();
         let path = self.out.join(log.file_name().unwrap_or_default()).with_extension("html");
-        Ok(without_copy(&path, write_new(&path, page.as_bytes())?))
+        Ok((printed, without_copy(&path, write_new(&path, page.as_bytes())?)))
     }
 }
 

@@ -21,6 +21,7 @@ mod context;
 mod environment;
 mod folder;
 mod message;
+mod printing;
 mod replay;
 mod running;
 mod second_run;
@@ -44,7 +45,7 @@ use second_run::SecondRun;
 ///
 /// Variables change what is run: `STORMGLASS_SEEDS=0..100000` runs these seeds, `STORMGLASS_SEED=7` this one
 /// and no committed log, and `STORMGLASS_LOG=FILE` replays a log; with `STORMGLASS_SHRINK_FOR`, it shrinks
-/// the log further. New logs are written to the folder `STORMGLASS_OUT`, by default `stormglass` in Cargo's
+/// the log further. `STORMGLASS_DEBUG=FILE` starts gdb on a log. New logs are written to the folder `STORMGLASS_OUT`, by default `stormglass` in Cargo's
 /// target folder, or `stormglass-logs` if Cargo has not built the program.
 ///
 /// Other processes run the first seeds a second time, and shrink failures. Such a process runs the test up
@@ -53,6 +54,9 @@ use second_run::SecondRun;
 /// than `STORMGLASS_STEP_LIMIT` (5 s, or [that of the scenario](Scenario::step_limit)) ends
 /// the process, after a report with its seed, node and input.
 /// Under a debugger there is no such limit.
+///
+/// A failure lists the lines that machines print in its run, each with its node and time. If such a test is run
+/// again, it prints no others.
 ///
 /// If the seeds miss a `sometimes` property or an expected counter, the following ones are run as well, until it
 /// is seen or [chance no longer explains that](Report::missed).
@@ -79,10 +83,17 @@ fn check_seeds(scenario: Tested<'_>, seeds: Range<u64>) {
         return serve_check(scenario, &task, nth, run_check);
     }
     // A debugger that follows the first child then comes to the run.
-    let is_debugged =
-        matches!(environment::chosen(), Ok(Some(Chosen::Log(_)))) && debugger::is_attached();
-    let isolation = scenario.isolation().filter(|_| !is_debugged);
-    let elsewhere = isolation.and_then(|_| run_elsewhere(scenario, &seeds, nth));
+    let is_replay = matches!(environment::chosen(), Ok(Some(Chosen::Log(_))));
+    let elsewhere = if is_replay && (environment::wants_debugger() || debugger::is_attached()) {
+        None
+    } else if scenario.isolation().is_some() {
+        run_elsewhere(scenario, &seeds, nth, Shown::Errors)
+    } else if printing::prints(scenario, &this_test(), Launch::of_test(nth).as_ref()) {
+        run_elsewhere(scenario, &seeds, nth, Shown::Nothing)
+            .filter(|ended| is_replay || ended.is_err())
+    } else {
+        None
+    };
     match elsewhere.unwrap_or_else(|| run_check(scenario, seeds, nth)) {
         Ok(summary) => println!("\n{}", shown_lines(summary.trim_end())),
         Err(message) => panic!("{}", shown_lines(&message)),
@@ -95,9 +106,10 @@ fn run_elsewhere(
     scenario: Tested<'_>,
     seeds: &Range<u64>,
     nth: u64,
+    shown: Shown,
 ) -> Option<Result<String, String>> {
     let (launch, limit) = (Launch::of_test(nth)?, step_limit_of(scenario).ok()?);
-    let mut worker = Worker::start(&launch, &Task::of(scenario, false), limit, Shown::Errors)?;
+    let mut worker = Worker::start(&launch, &Task::of(scenario, false), limit, shown)?;
     worker.order(&Order::Check { seeds: seeds.clone(), nth });
     loop {
         match worker.poll() {
@@ -232,6 +244,7 @@ impl Check<'_> {
     fn judge(&self, report: &Report, wanted: u64) -> Result<(), String> {
         let (scenario, seeds) = (&report.scenario, report.seeds_run);
         if let Some(found) = report.failures.first() {
+            printing::note_failure(self.scenario, &self.test, found);
             return Err(self.failure(report, found, wanted));
         }
         let never: Vec<_> = report.missed().collect();

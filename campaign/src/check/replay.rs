@@ -13,7 +13,7 @@ use crate::debugger;
 use crate::progress::note;
 use crate::shrink::FailingRun;
 use crate::words::quoted;
-use crate::worker::{Replayed, replay_log, stack_of};
+use crate::worker::{Replayed, debug, replay_log, stack_of};
 
 impl Check<'_> {
     /// Replays a log of `STORMGLASS_LOG`. Returns its story if it finishes without a violation. With `shrinks`, a
@@ -27,6 +27,11 @@ impl Check<'_> {
                 // A test that does nothing would pass, and look like a replay in which the bug is gone.
                 false => Err(of_another_scenario(path, name, of)),
             };
+        }
+        if environment::wants_debugger() {
+            let Err(problem) =
+                debug(self.scenario, &raw, environment::step()?, &[], self.launch.as_ref());
+            return Err(problem);
         }
         let world = &*self.scenario.scenario().world(false);
         let replayed = world.read(&raw).and_then(|log| self.replay_traced(world, path, &log));

@@ -31,6 +31,7 @@ impl Check<'_> {
         }
         Reducer::new(&campaign).reduce(world, &signature, (run, failure.event), &[], &mut found);
         let log = found.log.as_deref().unwrap_or(path);
-        format!("{}\nAgain:\n{}{}", self.story(&found), self.replays(log), self.uses(&found, log))
+        let uses = self.uses(&found, log, &self.page(log, found.summary.as_ref()));
+        format!("{}\nAgain:\n{}{uses}", self.story(&found), self.replays(log))
     }
 }

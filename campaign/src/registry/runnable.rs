@@ -19,8 +19,8 @@ use crate::shrink::{
 };
 use crate::tested::Tested;
 use crate::worker::{
-    Examined, Explainer, Launch, Replayed, Subject, read_finishing, read_repeatable, replay_log,
-    serve, stack_of, task, trace,
+    Examined, Explainer, Launch, Replayed, Subject, printed_in, read_finishing, read_repeatable,
+    replay_log, serve, stack_of, task, trace_printing,
 };
 
 /// A scenario without its types, with the operations of the command.
@@ -68,12 +68,17 @@ pub trait Runnable {
     fn run(&self, seed: u64, story: bool) -> Run {
         let tested = self.tested();
         let world = &*tested.scenario().world(false);
-        let fatal = match trace(tested, Subject::Seed(seed), Launch::of_command()) {
+        let (examined, printed) = trace_printing(tested, Subject::Seed(seed), Launch::of_command());
+        let fatal = match examined {
             Examined::Fatal(fatal) => Some(fatal),
             _ => None,
         };
         let recorded = world.record(seed, fatal.as_ref());
-        let timeline = story.then(|| world.timeline_of(seed, &recorded.deviations, fatal.as_ref()));
+        let mut timeline =
+            story.then(|| world.timeline_of(seed, &recorded.deviations, fatal.as_ref()));
+        if let Some(timeline) = &mut timeline {
+            timeline.add_printed(printed);
+        }
         let outcome = recorded.outcome;
         let failure = outcome.failure.as_ref();
         Run {
@@ -354,6 +359,7 @@ pub trait Runnable {
         let read = read_finishing(tested, world, log, Launch::of_command())?;
         Ok(Picture::of_log(world, &read)
             .with_summary(self.summary(log)?)
+            .with_printed(|run| printed_in(tested, world, run, Launch::of_command()))
             .with_passing_run(world, &read))
     }
 }

@@ -1,5 +1,6 @@
 use std::time::Duration;
 
+use stormglass_replay::Printed;
 use stormglass_simulator::FatalStep;
 
 use super::launch::{Launch, Task};
@@ -25,9 +26,29 @@ pub(crate) fn examine(
     limit: Duration,
     keep_going: &dyn Fn() -> bool,
 ) -> Examined {
-    let Some(mut worker) = Worker::start(launch, task, limit, Shown::Nothing) else {
-        return Examined::Unknown;
-    };
+    let worker = Worker::start(launch, task, limit, Shown::Nothing);
+    worker.map_or(Examined::Unknown, |mut worker| follow(&mut worker, subject, limit, keep_going))
+}
+
+/// Like [`examine`], with the lines that the run prints.
+pub(crate) fn listen(
+    launch: &Launch,
+    task: &Task,
+    subject: Subject,
+    limit: Duration,
+) -> (Examined, Printed) {
+    match Worker::start(launch, task, limit, Shown::Kept) {
+        Some(mut worker) => (follow(&mut worker, subject, limit, &|| true), worker.take_printed()),
+        None => (Examined::Unknown, Printed::default()),
+    }
+}
+
+fn follow(
+    worker: &mut Worker,
+    subject: Subject,
+    limit: Duration,
+    keep_going: &dyn Fn() -> bool,
+) -> Examined {
     worker.order(&Order::Trace(subject));
     loop {
         match worker.poll() {

@@ -1,6 +1,7 @@
 use std::cell::Cell;
 use std::ffi::OsString;
 use std::io;
+use std::path::PathBuf;
 use std::process::Command;
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -30,12 +31,22 @@ pub(crate) struct Task {
     pub(crate) nth_check: u64,
     /// Another process has run the seeds before. State that outlives a run must differ from its state there.
     pub(crate) again: bool,
+    /// The folder with a run that it makes for a debugger, in place of taking orders.
+    pub(crate) debugged: Option<PathBuf>,
 }
 
 impl Task {
     pub(crate) fn of(tested: Tested<'_>, beyond: bool) -> Task {
         let (scenario, planted) = (tested.entry.to_owned(), tested.built_with.map(str::to_owned));
-        Task { scenario, planted, beyond, known: Vec::new(), nth_check: 0, again: false }
+        Task {
+            scenario,
+            planted,
+            beyond,
+            known: Vec::new(),
+            nth_check: 0,
+            again: false,
+            debugged: None,
+        }
     }
 
     pub(crate) fn of_campaign(tested: Tested<'_>, options: &Options) -> Task {

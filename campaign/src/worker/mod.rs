@@ -21,6 +21,7 @@
 
 mod examine;
 mod explainer;
+mod gdb;
 mod launch;
 mod limit;
 mod process;
@@ -33,6 +34,8 @@ mod traced;
 
 pub(crate) use examine::Examined;
 pub(crate) use explainer::Explainer;
+pub(crate) use gdb::debug;
+pub use gdb::debug_log;
 pub(crate) use launch::step_limit_of;
 pub(crate) use launch::{Launch, Task, task, time_variable};
 pub use launch::{is_worker, step_limit};
@@ -42,4 +45,7 @@ pub(crate) use runner::Runner;
 pub(crate) use serve::{serve, serve_check};
 pub(crate) use setup::Processes;
 pub(crate) use shrinker::{Reduced, ShrinkEnd, Shrinker};
-pub(crate) use traced::{Replayed, read_finishing, read_repeatable, replay_log, stack_of, trace};
+pub(crate) use traced::{
+    Replayed, printed_in, read_finishing, read_repeatable, replay_log, stack_of, trace,
+    trace_printing,
+};

@@ -19,6 +19,8 @@ pub(crate) enum Shown {
     /// Standard error. On standard output a test also reports its end, which its parent does, too.
     Errors,
     All,
+    /// Nothing, but the lines of the steps that it reports are kept.
+    Kept,
 }
 
 impl Worker {
@@ -34,7 +36,11 @@ impl Worker {
         let (output, errors) = (print_if(shown == Shown::All), print_if(shown != Shown::Nothing));
         let (command, is_debugged) =
             (launch.command(task).ok()?, debugger::is_attached_here_or_below);
-        let mut worker = Worker(Child::start(command, output, errors, is_debugged).ok()?);
+        let child = match shown {
+            Shown::Kept => Child::start_listening(command, is_debugged),
+            _ => Child::start(command, output, errors, is_debugged),
+        };
+        let mut worker = Worker(child.ok()?);
         loop {
             match worker.poll() {
                 Polled::Answer(Answer::Ready) => return Some(worker),

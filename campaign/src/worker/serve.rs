@@ -14,6 +14,7 @@ use stormglass_replay::{AnyWorld, RawLog, RunOf};
 use stormglass_shrinker::Budget;
 use stormglass_simulator::{Deviation, Outcome};
 
+use super::gdb;
 use super::launch::Task;
 use super::protocol::{Answer, Encoded, Ended, Order, Subject};
 use crate::clock::Stopwatch;
@@ -34,6 +35,9 @@ static STOP: AtomicBool = AtomicBool::new(false);
 
 /// Carries out orders until the parent closes the standard input, or has ended.
 pub(crate) fn serve(scenario: Tested<'_>, task: &Task, check: RunCheck) {
+    if let Some(folder) = &task.debugged {
+        return gdb::run(scenario, folder);
+    }
     let (sender, orders) = mpsc::channel();
     std::thread::spawn(move || {
         for order in receive_orders() {

@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
-use stormglass_replay::{AnyWorld, Comparison, Log, LogError, RawLog, RunOf};
+use stormglass_replay::{AnyWorld, Comparison, Form, Log, LogError, Printed, RawLog, RunOf};
 use stormglass_simulator::{Deviation, Failure, NO_PANIC, STEP_RETURNS, panic_stack};
 
-use super::examine::{Examined, examine};
+use super::examine::{Examined, listen};
 use super::launch::{Launch, Task, step_limit_of};
-use super::protocol::Subject;
+use super::protocol::{Encoded, Subject};
 use crate::debugger;
 use crate::progress::note;
 use crate::tested::Tested;
@@ -37,10 +37,22 @@ pub(crate) fn replay_log(
     }
     // By its content: there may be another log at the path by now.
     let subject = Subject::Log(world.log_to_json(log).unwrap_or_default());
-    let comparison = match trace(scenario, subject, launch) {
-        Examined::Fatal(fatal) => world.replay_log_up_to(log, &fatal),
+    let (examined, printed) = trace_printing(scenario, subject, launch);
+    let with_lines = |mut comparison: Comparison| {
+        // Otherwise the log was adapted, and the worker has made another run.
+        let is_traced = (comparison.seed, &comparison.deviations) == (log.seed, &log.deviations);
+        let printed = match is_traced || printed.is_empty() {
+            true => printed,
+            false => printed_in(scenario, world, (comparison.seed, &comparison.deviations), launch),
+        };
+        comparison.timeline.add_printed(printed);
+        comparison.story.extend(comparison.timeline.printed_lines(Form::default()));
+        comparison
+    };
+    let comparison = match examined {
+        Examined::Fatal(fatal) => with_lines(world.replay_log_up_to(log, &fatal)),
         Examined::Ended(ended) => {
-            let comparison = world.replay_log(log);
+            let comparison = with_lines(world.replay_log(log));
             // Otherwise the log was read by its context, and the run is not the one that was traced.
             let is_as_written =
                 (comparison.seed, &comparison.deviations) == (log.seed, &log.deviations);
@@ -119,10 +131,32 @@ pub(crate) fn read_finishing(
 
 /// Traces a run in another process, if one can be started.
 pub(crate) fn trace(scenario: Tested<'_>, subject: Subject, launch: Option<&Launch>) -> Examined {
+    trace_printing(scenario, subject, launch).0
+}
+
+/// The same, with the lines that state machines print in it.
+pub(crate) fn trace_printing(
+    scenario: Tested<'_>,
+    subject: Subject,
+    launch: Option<&Launch>,
+) -> (Examined, Printed) {
     let (Some(launch), Ok(limit)) = (launch, step_limit_of(scenario)) else {
-        return Examined::Unknown;
+        return (Examined::Unknown, Printed::default());
     };
-    examine(launch, &Task::of(scenario, false), subject, limit, &|| true)
+    let (examined, printed) = listen(launch, &Task::of(scenario, false), subject, limit);
+    // The lines of a run in a further process do not keep their order with its events.
+    (examined, if scenario.isolation().is_some() { Printed::default() } else { printed })
+}
+
+/// The lines that state machines print in the run of a plan. None if no other process can be started.
+pub(crate) fn printed_in(
+    scenario: Tested<'_>,
+    world: &dyn AnyWorld,
+    (seed, plan): (u64, &[Deviation]),
+    launch: Option<&Launch>,
+) -> Printed {
+    let launch = launch.filter(|_| scenario.isolation().is_none());
+    trace_printing(scenario, Subject::Plan(Encoded::new(world, seed, plan)), launch).1
 }
 
 /// The stack of the panic that ended a run, if there was one and `RUST_BACKTRACE` asks for it.

@@ -1,6 +1,7 @@
 //! Subcommands, their options and their help texts.
 
 mod campaign;
+mod debug;
 mod exchange;
 mod executables;
 mod exhaust;
@@ -17,6 +18,7 @@ use clap::{Arg, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 use stormglass_campaign::SHRINK_ATTEMPTS;
 
 pub(crate) use campaign::{Campaign, Reporting};
+pub(crate) use debug::Debugger;
 pub(crate) use exchange::{Fraction, Merge, Status, Worker};
 pub(crate) use executables::{Files, LogManifest};
 pub(crate) use exhaust::Exhaust;
@@ -61,7 +63,10 @@ const GROUPS: [(&str, &[&str]); 6] = [
     ("Start", &["new", "list"]),
     ("Search", &["campaign", "run", "exhaust", "prove"]),
     ("Many machines", &["merge", "worker", "status"]),
-    ("Logs", &["replay", "story", "explain", "walk", "files", "shrink", "convert", "corpus"]),
+    (
+        "Logs",
+        &["replay", "story", "explain", "walk", "debug", "files", "shrink", "convert", "corpus"],
+    ),
     ("Real systems", &["history", "incident"]),
     ("Test the tests", &["planted", "mutants"]),
 ];
@@ -117,6 +122,7 @@ pub(crate) enum Command {
     Story(Story),
     Explain(Explain),
     Walk(Walk),
+    Debug(Debugger),
     Files(Files),
     Shrink(Shrink),
     #[command(hide = true)]

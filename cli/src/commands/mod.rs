@@ -4,6 +4,7 @@ mod calls;
 mod campaign;
 mod convert;
 mod corpus;
+mod debug;
 mod exchange;
 mod exhaust;
 mod explain;
@@ -49,6 +50,7 @@ pub(crate) fn execute(session: &mut Session, command: Command) -> Result<Exit, P
         Command::Story(arguments) => story::story(session, &arguments),
         Command::Explain(arguments) => explain::explain(session, &arguments),
         Command::Walk(arguments) => walk::walk(session, &arguments, &mut std::io::stdin().lock()),
+        Command::Debug(arguments) => debug::debug(session, &arguments),
         Command::Files(arguments) => files::files(session, &arguments),
         Command::Shrink(arguments) => shrink::shrink(session, &arguments),
         Command::Shrinking(arguments) => Err(shrinking::moved(&arguments)),

@@ -78,6 +78,20 @@ fn a_run_is_walked_back_and_forth() {
     assert!(out.contains("node 0  ") && out.contains("  → "), "{out}");
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+#[ignore = "slow"]
+fn gdb_is_started_on_a_log() {
+    let (_folder, log) = crate::logs::small_log();
+    let debug = |more: &[&str]| Ran::of(counter().arg("debug").arg(&log).args(more));
+    let ran = debug(&["--step", "2", "--", "-batch", "-ex", "print 6 * 7"]);
+    assert!(ran.errors.contains("gdb stops in step 2 at "), "{}", ran.errors);
+    assert!(ran.code == 0 && ran.out.contains("#0 ") && ran.out.contains("= 42"), "{}", ran.out);
+    debug(&["--step", "999"]).assert_refused(&["has no step 999; name one from 1 to "]);
+    let without = Ran::of(counter().arg("debug").arg(&log).env("PATH", "/nowhere"));
+    without.assert_refused(&["gdb is not in PATH; install it"]);
+}
+
 #[test]
 fn each_of_several_campaigns_reports_when_it_has_passed() {
     let folder = tempdir().expect("a folder");
