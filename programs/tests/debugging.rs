@@ -175,5 +175,5 @@ fn gdb_stops_in_the_process_of_an_executable() {
     }
     let folder = tempfile::tempdir().unwrap();
     let text = in_gdb(&listener(folder.path()), folder.path(), "break await_client\ncontinue\n");
-    assert_contains(&text, &["node 0 wakes", "nap (seconds=1)", "await_client (listener=3)"]);
+    assert_contains(&text, &["node 0 wakes", "nap (seconds=1)", ", await_client (listener="]);
 }

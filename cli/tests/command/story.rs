@@ -22,7 +22,7 @@ fn json_has_an_object_for_each_step_of_a_run() {
         "time_s": 0.0,
         "node": 0,
         "kind": "crash",
-        "text": "node 0 CRASHES after 3 of the 4 effects of its step, losing 1 unflushed record",
+        "text": "node 0 CRASHES in a power failure after 3 of the 4 effects of its step, losing 1 unflushed record",
         "effects": [],
         "causes": [3],
         "deviation": true,
