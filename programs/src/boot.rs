@@ -37,7 +37,7 @@ pub(crate) struct Boot {
     /// The given files that depend on the version or on a knob.
     pub(crate) rewritten: Given,
     pub(crate) disk_errors: Vec<DiskCall>,
-    /// The names of the families of single calls, and of those that take time.
+    /// The names of the allowed fault families of calls.
     pub(crate) families: Vec<&'static str>,
     /// The grace period, and the true time until which a graceful stop may begin.
     pub(crate) stops: Option<(Duration, Duration)>,

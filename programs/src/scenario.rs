@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use stormglass_kernel::faults::{
     ABORTED_ACCEPT, FAILING_LOOKUP, FAILING_READ, FAILING_SYNC, FAILING_WRITE, FULL_DISK,
-    GRACEFUL_STOP, INTERRUPTED_WAIT, LATE_WAKE, NO_DESCRIPTOR, SHORT_WRITE, SLOW_LOOKUP,
-    SLOW_SEGMENT,
+    GRACEFUL_STOP, INTERRUPTED_WAIT, LATE_WAKE, NO_DESCRIPTOR, SHORT_READ, SHORT_WRITE,
+    SLOW_LOOKUP, SLOW_SEGMENT, SMALL_BUFFERS,
 };
 use stormglass_kernel::files::Files;
 use stormglass_kernel::{DiskCall, Launch};
@@ -148,20 +148,23 @@ where
         Program::new(Boot { disk_errors: disk_errors.collect(), families, ..boot }, code)
     }
 
-    /// The name of a family, if it is on by default or by its switch.
+    /// The name of a family of calls, if it may occur. Without a switch, that follows `default` and `Faults::sites`.
     fn allowed<const N: usize>(
         &self,
         family: FaultFamily<N>,
         default: bool,
     ) -> Option<&'static str> {
-        (default || self.is_on(family)).then(|| family.name())
+        let is_on = self.switch_of(family).unwrap_or(default && self.setup.settings.faults.sites);
+        is_on.then(|| family.name())
     }
 
     /// The allowed families that shorten a call or take time. A test without delays or pauses may rely on that.
     fn families_without_errors(&self) -> impl Iterator<Item = &'static str> {
         let faults = &self.setup.settings.faults;
         let families = [
+            self.allowed(SHORT_READ, true),
             self.allowed(SHORT_WRITE, true),
+            self.allowed(SMALL_BUFFERS, true),
             self.allowed(SLOW_SEGMENT, faults.delay),
             self.allowed(SLOW_LOOKUP, faults.delay),
             self.allowed(LATE_WAKE, faults.pause),
@@ -180,8 +183,13 @@ where
 
     /// True if the test has switched a family on.
     fn is_on<const N: usize>(&self, family: FaultFamily<N>) -> bool {
+        self.switch_of(family) == Some(true)
+    }
+
+    /// The position of the last switch that the test has set for a family.
+    fn switch_of<const N: usize>(&self, family: FaultFamily<N>) -> Option<bool> {
         let is_its = |switch: &&FaultSwitch| [family.on(), family.off()].contains(switch);
-        self.setup.switches.iter().rfind(is_its) == Some(&family.on())
+        self.setup.switches.iter().rfind(is_its).map(|switch| *switch == family.on())
     }
 
     /// The grace period, and the true time until which a stop may begin so that it ends in the fault phase.

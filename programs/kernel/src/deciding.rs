@@ -36,19 +36,9 @@ fn description(family: &'static str, subject: &str) -> &'static str {
     })
 }
 
-/// Asks for a fault of one subject. Returns its parameters if it occurs.
-pub(crate) fn ask<const N: usize>(
-    family: &FaultFamily<N>,
-    subject: &str,
-    fires: &mut Fires<'_>,
-) -> Option<[u64; N]> {
-    let described = family.described_as(description(family.name(), subject));
-    fires(described.point())?.first_chunk().copied()
-}
-
 impl Kernel {
-    /// Lets the kernel ask for the families with these names: those of single calls, and those that take time.
-    /// Threads then wait for [`decide_call`](Kernel::decide_call).
+    /// Lets the kernel ask for the families of calls with these names. Threads then wait for
+    /// [`decide_call`](Kernel::decide_call). The other families of calls cost nothing.
     #[doc(hidden)]
     #[must_use]
     pub fn with_faults(mut self, families: Vec<&'static str>) -> Self {
@@ -60,14 +50,19 @@ impl Kernel {
         self.families.contains(&family.name())
     }
 
-    /// Like [`ask`], if the kernel [allows](Kernel::with_faults) the family.
+    /// Asks for a fault of one subject, if the family is [allowed](Kernel::with_faults). Returns its parameters
+    /// if it occurs.
     pub(crate) fn ask<const N: usize>(
         &self,
         family: &FaultFamily<N>,
         subject: &str,
         fires: &mut Fires<'_>,
     ) -> Option<[u64; N]> {
-        self.allows(family).then(|| ask(family, subject, fires))?
+        if !self.allows(family) {
+            return None;
+        }
+        let described = family.described_as(description(family.name(), subject));
+        fires(described.point())?.first_chunk().copied()
     }
 
     /// Asks for [`LATE_WAKE`], if the input of this step has woken a thread. `cause` names that input.
@@ -83,12 +78,16 @@ impl Kernel {
 
 #[cfg(test)]
 mod tests {
+    use stormglass_machine::{NodeId, Rng};
+
     use super::*;
 
     #[test]
     fn braces_in_a_subject_are_no_parameters() {
         let mut logged = String::new();
-        let values = ask(&LATE_WAKE, "GET /{}/{7}", &mut |point| {
+        let kernel =
+            Kernel::new(NodeId(0), 1, Rng::new(0, "", 0)).with_faults(vec![LATE_WAKE.name()]);
+        let values = kernel.ask(&LATE_WAKE, "GET /{}/{7}", &mut |point| {
             logged = point.logged(&[3]).into_owned();
             Some([3, 0, 0, 0])
         });

@@ -168,6 +168,9 @@ impl Kernel {
     /// Asks for [`INTERRUPTED_WAIT`], if a thread is in such a wait. Returns true if threads can run again.
     #[doc(hidden)]
     pub fn decide_interruption(&mut self, fires: &mut Fires<'_>) -> bool {
+        if !self.allows(&INTERRUPTED_WAIT) {
+            return false;
+        }
         let call_of = |id: ThreadId| Some((id, fragile_call(&self.threads[id])?));
         let Some((_, name)) = self.threads.waiting().find_map(call_of) else { return false };
         if self.ask(&INTERRUPTED_WAIT, name.name(), fires).is_none() {

@@ -5,10 +5,9 @@
 
 use std::time::Duration;
 
-use stormglass_machine::{FaultFamily, NodeId};
+use stormglass_machine::NodeId;
 
 use super::options::TCP_BUFFER;
-use crate::deciding::ask;
 use crate::descriptors::{Object, ObjectId};
 use crate::disk::write_back::Fires;
 use crate::faults::{
@@ -33,7 +32,7 @@ impl Kernel {
     #[doc(hidden)]
     pub fn deliver_with_faults(&mut self, from: NodeId, packet: Packet, fires: &mut Fires<'_>) {
         if let Segment::Connect(connection) = packet.segment {
-            let small = ask(&SMALL_BUFFERS, packet.kind, fires);
+            let small = self.ask(&SMALL_BUFFERS, packet.kind, fires);
             let size = small.map(|[divisor]| TCP_BUFFER / divisor as u32);
             return self.asked_to_connect(self.route_of(from, &packet), connection, size);
         }
@@ -44,9 +43,9 @@ impl Kernel {
             CONNECTION_FORGOTTEN.described_as(names.forget),
             SPLIT_SEGMENT.described_as(names.split),
         ]
-        .map(|family: FaultFamily| fires(family.point()).is_some());
+        .map(|family| fires(family.point()).is_some());
         let slow = self.ask(&SLOW_SEGMENT, packet.kind, fires);
-        let short = ask(&SHORT_READ, packet.kind, fires);
+        let short = self.ask(&SHORT_READ, packet.kind, fires);
         if reset {
             self.reset(from, &packet);
         } else if forget {

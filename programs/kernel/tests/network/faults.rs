@@ -4,8 +4,8 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
 use stormglass_kernel::faults::{SHORT_READ, SLOW_SEGMENT, SMALL_BUFFERS};
-use stormglass_kernel::{Errno, Packet};
-use stormglass_machine::{FaultFamily, NodeId, Time};
+use stormglass_kernel::{Errno, Kernel, Packet};
+use stormglass_machine::{FaultFamily, NodeId, Rng, Time};
 
 use super::{Network, read, service};
 
@@ -13,6 +13,8 @@ impl Network {
     /// Delivers the only packet of node 0 with a fault.
     fn deliver_with<const N: usize>(&mut self, family: FaultFamily<N>, values: [u64; 4]) {
         let [packet] = <[Packet; 1]>::try_from(self.sent(0)).unwrap();
+        let node = std::mem::replace(&mut self.0[1], Kernel::new(NodeId(1), 2, Rng::new(0, "", 0)));
+        self.0[1] = node.with_faults(vec![family.name()]);
         self.0[1].deliver_with_faults(NodeId(0), packet, &mut |point| {
             point.description.ends_with(family.name()).then_some(values)
         });
@@ -83,7 +85,6 @@ fn data_arrives_in_at_most_64_parts() {
 fn later_segments_wait_for_the_end_of_a_slow_one() {
     let (mut network, client, server) = Network::connected();
 
-    network.0 = network.0.map(|node| node.with_faults(vec![SLOW_SEGMENT.name()]));
     network.0[0].write(client, b"abcd").unwrap();
     network.deliver_with(SLOW_SEGMENT, [25, 7, 0, 0]);
     network.deliver();
