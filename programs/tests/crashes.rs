@@ -212,6 +212,13 @@ fn data_and_a_new_length_overtake_each_other() {
     };
     let [wrong, safe] = change(1, extend, |f| f[0] != b'L' && f.len() > 1);
     safe.survives(wrong.breaks_unless(&[OVERTAKEN_WRITE.off()]));
+
+    let grow = |file: &File, is_safe| {
+        file.set_len(PAGE as u64).and_then(|()| sync_if(is_safe, file))?;
+        file.write_all_at(b"G", 0)
+    };
+    let [wrong, safe] = change(1, grow, |f| f == b"G");
+    safe.survives(wrong.breaks_unless(&[OVERTAKEN_WRITE.off()]));
 }
 
 #[test]

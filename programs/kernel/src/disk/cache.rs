@@ -29,9 +29,10 @@ impl Pending {
         self.change.as_edit().expect("a checkpoint is never cached")
     }
 
-    fn as_earlier(&self) -> Earlier<'_> {
+    /// The change as a later one sees it. `is_in_place` says that this overwrites blocks of the disk.
+    fn as_earlier(&self, is_in_place: bool) -> Earlier<'_> {
         let is_overtaken = self.hold == Hold::Overtaken;
-        Earlier { edit: self.edit(), is_overtaken, shortens: self.shortens }
+        Earlier { edit: self.edit(), is_overtaken, adds_no_blocks: self.shortens || is_in_place }
     }
 }
 
@@ -89,12 +90,18 @@ impl Cache {
     }
 
     /// True if a new change cannot overtake all waiting ones.
-    pub(super) fn blocks(&self, edit: &Edit, exists: &dyn Fn(Ino) -> bool) -> bool {
-        self.blocks_at(self.entries.len(), edit, exists)
+    pub(super) fn blocks(
+        &self,
+        edit: &Edit,
+        is_in_place: bool,
+        exists: &dyn Fn(Ino) -> bool,
+    ) -> bool {
+        self.waiting().any(|other| self.model.depends(edit, other.as_earlier(is_in_place), exists))
     }
 
     fn blocks_at(&self, place: usize, edit: &Edit, exists: &dyn Fn(Ino) -> bool) -> bool {
-        self.waiting_before(place).any(|other| self.model.depends(edit, other.as_earlier(), exists))
+        self.waiting_before(place)
+            .any(|other| self.model.depends(edit, other.as_earlier(false), exists))
     }
 
     /// Returns the changes that a sync writes: those before `end` that it covers, and those that have waited
@@ -110,7 +117,7 @@ impl Cache {
         for Cached { pending, .. } in self.entries.iter_mut().rev() {
             let is_name = pending.edit().inode().is_none();
             let needs = |later: &Pending| {
-                self.model.depends(later.edit(), pending.as_earlier(), exists)
+                self.model.depends(later.edit(), pending.as_earlier(false), exists)
                     && !is_only_inside(later.edit(), pending.edit())
             };
             if pending.serial < end && self.model.covers(scope, pending.edit())

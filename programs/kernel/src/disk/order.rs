@@ -11,7 +11,7 @@ pub enum CrashModel {
     /// promise that.
     #[default]
     Ext4,
-    /// A write may be torn at any byte, and may overtake a change of the length. Changes of names overtake
+    /// A write may be torn at any byte, and may overtake any change of the length. Changes of names overtake
     /// each other, and only a sync of their own folder makes them durable. A rename is still atomic.
     Posix,
 }
@@ -34,8 +34,8 @@ pub(super) struct Earlier<'a> {
     pub(super) edit: &'a Edit,
     /// A change of the length and a write may pass each other.
     pub(super) is_overtaken: bool,
-    /// It makes its file shorter.
-    pub(super) shortens: bool,
+    /// It gives the later one no blocks: it makes the file shorter, or the disk has those blocks already.
+    pub(super) adds_no_blocks: bool,
 }
 
 impl CrashModel {
@@ -93,7 +93,7 @@ impl CrashModel {
             (Edit::Allocate { .. }, Edit::Write { .. }) => false,
             // On ext4, data in new blocks becomes visible only with the metadata.
             (Edit::Write { at, data, .. }, Edit::SetLength { length, .. }) => {
-                at + data.len() as u64 > *length || !(is_weak || earlier.shortens)
+                at + data.len() as u64 > *length || !(is_weak || earlier.adds_no_blocks)
             }
             (Edit::Write { .. }, Edit::Allocate { .. }) => !is_weak,
             _ => true,

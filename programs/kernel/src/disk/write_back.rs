@@ -251,7 +251,8 @@ impl Step<'_, '_> {
 
     fn add(&mut self, change: Change, hold: Hold, shortens: bool) {
         let pending = Pending { change, serial: self.state.serial, hold, shortens };
-        if hold != Hold::None || self.state.cache.blocks(pending.edit(), self.exists) {
+        let is_in_place = self.state.written.is_in_place(pending.edit());
+        if hold != Hold::None || self.state.cache.blocks(pending.edit(), is_in_place, self.exists) {
             self.state.cache.add(pending, self.state.count);
         } else {
             self.emit(pending.serial, pending.change);

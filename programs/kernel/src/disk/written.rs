@@ -16,6 +16,8 @@ pub(super) struct Written {
     changes: Option<Vec<(Serial, Change)>>,
     /// The lengths of the files that the program has changed since then.
     lengths: BTreeMap<Ino, u64>,
+    /// By file: number of bytes at its start that have blocks on the disk, at least.
+    filled: BTreeMap<Ino, u64>,
 }
 
 impl Written {
@@ -47,9 +49,36 @@ impl Written {
             self.base.get_or_insert_with(|| Files::new(&[])).restore(change);
             self.changes.iter_mut().for_each(Vec::clear);
             self.lengths.clear();
-        } else if let Some(changes) = &mut self.changes {
+            self.filled.clear();
+            return;
+        }
+        if let Some(changes) = &mut self.changes {
             changes.push((serial, change.clone()));
         }
+        match change.as_edit() {
+            Some(&Edit::Write { inode, at, ref data }) if at <= *self.filled(inode) => {
+                let filled = self.filled(inode);
+                *filled = (at + data.len() as u64).max(*filled);
+            }
+            Some(
+                &(Edit::SetLength { inode, length: end } | Edit::Punch { inode, at: end, .. }),
+            ) => {
+                let filled = self.filled(inode);
+                *filled = end.min(*filled);
+            }
+            _ => {}
+        }
+    }
+
+    fn filled(&mut self, inode: Ino) -> &mut u64 {
+        let in_base = || self.base.as_ref().and_then(|base| base.filled_length_of(inode).ok());
+        self.filled.entry(inode).or_insert_with(|| in_base().unwrap_or(0))
+    }
+
+    /// True for a write that is known to need no new blocks, and so no change of metadata.
+    pub(super) fn is_in_place(&mut self, edit: &Edit) -> bool {
+        let Edit::Write { inode, at, data } = edit else { return false };
+        at + data.len() as u64 <= *self.filled(*inode)
     }
 
     /// Takes changes back. Returns them and the checkpoint without them, unless there are none.
@@ -62,6 +91,7 @@ impl Written {
         if lost.is_empty() {
             return None;
         }
+        self.filled.values_mut().for_each(|filled| *filled = 0);
         let mut files = self.base.clone().unwrap_or_else(|| Files::new(&[]));
         changes.iter().for_each(|(_, change)| files.restore(change));
         Some((lost, files.checkpoint()))

@@ -79,6 +79,11 @@ impl Files {
         Ok(self.tree.content(inode)?.length())
     }
 
+    /// Number of bytes before the first hole of a file of the tree.
+    pub(crate) fn filled_length_of(&self, inode: Ino) -> Result<u64> {
+        Ok(self.tree.content(inode)?.next_hole(0).unwrap_or(0))
+    }
+
     /// The content that a mapping of an open file has.
     pub(crate) fn mappable(&self, file: FileId) -> Result<Mappable<'_>> {
         let file = self.file(file)?.usable()?;

@@ -1,5 +1,6 @@
 //! Changes that stay in the page cache.
 
+use stormglass_kernel::faults::OVERTAKEN_WRITE;
 use stormglass_kernel::files::{Change, Files, O_CREAT, O_RDONLY, O_RDWR};
 use stormglass_kernel::{Action, CrashModel, DiskCall, Errno, Kernel, Wait};
 use stormglass_machine::{NodeId, Point, Rng};
@@ -81,6 +82,27 @@ fn a_write_overtakes_one_to_another_sector_only() {
         kernel.reorder_writes(|name| name.starts_with("a write") && std::mem::take(&mut is_first));
         kernel.actions().filter_map(change).for_each(|change| disk.restore(&change));
         assert_eq!(load(&mut disk, "log").map(|text| text.len()), Ok(length), "{second}");
+    }
+}
+
+#[test]
+fn on_ext4_only_a_write_in_place_overtakes_a_greater_length() {
+    for (position, overtakes) in [(0, true), (5_000, false)] {
+        let (mut kernel, mut disk) = (kernel(), empty());
+        let file = write(&mut kernel, "data", "A");
+        kernel.file(file, |files, file| files.ftruncate(file, 8_192)).unwrap();
+        kernel.sync_file(file).unwrap();
+        end_step(&mut kernel, "no fault", &mut disk);
+        kernel.file(file, |files, file| files.ftruncate(file, 9_000)).unwrap();
+        kernel.file(file, |files, file| files.pwrite(file, b"B", position)).unwrap();
+        let mut is_first = true;
+        kernel.write_back(&mut |point| {
+            let is_meant = point.description == OVERTAKEN_WRITE.name();
+            (is_meant && std::mem::take(&mut is_first)).then_some([0; 4])
+        });
+        kernel.actions().filter_map(change).for_each(|change| disk.restore(&change));
+        let content = disk.load(at("data")).unwrap();
+        assert_eq!((content.len(), content.contains(&b'B')), (8_192, overtakes));
     }
 }
 
