@@ -220,6 +220,42 @@ fn one_cut_replaces_two_successive_losses_in_a_long_list() {
     assert_eq!((list.len(), cuts), (5, 1), "{list:?}");
 }
 
+/// Node 0 counts aloud every 100.5 ms, and node 1 must hear the number 1. A longer cut saves events.
+fn counts_aloud(faults: Faults) -> Plain<Node> {
+    let step = |node: &mut Node, input: Input<Node>, env: &mut Env<'_, Node>| match input {
+        Input::Message { message, .. } => node.list.push(message),
+        _ if env.node() == NodeId(0) => {
+            env.send(NodeId(1), node.count);
+            env.set_timer(TICK, Duration::from_micros(100_500));
+            node.count += 1;
+        }
+        _ => {}
+    };
+    nodes("counts", 2, step).settings(only(faults)).finally("1 is heard", |world| {
+        ensure(world.machine(NodeId(1)).list.contains(&1), || "it is not")
+    })
+}
+
+fn cut(at_ms: u64, lasts_ms: u64) -> Deviation<u64> {
+    let [at, lasts] = [at_ms, lasts_ms].map(Duration::from_millis);
+    Deviation::Cut(Cut { shape: Shape::Links(vec![(NodeId(0), NodeId(1))]), at, lasts })
+}
+
+#[test]
+fn an_outage_shrinks_to_the_shortest_round_one_although_the_run_gets_longer() {
+    let scenario = counts_aloud(Faults { cut: true, ..Faults::NONE });
+    for list in [cut(50, 900), cut(100, 1)] {
+        assert_eq!(shrunk(&scenario, 0, vec![list]).log.deviations, [cut(100, 1)]);
+    }
+}
+
+#[test]
+fn one_lost_message_replaces_an_outage() {
+    let scenario = counts_aloud(Faults { cut: true, drop: true, ..Faults::NONE });
+    let list = shrunk(&scenario, 0, vec![cut(50, 900)]).log.deviations;
+    assert_eq!(list, [message(0, 1, 1, Fate::Dropped)]);
+}
+
 /// As far as a budget goes.
 fn whole(budget: Budget<'_>) -> Proving<'_> {
     Proving { budget, within_events: None, to_the_end: true, progress: false }
@@ -282,7 +318,7 @@ proptest! {
         let after = &first.log.deviations;
         let (same, sooner) = cause(&scenario, seed, after).expect("it fails");
         prop_assert_eq!(&same, &why);
-        prop_assert!((after.len(), sooner) <= (list.len(), events));
+        prop_assert!(after.len() < list.len() || rank(&scenario, after, sooner) <= rank(&scenario, &list, events));
         for place in 0..after.len() {
             let fails = |other: Option<Deviation<u64>>| {
                 let mut list = after.clone();
@@ -333,13 +369,15 @@ fn simpler_requests_and_knobs_come_earlier_however_many_there_are() {
 }
 
 #[test]
-fn fewer_deviations_come_before_fewer_events_and_these_before_all_values() {
+fn fewer_deviations_come_first_then_shorter_outages_then_fewer_events_then_all_values() {
     let scenario = notes_twice();
     let of = |list: &[&Deviation<u64>], events| {
         rank(&scenario, &Vec::from_iter(list.iter().copied().cloned()), events)
     };
     let (late, early, other) = (crash(1, 900), crash(1, 100), crash(2, 100));
     assert!(of(&[&late], 9) < of(&[&early, &early], 1));
+    assert!(of(&[&message(0, 1, 9, Fate::Dropped)], 9) < of(&[&cut(100, 1)], 1));
+    assert!(of(&[&cut(900, 299)], 9) < of(&[&cut(100, 300)], 1));
     assert!(of(&[&late], 1) < of(&[&early], 2));
     assert!(of(&[&early], 1) < of(&[&late], 1));
     // Nothing else is the same.

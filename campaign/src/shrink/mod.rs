@@ -9,6 +9,7 @@ mod item;
 mod measure;
 mod observer;
 mod passes;
+mod plain;
 mod proof;
 mod rank;
 mod runs;

@@ -3,7 +3,8 @@
 //! The passes leave deviations out and make others simpler. They cannot replace several by another one: if
 //! a seed failed by three faults, and a fourth that it never drew would do alone, they end with the three.
 //! So single [candidates](Candidates) are tried in their place, as far as that is quick, and a list that
-//! fails is shrunk in turn.
+//! fails is shrunk in turn. All this prefers short runs, which are quick to try. At the end the list is made
+//! [plain](super::plain), also at the price of more events.
 
 use std::iter::{empty, once};
 use std::rc::Rc;
@@ -16,7 +17,7 @@ use super::candidates::{Candidates, Failing, without};
 use super::cuts::lists_with_cut;
 use super::item::DeviationItem;
 use super::observer::Observer;
-use super::rank::rank_plan;
+use super::plain::{Burden, is_outage, rounded, shortened};
 use super::runs::{Runs, cost};
 use super::shrunk::{ShrunkLog, ShrunkSize, Size};
 use crate::clock::Stopwatch;
@@ -42,6 +43,9 @@ const LONGEST_RUN: u64 = 20_000;
 
 /// A list of at most so many deviations has few pairs, so that each gets enough arbitrary candidates.
 const SHORT_LIST: usize = 5;
+
+/// Number of lost messages that are tried in the place of an outage.
+const MOST_LOSSES: usize = 8;
 
 /// The number of events after which a run is cut off that may replace one of so many.
 pub(crate) fn within_events(events: u64) -> u64 {
@@ -82,12 +86,15 @@ pub(crate) fn shrink_plan(
     let most_events = most_events(original.events);
     let mut shrinking =
         Shrinking { seed, signature, runs, most_events, budget, attempts: 0, observer };
-    let (mut best, mut minimal) = shrinking.passes(deviations)?;
+    let (mut best, mut minimal) = shrinking.passes(deviations.clone(), false)?;
     while minimal && let Some(other) = shrinking.replacement(&best) {
-        let (smaller, is_minimal) = shrinking.passes(other)?;
-        let rank = |best: &Best| rank_plan(world, &best.deviations, best.events);
-        assert!(rank(&smaller) < rank(&best), "what is found is simpler than what it replaces");
+        let (smaller, is_minimal) = shrinking.passes(other, false)?;
+        let size = |best: &Best| (best.deviations.len(), best.events);
+        assert!(size(&smaller) < size(&best), "what is found is simpler than what it replaces");
         (best, minimal) = (smaller, is_minimal);
+    }
+    if minimal {
+        (best, minimal) = shrinking.plainest(Best { deviations, events: original.events }, best)?;
     }
     let log = scenario.log_of(world, seed, best.deviations, None)?;
     let after = Size::of(&log);
@@ -97,6 +104,7 @@ pub(crate) fn shrink_plan(
 }
 
 /// A list that fails, with the number of its events.
+#[derive(Clone, PartialEq)]
 struct Best {
     deviations: Vec<Deviation>,
     events: u64,
@@ -114,8 +122,8 @@ struct Shrinking<'b> {
 
 impl Shrinking<'_> {
     /// Runs the passes of the shrinker. Returns the shrunk list, and true if it is minimal; nothing if the
-    /// list does not fail.
-    fn passes(&mut self, deviations: Vec<Deviation>) -> Option<(Best, bool)> {
+    /// list does not fail. A list that `stays_plain` gets no greater [`Burden`], unless it gets shorter.
+    fn passes(&mut self, deviations: Vec<Deviation>, stays_plain: bool) -> Option<(Best, bool)> {
         let Shrinking { seed, observer, ref signature, runs, most_events, budget, .. } = *self;
         let world = runs.world();
         let failing = Failing::new(runs, (seed, &deviations), signature, observer);
@@ -124,6 +132,7 @@ impl Shrinking<'_> {
             items.iter().map(|item| item.deviation.clone()).collect()
         };
         let (mut fewest, mut events, mut tried) = (usize::MAX, 0, TriedRequests::default());
+        let mut burden = Burden::of(&deviations);
         let keep_going = || runs.is_below(100) && budget.allows(0);
         let budget = budget.less(self.attempts).keep_going(&keep_going);
         let shrunk = shrink_with_lookahead(items.collect(), budget, |items, next| {
@@ -132,9 +141,12 @@ impl Shrinking<'_> {
             let ahead = &mut next.map(|items| (plan_of(&items), within(items.len())));
             let candidate = plan_of(items);
             tried.keep(&candidate);
+            if stays_plain && items.len() == fewest && Burden::of(&candidate) > burden {
+                return Verdict::Passes;
+            }
             let verdict = failing.verdict(&candidate, within(items.len()), ahead);
             if let Verdict::FailsAt { cost, .. } = verdict {
-                (fewest, events) = (items.len(), cost);
+                (fewest, events, burden) = (items.len(), cost, Burden::of(&candidate));
                 observer.better(seed, &candidate);
             }
             verdict
@@ -144,6 +156,78 @@ impl Shrinking<'_> {
         let deviations = plan_of(&shrunk.items);
         let events = world.replay(seed, &deviations, most_events).outcome.events;
         Some((Best { deviations, events }, shrunk.minimal))
+    }
+
+    /// The plain version of a minimal list, or the original list if that is as short and was plain already: a shrunk
+    /// list shrinks no further. Returns true, too, if the budget has sufficed.
+    fn plainest(&mut self, original: Best, minimal: Best) -> Option<(Best, bool)> {
+        if original.deviations.len() == minimal.deviations.len() && original != minimal {
+            let (simplified, _) = self.passes(original.deviations.clone(), true)?;
+            if simplified == original && self.plainer(&mut original.clone()) == Some(false) {
+                return Some((original, true));
+            }
+        }
+        let mut best = minimal;
+        loop {
+            match self.plainer(&mut best) {
+                Some(true) => {}
+                complete => return Some((best, complete.is_some())),
+            }
+            let (simplified, is_minimal) = self.passes(best.deviations, true)?;
+            best = simplified;
+            if !is_minimal {
+                return Some((best, false));
+            }
+        }
+    }
+
+    /// Lowers the [`Burden`] of each deviation as far as possible. Returns true if the list has changed, and nothing
+    /// if the budget has ended.
+    fn plainer(&mut self, best: &mut Best) -> Option<bool> {
+        let world = self.runs.world();
+        let (settings, before) = (world.scenario().settings(), Burden::of(&best.deviations));
+        for place in 0..best.deviations.len() {
+            self.replace(best, place, &shortened)?;
+            if settings.faults.drop && is_outage(&best.deviations[place]) {
+                self.observer.attempt(self.seed, &best.deviations);
+                self.runs.count(best.events);
+                let mut losses = world.lost_messages(self.seed, &best.deviations);
+                losses.truncate(MOST_LOSSES);
+                self.replace(best, place, &|_| losses.clone())?;
+            }
+            self.replace(best, place, &|deviation| rounded(deviation, settings.storm))?;
+        }
+        Some(Burden::of(&best.deviations) < before)
+    }
+
+    /// Replaces a deviation by the first of its plainer versions that fails, and so on. Returns nothing if the budget
+    /// has ended.
+    fn replace(
+        &mut self,
+        best: &mut Best,
+        place: usize,
+        versions: &dyn Fn(&Deviation) -> Vec<Deviation>,
+    ) -> Option<()> {
+        let Shrinking { seed, observer, ref signature, runs, .. } = *self;
+        let (mut tried, mut open) = (Vec::new(), versions(&best.deviations[place]).into_iter());
+        while let Some(version) = open.next() {
+            let mut list = best.deviations.clone();
+            list[place] = version.clone();
+            if Burden::of(&list) >= Burden::of(&best.deviations) || tried.contains(&version) {
+                continue;
+            }
+            (runs.is_below(100) && self.budget.allows(self.attempts)).then_some(())?;
+            self.attempts += 1;
+            tried.push(version);
+            let failing = Failing::new(runs, (seed, &best.deviations), signature, observer);
+            let within = most_events(best.events).min(self.most_events);
+            if let Verdict::FailsAt { cost, .. } = failing.verdict(&list, within, &mut empty()) {
+                observer.better(seed, &list);
+                open = versions(&list[place]).into_iter();
+                *best = Best { deviations: list, events: cost };
+            }
+        }
+        Some(())
     }
 
     /// A better list, in which another deviation replaces all of these, two of them, or one if the list then

@@ -4,12 +4,13 @@
 use std::rc::Rc;
 
 use serde::Serialize;
-use stormglass_replay::{AnyWorld, TypedWorld};
+use stormglass_replay::{AnyWorld, Log, TypedWorld};
 use stormglass_shrinker::{Bound, Budget, Exhausted, exhaust};
 use stormglass_simulator::{Deviation, Scenario};
 
 use super::candidates::{Candidates, Failing};
 use super::passes::{Shrunk, shrink_plan, within_events};
+use super::rank::rank_plan;
 use super::runs::Runs;
 use super::shrunk::{ShrunkLog, ShrunkSize};
 use crate::clock::Stopwatch;
@@ -88,7 +89,8 @@ pub(crate) fn prove_plan(
             break;
         }
     }
-    let smaller = found.and_then(|deviations| {
+    let soonest = found.as_ref().map_or(log.expected.event, |(_, events)| *events);
+    let smaller = found.and_then(|(deviations, _)| {
         let smaller =
             shrink_plan(scenario, &Runs::unlimited(world), log.seed, deviations, budget, &())?;
         let attempts = size.attempts + smaller.size.attempts;
@@ -96,7 +98,12 @@ pub(crate) fn prove_plan(
         let size = ShrunkSize { before: size.before, attempts, elapsed_s, ..smaller.size };
         Some(ShrunkLog { size, ..smaller })
     });
+    let rank = |log: &Log| rank_plan(world, &log.deviations, log.expected.event);
+    let smaller = smaller.filter(|smaller| rank(&smaller.log) < rank(log));
     let mut proof = proof.expect("there is a horizon");
+    // A list with a shorter outage is better than one that fails sooner.
+    let best = smaller.as_ref().map_or(log, |smaller| &smaller.log);
+    proof.none_sooner &= best.expected.event <= soonest;
     // The passes may find a list that is not made of candidates.
     if let Some(ShrunkLog { log, .. }) = &smaller {
         proof.none_sooner &= log.deviations.len() == proof.none_below;
@@ -117,13 +124,13 @@ fn horizons(events: u64, proving: Proving<'_>) -> Vec<u64> {
     horizons
 }
 
-/// Tries the smaller lists in runs of so many events. Returns the result, and a list that fails.
+/// Tries the smaller lists in runs of so many events. Returns the result, and a list that fails with its number of events.
 fn exhausted(
     world: &dyn AnyWorld,
     shrunk: &ShrunkLog,
     within_events: u64,
     proving: Proving<'_>,
-) -> (Proof, Option<Vec<Deviation>>) {
+) -> (Proof, Option<(Vec<Deviation>, u64)>) {
     let log = &shrunk.log;
     let (signature, deviations) = (log.signature(), &*log.deviations);
     let runs = Runs::unlimited(world);
@@ -143,6 +150,7 @@ fn exhausted(
         within_events,
         elapsed_s: 0.0,
     };
-    let found = found.map(|(parts, _)| parts.into_iter().map(|part| part.deviation).collect());
+    let found = found
+        .map(|(parts, events)| (parts.into_iter().map(|part| part.deviation).collect(), events));
     (proof, found)
 }

@@ -7,11 +7,13 @@ use stormglass_replay::{AnyWorld, TypedWorld};
 use stormglass_simulator::{Deviation, RequestNumber, RequestOf, Scenario, Size, Tuned};
 
 use super::candidates::closure;
+use super::plain::Burden;
 
 /// The rank of a list: the lower, the simpler. `docs/reference/shrinking.md` describes it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Rank {
     deviations: usize,
+    burden: Burden,
     events: u64,
     values: Size,
     text: String,
@@ -32,7 +34,7 @@ pub(crate) fn rank_plan(world: &dyn AnyWorld, deviations: &[Deviation], events: 
     let mut values = Size::default();
     deviations.iter().for_each(|deviation| measure(deviation, world, &mut values));
     let text = world.debug(deviations);
-    Rank { deviations: deviations.len(), events, values, text }
+    Rank { deviations: deviations.len(), burden: Burden::of(deviations), events, values, text }
 }
 
 /// The most simpler versions of a request that are counted.

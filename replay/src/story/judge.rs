@@ -3,11 +3,11 @@
 use stormglass_machine::NodeId;
 use stormglass_simulator::{Deviation, Fate, LateTimer, MessageFault, Outcome, Signature};
 
-use crate::dynamic::runs::most_events;
+use crate::dynamic::runs::{Until, most_events};
 use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
 use crate::text::escape::shown;
-use crate::trace::entries::{Actor, Trace};
+use crate::trace::entries::{Actor, Delivery, Message, Trace};
 use crate::trace::timers::TimerName;
 
 /// Limit of the events of all runs: less than a second, if a run is not very long.
@@ -50,9 +50,16 @@ impl<'w> Judge<'w> {
         })
     }
 
-    /// True if the run fails in the same way when the message of this entry is lost, or its timer waits for the
-    /// end of the faults. False if that cannot be tried.
+    /// True if the run fails in the same way, and no later, when the message of this entry is lost or its timer waits
+    /// for the end of the faults. False if that cannot be tried.
+    ///
+    /// A later failure proves nothing: the message may have been sent again, and the timer fires in the end. So there
+    /// is no verdict for a property that is checked later than its violating step, or has none.
     pub(crate) fn is_irrelevant(&mut self, trace: &Trace, number: usize) -> bool {
+        let violating = trace.violation.as_ref().and_then(|violation| trace.get(violation.at?));
+        if violating.is_none_or(|entry| entry.time < trace.end) {
+            return false;
+        }
         let Some(fault) = lost_message(trace, number).or_else(|| self.late_timer(trace, number))
         else {
             return false;
@@ -60,7 +67,8 @@ impl<'w> Judge<'w> {
         let mut plan = self.log.deviations.clone();
         plan.retain(|other| !has_same_subject(other, &fault));
         plan.push(fault);
-        let failure = self.run(&plan, self.most).and_then(|outcome| outcome.failure);
+        let outcome = self.run(&plan, self.most).filter(|outcome| outcome.time <= trace.end);
+        let failure = outcome.and_then(|outcome| outcome.failure);
         failure.is_some_and(|failure| failure.signature() == self.signature)
     }
 
@@ -84,9 +92,24 @@ impl<'w> Judge<'w> {
     }
 }
 
+impl dyn AnyWorld + '_ {
+    /// For each message that a cut or a node that is down loses in the run of a plan, the deviation that drops it.
+    #[doc(hidden)]
+    pub fn lost_messages(&self, seed: u64, plan: &[Deviation]) -> Vec<Deviation> {
+        let mut messages = self.trace(seed, plan, Until::END, None).trace.messages;
+        messages.retain(|message| matches!(message.delivery, Delivery::CutOff | Delivery::Missed));
+        let is_new = |loss: &Deviation| !plan.iter().any(|other| has_same_subject(other, loss));
+        messages.iter().filter_map(loss).filter(is_new).collect()
+    }
+}
+
 /// The deviation that drops the message of an entry.
 fn lost_message(trace: &Trace, number: usize) -> Option<Deviation> {
-    let message = trace.messages.iter().find(|message| message.received == Some(number))?;
+    loss(trace.messages.iter().find(|message| message.received == Some(number))?)
+}
+
+/// The deviation that drops a message, if faults can affect it.
+fn loss(message: &Message) -> Option<Deviation> {
     let (Actor::Node(from), Actor::Node(to)) = (message.from, message.to) else { return None };
     let (from, to, kind, nth) = (NodeId(from), NodeId(to), message.kind.clone(), message.nth?);
     Some(Deviation::Message(MessageFault { from, to, kind, nth, fate: Fate::Dropped }))
