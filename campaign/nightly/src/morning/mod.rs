@@ -97,7 +97,7 @@ pub struct Failure {
     pub until: String,
     /// The note in the ledger.
     pub issue: Option<String>,
-    /// The summary of its log, at most twelve lines.
+    /// The summary of its log.
     pub summary: Vec<String>,
     /// The known failure that comes first in its log.
     pub after: Option<String>,

@@ -13,7 +13,7 @@ use crate::ledger::Added;
 use crate::recheck::Recheck;
 use crate::{Failure, Frequency, Ledger, Related, Status};
 
-/// A known failure of fewer seeds is rare.
+/// A known failure of fewer seeds is rare, unless they are the majority.
 const RARE: u64 = 10;
 
 /// The scenario of a subject, and its findings.
@@ -75,6 +75,11 @@ impl Tracked {
         self.tonight.count > 0 || matches!(self.recheck, Some(Recheck::Fails { .. }))
     }
 
+    fn is_rare(&self) -> bool {
+        let Frequency { count, seeds } = self.tonight;
+        count < RARE && 2 * count <= seeds
+    }
+
     /// True if it fails, or until its date if neither its log nor the search shows the opposite.
     fn is_open(&self, now: &Now) -> bool {
         let is_unknown =
@@ -103,7 +108,7 @@ impl Tracked {
             (_, false, false) => return None,
             (_, false, true) => Status::Back,
             (_, true, true) if self.finding.until < now.date => Status::Overdue,
-            (_, true, true) if self.tonight.count < RARE => Status::Rare,
+            (_, true, true) if self.is_rare() => Status::Rare,
             (_, true, true) => Status::AsBefore,
             (Some(Recheck::Passes), ..) if !self.may_be_missed() => Status::Gone,
             _ => Status::NotSeen,
