@@ -122,16 +122,12 @@ fn the_wrong_answer_ends_the_causal_chain_with_its_number_and_time() {
     let all = story.join("\n");
     let (before, _) = all.split_once(" is the wrong answer; ").expect("it is named");
     let number = before.split_whitespace().next_back().expect("by its number");
-    let time = |line: &str| line.split_once(" s ").map(|(time, _)| time.trim().to_owned());
-    let numbered = |line: &&String| {
-        line.split_once(" s ")
-            .is_some_and(|(_, rest)| rest.trim().starts_with(&format!("{number}  ")))
-    };
+    let numbered = |line: &&String| line.split_whitespace().nth(1) == Some(number);
     let answer =
         story.iter().find(numbered).unwrap_or_else(|| panic!("{number} is not in:\n{all}"));
     assert!(answer.contains(" is answered: ") && answer.contains(", and is done"), "{answer}");
-    let time = time(answer).expect("it has a time");
-    assert!(all.contains(&format!(", completed at {time} s\n")), "{all}");
+    let time = answer.split_whitespace().next().expect("it has a time");
+    assert!(all.contains(&format!(", completed at {time}\n")), "{all}");
 
     let (_, chain) = all.split_once("causal chain:").expect("there is a chain");
     let (first, others) = chain.split_once(" → VIOLATED").expect("it ends in the violation");

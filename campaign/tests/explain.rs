@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use stormglass_campaign::{Explanation, Runnable};
 use stormglass_machine::{Env, Input, NodeId};
-use stormglass_replay::{Form, RawLog};
-use stormglass_simulator::{Faults, Plain, Scenario, ensure};
+use stormglass_replay::{Form, RawLog, Summary, log_of, write};
+use stormglass_simulator::{Crash, Cut, Deviation, Faults, Plain, Scenario, Shape, ensure};
 
-use crate::support::{Node, TICK, nodes, only, run};
+use crate::support::{Node, TICK, folder, nodes, only, run};
 
 /// Number of ticks after which a restarted node goes wrong.
 const LENGTH: u64 = 5;
@@ -95,8 +95,11 @@ fn the_chain_leaves_out_a_step_without_which_the_run_fails_as_well() {
             ensure(world.machine(node).value < 2, || "it does")
         });
     let Explanation { summary, chain, .. } = explained(&traps);
-    let steps =
-        ["2 node 0 timer \"Arm\": has done 0 → 1", "4 node 0 timer \"Fire\": has done 2 → 3"];
+    let steps = [
+        "2 at 10ms node 0 [Running] timer \"Arm\": has done 0 → 1",
+        "4 at 30ms node 0 [Running] timer \"Fire\": has done 2 → 3",
+    ];
+    assert!(summary.to_string().contains("\n  it takes  no fault and no request\n"), "{summary}");
     assert_eq!(summary.steps, steps);
     assert_eq!((chain.steps, chain.irrelevant), (summary.steps, vec![3]));
     assert_eq!(summary.states, ["node 0 [Running] has done 3"]);
@@ -133,4 +136,67 @@ fn a_stuck_node_is_shown_with_the_timer_and_the_message_that_it_gives_up() {
     let [message, timer] = &summary.stops[..] else { panic!("{summary}") };
     assert!(message.ends_with(" is lost; never sent again"), "{summary}");
     assert!(timer.ends_with(" node 0 timer \"Hello\": no effect; never set again"), "{summary}");
+}
+
+fn summary_of(scenario: &Plain<Node>, deviations: Vec<Deviation<u64>>) -> Summary {
+    let out = folder();
+    let path = out.path().join("log.json");
+    write(&path, &log_of(scenario, 0, deviations).expect("it fails")).expect("it can be written");
+    let log = RawLog::open(&path).expect("it can be read");
+    scenario.summary(&log).expect("it makes sense").expect("it fails")
+}
+
+fn asked(request: u64) -> Deviation<u64> {
+    Deviation::Request { client: 0, nth: 0, at: Duration::from_millis(5), node: NodeId(0), request }
+}
+
+/// Node 0 passes a request on to node 1, and has the value 1 until that answers. A timeout wrongly ends the wait.
+fn hands_over(node: &mut Node, input: Input<Node>, env: &mut Env<'_, Node>) {
+    match input {
+        Input::Request { request, .. } => {
+            node.value = 1;
+            env.write(request);
+            env.send(NodeId(1), request);
+            env.set_timer("Timeout", Duration::from_millis(500));
+        }
+        Input::Message { from, message } if from == NodeId(0) => {
+            node.count = message;
+            env.send(from, message);
+        }
+        Input::Message { .. } | Input::Timer(_) => node.value = 0,
+        Input::Start => {}
+    }
+}
+
+fn handover() -> Plain<Node> {
+    nodes("handover", 2, hands_over)
+        .describe(|node| format!("waits for {}", node.value))
+        .finally("it is handed over", |world| {
+            ensure(world.machine(NodeId(1)).count == 7, || "it is not")
+        })
+}
+
+#[test]
+fn the_summary_has_the_message_that_a_cut_loses_and_the_timeout_that_gives_up() {
+    let (shape, lasts) = (Shape::Mute(vec![NodeId(0)]), Duration::from_millis(6));
+    let cut = Deviation::Cut(Cut { shape, at: Duration::ZERO, lasts });
+    let summary = summary_of(&handover(), vec![asked(7), cut]);
+    let has = |end: &str| summary.steps.iter().any(|step| step.ends_with(end));
+    assert!(has("for 6ms. Lost meanwhile: u64 7 from 0 to 1 (sent in 4)"), "{summary}");
+    assert!(has(" at 505ms node 0 [Running] timer \"Timeout\": waits for 1 → 0"), "{summary}");
+}
+
+#[test]
+fn a_crash_names_its_lost_record_and_the_effects_that_it_prevents() {
+    let (nodes, at, down) = (vec![NodeId(0)], Duration::from_millis(1), Duration::ZERO);
+    let crash = Deviation::Crash(Crash { nodes, at, after_effects: Some(1), down, lose: 1 });
+    let summary = summary_of(&handover(), vec![asked(7), crash]);
+    let hits = "Done: writes 7. Not done: sends 7 to 1; sets \"Timeout\". Lost: 7";
+    assert!(summary.steps.iter().any(|step| step.ends_with(hits)), "{summary}");
+}
+
+#[test]
+fn a_failure_without_a_fault_says_so() {
+    let summary = summary_of(&handover(), vec![asked(8)]).to_string();
+    assert!(summary.contains("\n            and no fault\n"), "{summary}");
 }

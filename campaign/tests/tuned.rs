@@ -142,8 +142,8 @@ fn a_script_becomes_a_log_that_replays_exactly() {
 }
 
 #[test]
-#[should_panic(expected = "VIOLATED: the table is small: its size is 120\n\n   0.000    s   \
-                           1  knob \"table size\" is at 60\n   0.000    s   2  node 0 [Running] starts")]
+#[should_panic(expected = "VIOLATED: the table is small: its size is 120\n\n           0s   \
+                           1  knob \"table size\" is at 60\n           0s   2  node 0 [Running] starts")]
 fn a_script_that_violates_a_property_fails_with_its_story() {
     let mut cluster = script(&Tables, 1).knob(LIMIT, 60);
     cluster.misbehave_next(NodeId(0), GROWS);

@@ -7,6 +7,7 @@ mod files;
 use std::error::Error;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
+use std::sync::Mutex;
 
 use serde_json::Value;
 use stormglass_campaign::{Planted, Registry};
@@ -65,7 +66,8 @@ fn golden_logs_replay_exactly_and_tell_the_same_story() {
 
 #[test]
 #[ignore = "slow"]
-fn every_log_reproduces_its_bug_with_a_summary_of_12_lines_and_a_story_of_40() {
+fn every_log_reproduces_its_bug_with_a_whole_summary_and_a_story_of_40_lines() {
+    let lengths = Mutex::new(Vec::new());
     check_logs(&logs(), |registry, log| {
         let scenario = registry.of(log, false)?;
         let replay = scenario.replay(log)?;
@@ -73,12 +75,21 @@ fn every_log_reproduces_its_bug_with_a_summary_of_12_lines_and_a_story_of_40() {
             return Err(replay.verdict.into());
         }
         let summary = scenario.summary(log)?;
-        let summary = summary.ok_or("it has no summary")?.lines(Form::default()).len();
-        match (summary, replay.story.len()) {
-            (..=12, ..=40) => Ok(()),
+        let summary = summary.ok_or("it has no summary")?.lines(Form::default());
+        let is_cut = summary.iter().any(|line| line.ends_with(" …"));
+        lengths.lock().expect("no thread panics").push((summary.len(), is_cut));
+        match (summary.len(), replay.story.len()) {
+            (..=80, ..=40) => Ok(()),
             lines => Err(format!("lines of the summary and the story: {lines:?}").into()),
         }
     });
+    let mut lengths = lengths.into_inner().expect("no thread panics");
+    lengths.sort_unstable();
+    assert!(lengths[lengths.len() / 2].0 <= 25, "{lengths:?}");
+    assert!(
+        lengths.iter().filter(|(_, is_cut)| *is_cut).count() <= lengths.len() / 10,
+        "{lengths:?}"
+    );
 }
 
 #[test]

@@ -102,6 +102,7 @@ pub use {
     files::numbered::{free_name, numbered, without_copy, write_new},
     files::read::{EMPTY_FILE, HISTORY, LOG, REPORT, YAML, check_kind, read_text},
     files::write::{probe, target, write_whole},
+    stormglass_simulator::span_in_words,
     story::deviations::in_words as words_of,
     text::escape::{escaped, misleads, shown, shown_line, shown_lines},
     trace::printed::Printed,

@@ -2,7 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use stormglass_replay::{Form, LogError, Picture, RawLog, Summary, shown, without_copy, write_new};
+use stormglass_replay::{
+    Form, LogError, Picture, RawLog, Summary, shown, shown_line, without_copy, write_new,
+};
 use stormglass_simulator::STEP_RETURNS;
 
 use super::context::Check;
@@ -46,9 +48,10 @@ impl Check<'_> {
         let name = shown(self.scenario.name());
         let (mut text, lines) = match &found.summary {
             Some(summary) => {
-                let mut lines = summary.lines(Form::default());
-                // They may be a drawing.
+                // The violation is not wrapped: tests look for its text, and its further lines may be a drawing.
+                let mut lines = vec![shown_line(&format!("VIOLATED: {}", summary.violated))];
                 lines.extend(found.detail.lines().skip(1).map(str::to_owned));
+                lines.extend(summary.reasons(Form::default()));
                 (format!("\n{name}: "), lines)
             }
             None => {

@@ -36,8 +36,12 @@ impl Explanation {
         if steps.len() > self.summary.steps.len() {
             let _ = writeln!(text, "\nThe decisive steps:\n  {}", steps.join("\n  "));
         }
-        if !irrelevant.is_empty() {
-            let numbers: Vec<_> = irrelevant.iter().map(usize::to_string).collect();
+        // A step can raise the chance of a failure that also happens without it. It is not listed as both.
+        let named = self.summary.steps.iter().chain(self.turn.as_ref().map(|turn| &turn.step));
+        let named = Vec::from_iter(named.filter_map(|step| step.split(' ').next()));
+        let mut numbers = Vec::from_iter(irrelevant.iter().map(usize::to_string));
+        numbers.retain(|number| !named.contains(&number.as_str()));
+        if !numbers.is_empty() {
             let numbers = numbers.join(", ");
             let _ = writeln!(text, "\nIt also fails without any one of these steps: {numbers}");
         }
@@ -50,11 +54,11 @@ impl Explanation {
             let _ = writeln!(
                 text,
                 "\nIf the run continues by chance, it fails like this in {} of all cases at the beginning, \
-                 and in {} just before the end:\n  {:.3} s {bars} {:.3} s",
+                 and in {} just before the end:\n  {} {bars} {}",
                 percent(first),
                 percent(last),
-                first.time_s,
-                last.time_s
+                span(first.time_s),
+                span(last.time_s)
             );
         }
         match turn {
@@ -94,10 +98,9 @@ impl Explanation {
         if let Some(Closest { change, divergence }) = closest {
             let _ = writeln!(
                 text,
-                "\nThe closest run that does not:\n  {}\n  {} steps are the same; then, instead of\n    \
-                 {}\n  follows\n    {}",
+                "\nThe closest run that does not:\n  {}\n  The machines do the same until\n    \
+                 {}\n  and that run has instead\n    {}",
                 shown(change),
-                divergence.alike,
                 shown(&divergence.here),
                 shown(&divergence.there)
             );
@@ -115,12 +118,13 @@ fn percent(likelihood: &Likelihood) -> String {
 
 fn in_words(margin: &Margin) -> String {
     let Margin { field, from_s, to_s, .. } = margin;
-    let (verb, any, least, most) = match field.as_str() {
-        "begins" => ("begins", "at any time", "after", "before"),
-        "lasts" => ("lasts", "any time", "at least", "at most"),
-        _ => ("is late", "by any time", "by at least", "by at most"),
+    let (verb, any, exactly, [least, most]) = match field.as_str() {
+        "begins" => ("begins", "at any time", "at", ["no earlier than", "no later than"]),
+        "lasts" => ("lasts", "any time", "for", ["at least", "at most"]),
+        _ => ("is late", "by any time", "by", ["by at least", "by at most"]),
     };
     match (*from_s > 0.0, to_s) {
+        (_, Some(to)) if to == from_s => format!("{verb} {exactly} exactly {}", span(*to)),
         (false, None) => format!("{verb} {any}"),
         (true, None) => format!("{verb} {least} {}", span(*from_s)),
         (false, Some(to)) => format!("{verb} {most} {}", span(*to)),
@@ -128,9 +132,22 @@ fn in_words(margin: &Margin) -> String {
     }
 }
 
-/// A span with three digits.
 fn span(seconds: f64) -> String {
-    let micros = (seconds * 1e6).round().max(1.0);
-    let unit = 10_f64.powf((micros.log10().floor() - 2.0).max(0.0));
-    span_in_words(Duration::from_micros(((micros / unit).round() * unit) as u64))
+    span_in_words(Duration::from_nanos((seconds * 1e9).round() as u64))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_ends_of_a_margin_differ_or_are_one_value() {
+        let begins = |from_s, to_s| {
+            in_words(&Margin { deviation: String::new(), field: "begins".to_owned(), from_s, to_s })
+        };
+        let narrow = "begins no earlier than 214.772ms and no later than 214.77336ms";
+        assert_eq!(begins(0.214_772, Some(0.214_773_36)), narrow);
+        assert_eq!(begins(0.215, Some(0.215)), "begins at exactly 215ms");
+        assert_eq!(begins(0.0, Some(0.0)), "begins at exactly 0s");
+    }
 }

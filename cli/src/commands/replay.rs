@@ -77,7 +77,7 @@ pub(crate) fn replay_opened(
 
 fn text(log: &Opened, replayed: &Replayed, arguments: &Replay, repair: Option<&str>) -> String {
     let mut text = lines(replayed.story.unwrap_or_default());
-    let campaign::Replay { verdict, signature, events, chain, deviations, .. } = replayed.replay;
+    let campaign::Replay { verdict, signature, chain, deviations, .. } = replayed.replay;
     let meaning = match *verdict {
         "exact" => "the very same run",
         "drifted" => "the same violation, but the run has changed since",
@@ -100,9 +100,10 @@ fn text(log: &Opened, replayed: &Replayed, arguments: &Replay, repair: Option<&s
              static hash maps, addresses and process ids"
         );
     }
-    let (deviations, events) =
-        (counted(*deviations as u64, "deviation"), counted(*events, "event"));
-    let _ = write_line!(text, "  {title}, {deviations}, {events}, run hash {chain}");
+    let steps = replayed.replay.timeline.steps().last().map_or(0, |step| step.number);
+    let (deviations, steps) =
+        (counted(*deviations as u64, "deviation"), counted(steps as u64, "step"));
+    let _ = write_line!(text, "  {title}, {deviations}, {steps}, run hash {chain}");
     let _ = match signature {
         Some(_) if !replayed.summary.is_empty() => {
             writeln!(text, "  {}", replayed.summary.join("\n"))
@@ -141,15 +142,19 @@ const LISTED: usize = 8;
 fn write_drift(text: &mut String, replay: &campaign::Replay) {
     let Drift { step, moved, unmatched } = &replay.drift;
     if let Some(StepNow { alike, step, input, effects }) = step {
+        let inputs = counted(*alike as u64, "input");
         let _ = match (step, input) {
             (Some(step), Some(input)) => {
                 writeln!(
                     text,
-                    "  {alike} steps are the same; the next is now:\n    {step}  {}",
+                    "  the machines handle {inputs} as before; the next is now:\n    {step}  {}",
                     shortened(input)
                 )
             }
-            _ => writeln!(text, "  {alike} steps are the same, and now there are no more"),
+            _ => writeln!(
+                text,
+                "  the machines handle {inputs} as before, and now there are no more"
+            ),
         };
         for effect in effects.iter().take(LISTED) {
             let _ = write_line!(text, "        → {}", shortened(effect));

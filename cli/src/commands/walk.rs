@@ -2,9 +2,10 @@
 
 use std::fmt::Write as _;
 use std::io::BufRead;
+use std::time::Duration;
 
 use stormglass_campaign::Replay;
-use stormglass_replay::{NodeState, Step, Timeline, shown, write_line};
+use stormglass_replay::{NodeState, Step, Timeline, shown, span_in_words, write_line};
 
 use crate::arguments::Walk;
 use crate::exit::Exit;
@@ -207,7 +208,8 @@ fn has_word(step: &Step<'_>, word: &str) -> bool {
 /// A step, its effects, and all nodes after it.
 fn described(timeline: &Timeline, step: &Step<'_>, full: bool) -> String {
     let Step { number, time_s, text, effects, causes, .. } = step;
-    let mut lines = format!("\n{number}  {time_s:.6} s  {}\n", shown(text));
+    let time = span_in_words(Duration::from_nanos((time_s * 1e9).round() as u64));
+    let mut lines = format!("\n{number}  {time}  {}\n", shown(text));
     if let Some(cause) = causes.first() {
         let _ = writeln!(lines, "    caused by {cause}");
     }

@@ -67,7 +67,7 @@ fn a_run_is_walked_back_and_forth() {
     let mut out = String::new();
     walk.stdout.take().expect("it is piped").read_to_string(&mut out).expect("text");
     assert!(walk.wait().expect("it ends").success(), "{out}");
-    let steps: Vec<_> = out.lines().filter(|line| line.contains(" s  ")).collect();
+    let steps: Vec<_> = out.lines().filter(|line| line.contains("  0s  ")).collect();
     let number = |step: &str| step.split_whitespace().next().map(str::to_owned);
     // Forth and back.
     assert_eq!([number(steps[0]), number(steps[2])], [Some("1".to_owned()), Some("1".to_owned())]);

@@ -49,8 +49,8 @@ fn stories_are_as_wide_as_the_terminal() {
     let shrunk = folder.path().join("shrunk.json");
     let shrink = ["shrink", text(&log), "--out", text(&shrunk)];
     let width = |out: &str| {
-        let steps = out.lines().skip_while(|line| !line.contains("   0.000    s"));
-        let steps = steps.take_while(|line| !line.contains("0.000    s      "));
+        let steps = out.lines().skip_while(|line| !line.contains("   0s  "));
+        let steps = steps.take_while(|line| !line.contains(" 0s      "));
         steps.map(|line| line.chars().count()).max().unwrap_or_default()
     };
     let commands: [&[&str]; 3] =

@@ -36,7 +36,11 @@ impl Terminal {
     /// Reads the screen up to the first line of the next step.
     fn read(&mut self) -> String {
         let mut text = String::new();
-        while !text.contains(" s  ") {
+        let is_step = |line: &str| {
+            let words = Vec::from_iter(line.split("  "));
+            matches!(words[..], [number, time, _, ..] if number.parse::<u32>().is_ok() && time.ends_with('s'))
+        };
+        while !text.lines().any(is_step) {
             let count = self.screen.read_line(&mut text).unwrap_or(0);
             assert!(count > 0, "walk has ended after {text}");
         }

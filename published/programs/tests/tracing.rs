@@ -17,7 +17,7 @@ fn a_story_has_the_lines_of_each_node_at_their_times() {
     });
     let logging = logging.settings(Settings { faults: Faults::NONE, ..Settings::default() });
     let story = logging.run(0, true).story;
-    for (time, node) in [("0.010", 0), ("0.030", 1)] {
+    for (time, node) in [(" 10ms ", 0), (" 30ms ", 1)] {
         let text = format!("[log: INFO awake, at last node={node}]");
         assert!(story.iter().any(|line| line.contains(time) && line.contains(&text)), "{story:#?}");
     }

@@ -6,7 +6,7 @@ use stormglass_simulator::Deviation;
 use crate::dynamic::runs::Until;
 use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
-use crate::story::decisive::describe;
+use crate::story::decisive::{describe, numbered};
 use crate::trace::entries::{EntryKind, Trace};
 
 /// The first step in which another run differs from that of a log.
@@ -44,7 +44,7 @@ impl dyn AnyWorld + '_ {
         let is_event = |kind| matches!(kind, EntryKind::Crash | EntryKind::Continue);
         let mut entries = trace.numbers().rev().map(|number| (number, trace.entry(number)));
         let found = entries.find(|(_, entry)| entry.is_step() || is_event(entry.kind));
-        found.map_or_else(String::new, |(number, entry)| numbered(number, describe(entry)))
+        found.map_or_else(String::new, |(number, entry)| numbered(&trace, number, &describe(entry)))
     }
 }
 
@@ -52,9 +52,5 @@ impl dyn AnyWorld + '_ {
 fn step(trace: &Trace, nth: usize) -> Option<String> {
     let mut steps = trace.numbers().filter(|number| trace.entry(*number).is_step());
     let number = steps.nth(nth).filter(|_| trace.forgotten == 0)?;
-    Some(numbered(number, describe(trace.entry(number))))
-}
-
-fn numbered(number: usize, text: String) -> String {
-    format!("{} {text}", number + 1)
+    Some(numbered(trace, number, &describe(trace.entry(number))))
 }

@@ -10,6 +10,7 @@ use crate::story::lines::caption;
 use crate::story::summary::Summary;
 use crate::text::escape::{escaped, shown};
 use crate::trace::entries::{Entry, Trace};
+use crate::trace::words::clock;
 use stormglass_simulator::Deviation;
 
 /// Number of events for which the passing run goes on after the other has failed.
@@ -85,6 +86,7 @@ impl Passing {
             right.map(|number| self.trace.entry(number)),
         ];
         let time = entries.iter().flatten().next().expect("a pair has a step").time;
+        let time = clock(time);
         let [own, other] = entries.map(|entry| entry.map(caption).as_deref().map(escaped));
         let link = left.map(|number| {
             format!("<button type=\"button\" data-entry=\"{0}\">{0}</button> ", number + 1)

@@ -34,11 +34,13 @@ pub(super) fn reasons(summary: &Summary, trace: &Trace) -> String {
     format!("<dl class=\"reasons\">\n{list}</dl>")
 }
 
-/// A text with a link in place of the number of a step at its start.
+/// A text with a link in place of the number of a step at its start, which its time follows.
 fn linked(text: &str, trace: &Trace) -> String {
     let step = text.split_once(' ').and_then(|(number, rest)| {
         let number = number.parse::<usize>().ok()?;
-        Some((number, trace.get(number.checked_sub(1)?)?.time, rest))
+        trace.get(number.checked_sub(1)?)?;
+        let (time, rest) = rest.strip_prefix("at ")?.split_once(' ')?;
+        Some((number, escaped(time), rest))
     });
     let Some((number, time, rest)) = step else { return escaped(text) };
     let link = format!("<button type=\"button\" data-entry=\"{number}\">Step {number}</button>");

@@ -371,7 +371,6 @@ fn entry(svg: &mut String, layout: &Layout<'_>, number: usize, listed: bool, y: 
 
 fn time_at(time: Time, y: i32) -> String {
     let time = clock(time);
-    let time = time.split_whitespace().collect::<Vec<_>>().join(" ");
     format!("<text class=\"time\" x=\"{}\" y=\"{}\">{time}</text>", TIMES - 8, y + 4)
 }
 

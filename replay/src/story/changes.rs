@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::text::abridge::clauses;
 use crate::trace::entries::Snapshot;
 
 /// Describes how a node changed: `committed up to 12 → 13; becomes Leader`. Empty if it did not.
@@ -19,6 +20,10 @@ pub(crate) fn changed(before: &Snapshot, after: &Snapshot) -> String {
             Some((same, other)) => difference(other, clause, same),
             None => (*clause).to_owned(),
         });
+    }
+    if changes.is_empty() {
+        let gone = then.iter().filter(|clause| !now.contains(clause));
+        changes.extend(gone.map(|clause| format!("no longer: {clause}")));
     }
     changes.join("; ")
 }
@@ -105,25 +110,6 @@ fn changed_items(then: &str, now: &str) -> Option<String> {
     }
 }
 
-/// Splits a description at the commas outside of brackets.
-fn clauses(description: &str) -> Vec<&str> {
-    let (mut clauses, mut depth, mut begin) = (Vec::new(), 0_i32, 0);
-    for (position, letter) in description.char_indices() {
-        match letter {
-            '(' | '[' | '{' => depth += 1,
-            ')' | ']' | '}' => depth -= 1,
-            ',' if depth <= 0 => {
-                clauses.push(description[begin..position].trim());
-                begin = position + 1;
-            }
-            _ => {}
-        }
-    }
-    clauses.push(description[begin..].trim());
-    clauses.retain(|clause| !clause.is_empty());
-    clauses
-}
-
 /// Number of words with which both texts begin. Lists in brackets are not divided.
 fn same_words(one: &str, other: &str) -> usize {
     let words = one.split(' ').zip(other.split(' '));
@@ -174,6 +160,7 @@ mod tests {
         assert_eq!(changed_fields(&open, &paid, 1).unwrap(), "status Open → Paid");
         let [then, now] = ["A, A, B", "A, B, C"].map(|end| format!("[{}{end}]", "X, ".repeat(20)));
         assert_eq!(changed_items(&then, &now).unwrap(), "loses A, gains C");
+        assert_eq!(change(["", "knows 3, waits"], ["", "knows 3"]), "no longer: waits");
         assert_eq!(change(["", ""], ["", "knows 3"]), "knows 3");
         assert_eq!(change(["", "knows ä"], ["", "knows ö"]), "knows ä → ö");
     }

@@ -1,4 +1,4 @@
-//! The decisive steps of a failing run: its causal chain without the steps that do not matter.
+//! The decisive steps of a failing run: the violating ones, the faults, and the suspects that the failure needs.
 
 use std::collections::BTreeSet;
 
@@ -7,25 +7,31 @@ use serde::{Deserialize, Serialize};
 use crate::dynamic::runs::Until;
 use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
-use crate::story::causal_chain::CausalChain;
 use crate::story::changes::changed;
 use crate::story::judge::Judge;
-use crate::text::abridge::abridged;
+use crate::story::suspects::{causes, source, suspects, violating};
+use crate::story::{effects, hits};
+use crate::text::abridge::{abridged, unwrapped};
 use crate::text::escape::shown;
 use crate::trace::entries::{Entry, EntryKind, Trace};
+use crate::trace::words::clock;
 
 /// Maximum number of steps in the chain of an explanation.
 const MOST_STEPS: usize = 16;
+/// Maximum number of steps of machines in a summary, without a violating step and with one, and that of faults.
+const MOST_SUSPECTS: [usize; 2] = [8, 6];
+const MOST_FAULTS: usize = 6;
 /// Number of steps that are judged for each one that may be listed.
 const JUDGED_PER_STEP: usize = 6;
-/// Maximum number of characters for a step, and for each part of the violating one.
+/// Maximum number of characters for a step in few words, for a value, and for the change or the effects of a step.
 const LONGEST_STEP: usize = 300;
-const LONGEST_PART: usize = 190;
+const LONGEST_VALUE: usize = 400;
+const LONGEST_PART: usize = 900;
 
-/// The requests, crashes and changes of nodes in a causal chain, each judged by a run without it.
+/// The steps that lead to a violation, each judged by a run without it, and the faults with what they have hit.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DecisiveSteps {
-    /// The latest steps that the failure needs, or that cannot be left out, in order of time.
+    /// The steps that the failure needs, or that cannot be left out, in order. Each begins with its number and time.
     pub steps: Vec<String>,
     /// Numbers of the steps that are left out: without one of them, the run fails in the same way.
     pub irrelevant: Vec<usize>,
@@ -41,65 +47,55 @@ impl dyn AnyWorld + '_ {
 }
 
 impl DecisiveSteps {
-    /// Judges the chain from its end, until enough steps are decisive. Lists `most` of them: those of a stuck node,
-    /// then the latest.
-    pub(crate) fn latest(trace: &Trace, judge: &mut Judge<'_>, most: usize) -> Self {
-        let violating = trace.violation.as_ref().and_then(|violation| violation.at);
-        let last = [violating, violating.map(|number| trace.step_of(number))];
-        let (mut steps, mut irrelevant) = (Vec::new(), Vec::new());
-        for number in candidates(trace, last).take(MOST_STEPS * JUDGED_PER_STEP) {
-            if steps.len() == MOST_STEPS {
-                break;
-            } else if !last.contains(&Some(number)) && judge.is_irrelevant(trace, number) {
-                irrelevant.push(number + 1);
-            } else {
-                steps.push(number);
+    /// Lists the violating steps, the latest faults and the suspects. Steps of the causal chain fill the list up to
+    /// `least`.
+    pub(crate) fn latest(trace: &Trace, judge: &mut Judge<'_>, least: usize) -> Self {
+        DecisiveSteps::chosen(trace, least, &mut |number| judge.is_irrelevant(trace, number))
+    }
+
+    fn chosen(trace: &Trace, least: usize, is_irrelevant: &mut dyn FnMut(usize) -> bool) -> Self {
+        let violating = violating(trace);
+        let (mut steps, mut irrelevant) = (BTreeSet::from_iter(violating.clone()), BTreeSet::new());
+        let senders = violating.iter().filter_map(|number| source(trace, *number));
+        let in_full = Vec::from_iter(senders.chain(violating.clone()));
+        let causes = causes(trace).take(least * JUDGED_PER_STEP).collect();
+        let most = MOST_SUSPECTS[usize::from(!violating.is_empty())];
+        for (candidates, most) in [(suspects(trace, &violating), most.max(least)), (causes, least)]
+        {
+            for number in candidates {
+                if steps.len() >= most {
+                    break;
+                } else if steps.contains(&number) || irrelevant.contains(&(number + 1)) {
+                    continue;
+                } else if !in_full.contains(&number) && is_irrelevant(number) {
+                    irrelevant.insert(number + 1);
+                } else {
+                    steps.insert(number);
+                }
             }
         }
-        steps.truncate(most);
-        steps.sort_unstable();
-        irrelevant.sort_unstable();
-        let describe = |number: usize| {
-            let entry = trace.entry(number);
-            let is_special = matches!(entry.kind, EntryKind::Crash | EntryKind::Start);
-            match is_special || last.contains(&Some(number)) {
-                true => format!("{} {}", number + 1, describe_in_full(trace, number)),
-                false => format!("{} {}", number + 1, describe(entry)),
-            }
+        steps.extend(hits::faults(trace).take(MOST_FAULTS.max(least)));
+        let describe = |number: &usize| {
+            let text = match trace.entry(*number).is_step() {
+                true if in_full.contains(number) => describe_in_full(trace, *number),
+                true => describe_with(trace, *number, effects::by_name),
+                false => shown(&unwrapped(&hits::describe(trace, *number))),
+            };
+            numbered(trace, *number, &text)
         };
-        DecisiveSteps { steps: steps.into_iter().map(describe).collect(), irrelevant }
+        DecisiveSteps {
+            steps: steps.iter().map(describe).collect(),
+            irrelevant: Vec::from_iter(irrelevant),
+        }
     }
 }
 
-/// The violating step, and the requests, crashes, restarts and changes of nodes in its chain: those of a stuck node
-/// first, each from the end.
-fn candidates(trace: &Trace, last: [Option<usize>; 2]) -> impl Iterator<Item = usize> {
-    let (chain, mut seen) = (CausalChain::of(trace), BTreeSet::new());
-    let stuck = trace.stuck_node();
-    let is_of_stuck = move |number: &usize| Some(trace.entry(*number).actor) == stuck;
-    let others =
-        trace.numbers().rev().filter(move |number| chain.has(*number) && !is_of_stuck(number));
-    trace.numbers().rev().filter(is_of_stuck).chain(others).filter(move |number| {
-        let entry = trace.entry(*number);
-        let matters = match entry.kind {
-            // A stuck node may refuse requests without end.
-            EntryKind::Request => !is_of_stuck(number) || entry.changes(),
-            // One of several crashes or restarts at the same time is enough.
-            EntryKind::Crash => seen.insert(format!("crash {}", entry.time)),
-            EntryKind::Start => {
-                entry.cause.is_some() && seen.insert(format!("start {}", entry.time))
-            }
-            // So is the last time of an input that changes a node again and again.
-            EntryKind::Timer if entry.becomes().is_none() => {
-                entry.changes() && seen.insert(entry.name.clone())
-            }
-            _ if is_of_stuck(number) => {
-                entry.changes() && entry.is_step() && seen.insert(entry.name.clone())
-            }
-            _ => entry.changes() && entry.is_step(),
-        };
-        matters || last.contains(&Some(*number))
-    })
+/// The text of a step after its number and its time.
+pub(crate) fn numbered(trace: &Trace, number: usize, text: &str) -> String {
+    match trace.get(number) {
+        Some(entry) => format!("{} at {} {text}", number + 1, clock(entry.time)),
+        None => format!("{} {text}", number + 1),
+    }
 }
 
 /// A step with the change that it made, or else with its effects.
@@ -110,55 +106,29 @@ pub(crate) fn describe(entry: &Entry) -> String {
     abridged(&shown(&format!("{}{colon}{change}", entry.brief)), LONGEST_STEP)
 }
 
-/// A step with the values of its input, its change, and its effects. Timers come last, where a line may end.
+/// A step with the values of its input, its change, and its effects.
 pub(crate) fn describe_in_full(trace: &Trace, number: usize) -> String {
+    describe_with(trace, number, effects::in_full)
+}
+
+/// A step with the value of its input, its change, and its effects in this form.
+fn describe_with(trace: &Trace, number: usize, form: fn(&str) -> String) -> String {
     let entry = trace.entry(number);
-    let input = if entry.brief.ends_with("{…}") { &entry.text } else { &entry.brief };
-    let mut effects = joined(effects_of(trace, number));
-    effects.sort_by_key(|effect| effect.starts_with("sets ") || effect.starts_with("cancels "));
-    let mut text = abridged(input, LONGEST_PART);
-    let change = match entry.kind {
-        EntryKind::Crash => std::mem::take(&mut effects).join("; "),
-        // A restart is compared with the state before the crash.
-        EntryKind::Start => {
-            change(trace.cause(number).map_or(entry, |crash| trace.entry(crash)), entry)
-        }
-        _ => change(entry, entry),
-    };
-    for (separator, part) in [(": ", change), (" → ", effects.join("; "))] {
+    let effects = effects::listed(&entry.effects, form);
+    // A restart is compared with the state before the crash.
+    let crash = trace.cause(number).filter(|_| entry.kind == EntryKind::Start);
+    let change = change(crash.map_or(entry, |crash| trace.entry(crash)), entry);
+    let is_idle = effects.is_empty() && change.is_empty() && !entry.changes();
+    // A step that panics has no known effects.
+    let is_last = trace.violation.as_ref().is_some_and(|violation| violation.at == Some(number));
+    let change = if is_idle && !is_last { "no effect".to_owned() } else { unwrapped(&change) };
+    let mut text = abridged(&unwrapped(&entry.text), LONGEST_VALUE);
+    for (separator, part) in [(": ", change), (" → ", effects)] {
         if !part.is_empty() {
             text = text + separator + &abridged(&part, LONGEST_PART);
         }
     }
     shown(&text)
-}
-
-/// The effects of a step, those after its flush, or those that have happened before a crash.
-fn effects_of(trace: &Trace, number: usize) -> &[String] {
-    let of_step = |number| trace.get(trace.step_of(number)).map_or(&[][..], |step| &step.effects);
-    match trace.entry(number) {
-        Entry { interrupts: Some((step, happened)), .. } => {
-            of_step(*step).get(..*happened).unwrap_or_default()
-        }
-        Entry { kind: EntryKind::Continue, .. } => {
-            of_step(number).rsplit(|effect| effect == "flushes").next().unwrap_or_default()
-        }
-        entry => &entry.effects,
-    }
-}
-
-/// The effects, with a message to several nodes as one.
-fn joined(effects: &[String]) -> Vec<String> {
-    let (mut all, mut latest) = (Vec::<String>::new(), None);
-    for effect in effects {
-        let sent = effect.strip_prefix("sends ").and_then(|sent| sent.rsplit_once(" to "));
-        match (sent, all.last_mut()) {
-            (Some((message, to)), Some(last)) if latest == Some(message) => last.extend([", ", to]),
-            _ => all.push(effect.clone()),
-        }
-        latest = sent.map(|(message, _)| message);
-    }
-    all
 }
 
 /// The change of a node from before one entry to after another.

@@ -3,20 +3,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::story::decisive::{describe, describe_in_full};
+use crate::story::decisive::{describe, describe_in_full, numbered};
+use crate::story::suspects::{is_named, named_words, shape};
+use crate::text::abridge::{abridged, unwrapped};
 use crate::text::escape::shown;
-use crate::text::wrap::shortened;
-use crate::trace::entries::{
-    Actor, Delivery, Entry, EntryKind, Message, Snapshot, Trace, without_node,
-};
+use crate::trace::entries::{Actor, Delivery, Entry, EntryKind, Message, Snapshot, Trace};
+use crate::trace::timers::StoppedTimer;
 
 /// Number of final steps in which repetitions are looked for.
 const LAST_STEPS: usize = 400;
 /// A kind of step repeats if it occurs so often among them.
 const OFTEN: usize = 3;
 /// Maximum number of repeating steps, and of different states, that are described.
-const MOST_REPEATS: usize = 2;
-const MOST_STATES: usize = 5;
+const MOST_REPEATS: usize = 3;
+const MOST_STATES: usize = 4;
 /// Maximum number of nodes that are named for a state, and of characters for it.
 const MOST_NAMED: usize = 5;
 const LONGEST_STATE: usize = 600;
@@ -29,7 +29,7 @@ pub(crate) fn stops(trace: &Trace) -> Vec<String> {
     let sent = unrepeated_message(trace, |message| may_be_stuck(trace, message.from));
     let awaited = unrepeated_message(trace, |message| may_be_stuck(trace, message.to));
     let stops = BTreeSet::from_iter([stopped_timer(trace), sent, awaited].into_iter().flatten());
-    stops.into_iter().map(|(number, text)| format!("{} {}", number + 1, shown(&text))).collect()
+    stops.into_iter().map(|(number, text)| numbered(trace, number, &shown(&text))).collect()
 }
 
 /// True unless another node is known to be stuck.
@@ -37,11 +37,23 @@ fn may_be_stuck(trace: &Trace, actor: Actor) -> bool {
     trace.stuck_node().is_none_or(|stuck| stuck == actor)
 }
 
+/// The timers that are not pending at the end, without those that are only set now and then: their last pause is not
+/// much longer than an earlier one.
+fn given_up(trace: &Trace) -> impl Iterator<Item = &StoppedTimer> {
+    trace.stopped.iter().filter(|timer| {
+        let Some(last) = trace.get(timer.entry) else { return false };
+        let entries = trace.numbers().map(|number| trace.entry(number));
+        let times = Vec::from_iter(entries.filter(|one| one.name == last.name).map(|one| one.time));
+        let longest = times.windows(2).map(|pair| pair[1].since(pair[0])).max();
+        times.len() < OFTEN || longest.is_none_or(|pause| trace.end.since(last.time) > 2 * pause)
+    })
+}
+
 /// The latest timer that a node has not set again, although it has stayed in its state. Those of a stuck node come
 /// first. Those of others count only if they had no effect.
 fn stopped_timer(trace: &Trace) -> Option<(usize, String)> {
     let is_idle = |entry: &Entry| entry.effects.is_empty() && !entry.changes();
-    let suspects = trace.stopped.iter().filter_map(|timer| {
+    let suspects = given_up(trace).filter_map(|timer| {
         let entry = trace.get(timer.entry)?;
         let Actor::Node(node) = entry.actor else { return None };
         let has_stayed = entry.before.as_ref()?.state == trace.last[node as usize].as_ref()?.state;
@@ -86,8 +98,8 @@ fn unrepeated_message(
 
 /// The steps that repeat at the end of a run that has missed a liveness property.
 ///
-/// If the stuck node is known, these are a step of it and a reaction to it. Those that began to repeat last come
-/// first: heartbeats have been there from the start.
+/// If the stuck node is known, these are a step of it and a reaction to it. Those that the violation names come
+/// first, then those that began to repeat last: heartbeats have been there from the start.
 pub(crate) fn repeats(trace: &Trace) -> Vec<String> {
     if !trace.is_stuck() {
         return Vec::new();
@@ -102,17 +114,23 @@ pub(crate) fn repeats(trace: &Trace) -> Vec<String> {
     let recent = end - LAST_STEPS.min(end / 2);
     let mut kinds = Vec::from_iter(kinds.into_values());
     kinds.retain(|steps| steps.iter().filter(|number| **number >= recent).count() >= OFTEN);
-    kinds.sort_unstable();
+    kinds.retain(|steps| !has_stopped(trace, trace.entry(steps[0])));
+    let words = named_words(trace);
+    kinds.sort_by_key(|steps| (is_named(trace.entry(steps[0]), &words), steps[0]));
     let latest = kinds.iter().rev().map(|steps| steps[steps.len() - 1]);
     let (own, reactions): (Vec<_>, Vec<_>) = latest.partition(|number| is_own(*number));
     let chosen = own.iter().take(1).chain(reactions.first()).chain(own.iter().skip(1));
     chosen.take(MOST_REPEATS).map(|number| describe_in_full(trace, *number)).collect()
 }
 
-/// The input of a step without its numbers, and the kinds of its effects.
-fn shape(entry: &Entry) -> String {
-    let input = without_node(&entry.text).chars().filter(|letter| letter.is_alphabetic());
-    input.chain(entry.effect_kinds.iter().flat_map(|(_, kind)| kind.chars())).collect()
+/// True if a step is that of a timer which its node has given up since.
+fn has_stopped(trace: &Trace, step: &Entry) -> bool {
+    let mut ends = given_up(trace).filter_map(|timer| Some((timer, trace.get(timer.entry)?)));
+    step.kind == EntryKind::Timer
+        && ends.any(|(timer, end)| {
+            let is_lost = end.kind == EntryKind::Crash && step.name.ends_with(&timer.kind);
+            end.name == step.name || end.actor == step.actor && is_lost
+        })
 }
 
 /// The different final states with their nodes: that of the violating node first, then those that the violation
@@ -140,7 +158,10 @@ pub(crate) fn states(trace: &Trace) -> Vec<String> {
             count if count > MOST_NAMED => format!("{count} nodes"),
             _ => format!("nodes {}", Vec::from_iter(nodes.iter().map(u32::to_string)).join(", ")),
         };
-        shortened(shown(&format!("{nodes} [{state}] {description}")).trim_end(), LONGEST_STATE)
+        let description = unwrapped(description);
+        abridged(shown(&format!("{nodes} [{state}] {description}")).trim_end(), LONGEST_STATE)
     };
-    states.into_iter().take(MOST_STATES).map(describe).collect()
+    let concerned = BTreeSet::from_iter(&subjects).len();
+    let most = if trace.is_stuck() { MOST_STATES } else { concerned.clamp(2, MOST_STATES) };
+    states.into_iter().take(most).map(describe).collect()
 }

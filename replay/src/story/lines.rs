@@ -157,7 +157,7 @@ impl<'t> Lines<'t> {
 
     fn put(&mut self, time: Time, number: Option<usize>, text: &str) {
         let number = number.map(|number| (number + 1).to_string()).unwrap_or_default();
-        let head = format!("{}  {number:>digits$}  ", clock(time), digits = self.digits);
+        let head = format!("{:>13}  {number:>digits$}  ", clock(time), digits = self.digits);
         self.wrapped(&head, text);
     }
 
@@ -189,7 +189,7 @@ impl<'t> Lines<'t> {
     fn entries(&mut self, listed: &BTreeSet<usize>) {
         let trace = self.trace;
         if trace.forgotten > 0 {
-            self.below(&format!("(the first {} entries are not listed)", trace.forgotten));
+            self.below(&format!("(the first {} steps are not listed)", trace.forgotten));
         }
         let mut omitted = Vec::new();
         for number in trace.numbers() {

@@ -1,6 +1,7 @@
 //! The first lines about a failure: the violation, the deviations that it takes, and the decisive steps.
 
 use std::fmt;
+use std::iter::repeat;
 
 use serde::{Deserialize, Serialize};
 use stormglass_simulator::Deviation;
@@ -13,30 +14,28 @@ use crate::story::deviations::in_words;
 use crate::story::ending::{repeats, states, stops};
 use crate::story::judge::Judge;
 use crate::story::lines::Form;
-use crate::text::abridge::abridged;
 use crate::text::escape::{shown, shown_line};
 use crate::text::plural::counted;
-use crate::text::wrap::{shortened, wrap};
+use crate::text::wrap::{hanging, shortened, wrap};
 
-/// Maximum number of lines.
-const MOST_LINES: usize = 12;
-/// Maximum number of deviations and of steps that are listed.
-const MOST_NEEDS: usize = 5;
-const MOST_STEPS: usize = 4;
-/// Maximum number of lines for the violation or the last step, and for other parts.
-const LONG_PART: usize = 3;
-const SHORT_PART: usize = 2;
-/// Number of columns that a line break usually leaves empty.
-const RAGGED: usize = 6;
+/// Maximum number of deviations that are listed.
+const MOST_NEEDS: usize = 16;
+/// Steps of the causal chain are added to the suspects up to this number.
+const LEAST_STEPS: usize = 4;
+/// Maximum number of characters for the violation or another item.
+const LONGEST_ITEM: usize = 4_000;
+/// Indentation of the further lines of an item.
+const HANGING: usize = 4;
 
 /// The shortest explanation of a failing run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Summary {
     /// The violated property, and the state that violates it.
     pub violated: String,
-    /// The deviations without which the run does not fail like this.
+    /// The deviations without which the run does not fail like this. The last item may count further ones, or say
+    /// that none is a fault.
     pub needs: Vec<Need>,
-    /// The latest decisive steps.
+    /// The decisive steps and the faults, in order. Each begins with its number and its time.
     pub steps: Vec<String>,
     /// Numbers of the steps without each of which the run fails in the same way.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -63,73 +62,44 @@ pub struct Need {
 }
 
 impl Summary {
-    /// The lines of the summary, at most twelve.
+    /// The lines of the summary.
     pub fn lines(&self, form: Form) -> Vec<String> {
-        let mut lines = part("VIOLATED: ", &self.violated, room(form), LONG_PART);
-        lines.extend(self.reasons_within(form, MOST_LINES - lines.len()));
-        lines
+        let violated = wrap(&shortened(&self.violated, LONGEST_ITEM), room(form));
+        let heads = ["VIOLATED: "].into_iter().chain(repeat(MARGIN));
+        let lines = heads.zip(violated).map(|(head, line)| shown_line(&format!("{head}{line}")));
+        lines.chain(self.reasons(form)).collect()
     }
 
-    /// The lines without the violation, at most ten.
+    /// The lines without the violation.
     pub fn reasons(&self, form: Form) -> Vec<String> {
-        self.reasons_within(form, MOST_LINES - 2)
+        let parts = [
+            ("it takes", &self.needs_in_columns(room(form))),
+            ("steps", &self.steps),
+            ("stops", &self.stops),
+            ("repeats", &self.repeats),
+            ("ends as", &self.states),
+        ];
+        parts.into_iter().flat_map(|(name, items)| part(name, items, room(form))).collect()
     }
 
-    fn reasons_within(&self, form: Form, most: usize) -> Vec<String> {
-        let (room, mut lines) = (room(form), Vec::new());
-        let width = |need: &Need| need.deviation.chars().count();
-        let widest = self.needs.iter().map(width).max().unwrap_or_default();
-        for (nth, Need { deviation, without }) in self.needs.iter().enumerate() {
-            let without = without.as_ref().map(|without| format!("  without it: {without}"));
-            let without = shortened(
-                &without.unwrap_or_default(),
-                room.saturating_sub(deviation.chars().count() + 2).max(room / 3),
-            );
-            let widest = widest.min(room.saturating_sub(without.chars().count()));
-            let deviation = match deviation.chars().count() <= widest {
-                true => deviation.clone(),
-                false => abridged(deviation, widest.saturating_sub(2)),
-            };
-            let head = if nth == 0 { "  it takes  " } else { MARGIN };
-            lines.push(shown_line(format!("{head}{deviation:widest$}{without}").trim_end()));
+    /// The deviations, each with the outcome without it. The outcomes are aligned as far as the lines have room.
+    fn needs_in_columns(&self, room: usize) -> Vec<String> {
+        if self.needs.is_empty() {
+            return vec!["no fault and no request".to_owned()];
         }
-        lines.extend(self.course(room, most.saturating_sub(lines.len())));
-        lines
-    }
-
-    /// The steps, stops, repetitions and states that fit on so many lines.
-    fn course(&self, room: usize, mut left: usize) -> Vec<String> {
-        let [mut steps, mut stops, mut repeats, mut states] = [const { Vec::new() }; 4];
-        let has_room = left >= 2 * LONG_PART + SHORT_PART;
-        let mut add = |parts: &mut Vec<Vec<String>>, text: Option<&String>, height: usize| {
-            if let Some(text) = text.filter(|_| left > 0) {
-                let part = part(MARGIN, text, room, height.min(left));
-                left -= part.len();
-                parts.push(part);
-            }
+        let outcome = |need: &Need| need.without.as_ref().map(|one| format!("  without it: {one}"));
+        let fits = |need: &Need, width: usize| {
+            outcome(need).is_some_and(|outcome| width + outcome.chars().count() <= room)
         };
-        // In the order of importance.
-        let mut latest = self.steps.iter().rev();
-        add(&mut steps, latest.next(), LONG_PART);
-        self.stops.iter().for_each(|stop| add(&mut stops, Some(stop), SHORT_PART));
-        add(&mut repeats, self.repeats.first(), SHORT_PART);
-        add(&mut steps, latest.next(), if has_room { LONG_PART } else { SHORT_PART });
-        add(&mut steps, latest.next(), SHORT_PART);
-        add(&mut states, self.states.first(), SHORT_PART);
-        add(&mut repeats, self.repeats.get(1), SHORT_PART);
-        add(&mut steps, latest.next(), SHORT_PART);
-        self.states.iter().skip(1).for_each(|state| add(&mut states, Some(state), 1));
-        steps.reverse();
-        let named = |(name, parts): (&str, Vec<Vec<String>>)| {
-            let mut lines = parts.concat();
-            if let Some(line) = lines.first_mut() {
-                line.replace_range(..name.len(), name);
-            }
-            lines
+        let widths = self.needs.iter().map(|need| (need, need.deviation.chars().count()));
+        let widths = widths.filter(|(need, width)| fits(need, *width));
+        let widest = widths.map(|(_, width)| width).max().unwrap_or_default();
+        let line = |need: &Need| {
+            let width = if fits(need, widest) { widest } else { 0 };
+            let line = format!("{:width$}{}", need.deviation, outcome(need).unwrap_or_default());
+            line.trim_end().to_owned()
         };
-        let all =
-            [("  steps", steps), ("  stops", stops), ("  repeats", repeats), ("  ends as", states)];
-        all.into_iter().flat_map(named).collect()
+        self.needs.iter().map(line).collect()
     }
 }
 
@@ -148,19 +118,13 @@ fn room(form: Form) -> usize {
     form.width.saturating_sub(MARGIN.len()).max(MARGIN.len())
 }
 
-/// A text on at most so many lines.
-fn part(head: &str, text: &str, room: usize, most: usize) -> Vec<String> {
-    let mut lines = wrap(text, room);
-    if lines.len() > most {
-        lines = wrap(&abridged(text, room * most - 2 - RAGGED * (most - 1)), room);
-    }
-    if lines.len() > most {
-        lines.truncate(most);
-        lines[most - 1] = shortened(&format!("{} …", lines[most - 1]), room.saturating_sub(2));
-    }
-    let head = |nth| if nth == 0 { head } else { MARGIN };
-    let line = |(nth, line)| shown_line(&format!("{}{line}", head(nth)));
-    lines.iter().enumerate().map(line).collect()
+/// The lines of a part, the first one with its name.
+fn part(name: &str, items: &[String], room: usize) -> Vec<String> {
+    let lines =
+        items.iter().flat_map(|item| hanging(&shortened(item, LONGEST_ITEM), room, HANGING));
+    let names = [name].into_iter().chain(repeat(""));
+    let width = MARGIN.len() - 2;
+    names.zip(lines).map(|(name, line)| shown_line(&format!("  {name:width$}{line}"))).collect()
 }
 
 impl dyn AnyWorld + '_ {
@@ -187,7 +151,7 @@ impl dyn AnyWorld + '_ {
         let needs = self.needs(plan, &mut judge);
         let trace = &traced.trace;
         let DecisiveSteps { steps, irrelevant } =
-            DecisiveSteps::latest(trace, &mut judge, MOST_STEPS);
+            DecisiveSteps::latest(trace, &mut judge, LEAST_STEPS);
         let (stops, repeats, states) = (stops(trace), repeats(trace), states(trace));
         Some(
             Summary {
@@ -226,6 +190,11 @@ impl dyn AnyWorld + '_ {
             let parts = parts.iter().filter(|(count, _)| *count > 0);
             let parts: Vec<_> = parts.map(|(count, noun)| counted(*count, noun)).collect();
             needs.push(Need { deviation: format!("and {}", parts.join(" and ")), without: None });
+        }
+        let is_no_fault =
+            |one: &Deviation| matches!(one, Deviation::Request { .. } | Deviation::Nodes { .. });
+        if !plan.is_empty() && plan.iter().all(is_no_fault) {
+            needs.push(Need { deviation: "and no fault".to_owned(), without: None });
         }
         needs
     }

@@ -8,6 +8,8 @@ use crate::text::wrap::shortened;
 const LONGEST: usize = 2_000;
 /// Longer numbers keep only their ends.
 const LONGEST_NUMBER: usize = 12;
+/// Longer lists of numbers keep only their beginning.
+const LONGEST_LIST: usize = 16;
 /// Brackets with at most so many bytes are never emptied.
 const SHORT_GROUP: usize = 16;
 
@@ -20,6 +22,46 @@ pub(crate) fn abridged(text: &str, most: usize) -> String {
         while text.chars().count() > most && rule(&mut text).is_some() {}
     }
     shortened(&text, most)
+}
+
+/// A text without the wrappers that say nothing (see [`unwrap`]), and with only the beginning of long lists of numbers.
+pub(crate) fn unwrapped(text: &str) -> String {
+    let mut text = shortened(text, 2 * LONGEST);
+    unwrap(&mut text);
+    while count_numbers(&mut text).is_some() {}
+    text
+}
+
+/// `[1, 2, 3, …]` keeps its first numbers, and the count of the others.
+fn count_numbers(text: &mut String) -> Option<()> {
+    let (inner, list) = groups(text).into_iter().find_map(|(_, inner)| {
+        let numbers = Vec::from_iter(text[inner.clone()].split(", "));
+        let is_long =
+            numbers.len() > LONGEST_LIST && numbers.iter().all(|one| one.parse::<u64>().is_ok());
+        let (first, others) = numbers.split_at_checked(LONGEST_LIST / 2).filter(|_| is_long)?;
+        Some((inner, format!("{} and {} more", first.join(", "), others.len())))
+    })?;
+    text.replace_range(inner, &list);
+    Some(())
+}
+
+/// Splits a description at the commas outside of brackets.
+pub(crate) fn clauses(description: &str) -> Vec<&str> {
+    let (mut clauses, mut depth, mut begin) = (Vec::new(), 0_i32, 0);
+    for (position, letter) in description.char_indices() {
+        match letter {
+            '(' | '[' | '{' => depth += 1,
+            ')' | ']' | '}' => depth -= 1,
+            ',' if depth <= 0 => {
+                clauses.push(description[begin..position].trim());
+                begin = position + 1;
+            }
+            _ => {}
+        }
+    }
+    clauses.push(description[begin..].trim());
+    clauses.retain(|clause| !clause.is_empty());
+    clauses
 }
 
 /// The contents of all pairs of brackets, each with the number of pairs around it.
@@ -121,6 +163,12 @@ mod tests {
         ] {
             assert_eq!(abridged(text, expected.chars().count()), expected);
         }
+    }
+
+    #[test]
+    fn long_lists_of_numbers_are_counted() {
+        let text = format!("Put({:?}, {:?}, NodeId(1))", [7; 30], [1, 2]);
+        assert_eq!(unwrapped(&text), "Put([7, 7, 7, 7, 7, 7, 7, 7 and 22 more], [1, 2], 1)");
     }
 
     #[test]

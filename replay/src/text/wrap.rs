@@ -14,6 +14,15 @@ pub(crate) fn wrap(text: &str, width: usize) -> Vec<String> {
     lines
 }
 
+/// Like [`wrap`], with all lines but the first indented by so many columns.
+pub(crate) fn hanging(text: &str, width: usize, indent: usize) -> Vec<String> {
+    let first = wrap(text, width).swap_remove(0);
+    let rest = text[first.len()..].trim_start();
+    let rest =
+        wrap(rest, width.saturating_sub(indent).max(1)).into_iter().filter(|line| !line.is_empty());
+    [first].into_iter().chain(rest.map(|line| format!("{:indent$}{line}", ""))).collect()
+}
+
 /// Cuts a text after a word if it is longer than this.
 pub(crate) fn shortened(text: &str, most: usize) -> String {
     let Some((cut, _)) = text.char_indices().nth(most) else { return text.to_owned() };
@@ -46,6 +55,12 @@ mod tests {
         assert_eq!(wrap("    one two", 8), ["    one", "two"]);
         assert_eq!(wrap("abcdefghij", 4), ["abcd", "efgh", "ij"]);
         assert_eq!(wrap("", 4), [""]);
+    }
+
+    #[test]
+    fn further_lines_are_indented() {
+        assert_eq!(hanging("one two three four", 8, 2), ["one two", "  three", "  four"]);
+        assert_eq!(hanging("one", 8, 2), ["one"]);
     }
 
     #[test]

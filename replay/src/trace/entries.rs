@@ -105,6 +105,8 @@ pub(crate) struct Entry {
     pub(crate) retries: Option<usize>,
     /// If a crash interrupts a step: its latest entry, and the number of its effects that have happened.
     pub(crate) interrupts: Option<(usize, usize)>,
+    /// Number of unflushed records that a crash loses.
+    pub(crate) lost_records: usize,
     /// The timer that fires, if faults can delay it.
     pub(crate) timer: Option<TimerName>,
     pub(crate) weight: Weight,
@@ -303,6 +305,7 @@ impl Entry {
             cause: None,
             retries: None,
             interrupts: None,
+            lost_records: 0,
             weight: Weight::Matters,
             input: 0,
             lines: None,
@@ -327,6 +330,11 @@ impl Entry {
         }
         let description = &self.after.as_ref()?.description;
         (description.starts_with("[log: ") && self.changes()).then_some(description)
+    }
+
+    /// The records that its step writes.
+    pub(crate) fn writes(&self) -> impl Iterator<Item = &str> {
+        self.effects.iter().filter_map(|effect| written(effect))
     }
 
     /// True if it is a step of a machine.
@@ -477,6 +485,11 @@ impl Trace {
         })?;
         (self.entry(last).time == self.end).then_some(last)
     }
+}
+
+/// The record of an effect that writes one.
+pub(crate) fn written(effect: &str) -> Option<&str> {
+    effect.strip_prefix("writes ").or_else(|| effect.strip_prefix("checkpoints "))
 }
 
 /// The name of an entry without its first two words, which are the node or client.

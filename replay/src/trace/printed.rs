@@ -50,7 +50,8 @@ impl Trace {
         for number in self.numbers() {
             let entry = self.entry(number);
             if let (Actor::Node(node), Some(lines)) = (entry.actor, printed.0.get(&entry.input)) {
-                let head = format!("{}  {:>digits$}  node {node}", clock(entry.time), number + 1);
+                let head =
+                    format!("{:>13}  {:>digits$}  node {node}", clock(entry.time), number + 1);
                 all.extend(lines.iter().map(|line| shown_line(&format!("{head}  {line}"))));
             }
         }

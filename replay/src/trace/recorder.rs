@@ -16,7 +16,10 @@ use super::faults;
 use super::flights::{Crash, Flights};
 use super::programs;
 use super::timers::{TimerName, Timers};
-use super::words::{as_it_is, briefly, effect_in_full, in_full, kinds, span, summary};
+use super::words::{
+    as_it_is, briefly, effect_in_full, in_full, kinds, message_briefly, message_in_full, span,
+    summary,
+};
 use crate::text::plural::counted;
 use crate::trace::untyped::{Moment, Observer, Untyped, Value};
 
@@ -209,8 +212,8 @@ impl Recorder {
 
     fn message(&mut self, from: NodeId, node: NodeId, message: &Value<'_>, now: Time) -> Given {
         let kind = as_it_is(message.kind());
-        let text = format!("receives from {from}: {}", in_full(message));
-        let brief = format!("receives from {from}: {}", briefly(message, &kind));
+        let text = format!("receives from {from}: {}", message_in_full(message));
+        let brief = format!("receives from {from}: {}", message_briefly(message));
         let cause = self.flights.take((from, node), message.digest(), now).map(|mut taken| {
             let cause = Cause { number: taken.sent, relation: Relation::Sent };
             taken.received = Some(self.trace.numbers().end);

@@ -4,11 +4,13 @@ use std::fmt::{self, Write};
 use std::time::Duration;
 
 use stormglass_machine::{Effect, Kind as _, Time};
+use stormglass_simulator::span_in_words;
 
 use crate::log::name::{EffectName, Sort};
+use crate::text::abridge::clauses;
 use crate::text::escape::shown;
 use crate::trace::steps::name_of;
-use crate::trace::untyped::Untyped;
+use crate::trace::untyped::{Untyped, Value};
 
 /// Maximum number of characters for a value.
 pub(super) const LONGEST: usize = 2_000;
@@ -51,6 +53,43 @@ pub(super) fn in_full(value: &dyn fmt::Debug) -> String {
     }
 }
 
+/// A message that begins with its kind, the name by which faults and all other texts know it.
+pub(super) fn message_in_full(message: &Value<'_>) -> String {
+    with_kind(in_full(message), &as_it_is(message.kind()))
+}
+
+/// A message in few words.
+pub(super) fn message_briefly(message: &Value<'_>) -> String {
+    brief(message_in_full(message), &as_it_is(message.kind()))
+}
+
+/// `Raft(Vote(Vote { term: 1 }))` becomes `Vote { term: 1 }` if that is its kind, and `Append { entries: [] }` of
+/// another kind becomes `Heartbeat as Append { entries: [] }`. Values without a name, such as numbers, stay.
+fn with_kind(text: String, kind: &str) -> String {
+    let is_name = |name: &str| name.starts_with(char::is_uppercase) && !name.contains(' ');
+    let (mut rest, mut inner) = (text.as_str(), None);
+    loop {
+        let (name, content) = rest.split_at(rest.find([' ', '(']).unwrap_or(rest.len()));
+        inner = if name == kind { Some(rest) } else { inner };
+        match content.strip_prefix('(').and_then(|content| content.strip_suffix(')')) {
+            Some(content) if is_name(name) && is_one_value(content) => rest = content,
+            _ => break,
+        }
+    }
+    match inner {
+        Some(inner) => inner.to_owned(),
+        None if is_name(kind) && text.starts_with(char::is_uppercase) => {
+            format!("{kind} as {text}")
+        }
+        None => text,
+    }
+}
+
+/// True if a `Debug` form has no comma outside of brackets.
+fn is_one_value(text: &str) -> bool {
+    clauses(text).len() == 1
+}
+
 /// Text that already is for people, within the same limit.
 pub(super) fn as_it_is(text: &str) -> String {
     bounded(format_args!("{text}"), LONGEST)
@@ -58,7 +97,10 @@ pub(super) fn as_it_is(text: &str) -> String {
 
 /// A value in few words. A long value is reduced to its kind, or to its beginning if it has none.
 pub(super) fn briefly(value: &dyn fmt::Debug, kind: &str) -> String {
-    let text = in_full(value);
+    brief(in_full(value), kind)
+}
+
+fn brief(text: String, kind: &str) -> String {
     match text.char_indices().nth(BRIEF) {
         None => text,
         Some(_) if !kind.is_empty() => format!("{kind} {{…}}"),
@@ -81,7 +123,7 @@ pub(super) fn summary(effects: &[Effect<Untyped<'_>>]) -> Vec<String> {
     for effect in effects {
         let part = match effect {
             Effect::Send { to, message } => {
-                let message = briefly(message, message.kind());
+                let message = message_briefly(message);
                 match parts.last_mut().filter(|_| message == sent) {
                     Some(last) => {
                         let _ = write!(last, ", {to}");
@@ -117,7 +159,7 @@ pub(super) fn kinds(effects: &[Effect<Untyped<'_>>]) -> Vec<(Sort, String)> {
 
 pub(super) fn effect_in_full(effect: &Effect<Untyped<'_>>) -> String {
     match effect {
-        Effect::Send { to, message } => format!("sends {} to {to}", in_full(message)),
+        Effect::Send { to, message } => format!("sends {} to {to}", message_in_full(message)),
         Effect::SetTimer { timer, after } => {
             format!("sets {} in {}", in_full(timer), span(*after))
         }
@@ -129,18 +171,13 @@ pub(super) fn effect_in_full(effect: &Effect<Untyped<'_>>) -> String {
     }
 }
 
-/// The time in seconds, to the microsecond, at a fixed width.
+/// The time since the start of the run.
 pub(crate) fn clock(now: Time) -> String {
-    let micros = now.as_nanos() / 1_000 % 1_000_000;
-    let seconds = now.as_nanos() / 1_000_000_000;
-    match micros % 1_000 {
-        0 => format!("{seconds:>4}.{:03}    s", micros / 1_000),
-        _ => format!("{seconds:>4}.{micros:06} s"),
-    }
+    span(now.since(Time::ZERO))
 }
 
 pub(crate) fn span(span: Duration) -> String {
-    format!("{span:?}")
+    span_in_words(span)
 }
 
 #[cfg(test)]
@@ -174,6 +211,21 @@ mod tests {
     }
 
     #[test]
+    fn a_message_begins_with_its_kind() {
+        for (text, kind, expected) in [
+            ("Raft(Vote(Vote { term: 1, to: 2 }))", "Vote", "Vote { term: 1, to: 2 }"),
+            ("Raft(Stop)", "Stop", "Stop"),
+            ("Ping(Some(1))", "Ping", "Ping(Some(1))"),
+            ("Append { entries: [] }", "Heartbeat", "Heartbeat as Append { entries: [] }"),
+            ("Group(Vote(1), 2)", "Vote", "Vote as Group(Vote(1), 2)"),
+            ("7", "u64", "7"),
+            ("GET \"/\"", "GET", "GET \"/\""),
+        ] {
+            assert_eq!(with_kind(text.to_owned(), kind), expected);
+        }
+    }
+
+    #[test]
     fn long_values_are_shortened_to_their_kind_or_first_words() {
         let long = [1_234_567_u64; 9];
         assert_eq!(briefly(&long, "Append"), "Append {…}");
@@ -189,11 +241,8 @@ mod tests {
     }
 
     #[test]
-    fn times_are_printed_to_the_microsecond_at_a_fixed_width() {
+    fn times_are_printed_like_durations() {
         let times = [0, 1_250_000_000, 733_333_333, 12_000_001_000].map(Time::from_nanos);
-        assert_eq!(
-            times.map(clock),
-            ["   0.000    s", "   1.250    s", "   0.733333 s", "  12.000001 s"]
-        );
+        assert_eq!(times.map(clock), ["0s", "1.25s", "733.333333ms", "12.000001s"]);
     }
 }

@@ -1,10 +1,12 @@
 //! Linearizability checks of the operations of clients.
 
+use std::time::Duration;
+
 use stormglass_history::{Bounds, CallId, Model, Moment, Outcome, Verdict as Answer, check};
-use stormglass_machine::{Machine, Time};
+use stormglass_machine::Machine;
 
 use crate::checks::property::{Verdict, Violation};
-use crate::faults::RequestOf;
+use crate::faults::{RequestOf, span_in_words};
 use crate::{Counters, Scenario, World};
 
 /// Counter of histories that could not be checked within the bounds.
@@ -54,7 +56,7 @@ impl<S: Scenario> World<'_, S> {
         match check(model, &history, bounds).verdict {
             Answer::Linearizable(_) => Ok(()),
             Answer::NotLinearizable(violation) => {
-                let clock = |at: Moment| Time::from_nanos(at.nanoseconds).to_string();
+                let clock = |at: Moment| span_in_words(Duration::from_nanos(at.nanoseconds));
                 let detail = violation.describe_timed(model, &history, clock);
                 let others =
                     violation.concerned().into_iter().filter(|call| *call != violation.call);

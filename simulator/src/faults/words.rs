@@ -28,10 +28,10 @@ pub fn ordinal(nth: u32) -> String {
     format!("{number}{ending}")
 }
 
-/// A duration as in a log.
+/// A duration, or a time since the start of a run: `12ms`, `1.25s`. All texts about runs use this format.
 #[doc(hidden)]
 pub fn span_in_words(span: Duration) -> String {
-    humantime::format_duration(span).to_string()
+    if span.is_zero() { "0s".to_owned() } else { format!("{span:?}") }
 }
 
 #[cfg(test)]

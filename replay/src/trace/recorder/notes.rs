@@ -86,7 +86,7 @@ impl Recorder {
         let name = format!("node {node} crashes");
         let before = slot.snapshot.clone();
         let entry = Entry::new(now, actor, EntryKind::Crash, text);
-        let weight = Weight::Deviates;
+        let (weight, entry) = (Weight::Deviates, Entry { lost_records: lost, ..entry });
         let number = self.trace.push(Entry { name, before, cause, interrupts, weight, ..entry });
         let crash = self.flights.crashed(node, now, (moment.has_power)(node));
         // A crash ends a pause.
