@@ -53,6 +53,7 @@ fn stories_open_in_a_browser_and_can_be_walked_through() {
         a_click_shows_what_a_step_did(&mut browser, log);
         keys_walk_through_the_run(&mut browser, log);
         the_slider_shows_the_states_of_all_nodes(&mut browser, log);
+        lines_are_whole_on_demand(&mut browser, log);
         the_list_is_searched_and_filtered(&mut browser, log);
         a_passing_run_is_beside_the_failing_one(&mut browser, log);
         assert_eq!(browser.troubles(), [""; 0], "{log}");
@@ -76,6 +77,14 @@ fn it_opens_at_the_violation_with_a_linked_summary(browser: &mut Browser, log: &
     let linked = browser.ask("Number(document.querySelector('.reasons button').dataset.entry)");
     browser.click(".reasons button");
     assert_eq!(linked, chosen(browser), "{log}");
+}
+
+fn lines_are_whole_on_demand(browser: &mut Browser, log: &str) {
+    let wrapping = "getComputedStyle(document.querySelector('#rows [data-entry]:not(.chosen) td:last-child')).whiteSpace";
+    for (key, expected) in [("l", "nowrap"), ("w", "pre-wrap"), ("w", "nowrap")] {
+        browser.press(key);
+        assert_eq!(browser.ask(wrapping), expected, "{log}");
+    }
 }
 
 fn the_list_is_searched_and_filtered(browser: &mut Browser, log: &str) {

@@ -6,6 +6,13 @@ const goTo = (name) => {
   choose(name === "chart" && !sign(chosen) ? order[Number(slider.value)] : chosen, true);
 };
 
+const hasPrinted = all.some((step) => step.printed);
+const togglePrinted = () => {
+  if (!hasPrinted) return;
+  kindFilter.value = kindFilter.value === PRINTED && view === "list" ? "" : PRINTED;
+  goTo("list");
+};
+
 const keys = {
   ArrowDown: (event) => walk(1, event.shiftKey),
   ArrowUp: (event) => walk(-1, event.shiftKey),
@@ -20,6 +27,8 @@ const keys = {
   d: () => goTo("chart"),
   l: () => goTo("list"),
   p: () => goTo("passing"),
+  o: togglePrinted,
+  w: () => whole.click(),
   "/": () => search.select(),
 };
 
@@ -44,6 +53,7 @@ document.addEventListener("click", (event) => {
 });
 slider.addEventListener("input", () => choose(order[Number(slider.value)]));
 document.getElementById("show-chain").addEventListener("click", onlyChain);
+byId("show-printed").addEventListener("click", togglePrinted);
 document.getElementById("go-violation").addEventListener("click", violation);
 
 for (const entry of document.querySelectorAll(".entry")) {
@@ -53,4 +63,5 @@ for (const entry of document.querySelectorAll(".entry")) {
   entry.setAttribute("aria-label", step.number + ", " + step.time + ": " + step.sentence);
 }
 document.querySelector("[data-view=passing]").hidden = !hasPassing;
+byId("show-printed").hidden = !hasPrinted;
 violation();

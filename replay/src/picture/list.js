@@ -1,7 +1,7 @@
 // The list of all steps, with its search and filters. Only the rows around the selected step exist.
 const ROWS = 200;
 const PRINTED = "printed lines";
-const [search, placeFilter, kindFilter, routine] = ["search", "place", "kind", "routine"].map(byId);
+const [search, placeFilter, kindFilter, routine, whole] = ["search", "place", "kind", "routine", "whole"].map(byId);
 
 const addOptions = (select, names) => {
   const sorted = [...new Set(names)].sort((one, other) => one.localeCompare(other, "en", { numeric: true }));
@@ -36,11 +36,13 @@ const more = (text, step) => {
 };
 
 const listRow = (step) => {
-  const lines = () => step.printed.slice("[log: ".length, -1).replaceAll("] [log: ", "\n");
-  const cells = [String(step.number), step.time, step.place, kindFilter.value === PRINTED ? lines() : step.sentence];
+  const sentence = step.sentence.startsWith(step.place + " ") ? step.sentence.slice(step.place.length + 1) : step.sentence;
+  const text = kindFilter.value === PRINTED ? printedLines(step).join("\n") : sentence;
+  const cells = [String(step.number), step.time, step.place, text];
   const row = element("tr", "", ...cells.map((text) => element("td", text)));
   row.dataset.entry = step.number;
   row.classList.toggle("chosen", step.number === chosen);
+  row.classList.toggle("fault", ["fault", "fault-begins", "crash"].includes(step.kind));
   return row;
 };
 
@@ -53,12 +55,15 @@ const showList = () => {
   const rows = shown.flatMap((step, nth) => [...(follows(step, nth) ? [fold(step.idle + " later")] : []), listRow(step)]);
   if (first > 0) rows.unshift(more("earlier steps", found[first - 1]));
   if (near + ROWS < found.length) rows.push(more("later steps", found[near + ROWS]));
+  // A match may be at the end of a line.
+  byId("rows").classList.toggle("whole", whole.checked || search.value !== "" || kindFilter.value === PRINTED);
+  byId("show-printed").setAttribute("aria-pressed", String(kindFilter.value === PRINTED));
   byId("rows").replaceChildren(...rows);
   byId("count").textContent = found.length + " of " + all.length + " steps";
   document.querySelector("#rows .chosen")?.scrollIntoView({ block: "nearest" });
 };
 
-for (const filter of [search, placeFilter, kindFilter, routine]) {
+for (const filter of [search, placeFilter, kindFilter, routine, whole]) {
   filter.addEventListener("input", () => {
     showView("list");
     showList();

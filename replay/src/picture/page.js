@@ -78,6 +78,8 @@ const showStates = (chosen) => {
   document.getElementById("states").replaceChildren(...places.map(row));
 };
 
+const printedLines = (step) => step.printed.slice("[log: ".length, -1).split("] [log: ");
+
 const list = (items) => element("ul", "", ...items.map((item) => element("li", "", item)));
 
 const show = (step) => {
@@ -86,6 +88,7 @@ const show = (step) => {
   detail("Event", step.given || step.sentence);
   if (step.cause) detail("Cause (" + step.cause[1] + ")", link(step.cause[0]));
   if (step.effects) detail("Effects", list(step.effects));
+  if (step.printed) detail("Prints", element("pre", printedLines(step).join("\n")));
   const next = effects.get(step.number) || [];
   if (next.length) detail("Cause of", list(next.map(link)));
   panel.replaceChildren(element("h2", step.number + " · " + step.time + " · " + step.place), details);
