@@ -29,6 +29,7 @@ mod kernel;
 mod maps;
 mod network;
 mod process;
+mod shown;
 
 pub use descriptors::epoll::{Interest, Readiness, Reported};
 pub use descriptors::tables::{is_simulated, reset_descriptor_numbers};

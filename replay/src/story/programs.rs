@@ -10,7 +10,7 @@ use crate::story::causal_chain::CausalChain;
 use crate::story::summary::Summary;
 use crate::text::escape::shown;
 use crate::text::plural::counted;
-use crate::trace::entries::{Actor, Entry, EntryKind, Trace, Weight};
+use crate::trace::entries::{Actor, Delivery, Entry, EntryKind, Message, Trace, Weight};
 
 /// Most steps that are listed of each sort: faults and restarts, actions of clients, and others.
 const MOST_FAULTS: usize = 6;
@@ -19,6 +19,8 @@ const MOST_CAUSES: usize = 6;
 /// Most steps that are listed because they come last before a crash, or print last.
 const MOST_BEFORE_CRASH: usize = 3;
 const MOST_PRINTING: usize = 3;
+/// Most steps that are listed because a packet of theirs does not arrive.
+const MOST_LOSSES: usize = 2;
 /// Most effects and printed lines that are listed of one step.
 const MOST_EFFECTS: usize = 10;
 const MOST_LINES: usize = 4;
@@ -34,7 +36,7 @@ impl Summary {
         let step = |number: usize| {
             let entry = trace.entry(number);
             let time = span_in_words(entry.time.since(stormglass_machine::Time::ZERO));
-            format!("{} at {time} {}", number + 1, describe(entry))
+            format!("{} at {time} {}{}", number + 1, describe(entry), losses(trace, number))
         };
         let steps = chosen(trace, &self.irrelevant).into_iter().map(step).collect();
         let is_stuck = trace.is_stuck() || self.violated.contains("deadlock");
@@ -83,6 +85,12 @@ fn chosen(trace: &Trace, irrelevant: &[usize]) -> BTreeSet<usize> {
             _ => {}
         }
     }
+    let is_lost = |message: &&Message| {
+        matches!(message.delivery, Delivery::Lost | Delivery::CutOff | Delivery::Missed)
+    };
+    let lost =
+        BTreeSet::from_iter(trace.messages.iter().filter(is_lost).map(|it| trace.step_of(it.sent)));
+    chosen.extend(latest(MOST_LOSSES, &|number, entry| lost.contains(&number) && acts(entry)));
     chosen.extend(faults);
     chosen.retain(|number| trace.get(*number).is_some());
     chosen
@@ -91,7 +99,7 @@ fn chosen(trace: &Trace, irrelevant: &[usize]) -> BTreeSet<usize> {
 /// True for a step in which a server prints, uses a file, or sends data. Handshakes and clients tell less.
 fn acts(entry: &Entry) -> bool {
     let tells = |effect: &String| match effect.split(' ').next() {
-        Some("sends") => effect.contains('"'),
+        Some("sends") => has_data(effect),
         Some("answers") => false,
         _ => true,
     };
@@ -99,9 +107,16 @@ fn acts(entry: &Entry) -> bool {
     entry.is_step() && (acts || entry.printed().is_some())
 }
 
+/// True for the description of a packet with data.
+fn has_data(packet: &str) -> bool {
+    packet.contains(['"', '<'])
+}
+
 /// An entry with its effects and the lines that it prints.
 fn describe(entry: &Entry) -> String {
     let mut parts = entry.summary.clone();
+    // The end of a handshake tells nothing beside the data that follows it.
+    parts.retain(|part| has_data(part) || !part.starts_with("sends confirm to "));
     if parts.len() > MOST_EFFECTS {
         let middle = MOST_EFFECTS / 2..parts.len() - MOST_EFFECTS / 2;
         parts.splice(middle.clone(), [format!("({})", counted(middle.len(), "more effect"))]);
@@ -114,6 +129,21 @@ fn describe(entry: &Entry) -> String {
     text.extend((earlier > 0).then(|| format!(" [{}]", counted(earlier, "line"))));
     text.extend(lines[earlier..].iter().map(|line| format!(" [log: {}", line.trim_end())));
     shown(&text)
+}
+
+/// A remark on the packets of a step that do not arrive.
+fn losses(trace: &Trace, number: usize) -> String {
+    let own = trace.messages.iter().filter(|message| message.sent == number);
+    let remarks = own.filter_map(|message| {
+        let Actor::Node(to) = message.to else { return None };
+        match message.delivery {
+            Delivery::Lost => Some(format!(" (lost on its way to {to})")),
+            Delivery::CutOff => Some(format!(" (cut off from {to})")),
+            Delivery::Missed => Some(format!(" (node {to} is down and misses it)")),
+            _ => None,
+        }
+    });
+    BTreeSet::from_iter(remarks).into_iter().collect()
 }
 
 /// The step that stuck programs repeat most often in the recovery phase, if they repeat any.

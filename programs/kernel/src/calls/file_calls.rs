@@ -3,6 +3,7 @@
 use super::{Call, Done, Stop, Sysno};
 use crate::descriptors::Object;
 use crate::files::Handle;
+use crate::shown::shown;
 use crate::{Errno, Kernel};
 
 /// Longest data that is shown in place of its size.
@@ -31,7 +32,7 @@ impl FileCall {
             (Some(error), _) => format!("{verb} {subject}, which fails with {error:?}"),
             (None, None) => format!("{verb} {subject}"),
             (None, Some(Amount::Data(data))) => {
-                format!("{verb} \"{}\" {to} {subject}", data.escape_ascii())
+                format!("{verb} {} {to} {subject}", shown(data))
             }
             (None, Some(Amount::Bytes(bytes))) => format!("{verb} {bytes} bytes {to} {subject}"),
         }

@@ -8,7 +8,8 @@ use crate::{Kernel, ThreadId, Wait};
 
 /// Most objects that are named for one wait.
 const MOST_NAMED: usize = 4;
-const COUNTER: &str = "an event of its own";
+const COUNTER: &str = "an event counter";
+const UNNAMED: &str = "a pair of Unix sockets";
 
 /// Names an object for which threads can wait.
 fn describe(object: &Object) -> Option<String> {
@@ -16,7 +17,10 @@ fn describe(object: &Object) -> Option<String> {
         Object::Stream(stream) => stream.describe(),
         Object::Listener(listener) => format!("a new connection on port {}", listener.local.port()),
         Object::Datagrams(socket) => socket.describe(),
-        Object::Local(_) => "a Unix socket".to_owned(),
+        Object::Local(socket) => match [&socket.name[..], &socket.peer_name[..]].concat() {
+            name if name.is_empty() => UNNAMED.to_owned(),
+            name => format!("the Unix socket {}", name.escape_ascii()),
+        },
         Object::Pipe(_) => "a pipe".to_owned(),
         Object::Counter(_) => COUNTER.to_owned(),
         Object::Timer => "a timer".to_owned(),
@@ -65,11 +69,10 @@ impl Kernel {
         names.sort();
         names.dedup();
         // Runtimes wake their own threads through these.
-        if names.iter().any(|name| name != COUNTER) {
-            names.retain(|name| name != COUNTER);
-        }
+        let is_epoll = matches!(self.descriptors.iter().find(|it| it.0 == on), Some((_, open)) if matches!(open.object, Object::Epoll(_)));
+        names.retain(|name| !is_epoll || ![COUNTER, UNNAMED].contains(&&**name));
         match names.len() {
-            0 => "its descriptors".to_owned(),
+            0 => "an event of its own program".to_owned(),
             ..=MOST_NAMED => names.join(" or "),
             all => format!("{} or {} more", names[..MOST_NAMED].join(" or "), all - MOST_NAMED),
         }

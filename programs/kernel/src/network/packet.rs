@@ -5,6 +5,7 @@ use stormglass_machine::Kind;
 use crate::network::kinds::{StreamFaults, faults_of};
 use crate::network::protocols::readable;
 use crate::network::wire::{self, Content, Notice};
+use crate::shown::shown;
 
 /// A packet on the network between two nodes, whose addresses it lacks.
 ///
@@ -133,8 +134,7 @@ impl fmt::Debug for Packet {
         };
         let text = readable(bytes).filter(|text| !text.is_empty());
         let bytes = text.as_deref().map_or(bytes, str::as_bytes);
-        let printed = bytes[..bytes.len().min(PRINTED)].escape_ascii();
-        write!(formatter, "{} \"{printed}\"", self.kind)?;
+        write!(formatter, "{} {}", self.kind, shown(&bytes[..bytes.len().min(PRINTED)]))?;
         match bytes.len().saturating_sub(PRINTED) {
             0 => Ok(()),
             more => write!(formatter, " and {more} bytes more"),
