@@ -71,5 +71,5 @@ fn a_classifier_names_the_data_of_its_port() {
         .classify(7001, |_| Some("Other"))
         .classify(7000, |bytes| ["Ask", "Answer", "Ping"].get(usize::from(bytes[0])).copied());
     let story = pair.run(0, true).story.join("\n");
-    assert_contains(&story, &["Ask \"", "Answer \"", "Ping \"", "from 7000 \""]);
+    assert_contains(&story, &["Ask <00>", "Answer <01>", "Ping <02>", "from 7000 <03>"]);
 }

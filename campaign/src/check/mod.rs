@@ -56,7 +56,7 @@ use second_run::SecondRun;
 /// Under a debugger there is no such limit.
 ///
 /// A failure lists the lines that machines print in its run, each with its node and time. If such a test is run
-/// again, it prints no others.
+/// again, it prints no others: after a failure, another process first finds out whether its machines print.
 ///
 /// If the seeds miss a `sometimes` property or an expected counter, the following ones are run as well, until it
 /// is seen or [chance no longer explains that](Report::missed).

@@ -22,9 +22,8 @@ fn last_failure(scenario: Tested<'_>, test: &str) -> PathBuf {
 
 /// Notes the failure of a test for its next run.
 pub(super) fn note_failure(scenario: Tested<'_>, test: &str, found: &Found) {
-    if let Some(log) =
-        found.log.as_ref().and_then(|log| log.to_str()).filter(|_| scenario.isolation().is_none())
-    {
+    let can_print = scenario.isolation().is_none() && found.property != STEP_RETURNS;
+    if let Some(log) = found.log.as_ref().and_then(|log| log.to_str()).filter(|_| can_print) {
         // Without the file the next run prints more, and no test fails for that.
         let _ = fs::write(last_failure(scenario, test), log);
     }
