@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use stormglass_machine::{Env, Input, Kind, Machine, NodeId, RequestId};
-use stormglass_simulator::{Clients, Deviation, Faults, Plain, Reply, Settings, World};
+use stormglass_simulator::{Clients, Deviation, Faults, NO_PANIC, Plain, Reply, Settings, World};
 
 use super::{assert_passes, found};
 
@@ -129,4 +129,15 @@ fn the_load_lasts_for_the_whole_run_and_is_one_deviation() {
     assert_eq!(world.replay(5, &recorded.deviations, u64::MAX).outcome, recorded.outcome);
     world.replay(5, &[], u64::MAX);
     assert!(world.history().calls().is_empty());
+}
+
+#[test]
+fn a_throughput_that_cannot_be_judged_is_a_mistake_of_the_test() {
+    let idle = Plain::new("idle", 2, |_| Service::default()).throughput_returns(SECOND, SECOND);
+    let short = service(1).settings(Settings::default());
+    for (scenario, remedy) in [(idle, "add a `steady_load`"), (short, "make it longer")] {
+        let failure = World::new(&scenario).search(0).failure.expect("it does not pass");
+        assert_eq!(failure.property, NO_PANIC);
+        assert!(failure.violation.detail.ends_with(remedy), "{failure:?}");
+    }
 }

@@ -23,12 +23,13 @@ const OWN_CRATES: [(&str, &str); 7] = [
 ];
 
 /// The files of these crates that panic if a scenario calls them with wrong arguments.
-const CHECKS_ARGUMENTS: [&str; 7] = [
+const CHECKS_ARGUMENTS: [&str; 8] = [
     "scenario/closures.rs",
     "scenario/knob.rs",
     "scenario/tolerance.rs",
     "script/",
     "world/cluster.rs",
+    "world/operations.rs",
     "history.rs",
     "node.rs",
 ];

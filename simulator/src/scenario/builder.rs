@@ -129,11 +129,7 @@ macro_rules! builder_methods {
         /// the [steady load](Self::steady_load) are answered within `latency`.
         #[must_use]
         pub fn throughput_returns(self, within: Duration, latency: Duration) -> Self {
-            self.$finally("throughput returns", move |world| {
-                let has_load = $crate::Scenario::load(world.scenario()).is_some();
-                assert!(has_load, "`throughput_returns` needs a `steady_load`");
-                world.serves_load(within, latency)
-            })
+            self.$finally("throughput returns", move |world| world.serves_load(within, latency))
         }
 
         /// Lets at most so many nodes be faulty; see [`Scenario::most_faulty`]. A node that only runs a client

@@ -110,8 +110,9 @@ impl<S: Scenario> World<'_, S> {
     ///
     /// # Panics
     ///
-    /// If the recovery phase is not longer than both times together.
+    /// If the scenario has no load, or if the recovery phase is not longer than both times together.
     pub fn serves_load(&self, within: Duration, latency: Duration) -> Verdict {
+        assert!(self.scenario.load().is_some(), "there is no load to judge: add a `steady_load`");
         let warm_up = self.warm.since(Time::ZERO);
         let recovery = self.settings.calm.saturating_sub(warm_up);
         assert!(
