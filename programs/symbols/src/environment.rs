@@ -77,6 +77,8 @@ impl Environment {
         let real = unsafe { (0..).map_while(|nth| environ.as_ref().map(|_| *environ.add(nth))) };
         let variables = real.take_while(|text| !text.is_null()).chain([null_mut()]).collect();
         let mut environment = Environment { arguments: arguments.leak(), variables, is_alone };
+        // It names a folder of the real computer.
+        environment.set(b"TMPDIR", None);
         for variable in &launch.environment {
             environment.set(name_of(variable), Some(leak(variable)));
         }

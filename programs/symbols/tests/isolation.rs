@@ -217,3 +217,14 @@ fn freed_pages_do_not_depend_on_the_memory_of_the_computer() {
     process.run().unwrap();
     assert_eq!(process.published(), Some(&0_u8));
 }
+
+#[test]
+fn a_node_does_not_get_the_temporary_folder_of_the_test() {
+    let printed = in_child(|| {
+        unsafe { libc::setenv(c"TMPDIR".as_ptr(), c"/elsewhere".as_ptr(), 1) };
+        let mut process = start(|| println!("{}", std::env::temp_dir().display()));
+        process.run().unwrap();
+        process.take_printed()
+    });
+    assert_eq!(printed, "/tmp\n");
+}
