@@ -111,6 +111,12 @@ impl<'a, M: Machine> Env<'a, M> {
         self.sites.as_mut()?.ask(self.node, point)
     }
 
+    /// The buggify points, for a machine that [reports](Sites::report) faults itself.
+    #[doc(hidden)]
+    pub fn sites(&mut self) -> Option<&mut Sites> {
+        self.sites.as_deref_mut()
+    }
+
     /// Sends a message.
     #[inline]
     pub fn send(&mut self, to: NodeId, message: M::Message) {

@@ -95,7 +95,7 @@ pub use panic::CaughtPanic;
 pub use rng::Rng as Dice;
 pub use rng::Rng;
 #[doc(hidden)]
-pub use sites::FiredPoint;
+pub use sites::{Account, FiredPoint};
 pub use sites::{Firing, SiteTally, Sites};
 #[cfg(feature = "derive")]
 pub use stormglass_derive::{Kind, flawed_by};

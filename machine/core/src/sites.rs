@@ -1,7 +1,10 @@
+mod places;
+
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 
+pub use self::places::Account;
 use crate::fault_family::Values;
 use crate::{FaultSwitch, NodeId, Point, Rng};
 
@@ -31,6 +34,8 @@ pub struct Sites {
     /// Called at each firing, in the middle of the step.
     on_firing: Option<fn()>,
     is_closed: bool,
+    /// See [`passes`](Sites::passes).
+    passes: BTreeMap<NodeId, BTreeMap<u64, u32>>,
 }
 
 /// A call at which a buggify point fired.
@@ -55,6 +60,8 @@ pub struct FiredPoint {
     pub point: Point,
     /// The values of its parameters.
     pub values: [u64; 4],
+    /// Its description for stories, if that says more than its name.
+    pub account: Option<&'static dyn Account>,
 }
 
 /// Counters of a buggify point.
@@ -146,6 +153,7 @@ impl Sites {
         self.rule = rule;
         self.run = self.run.wrapping_add(1);
         self.fired.clear();
+        self.passes.clear();
         self.is_closed = false;
     }
 
@@ -233,14 +241,19 @@ impl Sites {
             }
             Rule::Listed(_) => *site.listed.get(&(node, nth))?,
         };
+        self.fire(index, FiredPoint { node, nth, point: *point, values, account: None });
+        Some(values)
+    }
+
+    fn fire(&mut self, index: usize, fired: FiredPoint) {
+        let site = &mut self.sites[index];
         site.tally.fired += 1;
         site.runs.fired += u64::from(site.fired_in != self.run);
         site.fired_in = self.run;
-        self.fired.push(FiredPoint { node, nth, point: *point, values });
+        self.fired.push(fired);
         if let Some(on_firing) = self.on_firing {
             on_firing();
         }
-        Some(values)
     }
 
     /// Index of the site of a point. Creates it at its first call.

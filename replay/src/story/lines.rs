@@ -274,6 +274,8 @@ impl<'t> Lines<'t> {
 /// An entry with its cause, the new state of its node, and its effects.
 pub(crate) fn sentence(entry: &Entry, form: Form) -> String {
     let mut text = match entry.kind {
+        // The description of a fault family may end with its place in the code.
+        EntryKind::Note if entry.text.contains(" has a fault: ") => format!("    {}", entry.text),
         EntryKind::Note => format!("    {}", form.shortened(&entry.text, LONGEST_TEXT)),
         _ => form.shortened(&entry.text, LONGEST_TEXT),
     };

@@ -105,7 +105,8 @@ impl<M: Machine> Cluster<M> {
     #[doc(hidden)]
     pub fn fault_in_words(&self) -> Option<String> {
         let fired = self.last_fired.filter(|fired| fired.point.is_family)?;
-        Some(crate::faults::in_words(&fired.point.logged(&fired.values)))
+        let name = || crate::faults::in_words(&fired.point.logged(&fired.values));
+        Some(fired.account.map_or_else(name, ToString::to_string))
     }
 
     /// Number of nodes, up or down.
