@@ -8,9 +8,11 @@ use stormglass_kernel::files::{Files, Layout, O_CREAT, O_TRUNC, O_WRONLY};
 use stormglass_kernel::{Classifier, CrashModel, DiskCall, Kernel, Launch};
 use stormglass_machine::{NodeId, Rng};
 
+use crate::executable::Workers;
 use crate::inputs::Loaded;
 use crate::installed::{Given, bytes, mode_of, reason};
 use crate::panics::Rules;
+use crate::preemption::{Limits, Tables};
 
 /// The settings that are the same for all nodes of a scenario.
 #[derive(Clone, Default)]
@@ -21,7 +23,9 @@ pub(crate) struct Common {
     /// The folders whose files may be damaged, each with its node.
     pub(crate) damaged: Vec<(NodeId, PathBuf)>,
     pub(crate) shows_calls: bool,
+    pub(crate) workers: Option<Workers>,
     pub(crate) loaded: Arc<Loaded>,
+    pub(crate) tables: Arc<Tables>,
 }
 
 /// The settings of one start of a node.
@@ -41,6 +45,8 @@ pub(crate) struct Boot {
     pub(crate) families: Vec<&'static str>,
     /// The grace period, and the true time until which a graceful stop may begin.
     pub(crate) stops: Option<(Duration, Duration)>,
+    /// `None` if its threads are never preempted.
+    pub(crate) preemption: Option<Limits>,
     /// An end of the first process is no failure, and it does not start again.
     pub(crate) is_command: bool,
 }
@@ -65,6 +71,7 @@ impl Boot {
             disk_errors: Vec::new(),
             families: Vec::new(),
             stops: None,
+            preemption: None,
             is_command: false,
         }
     }

@@ -8,7 +8,8 @@ use std::path::{Path, PathBuf};
 use std::process::{ExitCode, Termination};
 use std::sync::Arc;
 
-use stormglass_symbols::import;
+use stormglass_symbols::{import, last_published};
+use tokio::runtime::Builder;
 
 /// The program of a node, with its arguments, environment and files.
 ///
@@ -211,9 +212,18 @@ fn exit(code: ExitCode) -> ! {
     std::process::exit(status.map_or(1, i32::from))
 }
 
+/// Number of the worker threads of a node's runtime. The node publishes it for [`block_on`].
+#[derive(Clone, Copy)]
+pub(crate) struct Workers(pub(crate) usize);
+
 /// Runs an async function on a new runtime, which may have local tasks.
 pub(crate) fn block_on<F: Future>(main: impl FnOnce() -> F) -> F::Output {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = match last_published() {
+        Some(Workers(count)) => {
+            Builder::new_multi_thread().worker_threads(count).enable_all().build()
+        }
+        None => Builder::new_current_thread().enable_all().build(),
+    };
     let runtime = runtime.expect("the simulated system has all that a runtime needs");
     tokio::task::LocalSet::new().block_on(&runtime, main())
 }

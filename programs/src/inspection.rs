@@ -53,7 +53,12 @@ pub(crate) fn program_info<Q: 'static, A: 'static>() -> ProgramInfo<Program<Q, A
         note_file_calls: |program| program.inspection.notes_file_calls.set(true),
         file_calls: |program| program.inspection.file_calls.take(),
         threads: |program| {
-            program.running.as_ref().filter(|_| program.is_alive()).map(threads).unwrap_or_default()
+            program
+                .running
+                .as_ref()
+                .filter(|_| program.is_alive() || program.is_inert)
+                .map(threads)
+                .unwrap_or_default()
         },
         before_it_runs: |program, pause| program.inspection.pause.set(Some(pause)),
     }

@@ -24,9 +24,10 @@ use crate::inspection::Inspection;
 use crate::node::Tunables;
 use crate::output::Output;
 use crate::panics::Panics;
+use crate::preemption::Preemptor;
 use crate::running::{End, Running, file_name};
 use crate::stop::{SIGTERM, Stop};
-use crate::{Executable, executable};
+use crate::{Executable, deadlock, executable};
 
 /// Time until a program starts again whose end was tolerated.
 const RESTART: Duration = Duration::from_millis(500);
@@ -54,6 +55,9 @@ pub struct Program<Q, A> {
     /// The time for which the timer is set.
     armed: Option<Time>,
     stop: Stop,
+    preemptor: Option<Preemptor>,
+    /// No thread can ever run again.
+    pub(crate) is_inert: bool,
     /// The end of a [command](Boot::is_command).
     pub(crate) end: Option<End>,
     duty: Option<OnDuty<Q, A>>,
@@ -93,8 +97,12 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         let name = matches!(code, Code::File).then(|| file_name(&executable).to_owned());
         Program {
             panics: Rc::new(Panics::new(boot.common.rules.clone(), name).into()),
+            preemptor: boot
+                .preemption
+                .map(|limits| Preemptor::new(boot.node, limits, boot.common.tables.clone())),
             boot,
             code,
+            is_inert: false,
             running: None,
             files: None,
             desk: Desk::new().into(),
@@ -188,6 +196,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
 
     /// Lets the first process begin after a delay.
     fn spawn(&mut self, kernel: Kernel, now: Time, delay: Duration) {
+        self.is_inert = false;
         let main: Rc<dyn Fn()> = match &self.code {
             Code::File => {
                 let kernel = kernel.with_low_descriptors();
@@ -201,7 +210,9 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
                 Rc::new(move || main(desk.clone()))
             }
         };
+        let workers = self.boot.common.workers.filter(|_| matches!(self.code, Code::Server(_)));
         let mut process = Process::new(kernel, move || {
+            workers.into_iter().for_each(publish);
             #[expect(clippy::disallowed_methods, reason = "this thread has the virtual clock")]
             std::thread::sleep(delay);
             main();
@@ -228,25 +239,49 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         Ok(())
     }
 
-    /// Runs the program until all its threads wait. `fires` decides each fault. False if the run fails.
-    fn run(&mut self, now: Time, fires: &mut dyn FnMut(&Point) -> Option<[u64; 4]>) -> bool {
+    /// Runs the threads, and decides their faults, until all wait.
+    fn run_threads<M: Machine>(&mut self, env: &mut Env<'_, M>) -> Result<(), End> {
+        let running = self.running.as_mut().expect("it has been started");
+        let (now, mut preemptor) =
+            (env.now(), self.preemptor.as_mut().filter(|_| running.may_be_preempted()));
+        if let Some((preemptor, sites)) = preemptor.as_mut().zip(env.sites()) {
+            preemptor.begin(running.kernel(), sites, now, self.elapsed.get());
+        }
+        self.inspection.prepare(running);
+        let (mut result, mut may_interrupt) = (running.run(), true);
+        while result.is_ok() {
+            let reporter = preemptor.as_ref().zip(env.sites());
+            let is_preempted =
+                reporter.is_some_and(|(it, sites)| it.report(running.kernel(), sites));
+            let fires = &mut |point: &Point| env.fires(point);
+            let continues = is_preempted
+                || running.decide_fault(&mut *fires)
+                || running.kernel().decide_disk_call(fires)
+                || running.kernel().decide_call(fires)
+                || running.kernel().deliver_rest()
+                || running.kernel().resume_preempted()
+                || std::mem::take(&mut may_interrupt)
+                    && running.kernel().decide_interruption(fires);
+            if !continues {
+                break;
+            }
+            result = running.run();
+        }
+        if let Some((preemptor, sites)) = preemptor.zip(env.sites()) {
+            preemptor.end(running.kernel(), sites);
+        }
+        result
+    }
+
+    /// Runs the program until all its threads wait. False if the run fails.
+    fn run<M: Machine>(&mut self, env: &mut Env<'_, M>) -> bool {
+        let now = env.now();
         if let Err(message) = self.load(now) {
             self.panics.borrow_mut().fail("start".to_owned(), message);
             return false;
         }
+        let result = self.run_threads(env);
         let running = self.running.as_mut().expect("it has been started");
-        self.inspection.prepare(running);
-        let (mut result, mut may_interrupt) = (running.run(), true);
-        while result.is_ok()
-            && (running.decide_fault(&mut *fires)
-                || running.kernel().decide_disk_call(fires)
-                || running.kernel().decide_call(fires)
-                || running.kernel().deliver_rest()
-                || std::mem::take(&mut may_interrupt)
-                    && running.kernel().decide_interruption(fires))
-        {
-            result = running.run();
-        }
         self.inspection.collect(running);
         let loaded = running.loaded().count();
         if std::mem::replace(&mut self.loaded, loaded) != loaded {
@@ -262,9 +297,25 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             duty.collect(running.kernel(), &mut self.desk.answers.borrow_mut());
         }
         match result {
-            Ok(()) => true,
-            Err(end) => self.ends(end, &printed, now) && (!self.is_alive() || self.run(now, fires)),
+            Ok(()) => self.is_free_of_deadlock(),
+            Err(end) => self.ends(end, &printed, now) && (!self.is_alive() || self.run(env)),
         }
+    }
+
+    /// False if all threads of a server wait for each other, and that fails the run.
+    fn is_free_of_deadlock(&mut self) -> bool {
+        let running = self.running.as_mut().expect("it has been started");
+        if !running.kernel().is_deadlocked() || self.preemptor.is_none() || self.is_inert {
+            return true;
+        }
+        self.is_inert = true;
+        let Some(failure) = deadlock::failure(running) else { return true };
+        let mut panics = self.panics.borrow_mut();
+        let is_allowed = panics.tolerate(&failure, running.kernel());
+        if !is_allowed {
+            panics.fail(failure.place, failure.message);
+        }
+        is_allowed
     }
 
     /// Handles the end of the first process. `printed` is the output of the step. False if the run fails.
@@ -430,7 +481,7 @@ where
         if !is_first {
             self.stop_gracefully(env);
         }
-        if !self.is_alive() || self.run(env.now(), &mut |point| env.fires(point)) {
+        if !self.is_alive() || self.run(env) {
             self.finish_step(env);
         }
     }

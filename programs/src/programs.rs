@@ -17,7 +17,7 @@ use stormglass_symbols::{fix_addresses, import};
 
 use crate::boot::Common;
 use crate::clients::Client;
-use crate::executable::{Code, block_on};
+use crate::executable::{Code, Workers, block_on};
 use crate::groups::{Describe, Group, NODE};
 use crate::preparation::Prepared;
 use crate::published::{Kept, When};
@@ -308,6 +308,20 @@ where
     pub fn grace_period(mut self, grace: Duration) -> Self {
         self.servers.grace = Some(grace);
         self
+    }
+
+    /// Gives the tokio runtime of each async function so many worker threads, as `#[tokio::main]` does. Its tasks
+    /// then run in varying order, and in parallel. By default they take turns on one thread, in tokio's fixed order.
+    ///
+    /// # Panics
+    ///
+    /// If `count` is 0.
+    #[must_use]
+    #[track_caller]
+    pub fn worker_threads(mut self, count: usize) -> Self {
+        assert!(count > 0, "a runtime needs at least one worker thread");
+        self.servers.common.workers = Some(Workers(count));
+        self.changed()
     }
 
     /// Lets stories show the system calls of executables, as `strace` does. The runs stay the same.

@@ -153,6 +153,11 @@ impl Running {
         }
     }
 
+    /// False for a function that shares its statics, and so its locks, with the test.
+    pub(crate) fn may_be_preempted(&self) -> bool {
+        !matches!(self, Running::Function(process) if !process.has_own_statics())
+    }
+
     /// Decides the fault for which a function has asked. Returns false if none has.
     pub(crate) fn decide_fault(&mut self, fires: impl FnOnce(&Point) -> Option<[u64; 4]>) -> bool {
         match self {

@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use stormglass_kernel::faults::{
     ABORTED_ACCEPT, FAILING_LOOKUP, FAILING_READ, FAILING_SYNC, FAILING_WRITE, FULL_DISK,
-    GRACEFUL_STOP, INTERRUPTED_WAIT, LATE_WAKE, NO_DESCRIPTOR, SHORT_READ, SHORT_WRITE,
-    SLOW_LOOKUP, SLOW_SEGMENT, SMALL_BUFFERS,
+    GIVE_WAY_IN_CODE, GRACEFUL_STOP, HOLD_AT_CALL, HOLD_IN_CODE, INTERRUPTED_WAIT, LATE_WAKE,
+    NO_DESCRIPTOR, SHORT_READ, SHORT_WRITE, SLOW_LOOKUP, SLOW_SEGMENT, SMALL_BUFFERS,
 };
 use stormglass_kernel::files::Files;
 use stormglass_kernel::{DiskCall, Launch};
@@ -19,16 +19,17 @@ use stormglass_simulator::{
     Asked, Checker, Clients, Cluster, Counters, Event, Isolation, Knob, Knobs, LoggedRequest,
     MachineInfo, ProgramInfo, Property, Scenario, Settings, USUAL_STEP_LIMIT, World, panic_at,
 };
-use stormglass_symbols::{fork, try_to_fix_addresses};
+use stormglass_symbols::{OWN_EXECUTABLE, fork, try_to_fix_addresses};
 
 use crate::boot::Boot;
 use crate::executable::Code as Source;
 use crate::groups::nodes_of;
 use crate::node::Tunables;
+use crate::preemption::Limits;
 use crate::preparation::{Prepared, Stage};
 use crate::program::Code;
 use crate::stop::{GRACE, INTERVAL};
-use crate::{Program, Programs};
+use crate::{Executable, Program, Programs};
 
 /// The default start date: 2026-12-01 00:00:00 UTC. Certificates that were made since are not valid yet.
 const START_DATE: Time = Time::from_nanos(1_796_083_200_000_000_000);
@@ -91,7 +92,7 @@ where
                 date: Scenario::start_date(self),
                 settings: &self.setup.settings,
             };
-            Prepared::new(&self.servers.groups, &stage)
+            Prepared::new(&self.servers.groups, &stage).inspect(|_| self.decode_functions())
         })
     }
 
@@ -117,7 +118,8 @@ where
                     prepared.boot((node, count), &program, &group.programs(node, knobs), common);
                 // Only unusual knobs can lead here.
                 let boot = boot.unwrap_or_else(|problem| panic_at("start", &problem));
-                (Boot { stops: self.graceful_stops(), ..boot }, Code::of(&program, knobs))
+                let (stops, preemption) = (self.graceful_stops(), Some(self.preemption(&program)));
+                (Boot { stops, preemption, ..boot }, Code::of(&program, knobs))
             }
             None => {
                 let client = self.client.clone().expect("the further nodes are those of clients");
@@ -134,9 +136,10 @@ where
             }
         };
         if let Some(duty) = self.driver.as_ref().and_then(|driver| driver.duty(id)) {
-            // It belongs to the test, so it meets no errors of calls and no signals.
+            // It belongs to the test, so it meets no errors of calls, no signals and no preemption.
             let families = self.families_without_errors().collect();
-            return Program::new(Boot { stops: None, families, ..boot }, code).on_duty(duty);
+            return Program::new(Boot { stops: None, preemption: None, families, ..boot }, code)
+                .on_duty(duty);
         }
         let faults = &self.setup.settings.faults;
         let calls = [
@@ -190,6 +193,29 @@ where
     fn switch_of<const N: usize>(&self, family: FaultFamily<N>) -> Option<bool> {
         let is_its = |switch: &&FaultSwitch| [family.on(), family.off()].contains(switch);
         self.setup.switches.iter().rfind(is_its).map(|switch| *switch == family.on())
+    }
+
+    fn preemption(&self, program: &Executable) -> Limits {
+        let Settings { faults, storm, .. } = &self.setup.settings;
+        let is_file = matches!(program.code, Source::File(_));
+        let holds = [
+            faults.pause || self.is_on(HOLD_AT_CALL),
+            faults.pause && is_file || self.is_on(HOLD_IN_CODE),
+        ];
+        Limits { holds, until: *storm + Scenario::warm_up(self) }
+    }
+
+    /// Decodes the code of functions if seeds may preempt them there. That can take longer than a step may.
+    fn decode_functions(&self) {
+        let (groups, knobs) = (&self.servers.groups, self.usual_knobs());
+        let gives_way =
+            self.switch_of(GIVE_WAY_IN_CODE).unwrap_or(self.setup.settings.faults.sites);
+        let mut programs = nodes_of(groups).flat_map(|(group, node)| group.programs(node, &knobs));
+        if (gives_way || self.is_on(HOLD_IN_CODE))
+            && programs.any(|it| matches!(it.code, Source::Function(_)))
+        {
+            self.servers.common.tables.of(OWN_EXECUTABLE.as_ref());
+        }
     }
 
     /// The grace period, and the true time until which a stop may begin so that it ends in the fault phase.

@@ -14,6 +14,7 @@ mod panics;
 mod ports;
 mod processes;
 mod programs;
+mod races;
 mod threads;
 mod transactions;
 mod workloads;

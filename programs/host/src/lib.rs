@@ -18,6 +18,7 @@ mod frames;
 mod inspection;
 mod memory;
 mod native;
+mod preemption;
 mod processes;
 #[path = "../stub/protocol.rs"]
 #[allow(dead_code, reason = "the stub uses the rest")]
@@ -29,5 +30,10 @@ mod stub;
 mod thread;
 mod trace;
 
+#[doc(hidden)]
+pub use code::{
+    sites::Sites,
+    source::{Frame, Source},
+};
 pub use end::{End, Error};
 pub use processes::Processes;

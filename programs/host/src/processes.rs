@@ -14,6 +14,7 @@ use crate::code::instructions::{self, Counter};
 use crate::code::loader::Program;
 use crate::inspection::Pause;
 use crate::memory::{STACK, Space};
+use crate::preemption::Stop;
 use crate::protocol::Trap;
 use crate::real::{Channels, Pin, check_processor};
 use crate::registers::{RAX, RIP, RSP, Registers};
@@ -27,6 +28,9 @@ use crate::{End, Error, frames};
 const READINGS: u64 = 100;
 /// Virtual time for which a thread may wait in a loop without system calls.
 const LONGEST_SPIN: Duration = Duration::from_secs(60);
+
+/// Number of interruptions after which any loop counts as a wait for a thread that is preempted at an instruction.
+const LONGEST_LOOP: u64 = 64;
 
 /// The processes of one node. Dropping it kills and reaps their real processes.
 ///
@@ -174,17 +178,30 @@ impl Processes {
             swap(&mut thread.space.borrow_mut().fetched, &mut thread.fetched);
         }
         loop {
-            if thread.is_in_call && self.call(thread)? == Next::Stops {
+            let number = thread.registers.general[RAX];
+            if thread.is_in_call
+                && (self.call(thread)? == Next::Stops
+                    || self.is_preempted_at_call(thread, number, true))
+            {
                 return Ok(());
             }
             self.enter_handlers(thread);
             if self.kernel.has_ended(thread.id) {
                 return Ok(());
             }
-            let Some(trap) = self.execute(thread)? else { return self.pause(thread) };
+            let trap = match self.advance(thread)? {
+                Stop::Trapped(trap) => trap,
+                Stop::Spins => return self.pause(thread),
+                Stop::Preempted => return Ok(()),
+            };
             thread.spun = Duration::ZERO;
             if trap.signal == SIGSYS {
                 self.begin_call(thread, trap)?;
+                if self.is_preempted_at_call(thread, thread.registers.general[RAX], false) {
+                    // Other threads may change the arguments in memory.
+                    thread.fetched.clear();
+                    return Ok(());
+                }
             } else if self.fault(thread, trap) == Next::Stops {
                 return Ok(());
             }
@@ -205,7 +222,7 @@ impl Processes {
     }
 
     /// Runs the code of a thread until its next trap. `None` if it waits in a loop.
-    fn execute(&mut self, thread: &mut Thread) -> Result<Option<Trap>, End> {
+    pub(crate) fn execute(&mut self, thread: &mut Thread) -> Result<Option<Trap>, End> {
         let (space, registers) = (&mut *thread.space.borrow_mut(), &mut *thread.registers);
         if let Some(pause) = self.pause.take() {
             // A debugger needs the code in memory.
@@ -233,6 +250,9 @@ impl Processes {
             // The stub reports every second tick. Single steps are slow, so their number grows with the
             // time of the computation, and they become rarer.
             interruptions += 1;
+            if interruptions >= LONGEST_LOOP && self.kernel.is_preempted_in_code() {
+                return Ok(None);
+            }
             let is_due = interruptions.is_power_of_two() || interruptions.is_multiple_of(64);
             steps = if is_due { spins::LONGEST.min(32 * interruptions as usize) } else { 0 };
             if Duration::from_micros(2 * TICK * interruptions) > self.patience {

@@ -87,7 +87,7 @@ fn confirm(space: &mut Space, registers: &mut Registers) -> Result<Finding, Erro
 }
 
 /// Runs one instruction. Returns its trap, if it has one.
-fn step(space: &mut Space, registers: &mut Registers) -> Result<Option<Trap>, Error> {
+pub(crate) fn step(space: &mut Space, registers: &mut Registers) -> Result<Option<Trap>, Error> {
     registers.general[FLAGS] |= SINGLE_STEP;
     let trap = space.run(registers)?;
     registers.general[FLAGS] &= !SINGLE_STEP;

@@ -66,6 +66,21 @@ pub const FAILING_WRITE: FaultFamily =
 /// Of two threads that can run, the second one runs first.
 pub const THREAD_ORDER: FaultFamily = FaultFamily::new("threads run in another order", []);
 
+/// Before or after a system call, a thread waits until all others of its node do.
+pub const GIVE_WAY_AT_CALL: FaultFamily = FaultFamily::new("a thread gives way at a call", []);
+
+/// Before or after a system call, a thread stands still while time passes. Off by default if `Faults::pause` is off.
+pub const HOLD_AT_CALL: FaultFamily<1> =
+    FaultFamily::new("a thread is held for {} ms at a call", [1..=1000]);
+
+/// Like [`GIVE_WAY_AT_CALL`], between two instructions. It needs the symbols of the executable.
+pub const GIVE_WAY_IN_CODE: FaultFamily = FaultFamily::new("a thread gives way in its code", []);
+
+/// Like [`HOLD_AT_CALL`], between two instructions. Off by default for functions: the thread may have a lock that
+/// it shares with the test.
+pub const HOLD_IN_CODE: FaultFamily<1> =
+    FaultFamily::new("a thread is held for {} ms in its code", [1..=1000]);
+
 /// A write reaches the disk only with a sync of its file. Later changes overtake it.
 pub const LATE_WRITE: FaultFamily = FaultFamily::new("a write stays in the page cache", []);
 

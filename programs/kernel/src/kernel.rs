@@ -12,6 +12,7 @@ use crate::network::Network;
 use crate::network::address::{address_of, node_at};
 use crate::network::kinds::Classifier;
 use crate::process::Processes;
+use crate::process::preemption::Preemptions;
 use crate::process::threads::Threads;
 use crate::process::timers::Timer;
 use crate::{Packet, Reported, ThreadId, Wait, Woken};
@@ -30,6 +31,7 @@ pub struct Kernel {
     pub(crate) network: Network,
     pub(crate) processes: Processes,
     pub(crate) threads: Threads,
+    pub(crate) preemptions: Preemptions,
     pub(crate) timers: Vec<Timer>,
     pub(crate) files: Files,
     /// Number of changes of files before the last flush.
@@ -99,6 +101,7 @@ impl Kernel {
             network: Network::new(),
             processes: Processes::new(node),
             threads: Threads::default(),
+            preemptions: Preemptions::default(),
             timers: Vec::new(),
             files: Files::new(&[]),
             synced: 0,
@@ -209,6 +212,7 @@ impl Kernel {
 
     /// Lets the running thread run again after all others that can run.
     pub fn give_way(&mut self, thread: ThreadId) {
+        self.count_yield();
         self.threads.give_way(thread);
     }
 

@@ -41,5 +41,7 @@ pub use network::address::{address_of, ipv6_address_of, node_at, resolve};
 pub use network::kinds::{Classifier, StreamFaults, plane_of};
 pub use network::packet::{Packet, Segment};
 pub use process::delivery::{AlternateStack, Delivery};
+#[doc(hidden)]
+pub use process::preemption;
 pub use process::threads::{ThreadId, Wait, Woken};
 pub use process::{Launch, ProcessId};

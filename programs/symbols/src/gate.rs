@@ -7,7 +7,9 @@ use stormglass_kernel::{Errno, Result};
 
 use crate::caller::caller;
 use crate::fiber::{Fiber, TID_MARK};
+use crate::guard::Guard;
 use crate::memory::Own;
+use crate::preemption::pass_call;
 use crate::process::Ended;
 use crate::state::{stop, suspend, with};
 use crate::traps::on_linux;
@@ -25,7 +27,17 @@ pub(crate) fn is_error(value: i64) -> bool {
 /// The arguments are those of the call.
 #[inline]
 pub(crate) unsafe fn call(number: u64, arguments: [u64; 6]) -> i64 {
+    // SAFETY: the caller's.
+    unsafe { guarded_call(&Guard::enter(), number, arguments) }
+}
+
+/// # Safety
+///
+/// The arguments are those of the call.
+#[inline]
+unsafe fn guarded_call(guard: &Guard, number: u64, arguments: [u64; 6]) -> i64 {
     let thread = Fiber::thread_id();
+    pass_call(guard, number, false);
     loop {
         let attempt = with(|state| {
             let memory = &mut Own { shared: &mut state.shared };
@@ -49,6 +61,7 @@ pub(crate) unsafe fn call(number: u64, arguments: [u64; 6]) -> i64 {
             signals::handle(signal);
         }
         if let Some(value) = value {
+            pass_call(guard, number, true);
             return value;
         }
     }
@@ -60,6 +73,7 @@ pub(crate) unsafe fn call(number: u64, arguments: [u64; 6]) -> i64 {
 ///
 /// The arguments are those of the call.
 pub(crate) unsafe fn trapped(number: u64, mut arguments: [u64; 6]) -> i64 {
+    let guard = Guard::enter();
     if let Some(name) = Sysno::new(number as usize) {
         // SAFETY: the caller's.
         if let Some(result) = unsafe { of_real_process(name, arguments) } {
@@ -78,7 +92,7 @@ pub(crate) unsafe fn trapped(number: u64, mut arguments: [u64; 6]) -> i64 {
         }
     }
     // SAFETY: the caller's.
-    unsafe { call(number, arguments) }
+    unsafe { guarded_call(&guard, number, arguments) }
 }
 
 /// Answers the calls that concern the real process: those for its private memory, and for the locks of its C

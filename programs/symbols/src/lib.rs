@@ -13,6 +13,7 @@
 #![allow(unsafe_code, reason = "defines C functions, and switches between the stacks of threads")]
 #![deny(unsafe_op_in_unsafe_fn, clippy::undocumented_unsafe_blocks)]
 
+mod breakpoints;
 mod caller;
 mod children;
 mod coverage;
@@ -22,6 +23,7 @@ mod fast;
 mod fiber;
 mod fork;
 mod gate;
+mod guard;
 mod heap;
 mod inspection;
 mod malloc;
@@ -30,10 +32,12 @@ mod mirrors;
 mod names;
 mod objects;
 mod panics;
+mod preemption;
 mod process;
 mod random;
 mod real;
 mod signals;
+mod spins;
 mod start;
 mod state;
 mod statics;
@@ -42,6 +46,8 @@ mod threads;
 mod traps;
 mod vdso;
 
+#[doc(hidden)]
+pub use breakpoints::OWN_EXECUTABLE;
 pub use caller::portable_path;
 pub use fork::{fix_addresses, fork, try_to_fix_addresses};
 pub use mirrors::import;

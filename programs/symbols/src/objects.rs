@@ -26,6 +26,8 @@ const SHARED: [&str; 12] = [
 pub(crate) struct Object {
     /// True if all nodes and the simulation share its statics.
     is_shared: bool,
+    /// The distance of its relocation.
+    base: usize,
     addresses: Range<usize>,
     /// Its statics that can change.
     pub(crate) statics: Range<usize>,
@@ -67,6 +69,7 @@ unsafe extern "C" fn add(info: *mut dl_phdr_info, _: usize, objects: *mut c_void
     let name = path.rsplit('/').next().unwrap_or_default();
     objects.push(Object {
         is_shared: SHARED.iter().any(|start| name.starts_with(start)),
+        base: base as usize,
         addresses: all.unwrap_or_default(),
         statics: writable.map_or(0..0, |range| range.start.max(constant_end)..range.end),
     });
@@ -107,6 +110,17 @@ pub(crate) fn executable() -> (usize, usize) {
     all()
         .first()
         .map_or((0, 0), |executable| (executable.addresses.start, executable.addresses.end))
+}
+
+/// The address in the file of the executable for one in memory, if it belongs to that.
+pub(crate) fn in_file(address: usize) -> Option<u64> {
+    let executable = all().first().filter(|it| it.addresses.contains(&address))?;
+    Some((address - executable.base) as u64)
+}
+
+/// The address in memory for one in the file of the executable.
+pub(crate) fn in_memory(address: u64) -> usize {
+    all().first().map_or(0, |executable| executable.base) + address as usize
 }
 
 pub(crate) fn statics_of_executable() -> Range<usize> {

@@ -99,6 +99,13 @@ impl Process {
         unsafe { (*self.0).tolerates = Box::new(tolerates) };
     }
 
+    /// True unless it shares the statics of the test. Only then may its threads be preempted.
+    #[doc(hidden)]
+    pub fn has_own_statics(&self) -> bool {
+        // SAFETY: no thread of the process runs while the simulation does.
+        unsafe { (*self.0).has_own_statics }
+    }
+
     /// The operating system.
     pub fn kernel(&mut self) -> &mut Kernel {
         // SAFETY: no thread of the process runs while the simulation does, and it has this reference only.
@@ -193,6 +200,7 @@ impl Process {
                 keep_panics();
                 wrap_hook_of_program(None);
             }
+            (*state).plant_breakpoints();
             let mut asked = (*state).asking.take().map(|(thread, _)| thread);
             loop {
                 if let Some((_, status)) = (*state).kernel.take_ended() {

@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 use libc::{c_char, c_int};
 
 use crate::real::real;
-use crate::{environment, fiber, objects, random, statics, traps, vdso};
+use crate::{breakpoints, environment, fiber, objects, random, statics, traps, vdso};
 
 type Main = unsafe extern "C-unwind" fn(c_int, *mut *mut c_char, *mut *mut c_char) -> c_int;
 
@@ -53,6 +53,7 @@ unsafe extern "C-unwind" fn before_main(
 /// No other thread runs, and these are the arguments of `main`.
 unsafe fn prepare(count: usize, arguments: usize) -> Result<(), String> {
     objects::find();
+    breakpoints::prepare();
     if !allocates_with_malloc() {
         return Err("the test has another allocator than that of the system, such as mimalloc or jemalloc. Its \
             state would be mixed up between nodes. Put the `#[global_allocator]` into `main.rs`, or behind a \

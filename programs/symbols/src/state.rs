@@ -7,9 +7,11 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use stormglass_kernel::{Kernel, ThreadId};
 use stormglass_machine::Point;
 
+use crate::breakpoints::Wanted;
 use crate::environment::Environment;
 use crate::exits::AtExit;
 use crate::fiber::Fiber;
+use crate::guard::Guard;
 use crate::inspection::{Inspection, inspect};
 use crate::memory::Shared;
 use crate::panics::{Panic, end_after_panic_of_system};
@@ -58,6 +60,8 @@ pub(crate) struct State {
     pub(crate) fault: Option<[u64; 4]>,
     /// Work for the next thread that is resumed.
     pub(crate) inspection: Option<Inspection>,
+    /// `None` until it has chosen them.
+    pub(crate) breakpoints: Option<Wanted>,
 }
 
 impl State {
@@ -85,6 +89,7 @@ impl State {
             asking: None,
             fault: None,
             inspection: None,
+            breakpoints: None,
         }
     }
 
@@ -92,6 +97,8 @@ impl State {
     pub(crate) fn continues_after(&mut self, panic: Panic) -> bool {
         self.kernel.print(format!("panicked at {}: {}\n", panic.place, panic.message).as_bytes());
         if self.ended.is_none() && (self.tolerates)(&panic, &self.kernel) {
+            // Its consequences are tolerated only in the same step.
+            self.kernel.end_holds();
             self.panicked = Some(panic);
             return true;
         }
@@ -111,6 +118,7 @@ impl Drop for State {
     fn drop(&mut self) {
         // The destructors of a node's values would run outside of it, and reach the real computer.
         std::mem::forget((std::mem::take(&mut self.published), std::mem::take(&mut self.calls)));
+        self.release_breakpoints();
         for key in &self.keys {
             // SAFETY: the threads that have used it never run again.
             unsafe { libc::pthread_key_delete(*key) };
@@ -152,6 +160,7 @@ pub(crate) fn with<T>(work: impl FnOnce(&mut State) -> T) -> Option<T> {
     if !is_inside.get() {
         return None;
     }
+    let _guard = Guard::enter();
     set_before_next_call(is_inside, false);
     // SAFETY: the calling thread is the only one that runs, and cannot let others run before `work` ends.
     let state = unsafe { &mut *(*fiber).owner };
@@ -187,6 +196,7 @@ pub(crate) fn stop() -> ! {
 /// Returns to the simulation until the calling thread, which belongs to a node, runs again.
 pub(crate) fn suspend() {
     debug_assert!(is_simulated(), "no reference to the state exists");
+    let _guard = Guard::enter();
     let panicking = u32::from(std::thread::panicking());
     // SAFETY: the fiber runs, and is not in a call of `with`.
     unsafe {

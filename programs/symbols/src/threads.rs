@@ -4,6 +4,8 @@ use libc::{c_char, c_int, c_void, pthread_attr_t, pthread_key_t, pthread_t};
 use stormglass_kernel::Wait;
 
 use crate::fiber::{Fiber, PAGE, Routine};
+use crate::guard::Guard;
+use crate::preemption::pass_call;
 use crate::real::{real, symbols};
 use crate::state::{State, ask, is_simulated, stop, with};
 use crate::{fast, fork, objects, traps};
@@ -88,8 +90,12 @@ pub unsafe extern "C" fn pthread_create(
             traps::release_counter();
             return fork::create_real_thread(thread, attributes, routine, argument);
         }
+        let guard = Guard::enter();
         let created = with(|state| state.create_thread(attributes, routine, argument));
-        created.expect("the thread is simulated").map(|id| thread.write(id)).err().unwrap_or(0)
+        let created = created.expect("the thread is simulated").map(|id| thread.write(id));
+        with(State::plant_breakpoints);
+        pass_call(&guard, libc::SYS_clone as u64, true);
+        created.err().unwrap_or(0)
     }
 }
 

@@ -134,11 +134,9 @@ fn report_calls() -> Result<()> {
         let start = address_of(stormglass_exempt_call);
         let length = address_of(stormglass_exempt_end) - start;
         let (option, selector) = (PR_SET_SYSCALL_USER_DISPATCH as u64, switches.is_inside.as_ptr());
-        let signals: u64 = 1 << (libc::SIGSYS - 1) | 1 << (libc::SIGSEGV - 1);
-        // SAFETY: the selector lives as long as the thread, and the set has 8 bytes.
+        [libc::SIGSYS, libc::SIGSEGV].into_iter().for_each(unblock);
+        // SAFETY: the selector lives as long as the thread.
         unsafe {
-            let unblock = [libc::SIG_UNBLOCK as u64, &raw const signals as u64, 0, 8];
-            on_linux(Sysno::rt_sigprocmask, unblock)?;
             on_linux(Sysno::prctl, [option, PR_SYS_DISPATCH_ON, start, length, selector as u64])?;
         }
         switches.reports_calls.set(true);
@@ -187,7 +185,7 @@ pub(crate) fn generation() -> u32 {
     unsafe { (*switches()).generation.get() }
 }
 
-type Handler = extern "C-unwind" fn(c_int, *mut siginfo_t, *mut c_void);
+pub(crate) type Handler = extern "C-unwind" fn(c_int, *mut siginfo_t, *mut c_void);
 
 /// The argument of `rt_sigaction(2)`: handler, flags, restorer and mask.
 type Action = [u64; 4];
@@ -205,8 +203,16 @@ fn set_handlers() {
     });
 }
 
+/// Lets the real thread receive a signal.
+pub(crate) fn unblock(signal: c_int) {
+    let set: u64 = 1 << (signal - 1);
+    let arguments = [libc::SIG_UNBLOCK as u64, &raw const set as u64, 0, 8];
+    // SAFETY: the set has 8 bytes.
+    let _ = unsafe { on_linux(Sysno::rt_sigprocmask, arguments) };
+}
+
 /// Returns the earlier action.
-fn set_action(signal: c_int, handler: usize, flags: c_int) -> Action {
+pub(crate) fn set_action(signal: c_int, handler: usize, flags: c_int) -> Action {
     let flags = (flags | libc::SA_SIGINFO | SA_RESTORER) as u64;
     let action: Action = [handler as u64, flags, address_of(stormglass_sigaction_return), 0];
     let mut earlier = Action::default();
@@ -240,7 +246,7 @@ extern "C-unwind" fn on_call(signal: c_int, info: *mut siginfo_t, context: *mut 
 }
 
 /// Ends the real process as a signal without a handler does.
-fn die_of(signal: c_int) {
+pub(crate) fn die_of(signal: c_int) {
     set_action(signal, libc::SIG_DFL, 0);
     // SAFETY: these calls take no addresses.
     let _ = unsafe {

@@ -1,7 +1,9 @@
 //! Reads the headers of ELF files.
 
-use std::ffi::CString;
+use std::borrow::Cow;
+use std::ffi::{CStr, CString};
 use std::fs::File;
+use std::ops::Range;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
@@ -146,6 +148,19 @@ impl Elf {
         })
     }
 
+    /// The full symbol table, unless the file is stripped.
+    pub(crate) fn symbols(&self) -> Option<Symbols> {
+        let table = self.read(&self.section(b".symtab")?)?;
+        Some(Symbols { table, names: self.read(&self.section(b".strtab")?)? })
+    }
+
+    /// Like [`Symbols::name`], without reading the whole table.
+    pub(crate) fn symbol_name(&self, symbol: u32) -> Option<String> {
+        let (names, start) = (self.section(b".strtab")?, u64::from(symbol));
+        let length = names.size.checked_sub(start)?.min(LONGEST_SYMBOL as u64);
+        Some(text_of(&self.content.read(names.offset.checked_add(start)?, length)?).into_owned())
+    }
+
     /// The name of the symbol around an address.
     pub(crate) fn symbol_at(&self, address: u64) -> Option<String> {
         [(b".symtab", b".strtab"), (b".dynsym", b".dynstr")].into_iter().find_map(
@@ -159,6 +174,41 @@ impl Elf {
             },
         )
     }
+}
+
+/// Number of bytes that are read of the name of a symbol.
+const LONGEST_SYMBOL: usize = 16 << 10;
+
+/// A symbol table. A symbol is identified by the position of its name.
+pub(crate) struct Symbols {
+    table: Vec<u8>,
+    names: Vec<u8>,
+}
+
+impl Symbols {
+    /// The addresses and the symbol of each function.
+    pub(crate) fn functions(&self) -> impl Iterator<Item = (Range<u64>, u32)> {
+        const FUNCTION: u8 = 2;
+        let entries = self.table.as_chunks::<24>().0.iter();
+        entries.filter(|entry| entry[4] & 0xf == FUNCTION).filter_map(|entry| {
+            let (name, _, start, size) = <(u32, u32, u64, u64)>::decode(entry);
+            (size > 0).then_some((start..start.checked_add(size)?, name))
+        })
+    }
+
+    /// Bytes that begin with the name of a symbol.
+    pub(crate) fn bytes(&self, symbol: u32) -> &[u8] {
+        self.names.get(symbol as usize..).unwrap_or_default()
+    }
+
+    pub(crate) fn name(&self, symbol: u32) -> Cow<'_, str> {
+        let bytes = self.bytes(symbol);
+        text_of(&bytes[..bytes.len().min(LONGEST_SYMBOL)])
+    }
+}
+
+fn text_of(bytes: &[u8]) -> Cow<'_, str> {
+    CStr::from_bytes_until_nul(bytes).unwrap_or_default().to_string_lossy()
 }
 
 fn name_at(names: &[u8], offset: u32) -> Option<&[u8]> {

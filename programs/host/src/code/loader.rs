@@ -1,6 +1,9 @@
 //! Loads an executable into an empty address space, as `execve(2)` does.
 
+use std::ffi::OsStr;
 use std::ops::Range;
+use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
 
 use libc::{PROT_EXEC, PROT_READ, PROT_WRITE, PT_LOAD};
 use stormglass_kernel::calls::{Memory, Source};
@@ -112,6 +115,10 @@ impl Program {
     ) -> Result<Box<Registers>, Errno> {
         space.map_zeros(STACK);
         let base = map(&self.executable, RELOCATED, space)?;
+        if let Content::Real { path, .. } = &self.executable.content {
+            let path = Path::new(OsStr::from_bytes(path.to_bytes()));
+            space.planted.executable = Some((path.into(), base));
+        }
         let heap = base.wrapping_add(extent(&self.executable).end);
         space.heap = heap..heap;
         let entry = base.wrapping_add(self.executable.entry);

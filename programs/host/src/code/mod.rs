@@ -4,4 +4,7 @@ mod cpuid;
 pub(crate) mod elf;
 pub(crate) mod instructions;
 pub(crate) mod loader;
+mod names;
 pub(crate) mod scan;
+pub(crate) mod sites;
+pub(crate) mod source;

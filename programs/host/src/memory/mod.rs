@@ -3,6 +3,7 @@
 //! The simulator chooses all addresses and knows all mappings. So the host's randomization does not matter,
 //! and most changes need no answer from the stub.
 
+mod breakpoints;
 mod changes;
 mod fetched;
 mod regions;
@@ -17,6 +18,7 @@ use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
 use stormglass_kernel::Errno;
 use stormglass_kernel::calls::{Map, Memory, Source, Sysno};
 
+use self::breakpoints::Planted;
 pub(crate) use self::fetched::Fetched;
 use self::regions::{Region, Regions};
 use crate::Error;
@@ -52,6 +54,7 @@ pub(crate) struct Space {
     pub(crate) stack_pointer: u64,
     /// Once it has code that was not scanned: the number of further calls during which `CPUID` traps.
     watched_calls: Option<u32>,
+    pub(crate) planted: Planted,
 }
 
 /// The pages from an address on, if it is aligned and they are all usable.
@@ -65,8 +68,17 @@ fn pages(address: u64, length: u64) -> Result<Range<u64>, Errno> {
 
 impl Space {
     pub(crate) fn new(stub: Stub) -> Space {
-        let (fetched, regions, loaded) = Default::default();
-        Space { stub, fetched, regions, heap: 0..0, loaded, stack_pointer: 0, watched_calls: None }
+        let (fetched, regions, loaded, watched_calls, planted) = Default::default();
+        Space {
+            stub,
+            fetched,
+            regions,
+            heap: 0..0,
+            loaded,
+            stack_pointer: 0,
+            watched_calls,
+            planted,
+        }
     }
 
     pub(crate) fn fork(&mut self) -> Result<Space, Error> {
@@ -74,6 +86,7 @@ impl Space {
             regions: self.regions.clone(),
             heap: self.heap.clone(),
             watched_calls: self.watched_calls,
+            planted: self.planted.clone(),
             ..Space::new(self.stub.fork()?)
         })
     }

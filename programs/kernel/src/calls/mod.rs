@@ -20,6 +20,7 @@ mod locks;
 mod maps;
 mod memory;
 mod paths;
+mod places;
 mod polls;
 mod processes;
 mod segments;

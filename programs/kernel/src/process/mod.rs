@@ -1,8 +1,10 @@
 //! The processes of a node, with their threads, signals and timers.
 
+mod deadlock;
 pub(crate) mod delivery;
 mod lifetime;
 pub(crate) mod pace;
+pub mod preemption;
 pub(crate) mod signals;
 pub(crate) mod threads;
 pub(crate) mod timers;

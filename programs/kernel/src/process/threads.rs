@@ -304,6 +304,26 @@ impl Threads {
         }
     }
 
+    /// Number of threads so far.
+    #[inline]
+    pub(crate) fn created(&self) -> usize {
+        self.all.len()
+    }
+
+    /// The first of the threads that can run.
+    pub(super) fn next(&self) -> Option<ThreadId> {
+        self.runnable.front().copied()
+    }
+
+    pub(super) fn has_waiting(&self) -> bool {
+        !self.waiting.0.is_empty()
+    }
+
+    /// The threads that wait for a reason that all processes share.
+    pub(super) fn waiting_for(&self, on: Wait) -> impl Iterator<Item = ThreadId> {
+        self.waiting.at(key_of(ProcessId::FIRST, on)).map(|(_, thread)| thread)
+    }
+
     pub(crate) fn woken(&self, thread: ThreadId) -> Woken {
         if self[thread].has_timed_out { Woken::TimedOut } else { Woken::Ready }
     }

@@ -64,6 +64,10 @@ const NAMES: &[(&str, Switches)] = &[
     ("thread order", of_programs!(THREAD_ORDER)),
     ("interrupted wait", of_programs!(INTERRUPTED_WAIT)),
     ("late wake", of_programs!(LATE_WAKE)),
+    ("give way at call", of_programs!(GIVE_WAY_AT_CALL)),
+    ("give way in code", of_programs!(GIVE_WAY_IN_CODE)),
+    ("hold at call", of_programs!(HOLD_AT_CALL)),
+    ("hold in code", of_programs!(HOLD_IN_CODE)),
     ("late timer", built_in(|faults, on| faults.late_timer = on)),
     (
         "clock drift",

@@ -1,0 +1,189 @@
+//! The names of functions in symbol tables, and the owners of their code.
+
+/// Number of characters that are kept of a name.
+const LONGEST: usize = 200;
+
+/// The origin of a function.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Origin {
+    /// The program, or one of its libraries.
+    Program,
+    /// Locks, channels, and schedulers of tasks.
+    Runtime,
+    /// It never has a breakpoint: the simulator and its handler of breakpoints call it, or it shares no memory.
+    Excluded,
+}
+
+/// The first of these beginnings of a path in Rust decides its origin.
+const RUST: &[(&str, Origin)] = &[
+    // Optimised, these contain the functions of the program that they call.
+    ("std::sys::backtrace::__rust_begin_short_backtrace", Origin::Program),
+    ("stormglass_process::executable::", Origin::Program),
+    ("stormglass_process::programs::everlasting", Origin::Program),
+    ("std::thread::local::", Origin::Excluded),
+    ("std::thread::", Origin::Runtime),
+    ("std::sync::", Origin::Runtime),
+    ("std::sys::sync::", Origin::Runtime),
+    ("alloc::sync::", Origin::Runtime),
+    ("std::", Origin::Excluded),
+    ("alloc::", Origin::Excluded),
+    ("tokio::", Origin::Runtime),
+    ("mio::", Origin::Runtime),
+    ("futures_", Origin::Runtime),
+    ("parking_lot", Origin::Runtime),
+    ("lock_api::", Origin::Runtime),
+    ("crossbeam", Origin::Runtime),
+    ("rayon", Origin::Runtime),
+];
+
+/// The beginnings of the names of crates that are [excluded](Origin::Excluded) as a whole.
+const EXCLUDED: &[&str] = &[
+    "proptest",
+    "regex",
+    "__rustc",
+    "stormglass_",
+    "hashbrown",
+    "serde",
+    "bincode",
+    "clap",
+    "iced_x86",
+    "gimli",
+    "addr2line",
+    "rustc_demangle",
+    "blake3",
+    "rand_chacha",
+    "chacha20",
+    "syscalls",
+];
+
+/// The beginnings of names in the runtimes of C, C++ and Go.
+const RUNTIMES: &[&str] =
+    &["_", "std::", "pthread_", "runtime", "sync.", "sync/", "internal/", "syscall."];
+
+/// The beginnings of names in C++ whose optimised code contains the function of the program that they call.
+const CALLERS: &[&str] = &["std::thread::_State_impl", "std::_Function_handler"];
+
+/// True if a path begins in an excluded crate.
+fn is_excluded(path: &[u8]) -> bool {
+    EXCLUDED.iter().any(|name| path.starts_with(name.as_bytes()))
+}
+
+/// True for a function of a lock, an atomic variable or a channel.
+pub(crate) fn synchronizes(name: &str) -> bool {
+    let starts =
+        ["std::sync::", "core::sync::", "tokio::sync::", "lock_api::", "std::mutex::", "sync."];
+    starts.iter().any(|start| name.starts_with(start))
+}
+
+/// True for most symbols of excluded functions. It is much faster than [`name_of`].
+pub(crate) fn is_surely_excluded(symbol: &[u8]) -> bool {
+    let Some(mut path) = symbol.strip_prefix(b"_ZN") else { return false };
+    while let [b'0'..=b'9', rest @ ..] = path {
+        path = rest;
+    }
+    match path.strip_prefix(b"_$LT$").unwrap_or(path) {
+        path if [&b"core4sync"[..], b"core9core_arch"].iter().any(|it| path.starts_with(it)) => {
+            false
+        }
+        [b'c', b'o', b'r', b'e', b'.' | b'0'..=b'9', ..] => true,
+        [b'a', b'l', b'l', b'o', b'c', b'.' | b'0'..=b'9', next, after, ..] => {
+            *next != b's' && *after != b's'
+        }
+        path => is_excluded(path) && !path.starts_with(b"stormglass_process"),
+    }
+}
+
+/// The readable name of a symbol, and its origin. With `is_shared`, the file also has the simulator. Its functions
+/// in other languages are then excluded, since they may belong to the C library.
+pub(crate) fn name_of(symbol: &str, is_shared: bool) -> (String, Origin) {
+    let (name, origin) = match rustc_demangle::try_demangle(symbol) {
+        Ok(name) => {
+            let name = format!("{name:#}");
+            let origin = origin_in_rust(&name);
+            (name, origin)
+        }
+        Err(_) => {
+            let name = path_in_cpp(symbol).unwrap_or_else(|| symbol.to_owned());
+            let is_among = |starts: &[&str]| starts.iter().any(|start| name.starts_with(start));
+            let is_runtime = is_among(RUNTIMES) && !is_among(CALLERS);
+            let origin = if is_runtime { Origin::Runtime } else { Origin::Program };
+            (name, if is_shared { Origin::Excluded } else { origin })
+        }
+    };
+    if origin == Origin::Excluded || name.len() <= LONGEST && !name.bytes().any(is_special) {
+        return (name, origin);
+    }
+    // Braces stand for the parameters of a fault.
+    let printable = name.chars().filter(|it| !it.is_control()).take(LONGEST).collect::<String>();
+    (printable.replace("{{closure}}", "[closure]").replace('{', "[").replace('}', "]"), origin)
+}
+
+fn is_special(byte: u8) -> bool {
+    byte == b'{' || byte == b'}' || byte.is_ascii_control()
+}
+
+/// A method of a trait has the origin of the first path in its name.
+fn origin_in_rust(name: &str) -> Origin {
+    let first = name.find("::").unwrap_or(0);
+    let start = name[..first].trim_end_matches(|it: char| it.is_alphanumeric() || it == '_').len();
+    let path = &name[start..];
+    match RUST.iter().find(|(start, _)| path.starts_with(start)) {
+        Some((_, origin)) => *origin,
+        None if path.starts_with("core::")
+            || is_excluded(path.as_bytes())
+            || name.contains("GlobalAlloc>") =>
+        {
+            Origin::Excluded
+        }
+        None => Origin::Program,
+    }
+}
+
+/// The namespaces and the name in a symbol of C++, without its templates and parameters.
+fn path_in_cpp(symbol: &str) -> Option<String> {
+    let mut rest = symbol.strip_prefix("_Z")?.trim_start_matches(['Z', 'L']);
+    let is_nested = rest.starts_with('N');
+    rest = rest.trim_start_matches(['N', 'K', 'V', 'R', 'O']);
+    let mut parts = Vec::from_iter(rest.starts_with('S').then_some("std"));
+    rest = rest.strip_prefix("St").unwrap_or(rest);
+    while let Some(digits @ 1..) = rest.find(|it: char| !it.is_ascii_digit()) {
+        let (part, after) = rest[digits..].split_at_checked(rest[..digits].parse().ok()?)?;
+        parts.push(part);
+        rest = if is_nested { after } else { "" };
+    }
+    (!parts.is_empty()).then(|| parts.join("::"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Origin::{Excluded, Program, Runtime};
+    use super::*;
+
+    #[test]
+    fn functions_have_readable_names_and_origins() {
+        let hash = "17h0123456789abcdefE";
+        let rust = [
+            ("4bank3pay28_$u7b$$u7b$closure$u7d$$u7d$", "bank::pay::[closure]", Program),
+            ("5alloc4sync3Arc4drop", "alloc::sync::Arc::drop", Runtime),
+            ("5alloc3vec3Vec4push", "alloc::vec::Vec::push", Excluded),
+            ("31_$LT$u8$u20$as$u20$core..Eq$GT$2eq", "<u8 as core::Eq>::eq", Excluded),
+            ("3std6thread5local3get", "std::thread::local::get", Excluded),
+        ];
+        for (path, name, origin) in rust {
+            let symbol = format!("_ZN{path}{hash}");
+            assert_eq!(name_of(&symbol, true), (name.to_owned(), origin));
+            assert!(origin == Excluded || !is_surely_excluded(symbol.as_bytes()), "{name}");
+        }
+        let others = [
+            ("_ZN4Bank3payEi", "Bank::pay", Program),
+            ("_Z3pay4Bank", "pay", Program),
+            ("_ZNSt5mutex4lockEv", "std::mutex::lock", Runtime),
+            ("main.pay[interface {}]", "main.pay[interface []]", Program),
+            ("runtime.lock2", "runtime.lock2", Runtime),
+        ];
+        for (symbol, name, origin) in others {
+            assert_eq!(name_of(symbol, false), (name.to_owned(), origin));
+            assert_eq!(name_of(symbol, true).1, Excluded);
+        }
+    }
+}

@@ -1,0 +1,88 @@
+//! Breakpoints in the executable of a process, at which its threads are preempted.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::rc::Rc;
+
+use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
+use stormglass_kernel::calls::Sysno;
+use stormglass_kernel::preemption::{Breakpoints, Place};
+
+use super::{PAGE, Space};
+use crate::code::elf::{Content, Elf};
+
+/// `PUSH ES`, which does not exist in 64-bit code.
+const INVALID: u8 = 0x06;
+
+#[derive(Clone, Default)]
+pub(crate) struct Planted {
+    /// The real file of the executable and the distance of its relocation, until its breakpoints are chosen.
+    pub(crate) executable: Option<(Rc<Path>, u64)>,
+    /// The places and the first bytes of the instructions, by their addresses.
+    sites: BTreeMap<u64, (Place, u8)>,
+    /// The addresses and first bytes of the pauses that have no breakpoint now.
+    pauses: Vec<(u64, u8)>,
+}
+
+impl Space {
+    /// Plants the breakpoints of the executable, once.
+    pub(crate) fn plant(&mut self, choose: &Breakpoints) -> Option<()> {
+        let (path, base) = self.planted.executable.take()?;
+        let mut chosen = choose(&path);
+        chosen.sort_by_key(|breakpoint| breakpoint.address);
+        let elf = Elf::parse(Content::open(&path)?)?;
+        for on_page in chosen.chunk_by(|one, other| one.address / PAGE == other.address / PAGE) {
+            let (first, last) = (on_page[0].address, on_page[on_page.len() - 1].address);
+            let code = elf.content.read(elf.offset_of(first)?, last - first + 1)?;
+            let region = self.regions.at(base.wrapping_add(first))?;
+            // The program may have replaced its code.
+            region.file.as_ref().filter(|(file, _)| *file == path)?;
+            self.unprotect(base.wrapping_add(first));
+            for breakpoint in on_page {
+                let address = base.wrapping_add(breakpoint.address);
+                let first_byte = code[(breakpoint.address - first) as usize];
+                if breakpoint.place == Place::PAUSE {
+                    self.planted.pauses.push((address, first_byte));
+                } else {
+                    self.planted.sites.insert(address, (breakpoint.place, first_byte));
+                    self.stub.write(address, &[INVALID]);
+                }
+            }
+        }
+        Some(())
+    }
+
+    /// Lets each `PAUSE` trap.
+    pub(crate) fn plant_pauses(&mut self) {
+        for (address, first_byte) in std::mem::take(&mut self.planted.pauses) {
+            self.planted.sites.insert(address, (Place::PAUSE, first_byte));
+            self.set_breakpoint(address, true);
+        }
+    }
+
+    fn unprotect(&mut self, address: u64) {
+        let access = (PROT_READ | PROT_WRITE | PROT_EXEC) as u64;
+        self.stub.call(Sysno::mprotect, [address / PAGE * PAGE, PAGE, access]);
+    }
+
+    /// The place of the breakpoint at an address.
+    pub(crate) fn breakpoint_at(&self, address: u64) -> Option<Place> {
+        self.planted.sites.get(&address).map(|(place, _)| *place)
+    }
+
+    /// Restores the instruction of a breakpoint, or replaces it again.
+    pub(crate) fn set_breakpoint(&mut self, address: u64, traps: bool) {
+        if let Some(&(_, first_byte)) = self.planted.sites.get(&address) {
+            self.unprotect(address);
+            self.stub.write(address, &[if traps { INVALID } else { first_byte }]);
+            self.fetched.clear();
+        }
+    }
+
+    pub(crate) fn remove_breakpoint(&mut self, address: u64) {
+        self.set_breakpoint(address, false);
+        if let Some((Place::PAUSE, first_byte)) = self.planted.sites.remove(&address) {
+            self.planted.pauses.push((address, first_byte));
+        }
+    }
+}

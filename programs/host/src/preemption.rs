@@ -1,0 +1,82 @@
+//! Preempts the threads of executables, at calls and at breakpoints.
+//!
+//! A search has other breakpoints than its replay. So one at which nothing happens leaves no trace in the run.
+
+use libc::SIGILL;
+use stormglass_kernel::preemption::Place;
+
+use crate::processes::Processes;
+use crate::protocol::Trap;
+use crate::registers::RIP;
+use crate::thread::Thread;
+use crate::{End, spins};
+
+/// The reason for which the code of a thread has stopped.
+pub(crate) enum Stop {
+    Trapped(Trap),
+    /// It waits in a loop.
+    Spins,
+    Preempted,
+}
+
+impl Processes {
+    /// Passes the place before or after a call. Returns true if the thread waits there.
+    pub(crate) fn is_preempted_at_call(
+        &mut self,
+        thread: &Thread,
+        call: u64,
+        is_after: bool,
+    ) -> bool {
+        let due = self.kernel.pass_call(thread.id, call, is_after);
+        due.map(|preemption| self.kernel.preempt(preemption, Vec::new())).is_some()
+    }
+
+    /// Runs the code of a thread, across the breakpoints at which it is not preempted.
+    pub(crate) fn advance(&mut self, thread: &mut Thread) -> Result<Stop, End> {
+        if let Some(choose) = self.kernel.breakpoints() {
+            thread.space.borrow_mut().plant(choose);
+        }
+        loop {
+            if let Some(trap) = self.leave_breakpoint(thread)? {
+                return Ok(Stop::Trapped(trap));
+            }
+            let Some(trap) = self.execute(thread)? else { return Ok(Stop::Spins) };
+            let address = thread.registers.general[RIP];
+            let place = thread.space.borrow().breakpoint_at(address);
+            let Some(place) = place.filter(|_| trap.signal == SIGILL) else {
+                return Ok(Stop::Trapped(trap));
+            };
+            thread.breakpoint = Some(address);
+            if place == Place::PAUSE {
+                if self.kernel.is_preempted_in_code() {
+                    self.kernel.give_way(thread.id);
+                    return Ok(Stop::Preempted);
+                }
+                thread.space.borrow_mut().remove_breakpoint(address);
+            } else if let Some(preemption) = self.kernel.pass(thread.id, place) {
+                thread.space.borrow_mut().plant_pauses();
+                self.kernel.preempt(preemption, Vec::new());
+                return Ok(Stop::Preempted);
+            }
+        }
+    }
+
+    /// Runs the instruction of the breakpoint that a thread has passed, or removes that. Returns its own trap.
+    fn leave_breakpoint(&mut self, thread: &mut Thread) -> Result<Option<Trap>, End> {
+        // The handler of a signal may have begun instead.
+        let passed = thread.breakpoint.take().filter(|it| *it == thread.registers.general[RIP]);
+        let Some(address) = passed else { return Ok(None) };
+        let space = &mut *thread.space.borrow_mut();
+        if space
+            .breakpoint_at(address)
+            .is_none_or(|place| place != Place::PAUSE && self.kernel.retires(place))
+        {
+            space.remove_breakpoint(address);
+            return Ok(None);
+        }
+        space.set_breakpoint(address, false);
+        let trap = spins::step(space, &mut thread.registers)?;
+        space.set_breakpoint(address, true);
+        Ok(trap)
+    }
+}

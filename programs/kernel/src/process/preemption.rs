@@ -1,0 +1,336 @@
+//! Preemption: a thread gives way to all others, or is held while time passes.
+//!
+//! It happens at a *place*: before or after a system call, or at an instruction with a breakpoint. A node counts
+//! its passes of each place from the creation of its second thread, so a place and a number identify a preemption.
+
+use std::collections::BTreeMap;
+use std::mem::{swap, take};
+use std::panic::RefUnwindSafe;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use stormglass_machine::Time;
+
+use super::threads::SHARED;
+use crate::{Kernel, ThreadId, Wait};
+
+/// The reason of a preempted thread. It has a timeout if it is held.
+pub(crate) const PREEMPTED: Wait = Wait::Futex(SHARED | 21);
+
+/// The keys of places at calls are below this.
+const FIRST_INSTRUCTION: u64 = 1 << 16;
+/// The count of an instruction whose breakpoint is gone, so that its passes are unknown.
+const RETIRED: u32 = u32::MAX;
+
+/// Most preemptions that a seed draws between two starts of a node.
+const MOST: u32 = 64;
+/// The same for the sum of its holds.
+const MOST_HELD: Duration = Duration::from_secs(4);
+/// Number of calls of `sched_yield` that end a hold: the others probably wait for that thread.
+const MOST_YIELDS: u32 = 200;
+
+/// A place at which a thread can be preempted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Place(u64);
+
+impl Place {
+    /// Any `PAUSE`. It has a breakpoint only after a preemption at an instruction, and its passes do not count.
+    pub const PAUSE: Place = Place(FIRST_INSTRUCTION);
+
+    /// The place before the system call with this number.
+    pub fn before(call: u64) -> Place {
+        Place(2 * call % FIRST_INSTRUCTION)
+    }
+
+    /// The place after it.
+    pub fn after(call: u64) -> Place {
+        Place(Place::before(call).0 + 1)
+    }
+
+    /// The place of the instructions with this hash.
+    pub fn instruction(hash: u64) -> Place {
+        Place(hash | FIRST_INSTRUCTION)
+    }
+
+    /// The number of its call, and true if it lies after that. `None` for an instruction.
+    pub fn call(self) -> Option<(u64, bool)> {
+        (self.0 < FIRST_INSTRUCTION).then_some((self.0 / 2, self.0 % 2 == 1))
+    }
+
+    /// A number that differs between places.
+    pub fn key(self) -> u64 {
+        self.0
+    }
+}
+
+/// An instruction at which a thread can be preempted. The next one in memory always follows it.
+#[derive(Clone, Copy, Debug)]
+pub struct Breakpoint {
+    /// Its address in its file, before relocation.
+    pub address: u64,
+    /// Number of its bytes.
+    pub length: u8,
+    /// Several instances of a function may have the same place.
+    pub place: Place,
+}
+
+/// The random preemptions of a seed at one kind of place.
+#[derive(Clone, Copy, Debug)]
+pub struct Odds {
+    /// The seed of the choices.
+    pub seed: u64,
+    /// One in so many passes is preempted.
+    pub one_in: u32,
+    /// Number of holds in ten preemptions. In the others, the thread gives way.
+    pub holds: u32,
+}
+
+/// Chooses the breakpoints of an executable file.
+pub type Breakpoints = Box<dyn Fn(&Path) -> Vec<Breakpoint> + Send + Sync + RefUnwindSafe>;
+
+/// The preemptions of a node in a run.
+#[derive(Default)]
+pub struct Plan {
+    /// Those of a replay, by place and pass. A hold has its milliseconds.
+    pub listed: BTreeMap<(Place, u32), Option<u64>>,
+    /// Those of a search at calls.
+    pub at_calls: Option<Odds>,
+    /// Those of a search at instructions.
+    pub in_code: Option<Odds>,
+    /// `None` if no thread is preempted at an instruction.
+    pub breakpoints: Option<Breakpoints>,
+}
+
+/// One preemption.
+#[derive(Clone, Copy, Debug)]
+pub struct Preemption {
+    /// The preempted thread.
+    pub thread: ThreadId,
+    /// Its place.
+    pub place: Place,
+    /// Number of earlier passes of the place by the node.
+    pub nth: u32,
+    /// The milliseconds of a hold.
+    pub hold: Option<u64>,
+}
+
+/// A preemption that has begun, with the facts for its story.
+#[derive(Debug)]
+pub struct Preempted {
+    /// The preemption.
+    pub preemption: Preemption,
+    /// The name of the thread.
+    pub name: String,
+    /// The name of the thread that runs next.
+    pub next: Option<String>,
+    /// The addresses of its calls in the executable file, the innermost first. Empty if they are unknown.
+    pub stack: Vec<u64>,
+}
+
+#[derive(Default)]
+pub(crate) struct Preemptions {
+    /// Only during a step of the fault phase.
+    plan: Option<Arc<Plan>>,
+    passes: BTreeMap<u64, u32>,
+    /// Number of passes in this step, at calls and at instructions.
+    passed: [u64; 2],
+    /// The end of the fault phase, and of all holds.
+    until: Time,
+    count: u32,
+    held: Duration,
+    yields: u32,
+    /// No thread stays held after this step.
+    ends_holds: bool,
+    /// The last threads that have given way and that were held, if that was at an instruction.
+    in_code: [Option<ThreadId>; 2],
+    unreported: Option<Preempted>,
+}
+
+/// Mixes the bits of a number, as SplitMix64 does.
+pub fn mix(mut number: u64) -> u64 {
+    number = (number ^ number >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    number = (number ^ number >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
+    number ^ number >> 31
+}
+
+impl Kernel {
+    /// Lets threads be preempted in this step. Takes the counts of passes until the
+    /// [end](Kernel::end_preemptions). No hold lasts longer than `until`.
+    #[doc(hidden)]
+    pub fn begin_preemptions(
+        &mut self,
+        plan: Arc<Plan>,
+        passes: &mut BTreeMap<u64, u32>,
+        until: Time,
+    ) {
+        let state = &mut self.preemptions;
+        (state.plan, state.until, state.ends_holds) = (Some(plan), until, false);
+        swap(&mut state.passes, passes);
+    }
+
+    /// Gives the counts back. Returns the number of passes in this step, at calls and at instructions.
+    #[doc(hidden)]
+    pub fn end_preemptions(&mut self, passes: &mut BTreeMap<u64, u32>) -> [u64; 2] {
+        self.preemptions.plan = None;
+        swap(&mut self.preemptions.passes, passes);
+        take(&mut self.preemptions.passed)
+    }
+
+    /// True if places count now.
+    #[doc(hidden)]
+    #[inline]
+    pub fn may_preempt(&self) -> bool {
+        self.preemptions.plan.is_some() && self.threads.created() > 1
+    }
+
+    /// The function that chooses breakpoints, if they must be in the code from now on.
+    #[doc(hidden)]
+    pub fn breakpoints(&self) -> Option<&Breakpoints> {
+        self.preemptions.plan.as_ref().filter(|_| self.may_preempt())?.breakpoints.as_ref()
+    }
+
+    /// Counts a pass of a place by the running thread. Returns the preemption that is due.
+    #[doc(hidden)]
+    pub fn pass(&mut self, thread: ThreadId, place: Place) -> Option<Preemption> {
+        if !self.may_preempt() || self.has_ended(thread) {
+            return None;
+        }
+        let (state, is_code) = (&mut self.preemptions, place.call().is_none());
+        let count = state.passes.entry(place.0).or_default();
+        let nth = Some(*count).filter(|nth| *nth != RETIRED)?;
+        *count += 1;
+        state.passed[usize::from(is_code)] += 1;
+        let plan = self.preemptions.plan.as_ref()?;
+        let hold = match if is_code { plan.in_code } else { plan.at_calls } {
+            Some(odds) => self.draw(odds, place, nth)?,
+            None => *plan.listed.get(&(place, nth))?,
+        };
+        Some(Preemption { thread, place, nth, hold })
+    }
+
+    /// True if no further pass of an instruction is preempted. The caller must then remove its breakpoint.
+    #[doc(hidden)]
+    pub fn retires(&mut self, place: Place) -> bool {
+        let state = &mut self.preemptions;
+        let Some(plan) = &state.plan else { return true };
+        let next = state.passes.entry(place.0).or_default();
+        let is_needed = match plan.in_code {
+            Some(odds) => *next < 2 * odds.one_in && state.count < MOST,
+            None => plan.listed.range((place, *next)..=(place, RETIRED)).next().is_some(),
+        };
+        if !is_needed {
+            *next = RETIRED;
+        }
+        !is_needed
+    }
+
+    /// Draws a preemption, with the milliseconds of a hold. A node has one of each kind at a time.
+    fn draw(&self, odds: Odds, place: Place, nth: u32) -> Option<Option<u64>> {
+        let (state, random) = (&self.preemptions, mix(mix(odds.seed ^ place.0) ^ u64::from(nth)));
+        if !random.is_multiple_of(odds.one_in.into()) || state.count >= MOST {
+            return None;
+        }
+        let [kind, magnitude, low, high, ..] = mix(random).to_le_bytes();
+        let holds = u32::from(kind) * 10 / 256 < odds.holds;
+        if self.preempted().any(|is_held| is_held == holds) {
+            return None;
+        }
+        if !holds {
+            return self.threads.next().map(|_| None);
+        }
+        let longest = 1000_u64 >> (magnitude % 10);
+        let milliseconds =
+            longest - u64::from(u16::from_le_bytes([low, high])) % longest.div_ceil(2);
+        let is_alone = self.threads.next().is_none() && !self.threads.has_waiting();
+        (!is_alone && state.held < MOST_HELD).then_some(Some(milliseconds))
+    }
+
+    /// For each preempted thread, true if it is held.
+    fn preempted(&self) -> impl Iterator<Item = bool> {
+        let threads = self.threads.waiting_for(PREEMPTED);
+        threads.map(|thread| self.threads[thread].waits != Some((PREEMPTED, None)))
+    }
+
+    /// Lets the running thread wait. No other one runs until the simulation has
+    /// [taken](Kernel::take_preempted) the report, so that it also has that of a step that never ends.
+    #[doc(hidden)]
+    pub fn preempt(&mut self, preemption: Preemption, stack: Vec<u64>) {
+        let (now, hold) = (self.time(), preemption.hold.map(Duration::from_millis));
+        let name = self.describe_name(preemption.thread);
+        let next = self.threads.next().map(|next| self.describe_name(next));
+        let state = &mut self.preemptions;
+        let until = hold.map(|hold| state.until.min(now + hold)).filter(|until| *until > now);
+        state.in_code[usize::from(hold.is_some())] =
+            preemption.place.call().is_none().then_some(preemption.thread);
+        state.count = state.count.saturating_add(1);
+        state.held += hold.unwrap_or_default();
+        state.unreported = Some(Preempted { preemption, name, next, stack });
+        if hold.is_some() {
+            state.yields = 0;
+        }
+        self.threads.wait(preemption.thread, PREEMPTED, until);
+        self.threads.is_held = true;
+    }
+
+    fn describe_name(&self, thread: ThreadId) -> String {
+        match String::from_utf8_lossy(&self.threads[thread].name).trim_end_matches('\0') {
+            "" => format!("thread {}", self.tid(thread)),
+            name => format!("thread {} ({})", self.tid(thread), name.escape_debug()),
+        }
+    }
+
+    /// Returns the preemption that has just begun. Then other threads can run.
+    #[doc(hidden)]
+    pub fn take_preempted(&mut self) -> Option<Preempted> {
+        let preempted = self.preemptions.unreported.take()?;
+        self.threads.is_held = false;
+        Some(preempted)
+    }
+
+    /// Wakes a thread that has given way, when all others wait. Returns false if there is none.
+    #[doc(hidden)]
+    pub fn resume_preempted(&mut self) -> bool {
+        // A program may stop for an error of its disk, but only in the same step.
+        let ends_holds = self.preemptions.ends_holds || self.disk_errors.is_recent;
+        self.wake_preempted(1, ends_holds) > 0
+    }
+
+    fn wake_preempted(&mut self, most: usize, ends_holds: bool) -> usize {
+        self.threads.wake_where(self.processes.running, PREEMPTED, most, |thread| {
+            ends_holds || thread.waits == Some((PREEMPTED, None))
+        })
+    }
+
+    /// Lets held threads continue before the end of this step.
+    #[doc(hidden)]
+    pub fn end_holds(&mut self) {
+        self.preemptions.ends_holds = true;
+    }
+
+    /// Notes that the running thread yields. It may wait for a preempted one.
+    pub(crate) fn count_yield(&mut self) {
+        self.preemptions.yields = self.preemptions.yields.saturating_add(1);
+        self.wake_preempted(usize::MAX, self.preemptions.yields > MOST_YIELDS);
+    }
+
+    /// True while a thread is preempted at an instruction. Others may wait for it in a loop.
+    #[doc(hidden)]
+    pub fn is_preempted_in_code(&self) -> bool {
+        let mut threads = self.threads.waiting_for(PREEMPTED);
+        threads.any(|thread| self.preemptions.in_code.contains(&Some(thread)))
+    }
+
+    /// Lets all other threads go ahead of one that waits in a loop without calls. Returns false if none can run.
+    #[doc(hidden)]
+    pub fn interrupt_spin(&mut self, thread: ThreadId) -> bool {
+        self.wake_preempted(usize::MAX, true);
+        let is_useful = self.threads.next().is_some();
+        if is_useful {
+            // Such a loop takes long to recognize.
+            self.preemptions.count = self.preemptions.count.saturating_add(MOST / 2);
+            self.threads.give_way(thread);
+        }
+        is_useful
+    }
+}

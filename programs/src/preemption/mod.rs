@@ -1,0 +1,154 @@
+//! Connects the preemption of a node's threads with the seed or the list of a run.
+
+mod names;
+mod tables;
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use stormglass_kernel::Kernel;
+use stormglass_kernel::faults::{GIVE_WAY_AT_CALL, GIVE_WAY_IN_CODE, HOLD_AT_CALL, HOLD_IN_CODE};
+use stormglass_kernel::preemption::{Breakpoints, Odds, Plan};
+use stormglass_machine::{NodeId, Point, Rng, Sites, Time};
+
+pub(crate) use self::tables::Tables;
+
+/// The families at calls and at instructions. Of each pair, the first gives way and the second holds.
+const FAMILIES: [[&Point; 2]; 2] = [
+    [GIVE_WAY_AT_CALL.point(), HOLD_AT_CALL.point()],
+    [GIVE_WAY_IN_CODE.point(), HOLD_IN_CODE.point()],
+];
+
+/// The limits of a scenario for the preemption of a node.
+#[derive(Clone, Copy)]
+pub(crate) struct Limits {
+    /// Seeds may hold its threads at calls, and at instructions.
+    pub(crate) holds: [bool; 2],
+    /// The true time at which the fault phase ends.
+    pub(crate) until: Duration,
+}
+
+/// Preempts the threads of a node from one of its starts on.
+pub(crate) struct Preemptor {
+    node: NodeId,
+    limits: Limits,
+    tables: Arc<Tables>,
+    /// The seed of the plan, unless it is listed, and the plan, unless it is empty.
+    planned: Option<(Option<u64>, Option<Arc<Plan>>)>,
+    /// The kernel has the counts of passes.
+    is_active: bool,
+}
+
+impl Preemptor {
+    pub(crate) fn new(node: NodeId, limits: Limits, tables: Arc<Tables>) -> Self {
+        Preemptor { node, limits, tables, planned: None, is_active: false }
+    }
+
+    /// Lets the kernel preempt threads until the [end](Preemptor::end). `elapsed` is the true time of `now`.
+    pub(crate) fn begin(
+        &mut self,
+        kernel: &mut Kernel,
+        sites: &mut Sites,
+        now: Time,
+        elapsed: Duration,
+    ) {
+        if !sites.is_open() {
+            return;
+        }
+        let seed = sites.seed();
+        if self.planned.as_ref().is_none_or(|(planned, _)| *planned != seed) {
+            let plan = seed.map_or_else(|| self.listed(sites), |seed| self.drawn(seed, sites));
+            let is_empty = plan.listed.is_empty() && plan.at_calls.or(plan.in_code).is_none();
+            self.planned = Some((seed, (!is_empty).then(|| Arc::new(plan))));
+        }
+        if let Some((_, Some(plan))) = &self.planned {
+            let until = now + self.limits.until.saturating_sub(elapsed);
+            kernel.begin_preemptions(plan.clone(), sites.passes(self.node), until);
+            self.is_active = true;
+        }
+    }
+
+    pub(crate) fn end(&mut self, kernel: &mut Kernel, sites: &mut Sites) {
+        if !std::mem::take(&mut self.is_active) {
+            return;
+        }
+        let passed = kernel.end_preemptions(sites.passes(self.node));
+        for (kind, passes) in passed.into_iter().enumerate().filter(|(_, passes)| *passes > 0) {
+            let families = FAMILIES[kind].iter().take(1 + usize::from(self.limits.holds[kind]));
+            families.for_each(|family| _ = sites.count(family, passes));
+        }
+    }
+
+    /// Reports the preemption that has just begun. Returns false if there is none.
+    pub(crate) fn report(&self, kernel: &mut Kernel, sites: &mut Sites) -> bool {
+        let Some(preempted) = kernel.take_preempted() else { return false };
+        let (nth, hold) = (preempted.preemption.nth, preempted.preemption.hold);
+        let kind = usize::from(preempted.preemption.place.call().is_none());
+        let family = FAMILIES[kind][usize::from(hold.is_some())];
+        let (description, account) = names::describe(preempted, &self.tables);
+        // Events refer to both for an unknown time. A run has few, and usually a process of its own.
+        let mut point = *family;
+        point.description = description.leak();
+        let values = [hold.unwrap_or(0), 0, 0, 0];
+        sites.report((family, point), (self.node, nth), values, Box::leak(Box::new(account)));
+        true
+    }
+
+    fn listed(&self, sites: &Sites) -> Plan {
+        let parsed = sites
+            .listed(self.node)
+            .filter_map(|(name, nth)| names::parse(name).map(|(place, hold)| ((place, nth), hold)));
+        let mut plan = Plan { listed: parsed.collect(), ..Plan::default() };
+        let places = plan.listed.keys().map(|(place, _)| *place);
+        let places: BTreeSet<_> = places.filter(|place| place.call().is_none()).collect();
+        if !places.is_empty() {
+            let tables = self.tables.clone();
+            plan.breakpoints = Some(Box::new(move |path: &Path| {
+                let sites = tables.of(path);
+                places.iter().flat_map(|place| sites.at(*place)).chain(sites.pauses()).collect()
+            }));
+        }
+        plan
+    }
+
+    /// Of the seeds that have buggify points, half preempt at calls, and three quarters at instructions.
+    fn drawn(&self, seed: u64, sites: &Sites) -> Plan {
+        let odds = |kind: usize, rng: &mut Rng, one_in| {
+            let [gives_way, holds] = FAMILIES[kind].map(|family| sites.allows(family));
+            let (is_active, prefers_holds) = (rng.below(4) < [2, 3][kind], rng.below(2) == 0);
+            let holds = match (gives_way, holds && self.limits.holds[kind]) {
+                (false, false) => return None,
+                (false, true) => 10,
+                (true, holds) => 7 * u32::from(holds && prefers_holds),
+            };
+            let seed = Rng::new(rng.next_u64(), "node", self.node.0.into()).next_u64();
+            is_active.then_some(Odds { seed, one_in, holds })
+        };
+        let rng = &mut Rng::new(seed, "preemption", 0);
+        let one_in = 2 << rng.below(10).min(rng.below(10));
+        let at_calls = odds(0, rng, one_in);
+        // The fewer instructions have a breakpoint, the more of their passes count.
+        let rng = &mut Rng::new(seed, "preemption", 1);
+        let rarity = rng.below(7).min(rng.below(7));
+        let one_in = 2 << rng.below(rarity + 2);
+        let in_code = odds(1, rng, one_in);
+        let breakpoints = in_code.map(|_| self.sample(2 << rarity, rng));
+        Plan { at_calls, in_code, breakpoints, ..Plan::default() }
+    }
+
+    /// Most seeds favour the program's own code. Inlining also moves that into the functions of runtimes.
+    fn sample(&self, one_in: u64, rng: &mut Rng) -> Breakpoints {
+        let one_in = match rng.below(5) {
+            0 | 1 => [None, None, Some(one_in)],
+            2 => [Some(4 * one_in); 3],
+            _ => [Some(one_in), None, Some(one_in)],
+        };
+        let (random, tables) = (rng.next_u64(), self.tables.clone());
+        Box::new(move |path| {
+            let sites = tables.of(path);
+            sites.sample(random, one_in).into_iter().chain(sites.pauses()).collect()
+        })
+    }
+}

@@ -1,0 +1,128 @@
+//! The names of preemptions in logs, and their descriptions in stories.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::PathBuf;
+
+use stormglass_host::{Sites, Source};
+use stormglass_kernel::calls::Sysno;
+use stormglass_kernel::faults::HOLD_AT_CALL;
+use stormglass_kernel::preemption::{Place, Preempted};
+use stormglass_symbols::{OWN_EXECUTABLE, portable_path};
+
+use super::Tables;
+
+const GIVES_WAY: &str = "a thread gives way ";
+const IS_HELD: &str = "a thread is held for {} ms ";
+const SIDES: [&str; 2] = ["before ", "after "];
+
+/// The place and the milliseconds of a hold in a name of a log. `None` if it names another fault.
+pub(super) fn parse(name: &str) -> Option<(Place, Option<u64>)> {
+    let (text, hold) = match name.strip_prefix(GIVES_WAY) {
+        Some(text) => (text, None),
+        None => {
+            let (start, text) = name.split_at(name.find(" ms ")? + " ms ".len());
+            (text, Some(HOLD_AT_CALL.described_as(IS_HELD).point().values_in(start)?[0]))
+        }
+    };
+    let call = |side| Some(text.strip_prefix(side)?.parse::<Sysno>().ok()?.id() as u64);
+    let at_call = call(SIDES[0]).map(Place::before).or(call(SIDES[1]).map(Place::after));
+    Some((at_call.or_else(|| Sites::parse(text))?, hold))
+}
+
+/// The description of a preemption for logs, and that for stories.
+pub(super) fn describe(mut preempted: Preempted, tables: &Tables) -> (String, Account) {
+    let place = preempted.preemption.place;
+    let (text, executable) = match place.call() {
+        Some((call, is_after)) => {
+            let call = Sysno::new(call as usize).map_or("", |call| call.name());
+            (format!("{}{call}", SIDES[usize::from(is_after)]), OWN_EXECUTABLE.into())
+        }
+        None => {
+            let (path, sites) = tables.with(place).expect("a breakpoint comes from a table");
+            if preempted.stack.is_empty() {
+                preempted.stack.extend(sites.at(place).take(1).map(|site| site.address));
+            }
+            (sites.describe(&path, place).unwrap_or_default(), path)
+        }
+    };
+    let start = if preempted.preemption.hold.is_some() { IS_HELD } else { GIVES_WAY };
+    (format!("{start}{text}"), Account { preempted, text, executable })
+}
+
+/// Names the threads of a preemption, and its function and line.
+#[derive(Debug)]
+pub(super) struct Account {
+    preempted: Preempted,
+    /// The description of its place.
+    text: String,
+    /// The file to which its stack refers.
+    executable: PathBuf,
+}
+
+impl Account {
+    fn caller(&self) -> Option<String> {
+        thread_local!(static SOURCES: RefCell<BTreeMap<PathBuf, Option<Source>>> = RefCell::default());
+        let (path, stack) = (&self.executable, &self.preempted.stack);
+        let is_own = path.as_os_str() == OWN_EXECUTABLE;
+        stack.first()?;
+        let frame = SOURCES.with_borrow_mut(|sources| {
+            let source = sources.entry(path.clone()).or_insert_with(|| Source::open(path, is_own));
+            source.as_ref()?.caller(stack)
+        })?;
+        let folder = std::env::current_dir().unwrap_or_default();
+        let folder = format!("{}/", folder.display());
+        Some(match &frame.line {
+            Some((file, line)) => {
+                let file = portable_path(file.strip_prefix(&folder).unwrap_or(file));
+                format!("{} at {file}:{line}", frame.function)
+            }
+            None if is_own => frame.function,
+            None => format!("{} at {:#x}", frame.function, frame.address),
+        })
+    }
+}
+
+impl fmt::Display for Account {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Preempted { preemption, name, next, .. } = &self.preempted;
+        match (preemption.hold, next) {
+            (Some(milliseconds), _) => write!(out, "{name} is held for {milliseconds} ms")?,
+            (None, Some(next)) => write!(out, "{name} gives way to {next}")?,
+            (None, None) => write!(out, "{name} gives way")?,
+        }
+        let caller = self.caller();
+        if preemption.place.call().is_some() || caller.is_none() {
+            write!(out, " {}", self.text)?;
+        }
+        caller.iter().try_for_each(|caller| write!(out, " in {caller}"))?;
+        match next.as_ref().filter(|_| preemption.hold.is_some()) {
+            Some(next) => write!(out, ", and {next} runs"),
+            None => Ok(()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_whole_names_of_preemptions_are_read() {
+        let write = Sysno::write.id() as u64;
+        assert_eq!(parse("a thread gives way after write"), Some((Place::after(write), None)));
+        let held = "a thread is held for {12} ms before write";
+        assert_eq!(parse(held), Some((Place::before(write), Some(12))));
+        let in_code = |text| parse(&format!("a thread gives way at {text}")).unwrap().0;
+        assert_ne!(in_code("instruction 3 of 17 in a::b"), in_code("instruction 3 of 18 in a::b"));
+        for other in [
+            "a thread is held for {0} ms before write",
+            "a thread gives way before lunch",
+            "a thread gives way at instruction 3 of 99999 in a::b",
+            "a sync takes {3} ms ",
+        ] {
+            assert_eq!(parse(other), None, "{other}");
+        }
+    }
+}

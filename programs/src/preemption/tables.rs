@@ -1,0 +1,57 @@
+//! The instructions of executables at which threads can be preempted. Each build of a file is decoded once.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use stormglass_host::Sites;
+use stormglass_kernel::preemption::Place;
+use stormglass_symbols::OWN_EXECUTABLE;
+
+use crate::cache::{Entry, stamp};
+
+/// The sites of the files that a scenario has needed in this process.
+#[derive(Default)]
+pub(crate) struct Tables(Mutex<BTreeMap<PathBuf, Arc<Sites>>>);
+
+impl Tables {
+    fn all(&self) -> MutexGuard<'_, BTreeMap<PathBuf, Arc<Sites>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The sites of a file.
+    pub(crate) fn of(&self, path: &Path) -> Arc<Sites> {
+        let known = self.all().get(path).cloned();
+        known.unwrap_or_else(|| {
+            let sites = Arc::new(load(path));
+            self.all().insert(path.to_owned(), sites.clone());
+            sites
+        })
+    }
+
+    /// A file that has a place, with its sites.
+    pub(super) fn with(&self, place: Place) -> Option<(PathBuf, Arc<Sites>)> {
+        let all = self.all();
+        let (path, sites) = all.iter().find(|(_, sites)| sites.at(place).next().is_some())?;
+        Some((path.clone(), sites.clone()))
+    }
+}
+
+/// A new build of a file replaces the entry of the last one.
+fn load(path: &Path) -> Sites {
+    let is_own = path.as_os_str() == OWN_EXECUTABLE;
+    let find = || Sites::find(path, is_own);
+    // A test that is built again while it runs has lost its name.
+    let Ok(file) = path.canonicalize() else { return find() };
+    let entry = Entry::of("sites", &format!("{} {is_own}", file.display()));
+    let build = stamp(&file, false) + "\n";
+    let read = || Some(Sites(entry.read()?.strip_prefix(build.as_bytes())?.to_vec()));
+    read().unwrap_or_else(|| {
+        let _lock = entry.lock();
+        read().unwrap_or_else(|| {
+            let sites = find();
+            entry.write(&[build.as_bytes(), &sites.0].concat());
+            sites
+        })
+    })
+}
