@@ -129,7 +129,13 @@ fn a_summary_shows_calls_on_files_and_names_a_power_failure() {
     let power = ["node 0 crashes in a power failure at 1s", "node 0 CRASHES in a power failure"];
     assert_contains(
         &text,
-        &[calls, r#"starts again → reads "1" from /marker"#, power[0], power[1], "of two lines"],
+        &[
+            calls,
+            r#"starts again → reads "1" from /marker"#,
+            power[0],
+            power[1],
+            "(and fails: the second life | of two lines)",
+        ],
     );
 }
 

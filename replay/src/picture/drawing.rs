@@ -16,6 +16,7 @@ use crate::story::summary::Summary;
 use crate::text::plural::counted;
 use crate::trace::entries::Trace;
 use crate::trace::printed::Printed;
+use crate::trace::words::clock;
 
 /// The run of a log, to be drawn.
 pub struct Picture {
@@ -51,7 +52,7 @@ impl Picture {
             Verdict::Absent => "absent: the violation no longer happens",
         };
         let count = counted(deviations.len(), "deviation");
-        let about = format!("{count}, {} events, {}; {compared}", outcome.events, trace.end);
+        let about = format!("{count}, {} events, {}; {compared}", outcome.events, clock(trace.end));
         Picture {
             verdict,
             trace,

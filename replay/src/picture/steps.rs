@@ -7,6 +7,7 @@ use serde::Serialize;
 use super::layout::{Content, Layout};
 use crate::story::lines::{Form, sentence};
 use crate::trace::entries::{Actor, EntryKind, Snapshot, Weight};
+use crate::trace::words::clock;
 
 /// Number of the latest steps that are all listed, whether they are drawn or not.
 pub(super) const LISTED: usize = 5_000;
@@ -51,7 +52,7 @@ pub(super) fn steps<'t>(layout: &Layout<'t>, are_drawn: bool) -> Vec<Step<'t>> {
         };
         Step {
             number: number + 1,
-            time: entry.time.to_string(),
+            time: clock(entry.time),
             idle: idle.filter(|idle| layout.is_long(*idle)).map(|idle| format!("{idle:.1?}")),
             place: match entry.actor {
                 Actor::Client(client) => format!("client {client}"),

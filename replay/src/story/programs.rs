@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use stormglass_simulator::span_in_words;
+use stormglass_simulator::NO_PANIC;
 
 use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
 use crate::story::causal_chain::CausalChain;
+use crate::story::decisive::numbered;
 use crate::story::summary::Summary;
 use crate::text::escape::shown;
 use crate::text::plural::counted;
@@ -34,9 +35,9 @@ impl Summary {
             return self;
         }
         let step = |number: usize| {
-            let entry = trace.entry(number);
-            let time = span_in_words(entry.time.since(stormglass_machine::Time::ZERO));
-            format!("{} at {time} {}{}", number + 1, describe(entry), losses(trace, number))
+            let text =
+                describe(trace.entry(number)) + &losses(trace, number) + &panic(trace, number);
+            numbered(trace, number, &text)
         };
         let steps = chosen(trace, &self.irrelevant).into_iter().map(step).collect();
         let is_stuck = trace.is_stuck() || self.violated.contains("deadlock");
@@ -129,6 +130,19 @@ fn describe(entry: &Entry) -> String {
     text.extend((earlier > 0).then(|| format!(" [{}]", counted(earlier, "line"))));
     text.extend(lines[earlier..].iter().map(|line| format!(" [log: {}", line.trim_end())));
     shown(&text)
+}
+
+/// A remark on the step that ends its program. It has the whole message, if that is longer than the violation's one line.
+fn panic(trace: &Trace, number: usize) -> String {
+    let violation = trace.violation.as_ref();
+    match violation.filter(|it| it.at == Some(number) && it.signature.starts_with(NO_PANIC)) {
+        None => String::new(),
+        Some(violation) if violation.detail.len() == 1 => " (and fails)".to_owned(),
+        Some(violation) => {
+            let lines = Vec::from_iter(violation.detail.iter().map(|line| line.trim()));
+            format!(" (and fails: {})", lines.join(" | "))
+        }
+    }
 }
 
 /// A remark on the packets of a step that do not arrive.

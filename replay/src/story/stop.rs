@@ -2,6 +2,7 @@
 
 use crate::story::timeline::Timeline;
 use crate::trace::entries::{EntryKind, Trace};
+use crate::trace::words::clock;
 
 impl Timeline {
     /// The step of a machine with this number, or else the decisive one. Returns its number among the steps of
@@ -18,7 +19,7 @@ impl Timeline {
             None => decisive(trace).ok_or("its run has no step of a node")?,
         };
         let entry = trace.entry(number);
-        Ok((entry.input, format!("step {} at {}: {}", number + 1, entry.time, entry.brief)))
+        Ok((entry.input, format!("step {} at {}: {}", number + 1, clock(entry.time), entry.brief)))
     }
 }
 
