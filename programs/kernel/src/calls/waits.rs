@@ -73,7 +73,7 @@ impl Kernel {
         names.retain(|name| !is_epoll || ![COUNTER, UNNAMED].contains(&&**name));
         match names.len() {
             0 => "an event of its own program".to_owned(),
-            ..=MOST_NAMED => names.join(" or "),
+            1..=MOST_NAMED => names.join(" or "),
             all => format!("{} or {} more", names[..MOST_NAMED].join(" or "), all - MOST_NAMED),
         }
     }
