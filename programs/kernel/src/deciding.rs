@@ -46,6 +46,7 @@ impl Kernel {
         self
     }
 
+    #[inline]
     pub(crate) fn allows<const N: usize>(&self, family: &FaultFamily<N>) -> bool {
         self.families.contains(&family.name())
     }

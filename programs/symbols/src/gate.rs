@@ -58,7 +58,7 @@ unsafe fn guarded_call(guard: &Guard, number: u64, arguments: [u64; 6]) -> i64 {
             _ => refuse(Sysno::new(number as usize).map_or("", |name| name.name())),
         };
         if let Some(signal) = signal {
-            signals::handle(signal);
+            signals::handle(&signal);
         }
         if let Some(value) = value {
             pass_call(guard, number, true);

@@ -11,7 +11,7 @@ use crate::state::{ask, stop};
 /// Runs the handlers that the calling thread must run before it continues.
 pub(crate) fn handle_pending() {
     if let Some(delivery) = take() {
-        handle(delivery);
+        handle(&delivery);
     }
 }
 
@@ -24,7 +24,7 @@ pub(crate) fn take() -> Option<Box<Delivery>> {
 
 /// Runs a handler, and then those of further signals.
 #[cold]
-pub(crate) fn handle(first: Box<Delivery>) {
+pub(crate) fn handle(first: &Delivery) {
     let (thread, mut next) = (Fiber::thread_id(), Some(*first));
     while let Some(delivery) = next {
         let mask = run(&delivery);

@@ -223,16 +223,10 @@ impl Statics {
         for Segment { start, new } in self.segments {
             // SAFETY: the caller's.
             let blocks = unsafe { &mut *slice_from_raw_parts_mut(*start as *mut Block, new.len()) };
-            for (blocks, new) in blocks.chunks_mut(64).zip(new.chunks(64)) {
-                // A mask instead of a branch for each block, which the processor would often mispredict.
-                let pairs = blocks.iter().zip(new).rev();
-                let mut changed =
-                    pairs.fold(0, |mask, (block, new)| mask << 1 | u64::from(differ(block, new)));
-                while changed != 0 {
-                    let nth = changed.trailing_zeros() as usize;
-                    changed &= changed - 1;
-                    self.spare.push(Saved { block: blocks[nth], address: &raw mut blocks[nth] });
-                    blocks[nth] = new[nth];
+            for (block, new) in blocks.iter_mut().zip(new) {
+                if differ(block, new) {
+                    self.spare.push(Saved { block: *block, address: block });
+                    *block = *new;
                 }
             }
         }

@@ -83,6 +83,7 @@ impl Call<'_> {
         Outcome::Waits
     }
 
+    #[inline(never)]
     fn wait_or_interrupt(&mut self, name: Sysno, on: Wait) -> Outcome {
         if !matches!(on, Wait::Disk(_))
             && let Some(action) = self.kernel.next_action(self.thread)
@@ -110,6 +111,9 @@ impl Call<'_> {
 
     /// Keeps the state of the call for its next attempt.
     fn suspend(&mut self, name: Sysno) {
+        if let Some((_, object)) = self.progress.held {
+            self.kernel.retain(object);
+        }
         self.caller().progress = Some(self.progress);
         self.caller().call = (name.id() as u64, self.arguments[0]);
     }

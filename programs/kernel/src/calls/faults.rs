@@ -65,6 +65,9 @@ impl Call<'_> {
 
     /// The number of bytes that a descriptor takes of a write that does not block.
     pub(super) fn meet_short_write(&mut self, descriptor: i32, length: usize) -> Done<usize> {
+        if !self.kernel.allows(&SHORT_WRITE) {
+            return Ok(length);
+        }
         let id = self.kernel.descriptors.find(descriptor)?;
         let Object::Stream(stream) = &self.kernel.descriptors.get(id).object else {
             return Ok(length);

@@ -94,7 +94,7 @@ impl Call<'_> {
 
     fn describe_file_call(&mut self, name: Sysno, value: i64) -> Option<(&'static str, String)> {
         use Sysno::*;
-        let [a, b, c, d, e, _] = self.arguments;
+        let [a, b, c, d, e, _] = *self.arguments;
         Some(match name {
             read | readv | pread64 | preadv | preadv2 => ("reads", self.own_file(a)?),
             write | writev | pwritev2 => ("writes", self.own_file(a)?),

@@ -138,7 +138,9 @@ pub(super) fn read_into(call: &mut Call<'_>, descriptor: i32, buffers: Buffers) 
     if buffers.length == 0 && object.is_socket() {
         return Ok(0);
     }
-    call.meet_file_fault(descriptor, true)?;
+    if let Object::File(_) = object {
+        call.meet_file_fault(descriptor, true)?;
+    }
     match call.scatter(buffers, 0, |kernel, into, _| kernel.read(descriptor, into, false)) {
         Err(Errno::EAGAIN) if call.is_read_shut(descriptor, 0) => Ok(0),
         Err(Errno::EAGAIN) => call.block(descriptor, true),
@@ -154,17 +156,19 @@ pub(super) fn write_from(
     waits: bool,
 ) -> Done<usize> {
     let write = |kernel: &mut Kernel, bytes: &[u8]| kernel.write(descriptor, bytes);
-    if call.kernel.file_of(descriptor).is_ok() {
+    let open = call.kernel.descriptors.get(call.kernel.descriptors.find(descriptor)?);
+    if let Object::File(_) = open.object {
         call.await_disk(descriptor, DiskCall::Write)?;
         return Ok(call.gather(buffers, (0, MOST_BYTES), write)?);
     }
-    let object = call.kernel.descriptors.object(descriptor)?;
     if buffers.length >= CHUNK
-        && matches!(object, Object::Local(socket) if socket.kind != LocalKind::Stream)
+        && matches!(&open.object, Object::Local(socket) if socket.kind != LocalKind::Stream)
     {
         return Err(Errno::EMSGSIZE.into());
     }
-    let waits = waits && !call.has_timed_out() && !call.kernel.is_nonblocking(descriptor)?;
+    let waits = waits && !call.has_timed_out() && !open.is_nonblocking;
+    // A counter takes one value of a longer buffer.
+    let is_counter = matches!(open.object, Object::Counter(_));
     if !waits && call.is_first() {
         buffers.length = call.meet_short_write(descriptor, buffers.length)?;
     }
@@ -176,8 +180,6 @@ pub(super) fn write_from(
             Err(_) if call.progress.done > 0 => return Ok(call.progress.done),
             Err(error) => return Err(error.into()),
         }
-        // A counter takes one value of a longer buffer.
-        let is_counter = matches!(call.kernel.descriptors.object(descriptor)?, Object::Counter(_));
         if call.progress.done == buffers.length || is_counter {
             return Ok(call.progress.done);
         }

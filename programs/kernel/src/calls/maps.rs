@@ -130,7 +130,7 @@ impl Call<'_> {
 
     /// Carries out this call in the address space.
     fn pass_on(&mut self, name: Sysno) -> Result<u64> {
-        self.memory.change(name, self.arguments)
+        self.memory.change(name, *self.arguments)
     }
 
     /// The mappings of regions at these addresses.

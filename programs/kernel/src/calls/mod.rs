@@ -39,6 +39,7 @@ pub use syscalls::Sysno;
 
 pub(crate) use self::file_calls::FileCall;
 pub use self::memory::{Map, Memory, Source, Value};
+use crate::descriptors::ObjectId;
 use crate::descriptors::tables::Entry;
 use crate::process::threads::Progress;
 use crate::{Errno, Kernel, ThreadId, Wait, Woken};
@@ -91,7 +92,7 @@ pub(crate) struct Call<'a> {
     pub(crate) kernel: &'a mut Kernel,
     pub(crate) memory: &'a mut dyn Memory,
     pub(crate) thread: ThreadId,
-    arguments: [u64; 6],
+    arguments: &'a [u64; 6],
     /// The end of the last wait. `None` in the first attempt.
     pub(crate) woken: Option<Woken>,
     pub(crate) progress: Progress,
@@ -133,8 +134,29 @@ impl Call<'_> {
     /// Lets later attempts find the object of a descriptor, even if another thread closes that. Returns the wait for
     /// a change of the object.
     pub(crate) fn hold(&mut self, descriptor: i32) -> Result<Wait, Errno> {
-        self.progress.held = Some((descriptor, self.kernel.descriptors.find(descriptor)?));
-        self.kernel.change_of(descriptor)
+        let object = self.kernel.descriptors.find(descriptor)?;
+        self.progress.held = Some((descriptor, object));
+        Ok(Wait::Object(object))
+    }
+
+    /// Takes the state of an earlier attempt, if there is one. Returns what that [holds](Call::hold).
+    #[inline]
+    fn resume(&mut self) -> Option<(i32, ObjectId)> {
+        let earlier = &mut self.kernel.threads[self.thread].progress;
+        self.progress = *earlier.as_ref()?;
+        *earlier = None;
+        self.woken = self.progress.has_waited.then(|| self.kernel.woken(self.thread));
+        self.progress.held
+    }
+
+    /// Makes the attempt with the object that a descriptor had before another thread closed it.
+    #[cold]
+    fn dispatch_with(&mut self, name: Sysno, descriptor: i32, object: ObjectId) -> Done<i64> {
+        let own = Some(Entry { object, closes_on_exec: false });
+        let current = self.kernel.descriptors.table.exchange(descriptor, own);
+        let done = table::dispatch(self, name);
+        self.kernel.descriptors.table.exchange(descriptor, current);
+        done
     }
 }
 
@@ -154,27 +176,22 @@ impl Kernel {
             return Outcome::Returned(value);
         }
         self.switch_to_thread(thread);
-        let progress = self.threads[thread].progress.take().unwrap_or_default();
-        let woken = progress.has_waited.then(|| self.woken(thread));
-        let mut call = Call { kernel: self, memory, thread, arguments, woken, progress };
-        let done = match progress.held {
-            None => table::dispatch(&mut call, name),
-            Some((descriptor, object)) => {
-                let own = Some(Entry { object, closes_on_exec: false });
-                let current = call.kernel.descriptors.table.exchange(descriptor, own);
-                let done = table::dispatch(&mut call, name);
-                call.kernel.descriptors.table.exchange(descriptor, current);
-                done
+        let (arguments, progress) = (&arguments, Progress::default());
+        let mut call = Call { kernel: self, memory, thread, arguments, woken: None, progress };
+        let held = call.resume();
+        let done = match held {
+            Some((descriptor, object))
+                if call.kernel.descriptors.find(descriptor) != Ok(object) =>
+            {
+                call.dispatch_with(name, descriptor, object)
             }
+            _ => table::dispatch(&mut call, name),
         };
         if call.kernel.file_calls.is_some() {
             call.note_file_call(name, &done);
         }
         let outcome = call.conclude(name, done);
-        if let Some(Progress { held: Some((_, object)), .. }) = self.threads[thread].progress {
-            self.retain(object);
-        }
-        if let Some((_, object)) = progress.held {
+        if let Some((_, object)) = held {
             self.release(object);
         }
         outcome

@@ -134,19 +134,23 @@ impl Descriptors {
         Ok(descriptor)
     }
 
+    #[inline]
     pub(crate) fn find(&self, descriptor: i32) -> Result<ObjectId> {
         Ok(self.table.get(descriptor)?.object)
     }
 
     /// The object of a descriptor.
+    #[inline]
     pub(crate) fn object(&self, descriptor: i32) -> Result<&Object> {
         Ok(&self.get(self.find(descriptor)?).object)
     }
 
+    #[inline]
     pub(crate) fn get(&self, id: ObjectId) -> &Open {
         self.objects[id].as_ref().expect("the object is open")
     }
 
+    #[inline]
     pub(crate) fn get_mut(&mut self, id: ObjectId) -> &mut Open {
         self.objects[id].as_mut().expect("the object is open")
     }

@@ -60,6 +60,7 @@ impl Table {
     }
 
     /// The range and the position of a number.
+    #[inline]
     fn place(&self, descriptor: i32) -> Result<(usize, usize)> {
         match descriptor {
             0..MOST => Ok((0, descriptor as usize)),
@@ -75,6 +76,7 @@ impl Table {
         self.first != 0 && is_simulated(descriptor) && self.place(descriptor).is_err()
     }
 
+    #[inline]
     pub(crate) fn get(&self, descriptor: i32) -> Result<Entry> {
         let (range, place) = self.place(descriptor)?;
         self.ranges[range].get(place).copied().flatten().ok_or(Errno::EBADF)

@@ -69,7 +69,13 @@ impl Route {
     }
 
     /// True if both ends are on one node.
-    pub(crate) fn is_internal(self) -> bool {
+    pub(crate) fn is_internal(&self) -> bool {
+        // A copy of an `IpAddr` is unaligned, and each packet asks.
+        if let (SocketAddr::V4(local), SocketAddr::V4(remote)) = (&self.local, &self.remote) {
+            return local.ip() == remote.ip()
+                || local.ip().is_loopback()
+                || remote.ip().is_loopback();
+        }
         let (local, remote) = (self.local.ip(), self.remote.ip());
         local == remote || local.is_loopback() || remote.is_loopback()
     }

@@ -137,7 +137,7 @@ impl Kernel {
         let (step, place, now) = (self.step, self.actions.len(), self.network.now);
         let stream = self.stream(id);
         let (names, unsent, connection) = (stream.names, stream.output.unsent, stream.connection);
-        let is_internal = stream.route().is_internal();
+        let is_internal = stream.is_internal();
         let kind = if is_internal { names.to.data } else { self.name_data(id, bytes) };
         if let Some((written, unsent)) = unsent
             && written == step

@@ -154,6 +154,11 @@ impl Stream {
         self.route.expect("a connection has two sides")
     }
 
+    /// True if both sides are on this node.
+    pub(super) fn is_internal(&self) -> bool {
+        self.route.as_ref().is_some_and(Route::is_internal)
+    }
+
     /// True if the connection is open in at least one direction.
     pub(crate) fn is_connected(&self) -> bool {
         self.phase == Phase::Open && !(self.input.is_ended && self.output.is_ended)
@@ -299,7 +304,7 @@ impl Stream {
     pub(crate) fn shortest_write(&self, length: usize) -> Option<usize> {
         let Output { written, acknowledged, is_ended, .. } = self.output;
         let least = ALWAYS_TAKEN.saturating_sub(written - acknowledged).max(1);
-        let sends = self.phase == Phase::Open && !is_ended && !self.route().is_internal();
+        let sends = self.phase == Phase::Open && !is_ended && !self.is_internal();
         (sends && least < self.room().min(length as u64)).then_some(least as usize)
     }
 

@@ -163,7 +163,7 @@ impl Stream {
         if self.phase == Phase::Connecting {
             return backoff;
         }
-        let runs = self.is_connected() && !self.route().is_internal();
+        let runs = self.is_connected() && !self.is_internal();
         let late = self.input.late.as_ref().map(|(due, _)| *due);
         runs.then(|| [backoff, self.timers.next_keepalive(), late].into_iter().flatten().min())?
     }

@@ -114,6 +114,9 @@ impl Kernel {
 
     /// The action whose handler a thread runs next.
     pub(crate) fn next_action(&self, thread: ThreadId) -> Option<SignalAction> {
+        if !self.has_signal(thread) {
+            return None;
+        }
         let signals = &self.processes[self.process_of(thread)].signals;
         Some(signals.action(signals.pending[self.next_handled(thread)?].info.signal))
     }
