@@ -6,6 +6,7 @@
 //!
 //! One thread runs at a time and runs are short, so the heap has no locks and never merges free blocks.
 
+use std::arch::asm;
 use std::cell::UnsafeCell;
 use std::ptr::null_mut;
 
@@ -53,7 +54,7 @@ pub(crate) struct Heap {
     free: [usize; CLASSES],
     next_stack: usize,
     /// True while the code of a node runs.
-    is_inside: *const bool,
+    is_inside: *mut bool,
     /// The addresses of the executable.
     executable: (usize, usize),
 }
@@ -191,7 +192,9 @@ impl Heap {
             return 0;
         }
         let class = class_of(HEADER + size + alignment - ALIGNMENT);
+        self.set_inside(false);
         let block = self.take(class);
+        self.set_inside(true);
         if block == 0 {
             return 0;
         }
@@ -200,6 +203,17 @@ impl Heap {
         // SAFETY: a block begins one header before its first address.
         unsafe { *((address - HEADER) as *mut Header) = header };
         address
+    }
+
+    /// Lets the thread count as the simulation while it changes the lists, so that no timer suspends it there.
+    #[inline(always)]
+    fn set_inside(&mut self, is_inside: bool) {
+        // SAFETY: the switch outlives the heap. The empty code keeps other writes on their side.
+        unsafe {
+            asm!("", options(nostack, preserves_flags));
+            *self.is_inside = is_inside;
+            asm!("", options(nostack, preserves_flags));
+        }
     }
 
     /// The first address of an unused block, or 0 if Linux has no memory for it.
@@ -244,8 +258,10 @@ impl Heap {
             if size_of_class(class) > LARGE {
                 clear(block, size_of_class(class) - HEADER);
             }
+            self.set_inside(false);
             *(block as *mut usize) = self.free[class];
             self.free[class] = block;
+            self.set_inside(true);
         }
     }
 }
