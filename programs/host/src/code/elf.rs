@@ -186,14 +186,23 @@ pub(crate) struct Symbols {
 }
 
 impl Symbols {
-    /// The addresses and the symbol of each function.
-    pub(crate) fn functions(&self) -> impl Iterator<Item = (Range<u64>, u32)> {
+    /// The addresses and the symbol of each function, in ascending order.
+    pub(crate) fn functions(&self) -> Vec<(Range<u64>, u32)> {
         const FUNCTION: u8 = 2;
-        let entries = self.table.as_chunks::<24>().0.iter();
-        entries.filter(|entry| entry[4] & 0xf == FUNCTION).filter_map(|entry| {
-            let (name, _, start, size) = <(u32, u32, u64, u64)>::decode(entry);
-            (size > 0).then_some((start..start.checked_add(size)?, name))
-        })
+        let mut functions = Vec::new();
+        // A test has some 100,000, and is not optimised. Patterns are then much faster than `Value`.
+        for entry in self.table.as_chunks::<24>().0 {
+            let [a, b, c, d, kind, _, _, _, start @ .., _, _, _, _, _, _, _, _] = *entry;
+            let [_, _, _, _, _, _, _, _, _, _, _, _, _, _, _, _, size @ ..] = *entry;
+            let (start, size) = (u64::from_le_bytes(start), u64::from_le_bytes(size));
+            if kind & 0xf == FUNCTION && size > 0 {
+                functions
+                    .push((start..start.saturating_add(size), u32::from_le_bytes([a, b, c, d])));
+            }
+        }
+        // Linkers leave long runs in order, which this sort uses.
+        functions.sort_by_key(|(addresses, _)| addresses.start);
+        functions
     }
 
     /// Bytes that begin with the name of a symbol.

@@ -143,8 +143,7 @@ struct Function {
 
 /// The functions that may have sites, and the addresses of those that synchronize threads.
 fn functions(symbols: &Symbols, is_shared: bool) -> (Vec<Function>, Vec<u64>) {
-    let mut all: Vec<_> = symbols.functions().collect();
-    all.sort_unstable_by_key(|(addresses, _)| addresses.start);
+    let all = symbols.functions();
     let (mut functions, mut synchronizing, mut end) = (Vec::new(), Vec::new(), 0);
     // Equal functions may share their code, so all their names count.
     for aliases in all.chunk_by(|one, other| one.0.start == other.0.start) {

@@ -1,5 +1,6 @@
 //! Finds the function and the line of an address in an executable.
 
+use std::ops::Range;
 use std::path::Path;
 
 use addr2line::Context;
@@ -13,6 +14,8 @@ type Lines = Context<EndianSlice<'static, LittleEndian>>;
 /// The symbols and the debug information of a file. The latter is never freed.
 pub struct Source {
     symbols: Symbols,
+    /// The addresses and symbols of the functions, in ascending order.
+    functions: Vec<(Range<u64>, u32)>,
     lines: Option<Lines>,
     is_shared: bool,
 }
@@ -39,7 +42,8 @@ impl Source {
             Ok::<_, ()>(EndianSlice::new(&*bytes.leak(), LittleEndian))
         });
         let lines = dwarf.ok().and_then(|dwarf| Context::from_dwarf(dwarf).ok());
-        Some(Source { symbols: elf.symbols()?, lines, is_shared })
+        let symbols = elf.symbols()?;
+        Some(Source { functions: symbols.functions(), symbols, lines, is_shared })
     }
 
     /// The innermost function of the program itself on a stack, or else that of a runtime.
@@ -76,8 +80,10 @@ impl Source {
             frames.extend(symbol.map(|symbol| frame(&symbol, line)));
         }
         if frames.is_empty() {
-            let function = self.symbols.functions().find(|(range, _)| range.contains(&address));
-            frames.extend(function.map(|(_, symbol)| frame(&self.symbols.name(symbol), None)));
+            let after = self.functions.partition_point(|(range, _)| range.start <= address);
+            let function =
+                self.functions[..after].last().filter(|(range, _)| range.contains(&address));
+            frames.extend(function.map(|(_, symbol)| frame(&self.symbols.name(*symbol), None)));
         }
         frames
     }
