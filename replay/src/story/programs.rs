@@ -22,6 +22,8 @@ const MOST_BEFORE_CRASH: usize = 3;
 const MOST_PRINTING: usize = 3;
 /// Most steps that are listed because a packet of theirs does not arrive.
 const MOST_LOSSES: usize = 2;
+/// Most steps that are listed because they serve a request.
+const MOST_SERVING: usize = 16;
 /// Most effects and printed lines that are listed of one step.
 const MOST_EFFECTS: usize = 10;
 const MOST_LINES: usize = 4;
@@ -92,9 +94,29 @@ fn chosen(trace: &Trace, irrelevant: &[usize]) -> BTreeSet<usize> {
     let lost =
         BTreeSet::from_iter(trace.messages.iter().filter(is_lost).map(|it| trace.step_of(it.sent)));
     chosen.extend(latest(MOST_LOSSES, &|number, entry| lost.contains(&number) && acts(entry)));
+    chosen.extend(serving(trace).into_iter().rev().take(MOST_SERVING));
     chosen.extend(faults);
     chosen.retain(|number| trace.get(*number).is_some());
     chosen
+}
+
+/// The steps in which servers act on the requests of clients. Their order shows a race between two requests.
+fn serving(trace: &Trace) -> Vec<usize> {
+    let (mut clients, mut caused, mut steps) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
+    for number in trace.numbers() {
+        let entry = trace.entry(number);
+        clients.extend((entry.kind == EntryKind::Request).then_some(entry.actor));
+        let is_client = clients.contains(&entry.actor);
+        // The wakes of a server are mostly its routine.
+        let follows = (is_client || entry.kind != EntryKind::Timer)
+            && trace.cause(number).is_some_and(|cause| caused.contains(&cause));
+        if follows || entry.kind == EntryKind::Request {
+            caused.insert(number);
+            let receives_data = entry.kind == EntryKind::Message && has_data(&entry.text);
+            steps.extend((!is_client && receives_data && acts(entry)).then_some(number));
+        }
+    }
+    steps
 }
 
 /// True for a step in which a server prints, uses a file, or sends data. Handshakes and clients tell less.
