@@ -5,7 +5,7 @@ use stormglass_campaign::Registry;
 use tempfile::tempdir;
 
 use crate::counter::Counting;
-use crate::logs::{changed, crash, find, small, small_log};
+use crate::logs::{changed, find, small, small_log};
 use crate::{Setup, run, run_with, text};
 
 fn object(arguments: &[&str]) -> Value {
@@ -134,8 +134,11 @@ fn a_converted_log_loses_deviations_of_missing_nodes() {
 fn a_drifted_log_is_shrunk_as_it_replays() {
     let folder = tempdir().expect("a folder");
     let small = find(folder.path(), "tells-once", "50000");
-    // Too early to lose a record. The context of the log has the right position.
-    let log = changed(&small, "moved.json", |log| crash(log)["at"] = "1ms".into());
+    // There is no such message. The context of the log has the right position.
+    let log = changed(&small, "moved.json", |log| {
+        let mut deviations = log["deviations"].as_array_mut().expect("a list").iter_mut();
+        deviations.find_map(|one| one.get_mut("message")).expect("one is lost")["nth"] = 5.into();
+    });
     assert!(run(&["replay", text(&log)]).out.starts_with("drifted"));
     let shrunk = object(&["shrink", text(&log), "--json"]);
     let replayed = object(&["replay", shrunk["out"].as_str().expect("a path"), "--json"]);
