@@ -12,6 +12,7 @@ use std::time::Duration;
 use stormglass_campaign::{Options, Runnable as _, campaign};
 use stormglass_machine::NodeId;
 use stormglass_process::Programs;
+use stormglass_process::faults::THREAD_ORDER;
 use stormglass_simulator::{Faults, NO_INTERNAL_PANIC, Settings};
 use tokio::time::sleep;
 
@@ -218,7 +219,7 @@ fn a_disk_error_excuses_nothing_else() {
 fn a_failure_in_the_step_of_a_buggify_point_is_the_same_in_a_replay() {
     let failures: [(fn(), &str); 2] = [(bug, "nothing panics"), (|| abort(), "nothing panics")];
     for (fail, property) in failures {
-        let programs = node(Faults { sites: true, ..Faults::NONE }, move || async move {
+        let programs = node(Faults::NONE, move || async move {
             for _ in 0..10 {
                 let (first, order) = std::sync::mpsc::channel();
                 for (number, first) in [first.clone(), first].into_iter().enumerate() {
@@ -230,6 +231,7 @@ fn a_failure_in_the_step_of_a_buggify_point_is_the_same_in_a_replay() {
                 thread::sleep(MOMENT);
             }
         });
+        let programs = programs.switch(THREAD_ORDER.on());
         let out = Path::new(env!("CARGO_TARGET_TMPDIR")).join(property);
         let report =
             campaign(&programs, &Options { out, shrink_attempts: 20, ..Options::new(0..20) });
