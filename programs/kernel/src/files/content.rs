@@ -1,9 +1,11 @@
 //! The content of a regular file.
 
 use std::collections::BTreeMap;
+use std::hash::{Hash, Hasher};
 use std::iter;
 use std::ops::Range;
 
+use super::extents::Extents;
 use super::shared::Shared;
 
 /// Size of a page in bytes.
@@ -14,10 +16,22 @@ type Page = [u8; PAGE as usize];
 /// The content of a regular file: pages with holes between them, which read as zeros.
 ///
 /// A clone shares its pages until they are written to.
-#[derive(Clone, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub(super) struct Content {
     length: u64,
     pages: BTreeMap<u64, Shared<Page>>,
+    /// The holes that occupy space, like the unwritten extents of ext4. Databases reserve many megabytes.
+    reserved: Extents,
+}
+
+/// Files without reserved space keep the hashes that stored logs have.
+impl Hash for Content {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        (self.length, &self.pages).hash(hasher);
+        if !self.reserved.is_empty() {
+            self.reserved.hash(hasher);
+        }
+    }
 }
 
 impl Content {
@@ -27,7 +41,7 @@ impl Content {
 
     /// Number of pages that occupy space.
     pub(super) fn pages(&self) -> u64 {
-        self.pages.len() as u64
+        self.pages.len() as u64 + self.reserved.count(&(0..u64::MAX))
     }
 
     /// Reads up to the end of the file. Returns the number of bytes.
@@ -44,6 +58,7 @@ impl Content {
 
     pub(super) fn write(&mut self, at: u64, data: &[u8]) {
         for (page, inside, part) in parts(at, data.len()) {
+            self.reserved.remove(&(page..page + 1));
             let page = self.pages.entry(page).or_insert_with(|| Shared::new([0; PAGE as usize]));
             page.make_mut()[inside].copy_from_slice(&data[part]);
         }
@@ -56,7 +71,7 @@ impl Content {
             return length;
         }
         for (page, _, part) in parts(at, length) {
-            if !self.pages.contains_key(&page) {
+            if !self.pages.contains_key(&page) && self.reserved.count(&(page..page + 1)) == 0 {
                 if free == 0 {
                     return part.start;
                 }
@@ -77,15 +92,20 @@ impl Content {
     /// Number of additional pages that [`allocate`](Content::allocate) needs.
     pub(super) fn missing(&self, range: &Range<u64>) -> u64 {
         let pages = range.start / PAGE..range.end.div_ceil(PAGE);
-        pages.end - pages.start - self.pages.range(pages).count() as u64
+        pages.end
+            - pages.start
+            - self.reserved.count(&pages)
+            - self.pages.range(pages).count() as u64
     }
 
-    /// Fills the holes in a range with pages of zeros. Does not change the length.
+    /// Reserves space for the holes in a range. Does not change the length.
     pub(super) fn allocate(&mut self, range: &Range<u64>) {
-        let zeros = Shared::new([0; PAGE as usize]);
-        for page in range.start / PAGE..range.end.div_ceil(PAGE) {
-            self.pages.entry(page).or_insert_with(|| zeros.clone());
+        let (mut start, end) = (range.start / PAGE, range.end.div_ceil(PAGE));
+        for (page, _) in self.pages.range(start..end) {
+            self.reserved.insert(start..*page);
+            start = page + 1;
         }
+        self.reserved.insert(start..end);
     }
 
     /// Extends the file to this length, if it is shorter.
@@ -101,6 +121,7 @@ impl Content {
         }
         self.clear(start..whole.start * PAGE);
         self.clear(whole.end * PAGE..end);
+        self.reserved.remove(&whole);
         self.pages.extract_if(whole, |_, _| true).for_each(drop);
     }
 

@@ -26,6 +26,7 @@ mod bytes;
 mod change;
 mod content;
 mod data;
+mod extents;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod generated;
 mod layout;
