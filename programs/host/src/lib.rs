@@ -35,5 +35,6 @@ pub use code::{
     sites::Sites,
     source::{Frame, Source},
 };
+pub use code::scan::{Scans, reuse_scans, scans};
 pub use end::{End, Error};
 pub use processes::Processes;

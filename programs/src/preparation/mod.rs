@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use stormglass_host::{Scans, reuse_scans};
 use stormglass_kernel::files::Layout;
 use stormglass_machine::{NodeId, Rng, Time};
 use stormglass_simulator::Settings;
@@ -43,6 +44,8 @@ pub(crate) struct Prepared {
     pub(crate) of_clients: Layout,
     /// The time in which all nodes get ready, with a margin for other seeds.
     pub(crate) warm_up: Duration,
+    /// Those of the rehearsal. Each run has a new process, and would repeat them.
+    scans: Scans,
 }
 
 /// The files of a node before its first start.
@@ -82,10 +85,16 @@ impl Prepared {
             bases.push(base.map_err(|problem| format!("{}: {problem}", node.name()))?);
         }
         let of_clients = Layout::system().package(".");
-        let mut prepared = Prepared { names: names.0, bases, of_clients, warm_up: Duration::ZERO };
+        let (warm_up, scans) = Default::default();
+        let mut prepared = Prepared { names: names.0, bases, of_clients, warm_up, scans };
         if all.iter().any(|(_, programs)| programs[0].is_awaited()) {
-            let ready = elsewhere(|| {
-                time_until_ready(&all, prepared.rehearsal(&all, stage)?, stage.settings.flush)
+            let ready;
+            (ready, prepared.scans) = elsewhere(|| {
+                let rehearsal = prepared.rehearsal(&all, stage)?;
+                Ok((
+                    time_until_ready(&all, rehearsal, stage.settings.flush)?,
+                    stormglass_host::scans(),
+                ))
             })?;
             let units = (2 * ready).as_nanos() / WARM_UP_UNIT.as_nanos() + 1;
             prepared.warm_up = WARM_UP_UNIT * units as u32;
@@ -101,6 +110,7 @@ impl Prepared {
         programs: &[Executable],
         common: &Common,
     ) -> Result<Boot, String> {
+        reuse_scans(&self.scans);
         let base = &self.bases[node.id.index()];
         // Only an executable file can lie elsewhere in another version or with other knobs.
         let is_plain = matches!(program.code, Source::Function(_))

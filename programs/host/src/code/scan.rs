@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
-use std::rc::Rc;
 
 use iced_x86::{Decoder, DecoderOptions, Mnemonic};
 use stormglass_kernel::calls::Value;
@@ -24,16 +23,32 @@ pub(crate) const HLT: u8 = 0xf4;
 /// Number of bytes that are searched at once.
 const CHUNK: u64 = 256 << 10;
 
+/// The device, the inode and the time of the last change of a real file.
+type Version = (u64, u64, i64, i64);
+
+/// The positions of the instructions that depend on the computer, for some real files.
+pub type Scans = BTreeMap<Version, Vec<u64>>;
+
+// Without a lock, which a forked simulator could find taken.
+thread_local!(static CACHE: RefCell<Scans> = RefCell::default());
+
+/// The results of this thread's searches of executables and libraries.
+pub fn scans() -> Scans {
+    CACHE.with_borrow(Clone::clone)
+}
+
+/// Spares this thread the searches that another process has made. A changed file is searched again.
+pub fn reuse_scans(scans: &Scans) {
+    CACHE.with_borrow_mut(|cache| cache.extend(scans.clone()));
+}
+
 /// The positions of the opcodes in a file, in ascending order.
-pub(crate) fn opcodes(path: &Path) -> Rc<[u64]> {
-    type Version = (u64, u64, i64, i64);
-    // Without a lock, which a forked simulator could find taken.
-    thread_local!(static CACHE: RefCell<BTreeMap<Version, Rc<[u64]>>> = RefCell::default());
-    let Ok(file) = path.metadata() else { return Rc::default() };
+pub(crate) fn opcodes(path: &Path) -> Vec<u64> {
+    let Ok(file) = path.metadata() else { return Vec::new() };
     let version = (file.dev(), file.ino(), file.ctime(), file.ctime_nsec());
     let scan =
         || Content::open(path).and_then(Elf::parse).map(|elf| scan(&elf)).unwrap_or_default();
-    CACHE.with_borrow_mut(|cache| cache.entry(version).or_insert_with(|| scan().into()).clone())
+    CACHE.with_borrow_mut(|cache| cache.entry(version).or_insert_with(scan).clone())
 }
 
 /// Like [`opcodes`], without the cache.
