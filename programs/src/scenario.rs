@@ -41,7 +41,13 @@ const STEP_LIMIT: Duration = Duration::from_secs(120);
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Runs each seed in a child of this process.
-struct Forked;
+struct Forked {
+    /// The [costs](Isolation::cost) of the start of a run, and of each event.
+    costs: (u64, u64),
+}
+
+const OF_FUNCTIONS: Forked = Forked { costs: (20_000, 50) };
+const OF_EXECUTABLES: Forked = Forked { costs: (500_000, 200) };
 
 impl Isolation for Forked {
     fn run(
@@ -50,6 +56,11 @@ impl Isolation for Forked {
         parent: &mut dyn FnMut(&mut dyn Read),
     ) -> io::Result<ExitStatus> {
         fork(child, parent)
+    }
+
+    fn cost(&self, events: u64) -> u64 {
+        let (start, each) = self.costs;
+        events.saturating_mul(each).saturating_add(start)
     }
 
     fn why_processes_differ(&self) -> Option<String> {
@@ -81,6 +92,13 @@ where
 
     fn usual_knobs(&self) -> Tunables {
         Tunables::Usual(self.setup.knobs.clone())
+    }
+
+    /// True if a node runs an executable file, or is prepared by one.
+    fn has_executables(&self) -> bool {
+        let (groups, knobs) = (&self.servers.groups, self.usual_knobs());
+        let mut programs = nodes_of(groups).flat_map(|(group, node)| group.programs(node, &knobs));
+        programs.any(|it| matches!(it.code, Source::File(_)) || !it.commands.is_empty())
     }
 
     fn preparation(&self) -> &Result<Prepared, String> {
@@ -318,16 +336,12 @@ where
     }
 
     fn step_limit(&self) -> Duration {
-        let (groups, knobs) = (&self.servers.groups, self.usual_knobs());
-        let mut programs = nodes_of(groups).flat_map(|(group, node)| group.programs(node, &knobs));
-        let is_slow =
-            programs.any(|it| matches!(it.code, Source::File(_)) || !it.commands.is_empty());
-        if is_slow { STEP_LIMIT } else { USUAL_STEP_LIMIT }
+        if self.has_executables() { STEP_LIMIT } else { USUAL_STEP_LIMIT }
     }
 
     /// Programs have statics, which a new run must find as the first one did.
     fn isolation(&self) -> Option<&dyn Isolation> {
-        Some(&Forked)
+        Some(if self.has_executables() { &OF_EXECUTABLES } else { &OF_FUNCTIONS })
     }
 
     fn program_info(&self) -> Option<ProgramInfo<Program<Q, A>>> {

@@ -15,19 +15,12 @@ use super::helper::{Attempt, Helper, extended};
 use crate::clock::Stopwatch;
 use crate::tested::Tested;
 
-/// The cost of a process for a run, and of each event in it. An event of a state machine costs 1.
-const PROCESS_COST: u64 = 20_000;
-const ISOLATED_EVENT_COST: u64 = 50;
-
 /// Quicker runs take no longer than handing them to another thread.
 const SLOW: Duration = Duration::from_micros(500);
 
 /// The cost of a run of so many events: an estimate of its time that is the same on every computer.
 pub(crate) fn cost(world: &dyn AnyWorld, events: u64) -> u64 {
-    match world.scenario().isolation() {
-        None => events.max(1),
-        Some(_) => events.saturating_mul(ISOLATED_EVENT_COST).saturating_add(PROCESS_COST),
-    }
+    world.scenario().isolation().map_or(events, |isolation| isolation.cost(events)).max(1)
 }
 
 /// The resources for shrinking one failure.

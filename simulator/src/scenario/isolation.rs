@@ -26,4 +26,10 @@ pub trait Isolation: Sync + RefUnwindSafe {
     fn why_processes_differ(&self) -> Option<String> {
         None
     }
+
+    /// The cost of a run of so many events, for the budget of the shrinker. It estimates the time in a way that is
+    /// the same on every computer: an event of a state machine costs 1.
+    fn cost(&self, events: u64) -> u64 {
+        events.saturating_mul(50).saturating_add(20_000)
+    }
 }
