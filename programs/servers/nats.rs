@@ -9,7 +9,7 @@ use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
 
 use crate::numbers::{Answer, KEPT, Request, attempt, insist, with_numbers};
-use crate::support::{assert_found_from, assert_repeats};
+use crate::support::{POWER_FAILURES, assert_found, assert_repeats, narrowed};
 
 /// The error of JetStream for a stream that does not exist.
 const NO_STREAM: u64 = 10_059;
@@ -82,6 +82,5 @@ fn runs_repeat() {
 
 #[test]
 fn the_default_sync_loses_acknowledged_messages() {
-    let faults = Faults { crash: true, lose_unflushed: true, blackout: true, ..Faults::NONE };
-    println!("{}", assert_found_from(630_639_809, &jetstream(faults), KEPT, 5, 20));
+    assert_found(&jetstream(narrowed(POWER_FAILURES)), KEPT, 5);
 }

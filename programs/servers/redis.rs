@@ -9,7 +9,7 @@ use tokio::net::TcpStream;
 use tokio::time::sleep;
 
 use crate::numbers::{Answer, KEPT, Request, attempt, insist, with_numbers};
-use crate::support::{assert_found_from, assert_no_false_alarm, assert_repeats};
+use crate::support::{assert_found, assert_no_false_alarm, assert_repeats, narrowed};
 
 /// Sends a command. Returns the strings of its reply, or `None` after an error.
 async fn command(address: &str, words: &[&str]) -> Option<Vec<String>> {
@@ -115,8 +115,7 @@ fn with_sentinel(faults: Faults) -> impl Scenario {
 /// Replication is asynchronous, and a master that is cut off goes on to acknowledge writes.
 #[test]
 fn sentinel_loses_acknowledged_writes() {
-    let faults = Faults { cut: true, ..Faults::NONE };
-    println!("{}", assert_found_from(115_838_961, &with_sentinel(faults), KEPT, 5, 50));
+    assert_found(&with_sentinel(narrowed(Faults { cut: true, ..Faults::NONE })), KEPT, 5);
 }
 
 #[test]

@@ -1,21 +1,33 @@
 //! The three claims about each server: its runs repeat, it raises no false alarm, and its losses are found.
 //!
-//! The seeds are few and fixed, so that a commit has one result. After a change of the kernel, try others:
+//! The seeds are few and begin at 0, so that a commit has one result. No test depends on them. After a change of the
+//! kernel, try others:
 //!
 //! | variable | effect |
 //! |---|---|
 //! | `STORMGLASS_FIRST_SEED=7` | seeds begin at this one |
 //! | `STORMGLASS_TIMES=50` | so many times as many seeds and runs |
+//! | `STORMGLASS_ALL_FAULTS=1` | losses are searched for under all faults, which takes longer |
 
 use std::ops::Range;
-use std::path::Path;
+use std::rc::Rc;
 
-use stormglass_campaign::{Options, campaign, check};
-use stormglass_replay::{RawLog, Simulate as _, Verdict, replay};
-use stormglass_simulator::{Deviation, Scenario};
+use stormglass_campaign::{Shrunk, check, shrink};
+use stormglass_replay::{LogOf, Simulate as _, TypedWorld, Verdict, replay};
+use stormglass_shrinker::Budget;
+use stormglass_simulator::{Deviation, Faults, Scenario};
 
-/// Number of seeds within which a loss must be found. The search ends at the first failure.
+/// Crashes that lose all data that is not synced.
+pub const POWER_FAILURES: Faults =
+    Faults { crash: true, lose_unflushed: true, blackout: true, ..Faults::NONE };
+
+/// Number of seeds within which a loss must be found.
 const MOST_SEEDS: u64 = 2_000;
+/// Number of failing seeds that are shrunk. A campaign tries as many if the first one stays large.
+const MOST_SHRUNK: usize = 8;
+/// Number of runs in the first and in the last round of shrinking.
+const FIRST_RUNS: u64 = 16;
+const MOST_RUNS: u64 = 128;
 
 fn variable(name: &str) -> Option<u64> {
     let text = std::env::var(name).ok()?;
@@ -29,6 +41,11 @@ fn seeds(count: u64) -> Range<u64> {
 
 fn raised(count: u64) -> u64 {
     count * variable("STORMGLASS_TIMES").unwrap_or(1)
+}
+
+/// The faults that suffice for a loss, or all of them if the environment says so.
+pub fn narrowed(faults: Faults) -> Faults {
+    if variable("STORMGLASS_ALL_FAULTS").is_some_and(|all| all > 0) { Faults::ALL } else { faults }
 }
 
 /// Runs one seed so many times, on two threads. All runs must pass, with the same hash.
@@ -58,45 +75,75 @@ pub fn assert_no_false_alarm(scenario: &impl Scenario, count: u64) {
     check(scenario, seeds(raised(count)));
 }
 
-/// Searches for the first failure, which must violate this property. Shrinks it, within so many runs, to a log
-/// that replays exactly and has at most `most` deviations besides requests. Returns its story.
+/// Searches for a failure whose signature begins with `expected`, and shrinks it to at most so many deviations
+/// besides requests. Any other failure fails the test.
 #[track_caller]
-pub fn assert_found<S: Scenario>(
-    scenario: &S,
-    property: &str,
-    most: usize,
-    attempts: u64,
-) -> String {
-    assert_found_from(0, scenario, property, most, attempts)
+pub fn assert_found(scenario: &impl Scenario, expected: &str, faults: usize) {
+    Loss::new(expected, faults).assert_found(scenario);
 }
 
-/// Like [`assert_found`], from another seed on. For servers that are too slow for a long search.
-#[track_caller]
-pub fn assert_found_from<S: Scenario>(
-    first: u64,
-    scenario: &S,
-    property: &str,
-    most: usize,
-    attempts: u64,
-) -> String {
-    let first = variable("STORMGLASS_FIRST_SEED").unwrap_or(first);
-    let options = Options {
-        fail_fast: true,
-        shrink_attempts: attempts,
-        out: Path::new(env!("CARGO_TARGET_TMPDIR")).join("servers"),
-        ..Options::new(first..first + MOST_SEEDS)
-    };
-    let report = campaign(scenario, &options);
-    let violated: Vec<_> = report.failures.iter().map(|found| &found.property).collect();
-    let is_expected = !violated.is_empty() && violated.iter().all(|other| *other == property);
-    assert!(is_expected, "expected only a violation of {property:?}:\n{report}");
-    let path = report.failures[0].log.as_ref().expect("a failure has a log");
-    let log = RawLog::open(path).and_then(|raw| raw.read(scenario)).expect("the log can be read");
-    let story = log.story.join("\n");
-    assert!(!log.deviations.is_empty(), "it fails without faults and requests:\n{story}");
-    let is_fault = |deviation: &&Deviation<_>| !matches!(deviation, Deviation::Request { .. });
-    let faults = log.deviations.iter().filter(is_fault).count();
-    assert!(faults <= most, "{faults} deviations besides requests in {}:\n{story}", path.display());
-    assert_eq!(replay(scenario, &log).verdict, Verdict::Exact, "{}", path.display());
-    story
+/// A failure that a search must find.
+pub struct Loss<'l> {
+    /// The beginning of its signature.
+    pub expected: &'l str,
+    /// Further properties that the same weakness may violate.
+    pub others: &'l [&'l str],
+    /// Limits of the shrunk log.
+    pub faults: usize,
+    pub requests: usize,
+}
+
+impl<'l> Loss<'l> {
+    pub fn new(expected: &'l str, faults: usize) -> Self {
+        Loss { expected, others: &[], faults, requests: usize::MAX }
+    }
+
+    /// Shrinks failing seeds until a log is within the limits. It must replay exactly.
+    #[track_caller]
+    pub fn assert_found<S: Scenario>(&self, scenario: &S) {
+        scenario.prepare().unwrap_or_else(|error| panic!("{error}"));
+        let mut story = format!("none of {MOST_SEEDS} seeds fails in this way");
+        for seed in seeds(MOST_SEEDS).filter(|seed| self.shows(scenario, *seed)).take(MOST_SHRUNK) {
+            let log = self.shrink(scenario, seed);
+            story = log.story.join("\n");
+            assert!(!log.deviations.is_empty(), "it fails without faults and requests:\n{story}");
+            if self.is_small(&log.deviations) {
+                assert_eq!(replay(scenario, &log).verdict, Verdict::Exact, "{story}");
+                return println!("{story}");
+            }
+        }
+        panic!("no small log of {:?}:\n{story}", self.expected);
+    }
+
+    fn shows(&self, scenario: &impl Scenario, seed: u64) -> bool {
+        let Some(failure) = scenario.world(false).search(seed).failure else { return false };
+        let signature = failure.signature();
+        let is_expected = signature.to_string().starts_with(self.expected);
+        let is_known = is_expected || self.others.contains(&&*signature.property);
+        assert!(is_known, "seed {seed} violates another property: {failure:#?}");
+        is_expected
+    }
+
+    /// Runs of servers are slow, so this shrinks in ever longer rounds, and stops within the limits.
+    fn shrink<S: Scenario>(&self, scenario: &S, seed: u64) -> LogOf<S> {
+        let world = Rc::new(TypedWorld::new(scenario));
+        let mut deviations = world.deviations(world.any().record(seed, None).deviations);
+        let mut runs = FIRST_RUNS;
+        loop {
+            let Shrunk { log, size } =
+                shrink(scenario, seed, deviations, Budget::new(runs)).expect("it fails again");
+            let (before, after) = (size.before.deviations, size.after.deviations);
+            println!("seed {seed}: from {before} to {after} deviations in {} runs", size.attempts);
+            if self.is_small(&log.deviations) || size.minimal || runs >= MOST_RUNS {
+                return log;
+            }
+            (deviations, runs) = (log.deviations, 2 * runs);
+        }
+    }
+
+    fn is_small<R>(&self, deviations: &[Deviation<R>]) -> bool {
+        let is_request = |deviation: &&Deviation<R>| matches!(deviation, Deviation::Request { .. });
+        let requests = deviations.iter().filter(is_request).count();
+        requests <= self.requests && deviations.len() - requests <= self.faults
+    }
 }

@@ -75,5 +75,5 @@ fn the_search_reaches_the_code_after_a_graceful_shutdown() {
     let web = web().always_published(NEVER, |published| {
         ensure(published.all::<HasShutDown>().all(|(_, has)| !has.0), || "it has")
     });
-    assert_found(&web, NEVER, 2, 300);
+    assert_found(&web, NEVER, 2);
 }

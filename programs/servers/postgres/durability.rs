@@ -1,69 +1,79 @@
-//! A service in Rust keeps its data in PostgreSQL. Each write that it acknowledges must last.
+//! An axum service keeps its data in PostgreSQL. Each write that it acknowledges must last.
 
 use std::io;
-use std::time::Duration;
 
+use axum::Router;
+use axum::extract::Path;
+use axum::http::StatusCode;
+use axum::routing::get;
+use stormglass_checkers::Store;
 use stormglass_process::{Executable, Programs, StoreAnswer, StoreRequest};
-use stormglass_simulator::Scenario;
+use stormglass_simulator::{Faults, Scenario, Settings};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::time::{sleep, timeout};
 
 use super::client::Connection;
 use super::postgres;
-use crate::support::{assert_no_false_alarm, assert_repeats};
+use crate::numbers::{attempt, insist};
+use crate::support::{Loss, POWER_FAILURES, assert_no_false_alarm, assert_repeats, narrowed};
 
 async fn service() -> io::Result<()> {
-    let listener = TcpListener::bind("0.0.0.0:7000").await?;
-    loop {
-        tokio::task::spawn_local(answer(listener.accept().await?.0));
-    }
+    let routes = Router::new().route("/{key}", get(read).put(write));
+    axum::serve(TcpListener::bind("0.0.0.0:7000").await?, routes).await
 }
 
-/// Answers one request. Closes the connection without an answer if the database fails.
-async fn answer(mut stream: TcpStream) -> io::Result<()> {
-    let [key, value] = [stream.read_u64().await?, stream.read_u64().await?];
-    let statement = match value {
-        0 => format!("select value from registers where key = {key}"),
-        _ => format!(
-            "insert into registers values ({key}, {value}) on conflict (key) do update set value = {value}"
-        ),
-    };
-    let mut connection = Connection::get().await?;
-    let rows = connection.query(&statement).await?;
+async fn read(Path(key): Path<u64>) -> Result<String, StatusCode> {
+    run(format!("select value from registers where key = {key}")).await
+}
+
+async fn write(Path(key): Path<u64>, body: String) -> Result<String, StatusCode> {
+    let value: u64 = body.parse().or(Err(StatusCode::BAD_REQUEST))?;
+    let update = "on conflict (key) do update set value = excluded.value";
+    run(format!("insert into registers values ({key}, {value}) {update}")).await
+}
+
+/// Runs a statement. Returns its value, if it has one, and a line break.
+async fn run(statement: String) -> Result<String, StatusCode> {
+    let mut connection = Connection::get().await.or(Err(StatusCode::SERVICE_UNAVAILABLE))?;
+    let rows = connection.query(&statement).await.or(Err(StatusCode::SERVICE_UNAVAILABLE))?;
     connection.release();
-    stream.write_u64(rows.first().map_or(0, |row| row.parse().expect("it is a number"))).await
+    Ok(rows.concat() + "\n")
 }
 
-/// Asks the service once. The value 0 stands for a read, and for a key without a value.
-async fn attempt(key: u64, value: u64) -> io::Result<u64> {
-    let exchange = async {
-        let mut stream = TcpStream::connect("service-0:7000").await?;
-        stream.write_all([key, value].map(u64::to_be_bytes).as_flattened()).await?;
-        stream.read_u64().await
-    };
-    timeout(Duration::from_secs(1), exchange).await?
+/// Asks the service. Returns the line of a successful response.
+async fn request(method: &str, key: u64, body: &str) -> Option<String> {
+    let (mut stream, mut response) =
+        (TcpStream::connect("service:7000").await.ok()?, String::new());
+    let head = format!("{method} /{key} HTTP/1.0\r\nContent-Length: {}", body.len());
+    stream.write_all(format!("{head}\r\n\r\n{body}").as_bytes()).await.ok()?;
+    stream.read_to_string(&mut response).await.ok()?;
+    let (_, body) = response.strip_prefix("HTTP/1.0 200")?.split_once("\r\n\r\n")?;
+    body.strip_suffix('\n').map(str::to_owned)
 }
 
-async fn client(request: StoreRequest) -> StoreAnswer {
-    match request {
+async fn client(asked: StoreRequest) -> StoreAnswer {
+    match asked {
         StoreRequest::Write { key, value } => {
-            attempt(key, value).await.map_or(StoreAnswer::Unknown, |_| StoreAnswer::Written)
+            let line = attempt(request("PUT", key, &value.to_string())).await;
+            line.map_or(StoreAnswer::Unknown, |_| StoreAnswer::Written)
         }
-        StoreRequest::Read { key } => loop {
-            match attempt(key, 0).await {
-                Ok(value) => return StoreAnswer::Value((value != 0).then_some(value)),
-                Err(_) => sleep(Duration::from_millis(200)).await,
-            }
-        },
+        StoreRequest::Read { key } => {
+            StoreAnswer::Value(insist(|_| request("GET", key, "")).await.parse().ok())
+        }
     }
+}
+
+fn store(name: &'static str, setting: &'static str, faults: Faults) -> impl Scenario {
+    let server = postgres(&[setting]);
+    Programs::executables(name, 1, move |_| server.clone())
+        .named("db")
+        .beside("service", 1, |_| Executable::from_async(service).ready_at(7000))
+        .settings(Settings { faults, ..Settings::default() })
+        .store(20, client)
 }
 
 fn durable() -> impl Scenario {
-    Programs::executables("postgres", 1, |_| postgres(&[]))
-        .named("db")
-        .beside("service", 1, |_| Executable::from_async(service).ready_at(7000))
-        .store(20, client)
+    store("postgres", "fsync=on", Faults::ALL)
 }
 
 #[test]
@@ -74,4 +84,11 @@ fn runs_repeat() {
 #[test]
 fn each_acknowledged_commit_lasts() {
     assert_no_false_alarm(&durable(), 4);
+}
+
+#[test]
+fn without_fsync_a_commit_is_lost() {
+    let scenario = store("postgres-without-fsync", "fsync=off", narrowed(POWER_FAILURES));
+    // The manual also warns of corruption, after which the server does not start.
+    Loss { others: &[Store::PROGRESS], ..Loss::new(Store::CONSISTENT, 5) }.assert_found(&scenario);
 }

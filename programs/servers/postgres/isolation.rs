@@ -10,7 +10,7 @@ use tokio::time::sleep;
 
 use super::client::Connection;
 use super::postgres;
-use crate::support::{assert_found, assert_no_false_alarm};
+use crate::support::{Loss, assert_no_false_alarm, narrowed};
 
 /// Runs a transaction, with a round trip for each step. Returns the lists that it has read.
 async fn attempt(connection: &mut Connection, steps: &[Step]) -> io::Result<Vec<Vec<u64>>> {
@@ -56,29 +56,58 @@ async fn client(steps: Vec<Step>) -> TransactionAnswer {
 }
 
 /// PostgreSQL at one of its levels, with the promise of a level of the checker.
-fn lists(name: &'static str, (setting, promise): (&str, Level), faults: Faults) -> impl Scenario {
-    let setting = format!("default_transaction_isolation={setting}");
-    Programs::executables(name, 1, move |_| postgres(&[&setting]))
+fn lists(
+    name: &'static str,
+    setting: &str,
+    promise: Level,
+    faults: Faults,
+) -> impl Scenario + use<> {
+    let server = postgres(&[&format!("default_transaction_isolation={setting}")]);
+    Programs::executables(name, 1, move |_| server.clone())
         .named("db")
         .settings(Settings { faults, ..Settings::default() })
         .transactions(promise, Data::Lists, 40, |transaction| client(transaction.steps))
 }
 
+fn assert_keeps(name: &'static str, setting: &str, promise: Level) {
+    assert_no_false_alarm(&lists(name, setting, promise, Faults::ALL), 1);
+}
+
+/// Asserts that a level shows an anomaly, with so many transactions and without any fault.
+fn assert_shows(setting: &str, anomaly: &str, requests: usize) {
+    let scenario = lists("postgres-anomaly", setting, Level::Serializable, narrowed(Faults::NONE));
+    let expected = &format!("{} [{anomaly}]", Transactions::ISOLATED);
+    Loss { expected, others: &[Transactions::ISOLATED], faults: 0, requests }
+        .assert_found(&scenario);
+}
+
 #[test]
-fn each_level_keeps_its_promise() {
-    for (name, levels) in [
-        ("postgres-read-committed", ("read committed", Level::ReadCommitted)),
-        ("postgres-repeatable-read", ("repeatable read", Level::SnapshotIsolation)),
-        ("postgres-serializable", ("serializable", Level::Serializable)),
-    ] {
-        assert_no_false_alarm(&lists(name, levels, Settings::default().faults), 1);
-    }
+fn read_committed_keeps_its_promise() {
+    assert_keeps("postgres-read-committed", "read committed", Level::ReadCommitted);
+}
+
+#[test]
+fn repeatable_read_keeps_its_promise() {
+    assert_keeps("postgres-repeatable-read", "repeatable read", Level::SnapshotIsolation);
+}
+
+#[test]
+fn serializable_keeps_its_promise() {
+    assert_keeps("postgres-serializable", "serializable", Level::Serializable);
+}
+
+#[test]
+fn read_committed_allows_non_repeatable_reads() {
+    assert_shows("read committed", "non-repeatable-read", 2);
+}
+
+/// The manual counts this and write skew as serialization anomalies.
+#[test]
+fn read_committed_allows_read_skew() {
+    assert_shows("read committed", "G-single", 3);
 }
 
 #[test]
 fn repeatable_read_allows_write_skew() {
-    let levels = ("repeatable read", Level::Serializable);
-    let scenario = lists("postgres-write-skew", levels, Faults::NONE);
-    let story = assert_found(&scenario, Transactions::ISOLATED, 0, 30);
-    assert!(story.contains("G2-item"), "{story}");
+    assert_shows("repeatable read", "G2-item", 2);
 }

@@ -55,5 +55,5 @@ fn is_linearizable() {
 
 #[test]
 fn loses_writes_without_a_sync_of_its_folder() {
-    println!("{}", assert_found(&registers(&["--no-sync"]), Store::CONSISTENT, 5, 150));
+    assert_found(&registers(&["--no-sync"]), Store::CONSISTENT, 5);
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Kind;
 use stormglass_process::{Executable, Programs};
-use stormglass_simulator::{Faults, Settings, ensure};
+use stormglass_simulator::ensure;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
@@ -94,9 +94,8 @@ pub fn numbers(name: &'static str, server: Executable) -> Numbers {
         })
 }
 
-/// Asserts that crashes and power failures lose a number, and that few of them suffice.
+/// Asserts that faults lose a number, and that few of them suffice.
 #[track_caller]
 pub fn assert_loses(numbers: Numbers) {
-    let faults = Faults { crash: true, lose_unflushed: true, ..Faults::NONE };
-    assert_found(&numbers.settings(Settings { faults, ..Settings::default() }), KEPT, 5, 60);
+    assert_found(&numbers, KEPT, 5);
 }

@@ -6,16 +6,39 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Kind;
 use stormglass_process::{Executable, Programs};
-use stormglass_simulator::{Faults, Settings, ensure};
+use stormglass_simulator::{Settings, ensure};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 use crate::numbers::{attempt, insist};
-use crate::support::{assert_found, assert_no_false_alarm, assert_repeats};
+use crate::support::{
+    POWER_FAILURES, assert_found, assert_no_false_alarm, assert_repeats, narrowed,
+};
 
 const PROMISE: &str = "no number is given twice";
 /// Number of requests during the faults.
 const TRIES: u32 = 12;
+
+/// With the argument `--no-sync`, a power failure repeats numbers.
+const NODEJS: &str = r#"
+const fs = require("node:fs/promises");
+const sync = async (path) => {
+  const file = await fs.open(path);
+  if (!process.argv.includes("--no-sync")) await file.sync().finally(() => file.close());
+  else await file.close();
+};
+let last = Number(require("node:fs").readFileSync("number", "utf8")) || 0;
+let queue = Promise.resolve();
+require("node:http").createServer((_, response) => {
+  queue = queue.then(async () => {
+    await fs.writeFile("number.new", String(++last));
+    await sync("number.new");
+    await fs.rename("number.new", "number");
+    await sync(".");
+    response.end(`${last}\n`);
+  }).catch((error) => response.writeHead(503).end(error.message));
+}).listen(8080);
+"#;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
 enum Request {
@@ -26,7 +49,7 @@ enum Request {
 }
 
 fn nodejs() -> Executable {
-    Executable::new("node").file("tickets.js", include_str!("tickets.js")).arg("tickets.js")
+    Executable::new("node").file("tickets.js", NODEJS).arg("tickets.js")
 }
 
 /// The runtime has the compiler as a module, so this needs no JDK.
@@ -90,11 +113,10 @@ fn nodejs_keeps_its_promise() {
 #[test]
 #[ignore = "slow"]
 fn nodejs_repeats_a_number_without_syncs() {
-    // Each start takes most of a second, so runs have only the faults that matter here.
-    let faults = Faults { crash: true, lose_unflushed: true, ..Faults::NONE };
+    let faults = narrowed(POWER_FAILURES);
     let settings = Settings { faults, storm: Duration::from_secs(2), ..Settings::default() };
     let scenario = tickets("nodejs-no-sync", nodejs().arg("--no-sync")).settings(settings);
-    assert_found(&scenario, PROMISE, 6, 15);
+    assert_found(&scenario, PROMISE, 5);
 }
 
 #[test]
