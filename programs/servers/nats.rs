@@ -9,7 +9,7 @@ use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
 
 use crate::numbers::{Answer, KEPT, Request, attempt, insist, with_numbers};
-use crate::support::{POWER_FAILURES, assert_found, assert_repeats, narrowed};
+use crate::support::{POWER_FAILURES, assert_found, assert_repeats_despite, narrowed};
 
 /// The error of JetStream for a stream that does not exist.
 const NO_STREAM: u64 = 10_059;
@@ -77,7 +77,7 @@ fn jetstream(faults: Faults) -> impl Scenario {
 
 #[test]
 fn runs_repeat() {
-    assert_repeats(&jetstream(Faults::ALL), 2);
+    assert_repeats_despite(&jetstream(Faults::ALL), 2, Some(KEPT));
 }
 
 #[test]

@@ -9,7 +9,9 @@ use tokio::net::TcpStream;
 use tokio::time::sleep;
 
 use crate::numbers::{Answer, KEPT, Request, attempt, insist, with_numbers};
-use crate::support::{assert_found, assert_no_false_alarm, assert_repeats, narrowed};
+use crate::support::{
+    assert_found, assert_no_false_alarm, assert_repeats, assert_repeats_despite, narrowed,
+};
 
 /// Sends a command. Returns the strings of its reply, or `None` after an error.
 async fn command(address: &str, words: &[&str]) -> Option<Vec<String>> {
@@ -120,5 +122,5 @@ fn sentinel_loses_acknowledged_writes() {
 
 #[test]
 fn runs_with_sentinel_repeat() {
-    assert_repeats(&with_sentinel(Faults::ALL), 2);
+    assert_repeats_despite(&with_sentinel(Faults::ALL), 2, Some(KEPT));
 }

@@ -51,6 +51,12 @@ pub fn narrowed(faults: Faults) -> Faults {
 /// Runs one seed so many times, on two threads. All runs must pass, with the same hash.
 #[track_caller]
 pub fn assert_repeats(scenario: &impl Scenario, runs: u64) {
+    assert_repeats_despite(scenario, runs, None);
+}
+
+/// Like [`assert_repeats`], for a server that may violate a property.
+#[track_caller]
+pub fn assert_repeats_despite(scenario: &impl Scenario, runs: u64, weakness: Option<&str>) {
     scenario.prepare().unwrap_or_else(|error| panic!("{error}"));
     let (seed, runs) = (seeds(1).start, raised(runs));
     let outcomes = std::thread::scope(|scope| {
@@ -66,7 +72,12 @@ pub fn assert_repeats(scenario: &impl Scenario, runs: u64) {
         let words = difference.map(|difference| difference.in_words()).unwrap_or_default();
         panic!("the runs of seed {seed} differ: {outcomes:#?}\n{}", words.join("\n"));
     }
-    assert_eq!(outcomes[0].failure, None, "seed {seed}");
+    let failure = outcomes[0].failure.as_ref();
+    assert_eq!(
+        failure.filter(|it| Some(&*it.signature().property) != weakness),
+        None,
+        "seed {seed}"
+    );
 }
 
 /// Runs so many seeds, which must pass.

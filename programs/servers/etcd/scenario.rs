@@ -31,6 +31,8 @@ fn member(node: Node) -> Executable {
             &url(node, 2380),
         ])
         .args(["--initial-cluster", &cluster.join(",")])
+        // With two processors, Go makes half as many calls again.
+        .env("GOMAXPROCS", "1")
         .ready_after("ready to serve client requests")
 }
 

@@ -6,9 +6,13 @@ mod isolation;
 
 use stormglass_process::Executable;
 
+/// A recovery syncs each file, and two thirds of them would belong to the templates.
 const TABLES: &str = "\
 create table registers (key bigint primary key, value bigint not null);
 create table lists (key bigint primary key, value text not null);
+update pg_database set datistemplate = false;
+drop database template0;
+drop database template1;
 ";
 
 /// A power failure during the start can leave an empty lock file. PostgreSQL then refuses to start until an
@@ -31,6 +35,8 @@ fn postgres(settings: &[&str]) -> Executable {
         "unix_socket_directories=",
         "shared_buffers=4MB",
         "max_connections=40",
+        // Each start opens as many descriptors.
+        "max_files_per_process=64",
         "deadlock_timeout=100ms",
         // A client that vanishes must not keep its locks and its place.
         "idle_in_transaction_session_timeout=1s",
@@ -43,7 +49,11 @@ fn postgres(settings: &[&str]) -> Executable {
         .file("/etc/clients.conf", "host all all all trust\n")
         .file("/etc/tables.sql", TABLES)
         .prepare(["sh", "-c", "initdb -D /data -U postgres --no-locale --wal-segsize=1"])
-        .prepare(["sh", "-c", "postgres --single -D /data postgres < /etc/tables.sql"])
+        .prepare([
+            "sh",
+            "-c",
+            "postgres --single -D /data -c exit_on_error=on postgres < /etc/tables.sql",
+        ])
         .ready_after("ready to accept connections")
         // It exits if its recovery meets a full disk.
         .restart(true)

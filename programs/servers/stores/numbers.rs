@@ -13,11 +13,15 @@ use stormglass_process::{Executable, Programs};
 use stormglass_simulator::ensure;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
+use tokio::time::sleep;
 
 use crate::support::assert_found;
 
 pub const PORT: u16 = 7000;
-const KEPT: &str = "a kept number stays";
+pub const KEPT: &str = "a kept number stays";
+const ANSWERS: &str = "the store answers after the faults";
+/// Number of requests during the faults.
+const TIMES: u32 = 40;
 /// The data beside each number, so that writes span sectors and pages.
 pub const FILLING: &[u8] = &[b'x'; 1500];
 
@@ -25,6 +29,8 @@ pub const FILLING: &[u8] = &[b'x'; 1500];
 pub enum Request {
     Keep(u64),
     Read,
+    /// Reads until it succeeds. Comes after the faults.
+    ReadAgain,
 }
 
 pub type Numbers = Programs<Request, Option<Vec<u64>>>;
@@ -58,6 +64,15 @@ pub fn server<S: Store>(open: impl Fn() -> S + Send + Sync + 'static) -> Executa
 }
 
 async fn ask(request: Request) -> Option<Vec<u64>> {
+    loop {
+        match attempt(&request).await {
+            None if request == Request::ReadAgain => sleep(Duration::from_millis(200)).await,
+            answer => return answer,
+        }
+    }
+}
+
+async fn attempt(request: &Request) -> Option<Vec<u64>> {
     let line =
         if let Request::Keep(number) = request { format!("{number}\n") } else { "\n".into() };
     let asking = async {
@@ -74,14 +89,18 @@ async fn ask(request: Request) -> Option<Vec<u64>> {
 pub fn numbers(name: &'static str, server: Executable) -> Numbers {
     Programs::executables(name, 1, move |_| server.clone().ready_at(PORT))
         .clients(2, ask)
-        .ask_numbered(
-            40,
-            |nth, rng| if rng.below(4) == 0 { Request::Read } else { Request::Keep(nth) },
-        )
+        .ask_numbered(TIMES, |nth, rng| match rng.below(4) {
+            _ if nth > TIMES.into() => Request::ReadAgain,
+            0 => Request::Read,
+            _ => Request::Keep(nth),
+        })
+        .ask_later(1)
         .always(KEPT, |world, _| {
             let calls = world.history().calls();
             let lost = calls.iter().find_map(|read| {
-                let (Request::Read, Some(Some(numbers))) = (&read.operation, read.result()) else {
+                let (Request::Read | Request::ReadAgain, Some(Some(numbers))) =
+                    (&read.operation, read.result())
+                else {
                     return None;
                 };
                 calls.iter().find(|kept| {
@@ -91,6 +110,12 @@ pub fn numbers(name: &'static str, server: Executable) -> Numbers {
                 })
             });
             ensure(lost.is_none(), || format!("{lost:?}"))
+        })
+        .finally(ANSWERS, |world| {
+            let mut calls = world.history().calls().iter();
+            let waits =
+                calls.any(|call| call.operation == Request::ReadAgain && call.result().is_none());
+            ensure(!waits, || "a client still waits")
         })
 }
 

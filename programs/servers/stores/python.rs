@@ -1,9 +1,10 @@
 //! Python with SQLite in WAL mode, as an executable.
 
 use stormglass_process::Executable;
+use stormglass_simulator::NO_PANIC;
 
-use crate::numbers::{Numbers, assert_loses, numbers};
-use crate::support::{assert_no_false_alarm, assert_repeats};
+use crate::numbers::{KEPT, Numbers, numbers};
+use crate::support::{Loss, assert_no_false_alarm, assert_repeats};
 
 const SQLITE: &str = r#"
 import sqlite3, sys
@@ -69,5 +70,6 @@ fn synchronous_commits_are_kept() {
 #[test]
 #[ignore = "slow"]
 fn commits_without_syncs_are_lost() {
-    assert_loses(python("off"));
+    // Without syncs, a power failure may also corrupt the database. Python then exits.
+    Loss { others: &[NO_PANIC], ..Loss::new(KEPT, 5) }.assert_found(&python("off"));
 }
