@@ -1,6 +1,7 @@
 //! Judges the events of a run: assertions, the ends of checks, and the answers of clients.
 
-use std::collections::BTreeMap;
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use stormglass_machine::{Effect, Input, NodeId};
@@ -22,6 +23,7 @@ const CHECKS: &str = "checks pass";
 const CHECKS_END: &str = "checks end in time";
 const PROTOCOL: &str = "clients follow the protocol";
 const PROGRESS: &str = "reads complete after the faults";
+const BACKLOG: &str = "clients finish their requests";
 
 /// The ghost state of a run.
 #[derive(Default)]
@@ -33,6 +35,10 @@ pub(crate) struct Judges {
     running: BTreeMap<NodeId, Violation>,
     /// The open requests that must succeed, by their clients.
     promised: BTreeMap<u32, Request>,
+    /// The clients with an open request that changes data.
+    writing: BTreeSet<u32>,
+    /// A request of a client has succeeded.
+    pub(crate) has_succeeded: bool,
     /// The system has had its time to recover.
     has_recovered: bool,
 }
@@ -49,6 +55,14 @@ impl Judges {
         // The shrinker moves requests, so their times decide what they can prove.
         let is_past = |time| cluster.time_in_recovery().is_some_and(|now| now >= warm_up + time);
         self.has_recovered = is_past(manifest.phases.recovery);
+        if let Some(client) = self.writing.first().filter(|_| is_past(manifest.time_of_finally())) {
+            let time = humantime::format_duration(manifest.time_of_finally());
+            let detail = format!(
+                "client {client} still makes requests of the fault phase {time} after it, so its last \
+                 reads come too late; lower `clients.operations`, or raise `faults.lasts`"
+            );
+            self.report(BACKLOG, detail.into());
+        }
         match event {
             Event::Input { node, input: Input::Request { .. } }
                 if manifest.node(node).0 == Role::Finally
@@ -74,8 +88,9 @@ impl Judges {
     ) {
         let Some(program) = cluster.get(node) else { return };
         let reports = if cluster.is_faulty(node) { "" } else { program.reports() };
+        let host = LazyCell::new(|| manifest.host(node));
         for line in reports.lines().filter(|line| !line.trim().is_empty()) {
-            if let Err(violation) = self.assertions.read(&manifest.host(node), line) {
+            if let Err(violation) = self.assertions.read(&host, line) {
                 self.report(ASSERTIONS, violation);
             }
         }
@@ -85,7 +100,10 @@ impl Judges {
         for effect in effects {
             let Effect::Respond { response, .. } = effect else { continue };
             let (role, check) = manifest.node(node);
-            let counts = self.running.remove(&node).is_some() || role == Role::Anytime;
+            // A final check may rely on the clients being done.
+            let is_final = self.running.remove(&node).is_some();
+            let counts =
+                is_final && !self.violations.contains_key(BACKLOG) || role == Role::Anytime;
             if let (Answer::Objection(Text(end)), true) = (response, counts) {
                 let command = check.run.text();
                 self.report(CHECKS, Violation::new(format!("`{command}` {end}")).because(command));
@@ -94,11 +112,23 @@ impl Judges {
     }
 
     fn client(&mut self, manifest: &Manifest, client: u32, event: ClientEvent<'_, Node>) {
+        if client as usize >= manifest.client_nodes().len() {
+            return;
+        }
+        if let ClientEvent::Completed { .. } | ClientEvent::Failed | ClientEvent::GaveUp = event {
+            self.writing.remove(&client);
+        }
         match event {
-            ClientEvent::Invoked { request } if self.has_recovered && request.is_repeatable() => {
+            ClientEvent::Invoked { request } if !request.is_repeatable() => {
+                self.writing.insert(client);
+            }
+            ClientEvent::Invoked { request } if self.has_recovered => {
                 self.promised.insert(client, request.clone());
             }
-            ClientEvent::Completed { .. } => drop(self.promised.remove(&client)),
+            ClientEvent::Completed { .. } => {
+                self.promised.remove(&client);
+                self.has_succeeded = true;
+            }
             ClientEvent::Failed | ClientEvent::GaveUp => {
                 let Some(request) = self.promised.remove(&client) else { return };
                 let [recovery, patience] = [manifest.phases.recovery, manifest.phases.patience]
@@ -145,6 +175,7 @@ impl Checker<Node> for Judges {
             Property::always(PROTOCOL, |world, _| Judges::verdict(world.ghost(), PROTOCOL)),
             Property::always(CHECKS, |world, _| Judges::verdict(world.ghost(), CHECKS)),
             Property::finally(PROGRESS, |world| Judges::verdict(world.ghost(), PROGRESS)),
+            Property::finally(BACKLOG, |world| Judges::verdict(world.ghost(), BACKLOG)),
             Property::finally(CHECKS_END, |world| Judges::unfinished(world.ghost())),
         ]
     }

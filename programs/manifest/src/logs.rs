@@ -72,7 +72,8 @@ impl Manifest {
     pub(crate) fn log_inputs(&self) -> Vec<(String, String)> {
         let mut inputs =
             vec![(FILE.to_owned(), self.file_name.clone()), (TEXT.to_owned(), self.text.clone())];
-        inputs.extend(self.named_files.iter().cloned());
+        // A script may have changed during a long campaign.
+        inputs.extend(self.checksums());
         inputs
     }
 

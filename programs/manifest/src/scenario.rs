@@ -24,6 +24,9 @@ const UPGRADE: &str = "upgrade";
 /// The variable that only a faulty node has.
 const FAULTY: &str = "STORMGLASS_FAULTY";
 
+/// Without it, a system that refuses all requests would pass.
+const SUCCESS: &str = "a request of a client succeeds";
+
 /// The variables of each node, unless the manifest sets them.
 const VARIABLES: [(&str, &str); 4] = [
     ("ANTITHESIS_OUTPUT_DIR", "/dev"),
@@ -104,6 +107,9 @@ impl Manifest {
                     workload.draw(operations + number as u32, rng)
                 })
                 .throughput_returns(self.phases.recovery, self.phases.patience);
+        }
+        if has_clients {
+            programs = programs.sometimes(SUCCESS, |world, _| world.ghost().has_succeeded);
         }
         for message in self.checks.sometimes.iter().map(|message| leaked(message)) {
             programs = programs

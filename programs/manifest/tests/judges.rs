@@ -123,6 +123,27 @@ fn reads_must_succeed_after_the_faults() {
 }
 
 #[test]
+fn a_backlog_of_requests_is_reported_in_place_of_a_final_check() {
+    let clients = |seconds| {
+        let keys = "count = 1\nrequests = [{ type = \"buy\" }]\n[checks]\nfinally = \"false\"";
+        client(keys, &format!(r#"sleep {seconds}; echo '{{"type":"buy_ok","in_reply_to":'$id'}}'"#))
+    };
+    clients("0.1").assert_fails(1, "checks pass", "status 1");
+    clients("2.9").assert_fails(1, "clients finish their requests", "lower `clients.operations`");
+}
+
+#[test]
+fn a_campaign_misses_the_success_of_requests_if_all_are_refused() {
+    for (answer, is_missed) in [(r#""buy_ok""#, false), (r#""error","code":11"#, true)] {
+        let answer = format!(r#"echo '{{"type":{answer},"in_reply_to":'$id'}}'"#);
+        let project = client("requests = [{ type = \"buy\" }]", &answer);
+        let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
+        let report = campaign(&scenario, &Options::new(0..1));
+        assert_eq!(report.sometimes["a request of a client succeeds"] == 0, is_missed);
+    }
+}
+
+#[test]
 #[ignore = "slow"]
 fn each_checker_notices_clients_that_do_not_share_their_data() {
     for (checker, signature) in [
