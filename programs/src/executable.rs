@@ -172,7 +172,7 @@ impl Executable {
         self
     }
 
-    /// Lets requests and faults wait until the node listens at this TCP port.
+    /// Lets requests and faults wait until the node listens at this TCP port, and not only on loopback.
     pub fn ready_at(mut self, port: u16) -> Self {
         self.ready_ports.push(port);
         self

@@ -63,7 +63,12 @@ impl Executable {
         layout = programs.filter_map(|program| self.find_real(program)).fold(layout, with_program);
         for (path, real) in &self.mounts {
             exists(real)?;
-            layout = layout.mount(self.absolute(path), real);
+            let path = self.absolute(path);
+            if let Some(folder) = ["/dev", "/proc", "/sys"].iter().find(|it| path.starts_with(it)) {
+                let path = path.display();
+                return Err(format!("{path} cannot be mounted, since {folder} is generated"));
+            }
+            layout = layout.mount(path, real);
         }
         Ok(layout)
     }

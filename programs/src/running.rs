@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::Path;
 
-use stormglass_host::{End as HostEnd, Processes};
+use stormglass_host::{End as HostEnd, Processes, signal_name};
 use stormglass_kernel::Kernel;
 use stormglass_kernel::files::Files;
 use stormglass_machine::{Point, Time};
@@ -30,18 +30,6 @@ pub(crate) enum End {
         place: String,
         message: String,
     },
-}
-
-const SIGNALS: [&str; 31] = [
-    "HUP", "INT", "QUIT", "ILL", "TRAP", "ABRT", "BUS", "FPE", "KILL", "USR1", "SEGV", "USR2",
-    "PIPE", "ALRM", "TERM", "STKFLT", "CHLD", "CONT", "STOP", "TSTP", "TTIN", "TTOU", "URG",
-    "XCPU", "XFSZ", "VTALRM", "PROF", "WINCH", "IO", "PWR", "SYS",
-];
-
-/// A name such as `SIGSEGV`.
-fn signal_name(signal: i32) -> String {
-    let name = usize::try_from(signal - 1).ok().and_then(|position| SIGNALS.get(position));
-    name.map_or_else(|| format!("signal {signal}"), |name| format!("SIG{name}"))
 }
 
 /// The last part of a path.

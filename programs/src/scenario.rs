@@ -55,7 +55,11 @@ impl Isolation for Forked {
         child: &mut (dyn FnMut(&mut dyn Write) + Send),
         parent: &mut dyn FnMut(&mut dyn Read),
     ) -> io::Result<ExitStatus> {
-        fork(child, parent)
+        let mut child = |to: &mut dyn Write| {
+            child(to);
+            stormglass_host::end_all();
+        };
+        fork(&mut child, parent)
     }
 
     fn cost(&self, events: u64) -> u64 {
@@ -109,6 +113,7 @@ where
                 common: &self.servers.common,
                 date: Scenario::start_date(self),
                 settings: &self.setup.settings,
+                step_limit: self.step_limit(),
             };
             Prepared::new(&self.servers.groups, &stage).inspect(|_| self.decode_functions())
         })

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::hint::black_box;
 use std::io::Read as _;
 use std::net::TcpStream;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
@@ -10,6 +11,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
+use rustix::process::{getpid, set_child_subreaper};
 use stormglass_campaign::{Runnable as _, check};
 use stormglass_machine::NodeId;
 use stormglass_process::faults::{FULL_DISK, GRACEFUL_STOP};
@@ -319,4 +321,31 @@ fn prepared_files_survive_all_faults() {
         .settings(Settings::default())
         .finally("all run", |world| ensure(world.is_up(NodeId(1)), || "one is down"));
     check(&programs, 0..20);
+}
+
+#[test]
+fn a_mounted_file_hides_a_generated_one() {
+    let script = "read line </etc/hosts; echo $line; exit 1";
+    assert_contains(&failure(shell(script).mount("/etc/hosts", "Cargo.toml")), &["[package]"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_function_that_never_waits_is_named_before_it_is_ready() {
+    let counting = Executable::from_fn(|| (0_u64..).for_each(|number| _ = black_box(number)));
+    let error = nodes(1, counting.ready_at(80)).prepare().unwrap_err();
+    assert_contains(&error, &["node-0"]);
+}
+
+/// In a container, the first process may reap no orphans.
+#[test]
+fn a_run_leaves_no_orphans() {
+    let scenario = nodes(1, shell("sleep 1000 | sleep 1000"));
+    scenario.prepare().unwrap();
+    let mut adopt = |_: &mut dyn std::io::Write| {
+        set_child_subreaper(Some(getpid())).unwrap();
+        assert!(scenario.run(0, false).passed);
+        assert_eq!(fs::read_to_string("/proc/thread-self/children").unwrap(), "");
+    };
+    assert!(stormglass_symbols::fork(&mut adopt, &mut |_| {}).unwrap().success());
 }

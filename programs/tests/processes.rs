@@ -108,6 +108,7 @@ fn wrong_names_and_files_are_refused_before_any_run() {
     assert_contains(&error(|it| it.host_name("node-1")), &["of 10.0.0.2 and of 10.0.0.1"]);
     assert_contains(&error(|it| it.file("/proc/x", "")), &["node-0: /proc/x cannot be created"]);
     assert_contains(&error(|it| it.mount("/x", "no/such")), &["no/such cannot be mounted"]);
+    assert_contains(&error(|it| it.mount("/dev/x", "src")), &["/dev/x cannot be mounted"]);
     assert_contains(&error(|it| it.env("A=B", "")), &["is no name of an environment variable"]);
     assert_contains(&error(|it| it.arg("a\0")), &["contains a zero byte"]);
 }
@@ -274,6 +275,10 @@ fn a_node_that_never_gets_ready_is_an_error_with_its_output() {
         "Its threads:",
     ];
     assert_contains(&deaf.prepare().unwrap_err(), &expected);
+    let local =
+        Executable::from_fn(|| drop(std::net::TcpListener::bind("127.0.0.1:80").unwrap().accept()));
+    let local = Programs::executables("local", 1, move |_| local.clone().ready_at(80));
+    assert_contains(&local.prepare().unwrap_err(), &["except on 127.0.0.1", "listen on 0.0.0.0"]);
     let talking = Programs::executables("talking", 1, |_| {
         checking(|| {
             thread::sleep(SECOND);

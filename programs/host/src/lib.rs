@@ -38,3 +38,5 @@ pub use code::{
 pub use code::scan::{Scans, reuse_scans, scans};
 pub use end::{End, Error};
 pub use processes::Processes;
+pub use real::end_all;
+pub use trace::signal_name;

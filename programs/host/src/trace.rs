@@ -214,7 +214,7 @@ fn socket_address(address: u64, length: u32, memory: &mut dyn Memory) -> Option<
 }
 
 /// The name of a signal, such as `SIGSEGV`.
-pub(crate) fn signal_name(signal: i32) -> String {
+pub fn signal_name(signal: i32) -> String {
     const NAMES: &str = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD \
         CONT STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS";
     let name = NAMES.split(' ').nth((signal as usize).wrapping_sub(1));

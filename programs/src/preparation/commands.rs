@@ -66,7 +66,7 @@ impl Commands<'_> {
         let product = match cached.filter(|it| it.sources.iter().all(Source::is_unchanged)) {
             Some(product) => product,
             None => {
-                let product = elsewhere(|| self.produce(&layout))?;
+                let product = elsewhere(|_| self.produce(&layout))?;
                 entry.write(&encode(&product));
                 product
             }

@@ -16,7 +16,7 @@ use stormglass_machine::{NodeId, Rng, Time};
 use stormglass_simulator::Settings;
 
 use self::commands::Commands;
-use self::rehearsal::{Actor, Rehearsal, elsewhere};
+use self::rehearsal::{Actor, Rehearsal, Steps, elsewhere};
 use crate::boot::{Boot, Common};
 use crate::executable::Code as Source;
 use crate::groups::{Group, Names, nodes_of};
@@ -63,6 +63,7 @@ pub(crate) struct Stage<'s> {
     pub(crate) knobs: &'s Tunables,
     pub(crate) date: Time,
     pub(crate) settings: &'s Settings,
+    pub(crate) step_limit: Duration,
 }
 
 /// A node, and its programs in all versions.
@@ -89,12 +90,9 @@ impl Prepared {
         let mut prepared = Prepared { names: names.0, bases, of_clients, warm_up, scans };
         if all.iter().any(|(_, programs)| programs[0].is_awaited()) {
             let ready;
-            (ready, prepared.scans) = elsewhere(|| {
+            (ready, prepared.scans) = elsewhere(|steps| {
                 let rehearsal = prepared.rehearsal(&all, stage)?;
-                Ok((
-                    time_until_ready(&all, rehearsal, stage.settings.flush)?,
-                    stormglass_host::scans(),
-                ))
+                Ok((time_until_ready(&all, rehearsal, stage, steps)?, stormglass_host::scans()))
             })?;
             let units = (2 * ready).as_nanos() / WARM_UP_UNIT.as_nanos() + 1;
             prepared.warm_up = WARM_UP_UNIT * units as u32;
@@ -161,7 +159,8 @@ impl Base {
 fn time_until_ready(
     all: &[Versions],
     mut rehearsal: Rehearsal,
-    flush: Duration,
+    stage: &Stage<'_>,
+    steps: &mut Steps<'_>,
 ) -> Result<Duration, String> {
     let name = |node: NodeId| all[node.index()].0.name();
     // Each with the conditions that it has not met yet.
@@ -170,13 +169,18 @@ fn time_until_ready(
     loop {
         awaited.retain(|_, program| program.is_awaited());
         let Some((&first, program)) = awaited.first_key_value() else {
-            return Ok(rehearsal.now.since(Time::ZERO) + flush * rehearsal.flushes);
+            return Ok(rehearsal.now.since(Time::ZERO) + stage.settings.flush * rehearsal.flushes);
         };
+        if let Some(node) = rehearsal.next_node() {
+            steps.begin(name(node), stage.step_limit);
+        }
         match rehearsal.step(READY_WITHIN) {
             Ok(Some(node)) => {
                 let Some(program) = awaited.get_mut(&node) else { continue };
                 let actor = rehearsal.actor(node);
-                program.ready_ports.retain(|port| !actor.kernel().is_listening(*port));
+                program
+                    .ready_ports
+                    .retain(|port| actor.kernel().listeners_at(*port).all(|ip| ip.is_loopback()));
                 program.ready_text.take_if(|text| actor.output.latest().contains(&**text));
             }
             Ok(None) => {
@@ -184,9 +188,17 @@ fn time_until_ready(
                     (Some(port), _) => format!("does not listen at port {port}"),
                     (None, text) => format!("has not printed {:?}", text.as_deref().unwrap_or("")),
                 };
+                let kernel = rehearsal.actor(first).kernel();
+                let local =
+                    program.ready_ports.first().and_then(|it| kernel.listeners_at(*it).next());
+                let remedy = local.map_or_else(String::new, |ip| {
+                    format!(
+                        ", except on {ip}, which no other node reaches; let it listen on 0.0.0.0"
+                    )
+                });
                 let (name, state) = (name(first), state_of(rehearsal.actor(first)));
                 return Err(format!(
-                    "{name} is not ready: it {missing} after {READY_WITHIN:?} of virtual time{state}"
+                    "{name} is not ready: it {missing} after {READY_WITHIN:?} of virtual time{remedy}{state}"
                 ));
             }
             Err((node, message)) => {

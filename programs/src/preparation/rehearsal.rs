@@ -1,16 +1,20 @@
 //! Runs nodes without faults and outside of a world, which cannot exist before the preparation has ended.
 
 use std::collections::BTreeMap;
+use std::io::{BufReader, Write};
+use std::iter::from_fn;
+use std::os::unix::process::ExitStatusExt as _;
 use std::time::Duration;
 
-use rustix::process::{Resource, Rlimit, setrlimit};
-use serde::Serialize;
+use rustix::process::{Resource, Rlimit, Signal, getrlimit, setrlimit};
+use rustix::time::{ClockId, clock_gettime};
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use stormglass_kernel::Packet;
 use stormglass_machine::{CaughtPanic, Effect, Env, Input, Machine as _, NodeId, Rng, Time};
 use stormglass_symbols::fork;
 
-use super::{decode, encode};
+use super::encode;
 use crate::{NoRequest, Program, Wake};
 
 pub(super) type Actor = Program<NoRequest, ()>;
@@ -68,6 +72,11 @@ impl Rehearsal {
         place
     }
 
+    /// The node of the next event.
+    pub(super) fn next_node(&self) -> Option<NodeId> {
+        self.queue.first_key_value().map(|(_, (node, _))| *node)
+    }
+
     /// Handles the next event. Returns its node, or nothing if there is no event up to this time.
     ///
     /// # Errors
@@ -122,25 +131,65 @@ impl Rehearsal {
     }
 }
 
+/// Announces the steps of a process of [`elsewhere`], for the case that one of them ends it.
+pub(super) struct Steps<'s>(&'s mut dyn Write);
+
+#[derive(Serialize, Deserialize)]
+enum Message<T> {
+    Step(String, Duration),
+    Result(Result<T, String>),
+}
+
+impl Steps<'_> {
+    /// Begins a step of a host, which may take so much processor time.
+    pub(super) fn begin(&mut self, host: String, limit: Duration) {
+        self.send(&Message::<()>::Step(host, limit));
+        limit_time(
+            limit + Duration::from_secs(clock_gettime(ClockId::ProcessCPUTime).tv_sec as u64 + 1),
+        );
+    }
+
+    /// If it fails, the parent finds no result.
+    fn send(&mut self, message: &Message<impl Serialize>) {
+        let _ = self.0.write_all(&encode(message));
+    }
+}
+
+/// Lets `SIGXCPU` end this process once it has used so much processor time.
+fn limit_time(limit: Duration) {
+    let current = Some(limit.min(LIMIT).as_secs());
+    // It fails only if the limit is lower already.
+    let _ = setrlimit(Resource::Cpu, Rlimit { current, ..getrlimit(Resource::Cpu) });
+}
+
 /// Does some work in a copy of this process, since programs leave threads and statics behind.
 pub(super) fn elsewhere<T: Serialize + DeserializeOwned>(
-    work: impl Fn() -> Result<T, String>,
+    work: impl Fn(&mut Steps<'_>) -> Result<T, String>,
 ) -> Result<T, String> {
-    let mut bytes = Vec::new();
+    let mut last = None::<Message<T>>;
     let ended = fork(
         &mut |out| {
-            let limit = Some(LIMIT.as_secs());
-            // It fails only if the limit is lower already.
-            let _ = setrlimit(Resource::Cpu, Rlimit { current: limit, maximum: limit });
-            // If it fails, the parent finds no result.
-            let _ = out.write_all(&encode(&work()));
+            limit_time(LIMIT);
+            let steps = &mut Steps(out);
+            let result = work(steps);
+            steps.send(&Message::Result(result));
         },
-        &mut |from| drop(from.read_to_end(&mut bytes)),
+        &mut |from| {
+            let (from, format) = (&mut BufReader::new(from), bincode::config::standard());
+            last = from_fn(|| bincode::serde::decode_from_std_read(from, format).ok()).last();
+        },
     );
     let status = ended.map_err(|error| format!("no process can be started: {error}"))?;
-    decode(&bytes).unwrap_or_else(|| {
-        Err(format!(
-            "the process that prepares the nodes has ended: {status}; it may compute for {LIMIT:?}"
-        ))
+    let is_slow = status.signal() == Some(Signal::XCPU.as_raw());
+    Err(match last {
+        Some(Message::Result(result)) => return result,
+        Some(Message::Step(host, limit)) if is_slow => {
+            format!("{host} is not ready: it has computed for {limit:?} without waiting")
+        }
+        Some(Message::Step(host, _)) => format!("{host} has crashed before it was ready: {status}"),
+        None if is_slow => {
+            format!("the preparation has computed for {LIMIT:?}, which is the limit")
+        }
+        None => format!("the process that prepares the nodes has ended: {status}"),
     })
 }

@@ -60,18 +60,14 @@ impl Space {
             return Err(Errno::ENOMEM);
         }
         match advice {
-            // The host would free the pages at a time of its own choice.
-            libc::MADV_DONTNEED | libc::MADV_FREE => {
-                self.stub.call(Sysno::madvise, [start, length, libc::MADV_DONTNEED as u64]);
-            }
-            libc::MADV_REMOVE | libc::MADV_WIPEONFORK | libc::MADV_KEEPONFORK => {
+            libc::MADV_DONTNEED => self.stub.call(Sysno::madvise, [start, length, advice as u64]),
+            libc::MADV_WIPEONFORK | libc::MADV_KEEPONFORK => {
                 self.stub
                     .try_call(Sysno::madvise, [start, length, advice as u64])
                     .map_err(errno)?;
             }
-            // The hints of Linux 6.1.
-            0..=3 | 10..=17 | 20..=23 | 25 => {}
-            _ => return Err(Errno::EINVAL),
+            // After `MADV_DONTFORK`, a child has pages that a correct program does not touch.
+            _ => {}
         }
         Ok(())
     }

@@ -13,6 +13,7 @@ use std::os::fd::FromRawFd;
 
 pub(crate) use channel::{Channel, Channels};
 pub(crate) use cores::Pin;
+pub use process::end_all;
 pub(crate) use process::{RealProcess, check_processor};
 
 fn memory_file(name: &CStr, flags: u32) -> io::Result<File> {

@@ -1,5 +1,7 @@
 //! Starts, kills and reaps real processes.
 
+use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, Write};
 use std::os::fd::{AsRawFd, BorrowedFd};
@@ -35,6 +37,18 @@ fn stub_file() -> io::Result<&'static File> {
     Ok(FILE.get_or_init(|| file))
 }
 
+thread_local! {
+    /// The ids of this thread's children that are not reaped yet.
+    static CHILDREN: RefCell<BTreeSet<i32>> = const { RefCell::new(BTreeSet::new()) };
+}
+
+/// Kills and reaps the real processes of all nodes of this thread. For a process that exits without dropping them:
+/// otherwise they stay zombies in a container whose first process reaps no orphans.
+pub fn end_all() {
+    // Those of the process from which this one was forked are no children, and are left alone.
+    CHILDREN.take().into_iter().for_each(|id| drop(RealProcess { id, end: None }));
+}
+
 /// A child of this process. Dropping it kills and reaps it.
 pub(crate) struct RealProcess {
     id: i32,
@@ -61,6 +75,7 @@ impl RealProcess {
     /// Takes over a child that nothing else reaps.
     pub(crate) fn adopt(id: i32) -> RealProcess {
         assert!(id > 0, "other numbers name groups of processes");
+        CHILDREN.with_borrow_mut(|children| children.insert(id));
         RealProcess { id, end: None }
     }
 
@@ -85,6 +100,7 @@ impl RealProcess {
                 _ => self.end = Some(ExitStatus::from_raw(status)),
             }
         }
+        let _ = CHILDREN.try_with(|children| children.borrow_mut().remove(&self.id));
     }
 }
 

@@ -78,7 +78,9 @@ impl Files {
             return Ok((path == SHM_PATH).then_some(Handle::Own(SHM)));
         }
         let generated = GENERATED_FOLDERS.iter().find(|it| is_inside(&path, it.as_bytes()));
-        let is_setting = folder == b"/etc" && SETTINGS.iter().any(|it| it.as_bytes() == name);
+        let is_mounted = || real.mounts.iter().any(|it| it.is_writable && *it.at == *path);
+        let is_setting =
+            folder == b"/etc" && SETTINGS.iter().any(|it| it.as_bytes() == name) && !is_mounted();
         let lower = match generate {
             Some(generate) if generated.is_some() || is_setting => generate(&path),
             None if folder == b"/" && generated.is_some() => Some(Body::Names(Vec::new())),

@@ -1,7 +1,7 @@
 //! TCP sockets that listen, and their side of the handshake.
 
 use std::collections::VecDeque;
-use std::net::{SocketAddr, SocketAddrV4};
+use std::net::{IpAddr, SocketAddr, SocketAddrV4};
 
 use super::address::{Route, wildcard};
 use super::connections::Connection;
@@ -50,11 +50,13 @@ impl Kernel {
         Ok(())
     }
 
-    /// True if a TCP socket listens at this port.
-    pub fn is_listening(&self, port: u16) -> bool {
-        self.descriptors.iter().any(|(_, open)| match &open.object {
-            Object::Listener(listener) => listener.local.port() == port,
-            _ => false,
+    /// The addresses of the TCP sockets that listen at this port.
+    pub fn listeners_at(&self, port: u16) -> impl Iterator<Item = IpAddr> {
+        self.descriptors.iter().filter_map(move |(_, open)| match &open.object {
+            Object::Listener(Listener { local, .. }) if local.port() == port => {
+                Some(local.ip().to_canonical())
+            }
+            _ => None,
         })
     }
 

@@ -56,7 +56,7 @@ pub(super) fn sizes(sizes: &[(&str, u64)]) -> String {
 
 fn processor(number: u32) -> String {
     format!(
-        "processor\t: {number}\nvendor_id\t: GenuineIntel\ncpu family\t: 6\nmodel\t\t: 60\n\
+        "processor\t: {number}\nvendor_id\t: AuthenticAMD\ncpu family\t: 23\nmodel\t\t: 1\n\
          model name\t: Simulated processor\ncpu MHz\t\t: 1000.000\nphysical id\t: 0\nsiblings\t: 2\n\
          core id\t\t: {number}\ncpu cores\t: 2\nflags\t\t: fpu cx8 cmov mmx fxsr sse sse2 syscall lm\n\n"
     )
