@@ -14,6 +14,7 @@
 
 mod code;
 mod end;
+mod forks;
 mod frames;
 mod inspection;
 mod memory;

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use libc::{CLONE_CHILD_CLEARTID, CLONE_CHILD_SETTID, CLONE_PARENT_SETTID, CLONE_SETTLS};
 use libc::{CLONE_FILES, CLONE_FS, CLONE_SIGHAND, CLONE_THREAD, CLONE_VFORK, CLONE_VM, SIGCHLD};
 use stormglass_kernel::calls::{Memory, Sysno};
-use stormglass_kernel::{Errno, ThreadId};
+use stormglass_kernel::{Errno, ThreadId, Wait};
 
 use crate::code::loader::{MOST_TEXT, Program};
 use crate::memory::Space;
@@ -77,6 +77,11 @@ impl Processes {
         }
         if !is_thread && Rc::strong_count(&self.channels) > MOST_PROCESSES {
             return Ok(set_result(parent, Err(Errno::EAGAIN)));
+        }
+        if !is_thread && let Err(until) = self.forks.admit(self.kernel.now()) {
+            self.kernel.wait(parent.id, Wait::Sleep, Some(until));
+            parent.is_in_call = true;
+            return Ok(Next::Stops);
         }
         let (id, space) = match kind {
             _ if is_thread => (self.kernel.clone_thread(parent.id, 0), parent.space.clone()),

@@ -12,6 +12,7 @@ use stormglass_kernel::{Kernel, ProcessId, ThreadId, Wait};
 
 use crate::code::instructions::{self, Counter};
 use crate::code::loader::Program;
+use crate::forks::Forks;
 use crate::inspection::Pause;
 use crate::memory::{STACK, Space};
 use crate::preemption::Stop;
@@ -43,6 +44,7 @@ pub struct Processes {
     /// In ascending order.
     loaded: Vec<PathBuf>,
     counter: Counter,
+    pub(crate) forks: Forks,
     pub(crate) trace: Option<Trace>,
     /// Called before the next instruction of any thread.
     pub(crate) pause: Option<Pause>,
@@ -86,6 +88,7 @@ impl Processes {
                 .map_err(|error| Error(format!("cannot create a memory file: {error}")))?,
             loaded: Vec::new(),
             counter: Counter::default(),
+            forks: Forks::default(),
             trace: None,
             pause: None,
             patience: Duration::from_secs(20),
@@ -162,6 +165,7 @@ impl Processes {
     fn free_ended(&mut self) -> Result<(), End> {
         while let Some((process, status)) = self.kernel.take_ended() {
             self.threads.retain(|id, _| !self.kernel.has_ended(*id));
+            self.forks.note_end(status, self.kernel.now());
             if process == ProcessId::FIRST {
                 return Err(match libc::WTERMSIG(status) {
                     0 => End::Exited(libc::WEXITSTATUS(status)),

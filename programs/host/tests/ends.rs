@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use stormglass_host::End;
+use stormglass_machine::Time;
 
 use crate::node::{Compiled, finish, output, shell};
 
@@ -57,4 +58,15 @@ fn a_signal_from_outside_runs_a_handler() {
     processes.kernel().signal_node(libc::SIGTERM);
     assert_eq!(finish(&mut processes), (End::Exited(4), "stopping\n".to_owned()));
     assert_eq!(processes.run(), Err(End::Exited(4)));
+}
+
+#[test]
+fn time_passes_for_a_loop_that_starts_processes() {
+    for (child, rounds, least) in [(":", 150, 40), ("exec sh -c 'kill -ABRT $$'", 5, 300)] {
+        let script = format!("for round in $(seq {rounds}); do ({child}); done; true");
+        let mut processes = shell(&script);
+        assert_eq!(finish(&mut processes).0, End::Exited(0));
+        let time = processes.kernel().now().since(Time::ZERO).as_millis();
+        assert!((least..least + 20).contains(&time), "{script}: {time} ms");
+    }
 }
