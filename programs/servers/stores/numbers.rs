@@ -10,12 +10,12 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Kind;
 use stormglass_process::{Executable, Programs};
-use stormglass_simulator::ensure;
+use stormglass_simulator::{Settings, ensure};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::time::sleep;
 
-use crate::support::assert_found;
+use crate::support::{POWER_FAILURES, assert_found, narrowed};
 
 pub const PORT: u16 = 7000;
 pub const KEPT: &str = "a kept number stays";
@@ -119,8 +119,9 @@ pub fn numbers(name: &'static str, server: Executable) -> Numbers {
         })
 }
 
-/// Asserts that faults lose a number, and that few of them suffice.
+/// Asserts that power failures lose a number, and that few of them suffice.
 #[track_caller]
 pub fn assert_loses(numbers: Numbers) {
-    assert_found(&numbers, KEPT, 5);
+    let settings = Settings { faults: narrowed(POWER_FAILURES), ..Settings::default() };
+    assert_found(&numbers.settings(settings), KEPT, 5);
 }

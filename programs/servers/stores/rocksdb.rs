@@ -138,7 +138,7 @@ fn synchronous_writes_are_kept() {
 #[test]
 #[ignore = "slow"]
 fn writes_without_syncs_are_lost() {
-    assert_loses(rocksdb(false, BESIDE_DATA));
+    assert_loses(rocksdb(false, IN_MEMORY));
 }
 
 const SCRIPT: &str = r#"

@@ -3,8 +3,8 @@
 use std::ffi::{CStr, CString, c_char, c_int, c_void};
 use std::ptr::null_mut;
 
-use crate::numbers::{FILLING, Numbers, Store, assert_loses, numbers, server};
-use crate::support::{assert_no_false_alarm, assert_repeats};
+use crate::numbers::{FILLING, KEPT, Numbers, Store, numbers, server};
+use crate::support::{assert_found, assert_no_false_alarm, assert_repeats};
 
 type OnRow = extern "C" fn(&mut Vec<u64>, c_int, &*const c_char, *const c_void) -> c_int;
 
@@ -91,5 +91,5 @@ fn synchronous_commits_are_kept() {
 #[test]
 #[ignore = "slow"]
 fn commits_without_syncs_are_lost() {
-    assert_loses(sqlite("normal"));
+    assert_found(&sqlite("normal"), KEPT, 5);
 }
