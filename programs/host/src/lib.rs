@@ -31,12 +31,12 @@ mod stub;
 mod thread;
 mod trace;
 
+pub use code::scan::{Scans, reuse_scans, scans};
 #[doc(hidden)]
 pub use code::{
     sites::Sites,
     source::{Frame, Source},
 };
-pub use code::scan::{Scans, reuse_scans, scans};
 pub use end::{End, Error};
 pub use processes::Processes;
 pub use real::end_all;

@@ -131,7 +131,8 @@ impl Store for Lmdb {
 }
 
 fn lmdb(flags: c_uint) -> Numbers {
-    numbers("lmdb", server(move || Lmdb::open(flags).unwrap()))
+    // LMDB also reports this error if a full disk takes only a part of a write.
+    numbers("lmdb", server(move || Lmdb::open(flags).unwrap())).allow_panic("Input/output error")
 }
 
 #[test]
