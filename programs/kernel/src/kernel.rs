@@ -241,7 +241,7 @@ mod tests {
         let mut kernel = Kernel::new(NodeId(0), 1, Rng::new(0, "node", 0));
         kernel.begin_step(Time::ZERO, Time::ZERO);
         let latest = (0..2 * SAME_READINGS).map(|_| kernel.wall()).last();
-        kernel.begin_step(Time::ZERO + READING, Time::ZERO + READING);
+        kernel.begin_step(Time::from_nanos(1), Time::from_nanos(1));
         assert_eq!([Some(kernel.now()), Some(kernel.wall())], [latest; 2]);
     }
 }
