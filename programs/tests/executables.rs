@@ -332,7 +332,7 @@ fn a_mounted_file_hides_a_generated_one() {
 #[test]
 #[ignore = "slow"]
 fn a_function_that_never_waits_is_named_before_it_is_ready() {
-    let counting = Executable::from_fn(|| (0_u64..).for_each(|number| _ = black_box(number)));
+    let counting = Executable::from_fn(|| (0..u64::MAX).for_each(|number| _ = black_box(number)));
     let error = nodes(1, counting.ready_at(80)).prepare().unwrap_err();
     assert_contains(&error, &["node-0"]);
 }

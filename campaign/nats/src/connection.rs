@@ -46,6 +46,7 @@ impl Connection {
         let runtime =
             runtime.map_err(|error| failed(&error, "check the limits of this process"))?;
         // If the program's crates enable two providers, rustls chooses none and panics. An installed one stays.
+        #[allow(deprecated, reason = "ring has no post-quantum key exchange")]
         let _ = ring::default_provider().install_default();
         let refusal = Arc::default();
         let options = options(login, Arc::clone(&refusal));

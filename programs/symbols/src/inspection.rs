@@ -53,7 +53,8 @@ impl Process {
         // SAFETY: no thread of the process runs while the simulation does. Each reference ends before a fiber runs,
         // and that runs no code of the program.
         let describe = |thread: stormglass_kernel::ThreadId| unsafe {
-            let fiber = (&mut (*state).fibers).get_mut(thread.0 as usize)?.as_deref_mut()?;
+            let fiber =
+                (*state).fibers.as_mut_slice().get_mut(thread.0 as usize)?.as_deref_mut()?;
             let fiber = (!fiber.has_finished).then_some(&raw mut *fiber)?;
             (*state).inspection = Some(Inspection::Stack(stack.clone()));
             Fiber::resume(fiber);
