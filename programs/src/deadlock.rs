@@ -19,11 +19,14 @@ pub(crate) fn failure(running: &mut Running) -> Option<Panic> {
     })
 }
 
-/// True if the first thread of a function only keeps it from exiting.
+/// True if the first thread of a function only keeps it from exiting, or if no symbols tell.
 fn is_idle(threads: &[(String, Vec<String>)]) -> bool {
     let stacks = || threads.iter().map(|(_, stack)| stack);
     let calls = |stack: &[String], name| stack.first().is_some_and(|called| called.contains(name));
     let is_in_runtime = |frame: &String| RUNTIMES.iter().any(|name| frame.contains(name));
+    if stacks().all(Vec::is_empty) {
+        return true;
+    }
     // An optimised `thread::scope` also seems to call `park` itself.
     stacks().filter(|stack| calls(stack, "::mutex::")).count() < 2
         && stacks().next().is_some_and(|it| calls(it, "::park") || it.iter().any(is_in_runtime))

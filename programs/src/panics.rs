@@ -23,6 +23,8 @@ const FULL_DISK: &[&str] = &[
     "enospc",
     "disk is full",
     "diskfull",
+    // LMDB reports a short write in this way.
+    "input/output error",
     SQLITE_IO,
 ];
 /// The same for `EIO`.

@@ -75,6 +75,8 @@ pub(crate) fn debug(
     };
     let folder = tempfile::tempdir()
         .map_err(|error| format!("no temporary folder can be created: {error}"))?;
+    argument(folder.path())
+        .ok_or("gdb cannot name the temporary folder; set TMPDIR to a plain path")?;
     let task = Task { debugged: Some(folder.path().to_owned()), ..Task::of(scenario, false) };
     let mut worker = start(launch, &task, &order, &folder.path().join(ORDER))
         .map_err(|error| format!("no process can be started for the run: {error}"))?;

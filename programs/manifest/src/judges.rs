@@ -59,7 +59,8 @@ impl Judges {
             let time = humantime::format_duration(manifest.time_of_finally());
             let detail = format!(
                 "client {client} still makes requests of the fault phase {time} after it, so its last \
-                 reads come too late; lower `clients.operations`, or raise `faults.lasts`"
+                 reads come too late. If the story shows no answers after the faults, the system has not \
+                 recovered. Otherwise lower `clients.operations`, or raise `faults.lasts`"
             );
             self.report(BACKLOG, detail.into());
         }

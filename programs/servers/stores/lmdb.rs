@@ -131,8 +131,7 @@ impl Store for Lmdb {
 }
 
 fn lmdb(flags: c_uint) -> Numbers {
-    // LMDB also reports this error if a full disk takes only a part of a write.
-    numbers("lmdb", server(move || Lmdb::open(flags).unwrap())).allow_panic("Input/output error")
+    numbers("lmdb", server(move || Lmdb::open(flags).unwrap()))
 }
 
 #[test]

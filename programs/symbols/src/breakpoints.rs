@@ -23,7 +23,9 @@ use stormglass_kernel::preemption::{Breakpoint, Place};
 use crate::fiber::{Fiber, PAGE};
 use crate::guard::Guard;
 use crate::objects;
+use crate::panics::Panic;
 use crate::preemption::preempt;
+use crate::process::Ended;
 use crate::state::{State, ask, is_simulated, suspend, with};
 use crate::traps::{Handler, die_of, on_linux, set_action, unblock};
 
@@ -175,8 +177,12 @@ impl State {
         let access = (PROT_READ | PROT_WRITE | PROT_EXEC) as u64;
         let arguments = [start as u64, (end - start) as u64, access];
         // SAFETY: the pages have code, and stay executable.
-        if unsafe { on_linux(Sysno::mprotect, arguments) }.is_err() {
-            return;
+        if let Err(error) = unsafe { on_linux(Sysno::mprotect, arguments) } {
+            let message = format!(
+                "this computer refuses breakpoints in the code with {error:?}; switch GIVE_WAY_IN_CODE \
+                 and HOLD_IN_CODE off"
+            );
+            return self.end(Ended::Panicked(Panic { place: "start".to_owned(), message }));
         }
         set_action(libc::SIGILL, on_trap as Handler as usize, libc::SA_NODEFER);
         unblock(libc::SIGILL);

@@ -12,6 +12,7 @@ use stormglass_kernel::preemption::mix;
 
 use crate::fiber::{Fiber, PAGE};
 use crate::guard::Guard;
+use crate::objects;
 use crate::state::{ask, is_simulated, suspend};
 use crate::traps::{Handler, on_linux, set_action, unblock};
 
@@ -72,7 +73,9 @@ extern "C-unwind" fn on_tick(_: c_int, _: *mut siginfo_t, context: *mut c_void) 
     ticks.states[ticks.count % NONE.states.len()] = state;
     TICKS.set(Ticks { entries, count: ticks.count + 1, ..ticks });
     let spins = ticks.findings >= FINDINGS;
-    if spins || ticks.count >= LONGEST_LOOP {
+    // The C library may hold a lock that the simulator needs. Only its spin locks pause.
+    let may_stop = has_paused || !objects::is_in_c_library(registers[REG_RIP as usize] as usize);
+    if may_stop && (spins || ticks.count >= LONGEST_LOOP) {
         let _guard = Guard::enter();
         // SAFETY: the address is that of a variable of the calling thread.
         let errno = unsafe { *libc::__errno_location() };

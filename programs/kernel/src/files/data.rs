@@ -124,7 +124,8 @@ impl Files {
         if length == 0 {
             return Err(Errno::EFBIG);
         }
-        let length = content.fitting(at, length, self.free_pages(inode));
+        let (wanted, length) = (length, content.fitting(at, length, self.free_pages(inode)));
+        self.lacked_space |= length < wanted;
         if length == 0 {
             return Err(self.no_space());
         }

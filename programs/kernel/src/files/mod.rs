@@ -196,7 +196,7 @@ impl Files {
         Errno::ENOSPC
     }
 
-    /// True if a call has failed for lack of space since the last call of this function.
+    /// True if a call has failed or was short for lack of space since the last call of this function.
     pub(crate) fn take_lack_of_space(&mut self) -> bool {
         mem::take(&mut self.lacked_space)
     }
