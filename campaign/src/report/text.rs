@@ -264,7 +264,8 @@ impl Report {
             write_line!(out, "    {state}: {}", self.coverage.kinds(state).join(", "))?;
         }
         for (site, SiteTally { reached, fired }) in &self.coverage.sites {
-            let times = counted(*reached, "time");
+            // Braces stand for the parameters of a fault family.
+            let (times, site) = (counted(*reached, "time"), site.replace("{}", "N"));
             match (reached, fired) {
                 (0, _) => write_line!(out, "  buggify point NEVER REACHED: {site}")?,
                 // Each point is off in most seeds, so few seeds say nothing about it.

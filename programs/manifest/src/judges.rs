@@ -55,7 +55,10 @@ impl Judges {
         // The shrinker moves requests, so their times decide what they can prove.
         let is_past = |time| cluster.time_in_recovery().is_some_and(|now| now >= warm_up + time);
         self.has_recovered = is_past(manifest.phases.recovery);
-        if let Some(client) = self.writing.first().filter(|_| is_past(manifest.time_of_finally())) {
+        // Under a load, the property of throughput judges a backlog.
+        let has_load = manifest.clients.as_ref().is_some_and(|clients| clients.load.is_some());
+        let must_be_done = !has_load && is_past(manifest.time_of_finally());
+        if let Some(client) = self.writing.first().filter(|_| must_be_done) {
             let time = humantime::format_duration(manifest.time_of_finally());
             let detail = format!(
                 "client {client} still makes requests of the fault phase {time} after it, so its last \
