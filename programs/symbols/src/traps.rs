@@ -213,8 +213,10 @@ pub(crate) fn unblock(signal: c_int) {
 
 /// Returns the earlier action.
 pub(crate) fn set_action(signal: c_int, handler: usize, flags: c_int) -> Action {
+    // The alternate stack is small and serves all fibers, so the timer of spins must not interrupt its handlers.
+    let mask = u64::from(flags & libc::SA_ONSTACK != 0) << (libc::SIGVTALRM - 1);
     let flags = (flags | libc::SA_SIGINFO | SA_RESTORER) as u64;
-    let action: Action = [handler as u64, flags, address_of(stormglass_sigaction_return), 0];
+    let action: Action = [handler as u64, flags, address_of(stormglass_sigaction_return), mask];
     let mut earlier = Action::default();
     let arguments = [signal as u64, &raw const action as u64, &raw mut earlier as u64, 8];
     // SAFETY: the handlers of this module have the type that SA_SIGINFO asks for.

@@ -63,6 +63,9 @@ const RUNTIMES: &[&str] =
 /// The beginnings of names in C++ whose optimised code contains the function of the program that they call.
 const CALLERS: &[&str] = &["std::thread::_State_impl", "std::_Function_handler"];
 
+/// The beginnings of names of code that V8 copies at its start. A breakpoint in the copy would be an invalid instruction.
+const COPIED: &[&str] = &["Builtins_", "v8_Default_embedded_blob"];
+
 /// True if a path begins in an excluded crate.
 fn is_excluded(path: &[u8]) -> bool {
     EXCLUDED.iter().any(|name| path.starts_with(name.as_bytes()))
@@ -107,7 +110,8 @@ pub(crate) fn name_of(symbol: &str, is_shared: bool) -> (String, Origin) {
             let is_among = |starts: &[&str]| starts.iter().any(|start| name.starts_with(start));
             let is_runtime = is_among(RUNTIMES) && !is_among(CALLERS);
             let origin = if is_runtime { Origin::Runtime } else { Origin::Program };
-            (name, if is_shared { Origin::Excluded } else { origin })
+            let is_excluded = is_shared || is_among(COPIED);
+            (name, if is_excluded { Origin::Excluded } else { origin })
         }
     };
     if origin == Origin::Excluded || name.len() <= LONGEST && !name.bytes().any(is_special) {
