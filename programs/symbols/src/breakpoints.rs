@@ -91,6 +91,8 @@ fn shared() -> Option<&'static Shared> {
     unsafe { SHARED.load(Relaxed).as_ref() }
 }
 
+// Inlined into a function of the program, it would get breakpoints while it holds the lock.
+#[inline(never)]
 fn table<T>(work: impl FnOnce(&mut Table) -> T) -> T {
     let shared = shared().expect("the process is prepared");
     // A `PAUSE` may have a breakpoint.
