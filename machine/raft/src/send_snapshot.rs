@@ -1,7 +1,8 @@
 //! Sender of InstallSnapshot: a leader sends a snapshot in chunks to a follower that needs
 //! compacted entries. Each response triggers the next chunk. To a distant follower, or of a long
 //! snapshot, each heartbeat sends a further one, so that a transfer does not take a round trip for
-//! each chunk.
+//! each chunk. If the follower has needed a snapshot before, each response triggers two chunks: it
+//! must get ahead of the leader's compactions.
 
 use alloc::sync::Arc;
 
@@ -24,6 +25,9 @@ pub(crate) struct ChunkCursor {
     /// The last round in which a chunk was repeated. Responses up to it may show no progress
     /// although no chunk is lost.
     repeated_in: u64,
+    /// True if this leader has sent the follower an earlier snapshot.
+    #[serde(default)]
+    is_urgent: bool,
 }
 
 impl<S: StateMachine> Step<'_, '_, S> {
@@ -35,7 +39,8 @@ impl<S: StateMachine> Step<'_, '_, S> {
         };
         let peer = &mut self.leadership.peers[position];
         peer.in_flight.clear();
-        (peer.mode, peer.chunks) = (Mode::Snapshot { snapshot, offset: 0 }, ChunkCursor::default());
+        peer.mode = Mode::Snapshot { snapshot, offset: 0 };
+        peer.chunks = ChunkCursor { is_urgent: peer.chunks.furthest > 0, ..ChunkCursor::default() };
         self.send_next_chunk(position);
     }
 
@@ -48,9 +53,9 @@ impl<S: StateMachine> Step<'_, '_, S> {
         let in_flight = next.checked_sub(*offset)?.saturating_add(size);
         let fits =
             next < snapshot.data.len() as u64 && in_flight <= self.options.in_flight_bytes as u64;
-        let is_slow =
-            peer.is_distant || snapshot.data.len() as u64 > size.saturating_mul(FEW_CHUNKS);
-        (fits && is_slow && !self.imitates_first_release()).then_some(next)
+        let is_long = snapshot.data.len() as u64 > size.saturating_mul(FEW_CHUNKS);
+        let hurries = peer.is_distant || is_long || peer.chunks.is_urgent;
+        (fits && hurries && !self.imitates_first_release()).then_some(next)
     }
 
     /// Sends the next chunk ahead, or else the first one that the follower has not confirmed.
@@ -109,6 +114,10 @@ impl<S: StateMachine> Step<'_, '_, S> {
         // again.
         if *offset > before {
             self.send_next_chunk(position);
+            let cursor = self.leadership.peers[position].chunks;
+            if cursor.is_urgent && self.chunk_ahead(position) == Some(cursor.furthest) {
+                self.send_next_chunk(position);
+            }
         } else if reply.round > peer.chunks.repeated_in {
             peer.chunks.next = *offset;
         }

@@ -26,16 +26,22 @@ impl ClientId {
     pub const fn registered_at(index: LogIndex) -> ClientId {
         ClientId(ClientId::NEW.0.wrapping_add(index))
     }
+
+    /// The index of the registration, if the group has chosen this id.
+    pub const fn registration(self) -> Option<LogIndex> {
+        let index = self.0.wrapping_sub(ClientId::NEW.0);
+        if index != 0 && index >> 48 == 0 { Some(index) } else { None }
+    }
 }
 
 /// Prints an id that the group has chosen by the index of its registration.
 impl fmt::Debug for ClientId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut tuple = f.debug_tuple("ClientId");
-        match self.0.wrapping_sub(ClientId::NEW.0) {
-            0 => tuple.field(&format_args!("NEW")),
-            index if index >> 48 == 0 => tuple.field(&format_args!("NEW_{index}")),
-            _ => tuple.field(&self.0),
+        match self.registration() {
+            Some(index) => tuple.field(&format_args!("NEW_{index}")),
+            None if *self == ClientId::NEW => tuple.field(&format_args!("NEW")),
+            None => tuple.field(&self.0),
         }
         .finish()
     }

@@ -116,10 +116,10 @@ pub(crate) fn payload(payload: &Payload<Command>) -> String {
 }
 
 fn client(id: ClientId) -> String {
-    match id.0.checked_sub(ClientId::NEW.0) {
-        None => format!("client {}", id.0),
-        Some(0) => "a new client".to_owned(),
+    match id.registration() {
         Some(index) => format!("the client of entry {index}"),
+        None if id == ClientId::NEW => "a new client".to_owned(),
+        None => format!("client {}", id.0),
     }
 }
 

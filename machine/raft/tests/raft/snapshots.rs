@@ -154,6 +154,28 @@ fn newer_snapshots_do_not_interrupt_a_transfer() {
 }
 
 #[test]
+fn a_second_snapshot_takes_fewer_round_trips() {
+    let (mut group, leader, away) = with_a_node_behind(small);
+    let transfer = |group: &mut Group| {
+        group.boot(away);
+        group.until("it has begun", |group| arrived(group, away) > 0);
+        let began = group.cluster.now;
+        group.until("it has ended", |group| arrived(group, away) == 0);
+        group.cluster.now - began
+    };
+    let first = transfer(&mut group);
+    group.crash(away);
+    for _ in 0..7 {
+        let id = group.append(leader);
+        group.answer(id);
+    }
+    let second = transfer(&mut group);
+    assert!(second < first, "the longer snapshot takes {second:?}, and the first {first:?}");
+    group.until("it has caught up", Group::has_converged);
+    group.assert_sound();
+}
+
+#[test]
 fn a_new_leader_restarts_the_transfer() {
     let (mut group, leader, away) = with_a_node_behind(small);
     group.boot(away);
