@@ -14,4 +14,4 @@ pub use part::Part;
 pub(crate) use part::{End, Searched};
 pub use seed_set::SeedSet;
 pub use share::with_chain;
-pub(crate) use share::{Hit, Share, entries, runs_away};
+pub(crate) use share::{Hit, Share, runs_away};

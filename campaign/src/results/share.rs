@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
 use serde::{Deserialize, Serialize};
-use stormglass_replay::Totals;
+use stormglass_replay::{Totals, as_list};
 use stormglass_simulator::{Distribution, Facts, FatalStep, Outcome, Seeds, Signature};
 
 use super::coverage::Coverage;
@@ -19,12 +19,12 @@ pub(crate) struct Share {
     pub(crate) simulated_ns: u128,
     /// The digest of all run hashes: see [`with_chain`].
     pub(crate) chains: u64,
-    #[serde(with = "entries")]
+    #[serde(with = "as_list")]
     pub(crate) hits: BTreeMap<Signature, Hit>,
     pub(crate) sometimes: BTreeMap<String, u64>,
     pub(crate) coverage: Coverage,
     /// The seeds that showed each order of inputs. Older checkpoints have none.
-    #[serde(default, with = "entries")]
+    #[serde(default, with = "as_list")]
     pub(crate) orders: BTreeMap<[String; 3], Seeds>,
     pub(crate) facts: Facts,
     pub(crate) recoveries: BTreeMap<String, Distribution>,
@@ -186,29 +186,6 @@ impl Share {
         self.stuck_by_design += stuck_by_design;
         self.runaways += runaways;
         self.compared.extend(compared);
-    }
-}
-
-/// Serializes maps as lists of entries, for keys that are no strings: JSON objects have only those.
-pub(crate) mod entries {
-    use std::collections::BTreeMap;
-
-    use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
-    pub(crate) fn serialize<K: Serialize, V: Serialize, S: Serializer>(
-        map: &BTreeMap<K, V>,
-        serializer: S,
-    ) -> Result<S::Ok, S::Error> {
-        serializer.collect_seq(map)
-    }
-
-    pub(crate) fn deserialize<'de, K, V, D>(deserializer: D) -> Result<BTreeMap<K, V>, D::Error>
-    where
-        K: Deserialize<'de> + Ord,
-        V: Deserialize<'de>,
-        D: Deserializer<'de>,
-    {
-        Ok(Vec::deserialize(deserializer)?.into_iter().collect())
     }
 }
 

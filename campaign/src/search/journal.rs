@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use serde::{Deserialize, Serialize};
-use stormglass_replay::{AnyWorld, Log, LogError, without_copy, write_new, write_whole};
+use stormglass_replay::{AnyWorld, Log, LogError, as_list, without_copy, write_new, write_whole};
 use stormglass_simulator::{Deviation, FatalStep, NOT_DETERMINISTIC, Signature};
 
 use super::checkpoint::{Checkpoint, ResumeError};
@@ -19,7 +19,7 @@ use crate::explain::Reasons;
 use crate::options::Options;
 use crate::progress::note;
 use crate::report::Found;
-use crate::results::{Hit, Searched, entries};
+use crate::results::{Hit, Searched};
 use crate::shrink::{ShrunkLog, ShrunkSize, Size};
 use crate::tested::Tested;
 use crate::words::file_name;
@@ -44,10 +44,10 @@ pub(crate) struct Journal<'o> {
 struct State {
     search: Searched,
     /// The logs that this campaign has written, and may therefore replace.
-    #[serde(with = "entries")]
+    #[serde(with = "as_list")]
     logs: BTreeMap<Signature, Written>,
     /// The failures that are shrunk.
-    #[serde(with = "entries")]
+    #[serde(with = "as_list")]
     shrunk: BTreeMap<Signature, Finished>,
     /// The failures whose first log this process has tried to write.
     #[serde(skip)]

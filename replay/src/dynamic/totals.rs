@@ -79,19 +79,21 @@ impl Totals {
 }
 
 /// Serializes a map as a list of pairs, since JSON has no tuples as keys.
-mod as_list {
+pub mod as_list {
     use std::collections::BTreeMap;
 
     use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-    pub(super) fn serialize<S: Serializer>(
+    /// Writes the pairs in the order of their keys.
+    pub fn serialize<S: Serializer>(
         map: &BTreeMap<impl Serialize, impl Serialize>,
         to: S,
     ) -> Result<S::Ok, S::Error> {
         to.collect_seq(map)
     }
 
-    pub(super) fn deserialize<'de, D, K, V>(from: D) -> Result<BTreeMap<K, V>, D::Error>
+    /// Reads the pairs in any order.
+    pub fn deserialize<'de, D, K, V>(from: D) -> Result<BTreeMap<K, V>, D::Error>
     where
         D: Deserializer<'de>,
         K: Deserialize<'de> + Ord,
