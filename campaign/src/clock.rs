@@ -18,3 +18,8 @@ impl Stopwatch {
         self.0.elapsed()
     }
 }
+
+/// A time in whole milliseconds. Saturates.
+pub(crate) fn millis(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}

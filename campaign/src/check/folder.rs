@@ -42,20 +42,8 @@ fn target_folder(path: &Path) -> Option<&Path> {
 ///
 /// ```
 /// use stormglass_campaign::check;
-/// use stormglass_machine::{Env, Input, Machine};
+/// use stormglass_simulator::shared::Idle;
 /// use stormglass_simulator::{Plain, ensure};
-///
-/// struct Idle;
-/// impl Machine for Idle {
-///     type Message = ();
-///     type Request = ();
-///     type Response = ();
-///     type Timer = ();
-///     type Record = ();
-///     fn restore(&mut self, (): ()) {}
-///     fn step(&mut self, _: Input<Self>, _: &mut Env<Self>) {}
-///     fn state(&self) -> &'static str { "Idle" }
-/// }
 ///
 /// let fails = Plain::new("doctest", 1, |_| Idle).finally("it fails", |_| ensure(false, || ""));
 /// let failed = std::panic::catch_unwind(|| check(&fails, 0..1)).unwrap_err();

@@ -13,9 +13,7 @@ use crate::results::Searched;
 use crate::search::{Deadline, USUAL_LIMIT, search, triage};
 use crate::tested::Tested;
 use crate::words::counted;
-use crate::worker::{
-    Answer, Launch, Order, Polled, Shown, Task, Worker, serve_check, step_limit_of, task,
-};
+use crate::worker::{Answer, Launch, Order, Polled, Shown, Task, serve_check, step_limit_of, task};
 
 mod context;
 mod environment;
@@ -122,7 +120,7 @@ fn run_elsewhere(
     shown: Shown,
 ) -> Option<Result<String, String>> {
     let (launch, limit) = (Launch::of_test(nth)?, step_limit_of(scenario).ok()?);
-    let mut worker = Worker::start(&launch, &Task::of(scenario, false), limit, shown)?;
+    let mut worker = launch.start(&Task::of(scenario, false), limit, shown)?;
     worker.order(&Order::Check { seeds: seeds.clone(), nth });
     loop {
         match worker.poll() {

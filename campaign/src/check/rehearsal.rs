@@ -5,11 +5,10 @@
 
 use std::fs;
 use std::ops::Range;
-use std::path::PathBuf;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use stormglass_simulator::Outcome;
+use tempfile::TempDir;
 
 use super::environment::{self, Chosen};
 use super::second_run::{first_seeds, run};
@@ -27,7 +26,7 @@ pub(super) struct Rehearsal {
     /// Machines print in the first seeds, and a seed fails.
     pub(super) fails_and_prints: bool,
     _worker: Worker,
-    _folder: Folder,
+    _folder: TempDir,
 }
 
 impl Rehearsal {
@@ -42,9 +41,10 @@ impl Rehearsal {
         let is_wanted = nth == 0 && !seeds.is_empty() && !debugger::is_attached();
         let (launch, limit) =
             (Launch::of_test(nth).filter(|_| is_wanted)?, step_limit_of(scenario).ok()?);
-        let folder = Folder::new()?;
-        let (launch, task) = (launch.in_folder(folder.0.clone()), Task::of(scenario, false));
-        let mut worker = Worker::start(&launch, &task, limit, Shown::Kept)?;
+        let folder = TempDir::with_prefix("stormglass-rehearsal-").ok()?;
+        let (launch, task) =
+            (launch.in_folder(folder.path().to_owned()), Task::of(scenario, false));
+        let mut worker = launch.start(&task, limit, Shown::Kept)?;
         let (of_setup, mut batch) = (worker.printed_lines(), first_seeds(seeds.clone()));
         let fails_and_prints = loop {
             let outcomes = run(&mut worker, batch.clone(), limit.min(LONGEST_SEED), &|| true);
@@ -57,36 +57,13 @@ impl Rehearsal {
             }
             batch = batch.end..batch.end.saturating_add(BATCH).min(seeds.end);
         };
-        // A step that never returns ends this process without destructors.
-        folder.remove();
+        // A step that never returns ends this process without destructors. Some systems keep the working folder
+        // of a process that runs, so it is removed again when it is dropped.
+        let _ = fs::remove_dir_all(&folder);
         Some(Rehearsal { fails_and_prints, _worker: worker, _folder: folder })
     }
 }
 
 fn fails(outcome: &Outcome) -> bool {
     outcome.failure.as_ref().is_some_and(|failure| !failure.violation.known)
-}
-
-/// A new temporary folder, which is removed when this is dropped.
-struct Folder(PathBuf);
-
-impl Folder {
-    fn new() -> Option<Folder> {
-        static COUNT: AtomicU64 = AtomicU64::new(0);
-        let (process, nth) = (std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
-        let name = format!("stormglass-rehearsal-{process}-{nth}");
-        let path = std::path::absolute(std::env::temp_dir().join(name)).ok()?;
-        fs::create_dir(&path).ok().map(|()| Folder(path))
-    }
-
-    /// Some systems keep the working folder of a process that runs.
-    fn remove(&self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        self.remove();
-    }
 }

@@ -65,7 +65,7 @@ impl<'l> SecondRun<'l> {
             return self.seeds.take_while(|_| keep_going()).filter_map(differing).collect();
         }
         let task = Task { again: true, ..Task::of(scenario, false) };
-        let start = |launch| Worker::start(launch, &task, self.limit, Shown::Nothing);
+        let start = |launch: &Launch| launch.start(&task, self.limit, Shown::Nothing);
         match self.launch.filter(|_| keep_going()).and_then(start) {
             Some(mut worker) => run(&mut worker, self.seeds, self.limit, keep_going),
             None => {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use stormglass_replay::shown;
 use stormglass_simulator::Signature;
 
-use crate::clock::Stopwatch;
+use crate::clock::{Stopwatch, millis};
 use crate::options::Options;
 use crate::progress::{Bar, note};
 use crate::results::{Searched, runs_away};
@@ -163,8 +163,4 @@ impl<'d> Progress<'d> {
     pub(crate) fn finish(self) {
         self.done.bar.iter().for_each(Bar::clear);
     }
-}
-
-fn millis(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }

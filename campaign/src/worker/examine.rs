@@ -26,7 +26,7 @@ pub(crate) fn examine(
     limit: Duration,
     keep_going: &dyn Fn() -> bool,
 ) -> Examined {
-    let worker = Worker::start(launch, task, limit, Shown::Nothing);
+    let worker = launch.start(task, limit, Shown::Nothing);
     worker.map_or(Examined::Unknown, |mut worker| follow(&mut worker, subject, limit, keep_going))
 }
 
@@ -37,7 +37,7 @@ pub(crate) fn listen(
     subject: Subject,
     limit: Duration,
 ) -> (Examined, Printed) {
-    match Worker::start(launch, task, limit, Shown::Kept) {
+    match launch.start(task, limit, Shown::Kept) {
         Some(mut worker) => (follow(&mut worker, subject, limit, &|| true), worker.take_printed()),
         None => (Examined::Unknown, Printed::default()),
     }

@@ -78,7 +78,7 @@ impl Explainer<'_> {
 
     /// The content of a section. `None` if the worker ends or falls silent.
     fn find(&mut self, section: Section, failing: &FailingLog<'_>) -> Option<Content> {
-        let start = || Worker::start(self.launch?, &self.task, self.limit, Shown::Nothing);
+        let start = || self.launch?.start(&self.task, self.limit, Shown::Nothing);
         let Some(mut worker) = self.worker.take().or_else(start) else {
             return Some(section.find(failing));
         };

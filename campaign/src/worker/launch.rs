@@ -21,7 +21,7 @@ const TASK: &str = "STORMGLASS_WORKER";
 const STEP_LIMIT: &str = "STORMGLASS_STEP_LIMIT";
 
 /// The scenario that a worker runs.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Task {
     pub(crate) scenario: String,
     pub(crate) planted: Option<String>,
@@ -38,15 +38,7 @@ pub(crate) struct Task {
 impl Task {
     pub(crate) fn of(tested: Tested<'_>, beyond: bool) -> Task {
         let (scenario, planted) = (tested.entry.to_owned(), tested.built_with.map(str::to_owned));
-        Task {
-            scenario,
-            planted,
-            beyond,
-            known: Vec::new(),
-            nth_check: 0,
-            again: false,
-            debugged: None,
-        }
+        Task { scenario, planted, beyond, ..Task::default() }
     }
 
     pub(crate) fn of_campaign(tested: Tested<'_>, options: &Options) -> Task {

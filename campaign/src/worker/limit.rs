@@ -1,6 +1,8 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use crate::clock::millis;
+
 /// Limit of the real time that a worker takes for a seed. Grows with the seeds of a campaign, and is shared
 /// by its threads.
 #[derive(Debug)]
@@ -21,10 +23,6 @@ impl SeedLimit {
         self.0.fetch_max(millis(exceeded.saturating_mul(2)), Ordering::Relaxed);
         self.get()
     }
-}
-
-fn millis(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
 #[cfg(test)]

@@ -1,4 +1,3 @@
-use std::ops::{Deref, DerefMut};
 use std::time::Duration;
 
 use stormglass_replay::child::Child;
@@ -10,7 +9,7 @@ use crate::debugger;
 use crate::progress::say;
 
 /// A worker, as its parent sees it. Ends when it is dropped.
-pub(crate) struct Worker(Child<Order, Answer>);
+pub(crate) type Worker = Child<Order, Answer>;
 
 /// The output of a worker that is passed on.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -23,24 +22,19 @@ pub(crate) enum Shown {
     Kept,
 }
 
-impl Worker {
+impl Launch {
     /// Starts a worker and waits until it is ready. Returns nothing if it cannot be started, or does not come
     /// to the scenario within this time.
-    pub(crate) fn start(
-        launch: &Launch,
-        task: &Task,
-        limit: Duration,
-        shown: Shown,
-    ) -> Option<Worker> {
+    pub(crate) fn start(&self, task: &Task, limit: Duration, shown: Shown) -> Option<Worker> {
         let print_if = |wanted| -> fn(&str) { if wanted { say } else { |_| {} } };
         let (output, errors) = (print_if(shown == Shown::All), print_if(shown != Shown::Nothing));
         let (command, is_debugged) =
-            (launch.command(task).ok()?, debugger::is_attached_here_or_below);
+            (self.command(task).ok()?, debugger::is_attached_here_or_below);
         let child = match shown {
             Shown::Kept => Child::start_listening(command, is_debugged),
             _ => Child::start(command, output, errors, is_debugged),
         };
-        let mut worker = Worker(child.ok()?);
+        let mut worker = child.ok()?;
         loop {
             match worker.poll() {
                 Polled::Answer(Answer::Ready) => return Some(worker),
@@ -48,19 +42,5 @@ impl Worker {
                 _ => return None,
             }
         }
-    }
-}
-
-impl Deref for Worker {
-    type Target = Child<Order, Answer>;
-
-    fn deref(&self) -> &Self::Target {
-        &self.0
-    }
-}
-
-impl DerefMut for Worker {
-    fn deref_mut(&mut self) -> &mut Self::Target {
-        &mut self.0
     }
 }

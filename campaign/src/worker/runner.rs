@@ -77,9 +77,8 @@ impl<'s> Runner<'s> {
     }
 
     fn start(&mut self) {
-        self.worker = self
-            .launch
-            .and_then(|launch| Worker::start(launch, &self.task, self.limit, self.shown));
+        self.worker =
+            self.launch.and_then(|launch| launch.start(&self.task, self.limit, self.shown));
     }
 
     /// Starts another worker after one was lost. In this process, the next such seed would end the

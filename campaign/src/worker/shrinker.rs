@@ -63,7 +63,7 @@ impl<'p> Shrinker<'p> {
         // ahead, since one of those may have been the cause.
         let (mut reported_from, threads) = (u64::MAX, effort.threads);
         loop {
-            let start = || Worker::start(launch, &self.task, self.limit, Shown::Nothing);
+            let start = || launch.start(&self.task, self.limit, Shown::Nothing);
             let worker = self.worker.take().or_else(start)?;
             let (run, others) = (original.clone(), others.to_vec());
             let order = Order::Shrink { run, others, attempts, effort, reported_from };
