@@ -36,7 +36,7 @@ impl Conversations {
         self.clients.insert(attempt.client, Client { latest: number, attempt, is_done: false });
         let to = node.map_or(Actor::Network, |node| Actor::Node(node.0));
         let from = Actor::Client(attempt.client);
-        self.requests.push((attempt, sent(from, to, kind, number)));
+        self.requests.push((attempt, Message::new(from, to, kind, number)));
     }
 
     /// A node receives a request.
@@ -57,7 +57,7 @@ impl Conversations {
     ) {
         let attempt = Attempt::of(id);
         let to = Actor::Client(attempt.client);
-        let message = sent(Actor::Node(node.0), to, kind, number);
+        let message = Message::new(Actor::Node(node.0), to, kind, number);
         let is_first = !self.answers.iter().any(|(of, _)| *of == attempt);
         let delivery = match is_first && self.awaits(attempt) {
             true => Delivery::OnTime,
@@ -128,20 +128,6 @@ impl Conversations {
             };
             Message { delivery, ..message }
         })
-    }
-}
-
-fn sent(from: Actor, to: Actor, kind: String, number: usize) -> Message {
-    Message {
-        from,
-        to,
-        kind,
-        nth: None,
-        sent: number,
-        received: None,
-        noted: None,
-        due: Time::ZERO,
-        delivery: Delivery::OnTime,
     }
 }
 

@@ -16,7 +16,7 @@ use crate::log::name::Sort;
 pub(crate) const KEPT: usize = 20_000;
 
 /// A run.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Trace {
     /// Number of nodes.
     pub(crate) nodes: u32,
@@ -238,6 +238,23 @@ pub(crate) struct Message {
     pub(crate) delivery: Delivery,
 }
 
+impl Message {
+    /// A message that is sent in the entry with this number, and has not arrived yet.
+    pub(super) fn new(from: Actor, to: Actor, kind: String, number: usize) -> Message {
+        Message {
+            from,
+            to,
+            kind,
+            nth: None,
+            sent: number,
+            received: None,
+            noted: None,
+            due: Time::ZERO,
+            delivery: Delivery::OnTime,
+        }
+    }
+}
+
 /// Outcome of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) enum Delivery {
@@ -340,21 +357,7 @@ impl Entry {
 
 impl Trace {
     pub(super) fn new(latency: Duration) -> Trace {
-        Trace {
-            nodes: 0,
-            latency,
-            of_programs: false,
-            names: Vec::new(),
-            entries: Vec::new(),
-            forgotten: 0,
-            messages: Vec::new(),
-            spans: Vec::new(),
-            operations: Vec::new(),
-            last: Vec::new(),
-            stopped: Vec::new(),
-            end: Time::ZERO,
-            violation: None,
-        }
+        Trace { latency, ..Trace::default() }
     }
 
     /// The numbers of the entries that are kept.

@@ -74,17 +74,8 @@ impl Flights {
             *next += 1;
             *next - 1
         });
-        let message = Message {
-            from: Actor::Node(from.0),
-            to: Actor::Node(to.0),
-            kind,
-            nth,
-            sent,
-            received: None,
-            noted: None,
-            due,
-            delivery: Delivery::OnTime,
-        };
+        let message = Message::new(Actor::Node(from.0), Actor::Node(to.0), kind, sent);
+        let message = Message { nth, due, ..message };
         let order = self.order;
         self.latest.push(Flight { message, from, to, content, is_retransmitted, order });
     }

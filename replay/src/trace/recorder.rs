@@ -9,8 +9,7 @@ use stormglass_simulator::{Deviation, Event, Failure, Scenario, Settings, bounds
 
 use super::clients::Conversations;
 use super::entries::{
-    Actor, Cause, Delivery, Entry, EntryKind, Lasting, Message, Relation, Snapshot, Span, Trace,
-    Weight,
+    Actor, Cause, Entry, EntryKind, Lasting, Message, Relation, Snapshot, Span, Trace, Weight,
 };
 use super::faults;
 use super::flights::{Crash, Flights};
@@ -249,17 +248,9 @@ impl Recorder {
             return Given::new(EntryKind::Request, name, text, cause);
         }
         // Without simulated clients a request arrives at once, and nothing waits for the answer.
-        self.trace.messages.push(Message {
-            from: Actor::Client((id.0 >> 32) as u32),
-            to: Actor::Node(node.0),
-            kind: as_it_is(request.kind()),
-            nth: None,
-            sent: number,
-            received: Some(number),
-            noted: None,
-            due: now,
-            delivery: Delivery::OnTime,
-        });
+        let client = Actor::Client((id.0 >> 32) as u32);
+        let message = Message::new(client, Actor::Node(node.0), as_it_is(request.kind()), number);
+        self.trace.messages.push(Message { received: Some(number), due: now, ..message });
         Given::new(EntryKind::Request, name, text, None)
     }
 
