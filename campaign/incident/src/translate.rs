@@ -61,16 +61,21 @@ fn requests<S: Scenario<Machine: Recorded>>(
 /// The time of each moment of each recording.
 type Times = BTreeMap<(usize, Moment), Duration>;
 
+/// The times of the first and the last moment of a process, in the recording at this position.
+fn first_and_last(times: &Times, position: usize, process: usize) -> Option<(Duration, Duration)> {
+    let start = |process| (position, Moment { process, step: 0, flushes: 0 });
+    let mut all = times.range(start(process)..start(process + 1)).map(|(_, time)| *time);
+    let first = all.next()?;
+    Some((first, all.next_back().unwrap_or(first)))
+}
+
 /// The crashes between two processes of a node.
 fn crashes<M: Recorded, R>(recordings: &[Recording<M>], times: &Times) -> Vec<Deviation<R>> {
     let mut crashes = Vec::new();
     for (position, recording) in recordings.iter().enumerate() {
         let mut ended = None;
         for process in 0..recording.processes.len() {
-            let begins = Moment { process, step: 0, flushes: 0 };
-            let next = Moment { process: process + 1, ..begins };
-            let mut all = times.range((position, begins)..(position, next)).map(|(_, time)| *time);
-            let Some(started) = all.next() else { continue };
+            let Some((started, last)) = first_and_last(times, position, process) else { continue };
             if let Some(at) = ended {
                 let (nodes, down) = (vec![recording.node], started.saturating_sub(at));
                 crashes.push(Deviation::Crash(Crash {
@@ -81,7 +86,7 @@ fn crashes<M: Recorded, R>(recordings: &[Recording<M>], times: &Times) -> Vec<De
                     lose: 0,
                 }));
             }
-            ended = Some(all.next_back().unwrap_or(started));
+            ended = Some(last);
         }
     }
     crashes
@@ -146,14 +151,9 @@ fn is_up<M: Recorded>(
     times: &Times,
     at: Duration,
 ) -> bool {
-    (0..recording.processes.len()).any(|process| {
-        let begins = Moment { process, step: 0, flushes: 0 };
-        let next = Moment { process: process + 1, ..begins };
-        let mut all = times.range((position, begins)..(position, next)).map(|(_, time)| *time);
-        let first = all.next();
-        let last = all.next_back().or(first);
-        first.is_some_and(|first| first < at) && last.is_some_and(|last| last > at)
-    })
+    (0..recording.processes.len())
+        .filter_map(|process| first_and_last(times, position, process))
+        .any(|(first, last)| first < at && at < last)
 }
 
 /// Moves all deviations into the fault phase. If the incident was longer, shortens the pauses
