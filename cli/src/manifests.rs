@@ -18,7 +18,7 @@ use crate::problem::Problem;
 )]
 mod supported;
 
-pub(crate) use supported::{Manifest, calls_of_log, calls_of_seed, copy_files, example};
+pub(crate) use supported::{Manifest, example};
 
 /// Manifests and their scenarios.
 pub(crate) struct Manifests {

@@ -4,19 +4,19 @@ use stormglass_replay::RawLog;
 
 use crate::arguments::{Replay, Run};
 use crate::exit::Exit;
-use crate::manifests::{self, Manifest};
+use crate::manifests::Manifest;
 use crate::problem::Problem;
 use crate::session::Session;
 
 pub(crate) fn of_seed(session: &mut Session, arguments: &Run) -> Result<Exit, Problem> {
     let manifest = manifest(session)?;
-    manifests::calls_of_seed(manifest, arguments.seed, &mut |line| session.screen.text(line))?;
+    manifest.calls_of_seed(arguments.seed, &mut |line| session.screen.text(line))?;
     super::run::run(session, arguments)
 }
 
 pub(crate) fn of_log(session: &mut Session, arguments: &Replay) -> Result<Exit, Problem> {
     let (log, manifest) = (RawLog::open(&arguments.log)?, manifest(session)?);
-    manifests::calls_of_log(manifest, &log, &mut |line| session.screen.text(line))?;
+    manifest.calls_of_log(&log, &mut |line| session.screen.text(line))?;
     super::replay::replay(session, arguments)
 }
 

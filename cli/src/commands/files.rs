@@ -21,8 +21,7 @@ pub(crate) fn files(session: &mut Session, arguments: &Files) -> Result<Exit, Pr
             "{path}: is not of a manifest; name a log of executables"
         )));
     };
-    let copied =
-        manifests::copy_files(&manifest, &log, (&arguments.node, arguments.step), &arguments.into)?;
+    let copied = manifest.copy_files(&log, &arguments.node, arguments.step, &arguments.into)?;
     let copied = Vec::from_iter(copied.iter().map(|path| path.to_string_lossy()));
     let into = arguments.into.to_string_lossy();
     session.print(&json!({ "into": into, "files": copied }), || {

@@ -1,6 +1,6 @@
 //! Manifests on x86-64 Linux.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use stormglass_campaign::Registry;
 pub(crate) use stormglass_manifest::Manifest;
@@ -49,29 +49,4 @@ pub(super) fn registry(all: &[(String, Manifest)]) -> Result<Registry, Problem> 
 
 pub(crate) fn example(name: &str) -> Result<Vec<(&'static str, String)>, Problem> {
     Ok(stormglass_manifest::example(name)?)
-}
-
-pub(crate) fn copy_files(
-    manifest: &Manifest,
-    log: &RawLog,
-    (node, step): (&str, Option<usize>),
-    into: &Path,
-) -> Result<Vec<PathBuf>, Problem> {
-    Ok(manifest.copy_files(log, node, step, into)?)
-}
-
-pub(crate) fn calls_of_seed(
-    manifest: &Manifest,
-    seed: u64,
-    print: &mut dyn FnMut(&str),
-) -> Result<(), Problem> {
-    Ok(manifest.calls_of_seed(seed, print)?)
-}
-
-pub(crate) fn calls_of_log(
-    manifest: &Manifest,
-    log: &RawLog,
-    print: &mut dyn FnMut(&str),
-) -> Result<(), Problem> {
-    Ok(manifest.calls_of_log(log, print)?)
 }

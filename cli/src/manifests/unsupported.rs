@@ -15,6 +15,24 @@ impl Manifest {
     pub(super) fn name(&self) -> &str {
         match *self {}
     }
+
+    pub(crate) fn copy_files(
+        &self,
+        _: &RawLog,
+        _: &str,
+        _: Option<usize>,
+        _: &Path,
+    ) -> Result<Vec<PathBuf>, Problem> {
+        match *self {}
+    }
+
+    pub(crate) fn calls_of_seed(&self, _: u64, _: &mut dyn FnMut(&str)) -> Result<(), Problem> {
+        match *self {}
+    }
+
+    pub(crate) fn calls_of_log(&self, _: &RawLog, _: &mut dyn FnMut(&str)) -> Result<(), Problem> {
+        match *self {}
+    }
 }
 
 fn unsupported(subject: &Path) -> Problem {
@@ -44,29 +62,4 @@ pub(super) fn registry(_: &[(String, Manifest)]) -> Result<Registry, Problem> {
 
 pub(crate) fn example(name: &str) -> Result<Vec<(&'static str, String)>, Problem> {
     Err(unsupported(Path::new(name)))
-}
-
-pub(crate) fn copy_files(
-    manifest: &Manifest,
-    _: &RawLog,
-    _: (&str, Option<usize>),
-    _: &Path,
-) -> Result<Vec<PathBuf>, Problem> {
-    match *manifest {}
-}
-
-pub(crate) fn calls_of_seed(
-    manifest: &Manifest,
-    _: u64,
-    _: &mut dyn FnMut(&str),
-) -> Result<(), Problem> {
-    match *manifest {}
-}
-
-pub(crate) fn calls_of_log(
-    manifest: &Manifest,
-    _: &RawLog,
-    _: &mut dyn FnMut(&str),
-) -> Result<(), Problem> {
-    match *manifest {}
 }
