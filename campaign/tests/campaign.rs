@@ -9,7 +9,7 @@ use stormglass_replay::{Verdict, replay};
 use stormglass_simulator::{BOUNDED_EVENTS, Deviation, Faults, Settings, Violation};
 
 use crate::support::rumours::{once, repeats, rumours, spreading};
-use crate::support::{exact_log, nodes, only, only_failure, options, run, run_with};
+use crate::support::{assert_has, exact_log, nodes, only, only_failure, options, run, run_with};
 
 #[test]
 fn a_healthy_machine_passes() {
@@ -170,13 +170,14 @@ fn a_log_that_cannot_be_written_is_reported() {
 }
 
 #[test]
-fn a_failure_without_time_to_shrink_keeps_its_whole_log() {
-    let [whole, shrunk] = [Some(Duration::ZERO), None].map(|shrink_time| {
+fn a_failure_without_time_to_shrink_keeps_its_whole_log_and_says_so() {
+    let [(whole, text), (shrunk, _)] = [Some(Duration::ZERO), None].map(|shrink_time| {
         let (report, _out) =
             run_with(&rumours(once), Options { shrink_time, ..options(0..200, 1) });
         assert!(report.failures[0].log.is_some());
-        report.failures[0].shrunk.expect("it has a size")
+        (report.failures[0].shrunk.expect("it has a size"), report.to_string())
     });
+    assert_has(&text, &["the time limit of 0s", "`shrink LOG` continues"]);
     assert!(!whole.minimal && whole.after.deviations == whole.before.deviations, "{whole:?}");
     assert!(shrunk.minimal && shrunk.after.deviations < whole.after.deviations, "{shrunk:?}");
 }

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use stormglass_campaign::{Explanation, Runnable};
 use stormglass_machine::{Env, Input, NodeId};
-use stormglass_replay::{Form, RawLog, Summary, log_of, write};
+use stormglass_replay::{Form, RawLog, Summary, log_of};
 use stormglass_simulator::{Crash, Cut, Deviation, Faults, Plain, Scenario, Shape, ensure};
 
-use crate::support::{Node, TICK, folder, nodes, only, run};
+use crate::support::{Node, TICK, asked, nodes, only, run, written};
 
 /// Number of ticks after which a restarted node goes wrong.
 const LENGTH: u64 = 5;
@@ -139,15 +139,8 @@ fn a_stuck_node_is_shown_with_the_timer_and_the_message_that_it_gives_up() {
 }
 
 fn summary_of(scenario: &Plain<Node>, deviations: Vec<Deviation<u64>>) -> Summary {
-    let out = folder();
-    let path = out.path().join("log.json");
-    write(&path, &log_of(scenario, 0, deviations).expect("it fails")).expect("it can be written");
-    let log = RawLog::open(&path).expect("it can be read");
+    let log = written(&log_of(scenario, 0, deviations).expect("it fails"), "log.json");
     scenario.summary(&log).expect("it makes sense").expect("it fails")
-}
-
-fn asked(request: u64) -> Deviation<u64> {
-    Deviation::Request { client: 0, nth: 0, at: Duration::from_millis(5), node: NodeId(0), request }
 }
 
 /// Node 0 passes a request on to node 1, and has the value 1 until that answers. A timeout wrongly ends the wait.
@@ -180,7 +173,7 @@ fn handover() -> Plain<Node> {
 fn the_summary_has_the_message_that_a_cut_loses_and_the_timeout_that_gives_up() {
     let (shape, lasts) = (Shape::Mute(vec![NodeId(0)]), Duration::from_millis(6));
     let cut = Deviation::Cut(Cut { shape, at: Duration::ZERO, lasts });
-    let summary = summary_of(&handover(), vec![asked(7), cut]);
+    let summary = summary_of(&handover(), vec![asked(0, 5, 7), cut]);
     let has = |end: &str| summary.steps.iter().any(|step| step.ends_with(end));
     assert!(has("for 6ms. Lost meanwhile: u64 7 from 0 to 1 (sent in 4)"), "{summary}");
     assert!(has(" at 505ms node 0 timer \"Timeout\": waits for 1 → 0"), "{summary}");
@@ -192,7 +185,7 @@ fn a_cut_of_other_links_at_the_same_time_has_lost_nothing() {
         let (shape, lasts) = (Shape::Mute(vec![NodeId(node)]), Duration::from_millis(6));
         Deviation::Cut(Cut { shape, at: Duration::ZERO, lasts })
     };
-    let summary = summary_of(&handover(), vec![asked(7), cut(0), cut(1)]);
+    let summary = summary_of(&handover(), vec![asked(0, 5, 7), cut(0), cut(1)]);
     let losses =
         Vec::from_iter(summary.steps.iter().filter(|step| step.contains("Lost meanwhile")));
     assert!(matches!(losses[..], [only] if only.contains("node 0 not heard")), "{summary}");
@@ -209,7 +202,7 @@ fn a_timer_without_a_delay_comes_with_the_input_that_it_takes_from_a_queue() {
     let scenario = nodes("queue", 2, queues).always("no work is done", |world, node| {
         ensure(world.machine(node).value == 0, || "some is")
     });
-    let summary = summary_of(&scenario, vec![asked(7)]);
+    let summary = summary_of(&scenario, vec![asked(0, 5, 7)]);
     let input = "receives from 0: 7 → sets \"Work\" in 0s";
     assert!(summary.steps.iter().any(|step| step.ends_with(input)), "{summary}");
 }
@@ -218,13 +211,13 @@ fn a_timer_without_a_delay_comes_with_the_input_that_it_takes_from_a_queue() {
 fn a_crash_names_its_lost_record_and_the_effects_that_it_prevents() {
     let (nodes, at, down) = (vec![NodeId(0)], Duration::from_millis(1), Duration::ZERO);
     let crash = Deviation::Crash(Crash { nodes, at, after_effects: Some(1), down, lose: 1 });
-    let summary = summary_of(&handover(), vec![asked(7), crash]);
+    let summary = summary_of(&handover(), vec![asked(0, 5, 7), crash]);
     let hits = "Done: writes 7. Not done: sends 7 to 1; sets \"Timeout\". Lost: 7";
     assert!(summary.steps.iter().any(|step| step.ends_with(hits)), "{summary}");
 }
 
 #[test]
 fn a_failure_without_a_fault_says_so() {
-    let summary = summary_of(&handover(), vec![asked(8)]).to_string();
+    let summary = summary_of(&handover(), vec![asked(0, 5, 8)]).to_string();
     assert!(summary.contains("\n            and no fault\n"), "{summary}");
 }

@@ -2,70 +2,43 @@
 
 use std::time::Duration;
 
-use stormglass_campaign::{Options, Report, campaign};
-use stormglass_machine::{Env, FaultFamily, Input, Machine, NodeId};
-use stormglass_replay::{RawLog, Verdict, log_of, replay, script};
-use stormglass_simulator::{Deviation, Faults, Plain, Settings, SiteFires, World, ensure};
+use stormglass_machine::{Env, FaultFamily, Input, NodeId};
+use stormglass_replay::{log_of, script};
+use stormglass_simulator::{Deviation, Faults, Plain, SiteFires, World, ensure};
+
+use crate::support::{Node, TICK, exact_log, nodes, only, only_failure, run};
 
 const SHORT_WRITE: FaultFamily<1> = FaultFamily::new("a write is short by {} bytes", [2..=99]);
 const EVICTION: FaultFamily = FaultFamily::new("a cache entry is evicted", []).off_by_default();
 
-/// Writes a frame each second. Its bug: it has room for only 16 unwritten bytes.
-#[derive(Default)]
-struct Writer {
-    lost: u64,
+/// Writes a frame each second. Its bug: it has room for only 16 unwritten bytes. Counts the lost ones.
+fn writes(writer: &mut Node, _: Input<Node>, env: &mut Env<'_, Node>) {
+    env.set_timer(TICK, Duration::from_secs(1));
+    env.fault(&EVICTION);
+    let unwritten = env.fault(&SHORT_WRITE).map_or(0, |[bytes]| bytes);
+    writer.count += unwritten.saturating_sub(16);
 }
 
-impl Machine for Writer {
-    type Message = ();
-    type Request = ();
-    type Response = ();
-    type Timer = ();
-    type Record = ();
-
-    fn restore(&mut self, (): ()) {}
-
-    fn step(&mut self, _: Input<Self>, env: &mut Env<'_, Self>) {
-        env.set_timer((), Duration::from_secs(1));
-        env.fault(&EVICTION);
-        let unwritten = env.fault(&SHORT_WRITE).map_or(0, |[bytes]| bytes);
-        self.lost += unwritten.saturating_sub(16);
-    }
-
-    fn state(&self) -> &'static str {
-        "Writing"
-    }
+fn writers(faults: Faults) -> Plain<Node> {
+    nodes("writers", 1, writes).settings(only(faults)).always("no byte is lost", |world, node| {
+        let lost = world.machine(node).count;
+        ensure(lost == 0, || format!("{lost} are lost"))
+    })
 }
 
-fn writers(faults: Faults) -> Plain<Writer> {
-    Plain::new("writers", 1, |_| Writer::default())
-        .settings(Settings { faults, ..Settings::default() })
-        .always("no byte is lost", |world, node| {
-            let lost = world.machine(node).lost;
-            ensure(lost == 0, || format!("{lost} are lost"))
-        })
-}
-
-fn short_by(bytes: u64, nth: u32) -> Deviation<()> {
+fn short_by(bytes: u64, nth: u32) -> Deviation<u64> {
     let site = format!("a write is short by {{{bytes}}} bytes");
     Deviation::Site(SiteFires { node: NodeId(0), site, nth })
 }
 
-fn search(scenario: &Plain<Writer>) -> (Report, tempfile::TempDir) {
-    let out = tempfile::tempdir().expect("there is room for a folder");
-    (campaign(scenario, &Options { out: out.path().to_owned(), ..Options::new(0..100) }), out)
-}
-
 #[test]
 fn a_fault_is_found_counted_shrunk_described_and_replayed() {
-    let (report, _out) = search(&writers(Faults::ALL));
-    let [found] = &report.failures[..] else { panic!("{report}") };
+    let (report, _out) = run(&writers(Faults::ALL), 0..100);
+    let found = only_failure(&report);
     assert!(report.coverage.sites[SHORT_WRITE.name()].fired > 0, "{report}");
     let switched_off = writers(Faults::ALL).switch(SHORT_WRITE.off());
-    let log = RawLog::open(found.log.as_ref().expect("it was written")).expect("it can be read");
-    let log = log.read(&switched_off).expect("it is of this scenario");
+    let log = exact_log(&switched_off, found);
     assert_eq!(log.deviations, [short_by(17, 0)]);
-    assert_eq!(replay(&switched_off, &log).verdict, Verdict::Exact);
     let story = log.story.join("\n");
     assert!(story.contains("node 0 has a fault: a write is short by 17 bytes"), "{story}");
     let needs = &found.summary.as_ref().expect("it was explained").needs;

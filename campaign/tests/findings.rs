@@ -1,5 +1,7 @@
 //! Logs and checkpoints outlive their campaign, and are not replaced by the next one.
 
+use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
@@ -99,16 +101,11 @@ fn options(out: &Path) -> Options {
 }
 
 /// All files of a folder, with their content.
-fn files(folder: &Path) -> Vec<(PathBuf, String)> {
+fn files(folder: &Path) -> BTreeMap<OsString, String> {
     let files = std::fs::read_dir(folder).expect("it is there");
-    let path = |file: std::io::Result<std::fs::DirEntry>| file.expect("it is there").path();
-    let mut files: Vec<_> = files.map(path).collect();
-    files.sort();
-    let content = |path: &PathBuf| std::fs::read_to_string(path).expect("it is text");
-    files
-        .into_iter()
-        .map(|path| (PathBuf::from(path.file_name().unwrap_or_default()), content(&path)))
-        .collect()
+    let files = files.map(|file| file.expect("it is there"));
+    let content = |path| std::fs::read_to_string(path).expect("it is text");
+    files.map(|file| (file.file_name(), content(file.path()))).collect()
 }
 
 /// A report without its times and its folder.

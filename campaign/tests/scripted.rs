@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use stormglass_campaign::shrink;
 use stormglass_machine::{Env, Input, Kind, Machine, NodeId};
-use stormglass_replay::{RawLog, Verdict, replay, script, write};
+use stormglass_replay::{Verdict, replay, script};
 use stormglass_shrinker::Budget;
 use stormglass_simulator::{Deviation, Fate, Faults, MessageFault, Plain, Script, World, ensure};
 
-use crate::support::{folder, only};
+use crate::support::{only, written};
 
 const MS: Duration = Duration::from_millis(1);
 const A: NodeId = NodeId(0);
@@ -129,9 +129,6 @@ fn a_script_that_drops_messages_replays_and_shrinks_to_the_one_that_matters() {
     let told =
         shrunk.log.story.iter().any(|line| line.ends_with("VoteRequest from 1 to 2 is lost"));
     assert!(told, "{:?}", shrunk.log.story);
-    let folder = folder();
-    let path = folder.path().join("voters.json");
-    write(&path, &shrunk.log).expect("it can be written");
-    let read = RawLog::open(&path).expect("it is there").read(&scenario).expect("it makes sense");
+    let read = written(&shrunk.log, "voters.json").read(&scenario).expect("it makes sense");
     assert_eq!(replay(&scenario, &read).verdict, Verdict::Exact);
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use proptest::prelude::*;
 use stormglass_campaign::{Proving, Shrunk, prove, rank, shrink};
 use stormglass_machine::{Env, Input, NodeId};
-use stormglass_replay::{LogOf, RawLog, Verdict, replay, write};
+use stormglass_replay::{LogOf, Verdict, replay};
 use stormglass_shrinker::Budget;
 use stormglass_simulator::{
     Crash, Cut, Deviation, Fate, Faults, Knob, LateTimer, MessageFault, Pause, Plain, Property,
@@ -15,7 +15,7 @@ use stormglass_simulator::{
 };
 
 use crate::support::rumours::repeats;
-use crate::support::{Node, TICK, adds, folder, nodes, only};
+use crate::support::{Node, TICK, adds, asked, nodes, only, written};
 
 const ACKNOWLEDGED: u64 = 1_000;
 
@@ -120,11 +120,6 @@ fn the_log_of_one_bug_never_becomes_that_of_the_other() {
     }
     assert!(checked.iter().all(|count| *count >= 5), "{checked:?}");
     assert!(could_have_slipped >= 5, "{could_have_slipped}");
-}
-
-fn asked(nth: u32, at_ms: u64, request: u64) -> Deviation<u64> {
-    let at = Duration::from_millis(at_ms);
-    Deviation::Request { client: 0, nth, at, node: NodeId(0), request }
 }
 
 fn message(from: u32, to: u32, nth: u32, fate: Fate) -> Deviation<u64> {
@@ -361,8 +356,7 @@ fn simpler_requests_and_knobs_come_earlier_however_many_there_are() {
         .simpler(|number| Vec::from_iter(number.checked_sub(1)))
         .tuned([Knob::within("wait", 50_000, 0..=100_000)], |_, _| unreachable!("it never runs"));
     let alone = |deviation| rank(&scenario, &[deviation], 7);
-    let (at, node) = (Duration::ZERO, NodeId(0));
-    let request = |request| alone(Deviation::Request { client: 0, nth: 0, at, node, request });
+    let request = |request| alone(asked(0, 0, request));
     let knob = |value| alone(Deviation::Knob(Tuned { name: "wait".into(), value }));
     assert!([9, 10, 998, 999, 1_000, 9_999, 10_000].map(request).is_sorted());
     assert!([49_999, 50_002, 40_000, 30_000, 99_999, 100_000].map(knob).is_sorted());
@@ -442,13 +436,10 @@ impl Scenario for Cluster {
 fn a_shrunk_log_can_be_read_whenever_the_budget_ended() {
     // The number of nodes is left out before the crash of one that is then absent.
     let deviations = vec![crash(7, 1_000), crash(0, 1_000), Deviation::Nodes { count: 9 }];
-    let out = folder();
-    let path = out.path().join("log.json");
     for attempts in 1.. {
         let shrunk = shrink(&Cluster, 1, deviations.clone(), Budget::new(attempts));
         let shrunk = shrunk.expect("it fails");
-        write(&path, &shrunk.log).expect("it can be written");
-        let log = RawLog::open(&path).and_then(|log| log.read(&Cluster));
+        let log = written(&shrunk.log, "log.json").read(&Cluster);
         assert_eq!(log.expect("it can be read"), shrunk.log, "after {attempts} attempts");
         if shrunk.size.minimal {
             break;

@@ -10,11 +10,11 @@ use std::time::Duration;
 use stormglass_campaign::{Options, check, shrink};
 use stormglass_machine::{Env, Input, NodeId};
 use stormglass_shrinker::Budget;
-use stormglass_simulator::{Deviation, Faults, Plain, ensure};
+use stormglass_simulator::{Faults, Plain, ensure};
 
 use crate::support::{
-    NO_WORKERS, Node, Subject, TICK, adds, assert_has, check_one_seed, is_subject, nodes, only,
-    options, run_with,
+    NO_WORKERS, Node, Subject, TICK, adds, asked, assert_has, check_one_seed, is_subject, nodes,
+    only, options, run_with,
 };
 
 /// Adds up its requests, and counts its timers down.
@@ -102,13 +102,6 @@ fn a_time_limit_is_said_with_the_way_to_go_on() {
 }
 
 #[test]
-fn a_campaign_says_that_its_time_limit_has_ended_shrinking() {
-    let options = Options { shrink_time: Some(Duration::ZERO), ..Options::new(0..1) };
-    let (report, _out) = run_with(&sums(4, 10, 0, || {}), options);
-    assert_has(&report.to_string(), &["the time limit of 0s", "`shrink LOG` continues"]);
-}
-
-#[test]
 #[ignore = "slow"]
 fn slow_runs_are_shrunk_on_all_threads_with_the_same_result() {
     static THREADS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
@@ -155,15 +148,8 @@ fn a_long_minimal_list_takes_no_runs_beyond_its_attempts() {
     let needs_all = sums(0, 50, 1_000, || {
         RUNS.fetch_add(1, Ordering::Relaxed);
     });
-    let request = |nth| Deviation::Request {
-        client: 0,
-        nth,
-        at: Duration::ZERO,
-        node: NodeId(0),
-        request: 1,
-    };
-    let budget = Budget::new(1_000);
-    let shrunk = shrink(&needs_all, 0, (0..50).map(request).collect(), budget);
+    let requests = (0..50).map(|nth| asked(nth, 0, 1)).collect();
+    let shrunk = shrink(&needs_all, 0, requests, Budget::new(1_000));
     let size = shrunk.expect("it fails").size;
     assert!(
         size.minimal && RUNS.load(Ordering::Relaxed) < size.attempts + 200,

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use stormglass_campaign::{Options, Trend};
 use stormglass_machine::{Env, Input, NodeId};
-use stormglass_replay::{RawLog, Verdict, log_of, replay, script, write};
+use stormglass_replay::{Verdict, log_of, replay, script};
 use stormglass_simulator::{
     Deviation, Knob, Knobs, Property, Scenario, Script, SiteFires, Tuned, ensure,
 };
 
 use crate::support::{
-    Node, TICK, assert_has, compared, exact_log, folder, only_failure, run, run_with,
+    Node, TICK, assert_has, compared, exact_log, only_failure, run, run_with, written,
 };
 
 const GROWS: &str = "the table grows early";
@@ -132,11 +132,8 @@ fn a_script_becomes_a_log_that_replays_exactly() {
     assert_eq!(log.deviations, expected);
     assert_eq!(log.expected.chain, cluster.chain());
 
-    let folder = folder();
     for name in ["a.json", "a.bin"] {
-        let path = folder.path().join(name);
-        write(&path, &log).expect("it can be written");
-        let read = RawLog::open(&path).expect("it is there").read(&Tables).expect("it makes sense");
+        let read = written(&log, name).read(&Tables).expect("it makes sense");
         assert_eq!(replay(&Tables, &read).verdict, Verdict::Exact);
     }
 }

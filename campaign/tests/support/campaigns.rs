@@ -3,9 +3,10 @@
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
+use serde::Serialize;
 use serde_json::Value;
 use stormglass_campaign::{Changes, Found, Options, Report, campaign, compare};
-use stormglass_replay::{LogOf, RawLog, Verdict, replay};
+use stormglass_replay::{Log, LogOf, RawLog, Verdict, replay, write};
 use stormglass_simulator::Scenario;
 use tempfile::TempDir;
 
@@ -41,6 +42,14 @@ pub fn exact_log<S: Scenario>(scenario: &S, found: &Found) -> LogOf<S> {
     let log = log.read(scenario).expect("it is of this scenario");
     assert_eq!(replay(scenario, &log).verdict, Verdict::Exact);
     log
+}
+
+/// Writes a log to a file of this name, and opens that.
+pub fn written(log: &Log<impl Serialize>, name: &str) -> RawLog {
+    let folder = folder();
+    let path = folder.path().join(name);
+    write(&path, log).expect("it can be written");
+    RawLog::open(&path).expect("it can be read")
 }
 
 /// Compares a report with an earlier one, whose JSON is edited first.

@@ -7,6 +7,7 @@ mod subject;
 
 pub use campaigns::{
     assert_has, compared, exact_log, folder, message_of, only_failure, options, run, run_with,
+    written,
 };
-pub use node::{Node, TICK, adds, nodes, only};
+pub use node::{Node, TICK, adds, asked, nodes, only};
 pub use subject::{NO_WORKERS, QUICK, SHOWN, Subject, check_one_seed, is_subject, named_log};

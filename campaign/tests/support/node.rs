@@ -1,9 +1,10 @@
 //! A machine whose behaviour is a function. The event loop is compiled for each type of machine, so tests share one.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use stormglass_machine::{Env, Input, Machine, NodeId};
-use stormglass_simulator::{Faults, Plain, Settings};
+use stormglass_simulator::{Deviation, Faults, Plain, Settings};
 
 /// The timer of nodes that need only one.
 pub const TICK: &str = "Tick";
@@ -65,6 +66,12 @@ pub fn adds(node: &mut Node, input: Input<Node>, _: &mut Env<'_, Node>) {
     if let Input::Request { request, .. } = input {
         node.value += request;
     }
+}
+
+/// The nth request of client 0, to node 0.
+pub fn asked(nth: u32, at_ms: u64, request: u64) -> Deviation<u64> {
+    let at = Duration::from_millis(at_ms);
+    Deviation::Request { client: 0, nth, at, node: NodeId(0), request }
 }
 
 /// The default settings with only these faults.
