@@ -107,26 +107,18 @@ fn shape() -> impl Strategy<Value = Shape> {
 
 /// One of each fault of links.
 fn impaired() -> impl Strategy<Value = Vec<Deviation<Request>>> {
-    let cut = (shape(), span(), span()).prop_map(|(shape, at, lasts)| Cut { shape, at, lasts });
-    let clog = (shape(), span(), span()).prop_map(|(shape, at, lasts)| Clog { shape, at, lasts });
-    let throttle = (shape(), span(), span(), span())
-        .prop_map(|(shape, at, lasts, every)| Throttle { shape, at, lasts, every });
-    let slow = (shape(), span(), span(), span()).prop_map(|(shape, at, lasts, by)| SlowLink {
-        shape,
-        at,
-        lasts,
-        by,
-    });
-    let names = any::<[String; 2]>();
-    (cut, clog, throttle, slow, names).prop_map(|(cut, clog, throttle, slow, [one, other])| {
+    let values = (shape(), span(), span(), span(), any::<[String; 2]>());
+    values.prop_map(|(shape, at, lasts, delay, [one, other])| {
+        let cut = Cut { shape: shape.clone(), at, lasts };
+        let clog = Clog { shape: shape.clone(), at, lasts };
         let plane = |name: String, is| Deviation::Plane(Plane { plane: name.into(), is });
         vec![
             plane(one, Impaired::Cut(cut.clone())),
             plane(other, Impaired::Clogged(clog.clone())),
             Deviation::Cut(cut),
             Deviation::Clog(clog),
-            Deviation::Throttle(throttle),
-            Deviation::SlowLink(slow),
+            Deviation::Throttle(Throttle { shape: shape.clone(), at, lasts, every: delay }),
+            Deviation::SlowLink(SlowLink { shape, at, lasts, by: delay }),
         ]
     })
 }
@@ -185,59 +177,36 @@ fn lasting() -> impl Strategy<Value = Vec<Deviation<Request>>> {
 
 /// One of each other deviation, except for the number of nodes, which may occur only once.
 fn one_of_each() -> impl Strategy<Value = Vec<Deviation<Request>>> {
-    let asked = (any::<u32>(), any::<u32>(), span(), node(), request()).prop_map(
-        |(client, nth, at, node, request)| Deviation::Request { client, nth, at, node, request },
-    );
-    let fated = (node(), node(), any::<String>(), any::<u32>(), fate()).prop_map(
-        |(from, to, kind, nth, fate)| {
-            Deviation::Message(MessageFault { from, to, kind, nth, fate })
-        },
-    );
-    let late = (node(), any::<String>(), any::<u32>(), span())
-        .prop_map(|(node, kind, nth, late)| Deviation::Timer(LateTimer { node, kind, nth, late }));
-    let slow = (node(), any::<u32>(), span())
-        .prop_map(|(node, nth, slow)| Deviation::Flush(SlowFlush { node, nth, slow }));
-    let crash = (nodes(), span(), any::<Option<u32>>(), span(), any::<u32>()).prop_map(
-        |(nodes, at, after_effects, down, lose)| {
-            Deviation::Crash(Crash { nodes, at, after_effects, down, lose })
-        },
-    );
-    let pause = (node(), span(), span())
-        .prop_map(|(node, at, lasts)| Deviation::Pause(Pause { node, at, lasts }));
     let year = 365 * 24 * 3600 * 1_000_000_000_i64;
-    let clock = (node(), -year..=year, -MAX_DRIFT_PPM..=MAX_DRIFT_PPM).prop_map(
-        |(node, ahead_ns, drift_ppm)| Deviation::Clock(WrongClock { node, ahead_ns, drift_ppm }),
-    );
-    let step = (node(), span(), -year..=year)
-        .prop_map(|(node, at, ahead_ns)| Deviation::ClockStep(ClockStep { node, at, ahead_ns }));
-    let knob = (any::<String>(), any::<u64>())
-        .prop_map(|(name, value)| Deviation::Knob(Tuned { name, value }));
-    let site = (node(), any::<String>(), any::<u32>())
-        .prop_map(|(node, site, nth)| Deviation::Site(SiteFires { node, site, nth }));
-    let upgrade =
-        (node(), span(), any::<String>(), span()).prop_map(|(node, at, version, down)| {
-            Deviation::Upgrade(Upgrade { node, at, version, down })
-        });
-    let more = (clock, step, client_link(), upgrade)
-        .prop_map(|(clock, step, link, upgrade)| vec![clock, step, link, upgrade]);
-    let others = (asked, fated, late, slow, crash, pause, more, knob, site).prop_map(
-        |(asked, fated, late, slow, crash, pause, more, knob, site)| {
-            [vec![asked, fated, late, slow, crash, pause, knob, site], more].concat()
-        },
-    );
-    (others, impaired()).prop_map(|(others, impaired)| [others, impaired].concat())
+    let named = (node(), node(), any::<String>(), any::<[u32; 2]>());
+    let timed = (span(), span(), -year..=year, -MAX_DRIFT_PPM..=MAX_DRIFT_PPM);
+    let others = (request(), fate(), nodes(), any::<Option<u32>>(), any::<u64>());
+    (named, timed, others).prop_map(|(named, timed, others)| {
+        let (node, to, name, [nth, other]) = named;
+        let (at, lasts, ahead_ns, drift_ppm) = timed;
+        let (request, fate, nodes, after_effects, value) = others;
+        vec![
+            Deviation::Request { client: other, nth, at, node, request },
+            Deviation::Message(MessageFault { from: node, to, kind: name.clone(), nth, fate }),
+            Deviation::Timer(LateTimer { node, kind: name.clone(), nth, late: lasts }),
+            Deviation::Flush(SlowFlush { node, nth, slow: lasts }),
+            Deviation::Crash(Crash { nodes, at, after_effects, down: lasts, lose: other }),
+            Deviation::Pause(Pause { node, at, lasts }),
+            Deviation::Clock(WrongClock { node, ahead_ns, drift_ppm }),
+            Deviation::ClockStep(ClockStep { node, at, ahead_ns }),
+            Deviation::Knob(Tuned { name: name.clone(), value }),
+            Deviation::Site(SiteFires { node, site: name.clone(), nth }),
+            Deviation::Upgrade(Upgrade { node, at, version: name, down: lasts }),
+        ]
+    })
 }
 
 fn deviations() -> impl Strategy<Value = Vec<Deviation<Request>>> {
-    (vec(one_of_each(), 1..4), faults_of_disks(), lasting()).prop_map(
-        |(each, of_disks, lasting)| {
-            let mut all = each.concat();
-            all.extend(of_disks);
-            all.push(Deviation::Nodes { count: MOST });
-            all.extend(lasting);
-            all
-        },
-    )
+    let round = (one_of_each(), impaired(), client_link())
+        .prop_map(|(others, impaired, link)| [others, impaired, vec![link]].concat());
+    (vec(round, 1..4), faults_of_disks(), lasting()).prop_map(|(rounds, of_disks, lasting)| {
+        [rounds.concat(), of_disks, vec![Deviation::Nodes { count: MOST }], lasting].concat()
+    })
 }
 
 fn log() -> impl Strategy<Value = Log<Request>> {
