@@ -65,8 +65,8 @@ fn telling(env: &mut Env<'_, Adder>) {
     env.send(NodeId(0), std::process::id().into());
 }
 
-fn adders(name: &'static str, machine: fn(NodeId) -> Adder) -> Plain<Adder> {
-    Plain::new(name, 2, machine).ask(5, |rng| 1 + rng.below(50))
+fn adders(name: &'static str, bug: fn(&mut Env<'_, Adder>)) -> Plain<Adder> {
+    Plain::from_fn(name, 2, move |_| Adder { sum: 0, bug }).ask(5, |rng| 1 + rng.below(50))
 }
 
 /// Its bug strikes only after a single request. Each seed makes four, so only shrinking finds it.
@@ -103,9 +103,10 @@ impl Machine for Counter {
 }
 
 /// Counters that violate a property with many requests, and have their bug with a single one.
-fn counters(name: &'static str, machine: fn(NodeId) -> Counter) -> Plain<Counter> {
+fn counters(name: &'static str, bug: fn()) -> Plain<Counter> {
     let settings = Settings { faults: Faults::NONE, ..Settings::default() };
-    Plain::new(name, 1, machine).settings(settings).ask(4, |rng| 1 + rng.below(50)).finally(
+    let counter = move |_| Counter { requests: 0, sum: 0, bug };
+    Plain::from_fn(name, 1, counter).settings(settings).ask(4, |rng| 1 + rng.below(50)).finally(
         "the sum is small",
         |world| {
             let sum: u64 = world.live().map(|(_, counter)| counter.sum).sum();
@@ -118,33 +119,22 @@ fn main() -> ExitCode {
     let bug = |name| Planted { name, about: "never returns", caught_by: STEP_RETURNS };
     let bugs = ["loop", "abort"].map(bug).to_vec();
     let registry = Registry::new()
-        .with("endless", "loops forever", || adders("endless", |_| Adder { sum: 0, bug: endless }))
+        .with("endless", "loops forever", || adders("endless", endless))
         .with("recursive", "calls itself until the stack overflows", || {
-            adders("recursive", |_| Adder { sum: 0, bug: recursive })
+            adders("recursive", recursive)
         })
-        .with("aborting", "ends its process", || {
-            adders("aborting", |_| Adder { sum: 0, bug: aborting })
-        })
+        .with("aborting", "ends its process", || adders("aborting", aborting))
         .with("hidden-loop", "loops forever after a single request", || {
-            counters("hidden-loop", |_| Counter { requests: 0, sum: 0, bug: forever })
+            counters("hidden-loop", forever)
         })
         .with("hidden-abort", "ends its process after a single request", || {
-            counters("hidden-abort", |_| Counter {
-                requests: 0,
-                sum: 0,
-                bug: || std::process::abort(),
-            })
+            counters("hidden-abort", || std::process::abort())
         })
-        .with_planted("sound", "does not say which bug is planted", bugs, |bug| {
-            let machine: fn(NodeId) -> Adder = match bug {
-                Some("loop") => |_| Adder { sum: 0, bug: endless },
-                Some(_) => |_| Adder { sum: 0, bug: aborting },
-                None => |_| Adder { sum: 0, bug: |_| () },
-            };
-            adders("adders", machine)
+        .with_planted("sound", "does not say which bug is planted", bugs, |bug| match bug {
+            Some("loop") => adders("adders", endless),
+            Some(_) => adders("adders", aborting),
+            None => adders("adders", |_| ()),
         })
-        .with("telling", "sends the number of its process", || {
-            adders("telling", |_| Adder { sum: 0, bug: telling })
-        });
+        .with("telling", "sends the number of its process", || adders("telling", telling));
     stormglass_cli::main(&registry)
 }

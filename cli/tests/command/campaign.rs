@@ -11,20 +11,6 @@ use crate::{run, run_in_terminal, run_with, text};
 
 #[test]
 #[ignore = "slow"]
-fn a_failing_campaign_ends_with_the_command_that_replays_its_failure() {
-    let folder = tempdir().expect("a folder");
-    let seeds = ["--seeds", "0..20", "--out", text(folder.path())];
-    let ran = run(&[&["campaign", "counter", "--planted", "answers-first"], &seeds[..]].concat());
-    let (_, end) = ran.out.split_once("\n\n").expect("the figures end with an empty line");
-    assert!(end.starts_with("counter with answers-first planted: FAILED\n"), "{}", ran.out);
-    let last = ran.out.lines().last().expect("there is output");
-    assert!(last.starts_with("    stormglass replay "), "{}", ran.out);
-    let passed = run(&[&["campaign", "counter"], &seeds[..]].concat());
-    assert!(passed.out.ends_with("\n\ncounter: passed\n"), "{}", passed.out);
-}
-
-#[test]
-#[ignore = "slow"]
 fn the_most_frequent_failure_is_explained_and_the_others_are_listed_with_their_logs() {
     let folder = tempdir().expect("a folder");
     let all = ["campaign", "all", "--planted", "all", "--seeds", "0..100", "--out"];

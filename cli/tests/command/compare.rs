@@ -70,15 +70,3 @@ fn a_file_without_a_matching_report_is_refused_before_the_campaign() {
     }
     failing(folder.path(), &["--compare", "/absent/old.json"]).assert_refused(&[advice]);
 }
-
-#[test]
-fn twice_runs_the_same_seeds_with_the_same_hashes() {
-    let folder = tempdir().expect("a folder");
-    let seeds = ["campaign", "counter", "--seeds", "0..100", "--out", text(folder.path())];
-    let report = |more: &[&str]| -> Value {
-        let ran = run(&[&seeds[..], &["--json"], more].concat());
-        assert_eq!(ran.code, 0, "{ran:?}");
-        ran.object()
-    };
-    assert_eq!(report(&["--twice"])["chains"], report(&[])["chains"]);
-}

@@ -209,6 +209,7 @@ fn a_file_of_another_kind_is_not_replaced() {
     ] {
         refused(arguments, &[text(file)]);
     }
+    refused(&["campaign", "counter", "--junit", text(&notes)], &["is no JUnit report"]);
     for file in [&notes, &kept] {
         assert_eq!(std::fs::read_to_string(file).expect("it is there"), "my notes");
     }

@@ -39,7 +39,8 @@ fn masked(out: &str) -> String {
     out.lines().map(|text| line(text) + "\n").collect()
 }
 
-fn masked_json(out: &str) -> String {
+/// Masks rates and real times in the output of `--json`.
+pub fn masked_json(out: &str) -> String {
     let mut value: serde_json::Value = serde_json::from_str(out).expect("one JSON object");
     mask_value(&mut value);
     format!("{value:#}\n")

@@ -18,6 +18,14 @@ pub fn judged(content: impl AsRef<[u8]>, more: &[&str]) -> Ran {
     run(&[&["history", text(&path)], more].concat())
 }
 
+/// The invocation and the completion of an operation of process 0.
+fn call(name: &str, argument: &str, result: &str) -> String {
+    format!(
+        "{{:process 0, :type :invoke, :f :{name}, :value {argument}}}
+         {{:process 0, :type :ok, :f :{name}, :value {result}}}\n"
+    )
+}
+
 #[test]
 fn the_exit_code_is_the_verdict_and_the_order_is_drawn() {
     let register = ["--model", "register"];
@@ -55,13 +63,7 @@ fn json_has_the_order_or_the_first_response_that_does_not_fit() {
 #[test]
 fn each_model_accepts_a_correct_history_and_refuses_a_wrong_one() {
     let calls = |calls: &[(&str, &str, &str)]| {
-        let events = calls.iter().map(|(name, asked, answered)| {
-            format!(
-                "{{:process 0, :type :invoke, :f :{name}, :value {asked}}}
-                 {{:process 0, :type :ok, :f :{name}, :value {answered}}}\n"
-            )
-        });
-        events.collect::<String>()
+        String::from_iter(calls.iter().map(|(name, asked, answered)| call(name, asked, answered)))
     };
     // The calls before the last one, and the last one with a right and a wrong result.
     let cases: [(&str, &[_], _, _); 7] = [
@@ -143,12 +145,8 @@ fn a_history_with_keys_gets_no_verdict_without_keyed() {
         ("lock", &[("acquire", "nil", "nil")]),
     ] {
         let events = calls.iter().flat_map(|(name, argument, result)| {
-            [0, 1].map(|key| {
-                format!(
-                    "{{:process 0, :type :invoke, :f :{name}, :value [{key} {argument}]}}
-                     {{:process 0, :type :ok, :f :{name}, :value [{key} {result}]}}\n"
-                )
-            })
+            [0, 1]
+                .map(|key| call(name, &format!("[{key} {argument}]"), &format!("[{key} {result}]")))
         });
         let history: String = events.collect();
         assert_eq!(judged(&history, &["--model", model, "--keyed"]).code, 0, "{history}");

@@ -28,11 +28,3 @@ fn a_junit_report_has_one_test_case_per_campaign() {
     let (_, ended) = campaign(&["--planted", "all", "--fail-fast"]);
     assert!(ended.contains(r#"tests="2" failures="1" errors="0" skipped="1""#), "{ended}");
 }
-
-#[test]
-fn a_junit_report_replaces_no_file_of_another_kind() {
-    let folder = tempdir().expect("a folder");
-    let notes = folder.path().join("notes.txt");
-    std::fs::write(&notes, "my notes").expect("the folder is writable");
-    run(&["campaign", "counter", "--junit", text(&notes)]).assert_refused(&["is no JUnit report"]);
-}

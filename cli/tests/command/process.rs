@@ -2,12 +2,11 @@
 
 #![cfg(unix)]
 
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{BufRead, BufReader, Write};
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStderr, Command, ExitStatus, Stdio};
 
-use serde_json::Value;
 use tempfile::tempdir;
 
 use crate::{Ran, run, text};
@@ -60,13 +59,12 @@ fn a_path_that_json_cannot_contain_is_an_error() {
 #[test]
 fn a_run_is_walked_back_and_forth() {
     let (_folder, log) = crate::logs::small_log();
-    let mut walk = counter().args(["walk", text(&log)]).stdin(Stdio::piped()).spawn();
-    let walk = walk.as_mut().expect("the example runs");
+    let walk = counter().args(["walk", text(&log)]).stdin(Stdio::piped()).spawn();
+    let mut walk = walk.expect("the example runs");
     let mut keys = walk.stdin.take().expect("it is piped");
     keys.write_all(b"\np\n/crashes\nx\n99999\n/no such word\nv\nq\n").expect("it reads them");
-    let mut out = String::new();
-    walk.stdout.take().expect("it is piped").read_to_string(&mut out).expect("text");
-    assert!(walk.wait().expect("it ends").success(), "{out}");
+    let (out, status) = end(walk);
+    assert!(status.success(), "{out}");
     let steps: Vec<_> = out.lines().filter(|line| line.contains("  0s  ")).collect();
     let number = |step: &str| step.split_whitespace().next().map(str::to_owned);
     // Forth and back.
@@ -131,11 +129,9 @@ fn signal(process: &Child, signal: &str) {
 }
 
 /// The rest of standard output, and the exit status.
-fn end(mut process: Child) -> (String, ExitStatus) {
-    let mut out = String::new();
-    let mut from = process.stdout.take().expect("it is piped");
-    from.read_to_string(&mut out).expect("the command writes text");
-    (out, process.wait().expect("it ends"))
+fn end(process: Child) -> (String, ExitStatus) {
+    let output = process.wait_with_output().expect("it ends");
+    (String::from_utf8(output.stdout).expect("the command writes text"), output.status)
 }
 
 #[cfg(target_os = "linux")]
@@ -181,19 +177,6 @@ fn a_campaign_under_nohup_survives_the_terminal() {
     assert_eq!(end(process).1.code(), Some(143), "SIGTERM ended it");
 }
 
-/// The JSON report of a campaign, without times and with the folder masked.
-fn report(out: &str, folder: &Path) -> Value {
-    let mut report: Value =
-        serde_json::from_str(&out.replace(text(folder), "FOLDER")).expect("one JSON object");
-    for time in ["elapsed_s", "events_per_s"] {
-        report[time].take();
-    }
-    for found in report["failures"].as_array_mut().expect("a list") {
-        found["shrunk"]["elapsed_s"].take();
-    }
-    report
-}
-
 #[cfg(target_os = "linux")]
 #[test]
 #[ignore = "slow"]
@@ -215,6 +198,8 @@ fn a_killed_campaign_has_its_failure_on_disk_and_can_be_resumed() {
     let resume = [&campaign(killed.path())[..], &["--resume"]].concat();
     let resumed = Ran::of(counter().args(&resume)).out;
     let uninterrupted = Ran::of(counter().args(campaign(whole.path()))).out;
+    let report =
+        |out: &str, folder| crate::golden::masked_json(&out.replace(text(folder), "FOLDER"));
     assert_eq!(report(&resumed, killed.path()), report(&uninterrupted, whole.path()));
     let count = |folder: &Path| std::fs::read_dir(folder).expect("it is there").count();
     assert_eq!(
