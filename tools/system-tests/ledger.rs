@@ -39,8 +39,7 @@ fn nights_and_edits_on_two_branches_merge_without_conflicts() {
 
 #[test]
 fn a_known_failure_fails_the_night_again_after_its_date() {
-    let project = Project::with_bugs("");
-    project.night("fines", 1);
+    let project = Project::after_night("fines", 1);
     edit(&project, "until", "2001-01-31");
     assert_eq!(changes(&project.night("fines", 1)), ["overdue no fine"]);
     edit(&project, "until", "2999-01-31");
@@ -49,8 +48,7 @@ fn a_known_failure_fails_the_night_again_after_its_date() {
 
 #[test]
 fn a_lost_log_is_replaced_and_other_scenarios_are_left_alone() {
-    let project = Project::with_bugs("");
-    project.night("fines", 1);
+    let project = Project::after_night("fines", 1);
     std::fs::remove_dir_all(project.path("ledger/logs")).unwrap();
     project.run(&format!("{NIGHT} --seeds 0..1")).exits(0).prints("it may still be there");
     project
@@ -68,8 +66,7 @@ fn a_lost_log_is_replaced_and_other_scenarios_are_left_alone() {
 
 #[test]
 fn a_ledger_is_read_as_editors_save_it() {
-    let project = Project::with_bugs("");
-    project.night("fines", 1);
+    let project = Project::after_night("fines", 1);
     let text = format!("\u{feff}\r\n{}\r\n", project.read(FINDINGS).trim());
     for bytes in [text.encode_utf16().flat_map(u16::to_le_bytes).collect(), text.into_bytes()] {
         project.write(FINDINGS, bytes);
@@ -81,8 +78,7 @@ fn a_ledger_is_read_as_editors_save_it() {
 
 #[test]
 fn an_invalid_line_is_refused_before_any_seed() {
-    let project = Project::with_bugs("");
-    project.night("fines", 1);
+    let project = Project::after_night("fines", 1);
     let valid = project.read(FINDINGS);
     let edits: [(_, Value, _); 7] = [
         ("until", "31.1.2030".into(), r#"the field "until": "31.1.2030" is no date"#),
@@ -104,8 +100,7 @@ fn an_invalid_line_is_refused_before_any_seed() {
 
 #[test]
 fn fields_that_people_add_are_kept_at_any_level() {
-    let project = Project::with_bugs("");
-    project.night("fines", 1);
+    let project = Project::after_night("fines", 1);
     let places = [
         (FINDINGS, ""),
         (FINDINGS, "/frequency"),
@@ -135,8 +130,7 @@ fn fields_that_people_add_are_kept_at_any_level() {
 
 #[test]
 fn an_edit_during_a_night_is_kept() {
-    let project = Project::with_bugs("");
-    project.night("fines", 1);
+    let project = Project::after_night("fines", 1);
     let night = project.start(&format!("{NIGHT} --exchange x --coordinate-only"));
     wait_until(|| project.status("x")["queued"].as_u64() > Some(0));
     edit(&project, "owner", "storage");
@@ -149,8 +143,7 @@ fn an_edit_during_a_night_is_kept() {
 
 #[test]
 fn a_report_that_cannot_be_compared_is_named() {
-    let project = Project::with_bugs("");
-    project.night("", 0);
+    let project = Project::after_night("", 0);
     project
         .write(REPORTS, project.read(REPORTS).replace(r#""seeds_run":1000"#, r#""seeds_run":"""#));
     project

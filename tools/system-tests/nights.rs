@@ -14,6 +14,14 @@ impl Project {
         self.run(&format!("{NIGHT} --json")).exits(code).json()
     }
 
+    /// A new project after its first night.
+    #[track_caller]
+    pub fn after_night(bugs: &str, code: i32) -> Project {
+        let project = Project::with_bugs("");
+        project.night(bugs, code);
+        project
+    }
+
     /// Commits these bugs, and returns the commit as reports name it.
     fn commit(&self, bugs: &str) -> String {
         self.write("bugs", bugs);
@@ -117,8 +125,7 @@ fn a_known_panic_is_not_shrunk_again_and_its_cost_is_reported() {
 
 #[test]
 fn few_seeds_neither_lose_a_failure_nor_prove_it_gone() {
-    let project = Project::with_bugs("");
-    project.night("fines", 1);
+    let project = Project::after_night("fines", 1);
     let short = format!("{NIGHT} --seeds 0..1");
     project.run(&short).exits(0).prints("1 rare").prints("its log fails");
     project.write("bugs", "");
@@ -128,8 +135,7 @@ fn few_seeds_neither_lose_a_failure_nor_prove_it_gone() {
 
 #[test]
 fn a_state_that_is_no_longer_reached_fails_the_night() {
-    let project = Project::with_bugs("");
-    project.night("", 0);
+    let project = Project::after_night("", 0);
     project.write("bugs", "forgets");
     // Too short to notice, and to be compared with.
     project.run(&format!("{NIGHT} --seeds 5000..5001")).exits(0);
@@ -191,8 +197,7 @@ fn nights_in_parts_continue_the_seeds() {
 
 #[test]
 fn an_interrupted_night_is_resumed_with_its_seeds() {
-    let project = Project::with_bugs("");
-    project.night("", 0);
+    let project = Project::after_night("", 0);
     project.write("bugs", "fines");
     let night = project.start(&format!("{NIGHT} --for 1h --out logs --shrink-runs 0"));
     wait_until(|| project.path("logs").exists() && !project.files("logs").is_empty());
@@ -205,8 +210,7 @@ fn an_interrupted_night_is_resumed_with_its_seeds() {
 
 #[test]
 fn parts_make_a_night() {
-    let project = Project::with_bugs("");
-    project.night("fines", 1);
+    let project = Project::after_night("fines", 1);
     let part = |share| {
         project.run(&format!("{NIGHT} --canary repeats --out parts --part {share}")).exits(0)
     };
@@ -226,8 +230,7 @@ fn parts_make_a_night() {
 
 #[test]
 fn ci_servers_get_new_failures_as_errors_and_known_ones_as_skipped() {
-    let project = Project::with_bugs("");
-    project.night("fines", 1);
+    let project = Project::after_night("fines", 1);
     project.write("bugs", "fines pays-twice");
     let ran = project.run(&format!("{NIGHT} --junit report.xml --github")).exits(1);
     let annotations: Vec<_> = ran.errors.lines().filter(|line| line.starts_with("::")).collect();
