@@ -276,8 +276,9 @@ fn every_machine_is_without_standard_library_and_unsafe_code() {
 /// The documents write `cargo run -- campaign`, though the workspace has several programs.
 #[test]
 fn cargo_run_starts_the_command() {
-    let text = cargo(&["metadata", "--no-deps", "--format-version=1", "--offline"]);
-    assert!(text.contains(r#""default_run":"stormglass""#));
+    let metadata = metadata();
+    let packages = metadata["packages"].as_array().expect("it is a list");
+    assert!(packages.iter().any(|package| package["default_run"] == "stormglass"));
 }
 
 /// The full tier builds no unit tests of libraries, so these would never run.
