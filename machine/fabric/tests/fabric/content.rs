@@ -11,16 +11,16 @@ use stormglass_fabric::content::{
 use stormglass_fabric::{Bug, Planted};
 use stormglass_machine::NodeId;
 
-use super::keys::member;
-use super::nodes::Nodes;
+use super::keys::{address, member};
+use super::nodes::{Nodes, start};
 
 const SYNC: Duration = Duration::from_millis(200);
 const RETENTION: Duration = Duration::from_secs(10);
 
-fn cluster(count: u32, planted: Planted) -> Nodes<Content> {
-    Nodes::new(count, move |_| {
+fn cluster(count: usize, planted: Planted) -> Nodes<Content> {
+    start(count, move |_| {
         Content::new(ContentOptions {
-            peers: (0..count).map(NodeId).collect(),
+            peers: (0..count).map(address).collect(),
             sync_cadence: SYNC,
             retention: RETENTION,
             blob_bytes_max: 1_000,
@@ -37,55 +37,52 @@ fn name(text: &str) -> ContentHash {
     ContentHash::of(text.as_bytes())
 }
 
-fn put(nodes: &mut Nodes<Content>, node: u32, text: &str) {
+fn put(nodes: &mut Nodes<Content>, node: usize, text: &str) {
     nodes.ask(node, ContentRequest::Put(blob(text)));
 }
 
-fn refer(nodes: &mut Nodes<Content>, node: u32, texts: &[&str]) {
+fn refer(nodes: &mut Nodes<Content>, node: usize, texts: &[&str]) {
     nodes.ask(node, ContentRequest::Refer(texts.iter().map(|text| name(text)).collect()));
 }
 
-fn has(nodes: &Nodes<Content>, node: u32, text: &str) -> bool {
+fn has(nodes: &Nodes<Content>, node: usize, text: &str) -> bool {
     nodes.node(node).blobs().get(name(text)).is_some()
 }
 
 /// The errors of a node since the last call.
-fn errors(nodes: &mut Nodes<Content>, node: u32) -> Vec<ContentError> {
-    nodes.ask(node, ContentRequest::Errors);
-    match nodes.answers.pop() {
-        Some(ContentResponse::Errors(errors)) => errors,
+fn errors(nodes: &mut Nodes<Content>, node: usize) -> Vec<ContentError> {
+    match nodes.call(node, ContentRequest::Errors) {
+        ContentResponse::Errors(errors) => errors,
         other => panic!("no errors: {other:?}"),
     }
 }
 
-fn wants_sent(nodes: &Nodes<Content>) -> Vec<(u32, u32)> {
-    let wants = nodes.sent.iter().filter(|(.., one)| matches!(one, ContentMessage::Want(_)));
+fn wants_sent(nodes: &Nodes<Content>) -> Vec<(usize, usize)> {
+    let wants = nodes.messages.iter().filter(|(.., one)| matches!(one, ContentMessage::Want(_)));
     wants.map(|(from, to, _)| (*from, *to)).collect()
 }
 
 #[test]
 fn a_blob_is_fetched_only_where_it_is_needed() {
     let mut nodes = cluster(3, Planted::default());
-    put(&mut nodes, 0, "image");
-    assert_eq!(nodes.answers, [ContentResponse::Stored(name("image"))]);
+    let stored = nodes.call(0, ContentRequest::Put(blob("image")));
+    assert_eq!(stored, ContentResponse::Stored(name("image")));
     refer(&mut nodes, 1, &["image"]);
-    nodes.run(3 * SYNC);
+    nodes.run_for(3 * SYNC);
     assert!(has(&nodes, 0, "image") && has(&nodes, 1, "image") && !has(&nodes, 2, "image"));
     assert_eq!(nodes.node(1).wants().all().count(), 0);
     assert_eq!(wants_sent(&nodes).len(), 1, "one is asked at a time");
-    nodes.ask(1, ContentRequest::Get(name("image")));
-    nodes.ask(2, ContentRequest::Get(name("image")));
-    let last = &nodes.answers[nodes.answers.len() - 2..];
+    let got = [1, 2].map(|node| nodes.call(node, ContentRequest::Get(name("image"))));
     let expected = [ContentResponse::Found(blob("image")), ContentResponse::NotHere(name("image"))];
-    assert_eq!(last, expected);
+    assert_eq!(got, expected);
 }
 
 #[test]
 fn a_stored_blob_that_is_too_large_is_refused() {
     let mut nodes = cluster(1, Planted::default());
-    nodes.ask(0, ContentRequest::Put(Arc::from(vec![0; 1_001])));
+    let answer = nodes.call(0, ContentRequest::Put(Arc::from(vec![0; 1_001])));
     let error = ContentError::TooLarge { bytes: 1_001, limit: 1_000 };
-    assert_eq!(nodes.answers, [ContentResponse::Refused(error)]);
+    assert_eq!(answer, ContentResponse::Refused(error));
 }
 
 #[test]
@@ -94,8 +91,8 @@ fn a_received_blob_that_is_too_large_is_reported() {
     let bytes: Arc<[u8]> = Arc::from(vec![0; 1_001]);
     let hash = ContentHash::of(&bytes);
     nodes.ask(1, ContentRequest::Refer(BTreeSet::from([hash])));
-    nodes.inject(0, 1, ContentMessage::Blob { hash, bytes });
-    nodes.run(Duration::from_millis(10));
+    nodes.send(0, 1, ContentMessage::Blob { hash, bytes });
+    nodes.run(10);
     assert!(nodes.node(1).blobs().held().is_empty());
     let error = ContentError::TooLarge { bytes: 1_001, limit: 1_000 };
     assert_eq!(errors(&mut nodes, 1), [error]);
@@ -113,10 +110,10 @@ fn spoil(message: ContentMessage) -> ContentMessage {
 fn a_blob_with_a_wrong_hash_is_rejected_unless_the_bug_is_planted() {
     let fetched = |planted| {
         let mut nodes = cluster(2, planted);
-        nodes.tamper = Box::new(spoil);
+        nodes.tamper = Some(Box::new(|_, _, message| Some(spoil(message))));
         put(&mut nodes, 0, "image");
         refer(&mut nodes, 1, &["image"]);
-        nodes.run(5 * SYNC);
+        nodes.run_for(5 * SYNC);
         nodes
     };
     let mut sound = fetched(Planted::default());
@@ -124,8 +121,8 @@ fn a_blob_with_a_wrong_hash_is_rejected_unless_the_bug_is_planted() {
     let mismatch = ContentError::HashMismatch { peer: NodeId(0), hash: name("image") };
     assert!(errors(&mut sound, 1).contains(&mismatch));
     // The node tries again, and gets the blob from the repaired network.
-    sound.tamper = Box::new(|message| message);
-    sound.run(5 * SYNC);
+    sound.tamper = None;
+    sound.run_for(5 * SYNC);
     assert!(has(&sound, 1, "image"));
 
     let bug = fetched(Planted::new(Bug::HashUnverified));
@@ -137,8 +134,8 @@ fn a_blob_with_a_wrong_hash_is_rejected_unless_the_bug_is_planted() {
 fn an_unrequested_blob_is_ignored() {
     let mut nodes = cluster(2, Planted::default());
     let bytes = blob("junk");
-    nodes.inject(0, 1, ContentMessage::Blob { hash: name("junk"), bytes });
-    nodes.run(SYNC);
+    nodes.send(0, 1, ContentMessage::Blob { hash: name("junk"), bytes });
+    nodes.run_for(SYNC);
     assert!(nodes.node(1).blobs().held().is_empty());
 }
 
@@ -148,11 +145,11 @@ fn after_a_timeout_another_holder_is_asked() {
         let mut nodes = cluster(3, planted);
         put(&mut nodes, 0, "image");
         put(&mut nodes, 2, "image");
-        nodes.run(2 * SYNC);
+        nodes.run_for(2 * SYNC);
         // The first holder is cut off just when it is needed.
-        nodes.is_up = Box::new(|from, to, _| from != 0 && to != 0);
+        nodes.cut_off(0);
         refer(&mut nodes, 1, &["image"]);
-        nodes.run(8 * SYNC);
+        nodes.run_for(8 * SYNC);
         (has(&nodes, 1, "image"), wants_sent(&nodes))
     };
     let (is_there, asked) = fetched(Planted::default());
@@ -168,9 +165,9 @@ fn a_holder_that_has_lost_a_blob_is_not_asked_again() {
     let mut nodes = cluster(2, Planted::default());
     let have =
         ContentMessage::Have { life: 1, sequence: 9, hashes: BTreeSet::from([name("image")]) };
-    nodes.inject(0, 1, have);
+    nodes.send(0, 1, have);
     refer(&mut nodes, 1, &["image"]);
-    nodes.run(10 * SYNC);
+    nodes.run_for(10 * SYNC);
     assert_eq!(wants_sent(&nodes).len(), 1, "it has said that it has it not");
     // No holder is found in any round, and the error is reported once.
     assert_eq!(errors(&mut nodes, 1), [ContentError::NoHolder { hash: name("image") }]);
@@ -183,7 +180,7 @@ fn the_latest_errors_are_remembered() {
     let all: Vec<_> = (0..100).map(|number| number.to_string()).collect();
     for text in &all {
         refer(&mut nodes, 0, &[text]);
-        nodes.run(SYNC);
+        nodes.run_for(SYNC);
     }
     let expected: Vec<_> =
         all[36..].iter().map(|one| ContentError::NoHolder { hash: name(one) }).collect();
@@ -199,9 +196,9 @@ fn a_late_advertisement_is_ignored_unless_the_bug_is_planted() {
             sequence,
             hashes: texts.iter().map(|text| name(text)).collect(),
         };
-        nodes.inject(0, 1, have(3, &["new"]));
-        nodes.inject(0, 1, have(2, &["old"]));
-        nodes.run(Duration::from_millis(10));
+        nodes.send(0, 1, have(3, &["new"]));
+        nodes.send(0, 1, have(2, &["old"]));
+        nodes.run(10);
         nodes.node(1).wants().advertised(NodeId(0)).cloned()
     };
     assert_eq!(known(Planted::default()), Some(BTreeSet::from([name("new")])));
@@ -212,15 +209,15 @@ fn a_late_advertisement_is_ignored_unless_the_bug_is_planted() {
 fn an_unreferenced_blob_is_collected_after_its_retention() {
     let mut nodes = cluster(1, Planted::default());
     put(&mut nodes, 0, "image");
-    nodes.run(2 * RETENTION);
+    nodes.run_for(2 * RETENTION);
     assert!(has(&nodes, 0, "image"), "as long as nobody knows what is referred to, all is kept");
     refer(&mut nodes, 0, &["image"]);
-    nodes.run(2 * RETENTION);
+    nodes.run_for(2 * RETENTION);
     assert!(has(&nodes, 0, "image"));
     refer(&mut nodes, 0, &[]);
-    nodes.run(RETENTION - SYNC);
+    nodes.run_for(RETENTION - SYNC);
     assert!(has(&nodes, 0, "image"), "not before it was kept long enough");
-    nodes.run(3 * SYNC);
+    nodes.run_for(3 * SYNC);
     assert!(!has(&nodes, 0, "image"));
     nodes.restart(0);
     assert!(!has(&nodes, 0, "image"), "and it stays away");
@@ -231,17 +228,17 @@ fn an_unreferenced_blob_is_collected_after_its_retention() {
 fn storing_a_blob_again_restarts_its_retention_without_a_write() {
     let mut nodes = cluster(1, Planted::default());
     let written = |nodes: &Nodes<Content>| {
-        let all = nodes.disk(0).iter();
+        let all = nodes.processes[0].disk.iter();
         all.filter(|record| matches!(record, ContentRecord::Stored(_))).count()
     };
     refer(&mut nodes, 0, &[]);
     put(&mut nodes, 0, "image");
-    nodes.run(RETENTION - 2 * SYNC);
+    nodes.run_for(RETENTION - 2 * SYNC);
     put(&mut nodes, 0, "image");
     assert_eq!(written(&nodes), 1);
-    nodes.run(RETENTION - SYNC);
+    nodes.run_for(RETENTION - SYNC);
     assert!(has(&nodes, 0, "image"));
-    nodes.run(3 * SYNC);
+    nodes.run_for(3 * SYNC);
     assert!(!has(&nodes, 0, "image"));
     put(&mut nodes, 0, "image");
     nodes.restart(0);
@@ -254,9 +251,9 @@ fn a_blob_that_is_referenced_again_stays_unless_the_bug_is_planted() {
         let mut nodes = cluster(1, planted);
         put(&mut nodes, 0, "image");
         refer(&mut nodes, 0, &[]);
-        nodes.run(RETENTION - 2 * SYNC);
+        nodes.run_for(RETENTION - 2 * SYNC);
         refer(&mut nodes, 0, &["image"]);
-        nodes.run(RETENTION);
+        nodes.run_for(RETENTION);
         has(&nodes, 0, "image")
     };
     assert!(stays(Planted::default()));
@@ -268,14 +265,14 @@ fn a_restart_restarts_the_retention() {
     let mut nodes = cluster(1, Planted::default());
     put(&mut nodes, 0, "image");
     refer(&mut nodes, 0, &[]);
-    nodes.run(RETENTION - 2 * SYNC);
+    nodes.run_for(RETENTION - 2 * SYNC);
     nodes.restart(0);
     // Any blob may be referenced as long as the references are unknown.
-    nodes.run(2 * SYNC);
+    nodes.run_for(2 * SYNC);
     refer(&mut nodes, 0, &[]);
-    nodes.run(RETENTION - SYNC);
+    nodes.run_for(RETENTION - SYNC);
     assert!(has(&nodes, 0, "image"));
-    nodes.run(3 * SYNC);
+    nodes.run_for(3 * SYNC);
     assert!(!has(&nodes, 0, "image"));
 }
 
@@ -285,11 +282,11 @@ fn advertisements_list_the_blobs_of_a_node() {
     put(&mut nodes, 0, "a");
     put(&mut nodes, 1, "b");
     refer(&mut nodes, 2, &["a", "b"]);
-    nodes.run(6 * SYNC);
-    for holder in 0..3_u32 {
+    nodes.run_for(6 * SYNC);
+    for holder in 0..3 {
         let held: BTreeSet<_> = nodes.node(holder).blobs().held().keys().copied().collect();
         for other in (0..3).filter(|other| *other != holder) {
-            assert_eq!(nodes.node(other).wants().advertised(NodeId(holder)), Some(&held));
+            assert_eq!(nodes.node(other).wants().advertised(address(holder)), Some(&held));
         }
     }
 }

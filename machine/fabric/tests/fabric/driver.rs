@@ -25,7 +25,7 @@ fn bind(node: u32, address: SocketAddr, folder: &Path) -> Driver {
 }
 
 fn start(node: u32, driver: Driver, peers: &BTreeMap<NodeId, SocketAddr>) -> Running<FabricNode> {
-    let machine = FabricNode::new(options(node, COUNT, Planted::default()));
+    let machine = FabricNode::new(options(node as usize, COUNT as usize, Planted::default()));
     driver.peers(peers.clone()).start(machine).expect("the node starts")
 }
 

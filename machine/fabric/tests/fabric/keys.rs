@@ -20,20 +20,25 @@ pub fn signer(n: u8) -> Signer {
 }
 
 /// The key of a node.
-pub fn key(node: u32) -> Signer {
+pub fn key(node: usize) -> Signer {
     signer(node as u8 + 1)
 }
 
+/// The address of a node.
+pub fn address(node: usize) -> NodeId {
+    NodeId(node as u32)
+}
+
 /// The member on a node.
-pub fn id(node: u32) -> MemberId {
+pub fn id(node: usize) -> MemberId {
     key(node).id()
 }
 
 /// The record of a node without roles, zone or consensus.
-pub fn record(node: u32) -> NodeRecord {
+pub fn record(node: usize) -> NodeRecord {
     NodeRecord {
         node_id: id(node),
-        gossip_addr: NodeId(node),
+        gossip_addr: address(node),
         raft_addr: None,
         roles: Default::default(),
         capacity: Capacity { pods: 8, ..Capacity::default() },

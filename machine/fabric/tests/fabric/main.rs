@@ -16,6 +16,8 @@ mod placement;
 mod policies;
 mod reactor;
 mod roles;
+#[path = "../../../core/tests/cluster/mod.rs"]
+mod simulation;
 mod strategy;
 mod topology;
 mod yaml;

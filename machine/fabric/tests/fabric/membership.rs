@@ -13,14 +13,14 @@ use stormglass_fabric::membership::{
 use stormglass_fabric::roles::NodeRole;
 use stormglass_fabric::strategy::FabricStrategy;
 use stormglass_fabric::{Bug, MemberId, Planted};
-use stormglass_machine::{AfterGap, Env, Gap, Input, Machine as _, NodeId, Rng, Time};
+use stormglass_machine::{AfterGap, Gap, Input, Machine as _, NodeId};
 
 use super::keys::{id, key, record};
-use super::nodes::Nodes;
+use super::nodes::{Nodes, start, step_alone};
 
 const CLUSTER: &str = "test";
 
-fn options(node: u32, planted: Planted) -> MembershipOptions {
+fn options(node: usize, planted: Planted) -> MembershipOptions {
     let config = FabricStrategy::homelab().membership;
     MembershipOptions {
         cluster: Arc::from(CLUSTER),
@@ -35,16 +35,16 @@ fn options(node: u32, planted: Planted) -> MembershipOptions {
     }
 }
 
-fn cluster(count: u32, planted: Planted) -> Nodes<Membership> {
-    Nodes::new(count, move |node| Membership::new(options(node, planted)))
+fn cluster(count: usize, planted: Planted) -> Nodes<Membership> {
+    start(count, move |node| Membership::new(options(node, planted)))
 }
 
 /// The members that a node sees, by number, in the order of the view.
-fn view(nodes: &Nodes<Membership>, node: u32) -> Vec<u32> {
-    nodes.node(node).view().iter().map(|one| one.record.gossip_addr.0).collect()
+fn view(nodes: &Nodes<Membership>, node: usize) -> Vec<usize> {
+    nodes.node(node).view().iter().map(|one| one.record.gossip_addr.index()).collect()
 }
 
-fn sees(nodes: &Nodes<Membership>, node: u32) -> BTreeSet<u32> {
+fn sees(nodes: &Nodes<Membership>, node: usize) -> BTreeSet<usize> {
     let all = view(nodes, node);
     let each: BTreeSet<_> = all.iter().copied().collect();
     assert_eq!(each.len(), all.len(), "each member once");
@@ -53,7 +53,7 @@ fn sees(nodes: &Nodes<Membership>, node: u32) -> BTreeSet<u32> {
     each
 }
 
-fn all_see(nodes: &Nodes<Membership>, expected: &[u32]) -> bool {
+fn all_see(nodes: &Nodes<Membership>, expected: &[usize]) -> bool {
     let expected: BTreeSet<_> = expected.iter().copied().collect();
     nodes.running().all(|node| sees(nodes, node) == expected)
 }
@@ -68,13 +68,18 @@ fn until(
         if so(nodes) {
             return elapsed;
         }
-        nodes.run(Duration::from_millis(1));
+        nodes.run(1);
     }
     panic!("not within {limit} ms");
 }
 
 fn seconds(nodes: &mut Nodes<Membership>, seconds: u64) {
-    nodes.run(Duration::from_secs(seconds));
+    nodes.run_for(Duration::from_secs(seconds));
+}
+
+/// Sets a wall clock ahead by this many seconds.
+fn set_clock(nodes: &mut Nodes<Membership>, node: usize, seconds: u64) {
+    nodes.processes[node].wall_ahead = seconds * 1_000_000_000;
 }
 
 #[test]
@@ -107,14 +112,14 @@ fn a_crash_is_noticed_within_the_failsafe_and_two_rounds() {
 
 #[test]
 fn a_restarted_member_is_seen_with_its_new_record_despite_a_wrong_clock() {
-    for ahead in [Duration::ZERO, Duration::from_secs(600)] {
+    for back in [0, 600] {
         let mut nodes = cluster(3, Planted::default());
-        nodes.ahead = vec![Duration::from_secs(1_000); 3];
+        (0..3).for_each(|node| set_clock(&mut nodes, node, 1_000));
         seconds(&mut nodes, 20);
         let before = nodes.node(2).incarnation();
         nodes.crash(2);
         // Within the same second, or with a clock that was set back.
-        nodes.ahead[2] = Duration::from_secs(1_000) - ahead;
+        set_clock(&mut nodes, 2, 1_000 - back);
         nodes.boot(2);
         assert_eq!(nodes.node(2).incarnation(), before + 1);
         let mut said = record(2);
@@ -133,19 +138,19 @@ fn a_restarted_member_is_seen_with_its_new_record_despite_a_wrong_clock() {
 #[test]
 fn an_incarnation_from_the_clock_hides_a_quick_restart() {
     let mut nodes = cluster(3, Planted::new(Bug::IncarnationFromClock));
-    nodes.ahead = vec![Duration::from_secs(1_000); 3];
+    (0..3).for_each(|node| set_clock(&mut nodes, node, 1_000));
     nodes.restart(2);
     seconds(&mut nodes, 20);
     let incarnation = nodes.node(2).incarnation();
     nodes.crash(2);
     // The clock shows the second of the first start.
-    nodes.ahead[2] = Duration::from_secs(980);
+    set_clock(&mut nodes, 2, 980);
     nodes.boot(2);
     assert_eq!(nodes.node(2).incarnation(), incarnation);
     let mut said = record(2);
     said.roles.insert(NodeRole::Worker);
     nodes.ask(2, MembershipRequest::Publish(Box::new(said.clone())));
-    nodes.run(Duration::from_secs(2));
+    nodes.run_for(Duration::from_secs(2));
     assert!(nodes.node(0).view().iter().all(|one| one.record != said));
 }
 
@@ -156,7 +161,7 @@ fn a_node_with_an_empty_disk_starts_a_later_life_than_any_known_one() {
         seconds(&mut nodes, 2);
         let known = nodes.node(2).incarnation();
         nodes.crash(2);
-        nodes.wipe(2);
+        nodes.preset(2, Vec::new());
         nodes.boot(2);
         assert_ne!(nodes.node(2).incarnation(), known);
         began_earlier += u32::from(nodes.node(2).incarnation() < known);
@@ -171,13 +176,11 @@ fn a_node_with_an_empty_disk_starts_a_later_life_than_any_known_one() {
 #[test]
 fn a_node_that_lost_the_number_of_its_life_draws_a_later_one() {
     let drawn = |seed: u64| {
-        let (mut dice, mut effects) = (Rng::new(seed, "node", 0), Vec::new());
-        let mut env = Env::new(NodeId(0), Time::ZERO, Time::ZERO, &mut dice, &mut effects);
         let mut membership = Membership::new(options(0, Planted::default()));
         membership.restore(MembershipRecord { incarnation: 3 });
         let gap = Gap { records: 1, at_end: false };
         assert_eq!(membership.restore_gap(gap), AfterGap::Continue);
-        membership.step(Input::Start, &mut env);
+        step_alone(&mut membership, 0, seed, Input::Start);
         membership.incarnation()
     };
     let lives: BTreeSet<_> = (0..8).map(drawn).collect();
@@ -191,11 +194,11 @@ fn a_node_that_loses_its_disk_in_its_first_life_returns_soon() {
         seconds(&mut nodes, 8);
         let first = nodes.node(3).incarnation();
         nodes.crash(3);
-        nodes.wipe(3);
+        nodes.preset(3, Vec::new());
         seconds(&mut nodes, away);
         nodes.boot(3);
         until(&mut nodes, 2_000, |nodes| all_see(nodes, &[0, 1, 2, 3]));
-        nodes.run(Duration::from_millis(500));
+        nodes.run(500);
         assert!(all_see(&nodes, &[0, 1, 2, 3]));
         assert!(nodes.node(3).incarnation() > first, "after {away} s");
     }
@@ -208,7 +211,7 @@ fn a_restarted_member_is_in_the_view_twice_with_the_bug() {
         seconds(&mut nodes, 5);
         nodes.restart(2);
         (0..300).any(|_| {
-            nodes.run(Duration::from_millis(1));
+            nodes.run(1);
             view(&nodes, 0).iter().filter(|node| **node == 2).count() > 1
         })
     };
@@ -220,17 +223,17 @@ fn a_restarted_member_is_in_the_view_twice_with_the_bug() {
 fn the_halves_of_a_partition_find_each_other_again() {
     let mut nodes = cluster(5, Planted::default());
     seconds(&mut nodes, 3);
-    nodes.is_up = Box::new(|from, to, _| (from < 2) == (to < 2));
+    nodes.split(&[0, 1], &[2, 3, 4]);
     seconds(&mut nodes, 10);
     assert_eq!(sees(&nodes, 0), BTreeSet::from([0, 1]));
     assert_eq!(sees(&nodes, 4), BTreeSet::from([2, 3, 4]));
-    nodes.is_up = Box::new(|_, _, _| true);
+    nodes.cut.clear();
     until(&mut nodes, 5_000, |nodes| all_see(nodes, &[0, 1, 2, 3, 4]));
 }
 
 /// Nodes that forget the dead after two seconds.
 fn forgetful(planted: Planted) -> Nodes<Membership> {
-    Nodes::new(4, move |node| {
+    start(4, move |node| {
         Membership::new(MembershipOptions {
             grace: Duration::from_secs(2),
             ..options(node, planted)
@@ -245,15 +248,15 @@ fn a_forgotten_member_does_not_return_by_hearsay() {
         seconds(&mut nodes, 3);
         nodes.crash(3);
         seconds(&mut nodes, 10);
-        let knows = |nodes: &Nodes<Membership>, node: u32| {
+        let knows = |nodes: &Nodes<Membership>, node: usize| {
             nodes.node(node).table().peers().keys().any(|one| one.member == id(3))
         };
         assert!(!knows(&nodes, 0), "it was forgotten");
         // A node that has not forgotten the member repeats its last record.
         let record = SignedRecord::sign(CLUSTER, 1, 1, record(3), &key(3));
         let entry = DeltaEntry { heartbeat: 5, record: Arc::new(record) };
-        nodes.inject(1, 0, MembershipMessage::Ack { delta: vec![entry] });
-        nodes.run(Duration::from_millis(10));
+        nodes.send(1, 0, MembershipMessage::Ack { delta: vec![entry] });
+        nodes.run(10);
         knows(&nodes, 0)
     };
     assert!(!returns(Planted::default()));
@@ -269,9 +272,9 @@ fn a_forgotten_member_can_return() {
     nodes.boot(3);
     until(&mut nodes, 2_000, |nodes| all_see(nodes, &[0, 1, 2, 3]));
     // The member also returns after a partition, in the same life.
-    nodes.is_up = Box::new(|from, to, _| (from == 3) == (to == 3));
+    nodes.cut_off(3);
     seconds(&mut nodes, 10);
-    nodes.is_up = Box::new(|_, _, _| true);
+    nodes.cut.clear();
     until(&mut nodes, 5_000, |nodes| all_see(nodes, &[0, 1, 2, 3]));
 }
 
@@ -284,8 +287,8 @@ fn a_forged_record_is_rejected_unless_the_bug_is_planted() {
         lie.roles.insert(NodeRole::Quarantined);
         let forged = SignedRecord::sign(CLUSTER, u64::MAX, 9, lie.clone(), &key(2));
         let entry = DeltaEntry { heartbeat: 1_000_000, record: Arc::new(forged) };
-        nodes.inject(2, 0, MembershipMessage::Ack { delta: vec![entry] });
-        nodes.run(Duration::from_millis(50));
+        nodes.send(2, 0, MembershipMessage::Ack { delta: vec![entry] });
+        nodes.run(50);
         nodes.node(0).table().peers().values().any(|peer| peer.record().record == lie)
     };
     assert!(!believed(Planted::default()));
@@ -296,7 +299,7 @@ fn a_forged_record_is_rejected_unless_the_bug_is_planted() {
 #[test]
 fn members_outside_the_directory_are_ignored() {
     let knows = |directory: Option<BTreeMap<NodeId, MemberId>>| {
-        let mut nodes = Nodes::new(3, move |node| {
+        let mut nodes = start(3, move |node| {
             let directory = directory.clone();
             Membership::new(MembershipOptions { directory, ..options(node, Planted::default()) })
         });
@@ -324,8 +327,8 @@ fn the_number_of_known_members_is_limited() {
         DeltaEntry { heartbeat: 1, record }
     };
     let delta = (0..MEMBERS_MAX as u32 + 10).map(entry).collect();
-    nodes.inject(1, 0, MembershipMessage::Ack { delta });
-    nodes.run(Duration::from_millis(10));
+    nodes.send(1, 0, MembershipMessage::Ack { delta });
+    nodes.run(10);
     assert_eq!(nodes.node(0).table().peers().len(), MEMBERS_MAX);
 }
 
@@ -336,13 +339,13 @@ fn a_record_is_valid_only_in_its_own_cluster() {
     let foreign = SignedRecord::sign("another", 9, 9, record(1), &key(1));
     assert!(foreign.is_genuine("another") && !foreign.is_genuine(CLUSTER));
     let entry = DeltaEntry { heartbeat: 1, record: Arc::new(foreign.clone()) };
-    nodes.inject(1, 0, MembershipMessage::Ack { delta: vec![entry] });
+    nodes.send(1, 0, MembershipMessage::Ack { delta: vec![entry] });
     let digest = Vec::new();
-    nodes.inject(1, 0, MembershipMessage::Syn { cluster: Arc::from("another"), digest });
-    nodes.run(Duration::from_millis(10));
+    nodes.send(1, 0, MembershipMessage::Syn { cluster: Arc::from("another"), digest });
+    nodes.run(10);
     assert!(nodes.node(0).table().peers().values().all(|peer| **peer.record() != foreign));
     let refused = (0, 1, MembershipMessage::BadCluster);
-    assert!(nodes.sent.contains(&refused));
+    assert!(nodes.messages.contains(&refused));
 }
 
 #[test]
@@ -350,13 +353,13 @@ fn a_node_publishes_only_its_own_record() {
     let mut nodes = cluster(2, Planted::default());
     let mut said = record(0);
     said.zone = Some("a".into());
-    nodes.ask(0, MembershipRequest::Publish(Box::new(said.clone())));
-    nodes.ask(0, MembershipRequest::Publish(Box::new(said)));
-    nodes.ask(0, MembershipRequest::Publish(Box::new(record(1))));
+    let publish = |record| nodes.call(0, MembershipRequest::Publish(Box::new(record)));
+    let answers = [said.clone(), said, record(1)].map(publish);
     let published = MembershipResponse::Published { version: 2 };
-    assert_eq!(nodes.answers, [published.clone(), published, MembershipResponse::NotYours]);
-    nodes.ask(0, MembershipRequest::View);
-    let Some(MembershipResponse::View(view)) = nodes.answers.last() else { panic!("a view") };
+    assert_eq!(answers, [published.clone(), published, MembershipResponse::NotYours]);
+    let MembershipResponse::View(view) = nodes.call(0, MembershipRequest::View) else {
+        panic!("a view")
+    };
     assert_eq!(view.len(), 1, "a node sees itself");
 }
 
@@ -366,9 +369,9 @@ fn keeping_the_window_delays_the_detection_of_the_next_crash() {
     let kept = |planted| {
         let mut nodes = cluster(2, planted);
         seconds(&mut nodes, 5);
-        nodes.is_up = Box::new(|_, _, _| false);
+        nodes.cut_off(0);
         seconds(&mut nodes, 2);
-        nodes.is_up = Box::new(|_, _, _| true);
+        nodes.cut.clear();
         until(&mut nodes, 3_000, |nodes| all_see(nodes, &[0, 1]));
         nodes.node(0).table().peers().values().map(|peer| peer.detector().intervals()).max()
     };

@@ -8,10 +8,11 @@ use stormglass_fabric::roles::{
     Reason, RoleMachine, RoleQuery, RoleResponse, Workload, WorkloadId,
 };
 use stormglass_fabric::{Bug, MemberId, Planted};
-use stormglass_machine::{Effect, Env, Input, Machine, NodeId, RequestId, Rng, Time};
+use stormglass_machine::NodeId;
 use stormglass_raft::{CorruptSnapshot, Options, Raft, Request, Response, StateMachine, Timer};
 
 use super::keys::{member, members};
+use super::nodes::start;
 
 fn roles(all: &[NodeRole]) -> BTreeSet<NodeRole> {
     all.iter().copied().collect()
@@ -310,38 +311,20 @@ fn snapshots_with_a_bug_lose_the_shape() {
 #[test]
 fn the_consensus_assigns_positions_to_commands() {
     let options = Options { snapshot_threshold: 3, ..Options::new(NodeId(0), vec![NodeId(0)]) };
-    let mut raft = Raft::new(options.clone(), RoleMachine::default());
-    let (mut dice, mut disk) = (Rng::new(1, "node", 0), Vec::new());
-    let mut responses = Vec::new();
-    let mut step = |raft: &mut Raft<RoleMachine>, input| {
-        let mut effects = Vec::new();
-        raft.step(input, &mut Env::new(NodeId(0), Time::ZERO, Time::ZERO, &mut dice, &mut effects));
-        for effect in effects {
-            match effect {
-                Effect::Write(record) => disk.push(record),
-                Effect::Checkpoint(record) => disk = vec![record],
-                Effect::Respond { response, .. } => responses.push(response),
-                _ => {}
-            }
-        }
-    };
-    step(&mut raft, Input::Start);
-    step(&mut raft, Input::Timer(Timer::Election));
-    for node in 1..=4 {
+    let mut nodes = start(1, move |_| Raft::new(options.clone(), RoleMachine::default()));
+    nodes.fire(0, Timer::Election);
+    let responses = [1, 2, 3, 4].map(|node| {
         let command = proposal(promote(node, &[Etcd]));
-        let request = Request::ClientCommand { command, session: None };
-        step(&mut raft, Input::Request { id: RequestId(node.into()), request });
-    }
+        nodes.call(0, Request::ClientCommand { command, session: None })
+    });
     let applied = |index| {
         let outcome = Outcome::Applied(FencingToken { term: 1, index });
         Response::Applied { index, response: RoleResponse::Outcome(outcome) }
     };
     // The first entry of a term is blank.
     assert_eq!(responses, [2, 3, 4, 5].map(applied));
+    let (raft, again) = (nodes.node(0), nodes.restored(0));
     assert!(raft.snapshot().is_some(), "the threshold was reached");
-
-    let mut again = Raft::new(options, RoleMachine::default());
-    disk.into_iter().for_each(|record| again.restore(record));
     let kept = again.snapshot().expect("it is on disk").metadata.last_included_index;
     assert_eq!(again.state_machine().shape().last_applied.index, kept);
     assert_eq!(raft.last_applied(), 5, "blank entries count as applied");

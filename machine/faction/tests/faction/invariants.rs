@@ -1,157 +1,135 @@
 //! Invariants of a cluster under any faults of the network and any crashes.
 
 use stormglass_faction::{
-    ClusterView, Conclusion, FactionNode, Message, PeerId, PeerState, ProcessResult, Record,
+    ClusterView, Conclusion, FactionNode, Message, NodeConfig, PeerId, PeerState, ProcessResult,
+    Record, Timer,
 };
-use stormglass_machine::Input;
+use stormglass_machine::{Effect, Input};
 
-use crate::network::Network;
+pub type Network = crate::cluster::Cluster<FactionNode>;
 
-/// Announcements of each node, which it must never revoke.
-pub struct Ghosts {
-    said_ready: Vec<bool>,
-    said_bootstrapped: Vec<bool>,
+/// The ghost state of a node.
+struct Ghost {
+    /// The view after the latest step, and the view that a restart would restore.
+    view: ClusterView,
+    restored: ClusterView,
+    /// Announcements, which the node must never revoke.
+    said_ready: bool,
+    said_bootstrapped: bool,
 }
 
-impl Ghosts {
-    pub fn new(nodes: usize) -> Ghosts {
-        Ghosts { said_ready: vec![false; nodes], said_bootstrapped: vec![false; nodes] }
-    }
-
-    pub fn sent(&mut self, from: usize, message: Message) {
-        match message {
-            Message::Participation { .. } => {}
-            Message::Ready { .. } => self.said_ready[from] = true,
-            Message::Bootstrapped => {
-                self.said_ready[from] = true;
-                self.said_bootstrapped[from] = true;
-            }
+/// Makes a network that has not started yet check all invariants after each step.
+pub fn watch(network: &mut Network) {
+    let ghost = |node| {
+        let view = network.restored(node).view().clone();
+        Ghost { restored: view.clone(), view, said_ready: false, said_bootstrapped: false }
+    };
+    let mut ghosts: Vec<_> = (0..network.len()).map(ghost).collect();
+    let mut steps = 0..200_000;
+    network.check = Some(Box::new(move |network, node, input, effects| {
+        steps.next().expect("traffic is bounded");
+        let (ghost, restored) = (&mut ghosts[node], network.restored(node));
+        for effect in effects {
+            check_effect(ghost, restored.config(), input, effect);
         }
-    }
+        if network.is_up(node) {
+            let before = if matches!(input, Input::Start) { &ghost.restored } else { &ghost.view };
+            check_step(network.node(node), before, input, effects);
+            check_view(network.node(node));
+            ghost.view = network.node(node).view().clone();
+            check_durable(&ghost.view, &network.processes[node].disk);
+        }
+        ghost.restored = restored.view().clone();
+        check_promises(&ghosts, network);
+    }));
 }
 
-/// Checks all invariants after a step of `node`. `before` is its view before the step, if it is
-/// still up. The error names the first violated invariant.
-pub fn check(
-    network: &Network,
-    node: usize,
-    before: Option<&ClusterView>,
+/// Checks an effect, and records its announcement.
+fn check_effect(
+    ghost: &mut Ghost,
+    config: &NodeConfig,
     input: &Input<FactionNode>,
-) -> Result<(), &'static str> {
-    if let Some(before) = before {
-        check_step(network, node, before, input)?;
-        check_view(network, node)?;
+    effect: &Effect<FactionNode>,
+) {
+    match (input, effect) {
+        (_, Effect::Send { to, message }) => {
+            assert!(config.cluster.is_member(to.0.into()), "only members get messages");
+            ghost.said_ready |= !matches!(message, Message::Participation { .. });
+            ghost.said_bootstrapped |= *message == Message::Bootstrapped;
+        }
+        (Input::Timer(Timer::RetryReady), Effect::SetTimer { after, .. }) => assert!(
+            *after > config.retry_interval || *after >= config.retry_interval_limit,
+            "retries back off"
+        ),
+        _ => {}
     }
-    check_durable(network, node)?;
-    check_promises(network)
 }
 
 /// Compares the views before and after a step.
 fn check_step(
-    network: &Network,
-    node: usize,
+    machine: &FactionNode,
     before: &ClusterView,
     input: &Input<FactionNode>,
-) -> Result<(), &'static str> {
-    let after = network.view(node);
+    effects: &[Effect<FactionNode>],
+) {
+    let after = machine.view();
     let is_signal = matches!(input, Input::Message { .. });
-    let is_alone = network.slots[node].config.cluster.peer_count() == 1;
-    let answered = match input {
-        Input::Request { .. } => network.responses.last(),
-        _ => None,
-    };
-    let changes_nothing = match answered {
-        Some((_, ProcessResult::Rejected { .. } | ProcessResult::Probed { .. })) => true,
-        Some((_, ProcessResult::Accepted { .. })) | None => false,
-    };
-    let rules = [
-        (
-            !before.is_concluded() || before.conclusion() == after.conclusion(),
-            "a conclusion never changes",
-        ),
-        (!before.is_concluded() || before == after, "a concluded view is frozen"),
-        (
-            after.pinging_peers().starts_with(before.pinging_peers())
-                && after.collecting_peers().starts_with(before.collecting_peers()),
-            "lists are only appended to",
-        ),
-        (
-            before.peer_state() != PeerState::Fresh
-                || is_signal
-                || is_alone
-                || after.peer_state() == PeerState::Fresh,
-            "only a signal leaves the initial state",
-        ),
-        (!changes_nothing || before == after, "a rejection or a probe changes nothing"),
-        (
-            answered.is_none_or(|(_, response)| response.cluster_view() == after),
-            "a response shows the view",
-        ),
-    ];
-    first_broken(&rules)
+    let is_alone = machine.config().cluster.peer_count() == 1;
+    assert!(!before.is_concluded() || before == after, "a concluded view is frozen");
+    assert!(
+        after.pinging_peers().starts_with(before.pinging_peers())
+            && after.collecting_peers().starts_with(before.collecting_peers()),
+        "lists are only appended to"
+    );
+    if before.peer_state() == PeerState::Fresh && !is_signal && !is_alone {
+        assert_eq!(after.peer_state(), PeerState::Fresh, "only a signal leaves the initial state");
+    }
+    for effect in effects {
+        let Effect::Respond { response, .. } = effect else { continue };
+        let is_accepted = matches!(response, ProcessResult::Accepted { .. });
+        assert!(is_accepted || before == after, "a rejection or a probe changes nothing");
+        assert_eq!(response.cluster_view(), after, "a response shows the view");
+    }
 }
 
 /// Checks that a view is consistent.
-fn check_view(network: &Network, node: usize) -> Result<(), &'static str> {
-    let (view, cluster) = (network.view(node), &network.slots[node].config.cluster);
-    let collecting = view.collecting_peers();
-    let bootstrapped = view.conclusion() == Some(Conclusion::Bootstrapped);
-    let announced = network.slots[node].node.as_ref().is_some_and(|n| n.has_announced_ready());
-    let rules = [
-        (
-            is_distinct(collecting) && is_distinct(view.pinging_peers()),
-            "a peer stands once in a list",
-        ),
-        (
-            collecting.iter().all(|&id| cluster.is_member(id) || id == cluster.peer_id()),
-            "only members are counted",
-        ),
-        (
-            !view.is_pinging_completed() || collecting.contains(&cluster.peer_id()),
-            "a ready node counts itself",
-        ),
-        (!bootstrapped || view.is_pinging_completed(), "a bootstrapped node is ready"),
-        (
-            !bootstrapped || collecting.len() >= cluster.required_count(),
-            "a bootstrapped node has a quorum",
-        ),
-        (!announced || view.is_pinging_completed(), "a node that announces readiness is ready"),
-    ];
-    first_broken(&rules)
+fn check_view(machine: &FactionNode) {
+    let (view, cluster) = (machine.view(), &machine.config().cluster);
+    let (collecting, is_ready) = (view.collecting_peers(), view.is_pinging_completed());
+    let may_count = |&id: &PeerId| cluster.is_member(id) || id == cluster.peer_id();
+    assert!(
+        is_distinct(collecting) && is_distinct(view.pinging_peers()),
+        "no peer is listed twice"
+    );
+    assert!(collecting.iter().all(may_count), "only members are counted");
+    assert!(!is_ready || collecting.contains(&cluster.peer_id()), "a ready node counts itself");
+    assert!(is_ready || !machine.has_announced_ready(), "a node that announces readiness is ready");
+    if view.conclusion() == Some(Conclusion::Bootstrapped) {
+        assert!(is_ready, "a bootstrapped node is ready");
+        assert!(collecting.len() >= cluster.required_count(), "a bootstrapped node has a quorum");
+    }
 }
 
 /// Compares the view with the latest durable record.
-fn check_durable(network: &Network, node: usize) -> Result<(), &'static str> {
-    let slot = &network.slots[node];
-    let Some(running) = &slot.node else { return Ok(()) };
-    let view = running.view();
-    let kept = match slot.disk.last() {
+fn check_durable(view: &ClusterView, disk: &[Record]) {
+    let kept = match disk.last() {
         None => true,
         Some(Record::Ready { .. }) => view.is_pinging_completed(),
         Some(Record::Concluded { conclusion, .. }) => view.conclusion() == Some(*conclusion),
     };
-    first_broken(&[(kept, "the view matches the durable record")])
+    assert!(kept, "the view matches the durable record");
 }
 
 /// Checks that no node revokes an announcement.
-fn check_promises(network: &Network) -> Result<(), &'static str> {
-    let ready = |id: usize| {
-        network.slots[id].node.as_ref().is_none_or(|node| node.view().is_pinging_completed())
-    };
-    for (node, running) in network.up() {
+fn check_promises(ghosts: &[Ghost], network: &Network) {
+    let ready = |id: usize| !network.is_up(id) || network.node(id).view().is_pinging_completed();
+    for (node, running) in network.live() {
         let bootstrapped = running.view().conclusion() == Some(Conclusion::Bootstrapped);
         let others = running.view().collecting_peers().iter().map(|&id| id as usize);
-        first_broken(&[
-            (!network.ghosts.said_ready[node] || ready(node), "readiness is kept"),
-            (!network.ghosts.said_bootstrapped[node] || bootstrapped, "bootstrapped is kept"),
-            (others.filter(|&id| id != node).all(ready), "counted peers are ready"),
-        ])?;
+        assert!(!ghosts[node].said_ready || ready(node), "readiness is kept");
+        assert!(!ghosts[node].said_bootstrapped || bootstrapped, "bootstrapped is kept");
+        assert!(others.filter(|&id| id != node).all(ready), "counted peers are ready");
     }
-    Ok(())
-}
-
-fn first_broken(rules: &[(bool, &'static str)]) -> Result<(), &'static str> {
-    rules.iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, name)| Err(name))
 }
 
 pub fn is_distinct(list: &[PeerId]) -> bool {

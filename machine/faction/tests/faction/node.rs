@@ -4,36 +4,56 @@ use std::time::Duration;
 
 use stormglass_faction::PeerState::{Bootstrapped, Collecting, Fresh, Pinging, TimedOut};
 use stormglass_faction::{
-    Config, FactionNode, Message, NodeConfig, ProcessResult, QuorumPolicy, Record, Request, Timer,
-    Visited,
+    Config, FactionNode, Message, NodeConfig, PeerState, ProcessResult, QuorumPolicy, Record,
+    Request, Timer, Visited,
 };
-use stormglass_machine::{Effect, Env, Input, Machine, NodeId, Rng, Time};
+use stormglass_machine::{Effect, Input, Machine, NodeId};
 
-use crate::network::Network;
+use crate::cluster::{Durable, MILLISECOND, step_alone};
+use crate::invariants::{Network, watch};
 
 fn seconds(count: u64) -> Duration {
     Duration::from_secs(count)
 }
 
-/// Runs the network, which must keep its invariants.
-#[track_caller]
-fn run(network: &mut Network, duration: Duration) {
-    network.run(duration).expect("every invariant holds");
+/// These nodes, of which the first `count` are about to start. A message takes one millisecond.
+fn starting(configs: Vec<NodeConfig>, count: usize) -> Network {
+    let size = configs.len();
+    let mut network =
+        Network::stopped(size, 0, move |node| FactionNode::new(configs[node].clone()));
+    (network.delay_min, network.delay_max) = (MILLISECOND, MILLISECOND);
+    network.durable = Durable::Flushed;
+    network.restart_after = Some(50);
+    network.counts_across_steps = true;
+    watch(&mut network);
+    (0..count).for_each(|node| network.boot_after(node, 0));
+    network
+}
+
+/// A cluster of members `0..size`, all of which are about to start.
+fn cluster(size: u32, quorum: usize, adjust: impl Fn(&mut NodeConfig)) -> Network {
+    let config = |id| NodeConfig::of_cluster(u64::from(id), size, quorum);
+    let mut configs: Vec<_> = (0..size).map(config).collect();
+    configs.iter_mut().for_each(adjust);
+    starting(configs, size as usize)
+}
+
+fn state(network: &Network, node: usize) -> PeerState {
+    network.node(node).view().peer_state()
 }
 
 /// Runs the network, after which all nodes must be up and bootstrapped.
 #[track_caller]
 fn assert_all_bootstrap(network: &mut Network, within: Duration) {
-    run(network, within);
-    assert_eq!(network.up().count(), network.slots.len());
-    assert!(network.up().all(|(node, _)| network.state(node) == Bootstrapped));
+    network.run_for(within);
+    assert!((0..network.len()).all(|node| state(network, node) == Bootstrapped));
 }
 
 #[test]
 fn a_fault_free_cluster_bootstraps_and_falls_silent() {
     for size in 2..=7 {
         for quorum in 1..=size as usize {
-            let mut network = Network::started(size, quorum, |_| {});
+            let mut network = cluster(size, quorum, |_| {});
             assert_all_bootstrap(&mut network, seconds(1));
             assert!(network.is_silent());
         }
@@ -45,11 +65,11 @@ fn a_restart_at_every_effect_changes_nothing_in_the_end() {
     let mut points = 0;
     for node in 0..3 {
         for effect in 0.. {
-            let mut network = Network::started(3, 3, |_| {});
-            network.slots[node].crash_at = Some(effect);
+            let mut network = cluster(3, 3, |_| {});
+            network.processes[node].crash_after = Some(effect);
             assert_all_bootstrap(&mut network, seconds(20));
             assert!(network.is_silent());
-            if network.slots[node].crash_at.is_some() {
+            if network.processes[node].crash_after.is_some() {
                 break;
             }
             points += 1;
@@ -63,9 +83,9 @@ fn a_restart_at_every_effect_changes_nothing_in_the_end() {
 fn two_restarts_at_any_two_effects_change_nothing_in_the_end() {
     for first in 0..30 {
         for second in 0..30 {
-            let mut network = Network::started(2, 2, |_| {});
-            network.slots[0].crash_at = Some(first);
-            network.slots[1].crash_at = Some(second);
+            let mut network = cluster(2, 2, |_| {});
+            network.processes[0].crash_after = Some(first);
+            network.processes[1].crash_after = Some(second);
             assert_all_bootstrap(&mut network, seconds(20));
         }
     }
@@ -73,88 +93,88 @@ fn two_restarts_at_any_two_effects_change_nothing_in_the_end() {
 
 #[test]
 fn readiness_and_conclusion_are_durable() {
-    let mut network = Network::started(3, 3, |_| {});
-    network.isolate(2);
-    run(&mut network, seconds(1));
-    assert_eq!(network.state(0), Collecting);
-    assert!(matches!(network.slots[0].disk[..], [Record::Ready { .. }]));
-    network.cuts.clear();
-    run(&mut network, seconds(10));
-    assert!(matches!(network.slots[0].disk[..], [Record::Concluded { .. }]));
+    let mut network = cluster(3, 3, |_| {});
+    network.cut_off(2);
+    network.run_for(seconds(1));
+    assert_eq!(state(&network, 0), Collecting);
+    assert!(matches!(network.processes[0].disk[..], [Record::Ready { .. }]));
+    network.cut.clear();
+    network.run_for(seconds(10));
+    assert!(matches!(network.processes[0].disk[..], [Record::Concluded { .. }]));
 }
 
 #[test]
 fn lost_announcements_are_requested_again() {
-    let mut network = Network::started(3, 3, |_| {});
-    run(&mut network, Duration::from_millis(499));
-    network.isolate(0);
-    run(&mut network, seconds(1));
-    assert!((0..3).all(|node| network.state(node) == Collecting));
-    network.cuts.clear();
+    let mut network = cluster(3, 3, |_| {});
+    network.run_for(Duration::from_millis(499));
+    network.cut_off(0);
+    network.run_for(seconds(1));
+    assert!((0..3).all(|node| state(&network, node) == Collecting));
+    network.cut.clear();
     assert_all_bootstrap(&mut network, seconds(3));
 }
 
 #[test]
 fn a_latecomer_catches_up_with_a_silent_cluster() {
     let configs = (0..4).map(|id| NodeConfig::of_cluster(id, 4, 3)).collect();
-    let mut network = Network::with_started(configs, 3);
-    run(&mut network, seconds(60));
+    let mut network = starting(configs, 3);
+    network.run_for(seconds(60));
     assert!(network.is_silent());
-    network.start(3, Duration::ZERO);
+    network.boot(3);
     assert_all_bootstrap(&mut network, seconds(1));
 }
 
 #[test]
 fn an_isolated_node_neither_begins_nor_gives_up() {
-    let mut network = Network::started(3, 1, |config| config.deadline = Some(seconds(3)));
-    network.isolate(0);
-    run(&mut network, seconds(30));
-    assert_eq!(network.state(0), Fresh);
-    network.cuts.clear();
+    let mut network = cluster(3, 1, |config| config.deadline = Some(seconds(3)));
+    network.cut_off(0);
+    network.run_for(seconds(30));
+    assert_eq!(state(&network, 0), Fresh);
+    network.cut.clear();
     assert_all_bootstrap(&mut network, seconds(3));
 }
 
 #[test]
 fn a_node_that_is_isolated_after_its_first_contact_times_out() {
-    let mut network = Network::started(3, 3, |config| config.deadline = Some(seconds(3)));
-    run(&mut network, Duration::from_millis(100));
-    network.isolate(0);
-    run(&mut network, seconds(3));
-    assert!((0..3).all(|node| network.state(node) == TimedOut));
+    let mut network = cluster(3, 3, |config| config.deadline = Some(seconds(3)));
+    network.run_for(Duration::from_millis(100));
+    network.cut_off(0);
+    network.run_for(seconds(3));
+    assert!((0..3).all(|node| state(&network, node) == TimedOut));
     assert!(network.is_silent());
 }
 
 #[test]
 fn a_deadline_that_expires_in_isolation_is_set_again() {
-    let mut network = Network::started(3, 3, |config| config.deadline = Some(seconds(3)));
-    network.isolate(0);
-    run(&mut network, seconds(5));
-    assert_eq!([network.state(0), network.state(1)], [Fresh, TimedOut]);
-    network.cuts.clear();
-    run(&mut network, seconds(3));
-    assert!(network.view(0).is_concluded());
+    let mut network = cluster(3, 3, |config| config.deadline = Some(seconds(3)));
+    network.cut_off(0);
+    network.run_for(seconds(5));
+    assert_eq!([state(&network, 0), state(&network, 1)], [Fresh, TimedOut]);
+    network.cut.clear();
+    network.run_for(seconds(3));
+    assert!(network.node(0).view().is_concluded());
 }
 
 /// The quorum is all three nodes, so the others need node 0 although it has timed out.
 #[test]
 fn a_node_that_has_timed_out_still_counts_as_ready() {
-    let mut network = Network::started(3, 3, |_| {});
-    network.isolate(2);
-    run(&mut network, seconds(1));
-    network.ask(0, Request::ExpireDeadline, Duration::ZERO);
-    run(&mut network, seconds(1));
-    network.cuts.clear();
-    run(&mut network, seconds(5));
-    assert_eq!([0, 1, 2].map(|node| network.state(node)), [TimedOut, Bootstrapped, Bootstrapped]);
-    network.crash(0, Duration::ZERO);
-    run(&mut network, seconds(1));
-    assert_eq!(network.state(0), TimedOut);
+    let mut network = cluster(3, 3, |_| {});
+    network.cut_off(2);
+    network.run_for(seconds(1));
+    network.ask(0, Request::ExpireDeadline);
+    network.run_for(seconds(1));
+    network.cut.clear();
+    network.run_for(seconds(5));
+    assert_eq!([0, 1, 2].map(|node| state(&network, node)), [TimedOut, Bootstrapped, Bootstrapped]);
+    network.crash(0);
+    network.run_for(seconds(1));
+    assert_eq!(state(&network, 0), TimedOut);
 }
 
 #[test]
 fn a_lone_node_bootstraps_alone() {
     for quorum in [0, 1] {
-        let mut network = Network::started(1, quorum, |_| {});
+        let mut network = cluster(1, quorum, |_| {});
         assert_all_bootstrap(&mut network, seconds(1));
         assert!(network.is_silent());
     }
@@ -162,34 +182,34 @@ fn a_lone_node_bootstraps_alone() {
 
 #[test]
 fn a_lone_node_with_a_quorum_out_of_reach_times_out() {
-    let mut network = Network::started(1, 2, |config| config.deadline = Some(seconds(2)));
-    run(&mut network, seconds(1));
-    assert_eq!(network.state(0), Collecting);
-    network.crash(0, Duration::ZERO);
-    run(&mut network, seconds(3));
-    assert_eq!(network.state(0), TimedOut);
+    let mut network = cluster(1, 2, |config| config.deadline = Some(seconds(2)));
+    network.run_for(seconds(1));
+    assert_eq!(state(&network, 0), Collecting);
+    network.crash(0);
+    network.run_for(seconds(3));
+    assert_eq!(state(&network, 0), TimedOut);
 }
 
 #[test]
 fn without_a_window_an_operator_completes_the_participation() {
-    let mut network = Network::started(2, 2, |config| config.collection_window = None);
-    run(&mut network, seconds(30));
-    assert_eq!([network.state(0), network.state(1)], [Pinging, Pinging]);
+    let mut network = cluster(2, 2, |config| config.collection_window = None);
+    network.run_for(seconds(30));
+    assert_eq!([state(&network, 0), state(&network, 1)], [Pinging, Pinging]);
     assert!(network.is_silent());
     for node in 0..2 {
-        network.ask(node, Request::CompleteLocalParticipation, Duration::ZERO);
+        network.ask(node, Request::CompleteLocalParticipation);
     }
     assert_all_bootstrap(&mut network, seconds(1));
 }
 
 #[test]
 fn retries_back_off_while_a_peer_is_missing() {
-    let mut network = Network::started(3, 3, |_| {});
-    network.isolate(2);
-    run(&mut network, seconds(30));
-    let early = network.sent.len();
-    run(&mut network, seconds(30));
-    let asked = network.sent.iter().skip(early);
+    let mut network = cluster(3, 3, |_| {});
+    network.cut_off(2);
+    network.run_for(seconds(30));
+    let early = network.messages.len();
+    network.run_for(seconds(30));
+    let asked = network.messages.iter().skip(early);
     let to_2 = asked.filter(|(from, to, _)| (*from, *to) == (0, 2)).count();
     assert_eq!(to_2, 15, "once every two seconds");
 }
@@ -198,11 +218,11 @@ fn retries_back_off_while_a_peer_is_missing() {
 fn a_stranger_is_neither_counted_nor_answered() {
     let mut configs: Vec<_> = (0..3).map(|id| NodeConfig::of_cluster(id, 3, 3)).collect();
     configs.push(NodeConfig::new(Config::new(3, vec![0, 1, 2, 3], QuorumPolicy::new(2))));
-    let mut network = Network::with_started(configs, 4);
-    run(&mut network, seconds(5));
-    assert!((0..3).all(|node| network.view(node).collecting_peers().len() == 3));
+    let mut network = starting(configs, 4);
+    network.run_for(seconds(5));
+    assert!((0..3).all(|node| network.node(node).view().collecting_peers().len() == 3));
     let answered = |message| matches!(message, Message::Ready { .. } | Message::Bootstrapped);
-    assert!(!network.sent.iter().any(|&(_, to, message)| to == 3 && answered(message)));
+    assert!(!network.messages.iter().any(|&(_, to, message)| to == 3 && answered(message)));
 }
 
 #[test]
@@ -289,18 +309,16 @@ fn assert_durable_first(effects: &[Effect<FactionNode>], messages: usize) {
 
 #[test]
 fn responses_carry_the_result_of_the_machine() {
-    let mut network = Network::started(2, 2, |config| config.collection_window = None);
-    network.isolate(0);
-    for request in [Request::CompleteLocalParticipation, Request::ExpireDeadline, Request::Probe] {
-        network.ask(0, request, Duration::ZERO);
-    }
-    run(&mut network, seconds(1));
-    let kinds = network.responses.iter().map(|(_, response)| match response {
+    let mut network = cluster(2, 2, |config| config.collection_window = None);
+    network.cut_off(0);
+    network.run(0);
+    let requests = [Request::CompleteLocalParticipation, Request::ExpireDeadline, Request::Probe];
+    let kinds = requests.map(|request| match network.call(0, request) {
         ProcessResult::Accepted { .. } => "accepted",
         ProcessResult::Rejected { .. } => "rejected",
         ProcessResult::Probed { .. } => "probed",
     });
-    assert_eq!(kinds.collect::<Vec<_>>(), ["rejected", "rejected", "probed"]);
+    assert_eq!(kinds, ["rejected", "rejected", "probed"]);
 }
 
 const REQUEST: stormglass_machine::RequestId = stormglass_machine::RequestId(1);
@@ -311,7 +329,5 @@ fn message(from: u32, message: Message) -> Input<FactionNode> {
 
 /// Steps node 0 by hand.
 fn step(node: &mut FactionNode, input: Input<FactionNode>) -> Vec<Effect<FactionNode>> {
-    let (mut effects, mut dice) = (vec![], Rng::new(0, "node", 0));
-    node.step(input, &mut Env::new(NodeId(0), Time::ZERO, Time::ZERO, &mut dice, &mut effects));
-    effects
+    step_alone(node, 0, 0, input)
 }

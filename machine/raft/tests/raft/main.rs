@@ -1,5 +1,6 @@
 //! Tests of the Raft machine: short scripts, written transcripts, and random faults.
 
+#[path = "../../../core/tests/cluster/mod.rs"]
 mod cluster;
 mod elections;
 mod empty_disks;

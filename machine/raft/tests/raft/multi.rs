@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use stormglass_machine::{Effect, Env, Input, Machine, NodeId, Rng, Time};
+use stormglass_machine::{Effect, Input, Machine, NodeId, Rng};
 use stormglass_raft::{
     AppendEntries, Entry, GroupId, Message, MultiMessage, MultiRaft, MultiRequest, Options,
     Payload, Raft, Request, Response, Role, StateMachine, UnknownGroup,
 };
 
-use super::cluster::Cluster;
+use super::cluster::{Cluster, step_alone};
 use super::group::options;
 use super::list::List;
 
@@ -84,10 +84,7 @@ fn heartbeats_of_all_groups_share_messages() {
 
 /// The effects of one node after messages from node 0.
 fn hear(node: &mut Node, said: Vec<(GroupId, Message<u64, Answer>)>) -> Vec<Effect<Node>> {
-    let (mut dice, mut effects) = (Rng::new(0, "one step", 0), Vec::new());
-    let mut env = Env::new(NodeId(1), Time::ZERO, Time::ZERO, &mut dice, &mut effects);
-    node.step(Input::Message { from: NodeId(0), message: MultiMessage(said) }, &mut env);
-    effects
+    step_alone(node, 1, 0, Input::Message { from: NodeId(0), message: MultiMessage(said) })
 }
 
 fn entries(prev_log_index: u64, count: u64) -> (GroupId, Message<u64, Answer>) {
@@ -133,8 +130,7 @@ fn groups_share_one_disk_that_is_compacted() {
         let records = cluster.records_on_disk(node);
         assert!(records < 256 + 40 * GROUPS as usize, "{records} records");
     }
-    cluster.crash(1);
-    cluster.boot(1);
+    cluster.restart(1);
     cluster.run(300);
     let all: Vec<u64> = (0..100).collect();
     for group in 0..GROUPS {

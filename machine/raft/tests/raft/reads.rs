@@ -1,11 +1,12 @@
 //! Linearizable reads, by rounds and by leases.
 
-use stormglass_machine::{Effect, Env, Input, Machine, NodeId, Rng, Time};
+use stormglass_machine::{Effect, Input, Machine, NodeId};
 use stormglass_raft::{
     AppendEntries, AppendOutcome, Message, Options, Raft, ReadError, Record, Request, Response,
     Role,
 };
 
+use super::cluster::step_alone;
 use super::group::Group;
 use super::list::List;
 
@@ -148,7 +149,6 @@ fn follower_reads_use_the_index_of_the_leader() {
 fn a_response_to_an_earlier_term_confirms_no_round() {
     let mut raft = Raft::new(Options::new(NodeId(1), vec![NodeId(0), NodeId(1)]), List::default());
     raft.restore(Record::Ballot { term: 5, voted_for: Some(NodeId(0)) });
-    let (mut dice, mut effects) = (Rng::new(7, "node", 0), Vec::new());
     let append = AppendEntries {
         term: 3,
         prev_log_index: 0,
@@ -158,10 +158,8 @@ fn a_response_to_an_earlier_term_confirms_no_round() {
         round: 30,
     };
     let message = Message::AppendEntries(append);
-    for input in [Input::Start, Input::Message { from: NodeId(0), message }] {
-        let mut env = Env::new(NodeId(1), Time::ZERO, Time::ZERO, &mut dice, &mut effects);
-        raft.step(input, &mut env);
-    }
+    step_alone(&mut raft, 1, 7, Input::Start);
+    let effects = step_alone(&mut raft, 1, 7, Input::Message { from: NodeId(0), message });
     let answer = effects.iter().find_map(|effect| match effect {
         Effect::Send { message: Message::AppendEntriesResponse(response), .. } => Some(response),
         _ => None,

@@ -7,17 +7,15 @@ use stormglass_replica::{
     check_transition,
 };
 
-use super::cluster::{Cluster, MILLISECOND};
+use super::cluster::MILLISECOND;
 use super::node::{INTERVAL, bytes_of};
 
+type Cluster = super::cluster::Cluster<Replica>;
+
 /// Checks the invariants of a node after each of its steps, hardened or not.
-pub fn check_step(replica: &Replica, effects: &[Effect<Replica>], findings: &mut Vec<String>) {
+fn check_step(replica: &Replica, effects: &[Effect<Replica>], seed: u64) {
     let node = replica.config().node;
-    let mut claim = |holds: bool, what: &str| {
-        if !holds {
-            findings.push(format!("node {node}: {what}"));
-        }
-    };
+    let claim = |holds: bool, what: &str| assert!(holds, "seed {seed}, node {node}: {what}");
     for attempt in &replica.trace().transitions {
         let allowed = check_transition(attempt.from, attempt.to, attempt.signal);
         let refused = matches!(attempt.result, Err(CoordinatorError::Refused(_)));
@@ -55,7 +53,7 @@ pub fn check_step(replica: &Replica, effects: &[Effect<Replica>], findings: &mut
     }
 }
 
-pub fn configs(nodes: u32, hardening: Hardening, storage: Storage) -> Vec<Config> {
+fn start(nodes: u32, hardening: Hardening, storage: Storage, seed: u64) -> Cluster {
     let mut configs = Config::cluster(nodes, hardening);
     for config in &mut configs {
         let interval = std::time::Duration::from_millis(INTERVAL);
@@ -65,39 +63,49 @@ pub fn configs(nodes: u32, hardening: Hardening, storage: Storage) -> Vec<Config
         config.storage = storage;
         config.retention.entries = Some(20);
     }
-    configs
+    let build = move |node: usize| Replica::new(configs[node].clone());
+    let mut cluster = Cluster::stopped(nodes as usize, seed, build);
+    (cluster.delay_min, cluster.delay_max) = (MILLISECOND, 10 * MILLISECOND);
+    cluster.resets_clocks = true;
+    cluster.check = Some(Box::new(move |cluster, node, _, effects| {
+        check_step(cluster.node(node), effects, seed);
+    }));
+    cluster.started()
+}
+
+fn leaders(cluster: &Cluster) -> Vec<usize> {
+    cluster.running().filter(|node| cluster.node(*node).role() == Role::Leader).collect()
 }
 
 /// Four seconds of random faults, with clients that write to any node.
 fn inject_faults(cluster: &mut Cluster, dice: &mut Rng) {
-    let nodes = cluster.configs.len() as u64;
+    let nodes = cluster.len() as u64;
     cluster.loss_per_million = dice.below(300_000) as u32;
     cluster.delay_max = dice.within(2..=120) * MILLISECOND;
     for written in 0..200 {
-        cluster.run_for(dice.below(40));
+        cluster.run(dice.below(40));
         let node = dice.below(nodes) as usize;
         match dice.below(40) {
             0 if cluster.is_up(node) => cluster.crash(node),
-            1..6 if !cluster.is_up(node) => cluster.boot(node),
+            1..6 if !cluster.is_up(node) => _ = cluster.boot(node),
             6 => cluster.cut.push((node, dice.below(nodes) as usize)),
-            7 => cluster.cut = all_links(node, nodes as usize),
+            7 => {
+                cluster.cut.clear();
+                cluster.cut_off(node);
+            }
             8..10 => cluster.cut.clear(),
-            10 => cluster.ask(node, Request::relinquish()),
-            11 => cluster.ask(node, Request::SweepRetention),
-            _ => cluster.ask(node, Request::Append(bytes_of(1_000 * node as u64 + written))),
+            10 => _ = cluster.ask(node, Request::relinquish()),
+            11 => _ = cluster.ask(node, Request::SweepRetention),
+            _ => _ = cluster.ask(node, Request::Append(bytes_of(1_000 * node as u64 + written))),
         }
     }
-}
-
-fn all_links(node: usize, nodes: usize) -> Vec<(usize, usize)> {
-    (0..nodes).filter(|other| *other != node).flat_map(|o| [(node, o), (o, node)]).collect()
 }
 
 fn heal(cluster: &mut Cluster) {
     cluster.loss_per_million = 0;
     cluster.delay_max = 10 * MILLISECOND;
     cluster.cut.clear();
-    for node in 0..cluster.configs.len() {
+    for node in 0..cluster.len() {
         if !cluster.is_up(node) {
             cluster.boot(node);
         }
@@ -105,43 +113,39 @@ fn heal(cluster: &mut Cluster) {
 }
 
 /// The reason why a cluster has not converged to one leader and equal logs, if it has not.
-pub fn unsettled(cluster: &Cluster) -> Option<String> {
-    let leaders = cluster.leaders();
+fn unsettled(cluster: &Cluster) -> Option<String> {
+    let leaders = leaders(cluster);
     if leaders.len() != 1 {
         return Some(format!("leaders: {leaders:?}"));
     }
-    let leader = cluster.node(leaders[0] as usize);
+    let leader = cluster.node(leaders[0]);
     let agrees = |replica: &Replica| {
         let mut held = replica.log().entries();
         let same = |ours, theirs: Option<_>| theirs.is_none_or(|theirs| ours == theirs);
         replica.tail() == leader.tail()
             && held.all(|entry| same(entry, leader.log().get(entry.seq)))
     };
-    let differs = cluster.live().find(|replica| !agrees(replica));
-    differs.map(|replica| format!("the log of node {} differs", replica.config().node))
+    let differs = cluster.live().find(|(_, replica)| !agrees(replica));
+    differs.map(|(node, _)| format!("the log of node {node} differs"))
 }
 
-/// A cluster this many intervals after the end of its random faults.
-pub fn after_faults(configs: Vec<Config>, seed: u64, intervals: u64) -> Cluster {
-    let mut cluster = Cluster::start(configs, seed);
+/// A cluster twenty intervals after the end of its random faults.
+fn after_faults(nodes: u32, hardening: Hardening, storage: Storage, seed: u64) -> Cluster {
+    let mut cluster = start(nodes, hardening, storage, seed);
     inject_faults(&mut cluster, &mut Rng::new(seed, "storm", 0));
     heal(&mut cluster);
-    cluster.run_for(intervals * INTERVAL);
+    cluster.run(20 * INTERVAL);
     cluster
-}
-
-fn check_hardened(storage: Storage, nodes: u32, seed: u64) {
-    let cluster = after_faults(configs(nodes, Hardening::ALL, storage), seed, 20);
-    assert_eq!(unsettled(&cluster), None, "seed {seed}, {nodes} nodes, {storage:?}");
-    assert_eq!(cluster.findings, Vec::<String>::new(), "seed {seed}");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_hardened_cluster_always_ends_with_one_leader_and_equal_logs() {
     for seed in 0..150 {
-        check_hardened(Storage::Persistent, 3 + (seed % 3) as u32, seed);
-        check_hardened(Storage::Heap, 3 + (seed % 3) as u32, seed);
+        for storage in [Storage::Persistent, Storage::Heap] {
+            let cluster = after_faults(3 + (seed % 3) as u32, Hardening::ALL, storage, seed);
+            assert_eq!(unsettled(&cluster), None, "seed {seed}, {storage:?}");
+        }
     }
 }
 
@@ -149,21 +153,20 @@ fn a_hardened_cluster_always_ends_with_one_leader_and_equal_logs() {
 #[test]
 fn the_invariants_hold_without_hardening() {
     for seed in 0..100 {
-        let cluster = after_faults(configs(3, Hardening::NONE, Storage::Heap), seed, 20);
-        assert_eq!(cluster.findings, Vec::<String>::new(), "seed {seed}");
+        after_faults(3, Hardening::NONE, Storage::Heap, seed);
     }
 }
 
 #[test]
 fn a_fault_free_cluster_replicates_the_appends_of_its_leader() {
-    let mut cluster = Cluster::start(configs(3, Hardening::NONE, Storage::Persistent), 1);
-    cluster.run_for(5 * INTERVAL);
-    assert_eq!(cluster.leaders(), [0]);
+    let mut cluster = start(3, Hardening::NONE, Storage::Persistent, 1);
+    cluster.run(5 * INTERVAL);
+    assert_eq!(leaders(&cluster), [0]);
     for seq in 0..16 {
         cluster.ask(0, Request::Append(bytes_of(seq)));
     }
-    cluster.run_for(5 * INTERVAL);
-    assert!(cluster.live().all(|replica| replica.tail() == 16));
+    cluster.run(5 * INTERVAL);
+    assert!(cluster.live().all(|(_, replica)| replica.tail() == 16));
     assert_eq!(unsettled(&cluster), None);
 }
 
@@ -172,14 +175,14 @@ fn a_fault_free_cluster_replicates_the_appends_of_its_leader() {
 fn a_crash_of_the_leader_makes_two_leaders_and_then_one() {
     let mut two_at_once = 0;
     for seed in 0..20 {
-        let mut cluster = Cluster::start(configs(3, Hardening::NONE, Storage::Heap), seed);
-        cluster.run_for(5 * INTERVAL + seed);
+        let mut cluster = start(3, Hardening::NONE, Storage::Heap, seed);
+        cluster.run(5 * INTERVAL + seed);
         cluster.crash(0);
         for _ in 0..60 {
-            cluster.run_for(10);
-            two_at_once += u32::from(cluster.leaders().len() == 2);
+            cluster.run(10);
+            two_at_once += u32::from(leaders(&cluster).len() == 2);
         }
-        assert_eq!(cluster.leaders().len(), 1, "seed {seed}");
+        assert_eq!(leaders(&cluster).len(), 1, "seed {seed}");
     }
     assert!(two_at_once > 0);
 }
@@ -188,14 +191,14 @@ fn a_crash_of_the_leader_makes_two_leaders_and_then_one() {
 #[test]
 fn a_quick_restart_of_the_leader_leaves_a_cluster_without_one_unless_hardened() {
     let leaders_after_restart = |hardening| {
-        let mut cluster = Cluster::start(configs(3, hardening, Storage::Persistent), 1);
-        cluster.run_for(20 * INTERVAL);
-        let leader = cluster.leaders()[0] as usize;
+        let mut cluster = start(3, hardening, Storage::Persistent, 1);
+        cluster.run(20 * INTERVAL);
+        let leader = leaders(&cluster)[0];
         cluster.crash(leader);
-        cluster.run_for(INTERVAL);
+        cluster.run(INTERVAL);
         cluster.boot(leader);
-        cluster.run_for(600 * INTERVAL);
-        cluster.leaders().len()
+        cluster.run(600 * INTERVAL);
+        leaders(&cluster).len()
     };
     assert_eq!(leaders_after_restart(Hardening::NONE), 0);
     assert_eq!(leaders_after_restart(Hardening::ALL), 1);
@@ -205,11 +208,11 @@ fn a_quick_restart_of_the_leader_leaves_a_cluster_without_one_unless_hardened() 
 #[test]
 fn two_leaders_under_equal_load_never_step_down_unless_hardened() {
     let leaders_at_the_end = |hardening| {
-        let mut cluster = Cluster::start(configs(2, hardening, Storage::Heap), 1);
-        cluster.run_for(20 * INTERVAL);
-        cluster.cut = all_links(0, 2);
-        cluster.run_for(10 * INTERVAL);
-        assert_eq!(cluster.leaders().len(), 2);
+        let mut cluster = start(2, hardening, Storage::Heap, 1);
+        cluster.run(20 * INTERVAL);
+        cluster.cut_off(0);
+        cluster.run(10 * INTERVAL);
+        assert_eq!(leaders(&cluster).len(), 2);
         let level = |cluster: &Cluster| [cluster.node(0).tail(), cluster.node(1).tail()];
         assert_eq!(level(&cluster), [0, 0]);
         for turn in 0..1_000 {
@@ -218,9 +221,9 @@ fn two_leaders_under_equal_load_never_step_down_unless_hardened() {
             }
             cluster.ask(0, Request::Append(bytes_of(turn)));
             cluster.ask(1, Request::Append(bytes_of(turn)));
-            cluster.run_for(1);
+            cluster.run(1);
         }
-        cluster.leaders().len()
+        leaders(&cluster).len()
     };
     assert_eq!(leaders_at_the_end(Hardening::NONE), 2);
     assert_eq!(leaders_at_the_end(Hardening::ALL), 1);
@@ -230,18 +233,18 @@ fn two_leaders_under_equal_load_never_step_down_unless_hardened() {
 #[test]
 fn a_healed_partition_splices_histories_unless_hardened() {
     let agree = |hardening| {
-        let mut cluster = Cluster::start(configs(2, hardening, Storage::Heap), 1);
-        cluster.run_for(20 * INTERVAL);
-        cluster.cut = all_links(0, 2);
-        cluster.run_for(10 * INTERVAL);
+        let mut cluster = start(2, hardening, Storage::Heap, 1);
+        cluster.run(20 * INTERVAL);
+        cluster.cut_off(0);
+        cluster.run(10 * INTERVAL);
         for turn in 0..5 {
             cluster.ask(0, Request::Append(bytes_of(turn)));
             cluster.ask(1, Request::Append(bytes_of(100 + turn)));
         }
         cluster.ask(0, Request::Append(bytes_of(5)));
         heal(&mut cluster);
-        cluster.run_for(20 * INTERVAL);
-        assert_eq!(cluster.leaders().len(), 1);
+        cluster.run(20 * INTERVAL);
+        assert_eq!(leaders(&cluster).len(), 1);
         unsettled(&cluster).is_none()
     };
     assert!(!agree(Hardening::NONE));

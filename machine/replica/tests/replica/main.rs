@@ -3,6 +3,7 @@
 mod backoff;
 mod bandwidth;
 mod catch_up;
+#[path = "../../../core/tests/cluster/mod.rs"]
 mod cluster;
 mod config;
 mod convergence;

@@ -8,7 +8,6 @@ use stormglass_replica::{
     Retention, Role, Storage, SyncRequest,
 };
 
-use super::convergence::{after_faults, configs, unsettled};
 use super::node::{
     Node, config, entries, hardened, heartbeat, nack, persistent, request, response,
 };
@@ -337,36 +336,3 @@ fn a_bug_of_hardening_turns_exactly_one_switch_off() {
         assert_eq!(config.effective_hardening(), bug.weaken(Hardening::ALL));
     }
 }
-
-/// True if a hardened cluster under random faults violates an invariant, or does not converge.
-fn is_found(bug: Bug, seed: u64) -> bool {
-    let configs = configs(3, Hardening::ALL, Storage::Persistent).into_iter();
-    let cluster = after_faults(configs.map(|config| config.with_bug(bug)).collect(), seed, 30);
-    unsettled(&cluster).is_some() || !cluster.findings.is_empty()
-}
-
-const SEEDS: u64 = 40;
-
-#[test]
-#[ignore = "slow"]
-fn random_faults_find_bugs() {
-    let found = |bug: &Bug| (0..SEEDS).any(|seed| is_found(*bug, seed));
-    let found: Vec<_> = Bug::ALL.into_iter().filter(found).collect();
-    assert_eq!(found, FOUND_BY_RANDOM_FAULTS);
-}
-
-/// The others need the scenarios, which have more kinds of faults and stricter properties.
-const FOUND_BY_RANDOM_FAULTS: [Bug; 12] = [
-    Bug::WaitsForBeliefForever,
-    Bug::RanksByLiveTail,
-    Bug::SplicesHistories,
-    Bug::AppendsInAnyRole,
-    Bug::NoConcession,
-    Bug::AnswersInAnyRole,
-    Bug::RenumbersChunks,
-    Bug::TagKeptOnRelinquish,
-    Bug::TalksToItself,
-    Bug::DuplicateHeartbeats,
-    Bug::IdleHeartbeats,
-    Bug::NoDistanceNoVote,
-];

@@ -7,37 +7,33 @@ use super::*;
 fn all_state_survives_a_blackout() {
     let mut nodes = cluster(3, Planted::default());
     until(&mut nodes, 10, "formed", |nodes| masters(nodes, 3, 0).len() == 3);
-    nodes.run(Duration::from_secs(3));
+    nodes.run_for(Duration::from_secs(3));
     // Enough commands for several snapshots.
     for round in 0..60 {
         let roles = BTreeSet::from([NodeRole::Worker]);
         let (node_id, reason) = (id(round % 3), Reason::Operator);
         propose(&mut nodes, Command::Promote { node_id, roles: roles.clone(), reason });
         propose(&mut nodes, Command::Demote { node_id, roles_relinquished: roles, reason });
-        nodes.run(Duration::from_millis(50));
+        nodes.run(50);
     }
-    nodes.run(Duration::from_secs(2));
+    nodes.run_for(Duration::from_secs(2));
     assert!(nodes.node(0).raft().snapshot().is_some(), "there was a snapshot");
     let (shape, chains): (_, Vec<_>) = (
         nodes.node(0).shape().clone(),
         (0..3).map(|node| nodes.node(node).ledger().chain().clone()).collect(),
     );
     (0..3).for_each(|node| nodes.crash(node));
-    (0..3).for_each(|node| nodes.boot(node));
-    for node in 0..3 {
-        assert_eq!(
-            nodes.node(node).ledger().chain(),
-            &chains[node as usize],
-            "before anything else"
-        );
+    (0..3).for_each(|node| _ = nodes.boot(node));
+    for (node, before) in chains.iter().enumerate() {
+        assert_eq!(nodes.node(node).ledger().chain(), before, "before anything else");
     }
     until(&mut nodes, 10, "led again", |nodes| {
         (0..3).all(|node| nodes.node(node).shape().last_applied >= shape.last_applied)
     });
-    nodes.run(Duration::from_secs(3));
-    for node in 0..3 {
+    nodes.run_for(Duration::from_secs(3));
+    for (node, before) in chains.iter().enumerate() {
         let chain = nodes.node(node).ledger().chain();
-        assert!(chain.blocks().starts_with(chains[node as usize].blocks()), "a chain only grows");
+        assert!(chain.blocks().starts_with(before.blocks()), "a chain only grows");
         assert_eq!(nodes.node(node).shape().assignments, shape.assignments);
     }
     verify(&nodes);
@@ -49,19 +45,19 @@ fn all_state_survives_a_blackout() {
 fn a_node_that_was_away_for_long_attests_the_installed_shape() {
     let mut nodes = cluster(4, Planted::default());
     until(&mut nodes, 10, "formed", |nodes| masters(nodes, 4, 0).len() == 3);
-    nodes.run(Duration::from_secs(3));
+    nodes.run_for(Duration::from_secs(3));
     nodes.crash(3);
-    nodes.run(Duration::from_secs(3));
+    nodes.run_for(Duration::from_secs(3));
     for _ in 0..60 {
         let (node_id, reason) = (id(3), Reason::Operator);
         propose(&mut nodes, Command::Quarantine { node_id, reason });
-        nodes.run(Duration::from_millis(20));
+        nodes.run(20);
     }
     nodes.boot(3);
     until(&mut nodes, 10, "caught up", |nodes| {
         nodes.node(3).shape() == nodes.node(leader(nodes).unwrap_or(0)).shape()
     });
-    nodes.run(Duration::from_secs(3));
+    nodes.run_for(Duration::from_secs(3));
     let blocks = nodes.node(3).ledger().chain().blocks();
     assert!(blocks.iter().any(|one| matches!(one.assignment, Attested::Base { .. })), "it says so");
     assert!(nodes.node(0).shape().has(id(3), NodeRole::Quarantined));
@@ -78,9 +74,9 @@ fn operators_can_sign_seals_at_any_time() {
         options.operators = BTreeSet::from([signer(77).id()]);
         FabricNode::new(options)
     };
-    let mut nodes = Nodes::new(count, build);
+    let mut nodes = start(count, build);
     until(&mut nodes, 10, "formed", |nodes| masters(nodes, 3, 0).len() == 3);
-    nodes.run(Duration::from_secs(2));
+    nodes.run_for(Duration::from_secs(2));
     let seal = nodes.node(0).ledger().seals().all()[0].clone();
     let signature = signer(77).sign(&seal.payload());
     let request = FabricRequest::Countersign { seal: 0, operator: signer(77).id(), signature };
@@ -105,7 +101,7 @@ fn commands_dropped_from_the_journal_are_not_attested_as_blank() {
         options.seeds = Vec::new();
         FabricNode::new(options)
     };
-    let mut nodes = Nodes::new(1, build);
+    let mut nodes = start(1, build);
     until(&mut nodes, 10, "led", |nodes| leader(nodes).is_some());
     for _ in 0..JOURNAL_MAX + 10 {
         nodes.ask(0, FabricRequest::Propose(Command::Restore { node_id: id(0) }));
@@ -113,7 +109,7 @@ fn commands_dropped_from_the_journal_are_not_attested_as_blank() {
     let last = nodes.node(0).shape().last_applied.index;
     assert!(last > JOURNAL_MAX as u64);
     nodes.crash(0);
-    nodes.keep(0, |record| !matches!(record, FabricRecord::Ledger(_)));
+    nodes.processes[0].disk.retain(|record| !matches!(record, FabricRecord::Ledger(_)));
     nodes.boot(0);
     until(&mut nodes, 10, "applied", |nodes| nodes.node(0).shape().last_applied.index >= last);
     let chain = nodes.node(0).ledger().chain();
@@ -128,7 +124,6 @@ fn commands_dropped_from_the_journal_are_not_attested_as_blank() {
 
 #[test]
 fn a_single_voter_writes_the_log_before_the_chain() {
-    let (mut dice, mut effects) = (Rng::new(1, "node", 0), Vec::new());
     let mut node = FabricNode::new(FabricOptions {
         voters: vec![NodeId(0)],
         ..options(0, 3, Planted::default())
@@ -136,11 +131,8 @@ fn a_single_voter_writes_the_log_before_the_chain() {
     let election = FabricTimer::Consensus(stormglass_raft::Timer::Election);
     let request = FabricRequest::Propose(submit(2));
     let asked = Input::Request { id: RequestId(1), request };
-    for input in [Input::Start, Input::Timer(election), asked] {
-        effects.clear();
-        let mut env = Env::new(NodeId(0), Time::ZERO, Time::ZERO, &mut dice, &mut effects);
-        node.step(input, &mut env);
-    }
+    let inputs = [Input::Start, Input::Timer(election), asked];
+    let [.., effects] = inputs.map(|input| step_alone(&mut node, 0, 1, input));
     assert_eq!(node.raft().role(), Role::Leader);
     let place = |record: fn(&FabricRecord) -> bool| {
         let is_it = |effect: &_| matches!(effect, Effect::Write(written) if record(written));
@@ -155,14 +147,14 @@ fn a_single_voter_writes_the_log_before_the_chain() {
 #[ignore = "slow"]
 fn snapshots_bound_the_chain() {
     let build = |node| FabricNode::new(options(node, 3, Planted::default())).with_kept_blocks(10);
-    let mut nodes = Nodes::new(3, build);
+    let mut nodes = start(3, build);
     until(&mut nodes, 10, "formed", |nodes| masters(nodes, 3, 0).len() == 3);
     for _ in 0..100 {
         propose(&mut nodes, Command::Restore { node_id: id(0) });
-        nodes.run(Duration::from_millis(100));
+        nodes.run(100);
     }
     nodes.restart(0);
-    nodes.run(Duration::from_secs(3));
+    nodes.run_for(Duration::from_secs(3));
     for chain in (0..3).map(|node| nodes.node(node).ledger().chain()) {
         // The kept blocks, those of a seal interval, and those since the last snapshot.
         assert!(

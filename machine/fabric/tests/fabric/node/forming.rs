@@ -12,7 +12,7 @@ fn a_cluster_forms_and_settles() {
     });
     let leader = leader(&nodes).expect("there is a leader");
     let commands = nodes.node(leader).shape().last_applied;
-    nodes.run(Duration::from_secs(20));
+    nodes.run_for(Duration::from_secs(20));
     assert_eq!(nodes.node(leader).shape().last_applied, commands, "there is nothing left to do");
     verify(&nodes);
     all_agree(&nodes);
@@ -26,7 +26,7 @@ fn a_cluster_forms_and_settles() {
 fn a_dead_master_is_replaced_and_may_return() {
     let mut nodes = cluster(5, Planted::default());
     until(&mut nodes, 10, "formed", |nodes| masters(nodes, 5, 0).len() == 3);
-    nodes.run(Duration::from_secs(2));
+    nodes.run_for(Duration::from_secs(2));
     let lost = masters(&nodes, 5, 0)[0];
     let watch = (0..5).find(|node| *node != lost).expect("there are others");
     nodes.crash(lost);
@@ -36,7 +36,7 @@ fn a_dead_master_is_replaced_and_may_return() {
     });
     let after = masters(&nodes, 5, watch);
     nodes.boot(lost);
-    nodes.run(Duration::from_secs(10));
+    nodes.run_for(Duration::from_secs(10));
     assert!(formed(&nodes, 5, &after), "who is back is welcome, and takes nothing from anybody");
     verify(&nodes);
     all_agree(&nodes);
@@ -46,13 +46,13 @@ fn a_dead_master_is_replaced_and_may_return() {
 fn mass_demotions(planted: Planted) -> usize {
     let mut nodes = cluster(5, planted);
     until(&mut nodes, 10, "formed", |nodes| masters(nodes, 5, 0).len() == 3);
-    nodes.run(Duration::from_secs(2));
+    nodes.run_for(Duration::from_secs(2));
     let led = leader(&nodes).expect("there is a leader");
     let before = nodes.node(led).shape().last_applied.index;
-    nodes.is_up = Box::new(move |from, to, message: &FabricMessage| {
-        message.plane() == "consensus" || (from == led) == (to == led)
-    });
-    nodes.run(Duration::from_secs(3));
+    nodes.tamper = Some(Box::new(move |from, to, message: FabricMessage| {
+        (message.plane() == "consensus" || (from == led) == (to == led)).then_some(message)
+    }));
+    nodes.run_for(Duration::from_secs(3));
     assert_eq!(leader(&nodes), Some(led), "it still leads");
     attested(&nodes, led)
         .range(before + 1..)
@@ -70,9 +70,9 @@ fn a_leader_without_gossip_demotes_no_member_unless_the_bug_is_planted() {
 #[test]
 fn a_node_outside_the_directory_is_ignored() {
     // The directory lacks the fourth node.
-    let mut nodes = Nodes::new(4, |node| FabricNode::new(options(node, 3, Planted::default())));
+    let mut nodes = start(4, |node| FabricNode::new(options(node, 3, Planted::default())));
     until(&mut nodes, 10, "formed", |nodes| formed(nodes, 3, &[0, 1, 2]));
-    nodes.run(Duration::from_secs(3));
+    nodes.run_for(Duration::from_secs(3));
     assert_eq!(nodes.node(3).membership().view().len(), 4, "it has made itself heard");
     for node in 0..3 {
         let known = nodes.node(node).membership().table().peers().keys();
@@ -84,7 +84,7 @@ fn a_node_outside_the_directory_is_ignored() {
 /// Each member reports its own address on the consensus plane.
 #[test]
 fn no_node_is_admitted_on_the_record_of_another_member() {
-    let mut nodes = Nodes::new(5, |node| {
+    let mut nodes = start(5, |node| {
         let mut options = options(node, 5, Planted::default());
         if node == 4 {
             options.record.raft_addr = Some(NodeId(3));
@@ -94,7 +94,7 @@ fn no_node_is_admitted_on_the_record_of_another_member() {
     nodes.crash(3);
     let sees = |nodes: &Cluster| nodes.node(0).membership().view().len() == 4;
     until(&mut nodes, 10, "seen", sees);
-    nodes.run(Duration::from_secs(5));
+    nodes.run_for(Duration::from_secs(5));
     let takes_in = |nodes: &Cluster| nodes.node(0).raft().configuration().contains(NodeId(3));
     assert!(!takes_in(&nodes));
     nodes.boot(3);
@@ -125,13 +125,11 @@ fn bugs_of_the_consensus_are_planted_in_raft() {
 #[test]
 fn a_cadence_of_zero_reaches_the_timer_only_with_the_bug() {
     let shortest = |planted| {
-        let (mut dice, mut effects) = (Rng::new(1, "node", 0), Vec::new());
-        let mut env = Env::new(NodeId(0), Time::ZERO, Time::ZERO, &mut dice, &mut effects);
         let mut options = options(0, 3, planted);
         options.strategy.membership.gossip_cadence_ms = 0;
         options.strategy.content.sync_cadence_ms = 0;
         options.strategy.attestation.seal_interval_ms = 0;
-        FabricNode::new(options).step(Input::Start, &mut env);
+        let effects = step_alone(&mut FabricNode::new(options), 0, 1, Input::Start);
         let after = |effect: &Effect<FabricNode>| match effect {
             Effect::SetTimer { after, .. } => Some(*after),
             _ => None,
@@ -146,13 +144,11 @@ fn a_cadence_of_zero_reaches_the_timer_only_with_the_bug() {
 #[test]
 fn a_node_with_an_unreadable_last_record_draws_an_unused_life() {
     let begun = |seed: u64| {
-        let (mut dice, mut effects) = (Rng::new(seed, "node", 0), Vec::new());
-        let mut env = Env::new(NodeId(0), Time::ZERO, Time::ZERO, &mut dice, &mut effects);
         let mut node = FabricNode::new(options(0, 3, Planted::default()));
         let inside = Gap { records: 1, at_end: false };
         assert_eq!(node.clone().restore_gap(inside), AfterGap::Refuse);
         assert_eq!(node.restore_gap(Gap { at_end: true, ..inside }), AfterGap::Continue);
-        node.step(Input::Start, &mut env);
+        let effects = step_alone(&mut node, 0, seed, Input::Start);
         let lives = effects.iter().filter_map(|effect| match effect {
             Effect::Write(FabricRecord::Membership(record)) => Some(record.incarnation),
             Effect::Write(FabricRecord::Content(ContentRecord::Life(life))) => Some(*life),
@@ -179,18 +175,18 @@ fn without_commands(message: FabricMessage) -> FabricMessage {
 /// An outcome after the deadline belongs to an abandoned plan.
 #[test]
 fn a_late_outcome_does_not_advance_the_next_plan() {
-    let mut nodes = Nodes::new(3, |node| {
+    let mut nodes = start(3, |node| {
         let (topology, target) = (None, Some(Target::HOMELAB));
         FabricNode::new(FabricOptions { topology, target, ..options(node, 3, Planted::default()) })
     });
-    nodes.tamper = Box::new(without_commands);
+    nodes.tamper = Some(Box::new(|_, _, message| Some(without_commands(message))));
     until(&mut nodes, 10, "planned twice", |nodes| {
         let plan = leader(nodes).and_then(|led| nodes.node(led).controller().last_plan());
         plan.is_some_and(|plan| plan.number == 2)
     });
-    nodes.tamper = Box::new(|message| message);
+    nodes.tamper = None;
     // Shorter than the time until the next tick.
-    nodes.run(Duration::from_millis(300));
+    nodes.run(300);
     let led = leader(&nodes).expect("it still leads");
     let applied = attested(&nodes, led);
     assert_eq!(applied.len(), 1, "the second one was overtaken by the first: {applied:?}");
@@ -198,7 +194,7 @@ fn a_late_outcome_does_not_advance_the_next_plan() {
 
 #[test]
 fn learners_join_without_a_tick_and_without_a_live_seed() {
-    let mut nodes = Nodes::new(7, |node| {
+    let mut nodes = start(7, |node| {
         let mut options = options(node, 7, Planted::default());
         options.strategy.reconciliation = ReconciliationCadence::new(60_000).expect("not zero");
         options.seeds = vec![NodeId(1)];

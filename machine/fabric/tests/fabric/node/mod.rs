@@ -26,12 +26,12 @@ use stormglass_fabric::strategy::{
 };
 use stormglass_fabric::{Bug, MemberId, Planted};
 use stormglass_machine::{
-    AfterGap, Effect, Env, Gap, Input, Kind as _, Machine as _, NodeId, RequestId, Rng, Time,
+    AfterGap, Effect, Gap, Input, Kind as _, Machine as _, NodeId, RequestId,
 };
 use stormglass_raft::{Entry, Message, Payload, ReadError, Record, Response, Role};
 
-use super::keys::{id, key, record, signer};
-use super::nodes::Nodes;
+use super::keys::{address, id, key, record, signer};
+use super::nodes::{Nodes, start, step_alone};
 
 type Cluster = Nodes<FabricNode>;
 
@@ -49,19 +49,19 @@ fn strategy() -> FabricStrategy {
     strategy
 }
 
-pub fn options(node: u32, count: u32, planted: Planted) -> FabricOptions {
+pub fn options(node: usize, count: usize, planted: Planted) -> FabricOptions {
     let zone = if node.is_multiple_of(2) { "even" } else { "odd" };
     FabricOptions {
         strategy: strategy(),
         cluster: Arc::from("test"),
         signer: key(node),
         record: NodeRecord {
-            raft_addr: Some(NodeId(node)),
+            raft_addr: Some(address(node)),
             capacity: Capacity { pods: 4, ..Capacity::default() },
             zone: Some(zone.into()),
             ..record(node)
         },
-        directory: (0..count).map(|node| (NodeId(node), id(node))).collect(),
+        directory: (0..count).map(|node| (address(node), id(node))).collect(),
         voters: (0..VOTERS).map(NodeId).collect(),
         seeds: vec![NodeId(0), NodeId(1)],
         operators: BTreeSet::new(),
@@ -74,11 +74,11 @@ pub fn options(node: u32, count: u32, planted: Planted) -> FabricOptions {
     }
 }
 
-fn cluster(count: u32, planted: Planted) -> Cluster {
-    Nodes::new(count, move |node| FabricNode::new(options(node, count, planted)))
+fn cluster(count: usize, planted: Planted) -> Cluster {
+    start(count, move |node| FabricNode::new(options(node, count, planted)))
 }
 
-fn leader(nodes: &Cluster) -> Option<u32> {
+fn leader(nodes: &Cluster) -> Option<usize> {
     nodes.running().find(|node| nodes.node(*node).raft().role() == Role::Leader)
 }
 
@@ -87,13 +87,13 @@ fn until(nodes: &mut Cluster, seconds: u64, what: &str, so: impl Fn(&Cluster) ->
         if so(nodes) {
             return;
         }
-        nodes.run(Duration::from_millis(10));
+        nodes.run(10);
     }
     panic!("not within {seconds} s: {what}");
 }
 
 /// True if all nodes know these masters as the only holders of the control plane.
-fn formed(nodes: &Cluster, count: u32, masters: &[u32]) -> bool {
+fn formed(nodes: &Cluster, count: usize, masters: &[usize]) -> bool {
     let masters: BTreeSet<_> = masters.iter().map(|node| id(*node)).collect();
     nodes.running().filter(|node| *node < count).all(|node| {
         let shape = nodes.node(node).shape();
@@ -102,7 +102,7 @@ fn formed(nodes: &Cluster, count: u32, masters: &[u32]) -> bool {
 }
 
 /// The masters, by number, as a node knows them.
-fn masters(nodes: &Cluster, count: u32, node: u32) -> Vec<u32> {
+fn masters(nodes: &Cluster, count: usize, node: usize) -> Vec<usize> {
     let holders = nodes.node(node).shape().holders(NodeRole::Etcd);
     (0..count).filter(|other| holders.contains(&id(*other))).collect()
 }
@@ -120,7 +120,7 @@ fn verify(nodes: &Cluster) {
 }
 
 /// The commands in a chain by index, with their terms.
-fn attested(nodes: &Cluster, node: u32) -> BTreeMap<u64, (u64, Command)> {
+fn attested(nodes: &Cluster, node: usize) -> BTreeMap<u64, (u64, Command)> {
     let blocks = nodes.node(node).ledger().chain().blocks().iter();
     let commands = blocks.filter_map(|block| match &block.assignment {
         Attested::Command(command) => {

@@ -5,16 +5,16 @@ use super::*;
 /// The same cluster two seconds after its first election.
 fn led(mut nodes: Cluster) -> Cluster {
     until(&mut nodes, 10, "led", |nodes| leader(nodes).is_some());
-    nodes.run(Duration::from_secs(2));
+    nodes.run_for(Duration::from_secs(2));
     nodes
 }
 
-fn put(nodes: &mut Cluster, node: u32, blob: &[u8]) {
+fn put(nodes: &mut Cluster, node: usize, blob: &[u8]) {
     nodes.ask(node, FabricRequest::Content(ContentRequest::Put(blob.into())));
 }
 
 /// True if a node has the image.
-fn has(nodes: &Cluster, node: u32) -> bool {
+fn has(nodes: &Cluster, node: usize) -> bool {
     nodes.node(node).content().blobs().get(ContentHash::of(IMAGE)).is_some()
 }
 
@@ -23,7 +23,7 @@ fn a_workload_runs_in_two_zones_with_its_blobs() {
     let mut nodes = led(cluster(4, Planted::default()));
     put(&mut nodes, 3, IMAGE);
     propose(&mut nodes, submit(2));
-    let placed = |nodes: &Cluster| -> Option<Vec<u32>> {
+    let placed = |nodes: &Cluster| -> Option<Vec<usize>> {
         let placement = nodes.node(0).shape().placements.get(&WorkloadId(1))?;
         let number = |member: &MemberId| (0..4).find(|node| id(*node) == *member);
         placement.nodes.iter().map(number).collect()
@@ -36,17 +36,17 @@ fn a_workload_runs_in_two_zones_with_its_blobs() {
     verify(&nodes);
     // After the workload has gone, the image goes, too, but later.
     propose(&mut nodes, Command::Withdraw { workload: WorkloadId(1) });
-    nodes.run(Duration::from_secs(59));
+    nodes.run_for(Duration::from_secs(59));
     assert!(at.iter().all(|node| has(&nodes, *node)));
-    nodes.run(Duration::from_secs(3));
+    nodes.run_for(Duration::from_secs(3));
     assert!((0..4).all(|node| !has(&nodes, node)));
 }
 
 #[test]
 fn a_blob_is_fetched_from_the_fastest_holder() {
-    let mut nodes = Nodes::new(4, |node| {
+    let mut nodes = start(4, |node| {
         let mut options = options(node, 4, Planted::default());
-        options.record.p99_ms = [Some(9), None, Some(2), Some(7)][node as usize];
+        options.record.p99_ms = [Some(9), None, Some(2), Some(7)][node];
         options.record.capacity.pods = u32::from(node == 3);
         options.strategy.placement = PlacementPolicy::None;
         FabricNode::new(options)
@@ -57,7 +57,7 @@ fn a_blob_is_fetched_from_the_fastest_holder() {
     let mut nodes = led(nodes);
     propose(&mut nodes, submit(1));
     until(&mut nodes, 10, "fetched", |nodes| !nodes.node(3).content().blobs().held().is_empty());
-    let asked = nodes.sent.iter().filter(|(.., message)| message.kind() == "Want");
+    let asked = nodes.messages.iter().filter(|(.., message)| message.kind() == "Want");
     assert_eq!(asked.map(|(from, to, _)| (*from, *to)).collect::<Vec<_>>(), [(3, 2)]);
 }
 
@@ -66,24 +66,20 @@ fn operators_can_list_unplaceable_workloads_and_missing_blobs() {
     let mut nodes = led(cluster(4, Planted::default()));
     propose(&mut nodes, Command::Submit { workload: workload(2, 17) });
     propose(&mut nodes, submit(2));
-    nodes.run(Duration::from_secs(3));
+    nodes.run_for(Duration::from_secs(3));
     let led = leader(&nodes).expect("there is a leader");
-    let mut ask = |node, request| {
-        nodes.ask(node, request);
-        nodes.answers.pop().expect("it answers")
-    };
     // The other workload has taken two of sixteen slots.
     let why = Unplaceable { reason: Shortage::Slots, needed: 17, available: 14 };
     let expected = FabricResponse::Unplaceable(vec![(WorkloadId(2), why)]);
-    assert_eq!(ask(led, FabricRequest::Unplaceable), expected);
-    let leader_hint = Some(NodeId(led));
+    assert_eq!(nodes.call(led, FabricRequest::Unplaceable), expected);
+    let leader_hint = Some(address(led));
     let refused = Response::ReadRefused(ReadError::NotLeader { leader_hint });
     let other = (led + 1) % 4;
-    assert_eq!(ask(other, FabricRequest::Unplaceable), FabricResponse::Consensus(refused));
+    assert_eq!(nodes.call(other, FabricRequest::Unplaceable), FabricResponse::Consensus(refused));
     let missing = ContentError::NoHolder { hash: ContentHash::of(IMAGE) };
     let affected = (0..4).filter(|node| {
         let errors = FabricRequest::Content(ContentRequest::Errors);
-        ask(*node, errors) == FabricResponse::Content(ContentResponse::Errors(vec![missing]))
+        nodes.call(*node, errors) == FabricResponse::Content(ContentResponse::Errors(vec![missing]))
     });
     assert_eq!(affected.count(), 2, "where it is placed");
 }
@@ -95,24 +91,24 @@ fn a_node_keeps_its_blobs_until_it_knows_the_new_references() {
     let mut nodes = led(cluster(4, Planted::default()));
     put(&mut nodes, 3, IMAGE);
     propose(&mut nodes, submit(2));
-    nodes.run(Duration::from_secs(5));
-    let runs = |nodes: &Cluster, node: u32| {
+    nodes.run_for(Duration::from_secs(5));
+    let runs = |nodes: &Cluster, node: usize| {
         nodes.node(0).shape().placements[&WorkloadId(1)].nodes.contains(&id(node))
     };
     let node = (0..4).find(|node| runs(&nodes, *node)).expect("it runs somewhere");
     assert!(has(&nodes, node));
-    nodes.is_up = Box::new(move |from, to, _| (from == node) == (to == node));
+    nodes.cut_off(node);
     nodes.restart(node);
-    nodes.run(Duration::from_secs(90));
+    nodes.run_for(Duration::from_secs(90));
     assert!(has(&nodes, node));
 }
 
 #[test]
 fn advertisements_count_again_after_a_disk_was_replaced() {
     let mut nodes = cluster(4, Planted::default());
-    nodes.run(Duration::from_secs(10));
+    nodes.run_for(Duration::from_secs(10));
     nodes.crash(3);
-    nodes.wipe(3);
+    nodes.preset(3, Vec::new());
     nodes.boot(3);
     put(&mut nodes, 3, b"new");
     until(&mut nodes, 2, "advertised", |nodes| {
@@ -127,7 +123,7 @@ fn a_member_that_an_operator_has_overfilled_keeps_only_what_fits() {
     propose(&mut nodes, submit(7));
     let by_hand = [0, 0, 0, 0, 0, 0, 1].map(id).to_vec();
     propose(&mut nodes, Command::Place { workload: WorkloadId(1), nodes: by_hand.clone() });
-    nodes.run(Duration::from_secs(2));
+    nodes.run_for(Duration::from_secs(2));
     let placed = &nodes.node(0).shape().placements[&WorkloadId(1)].nodes;
     let stays: Vec<_> = placed.iter().zip(by_hand).map(|(now, before)| *now == before).collect();
     assert_eq!(stays, [true, true, true, true, false, false, true]);
@@ -135,16 +131,16 @@ fn a_member_that_an_operator_has_overfilled_keeps_only_what_fits() {
 
 #[test]
 fn a_voter_and_a_learner_with_empty_disks_get_the_log_and_their_blobs_again() {
-    let mut nodes = led(Nodes::new(4, |node| {
+    let mut nodes = led(start(4, |node| {
         FabricNode::new(options(node, 4, Planted::default())).with_empty_disk_check()
     }));
     let led = leader(&nodes).expect("there is a leader");
     put(&mut nodes, led, IMAGE);
     propose(&mut nodes, submit(16));
     until(&mut nodes, 5, "fetched", |nodes| (0..4).all(|node| has(nodes, node)));
-    for node in [(led + 1) % VOTERS, 3] {
+    for node in [(led + 1) % VOTERS as usize, 3] {
         nodes.crash(node);
-        nodes.wipe(node);
+        nodes.preset(node, Vec::new());
         nodes.boot(node);
         assert!(nodes.node(node).raft().abstains());
     }
