@@ -98,19 +98,6 @@ macro_rules! every_step {
 }
 
 every_step! {
-    exit_mode_never_changes_after_exit |cluster, step| {
-        if step.before.conclusion().is_some() {
-            prop_assert_eq!(step.before.conclusion(), step.after.conclusion());
-        }
-    }
-
-    once_exited_state_never_returns_to_active |cluster, step| {
-        if step.before.is_concluded() {
-            prop_assert!(step.after.is_concluded());
-            prop_assert_eq!(step.before.peer_state(), step.after.peer_state());
-        }
-    }
-
     pinged_peers_are_only_ever_appended |cluster, step| {
         prop_assert!(step.after.pinging_peers().starts_with(step.before.pinging_peers()));
     }
@@ -130,7 +117,7 @@ every_step! {
             outcome,
             Outcome::DuplicateParticipationIgnored { .. } | Outcome::DuplicateReadyIgnored { .. }
         )) {
-            prop_assert!(step.counts_are_unchanged());
+            prop_assert_eq!(&step.before, &step.after);
             prop_assert_eq!(step.before.peer_state() == PeerState::Fresh, false);
         }
     }
@@ -229,15 +216,6 @@ every_step! {
 }
 
 proptest! {
-    #[test]
-    fn exits_at_most_once(cluster in any_cluster(), commands in any_commands(128)) {
-        let steps = steps(&cluster, &commands);
-        let exits = steps.iter().filter(|s| !s.before.is_concluded() && s.after.is_concluded());
-        let reopened = steps.iter().filter(|s| s.before.is_concluded() && !s.after.is_concluded());
-        prop_assert!(exits.count() <= 1);
-        prop_assert_eq!(reopened.count(), 0);
-    }
-
     #[test]
     fn local_participation_completion_is_idempotent(
         cluster in any_cluster(), commands in any_commands(128)

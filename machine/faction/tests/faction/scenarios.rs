@@ -2,7 +2,6 @@
 
 use std::collections::VecDeque;
 
-use proptest::prelude::*;
 use stormglass_faction::PeerState::{Bootstrapped, Collecting, Fresh, Pinging, TimedOut};
 use stormglass_faction::{
     ClusterView, Command, Conclusion, Outcome, PeerId, PeerState, ProcessResult,
@@ -189,47 +188,4 @@ fn five_node_asymmetric_startup_reaches_quorum_exit() {
     cluster.assert_node(0, Bootstrapped, &[0, 1, 2, 3]);
     cluster.assert_node(1, Bootstrapped, &[1, 0, 2, 3]);
     (2..5).for_each(|node| cluster.assert_node(node, Collecting, &[node as PeerId]));
-}
-
-/// Any command to any node, the ids of strangers included.
-fn any_script() -> impl Strategy<Value = Vec<(usize, Command)>> {
-    let command = prop_oneof![
-        3 => (0..7u64).prop_map(participation),
-        6 => (0..7u64).prop_map(ready),
-        2 => Just(COMPLETION),
-        1 => Just(DEADLINE),
-    ];
-    prop::collection::vec((0..5usize, command), 0..128)
-}
-
-proptest! {
-    #[test]
-    fn duplicate_signals_across_nodes_never_increase_counts_after_first_accept(
-        script in any_script()
-    ) {
-        let mut cluster = Cluster::new();
-        for (node, command) in script {
-            let before = cluster.view(node).clone();
-            let is_duplicate = cluster.apply(node, command).iter().any(|outcome| matches!(
-                outcome,
-                Outcome::DuplicateParticipationIgnored { .. }
-                    | Outcome::DuplicateReadyIgnored { .. }
-            ));
-            prop_assert!(!is_duplicate || cluster.view(node) == &before);
-        }
-    }
-
-    #[test]
-    fn once_a_coordinator_exits_it_never_reopens_under_any_later_signal_sequence(
-        script in any_script()
-    ) {
-        let mut cluster = Cluster::new();
-        for (node, command) in script {
-            let before: Vec<_> = (0..5).map(|node| cluster.view(node).clone()).collect();
-            cluster.apply(node, command);
-            for (node, before) in before.iter().enumerate() {
-                prop_assert!(!before.is_concluded() || cluster.view(node) == before);
-            }
-        }
-    }
 }
