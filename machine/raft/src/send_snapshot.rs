@@ -25,7 +25,7 @@ pub(crate) struct ChunkCursor {
     /// The last round in which a chunk was repeated. Responses up to it may show no progress
     /// although no chunk is lost.
     repeated_in: u64,
-    /// True if this leader has sent the follower an earlier snapshot.
+    /// True if this leader has sent the follower an earlier snapshot, until a response shows no progress.
     #[serde(default)]
     is_urgent: bool,
 }
@@ -118,6 +118,10 @@ impl<S: StateMachine> Step<'_, '_, S> {
             if cursor.is_urgent && self.chunk_ahead(position) == Some(cursor.furthest) {
                 self.send_next_chunk(position);
             }
+        } else if core::mem::take(&mut peer.chunks.is_urgent) {
+            // Chunks may overtake each other on this link, so the transfer goes on with fewer.
+            peer.chunks.next = *offset;
+            self.send_next_chunk(position);
         } else if reply.round > peer.chunks.repeated_in {
             peer.chunks.next = *offset;
         }

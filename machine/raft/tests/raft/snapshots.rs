@@ -153,26 +153,41 @@ fn newer_snapshots_do_not_interrupt_a_transfer() {
     group.assert_sound();
 }
 
-#[test]
-fn a_second_snapshot_takes_fewer_round_trips() {
+/// The waits for new chunks in two transfers to one follower. The second snapshot is a third longer.
+fn two_transfers(keeps_order: bool) -> [Vec<u64>; 2] {
     let (mut group, leader, away) = with_a_node_behind(small);
-    let transfer = |group: &mut Group| {
+    if keeps_order {
+        group.cluster.delay_min = group.cluster.delay_max;
+    }
+    [(); 2].map(|()| {
         group.boot(away);
         group.until("it has begun", |group| arrived(group, away) > 0);
-        let began = group.cluster.now;
-        group.until("it has ended", |group| arrived(group, away) == 0);
-        group.cluster.now - began
-    };
-    let first = transfer(&mut group);
-    group.crash(away);
-    for _ in 0..7 {
-        let id = group.append(leader);
-        group.answer(id);
-    }
-    let second = transfer(&mut group);
-    assert!(second < first, "the longer snapshot takes {second:?}, and the first {first:?}");
-    group.until("it has caught up", Group::has_converged);
-    group.assert_sound();
+        let mut waits = Vec::new();
+        while let (bytes @ 1.., began) = (arrived(&group, away), group.cluster.now) {
+            group.until("more is there", |group| arrived(group, away) != bytes);
+            waits.push(group.cluster.now - began);
+        }
+        group.until("it has caught up", Group::has_converged);
+        group.assert_sound();
+        group.crash(away);
+        for _ in 0..7 {
+            let id = group.append(leader);
+            group.answer(id);
+        }
+        waits
+    })
+}
+
+#[test]
+fn a_second_snapshot_takes_fewer_round_trips() {
+    let [first, second] = two_transfers(true).map(|waits| waits.iter().sum::<u64>());
+    assert!(second < first / 2, "{second} ns after {first} ns");
+}
+
+#[test]
+fn overtaken_chunks_of_a_second_snapshot_wait_for_no_heartbeat() {
+    let [_, waits] = two_transfers(false);
+    assert!(waits.len() > 1 && waits.iter().all(|wait| *wait < 20 * MILLISECOND), "{waits:?}");
 }
 
 #[test]
