@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 
 use stormglass_symbols::{Ended, Process};
 
-use crate::{REAL_SOCKETS, kernel};
+use crate::{FORKING, kernel};
 
 /// True in the second process of the test.
 static MAPS: LazyLock<bool> =
@@ -44,7 +44,7 @@ fn is_refused_by_name() {
         return assert!(panic.message.contains("mimalloc or jemalloc"), "{panic:?}");
     }
     assert_eq!(ended, Ok(()));
-    let _alone = REAL_SOCKETS.write();
+    let _alone = FORKING.lock();
     let mut again = Command::new(std::env::current_exe().unwrap());
     let output = again.args(["allocator::is_refused_by_name", "--exact"]).env("MAPS", "1").output();
     let printed = String::from_utf8(output.unwrap().stdout).unwrap();

@@ -5,12 +5,12 @@ use std::rc::Rc;
 
 use rustix::fs::{CWD, Mode, OFlags};
 use stormglass_machine::Time;
-use stormglass_symbols::{Ended, Process, new_files, simulates_direct_calls};
+use stormglass_symbols::{Ended, simulates_direct_calls};
 
-use crate::kernel;
+use crate::start;
 
 fn run(program: impl FnOnce() + 'static) -> Result<(), Ended> {
-    let mut process = Process::new(kernel(0, 1).with_files(new_files()), program);
+    let mut process = start(program);
     process.kernel().begin_step(Time::ZERO, Time::ZERO);
     process.run()
 }

@@ -5,7 +5,7 @@ use std::os::unix::process::ExitStatusExt as _;
 use std::sync::{Mutex, mpsc};
 use std::thread;
 
-use crate::{REAL_SOCKETS, forked};
+use crate::{FORKING, forked};
 
 #[test]
 fn a_child_has_a_copy_of_the_memory_and_its_changes_are_gone() {
@@ -36,7 +36,7 @@ fn with_held_lock(child: fn(&Mutex<&str>, &mut dyn Write)) -> String {
             *held = "after";
         });
         is_locked.recv().unwrap();
-        let _alone = REAL_SOCKETS.write();
+        let _alone = FORKING.lock();
         let ended = stormglass_symbols::fork(&mut |out| child(lock, out), &mut |from| {
             release.send(()).unwrap();
             from.read_to_string(&mut text).unwrap();

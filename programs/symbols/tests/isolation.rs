@@ -14,11 +14,7 @@ use stormglass_kernel::Launch;
 use stormglass_machine::Time;
 use stormglass_symbols::{Ended, Process, new_files, publish};
 
-use crate::{forked, kernel, run_all};
-
-fn start(program: impl FnOnce() + 'static) -> Process {
-    Process::new(kernel(0, 1).with_files(new_files()), program)
-}
+use crate::{forked, kernel, run_all, start};
 
 /// Runs a test in a forked process, where nodes have their own statics.
 #[track_caller]

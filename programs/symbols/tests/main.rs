@@ -11,25 +11,29 @@ mod heap;
 mod isolation;
 mod linux;
 mod observed;
-mod sockets;
 mod standard;
 
 use std::io::Write;
 use std::process::ExitStatus;
-use std::sync::RwLock;
+use std::sync::Mutex;
 use std::time::Duration;
 
 use stormglass_kernel::{Action, Kernel};
 use stormglass_machine::{NodeId, Rng, Time};
-use stormglass_symbols::Process;
+use stormglass_symbols::{Process, new_files};
 
 const LATENCY: Duration = Duration::from_millis(10);
 
-/// Read while a test has real sockets. A forked process would keep them open.
-static REAL_SOCKETS: RwLock<()> = RwLock::new(());
+/// Held while a test starts a process. The child of another test would keep its pipes open.
+static FORKING: Mutex<()> = Mutex::new(());
 
 fn kernel(node: u32, nodes: u32) -> Kernel {
     Kernel::new(NodeId(node), nodes, Rng::new(7, "node", node.into()))
+}
+
+/// Creates the process of a single node with the usual files.
+fn start(program: impl FnOnce() + 'static) -> Process {
+    Process::new(kernel(0, 1).with_files(new_files()), program)
 }
 
 /// Runs the processes of all nodes until none has anything to do. Returns the time, and the actions of
@@ -59,7 +63,7 @@ fn run_all(processes: &mut [Process]) -> (Time, Vec<Action>) {
 
 /// Calls a function in a new process. Returns its end, and the text that it has written.
 fn forked(mut child: impl FnMut(&mut dyn Write)) -> (ExitStatus, String) {
-    let (_alone, mut text) = (REAL_SOCKETS.write(), String::new());
+    let (_alone, mut text) = (FORKING.lock(), String::new());
     let ended = stormglass_symbols::fork(&mut child, &mut |from| {
         from.read_to_string(&mut text).unwrap();
     });

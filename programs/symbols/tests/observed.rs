@@ -5,12 +5,12 @@ use std::fs::{self, File};
 use std::os::fd::AsRawFd as _;
 
 use stormglass_kernel::files::O_RDONLY;
-use stormglass_symbols::{Process, new_files};
+use stormglass_symbols::Process;
 
-use crate::kernel;
+use crate::{kernel, start};
 
 fn run(program: fn()) -> Process {
-    let mut process = Process::new(kernel(0, 1).with_files(new_files()), program);
+    let mut process = start(program);
     process.run().unwrap();
     process
 }

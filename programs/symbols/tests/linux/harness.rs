@@ -11,9 +11,9 @@ use std::time::Duration;
 
 use stormglass_kernel::Action;
 use stormglass_machine::{NodeId, Rng, Time};
-use stormglass_symbols::{Process, new_files};
+use stormglass_symbols::Process;
 
-use crate::{REAL_SOCKETS, kernel};
+use crate::{FORKING, start};
 
 /// The real time after which a child process is killed.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -93,7 +93,7 @@ pub(crate) fn as_node(test: impl Fn(&Seen) + Clone + 'static) -> String {
         let (test, inside) = (test.clone(), seen.clone());
         let has_returned = Arc::new(AtomicBool::new(false));
         let flag = has_returned.clone();
-        let process = Process::new(kernel(0, 1).with_files(new_files()), move || {
+        let process = start(move || {
             std::env::set_current_dir("/tmp").unwrap();
             test(&inside);
             flag.store(true, Ordering::Relaxed);
@@ -138,7 +138,7 @@ fn run(mut process: Process, has_returned: &AtomicBool) -> String {
 fn in_child(work: impl Fn(&Seen)) -> String {
     let folder = tempfile::tempdir().unwrap();
     std::fs::set_permissions(&folder, PermissionsExt::from_mode(0o777)).unwrap();
-    let (mut alone, mut text) = (Some(REAL_SOCKETS.write()), String::new());
+    let (mut alone, mut text) = (Some(FORKING.lock()), String::new());
     let file = tempfile::NamedTempFile::new().unwrap();
     let id = file.path();
     let mut child = |out: &mut dyn Write| {

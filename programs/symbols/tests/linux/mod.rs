@@ -46,6 +46,7 @@ mod polls;
 mod sequences;
 mod signal_sequences;
 mod signals;
+mod sockets;
 mod tcp;
 mod time;
 mod time_sequences;

@@ -31,8 +31,8 @@ fn a_socket_without_a_connection_has_its_errors() {
 fn connect_reports_its_result_once() {
     same(|seen: &Seen| {
         let (server, client) = (bound(tcp()), nonblocking(tcp()));
-        let address = name_of(server);
-        see!(seen, connect_to(tcp(), &address));
+        let (address, blocking) = (name_of(server), tcp());
+        see!(seen, connect_to(blocking, &address));
         see!(seen, (connect_to(client, &address), ready_for(client, POLLOUT), peer_of(client)));
         see!(seen, (connect_to(client, &address), connect_to(client, &address)));
         see!(
@@ -43,6 +43,7 @@ fn connect_reports_its_result_once() {
         see!(seen, (connect_to(client, &address), ready_for(client, POLLOUT)));
         see!(seen, (connect_to(client, &address), connect_to(client, &address)));
         see!(seen, peer_of(take(server)) == Ok(name_of(client)));
+        see!(seen, connect_to(blocking, &address));
     });
 }
 
@@ -72,6 +73,8 @@ fn each_direction_ends_by_itself() {
         see!(seen, (receive(server, 9, MSG_WAITALL), get(server, 9), put(server, "answer")));
         see!(seen, (shut(server), ready_for(client, POLLRDHUP), get(client, 9), peer_of(client)));
         see!(seen, sys!(SYS_shutdown, client, SHUT_RDWR));
+        let idle = nonblocking(connection()[0]);
+        see!(seen, (get(idle, 1), sys!(SYS_shutdown, idle, SHUT_RD), ready(idle), get(idle, 1)));
     });
 }
 
@@ -152,6 +155,8 @@ fn options_are_checked_and_read_back() {
             seen,
             names.map(|(level, name)| option::<i32>(accepted, level, name)).collect::<Vec<_>>()
         );
+        let (client, nodelay) = (connection()[0], |it| option::<i32>(it, IPPROTO_TCP, TCP_NODELAY));
+        see!(seen, (nodelay(client), set(client, IPPROTO_TCP, TCP_NODELAY, 1), nodelay(client)));
         for name in [SO_SNDBUF, SO_RCVBUF] {
             for size in [1, 10_000] {
                 see!(
