@@ -1,13 +1,12 @@
 //! Small buffers, and data that arrives in parts.
 
-use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
 use stormglass_kernel::faults::{SHORT_READ, SLOW_SEGMENT, SMALL_BUFFERS};
 use stormglass_kernel::{Errno, Kernel, Packet};
 use stormglass_machine::{FaultFamily, NodeId, Rng, Time};
 
-use super::{Network, read, service};
+use super::{Network, read};
 
 impl Network {
     /// Delivers the only packet of node 0 with a fault.
@@ -22,12 +21,7 @@ impl Network {
 
     /// Like [`connected`](Network::connected), with buffers of 4 KiB.
     fn with_small_buffers() -> (Network, i32, i32) {
-        let mut network = Network::new();
-        let [client, server] = &mut network.0;
-        let (socket, listener) = (client.stream_socket().unwrap(), server.stream_socket().unwrap());
-        server.bind(listener, SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 80)).unwrap();
-        server.listen(listener).unwrap();
-        assert_eq!(client.connect(socket, service(80)), Err(Errno::EINPROGRESS));
+        let (mut network, socket, listener) = Network::connecting();
         network.deliver_with(SMALL_BUFFERS, [32, 0, 0, 0]);
         network.deliver();
         let accepted = network.0[1].accept(listener).unwrap().0;
@@ -69,12 +63,7 @@ fn a_report_of_reads_does_not_reset_the_data_of_a_closed_socket() {
 
 #[test]
 fn a_late_confirmation_does_not_reset_the_data_of_a_closed_socket() {
-    let mut network = Network::new();
-    let [client, server] = &mut network.0;
-    let (socket, listener) = (client.stream_socket().unwrap(), server.stream_socket().unwrap());
-    server.bind(listener, SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 80)).unwrap();
-    server.listen(listener).unwrap();
-    assert_eq!(client.connect(socket, service(80)), Err(Errno::EINPROGRESS));
+    let (mut network, socket, listener) = Network::connecting();
     for (from, to) in [(0, 1), (1, 0)] {
         let packet = network.sent(from).remove(0);
         network.0[to].deliver(NodeId(from as u32), packet);

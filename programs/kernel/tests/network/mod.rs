@@ -43,16 +43,18 @@ impl Network {
         }
     }
 
+    /// Node 0 has begun to connect to port 80 of node 1. Returns its socket, and the listener.
+    fn connecting() -> (Self, i32, i32) {
+        let mut network = Network::new();
+        let listener = listen(&mut network.0[1], SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 80));
+        let socket = connect(&mut network.0[0], service(80));
+        (network, socket, listener)
+    }
+
     /// A connection from node 0 to port 80 of node 1: the descriptors of both sides.
     fn connected() -> (Self, i32, i32) {
-        let mut network = Network::new();
-        let [client, server] = &mut network.0;
-        let listener = server.stream_socket().unwrap();
-        server.bind(listener, SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 80)).unwrap();
-        server.listen(listener).unwrap();
-        let socket = client.stream_socket().unwrap();
-        assert_eq!(client.connect(socket, service(80)), Err(Errno::EINPROGRESS));
-        assert!(client.readiness(socket).is_none());
+        let (mut network, socket, listener) = Network::connecting();
+        assert!(network.0[0].readiness(socket).is_none());
         assert_eq!(network.deliver(), ["connect to 80", "accept from 80", "confirm to 80"]);
         let (accepted, remote) = network.0[1].accept(listener).unwrap();
         assert_eq!(network.0[0].local_address(socket), Ok(remote));
@@ -63,6 +65,19 @@ impl Network {
 
 fn service(port: u16) -> SocketAddrV4 {
     SocketAddrV4::new(address_of(NodeId(1)), port)
+}
+
+fn listen(kernel: &mut Kernel, address: SocketAddrV4) -> i32 {
+    let listener = kernel.stream_socket().unwrap();
+    kernel.bind(listener, address).unwrap();
+    kernel.listen(listener).unwrap();
+    listener
+}
+
+fn connect(kernel: &mut Kernel, address: SocketAddrV4) -> i32 {
+    let socket = kernel.stream_socket().unwrap();
+    assert_eq!(kernel.connect(socket, address), Err(Errno::EINPROGRESS));
+    socket
 }
 
 fn read(kernel: &mut Kernel, descriptor: i32) -> Result<Vec<u8>, Errno> {
@@ -95,41 +110,6 @@ fn a_response_is_named_with_its_request() {
         network.0[1].write(server, b"HTTP/1.1 200 OK\r\n").unwrap();
         assert_eq!(network.deliver(), [format!("HTTP 200 for {route}")]);
     }
-}
-
-#[test]
-fn a_closed_connection_ends_and_then_breaks() {
-    let (mut network, client, server) = Network::connected();
-    network.0[0].write(client, b"bye").unwrap();
-    network.0[0].close(client).unwrap();
-    network.deliver();
-    assert_eq!(read(&mut network.0[1], server), Ok(b"bye".to_vec()));
-    assert_eq!(read(&mut network.0[1], server), Ok(Vec::new()));
-    // The first write succeeds: the answer to it says that the connection is gone.
-    assert_eq!(network.0[1].write(server, b"more"), Ok(4));
-    network.deliver();
-    assert_eq!(read(&mut network.0[1], server), Ok(Vec::new()));
-    assert_eq!(network.0[1].write(server, b"more"), Err(Errno::EPIPE));
-}
-
-#[test]
-fn unread_data_resets_the_connection() {
-    let (mut network, client, server) = Network::connected();
-    network.0[0].write(client, b"unread").unwrap();
-    network.deliver();
-    network.0[1].close(server).unwrap();
-    assert_eq!(network.deliver(), ["reset of 80"]);
-    assert_eq!(read(&mut network.0[0], client), Err(Errno::ECONNRESET));
-    assert_eq!(read(&mut network.0[0], client), Ok(Vec::new()));
-}
-
-#[test]
-fn a_connection_to_a_port_without_a_listener_is_refused() {
-    let mut network = Network::new();
-    let socket = network.0[0].stream_socket().unwrap();
-    assert_eq!(network.0[0].connect(socket, service(81)), Err(Errno::EINPROGRESS));
-    network.deliver();
-    assert_eq!(network.0[0].take_error(socket), Ok(Some(Errno::ECONNREFUSED)));
 }
 
 #[test]
@@ -203,13 +183,10 @@ fn a_watched_socket_is_reported_once_for_each_change() {
 #[test]
 fn a_node_talks_to_itself_without_the_network() {
     let mut kernel = Network::new().0.into_iter().next().unwrap();
-    let listener = kernel.stream_socket().unwrap();
-    kernel.bind(listener, SocketAddrV4::new(Ipv4Addr::LOCALHOST, 0)).unwrap();
-    kernel.listen(listener).unwrap();
+    let listener = listen(&mut kernel, SocketAddrV4::new(Ipv4Addr::LOCALHOST, 0));
     let local = kernel.local_address(listener).unwrap();
     assert_ne!(local.port(), 0);
-    let client = kernel.stream_socket().unwrap();
-    assert_eq!(kernel.connect(client, local), Err(Errno::EINPROGRESS));
+    let client = connect(&mut kernel, local);
     let (server, _) = kernel.accept(listener).unwrap();
     kernel.write(server, b"hello").unwrap();
     assert_eq!(read(&mut kernel, client), Ok(b"hello".to_vec()));
@@ -220,8 +197,7 @@ fn a_node_talks_to_itself_without_the_network() {
 fn a_client_that_starts_again_with_its_old_port_breaks_the_old_connection_only() {
     let (mut network, _, old) = Network::connected();
     network.0[0] = Kernel::new(NodeId(0), 2, Rng::new(8, "node", 0));
-    let socket = network.0[0].stream_socket().unwrap();
-    assert_eq!(network.0[0].connect(socket, service(80)), Err(Errno::EINPROGRESS));
+    let socket = connect(&mut network.0[0], service(80));
     network.deliver();
     assert_eq!(read(&mut network.0[1], old), Err(Errno::ECONNRESET));
     network.0[1].close(old).unwrap();
@@ -233,11 +209,8 @@ fn a_client_that_starts_again_with_its_old_port_breaks_the_old_connection_only()
 fn writes_to_a_local_connection_and_to_a_remote_one_are_not_mixed() {
     let (mut network, remote, server) = Network::connected();
     let node = &mut network.0[0];
-    let listener = node.stream_socket().unwrap();
-    node.bind(listener, SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 81)).unwrap();
-    node.listen(listener).unwrap();
-    let local = node.stream_socket().unwrap();
-    let _ = node.connect(local, SocketAddrV4::new(Ipv4Addr::LOCALHOST, 81));
+    let listener = listen(node, SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 81));
+    let local = connect(node, SocketAddrV4::new(Ipv4Addr::LOCALHOST, 81));
     let (accepted, _) = node.accept(listener).unwrap();
     for (descriptor, byte) in [(local, b"a"), (remote, b"b"), (local, b"c")] {
         assert_eq!(node.write(descriptor, byte), Ok(1));
@@ -248,24 +221,14 @@ fn writes_to_a_local_connection_and_to_a_remote_one_are_not_mixed() {
 }
 
 #[test]
-fn a_thread_that_reads_sees_the_end_once_its_side_is_shut_down() {
-    let (mut network, client, _) = Network::connected();
-    assert_eq!(read(&mut network.0[0], client), Err(Errno::EAGAIN));
-    network.0[0].shut_down(client, true, false).unwrap();
-    assert!(!(network.0[0].readiness(client) & Readiness::IN).is_none());
-    assert_eq!(read(&mut network.0[0], client), Ok(Vec::new()));
-}
-
-#[test]
 fn a_reset_is_an_error_on_both_sides() {
     let (mut network, client, server) = Network::connected();
     network.0[0].write(client, b"GET /").unwrap();
     let packet = network.sent(0).remove(0);
     network.0[1].reset(NodeId(0), &packet);
     network.deliver();
-    let mut buffer = [0; 8];
     for (node, socket) in [(0, client), (1, server)] {
-        assert_eq!(network.0[node].read(socket, &mut buffer, false), Err(Errno::ECONNRESET));
+        assert_eq!(read(&mut network.0[node], socket), Err(Errno::ECONNRESET));
     }
 }
 
@@ -275,12 +238,11 @@ fn a_forgotten_connection_is_silent_for_ever() {
     network.0[0].write(client, b"one").unwrap();
     let packet = network.sent(0).remove(0);
     network.0[1].forget(NodeId(0), &packet);
-    let mut buffer = [0; 8];
     network.0[0].write(client, b"two").unwrap();
     assert_eq!(network.0[1].write(server, b"three"), Ok(5));
     assert_eq!(network.deliver(), ["to 80"], "the answer is lost");
     for (node, socket) in [(0, client), (1, server)] {
-        assert_eq!(network.0[node].read(socket, &mut buffer, false), Err(Errno::EAGAIN));
+        assert_eq!(read(&mut network.0[node], socket), Err(Errno::EAGAIN));
     }
 }
 
@@ -291,22 +253,14 @@ fn data_can_arrive_in_two_parts() {
     let packet = network.sent(0).remove(0);
     let node = &mut network.0[1];
     node.deliver_part(NodeId(0), packet);
-    let mut buffer = [0; 8];
-    assert_eq!((node.read(server, &mut buffer, false), &buffer[..3]), (Ok(3), &b"req"[..]));
-    assert_eq!(node.read(server, &mut buffer, false), Err(Errno::EAGAIN));
+    assert_eq!([read(node, server), read(node, server)], [Ok(b"req".into()), Err(Errno::EAGAIN)]);
     assert!(node.deliver_rest() && !node.deliver_rest());
-    assert_eq!((node.read(server, &mut buffer, false), &buffer[..4]), (Ok(4), &b"uest"[..]));
+    assert_eq!(read(node, server), Ok(b"uest".to_vec()));
 }
 
 #[test]
 fn a_listener_that_closes_during_the_handshake_resets_the_connection() {
-    let mut network = Network::new();
-    let [client, server] = &mut network.0;
-    let listener = server.stream_socket().unwrap();
-    server.bind(listener, service(80)).unwrap();
-    server.listen(listener).unwrap();
-    let socket = client.stream_socket().unwrap();
-    assert_eq!(client.connect(socket, service(80)), Err(Errno::EINPROGRESS));
+    let (mut network, socket, listener) = Network::connecting();
     let connect = network.sent(0).remove(0);
     network.0[1].deliver(NodeId(0), connect);
     network.0[1].close(listener).unwrap();

@@ -82,9 +82,7 @@ fn a_connect_is_repeated_until_it_times_out() {
 #[test]
 fn a_repeated_connect_opens_the_connection() {
     let (mut network, socket) = connecting(&[]);
-    let listener = network.0[1].stream_socket().unwrap();
-    network.0[1].bind(listener, service(80)).unwrap();
-    network.0[1].listen(listener).unwrap();
+    listen(&mut network.0[1], service(80));
     assert_eq!(network.fire(Link::Whole), [1000]);
     assert_eq!(network.0[0].remote_address(socket), Ok(service(80)));
 }
