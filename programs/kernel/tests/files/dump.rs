@@ -22,12 +22,7 @@ pub fn dump(files: &Files) -> BTreeMap<String, (Stat, Vec<u8>)> {
                 Vec::new()
             }
             S_IFLNK => files.readlink(at(&path)).expect("it is a link").to_vec(),
-            _ => {
-                let file = files.open(at(&path), O_RDONLY, 0).expect("it was listed");
-                let mut content = vec![0; stat.length as usize];
-                files.read(file, &mut content).expect("it can be read");
-                content
-            }
+            _ => files.load(at(&path)).expect("it can be read"),
         };
         all.insert(path, (stat, content));
     }

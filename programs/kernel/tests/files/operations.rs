@@ -1,11 +1,11 @@
 //! Random operations on files.
 
+use stormglass_kernel::Result;
 use stormglass_kernel::files::LockKind::{self, Exclusive, Shared};
 use stormglass_kernel::files::{
     FileId, Files, O_APPEND, O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_RDONLY, O_RDWR, O_TRUNC,
     O_WRONLY, S_IFDIR, S_IFMT, SEEK_CUR, SEEK_END, SEEK_SET,
 };
-use stormglass_kernel::{Errno, Result};
 use stormglass_machine::Rng;
 
 use super::at;
@@ -18,13 +18,7 @@ pub const SLOTS: usize = 4;
 pub enum Operation {
     Open(usize, String, i32),
     Close(usize),
-    Read(usize, usize),
-    ReadAt(usize, usize, u64),
-    Write(usize, Data),
-    WriteAt(usize, Data, u64),
-    Seek(usize, i64, i32),
-    SetLength(usize, u64),
-    Lock(usize, Option<LockKind>),
+    OnFile(usize, FileOperation),
     Mkdir(String),
     Rmdir(String),
     Unlink(String),
@@ -35,6 +29,18 @@ pub enum Operation {
     Readlink(String),
     Realpath(String),
     List(String),
+}
+
+/// An operation on an open file.
+#[derive(Clone, Debug)]
+pub enum FileOperation {
+    /// Reads so many bytes, at an offset or at the position.
+    Read(usize, Option<u64>),
+    Write(Data),
+    WriteAt(Data, u64),
+    Seek(i64, i32),
+    SetLength(u64),
+    Lock(Option<LockKind>),
 }
 
 /// A byte, and how often it is written.
@@ -72,7 +78,7 @@ fn data(rng: &mut Rng) -> Data {
 
 impl Operation {
     pub fn draw(rng: &mut Rng) -> Operation {
-        use Operation::*;
+        use {FileOperation::*, Operation::*};
         let slot = rng.below(SLOTS as u64) as usize;
         let offset = *rng.pick(&[0, 1, 50, 4_096, 10_000]);
         match rng.below(26) {
@@ -84,13 +90,15 @@ impl Operation {
                 Open(slot, path(rng), flags)
             }
             5 => Close(slot),
-            6 => Read(slot, offset as usize),
-            7 => ReadAt(slot, 6_000, offset),
-            8..=9 => Write(slot, data(rng)),
-            10 => WriteAt(slot, data(rng), offset),
-            11 => Seek(slot, offset as i64 - 50, *rng.pick(&[SEEK_SET, SEEK_CUR, SEEK_END])),
-            12 => SetLength(slot, offset),
-            13 => Lock(slot, *rng.pick(&[None, Some(Shared), Some(Exclusive)])),
+            6 => OnFile(slot, Read(offset as usize, None)),
+            7 => OnFile(slot, Read(6_000, Some(offset))),
+            8..=9 => OnFile(slot, Write(data(rng))),
+            10 => OnFile(slot, WriteAt(data(rng), offset)),
+            11 => {
+                OnFile(slot, Seek(offset as i64 - 50, *rng.pick(&[SEEK_SET, SEEK_CUR, SEEK_END])))
+            }
+            12 => OnFile(slot, SetLength(offset)),
+            13 => OnFile(slot, Lock(*rng.pick(&[None, Some(Shared), Some(Exclusive)]))),
             14..=15 => Mkdir(path(rng)),
             16 => Rmdir(path(rng)),
             17 => Unlink(path(rng)),
@@ -143,40 +151,32 @@ impl Operation {
             Close(slot) => {
                 open[*slot].take().map_or(Ok(()), |file| files.close(file))?;
             }
-            Read(slot, _)
-            | ReadAt(slot, ..)
-            | Write(slot, _)
-            | WriteAt(slot, ..)
-            | Seek(slot, ..)
-            | SetLength(slot, _)
-            | Lock(slot, _) => {
-                return open[*slot].map_or(Ok(Answer::Done), |file| self.run_on(files, file));
+            OnFile(slot, operation) => {
+                return open[*slot].map_or(Ok(Answer::Done), |file| operation.run(files, file));
             }
         }
         Ok(Answer::Done)
     }
+}
 
-    fn run_on(&self, files: &mut Files, file: FileId) -> Result<Answer> {
-        use Operation::*;
-        let mut buffer = Vec::new();
-        let mut read = |length: usize, read: &mut dyn FnMut(&mut [u8]) -> Result<usize>| {
-            buffer.resize(length, 0);
-            let length = read(&mut buffer)?;
-            buffer.truncate(length);
-            Ok(Answer::Bytes(std::mem::take(&mut buffer)))
-        };
+impl FileOperation {
+    fn run(&self, files: &mut Files, file: FileId) -> Result<Answer> {
+        use FileOperation::*;
         let number = match self {
-            Read(_, length) => return read(*length, &mut |into| files.read(file, into)),
-            ReadAt(_, length, offset) => {
-                return read(*length, &mut |into| files.pread(file, into, *offset as i64));
+            Read(length, offset) => {
+                let mut buffer = vec![0; *length];
+                let length = match offset {
+                    Some(offset) => files.pread(file, &mut buffer, *offset as i64)?,
+                    None => files.read(file, &mut buffer)?,
+                };
+                return Ok(Answer::Bytes(buffer[..length].to_vec()));
             }
-            Write(_, data) => files.write(file, &data.bytes())? as u64,
-            WriteAt(_, data, offset) => files.pwrite(file, &data.bytes(), *offset as i64)? as u64,
+            Write(data) => files.write(file, &data.bytes())? as u64,
+            WriteAt(data, offset) => files.pwrite(file, &data.bytes(), *offset as i64)? as u64,
             Seek(..) if files.list(file).is_ok() => 0,
-            Seek(_, offset, whence) => files.lseek(file, *offset, *whence)?,
-            SetLength(_, length) => files.ftruncate(file, *length as i64).map(|()| 0)?,
-            Lock(_, kind) => files.flock(file, *kind).map(|()| 0)?,
-            _ => return Err(Errno::EBADF),
+            Seek(offset, whence) => files.lseek(file, *offset, *whence)?,
+            SetLength(length) => files.ftruncate(file, *length as i64).map(|()| 0)?,
+            Lock(kind) => files.flock(file, *kind).map(|()| 0)?,
         };
         Ok(Answer::Number(number))
     }

@@ -9,7 +9,7 @@ use stormglass_kernel::Errno;
 use stormglass_kernel::files::{LockKind, O_ACCMODE, O_RDONLY, O_WRONLY, SEEK_CUR, SEEK_SET};
 use stormglass_machine::Rng;
 
-use super::operations::{Answer, Operation, SLOTS};
+use super::operations::{Answer, FileOperation, Operation, SLOTS};
 use super::{at, empty};
 
 /// Number of folders above the working folder. A path goes up four times, and once more in each of
@@ -72,13 +72,7 @@ impl Real {
                 return Ok(Answer::Names(names));
             }
             Close(slot) => drop(self.open[*slot].take()),
-            Read(slot, _)
-            | ReadAt(slot, ..)
-            | Write(slot, _)
-            | WriteAt(slot, ..)
-            | Seek(slot, ..)
-            | SetLength(slot, _)
-            | Lock(slot, _) => {
+            OnFile(slot, operation) => {
                 let file = self.open[*slot].as_mut();
                 return file.map_or(Ok(Answer::Done), |file| run_on(operation, file));
             }
@@ -87,48 +81,38 @@ impl Real {
     }
 }
 
-fn run_on(operation: &Operation, file: &mut File) -> io::Result<Answer> {
-    use Operation::*;
-    let bytes = |mut buffer: Vec<u8>, length| {
-        buffer.truncate(length);
-        Ok(Answer::Bytes(buffer))
-    };
+fn run_on(operation: &FileOperation, file: &mut File) -> io::Result<Answer> {
+    use FileOperation::*;
     let number = match operation {
-        Read(_, length) => {
+        Read(length, offset) => {
             let mut buffer = vec![0; *length];
-            let length = file.read(&mut buffer)?;
-            return bytes(buffer, length);
+            let length = match offset {
+                Some(offset) => file.read_at(&mut buffer, *offset)?,
+                None => file.read(&mut buffer)?,
+            };
+            return Ok(Answer::Bytes(buffer[..length].to_vec()));
         }
-        ReadAt(_, length, offset) => {
-            let mut buffer = vec![0; *length];
-            let length = file.read_at(&mut buffer, *offset)?;
-            return bytes(buffer, length);
-        }
-        Write(_, data) => file.write(&data.bytes())? as u64,
-        WriteAt(_, data, offset) => file.write_at(&data.bytes(), *offset)? as u64,
+        Write(data) => file.write(&data.bytes())? as u64,
+        WriteAt(data, offset) => file.write_at(&data.bytes(), *offset)? as u64,
         // The positions in a folder have no meaning.
         Seek(..) if file.metadata()?.is_dir() => 0,
-        Seek(_, offset, whence) => file.seek(match *whence {
+        Seek(offset, whence) => file.seek(match *whence {
             // Becomes negative again in the call.
             SEEK_SET => SeekFrom::Start(*offset as u64),
             SEEK_CUR => SeekFrom::Current(*offset),
             _ => SeekFrom::End(*offset),
         })?,
-        SetLength(_, length) => file.set_len(*length).map(|()| 0)?,
-        Lock(_, kind) => {
-            let locked = match kind {
-                None => file.unlock().map_err(TryLockError::Error),
-                Some(LockKind::Shared) => file.try_lock_shared(),
-                Some(LockKind::Exclusive) => file.try_lock(),
-            };
-            match locked {
+        SetLength(length) => file.set_len(*length).map(|()| 0)?,
+        Lock(None) => file.unlock().map(|()| 0)?,
+        Lock(Some(kind)) => {
+            let is_shared = *kind == LockKind::Shared;
+            match if is_shared { file.try_lock_shared() } else { file.try_lock() } {
                 Err(TryLockError::WouldBlock) => {
                     return Err(io::Error::from_raw_os_error(Errno::EAGAIN.0));
                 }
                 locked => locked.map(|()| 0)?,
             }
         }
-        _ => return Err(io::ErrorKind::InvalidInput.into()),
     };
     Ok(Answer::Number(number))
 }
