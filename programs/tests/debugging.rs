@@ -15,7 +15,7 @@ use stormglass_replay::{Form, Simulate as _, write};
 use stormglass_simulator::{Crash, Deviation, Faults, Scenario};
 
 use crate::executables::{compile, nodes};
-use crate::{assert_contains, test_name, with};
+use crate::{assert_contains, sleep, test_name, with};
 
 /// The summary and the story of a run that fails.
 fn told(scenario: &impl Scenario, deviations: Vec<Deviation>) -> String {
@@ -26,11 +26,6 @@ fn told(scenario: &impl Scenario, deviations: Vec<Deviation>) -> String {
     let text = [summary, log.story].concat().join("\n");
     assert!(!text.contains("Wake"), "{text}");
     text
-}
-
-#[expect(clippy::disallowed_methods, reason = "a node has the virtual clock")]
-fn sleep(milliseconds: u64) {
-    std::thread::sleep(Duration::from_millis(milliseconds));
 }
 
 #[inline(never)]

@@ -39,16 +39,16 @@ int main(int count, char **arguments) {
 }"#;
 
 pub fn compile(folder: &Path, source: &str, flags: &[&str]) -> PathBuf {
-    fs::write(folder.join("main.c"), source).unwrap();
-    let mut cc = Command::new("cc");
-    assert!(
-        cc.current_dir(folder)
-            .args(["main.c", "-o", "program"])
-            .args(flags)
-            .status()
-            .unwrap()
-            .success()
-    );
+    build(folder, ("main.c", source), &[&["cc"], flags].concat())
+}
+
+/// Builds a program from one file, with a compiler and its arguments.
+pub fn build(folder: &Path, (file, source): (&str, &str), command: &[&str]) -> PathBuf {
+    fs::write(folder.join(file), source).unwrap();
+    let mut compiler = Command::new(command[0]);
+    compiler.current_dir(folder).args(&command[1..]).args(["-o", "program", file]);
+    compiler.env("GOCACHE", Path::new(env!("CARGO_TARGET_TMPDIR")).join("go"));
+    assert!(compiler.status().unwrap().success());
     folder.join("program")
 }
 

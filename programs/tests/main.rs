@@ -37,19 +37,27 @@ fn each_seed<S: Scenario, T: Serialize + DeserializeOwned>(
     run: fn(&mut World<'_, S>, u64) -> T,
 ) -> impl Iterator<Item = T> {
     let mut world = World::new(scenario);
-    (0..seeds).map(move |seed| {
-        let mut result = None;
-        let ended = stormglass_symbols::fork(
-            &mut |out| serde_json::to_writer(out, &run(&mut world, seed)).unwrap(),
-            &mut |from| result = serde_json::from_reader(from).ok(),
-        );
-        result.unwrap_or_else(|| panic!("seed {seed} has no result: {ended:?}"))
-    })
+    (0..seeds).map(move |seed| forked(seed, || run(&mut world, seed)))
+}
+
+/// The result of a run of this seed in a forked process.
+fn forked<T: Serialize + DeserializeOwned>(seed: u64, mut run: impl FnMut() -> T) -> T {
+    let mut result = None;
+    let ended = stormglass_symbols::fork(
+        &mut |out| serde_json::to_writer(out, &run()).unwrap(),
+        &mut |from| result = serde_json::from_reader(from).ok(),
+    );
+    result.unwrap_or_else(|| panic!("seed {seed} has no result: {ended:?}"))
 }
 
 /// The failures of the first seeds.
 fn search(scenario: &impl Scenario, seeds: u64) -> Vec<Failure> {
     each_seed(scenario, seeds, |world, seed| world.search(seed).failure).flatten().collect()
+}
+
+#[expect(clippy::disallowed_methods, reason = "a node has the virtual clock")]
+fn sleep(milliseconds: u64) {
+    std::thread::sleep(bugs::ms(milliseconds));
 }
 
 /// Name of the test that is running.

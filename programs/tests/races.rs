@@ -2,8 +2,6 @@
 
 use std::fs;
 use std::hint::spin_loop;
-use std::path::Path;
-use std::process::Command;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex, mpsc};
@@ -15,11 +13,12 @@ use stormglass_machine::FaultSwitch;
 use stormglass_process::faults::{GIVE_WAY_AT_CALL, GIVE_WAY_IN_CODE, HOLD_AT_CALL, HOLD_IN_CODE};
 use stormglass_process::{Executable, Programs};
 use stormglass_replay::{RawLog, Verdict, replay};
-use stormglass_simulator::{Faults, Settings};
+use stormglass_simulator::{Faults, Settings, World};
 use tokio::time::sleep;
 
 use crate::bugs::{both, dropped_file, lock_order, lost_update, lost_wake_up};
-use crate::{assert_contains, each_seed, search, with};
+use crate::executables::build;
+use crate::{assert_contains, each_seed, forked, search, with};
 
 const ALL: [FaultSwitch; 4] =
     [GIVE_WAY_AT_CALL.on(), GIVE_WAY_IN_CODE.on(), HOLD_AT_CALL.on(), HOLD_IN_CODE.on()];
@@ -76,19 +75,11 @@ fn assert_correct(programs: &Programs, seeds: u64) {
     });
     let mut preempted = 0;
     for (seed, (hash, deviations)) in (0..).zip(recorded).filter(|(_, run)| !run.1.is_empty()) {
-        let mut again = None;
-        let replayed = |out: &mut dyn std::io::Write| {
-            let replayed =
-                stormglass_simulator::World::new(programs).replay(seed, &deviations, u64::MAX);
-            serde_json::to_writer(out, &(replayed.outcome.chain, replayed.matched)).unwrap();
-        };
-        let read = &mut |from: &mut dyn std::io::Read| again = serde_json::from_reader(from).ok();
-        stormglass_symbols::fork(&mut { replayed }, read).unwrap();
-        assert_eq!(
-            again,
-            Some((hash, vec![true; deviations.len()])),
-            "seed {seed}: {deviations:?}"
-        );
+        let again = forked(seed, || {
+            let replayed = World::new(programs).replay(seed, &deviations, u64::MAX);
+            (replayed.outcome.chain, replayed.matched)
+        });
+        assert_eq!(again, (hash, vec![true; deviations.len()]), "seed {seed}: {deviations:?}");
         preempted += 1;
     }
     assert!(preempted > 0);
@@ -277,26 +268,6 @@ fn seeds(usual: u64) -> u64 {
     usual * std::env::var("STORMGLASS_TIMES").map_or(1, |times| times.parse().unwrap())
 }
 
-/// Builds a program from one file, and runs it with an argument.
-fn built(
-    folder: &Path,
-    (file, source): (&str, &str),
-    command: &[&str],
-) -> impl Fn(&str) -> Executable + use<> {
-    fs::write(folder.join(file), source).unwrap();
-    let mut compiler = Command::new(command[0]);
-    compiler.current_dir(folder).args(&command[1..]).args(["-o", "program", file]);
-    assert!(
-        compiler
-            .env("GOCACHE", Path::new(env!("CARGO_TARGET_TMPDIR")).join("go"))
-            .status()
-            .unwrap()
-            .success()
-    );
-    let program = folder.join("program");
-    move |argument| Executable::new(&program).arg(argument)
-}
-
 fn running(executable: Executable, switches: &[FaultSwitch]) -> Programs {
     only(Programs::executables("races", 1, move |_| executable.clone()), switches)
 }
@@ -338,7 +309,8 @@ int main(int, char **arguments) {
 #[ignore = "slow"]
 fn races_in_cpp_are_found() {
     let folder = tempfile::tempdir().unwrap();
-    let program = built(folder.path(), ("bank.cc", CPP), &["g++", "-O2", "-g", "-pthread"]);
+    let program = build(folder.path(), ("bank.cc", CPP), &["g++", "-O2", "-g", "-pthread"]);
+    let program = |mode| Executable::new(&program).arg(mode);
     let text = found(&running(program("racy"), &[GIVE_WAY_IN_CODE.on()]));
     assert_contains(
         &text,
@@ -388,7 +360,8 @@ func main() {
 #[ignore = "slow"]
 fn a_race_in_go_is_found() {
     let folder = tempfile::tempdir().unwrap();
-    let program = built(folder.path(), ("bank.go", GO), &["go", "build"]);
+    let program = build(folder.path(), ("bank.go", GO), &["go", "build"]);
+    let program = |mode| Executable::new(&program).arg(mode);
     let text = found(&running(program("racy"), &[GIVE_WAY_IN_CODE.on()]));
     assert_contains(&text, &["an update is lost", "gives way to thread 10", " in main.add"]);
     assert_correct(&running(program("correct"), &ALL), seeds(20));

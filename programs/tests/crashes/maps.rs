@@ -27,17 +27,20 @@ fn msync(bytes: &mut [u8]) {
     assert_eq!(unsafe { libc::msync(bytes.as_mut_ptr().cast(), bytes.len(), libc::MS_SYNC) }, 0);
 }
 
+/// Maps the file `f`. The counts in its two pages must `fit`, and the first must be at least the announced one.
+fn recover_map(announced: &Announced, fit: fn(&u8, &u8) -> bool) -> io::Result<&'static mut [u8]> {
+    if fs::metadata("f").is_err() {
+        replace(&[0; 2 * PAGE])?;
+    }
+    let (bytes, least) = (map(&open()?), announced.load(Relaxed));
+    assert!(fit(&bytes[0], &bytes[PAGE]) && u64::from(bytes[0]) >= least, "{BROKEN}");
+    Ok(bytes)
+}
+
 /// Counts in two pages of a map, and syncs one of them between the stores. The second never leads.
 fn count_in_map(synced: Option<usize>) -> Test {
     Test::of(move |announced| {
-        if fs::metadata("f").is_err() {
-            replace(&[0; 2 * PAGE])?;
-        }
-        let bytes = map(&open()?);
-        assert!(
-            bytes[0] >= bytes[PAGE] && u64::from(bytes[0]) >= announced.load(Relaxed),
-            "{BROKEN}"
-        );
+        let bytes = recover_map(announced, u8::ge)?;
         loop {
             bytes[0] += 1;
             synced.inspect(|page| msync(&mut bytes[page * PAGE..][..PAGE]));
@@ -60,14 +63,7 @@ fn a_page_of_a_map_overtakes_another_one() {
 #[ignore = "slow"]
 fn a_kill_keeps_all_stores_to_a_map() {
     let test = Test::of(|announced| {
-        if fs::metadata("f").is_err() {
-            replace(&[0; 2 * PAGE])?;
-        }
-        let bytes = map(&open()?);
-        assert!(
-            bytes[0] == bytes[PAGE] && u64::from(bytes[0]) >= announced.load(Relaxed),
-            "{BROKEN}"
-        );
+        let bytes = recover_map(announced, u8::eq)?;
         loop {
             bytes[0] += 1;
             msync(bytes);

@@ -21,7 +21,7 @@ use stormglass_process::faults::{
 use stormglass_process::{CrashModel, Programs};
 use stormglass_simulator::{Faults, Settings};
 
-use crate::each_seed;
+use crate::{each_seed, sleep};
 
 const PAGE: usize = 4096;
 const CRASHES: Faults = Faults { crash: true, lose_unflushed: true, sites: true, ..Faults::NONE };
@@ -105,11 +105,6 @@ impl Test {
     fn survives(&self, seed: u64) {
         assert_eq!(self.first_failure(seed + 30), None);
     }
-}
-
-#[expect(clippy::disallowed_methods, reason = "a node has the virtual clock")]
-fn sleep(milliseconds: u64) {
-    std::thread::sleep(Duration::from_millis(milliseconds));
 }
 
 fn sync_folder(path: &str) -> io::Result<()> {
