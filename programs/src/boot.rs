@@ -4,13 +4,13 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_kernel::files::{Files, Layout, O_CREAT, O_TRUNC, O_WRONLY};
+use stormglass_kernel::files::{Files, Layout};
 use stormglass_kernel::{Classifier, CrashModel, DiskCall, Kernel, Launch};
 use stormglass_machine::{NodeId, Rng};
 
 use crate::executable::Workers;
 use crate::inputs::Loaded;
-use crate::installed::{Given, bytes, mode_of, reason};
+use crate::installed::{Given, bytes, mode_of, reason, write_file};
 use crate::panics::Rules;
 use crate::preemption::{Limits, Tables};
 
@@ -91,15 +91,8 @@ impl Boot {
     /// Writes the files that this start replaces, and makes them durable.
     pub(crate) fn rewrite_files(&self, kernel: &mut Kernel) -> Result<(), String> {
         for (path, content) in &self.rewritten {
-            let written = kernel.files(|files| {
-                let file = files.open(
-                    bytes(path).into(),
-                    O_WRONLY | O_CREAT | O_TRUNC,
-                    mode_of(content),
-                )?;
-                files.write(file, content)?;
-                files.close(file)
-            });
+            let mode = mode_of(content);
+            let written = kernel.files(|files| write_file(files, bytes(path), content, mode));
             written.map_err(|error| {
                 format!("{} cannot be written: {}", path.display(), reason(error))
             })?;

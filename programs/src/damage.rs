@@ -3,11 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use stormglass_kernel::faults::{CUT_FILE, EMPTY_DISK, FLIPPED_BIT};
-use stormglass_kernel::files::{Files, O_RDWR, S_IFDIR, S_IFMT, S_IFREG, Stat};
+use stormglass_kernel::files::{Files, O_RDWR, S_IFDIR, S_IFREG, Stat};
 use stormglass_kernel::{Kernel, Result};
 use stormglass_machine::{Env, Machine, NodeId};
 
-use crate::installed::bytes;
+use crate::installed::{bytes, file_type};
 
 /// The end of a file, in the unit of a fault's position.
 const END: u64 = 10_000;
@@ -36,12 +36,8 @@ fn inside(folder: &Path) -> PathBuf {
     PathBuf::from_iter(Path::new("/").join(folder).components()).join("")
 }
 
-fn kind(stat: &Stat) -> u32 {
-    stat.attributes.mode & S_IFMT
-}
-
 fn is_filled((_, stat): &Entry) -> bool {
-    kind(stat) == S_IFREG && stat.length > 0
+    file_type(stat) == S_IFREG && stat.length > 0
 }
 
 /// Asks for each fault of the files in a folder, and makes its damage durable. The node's output names it.
@@ -58,7 +54,7 @@ pub(crate) fn damage<M: Machine>(kernel: &mut Kernel, folder: &Path, env: &mut E
     let (flipped, cut) = (env.fault(&FLIPPED_BIT).map(place), env.fault(&CUT_FILE).map(place));
     let note = if env.fault(&EMPTY_DISK).is_some() {
         for (path, stat) in all.iter().rev() {
-            let remove = if kind(stat) == S_IFDIR { Files::rmdir } else { Files::unlink };
+            let remove = if file_type(stat) == S_IFDIR { Files::rmdir } else { Files::unlink };
             // A folder stays if it has real files.
             let _ = kernel.files(|files| remove(files, path[..].into()));
         }

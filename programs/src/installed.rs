@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{env, fs, io};
 
-use stormglass_kernel::files::{Files, Layout, S_IFMT, S_IFREG};
+use stormglass_kernel::files::{Files, Layout, O_CREAT, O_TRUNC, O_WRONLY, S_IFMT, S_IFREG, Stat};
 use stormglass_kernel::{Errno, Launch};
 
 use crate::executable::Code;
@@ -36,6 +36,22 @@ pub(crate) fn reason(error: Errno) -> io::Error {
 /// The permissions of a given file.
 pub(crate) fn mode_of(content: &[u8]) -> u32 {
     if content.starts_with(b"#!") { 0o755 } else { 0o644 }
+}
+
+pub(crate) fn file_type(stat: &Stat) -> u32 {
+    stat.attributes.mode & S_IFMT
+}
+
+/// Replaces the content of a node's file, or creates it with these permissions.
+pub(crate) fn write_file(
+    files: &mut Files,
+    at: &[u8],
+    data: &[u8],
+    mode: u32,
+) -> Result<(), Errno> {
+    let file = files.open(at.into(), O_WRONLY | O_CREAT | O_TRUNC, mode)?;
+    files.write(file, data)?;
+    files.close(file)
 }
 
 impl Executable {

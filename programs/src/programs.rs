@@ -194,7 +194,6 @@ where
     #[track_caller]
     pub fn checked<D: Checker<Program<Q, A>>>(self) -> Programs<Q, A, D> {
         self.assert_no_world_is_taken();
-        assert!(self.driver.is_none(), "a driver has its own checker");
         let checked =
             Programs::of(self.setup, self.workload, self.servers, self.client, self.reply);
         Programs { recall: self.recall, ..checked }

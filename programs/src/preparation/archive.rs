@@ -2,11 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
-use stormglass_kernel::files::{
-    Files, O_CREAT, O_RDONLY, O_TRUNC, O_WRONLY, S_IFDIR, S_IFLNK, S_IFMT, S_IFREG, Stat,
-};
+use stormglass_kernel::files::{Files, O_RDONLY, S_IFDIR, S_IFLNK, S_IFMT, S_IFREG};
 use stormglass_kernel::{Errno, Result};
 use stormglass_machine::Time;
+
+use crate::installed::{file_type, write_file};
 
 /// The differences between two states of a node's files. A folder comes before its entries.
 #[derive(Serialize, Deserialize)]
@@ -80,11 +80,7 @@ impl Archive {
                 Content::Folder => files.mkdir(path.into(), 0o755)?,
                 Content::SymbolicLink(target) => files.symlink(target, path.into())?,
                 Content::HardLink(first) => files.link(first.into(), path.into(), false)?,
-                Content::File(bytes) => {
-                    let file = files.open(path.into(), O_WRONLY | O_CREAT | O_TRUNC, 0o644)?;
-                    files.write(file, bytes)?;
-                    files.close(file)?;
-                }
+                Content::File(bytes) => write_file(files, path, bytes, 0o644)?,
             }
         }
         for Entry { path, permissions, modified, .. } in &self.entries {
@@ -97,10 +93,6 @@ impl Archive {
         }
         Ok(())
     }
-}
-
-fn file_type(stat: &Stat) -> u32 {
-    stat.attributes.mode & S_IFMT
 }
 
 /// The paths of the entries of a folder.
