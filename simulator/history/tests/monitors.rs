@@ -14,7 +14,6 @@ use crate::reference::{NoHints, agree_on};
 use crate::support::clients::Clients;
 use crate::support::large::Planted;
 use crate::support::mutate::mutate;
-use crate::support::reference::{Rules, is_linearizable};
 use crate::support::rng::TestRng;
 use crate::support::script::{Step, add_call};
 use crate::support::unique::{self, ScriptOf, Unique};
@@ -80,10 +79,7 @@ fn has_mismatch<T: Unique>(history: &HistoryOf<T>) -> bool {
 fn agree_with_reference<T: Unique>() {
     let (model, mut violations) = (T::default(), 0);
     for seed in 0..SHORT_HISTORIES {
-        let history = history::<T>(seed, 8);
-        let expected = is_linearizable(&model, &history, Rules::Correct);
-        agree_on(&model, &history, expected, seed);
-        violations += u64::from(!expected);
+        violations += u64::from(!agree_on(&model, &history::<T>(seed, 8), seed));
     }
     assert!((SHORT_HISTORIES / 10..SHORT_HISTORIES / 2).contains(&violations), "{violations}");
 }

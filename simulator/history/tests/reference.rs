@@ -49,9 +49,8 @@ fn agree<T: Draw>(object: &T) {
     let mut linearizable = 0;
     for seed in 0..HISTORIES {
         let (history, unchanged) = history(object, seed);
-        let expected = is_linearizable(object, &history, Rules::Correct);
+        let expected = agree_on(object, &history, seed);
         assert!(expected || !unchanged, "seed {seed}: not linearizable by construction");
-        agree_on(object, &history, expected, seed);
         linearizable += u64::from(expected);
     }
     let violations = HISTORIES - linearizable;
@@ -59,7 +58,9 @@ fn agree<T: Draw>(object: &T) {
     assert!(violations > HISTORIES / 12, "only {violations} violations");
 }
 
-pub fn agree_on<M: Model>(model: &M, history: &HistoryOf<M>, expected: bool, seed: u64) {
+/// Compares checker and reference on a history. Returns true if it is linearizable.
+pub fn agree_on<M: Model>(model: &M, history: &HistoryOf<M>, seed: u64) -> bool {
+    let expected = is_linearizable(model, history, Rules::Correct);
     let checked = check(model, history, Bounds::default());
     match &checked.verdict {
         Verdict::Linearizable(witness) => {
@@ -80,6 +81,7 @@ pub fn agree_on<M: Model>(model: &M, history: &HistoryOf<M>, expected: bool, see
         }
         Verdict::GaveUp(gave_up) => panic!("seed {seed}: {gave_up}"),
     }
+    expected
 }
 
 /// Lets the reference check the calls of a key in the first `end` events. Omits calls that fail
@@ -131,22 +133,8 @@ fn checker_and_reference_agree_on_many_queues_at_once() {
         let mut rng = TestRng::new(seed);
         let (one, _) = history(&Queue::<i64>::new(), seed);
         // Each operation gets a random queue.
-        let mut script = Script { steps: Vec::new() };
-        for (client, step) in Script::of(&one).steps {
-            script.steps.push((
-                client,
-                match step {
-                    Step::Invoke(operation) => Step::Invoke((rng.below(2) as i64, operation)),
-                    Step::Complete(result) => Step::Complete(result),
-                    Step::Fail => Step::Fail,
-                    Step::Unknown => Step::Unknown,
-                },
-            ));
-        }
-        let keyed = script.history().expect("the order of events is unchanged");
-        let expected = is_linearizable(&model, &keyed, Rules::Correct);
-        agree_on(&model, &keyed, expected, seed);
-        linearizable += u64::from(expected);
+        let keyed = one.map(|it| Some((rng.below(2) as i64, it.clone())), |_, it| it.clone());
+        linearizable += u64::from(agree_on(&model, &keyed, seed));
     }
     assert!(linearizable > HISTORIES / 10, "only {linearizable} linearizable");
     assert!(HISTORIES - linearizable > HISTORIES / 10, "{linearizable} linearizable");
@@ -290,13 +278,7 @@ fn throws(seed: u64) -> HistoryOf<Die> {
 #[test]
 #[ignore = "slow"]
 fn checker_and_reference_agree_on_a_nondeterministic_object() {
-    let mut linearizable = 0;
-    for seed in 0..HISTORIES {
-        let history = throws(seed);
-        let expected = is_linearizable(&Die, &history, Rules::Correct);
-        agree_on(&Die, &history, expected, seed);
-        linearizable += u64::from(expected);
-    }
+    let linearizable = (0..HISTORIES).filter(|&it| agree_on(&Die, &throws(it), it)).count() as u64;
     assert!(linearizable > HISTORIES / 3, "only {linearizable} linearizable");
     assert!(HISTORIES - linearizable > HISTORIES / 5, "{linearizable} linearizable");
 }
