@@ -13,12 +13,12 @@ use stormglass_process::faults::{
     SPLIT_SEGMENT, THREAD_ORDER,
 };
 use stormglass_process::{Programs, fault, publish};
-use stormglass_simulator::{Faults, World, ensure};
+use stormglass_simulator::{AIMED_FAULTS, Faults, World, ensure};
 use tokio::fs::{self, File};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::{search, with};
+use crate::{forked, search, with};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
 struct Draw;
@@ -101,6 +101,29 @@ fn a_rename_without_its_data_needs_reordering_and_a_power_failure() {
     assert!(failures(syncs, faults.clone()) > 0);
     assert_eq!(failures(syncs, Faults { sites: false, ..faults }), 0);
     assert_eq!(failures(syncs, Faults { lose_unflushed: false, ..faults }), 0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_switch_aims_faults_at_a_program_and_its_runs_replay() {
+    let faults = Faults { crash: true, lose_unflushed: true, sites: true, ..Faults::NONE };
+    let hashes = |scenario: Programs<Draw, Option<u64>>| {
+        let mut world = World::new(&scenario);
+        Vec::from_iter((100..130).map(|seed| {
+            let (hash, deviations) = forked(seed, || {
+                let recorded = world.record(seed);
+                assert_eq!(recorded.outcome.failure, None);
+                (recorded.outcome.chain, recorded.deviations)
+            });
+            let replayed = forked(seed, || world.replay(seed, &deviations, u64::MAX).outcome.chain);
+            assert_eq!(replayed, hash, "seed {seed}");
+            hash
+        }))
+    };
+    let aimed = hashes(numbers(SAFE, faults.clone()).switch(AIMED_FAULTS.on()));
+    let unaimed = hashes(numbers(SAFE, faults));
+    let differ = aimed.iter().zip(&unaimed).filter(|(one, other)| one != other).count();
+    assert!((10..27).contains(&differ), "{differ} of 30 seeds aim");
 }
 
 #[test]
