@@ -27,9 +27,12 @@ impl<S: StateMachine> Step<'_, '_, S> {
         self.role == Role::Leader
     }
 
+    /// True also while the leader removes itself. Its successor needs the whole log once that is
+    /// committed, or else the group waits for an election timeout.
     #[flawed_by(TransferToLagging, RemovedLeaderStays)]
     fn is_transferring(&self) -> bool {
-        self.leadership.transfer.is_some()
+        let is_leaving = !self.configuration().voters().contains(&self.id());
+        self.leadership.transfer.is_some() || is_leaving && !self.imitates_first_release()
     }
 
     fn check_proposal(&self, payload: &Payload<S::Command>) -> Result<(), ClientError> {

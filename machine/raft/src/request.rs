@@ -107,7 +107,7 @@ pub enum ClientError {
     /// timeouts, the leader is too busy for its heartbeats, or the command is too large. Nothing was
     /// appended.
     Overloaded,
-    /// The leadership is being transferred. Nothing was appended.
+    /// The leadership is being transferred, or the leader is being removed. Nothing was appended.
     TransferInProgress,
     /// The session does not exist, or has expired. This attempt applied nothing, but an earlier
     /// attempt of the same command may have.

@@ -75,6 +75,27 @@ fn a_leader_that_removes_itself_does_not_count_itself_and_steps_down() {
 }
 
 #[test]
+fn a_leader_that_removes_itself_under_load_hands_over_without_an_election_timeout() {
+    for is_joint in [false, true] {
+        let (mut group, leader) = group_of(3, 3);
+        let removal = match is_joint {
+            true => ConfigurationChange::ReplaceVoters(vec![node((leader + 1) % 3)]),
+            false => ConfigurationChange::RemoveServer(node(leader)),
+        };
+        let removal = change(&mut group, leader, removal);
+        while group.response(removal).is_none() {
+            let id = group.append(leader);
+            let refused = stormglass_raft::ClientError::TransferInProgress;
+            assert_eq!(group.response(id), Some(&Response::CommandRefused(refused)));
+            group.run(1);
+        }
+        group.run(30);
+        assert!(group.leader().is_some_and(|successor| successor != leader));
+        group.assert_sound();
+    }
+}
+
+#[test]
 fn a_removed_node_can_lead_until_its_removal_is_committed() {
     let (mut group, leader) = group_of(2, 2);
     let other = 1 - leader;

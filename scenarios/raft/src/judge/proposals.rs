@@ -35,7 +35,7 @@ pub fn refused(group: &mut Group, node: NodeId, raft: &Node, error: ClientError,
         }
         // A removed leader hands over its leadership, too.
         ClientError::TransferInProgress => {
-            witness.seen.in_transfer || !raft.configuration().is_voter(node)
+            witness.seen.in_transfer || !raft.configuration().voters().contains(&node)
         }
         _ => return,
     };

@@ -149,9 +149,10 @@ fn is_durable(group: &mut Group, node: NodeId, index: LogIndex) {
     let Some(term) = group.of(node).memory.at(index) else { return };
     let configurations = &group.of(node).configurations;
     let has = |voter: NodeId| group.has_stored(node, voter, index, term);
-    // One of these configurations has committed it.
-    let durable =
-        quorum(&configurations.at(index).1, has) || quorum(&configurations.newest().1, has);
+    // Its own configuration or a later one has committed it. A repeated command gets the answer of
+    // an old entry, so that need not be the newest.
+    let mut since = index..=configurations.newest().0.max(index);
+    let durable = since.any(|index| quorum(&configurations.at(index).1, has));
     group.ensure(durable, Judge::PromiseOnDisk, "an answer", |_| {
         format!("node {node} says that {index} is applied, and no quorum has it on disk")
     });
