@@ -36,10 +36,10 @@ impl Formation {
         let mut shape = Cow::Borrowed(inputs.shape);
         commands.iter().for_each(|command| shape.to_mut().foresee(command));
         let (after, eligible) = (Inputs { shape: &shape, ..*inputs }, inputs.eligible());
-        if eligible.iter().any(|member| shape.has(*member, NodeRole::Etcd)) {
+        if eligible.is_empty() || eligible.iter().any(|member| shape.has(*member, NodeRole::Etcd)) {
             commands.extend(self.align_roles(&after, &eligible));
             commands.sort_by_key(|command| command.promoted().is_none());
-        } else if !eligible.is_empty() {
+        } else {
             // The topology has not begun, so no master could take over the roles of a lost member.
             commands.clear();
         }

@@ -184,6 +184,18 @@ fn a_lost_master_is_replaced_before_it_is_demoted() {
 }
 
 #[test]
+fn a_member_in_quarantine_keeps_no_role_of_the_last_master() {
+    let begun = shape([promote(1, &ALL), quarantine(2), promote(2, &[Scheduler])]);
+    let policy = formation(Topology::Solo, Planted::default());
+    let commands = policy.evaluate(&inputs(&members([2]), &[], &begun));
+    let expected = [
+        (member(1), '-', ALL.to_vec(), Reason::ReplacingFailed),
+        (member(2), '-', vec![Scheduler], Reason::Rebalance),
+    ];
+    assert_eq!(summaries(&commands), expected);
+}
+
+#[test]
 fn an_eviction_does_not_end_a_quarantine_unless_the_bug_is_planted() {
     let begun = || shape([promote(1, &ALL), promote(2, &ALL), promote(3, &ALL), quarantine(3)]);
     let lost = |planted| {
