@@ -28,6 +28,6 @@ fn is_idle(threads: &[(String, Vec<String>)]) -> bool {
         return true;
     }
     // An optimised `thread::scope` also seems to call `park` itself.
-    stacks().filter(|stack| calls(stack, "::mutex::")).count() < 2
+    stacks().filter(|stack| calls(stack, "::mutex::") || calls(stack, "::rwlock::")).count() < 2
         && stacks().next().is_some_and(|it| calls(it, "::park") || it.iter().any(is_in_runtime))
 }

@@ -2,6 +2,13 @@
 
 use std::backtrace::Backtrace;
 
+/// The functions that call the first function of a thread. Optimised, they may contain all of its code.
+const ENTRIES: [&str; 3] = [
+    "::__rust_begin_short_backtrace",
+    "stormglass_process::executable::",
+    "stormglass_process::programs::everlasting",
+];
+
 /// The line of source that has made the system call, with its crate and version. Programs without debug
 /// information have the name of the function only.
 pub(crate) fn caller() -> String {
@@ -28,7 +35,8 @@ pub(crate) fn frames(backtrace: &str) -> Vec<String> {
     let is_own = |(function, place): &(&str, Option<&str>)| {
         !is_on_the_way(function, *place) && !function.contains("stormglass_process::")
     };
-    let called = all.iter().take_while(|frame| !is_own(frame)).last();
+    let is_entry = |function: &str| ENTRIES.iter().any(|entry| function.contains(entry));
+    let called = all.iter().take_while(|frame| !is_own(frame) && !is_entry(frame.0)).last();
     let called = called.filter(|(function, _)| function.contains("std::"));
     let own = all.iter().filter(|frame| is_own(frame)).map(|(function, place)| match place {
         Some(place) => format!("{function} at {}", portable_path(place)),
@@ -61,5 +69,33 @@ fn is_on_the_way(function: &str, place: Option<&str>) -> bool {
                     .iter()
                     .any(|of| path.starts_with(of))
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::frames;
+
+    #[test]
+    fn a_stack_begins_with_the_called_function_even_if_the_caller_is_inlined() {
+        let lock = "std::sync::poison::mutex::Mutex<T>::lock";
+        let backtrace = |caller: &str| {
+            let functions = [
+                "stormglass_symbols::inspection::inspect",
+                "syscall",
+                "<std::sys::sync::mutex::futex::Mutex>::lock_contended",
+                lock,
+                caller,
+                "core::ops::function::FnOnce::call_once{{vtable.shim}}",
+                "<std::sys::thread::unix::Thread>::new::thread_start",
+            ];
+            (0..)
+                .zip(functions)
+                .map(|(at, function)| format!("{at:4}: {function}\n"))
+                .collect::<String>()
+        };
+        assert_eq!(frames(&backtrace("bank::pay")), [lock, "bank::pay"]);
+        assert_eq!(frames(&backtrace("std::sys::backtrace::__rust_begin_short_backtrace")), [lock]);
+        assert_eq!(frames(&backtrace("stormglass_process::executable::run")), [lock]);
     }
 }
