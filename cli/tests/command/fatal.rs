@@ -127,3 +127,15 @@ fn twice_finds_machines_that_differ_between_processes() {
     assert_eq!(code, 1, "{out}{errors}");
     assert!(out.contains("VIOLATED") && out.contains("the same seed is the same run"), "{out}");
 }
+
+#[test]
+fn twice_passes_a_deterministic_scenario_with_the_same_hashes() {
+    let folder = tempdir().expect("a folder");
+    let hashes = |more: &[&str]| {
+        let once = ["campaign", "sound", "--seeds", "0..100", "--json"];
+        let ran = run(&[&once[..], more].concat(), folder.path());
+        assert_eq!(ran.code, 0, "{ran:?}");
+        ran.object()["chains"].take()
+    };
+    assert_eq!(hashes(&["--twice"]), hashes(&[]));
+}

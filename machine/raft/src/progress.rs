@@ -49,8 +49,8 @@ pub(crate) enum Mode<R> {
     },
     /// The logs match. The leader sends messages without waiting for responses.
     Replicate,
-    /// The follower needs compacted entries. The leader sends this snapshot to the end, one chunk
-    /// at a time, even if it takes a newer one meanwhile.
+    /// The follower needs compacted entries. The leader sends this snapshot to the end, even if it
+    /// takes a newer one meanwhile.
     Snapshot { snapshot: Arc<Snapshot<R>>, offset: u64 },
 }
 

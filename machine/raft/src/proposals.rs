@@ -29,7 +29,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
 
     /// True also while the leader removes itself. Its successor needs the whole log once that is
     /// committed, or else the group waits for an election timeout.
-    #[flawed_by(TransferToLagging, RemovedLeaderStays)]
+    #[flawed_by(TransferToLagging)]
     fn is_transferring(&self) -> bool {
         let is_leaving = !self.configuration().voters().contains(&self.id());
         self.leadership.transfer.is_some() || is_leaving && !self.imitates_first_release()

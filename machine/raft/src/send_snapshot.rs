@@ -37,10 +37,12 @@ impl<S: StateMachine> Step<'_, '_, S> {
             self.ensure(false, "compacted without a snapshot");
             return;
         };
+        let may_hurry = !self.imitates_first_release();
         let peer = &mut self.leadership.peers[position];
+        let is_urgent = may_hurry && peer.chunks.furthest > 0;
         peer.in_flight.clear();
         peer.mode = Mode::Snapshot { snapshot, offset: 0 };
-        peer.chunks = ChunkCursor { is_urgent: peer.chunks.furthest > 0, ..ChunkCursor::default() };
+        peer.chunks = ChunkCursor { is_urgent, ..ChunkCursor::default() };
         self.send_next_chunk(position);
     }
 
@@ -110,8 +112,6 @@ impl<S: StateMachine> Step<'_, '_, S> {
             return;
         }
         let before = core::mem::replace(offset, reply.next_offset.min(snapshot.data.len() as u64));
-        // Without progress, chunks were lost or could not be read. The next heartbeat sends them
-        // again.
         if *offset > before {
             self.send_next_chunk(position);
             let cursor = self.leadership.peers[position].chunks;
@@ -123,6 +123,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
             peer.chunks.next = *offset;
             self.send_next_chunk(position);
         } else if reply.round > peer.chunks.repeated_in {
+            // Chunks were lost or could not be read. The next heartbeat sends them again.
             peer.chunks.next = *offset;
         }
     }

@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 
 use stormglass_machine::NodeId;
 
-use crate::{Bug, Configuration, LogIndex, Peer, Raft, StateMachine, Step};
+use crate::{Configuration, LogIndex, Peer, Raft, StateMachine, Step};
 
 impl<S: StateMachine> Raft<S> {
     pub(crate) fn flawed_configuration_entry(&self) -> &(LogIndex, Arc<Configuration>) {
@@ -39,8 +39,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
     }
 
     pub(crate) fn flawed_is_transferring(&self) -> bool {
-        self.has(Bug::RemovedLeaderStays)
-            && (self.leadership.transfer.is_some() || !self.configuration().is_voter(self.id()))
+        false
     }
 
     pub(crate) fn flawed_has_whole_log(&self, _follower: NodeId) -> bool {
