@@ -1,5 +1,6 @@
 //! An embedded database: `redb`, which keeps numbers for clients.
 
+use std::os::unix::fs::FileExt as _;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -59,7 +60,16 @@ fn open(
         // It stays open: `drop` could not report a failed sync, and `open` would trust the page cache.
         return Ok(new);
     }
+    write_again(name)?;
     Ok(Database::open(name)?)
+}
+
+/// Makes a file durable as it reads now. After a failed sync, Linux shows pages that it will never write. The recovery of
+/// redb would accept their commit, and the file would not open after the next power failure.
+fn write_again(name: &str) -> std::io::Result<()> {
+    let file = std::fs::File::options().write(true).open(name)?;
+    file.write_all_at(&std::fs::read(name)?, 0)?;
+    file.sync_data()
 }
 
 async fn serve(durability: Durability) {
