@@ -68,9 +68,29 @@ struct Latest {
 /// The outcome of the messages of one step.
 struct Interception {
     from: NodeId,
-    /// The receiver whose messages arrive.
-    spared: Option<NodeId>,
+    /// The receivers whose messages arrive.
+    spared: Option<Receivers>,
     fate: Fate,
+}
+
+/// The nodes from `first` to `last`. Node 0 follows the last node of the cluster.
+#[derive(Clone, Copy)]
+struct Receivers {
+    first: NodeId,
+    last: NodeId,
+}
+
+impl Receivers {
+    /// The nodes from `first` on that form a bare majority with a sender, in a cluster of `count` nodes.
+    fn majority(sender: NodeId, first: NodeId, count: u32) -> Self {
+        let following = (first.0..).map(|node| NodeId(node % count)).take(count as usize);
+        let last = following.filter(|node| *node != sender).take(count as usize / 2).last();
+        Receivers { first, last: last.unwrap_or(first) }
+    }
+
+    fn contains(self, node: NodeId) -> bool {
+        node.0.wrapping_sub(self.first.0) <= self.last.0.wrapping_sub(self.first.0)
+    }
 }
 
 /// The aimed faults of one run.
@@ -123,7 +143,7 @@ impl Aim {
     #[inline]
     pub(crate) fn fate(&self, from: NodeId, to: NodeId) -> Option<Fate> {
         let one = self.interception.as_ref()?;
-        (one.from == from && one.spared != Some(to)).then_some(one.fate)
+        (one.from == from && !one.spared.is_some_and(|it| it.contains(to))).then_some(one.fate)
     }
 
     /// Applies the rules to a step in a cluster of `count` nodes.
@@ -131,7 +151,7 @@ impl Aim {
     pub(crate) fn strike(&mut self, step: &Step, count: u32, planner: &mut Planner) -> Strike {
         self.interception.take_if(|one| one.from == step.node);
         let (changes_state, earlier_effects) = self.note(step);
-        if !changes_state && step.writes.is_none() && !step.is_start {
+        if !changes_state && step.writes.is_none() && step.sends < 2 && !step.is_start {
             return Strike::default();
         }
         self.apply_rules(step, (changes_state, earlier_effects), count, planner)
@@ -158,6 +178,11 @@ impl Aim {
                 Action::Delay => {
                     let fate = Fate::Delayed { by: self.span(&rule).min(self.longest_delay) };
                     self.interception = Some(Interception { from: step.node, spared: None, fate });
+                }
+                Action::BareMajority => {
+                    let spared = Some(Receivers::majority(step.node, other, count));
+                    self.interception =
+                        Some(Interception { from: step.node, spared, fate: Fate::Dropped });
                 }
                 _ if strike.episode.is_some() || self.episodes_left == 0 => {}
                 action => {
@@ -246,8 +271,29 @@ impl Aim {
             ),
             _ => (Fate::Dropped, Deviation::Cut(Cut { shape, at, lasts })),
         };
-        let spared = (has_company || rule.action == Action::CutAfterOne).then_some(other);
+        let spared = (has_company || rule.action == Action::CutAfterOne)
+            .then_some(Receivers { first: other, last: other });
         self.interception = Some(Interception { from: step.node, spared, fate });
         episode
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_sender_and_its_receivers_are_a_bare_majority() {
+        for count in 2..8 {
+            let nodes = || (0..count).map(NodeId);
+            for sender in nodes() {
+                let others = || nodes().filter(|node| *node != sender);
+                for first in others() {
+                    let receivers = Receivers::majority(sender, first, count);
+                    let reached = others().filter(|node| receivers.contains(*node)).count();
+                    assert_eq!(reached, count as usize / 2, "{sender} of {count}, from {first}");
+                }
+            }
+        }
     }
 }

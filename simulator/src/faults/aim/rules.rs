@@ -23,6 +23,10 @@ pub(super) enum Moment {
     Proposal,
     /// A node changes its state, and sends to several others.
     Announcement,
+    /// A node sends several messages.
+    Broadcast,
+    /// A node writes a record and sends one message, such as a vote.
+    Reply,
     /// A node changes its state.
     Change,
     /// A node writes a record.
@@ -45,6 +49,8 @@ pub(super) enum Action {
     Clog,
     /// Delays the messages of the step, so that later ones overtake them.
     Delay,
+    /// Drops the messages of the step, except to nodes that form a bare majority with the sender.
+    BareMajority,
     /// Crashes the node in the step.
     Crash,
     /// Moves the next request to this node and time.
@@ -59,6 +65,7 @@ impl Action {
             Action::Cut | Action::CutAfterOne => faults.cut && faults.drop,
             Action::Clog => faults.clog && faults.delay,
             Action::Delay => faults.delay,
+            Action::BareMajority => faults.drop,
             Action::Crash => faults.crash,
             Action::Ask | Action::AskOther => moves_requests,
         }
@@ -84,6 +91,8 @@ impl Rule {
         let is_of_class = match self.moment {
             Moment::Proposal => step.writes.is_some() && step.sends != 1 && !changes_state,
             Moment::Announcement => changes_state && step.sends > 1,
+            Moment::Broadcast => step.sends > 1,
+            Moment::Reply => step.writes.is_some() && step.sends == 1,
             Moment::Change => changes_state,
             Moment::Write => step.writes.is_some(),
             Moment::SeveralWrites => step.writes.is_some_and(|(first, last)| first < last),
@@ -108,7 +117,7 @@ pub(super) struct Rules {
 
 impl Rules {
     /// A third of the seeds has no rules. Another adds side rules to its random faults. The last is quiet, and
-    /// has a main rule as well. `None` if the seed has no rule.
+    /// follows a strategy. `None` if the seed has no rule.
     pub(super) fn draw(
         seed: u64,
         rng: &mut Rng,
@@ -120,12 +129,13 @@ impl Rules {
             return None;
         }
         let is_allowed = |rule: &Rule| rule.action.is_allowed(&settings.faults, moves_requests);
-        let main = (third == 1).then(|| main_rule(rng, settings.storm)).filter(is_allowed);
+        let strategy = (third == 1).then(|| *rng.pick(&STRATEGIES));
+        let main = strategy.map(|it| it.main_rule(rng, settings.storm)).filter(is_allowed);
         let mut list = SmallVec::new();
-        for (moment, action, one_in) in SIDE_RULES {
-            if rng.below(if main.is_some() { 2 * one_in } else { one_in }) == 0 {
-                let rule = side_rule(rng, moment, action, settings.storm);
-                list.extend(Some(rule).filter(is_allowed));
+        for &(moment, action, one_in) in main.and(strategy).map_or(SIDE_RULES, Strategy::side_rules)
+        {
+            if rng.below(one_in) == 0 {
+                list.extend(Some(side_rule(rng, moment, action, settings)).filter(is_allowed));
             }
         }
         list.extend(main);
@@ -133,8 +143,11 @@ impl Rules {
     }
 }
 
-/// Each is drawn by one in so many seeds that aim, and half as often by quiet ones.
-const SIDE_RULES: [(Moment, Action, u64); 5] = [
+/// Rules, each with a number: one in so many seeds draws it.
+type SideRules = &'static [(Moment, Action, u64)];
+
+/// The side rules of seeds with random faults.
+const SIDE_RULES: SideRules = &[
     (Moment::SeveralWrites, Action::Crash, 2),
     (Moment::Change, Action::Crash, 6),
     (Moment::Proposal, Action::Delay, 4),
@@ -142,29 +155,75 @@ const SIDE_RULES: [(Moment, Action, u64); 5] = [
     (Moment::Restart, Action::Ask, 3),
 ];
 
-fn main_rule(rng: &mut Rng, fault_phase: Duration) -> Rule {
-    use Action::{Clog, Crash, Cut, CutAfterOne};
-    use Moment::{Announcement, Proposal, Write};
-    let moment = *rng.pick(&[Proposal, Proposal, Proposal, Proposal, Announcement, Write]);
-    Rule {
-        moment,
-        states: (moment != Proposal || rng.below(2) == 0).then(|| rng.next_u64()),
-        action: *rng.pick(&[Cut, Cut, Cut, Cut, CutAfterOne, Clog, Crash]),
-        odds: *rng.pick(&[1_000_000, 1_000_000, 500_000]),
-        span: fault_phase / (4 << rng.below(3)),
+/// The aim of a quiet seed: a main rule, and side rules that suit it.
+#[derive(Clone, Copy)]
+enum Strategy {
+    /// Each node that proposes a record is cut off with it, so that logs diverge.
+    Divergence,
+    /// Nodes are cut off, clogged or crashed in some kind of step.
+    Isolation,
+    /// Majorities barely overlap, while several nodes propose at once.
+    Contention,
+    /// Majorities barely overlap, while nodes restart in the middle of a round and try again.
+    Retries,
+}
+
+const STRATEGIES: [Strategy; 6] = {
+    use Strategy::{Contention, Divergence, Isolation, Retries};
+    [Divergence, Divergence, Isolation, Isolation, Contention, Retries]
+};
+
+impl Strategy {
+    fn main_rule(self, rng: &mut Rng, fault_phase: Duration) -> Rule {
+        use Action::{BareMajority, Clog, Crash, Cut, CutAfterOne};
+        use Moment::{Announcement, Broadcast, Proposal, Write};
+        let span = fault_phase / (4 << rng.below(3));
+        let always = |moment, action| Rule { moment, states: None, action, odds: 1_000_000, span };
+        match self {
+            Strategy::Divergence => always(Proposal, Cut),
+            Strategy::Contention | Strategy::Retries => always(Broadcast, BareMajority),
+            Strategy::Isolation => {
+                let moment = *rng.pick(&[Proposal, Proposal, Announcement, Write]);
+                Rule {
+                    moment,
+                    states: (moment != Proposal || rng.below(2) == 0).then(|| rng.next_u64()),
+                    action: *rng.pick(&[Cut, Cut, CutAfterOne, Clog, Crash]),
+                    odds: 1_000_000 >> rng.below(3),
+                    span,
+                }
+            }
+        }
+    }
+
+    fn side_rules(self) -> SideRules {
+        use Action::{Ask, AskOther, Crash, Delay};
+        use Moment::{Announcement, Reply, Restart, SeveralWrites, Write};
+        match self {
+            Strategy::Divergence => &[(SeveralWrites, Crash, 2), (Write, AskOther, 2)],
+            Strategy::Isolation => SIDE_RULES,
+            Strategy::Contention => &[(Reply, Delay, 1), (Announcement, AskOther, 1)],
+            Strategy::Retries => {
+                &[(Announcement, Crash, 1), (Announcement, Ask, 2), (Restart, Ask, 1)]
+            }
+        }
     }
 }
 
-fn side_rule(rng: &mut Rng, moment: Moment, action: Action, fault_phase: Duration) -> Rule {
+fn side_rule(rng: &mut Rng, moment: Moment, action: Action, settings: &Settings) -> Rule {
     Rule {
         moment,
         states: (moment == Moment::Change).then(|| rng.next_u64()),
         action,
-        odds: match action {
-            Action::Ask | Action::AskOther => 1_000_000,
+        odds: match (moment, action) {
+            (Moment::Restart, _) | (_, Action::AskOther) => 1_000_000,
             // A node that crashes each time never gets past the step.
             _ => 500_000 >> rng.below(2),
         },
-        span: fault_phase / (16 << rng.below(if action == Action::Crash { 7 } else { 3 })),
+        span: match (moment, action) {
+            // These end within the round that they disturb.
+            (Moment::Reply | Moment::Announcement, _) => settings.latency * (1 << rng.below(2)),
+            (_, Action::Crash) => settings.storm / (16 << rng.below(7)),
+            _ => settings.storm / (16 << rng.below(3)),
+        },
     }
 }
