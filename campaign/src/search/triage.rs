@@ -127,7 +127,8 @@ fn not_deterministic(scenario: Tested<'_>, options: &Options, found: &mut Found)
         ),
         (None, None) => format!(
             "{TRIES} more runs of seed {} in one process were identical; look for what differs \
-             from process to process, such as a static hash map, an address or a process id",
+             from process to process, such as a static hash map, an address, a process id or the \
+             path of a temporary folder",
             found.seed
         ),
     });
