@@ -48,7 +48,7 @@ pub fn narrowed(faults: Faults) -> Faults {
     if variable("STORMGLASS_ALL_FAULTS").is_some_and(|all| all > 0) { Faults::ALL } else { faults }
 }
 
-/// Runs one seed so many times, on two threads. All runs must pass, with the same hash.
+/// Runs one seed so many times, on two threads. All runs must pass, with the same hash. So must runs from snapshots.
 #[track_caller]
 pub fn assert_repeats(scenario: &impl Scenario, runs: u64) {
     assert_repeats_despite(scenario, runs, None);
@@ -78,6 +78,25 @@ pub fn assert_repeats_despite(scenario: &impl Scenario, runs: u64, weakness: Opt
         None,
         "seed {seed}"
     );
+    assert_snapshots_change_nothing(scenario, seed);
+}
+
+/// Runs two plans from a snapshot: that of a seed, and the same without its latest episode or request.
+#[track_caller]
+fn assert_snapshots_change_nothing(scenario: &impl Scenario, seed: u64) {
+    let world = scenario.world(false);
+    let recorded = world.record(seed, None);
+    let mut shorter = recorded.deviations.clone();
+    let latest = (0..shorter.len()).max_by_key(|position| shorter[*position].at());
+    shorter.remove(latest.expect("a seed has requests"));
+    let from_the_start = world.replay(seed, &shorter, u64::MAX);
+    world.use_snapshots();
+    let first = world.replay(seed, &recorded.deviations, u64::MAX).outcome;
+    assert!(first.is_same_run(&recorded.outcome), "seed {seed}: {first:?}");
+    let second = world.replay(seed, &shorter, u64::MAX);
+    assert!(second.outcome.is_same_run(&from_the_start.outcome), "seed {seed}: {second:?}");
+    assert_eq!(second.matched, from_the_start.matched, "seed {seed}");
+    println!("{} of {} events were skipped", world.skipped_events(), second.outcome.events);
 }
 
 /// Runs so many seeds, which must pass.

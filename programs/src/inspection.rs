@@ -1,4 +1,4 @@
-//! Shows programs to stories and debuggers. A search uses none of this.
+//! Shows programs to stories, debuggers and snapshots. A search uses none of this.
 
 use std::cell::Cell;
 
@@ -62,6 +62,8 @@ pub(crate) fn program_info<Q: 'static, A: 'static>() -> ProgramInfo<Program<Q, A
                 .unwrap_or_default()
         },
         before_it_runs: |program, pause| program.inspection.pause.set(Some(pause)),
+        freeze: |program| program.running.iter_mut().for_each(Running::freeze),
+        thaw: |program| program.running.as_mut().is_none_or(Running::thaw),
     }
 }
 

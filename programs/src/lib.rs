@@ -36,6 +36,7 @@ mod groups;
 mod inputs;
 mod inspection;
 mod installed;
+mod isolation;
 mod node;
 mod output;
 mod panics;

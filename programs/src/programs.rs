@@ -63,6 +63,7 @@ pub(crate) struct Servers {
     pub(crate) patience: Option<Duration>,
     /// The shortest recovery phase in which the checker can judge a run.
     pub(crate) least_recovery: Duration,
+    pub(crate) avoids_snapshots: bool,
 }
 
 /// Name of the first version of a program that has upgrades.
@@ -286,6 +287,14 @@ where
     #[must_use]
     pub fn warm_up(mut self, least: Duration) -> Self {
         self.servers.warm_up = least;
+        self
+    }
+
+    /// Sets whether the runs that shrink or explain a failure continue from snapshots of their common beginning. They
+    /// do by default. Without snapshots, the results are the same and take more time, but less memory.
+    #[must_use]
+    pub fn snapshots(mut self, on: bool) -> Self {
+        self.servers.avoids_snapshots = !on;
         self
     }
 

@@ -143,6 +143,23 @@ impl Running {
         }
     }
 
+    /// Saves the state that copies of this real process would share with it.
+    pub(crate) fn freeze(&mut self) {
+        if let Running::Executable(processes) = self {
+            processes.freeze();
+        }
+        self.kernel().freeze();
+    }
+
+    /// Continues in such a copy. False if the computer cannot copy the processes of an executable.
+    pub(crate) fn thaw(&mut self) -> bool {
+        self.kernel().thaw();
+        match self {
+            Running::Executable(processes) => processes.thaw().is_ok(),
+            _ => true,
+        }
+    }
+
     /// False for a function that shares its statics, and so its locks, with the test.
     pub(crate) fn may_be_preempted(&self) -> bool {
         !matches!(self, Running::Function(process) if !process.has_own_statics())

@@ -2,8 +2,6 @@
 
 use std::fmt::Debug;
 use std::hash::Hash;
-use std::io::{self, Read, Write};
-use std::process::ExitStatus;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -19,11 +17,12 @@ use stormglass_simulator::{
     Asked, Checker, Clients, Cluster, Counters, Event, Isolation, Knob, Knobs, LoggedRequest,
     MachineInfo, ProgramInfo, Property, Scenario, Settings, USUAL_STEP_LIMIT, World, panic_at,
 };
-use stormglass_symbols::{OWN_EXECUTABLE, fork, try_to_fix_addresses};
+use stormglass_symbols::OWN_EXECUTABLE;
 
 use crate::boot::Boot;
 use crate::executable::Code as Source;
 use crate::groups::{NODE, nodes_of};
+use crate::isolation::Forked;
 use crate::node::Tunables;
 use crate::preemption::Limits;
 use crate::preparation::{Prepared, Stage};
@@ -39,43 +38,6 @@ const STEP_LIMIT: Duration = Duration::from_secs(120);
 
 /// The default time for which a client waits for the answer to an operation.
 const PATIENCE: Duration = Duration::from_secs(60);
-
-/// Runs each seed in a child of this process.
-struct Forked {
-    /// The [costs](Isolation::cost) of the start of a run, and of each event.
-    costs: (u64, u64),
-}
-
-const OF_FUNCTIONS: Forked = Forked { costs: (20_000, 50) };
-const OF_EXECUTABLES: Forked = Forked { costs: (500_000, 200) };
-
-impl Isolation for Forked {
-    fn run(
-        &self,
-        child: &mut (dyn FnMut(&mut dyn Write) + Send),
-        parent: &mut dyn FnMut(&mut dyn Read),
-    ) -> io::Result<ExitStatus> {
-        let mut child = |to: &mut dyn Write| {
-            child(to);
-            stormglass_host::end_all();
-        };
-        fork(&mut child, parent)
-    }
-
-    fn cost(&self, events: u64) -> u64 {
-        let (start, each) = self.costs;
-        events.saturating_mul(each).saturating_add(start)
-    }
-
-    fn why_processes_differ(&self) -> Option<String> {
-        let error = try_to_fix_addresses().err()?;
-        Some(format!(
-            "this computer refuses personality(ADDR_NO_RANDOMIZE): {error}. So each process has other \
-             addresses, from which some hash maps take their order. Docker and Podman allow the call with \
-             --security-opt seccomp=unconfined"
-        ))
-    }
-}
 
 impl<Q, A, C> Programs<Q, A, C>
 where
@@ -355,7 +317,7 @@ where
 
     /// Programs have statics, which a new run must find as the first one did.
     fn isolation(&self) -> Option<&dyn Isolation> {
-        Some(if self.has_executables() { &OF_EXECUTABLES } else { &OF_FUNCTIONS })
+        Some(Forked::of(self.has_executables(), !self.servers.avoids_snapshots))
     }
 
     fn program_info(&self) -> Option<ProgramInfo<Program<Q, A>>> {

@@ -99,6 +99,7 @@ pub use story::watch::{Story, script};
 pub use {
     child::events::LatestStep,
     dynamic::runs::{Run, Traced, Until},
+    dynamic::snapshots::Pausable,
     dynamic::totals::as_list,
     files::numbered::{free_name, numbered, without_copy, write_new},
     files::read::{EMPTY_FILE, HISTORY, LOG, REPORT, YAML, check_kind, read_text},

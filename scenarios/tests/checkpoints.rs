@@ -1,9 +1,12 @@
 //! A run that goes on from a copy of the world is the run that it would have been from its start.
 
+use std::time::Duration;
+
+use stormglass_machine::{NodeId, Rng};
 use stormglass_scenarios::faction::Faction;
 use stormglass_scenarios::raft::{Many, PLANS as RAFT, Replicated};
 use stormglass_scenarios::replica::{Mode, PLANS as REPLICA, Replication};
-use stormglass_simulator::{Scenario, World};
+use stormglass_simulator::{Deviation, Pause, Scenario, World};
 
 const SEEDS: u64 = 3;
 const EVENTS: u64 = 400;
@@ -48,4 +51,65 @@ fn what_goes_on_from_a_copy_is_the_same_run_in_the_other_worlds() {
     for faction in Faction::all() {
         assert!(check(&faction) > 10, "{}", faction.name());
     }
+}
+
+/// A list with a few deviations left out, moved in the list, or moved to a round time, at which others happen too.
+fn edited(plan: &[Deviation], rng: &mut Rng) -> Vec<Deviation> {
+    let mut plan = plan.to_vec();
+    for _ in 0..plan.len().min(1 + rng.below(3) as usize) {
+        let mut deviation = plan.remove(rng.below(plan.len() as u64) as usize);
+        let edit = rng.below(3);
+        if let Some(at) = deviation.at_mut().filter(|_| edit == 0) {
+            *at = Duration::from_millis(at.as_millis() as u64 / 100 * 100);
+        }
+        if edit < 2 {
+            plan.insert(rng.below(plan.len() as u64 + 1) as usize, deviation);
+        }
+    }
+    plan
+}
+
+/// At each pause of a run, continues with an edited list if the world allows it. Returns how often it did.
+fn check_pauses<S: Scenario>(scenario: &S) -> usize {
+    let (mut world, mut changes) = (World::new(scenario), 0);
+    for seed in 0..SEEDS {
+        let (mut plan, rng) = (world.record_plan(seed).deviations, &mut Rng::new(seed, "edits", 0));
+        let (mut run, most_events) = (world.begin_replay(seed, &plan, u64::MAX), 2_000 << seed);
+        world.continue_as(&mut run, &plan, most_events);
+        while world.run_to_pause(&mut run, u64::MAX) {
+            for _ in 0..8 {
+                let other = edited(&plan, rng);
+                if other != plan && world.can_continue_as(&run, seed, &other, most_events) {
+                    world.continue_as(&mut run, &other, most_events);
+                    (plan, changes) = (other, changes + 1);
+                }
+            }
+        }
+        let continued = world.finish_replay(run);
+        let whole = world.replay_plan(seed, &plan, most_events);
+        assert_eq!(continued, whole, "{}, seed {seed}", scenario.name());
+    }
+    changes
+}
+
+#[test]
+fn a_run_that_changes_its_list_at_pauses_is_the_run_of_the_last_list() {
+    let of_raft = RAFT.iter().map(|plan| check_pauses(&Replicated::new(plan)));
+    let of_replica =
+        REPLICA.iter().map(|plan| check_pauses(&Replication::new(plan, Mode::Hardened)));
+    let changes: usize = of_raft.chain(of_replica).sum();
+    assert!(changes > 200, "{changes}");
+}
+
+#[test]
+fn pauses_of_a_node_that_end_together_keep_their_order() {
+    let scenario = Replicated::new(&RAFT[0]);
+    let mut world = World::new(&scenario);
+    let end = scenario.settings().storm - Duration::from_millis(1);
+    let pause = |at| Deviation::Pause(Pause { node: NodeId(0), at, lasts: end - at });
+    let [early, late] = [Duration::ZERO, end - Duration::from_millis(1)].map(pause);
+    let mut run = world.begin_replay(0, &[early.clone(), late.clone()], u64::MAX);
+    assert!(world.run_to_pause(&mut run, u64::MAX));
+    assert!(world.can_continue_as(&run, 0, &[early.clone(), late.clone()], u64::MAX));
+    assert!(!world.can_continue_as(&run, 0, &[late, early], u64::MAX));
 }

@@ -117,6 +117,8 @@ pub use scenario::builder;
 pub use scenario::closures::Closures;
 pub use scenario::generator::Generator;
 pub use scenario::isolation::Isolation;
+#[doc(hidden)]
+pub use scenario::isolation::{Link, Snapshots, Split};
 pub use scenario::knob::{Knob, Knobs};
 pub use scenario::machine_info::MachineInfo;
 pub use scenario::plain::Plain;
@@ -144,3 +146,5 @@ pub use world::mirror::{Around, Mirror};
 pub use world::modes::{Outcome, Recorded, Replayed, Watch};
 #[doc(hidden)]
 pub use world::shared;
+#[doc(hidden)]
+pub use world::underway::Underway;

@@ -167,6 +167,7 @@ impl Futures<'_> {
         let (seed, most_events, keep_going) = (failing.log.seed, failing.most, failing.keep_going);
         let part = |thread: usize| {
             let world = &*scenario.scenario().world(false);
+            world.use_snapshots();
             let plan = world.of_json(plan).expect("a plan is read as it was written");
             let seeds = (thread as u64..futures).step_by(threads);
             let draw = |other| {

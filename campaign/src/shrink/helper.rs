@@ -60,6 +60,7 @@ fn serve(
     let (mut world, mut kept) = (None, None);
     for Attempt { seed, plan, most_events, extends } in attempts {
         let world = &**world.get_or_insert_with(|| scenario.scenario().world(false));
+        world.use_snapshots();
         let plan: Option<Vec<_>> = plan.into_iter().map(|one| numbered(world, one)).collect();
         let replayed = plan.map(|plan| {
             if !extends {

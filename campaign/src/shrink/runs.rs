@@ -49,6 +49,7 @@ pub(crate) struct Runs<'w> {
 impl<'w> Runs<'w> {
     /// Runs on this thread, at any cost.
     pub(crate) fn unlimited(world: &'w dyn AnyWorld) -> Self {
+        world.use_snapshots();
         let (spent, helpers, is_slow, ready) = Default::default();
         Runs { world, limit: u64::MAX, spent, helpers, is_slow, ready }
     }

@@ -78,9 +78,12 @@ pub struct SiteTally {
 enum Rule {
     /// Random calls fire. Each site has its own stream of this seed.
     Drawn(u64),
-    /// The listed calls fire: for each name in a log, the nodes and the numbers of their calls.
-    Listed(BTreeMap<String, BTreeSet<(NodeId, u32)>>),
+    /// The listed calls fire.
+    Listed(Listed),
 }
+
+/// For each name in a log, the nodes and the numbers of their calls.
+type Listed = BTreeMap<String, BTreeSet<(NodeId, u32)>>;
 
 impl Default for Rule {
     /// No call fires.
@@ -141,11 +144,30 @@ impl Sites {
     /// of the point, and the number of earlier calls by this node. The name has the values of
     /// parameters in braces: `a write is short by {3} bytes`.
     pub fn list(&mut self, firings: impl IntoIterator<Item = (NodeId, String, u32)>) {
-        let mut listed = BTreeMap::<_, BTreeSet<_>>::new();
+        self.begin(Rule::default());
+        self.list_instead(firings);
+    }
+
+    /// Replaces the [list](Sites::list) in the middle of a run.
+    #[doc(hidden)]
+    pub fn list_instead(&mut self, firings: impl IntoIterator<Item = (NodeId, String, u32)>) {
+        let mut listed = Listed::new();
         for (node, site, nth) in firings {
             listed.entry(site).or_default().insert((node, nth));
         }
-        self.begin(Rule::Listed(listed));
+        self.sites
+            .iter_mut()
+            .filter(|site| site.run == self.run)
+            .for_each(|site| site.list(&listed));
+        self.rule = Rule::Listed(listed);
+    }
+
+    /// True if the name in a log is that of a known point, and the node has not made this call yet.
+    #[doc(hidden)]
+    pub fn is_to_come(&self, node: NodeId, logged: &str, nth: u32) -> bool {
+        let named = || self.sites.iter().filter(|site| site.point.values_in(logged).is_some());
+        named().next().is_some()
+            && named().all(|site| self.calls(node, site.point.description) <= nth)
     }
 
     fn begin(&mut self, rule: Rule) {
@@ -286,14 +308,7 @@ impl Sites {
                     false => 0,
                 };
             }
-            Rule::Listed(all) => {
-                site.listed.clear();
-                for (logged, calls) in all {
-                    if let Some(values) = point.values_in(logged) {
-                        site.listed.extend(calls.iter().map(|call| (*call, values)));
-                    }
-                }
-            }
+            Rule::Listed(all) => site.list(all),
         }
     }
 }
@@ -311,6 +326,16 @@ impl Site {
             odds: 0,
             rng: Rng::new(0, "", 0),
             listed: BTreeMap::new(),
+        }
+    }
+
+    /// Takes its calls from a list.
+    fn list(&mut self, all: &Listed) {
+        self.listed.clear();
+        for (logged, calls) in all {
+            if let Some(values) = self.point.values_in(logged) {
+                self.listed.extend(calls.iter().map(|call| (*call, values)));
+            }
         }
     }
 

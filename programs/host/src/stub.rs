@@ -2,7 +2,7 @@
 
 use std::ffi::CStr;
 use std::io;
-use std::mem::{offset_of, take};
+use std::mem::{forget, offset_of, replace, take};
 use std::os::fd::BorrowedFd;
 use std::rc::Rc;
 
@@ -61,7 +61,18 @@ impl Stub {
         let channel = Channel::new(&self.channel.channels).map_err(cannot_start)?;
         let id = self.ask(Command::Fork { position: channel.position });
         self.check()?;
-        Ok(Stub::armed(RealProcess::adopt(id.map_err(cannot_start)? as i32), channel))
+        let process = id.and_then(|id| self.process.adopt_sibling(id as i32));
+        Ok(Stub::armed(process.map_err(cannot_start)?, channel))
+    }
+
+    /// Replaces the process by a copy, in a copy of the simulator. The original simulator keeps the process, and
+    /// its channel.
+    pub(crate) fn thaw(&mut self) -> Result<(), Error> {
+        self.process.disown().map_err(cannot_start)?;
+        let mut copy = self.fork()?;
+        copy.message().clocks = self.message().clocks;
+        forget(replace(self, copy));
+        Ok(())
     }
 
     /// Makes the settings that a copy of a process does not inherit.

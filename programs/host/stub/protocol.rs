@@ -56,6 +56,7 @@ pub struct Message {
 }
 
 /// The time that the vDSO reports.
+#[derive(Clone, Copy)]
 #[repr(C)]
 pub struct Clocks {
     /// Seconds and nanoseconds.

@@ -50,7 +50,7 @@ pub fn fork(
     child: &mut dyn FnMut(&mut dyn Write),
     parent: &mut dyn FnMut(&mut dyn Read),
 ) -> io::Result<ExitStatus> {
-    let process = Child::start(child, true)?;
+    let process = Child::start(io::pipe, &mut |to| child(to), true)?;
     let mut output = Output { child, process, attempts: 1, delivered: 0, error: None };
     parent(&mut output);
     let rest = io::copy(&mut output, &mut io::sink());
@@ -61,7 +61,7 @@ pub fn fork(
 /// The bytes that a function writes, in as many processes as it needs.
 struct Output<'c> {
     child: &'c mut dyn FnMut(&mut dyn Write),
-    process: Child,
+    process: Child<PipeReader>,
     attempts: u32,
     /// Number of bytes that were read.
     delivered: u64,
@@ -78,7 +78,8 @@ impl Output<'_> {
         #[allow(clippy::disallowed_methods, reason = "waits for another real thread")]
         std::thread::sleep(Duration::from_micros(100 << self.attempts));
         self.attempts += 1;
-        self.process = Child::start(self.child, self.attempts < MOST_ATTEMPTS)?;
+        let may_give_up = self.attempts < MOST_ATTEMPTS;
+        self.process = Child::start(io::pipe, &mut |to| (self.child)(to), may_give_up)?;
         io::copy(&mut (&self.process.output).take(self.delivered), &mut io::sink()).map(drop)
     }
 }
@@ -102,20 +103,25 @@ impl Read for Output<'_> {
 }
 
 /// A process of [`fork`].
-struct Child {
+pub(crate) struct Child<R> {
     id: libc::pid_t,
-    output: PipeReader,
+    pub(crate) output: R,
     end: Option<ExitStatus>,
 }
 
-impl Child {
-    fn start(child: &mut dyn FnMut(&mut dyn Write), may_give_up: bool) -> io::Result<Child> {
+impl<R> Child<R> {
+    /// `connect` creates the end of a stream for this process, and the end for `child`.
+    pub(crate) fn start<W>(
+        connect: fn() -> io::Result<(R, W)>,
+        child: &mut dyn FnMut(&mut W),
+        may_give_up: bool,
+    ) -> io::Result<Self> {
         // While another thread panics, the new process could not set the hook.
         keep_panics();
         // No other simulation of this process is in the middle of a program, or of a fork: its child would keep
         // an end of this pipe.
         let turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
-        let (output, mut writer) = io::pipe()?;
+        let (output, mut writer) = connect()?;
         // SAFETY: these functions have no preconditions. The new process has a copy of everything, and none of
         // the other threads.
         let id = unsafe {
@@ -148,7 +154,7 @@ impl Child {
         if id < 0 { Err(failed) } else { Ok(Child { id, output, end: None }) }
     }
 
-    fn wait(&mut self) -> io::Result<ExitStatus> {
+    pub(crate) fn wait(&mut self) -> io::Result<ExitStatus> {
         let mut status = 0;
         // SAFETY: the process is a child that nothing else waits for.
         while self.end.is_none() && unsafe { libc::waitpid(self.id, &mut status, 0) } < 0 {

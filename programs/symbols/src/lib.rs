@@ -37,6 +37,7 @@ mod process;
 mod random;
 mod real;
 mod signals;
+mod snapshot;
 mod spins;
 mod start;
 mod state;
@@ -53,4 +54,6 @@ pub use fork::{fix_addresses, fork, try_to_fix_addresses};
 pub use mirrors::import;
 pub use panics::Panic;
 pub use process::{Ended, Process, fault, last_published, new_files, publish};
+#[doc(hidden)]
+pub use snapshot::{Server, serve, split};
 pub use traps::{simulates_direct_calls, trap_counter};

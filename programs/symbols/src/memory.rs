@@ -100,7 +100,17 @@ impl Memory for Own<'_> {
         Ok(address)
     }
 
-    fn change(&mut self, call: Sysno, arguments: [u64; 6]) -> Result<u64> {
+    fn change(&mut self, call: Sysno, mut arguments: [u64; 6]) -> Result<u64> {
+        // A function never forks, and a snapshot needs all its pages.
+        match (call, arguments[2] as i32) {
+            (Sysno::madvise, libc::MADV_DONTFORK) => arguments[2] = libc::MADV_DOFORK as u64,
+            (Sysno::madvise, libc::MADV_WIPEONFORK) => {
+                // SAFETY: the advice changes no memory. Linux decides whether the pages may have it.
+                unsafe { on_linux(call, arguments)? };
+                arguments[2] = libc::MADV_KEEPONFORK as u64;
+            }
+            _ => {}
+        }
         // SAFETY: the program has made this call.
         let value = unsafe { on_linux(call, arguments)? };
         let [address, length, new_length, ..] = arguments;

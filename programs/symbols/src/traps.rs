@@ -179,6 +179,13 @@ pub(crate) extern "C" fn after_fork() {
     release_counter();
 }
 
+/// Called in an exact copy of a process, which continues its nodes.
+pub(crate) fn after_split() {
+    if SWITCHES.with(|switches| switches.reports_calls.replace(false)) {
+        report_calls().expect("the original process reports calls");
+    }
+}
+
 /// Differs between a real process and its children.
 pub(crate) fn generation() -> u32 {
     // SAFETY: they outlive the caller.

@@ -28,6 +28,7 @@ use crate::child::wire::{FromChild, receive, send_answer, send_event};
 use crate::dynamic::future::{Future, Orders};
 use crate::dynamic::pause::Pause;
 use crate::dynamic::runs::{Run, RunOf, Traced, Until};
+use crate::dynamic::snapshots::{Order, Stack};
 use crate::dynamic::totals::Totals;
 use crate::dynamic::world::{AnyWorld, Simulate};
 
@@ -64,6 +65,7 @@ struct Isolated<'s> {
     totals: RefCell<Totals>,
     /// The run for [`AnyWorld::replay_with`].
     kept: RefCell<Option<(u64, Vec<Deviation>)>>,
+    stack: RefCell<Option<Stack<'s>>>,
 }
 
 /// Work for a process: makes a run in a world, and may report its events.
@@ -88,6 +90,7 @@ impl<'s> Isolated<'s> {
             here,
             totals,
             kept: None.into(),
+            stack: None.into(),
         }
     }
 
@@ -121,6 +124,17 @@ impl<'s> Isolated<'s> {
         let (result, totals) = result.ok_or(status)?;
         self.totals.borrow_mut().add(totals);
         Ok(result)
+    }
+
+    /// Makes a run from a snapshot, if they are in use.
+    fn resume(&self, order: Order<&[Deviation]>) -> Option<Replayed> {
+        let Order { seed, plan, most_events, future } = order;
+        let mut stack = self.stack.borrow_mut();
+        let stack = stack.as_mut()?;
+        let plan = portable(&*self.here, plan);
+        let (replayed, totals) = stack.run(Order { seed, plan, most_events, future })?;
+        self.totals.borrow_mut().add(totals);
+        Some(replayed)
     }
 
     /// Makes a run and reports its events. If a step ends the process, returns that step.
@@ -212,6 +226,9 @@ impl AnyWorld for Isolated<'_> {
     }
 
     fn replay(&self, seed: u64, plan: &[Deviation], most_events: u64) -> Replayed {
+        if let Some(replayed) = self.resume(Order { seed, plan, most_events, future: None }) {
+            return replayed;
+        }
         self.make_plan(seed, plan, &|world, plan, fatal| match fatal {
             Some(fatal) => world.replay_up_to(seed, plan, fatal),
             None => world.replay(seed, plan, most_events),
@@ -236,7 +253,7 @@ impl AnyWorld for Isolated<'_> {
         Menu { deviations: numbered(&*self.here, &plan), moments }
     }
 
-    /// Keeps the plan only: there is no process with a copy of its run.
+    /// Keeps the plan only: snapshots need no preparation.
     fn keep_checkpoints(&self, seed: u64, plan: &[Deviation], _: u64) {
         self.kept.replace(Some((seed, plan.to_vec())));
     }
@@ -248,6 +265,14 @@ impl AnyWorld for Isolated<'_> {
     }
 
     fn future(&self, future: &Future<'_>, orders: bool) -> (Outcome, Orders) {
+        let Future { seed, plan, after, other, most_events } = *future;
+        // The orders of inputs include those of the beginning.
+        if !orders
+            && let Some(replayed) =
+                self.resume(Order { seed, plan, most_events, future: Some((after, other)) })
+        {
+            return (replayed.outcome, Orders::new());
+        }
         let plan = portable(&*self.here, future.plan);
         let work: &Work<'_, _> =
             &|world, _| world.future(&Future { plan: &numbered(world, &plan), ..*future }, orders);
@@ -317,6 +342,15 @@ impl AnyWorld for Isolated<'_> {
             &|world, _| world.pause_at(seed, &numbered(world, &plan), input, pause.clone());
         // The debugger may end the process.
         let _ = self.call(work, &mut |_| {});
+    }
+
+    fn use_snapshots(&self) {
+        let mut stack = self.stack.borrow_mut();
+        *stack = stack.take().or_else(|| Stack::new(self.scenario, self.beyond));
+    }
+
+    fn skipped_events(&self) -> u64 {
+        self.stack.borrow().as_ref().map_or(0, |stack| stack.skipped)
     }
 
     fn simpler(&self, request: &RequestNumber) -> Vec<RequestNumber> {

@@ -9,6 +9,7 @@ pub(crate) mod future;
 pub(crate) mod isolated;
 pub(crate) mod pause;
 pub(crate) mod runs;
+pub(crate) mod snapshots;
 pub(crate) mod totals;
 pub(crate) mod typed;
 pub(crate) mod world;

@@ -8,7 +8,7 @@ use stormglass_machine::NodeId;
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::{
     Checkpoints, Deviation, FatalStep, Menu, Outcome, Recorded, Replayed, RequestNumber, RequestOf,
-    Scenario, Signature, Transcript, Watch, World,
+    Scenario, Signature, Transcript, Underway, Watch, World,
 };
 
 use crate::child::events::Reported;
@@ -16,6 +16,7 @@ use crate::dynamic::future::{Future, OrderObserver, Orders};
 use crate::dynamic::isolated;
 use crate::dynamic::pause::{Pause, Pausing};
 use crate::dynamic::runs::{self, Run, RunOf, Traced, Until};
+use crate::dynamic::snapshots::Pausable;
 use crate::dynamic::totals::Totals;
 use crate::dynamic::world::{AnyWorld, Simulate};
 use crate::log::compact;
@@ -29,7 +30,7 @@ impl<S: Scenario> Simulate for S {
     }
 
     fn world_here(&self, beyond: bool) -> Box<dyn AnyWorld + '_> {
-        Box::new(TypedWorld { world: world(self, beyond).into(), checkpoints: None.into() })
+        Box::new(TypedWorld::of(world(self, beyond)))
     }
 }
 
@@ -44,12 +45,17 @@ fn world<S: Scenario>(scenario: &S, beyond: bool) -> World<'_, S> {
 pub struct TypedWorld<'s, S: Scenario> {
     world: RefCell<World<'s, S>>,
     checkpoints: RefCell<Option<Checkpoints<S>>>,
+    underway: RefCell<Option<Underway>>,
 }
 
 impl<'s, S: Scenario> TypedWorld<'s, S> {
     /// A new world for this scenario.
     pub fn new(scenario: &'s S) -> Self {
-        TypedWorld { world: World::new(scenario).into(), checkpoints: None.into() }
+        Self::of(World::new(scenario))
+    }
+
+    fn of(world: World<'s, S>) -> Self {
+        TypedWorld { world: world.into(), checkpoints: None.into(), underway: None.into() }
     }
 
     /// The same requests, in a world whose runs take place where the scenario
@@ -249,5 +255,58 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
         let mut world = self.world.borrow_mut();
         let watch = &mut Pausing { left: input, programs: world.scenario().program_info(), pause };
         world.replay_plan_watched(seed, plan, u64::MAX, watch);
+    }
+
+    fn pausable(&self) -> Option<&dyn Pausable> {
+        Some(self)
+    }
+}
+
+const BEGUN: &str = "a replay has begun";
+
+impl<S: Scenario> Pausable for TypedWorld<'_, S> {
+    fn begin_replay(&self, seed: u64, plan: &[Deviation], most_events: u64) {
+        self.underway.replace(Some(self.world.borrow_mut().begin_replay(seed, plan, most_events)));
+    }
+
+    fn run_to_pause(&self, events: u64) -> Option<u64> {
+        let (mut world, mut run) = (self.world.borrow_mut(), self.underway.borrow_mut());
+        world.run_to_pause(run.as_mut().expect(BEGUN), events).then(|| world.events())
+    }
+
+    fn can_continue_as(&self, seed: u64, plan: &[Deviation], most_events: u64) -> bool {
+        let run = self.underway.borrow();
+        self.world.borrow().can_continue_as(run.as_ref().expect(BEGUN), seed, plan, most_events)
+    }
+
+    fn continue_as(&self, plan: &[Deviation], most_events: u64) {
+        let mut run = self.underway.borrow_mut();
+        self.world.borrow_mut().continue_as(run.as_mut().expect(BEGUN), plan, most_events);
+    }
+
+    fn finish_replay(&self) -> Replayed {
+        self.world.borrow_mut().finish_replay(self.underway.take().expect(BEGUN))
+    }
+
+    fn can_have_future(&self, plan: &[Deviation], after: u64) -> bool {
+        self.world.borrow().can_have_future(plan, after)
+    }
+
+    fn finish_future(&self, after: u64, other: u64) -> Replayed {
+        let run = self.underway.take().expect(BEGUN);
+        let outcome = self.world.borrow_mut().finish_future(run, after, other, None);
+        Replayed { outcome, matched: Vec::new() }
+    }
+
+    fn freeze(&self) {
+        let mut world = self.world.borrow_mut();
+        if let Some(info) = world.scenario().program_info() {
+            world.machines_mut().for_each(info.freeze);
+        }
+    }
+
+    fn thaw(&self) -> bool {
+        let mut world = self.world.borrow_mut();
+        world.scenario().program_info().is_none_or(|info| world.machines_mut().all(info.thaw))
     }
 }

@@ -14,6 +14,7 @@ use crate::child::events::Reported;
 use crate::dynamic::future::{Future, Orders};
 use crate::dynamic::pause::Pause;
 use crate::dynamic::runs::{Run, RunOf, Traced, Until};
+use crate::dynamic::snapshots::Pausable;
 use crate::dynamic::totals::Totals;
 
 /// A scenario that can be run. Every [`Scenario`] is one.
@@ -123,6 +124,20 @@ pub trait AnyWorld {
     /// Runs a plan, and calls `pause` before the step of a machine with this number.
     #[doc(hidden)]
     fn pause_at(&self, _seed: u64, _plan: &[Deviation], _input: u64, _pause: Pause) {}
+    /// Lets further replays and futures continue from snapshots of earlier ones, if the scenario has that. Their
+    /// processes then have this one's memory of an earlier time.
+    #[doc(hidden)]
+    fn use_snapshots(&self) {}
+    /// Number of events that runs have skipped by snapshots.
+    #[doc(hidden)]
+    fn skipped_events(&self) -> u64 {
+        0
+    }
+    /// The world, if its runs take place in this process.
+    #[doc(hidden)]
+    fn pausable(&self) -> Option<&dyn Pausable> {
+        None
+    }
 }
 
 impl dyn AnyWorld + '_ {

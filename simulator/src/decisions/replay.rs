@@ -39,21 +39,35 @@ impl Replay {
             clients: ClientOutcomes::default(),
             sites: Sites::reporting_to(announce),
             firings: BTreeMap::new(),
-            matched: Vec::with_capacity(deviations.len()),
+            matched: Vec::new(),
         };
-        deviations.iter().for_each(|deviation| replay.add(deviation));
-        let sites = deviations.iter().filter_map(|deviation| match deviation {
-            Deviation::Site(SiteFires { node, site, nth }) => Some((*node, site.clone(), *nth)),
-            _ => None,
-        });
-        replay.sites.list(sites);
+        replay.sites.list([]);
+        replay.list(deviations, 0..deviations.len());
         replay
     }
 
-    /// Adds a deviation to the list. Buggify points must be in it from the start.
+    /// Sets the list: the deviations at these positions of a plan. The numbers of events continue.
+    pub(crate) fn list(
+        &mut self,
+        plan: &[Deviation],
+        positions: impl Iterator<Item = usize> + Clone,
+    ) {
+        (self.fates, self.late, self.disks, self.clients, self.firings) = Default::default();
+        self.matched.resize(plan.len(), false);
+        positions.clone().for_each(|position| self.add_at(position, &plan[position]));
+        self.sites.list_instead(positions.filter_map(|position| match &plan[position] {
+            Deviation::Site(SiteFires { node, site, nth }) => Some((*node, site.clone(), *nth)),
+            _ => None,
+        }));
+    }
+
+    /// Adds a deviation to the list. It must not be the firing of a buggify point.
     pub(crate) fn add(&mut self, deviation: &Deviation) {
-        let position = self.matched.len();
         self.matched.push(false);
+        self.add_at(self.matched.len() - 1, deviation);
+    }
+
+    fn add_at(&mut self, position: usize, deviation: &Deviation) {
         let Some(Onset::Event(change)) = deviation.onset() else { return };
         match change {
             Change::Message { from, to, kind, nth, fate } => {
@@ -94,6 +108,11 @@ impl Replay {
             | Change::ClientLink { .. }
             | Change::Site { .. } => false,
         }
+    }
+
+    /// True if a buggify point is known, and this call of it is still to come.
+    pub(crate) fn is_call_to_come(&self, node: NodeId, site: &str, nth: u32) -> bool {
+        self.sites.is_to_come(node, site, nth)
     }
 
     /// The number and the outcome of the message that is being sent.

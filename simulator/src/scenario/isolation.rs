@@ -33,4 +33,41 @@ pub trait Isolation: Sync + RefUnwindSafe {
     fn cost(&self, events: u64) -> u64 {
         events.saturating_mul(50).saturating_add(20_000)
     }
+
+    /// The means to copy its processes in the middle of a run, if it has them.
+    #[doc(hidden)]
+    fn snapshots(&self) -> Option<&dyn Snapshots> {
+        None
+    }
+}
+
+/// Starts processes that can be copied.
+pub trait Snapshots {
+    /// Calls `child` in a new process, and returns at once. Dropping the result closes the link, and waits for that
+    /// process.
+    ///
+    /// # Errors
+    ///
+    /// If no process can be started.
+    fn start(&self, child: &mut dyn FnMut(&mut dyn Link)) -> io::Result<Box<dyn Link>>;
+
+    /// Copies a process of [`start`](Snapshots::start), or a copy of one. The original waits until the copy has
+    /// returned from `child`.
+    fn split(&self) -> Split;
+}
+
+/// A stream in both directions between two processes.
+pub trait Link: Read + Write {}
+
+impl<T: Read + Write> Link for T {}
+
+/// The result of [`Snapshots::split`].
+#[non_exhaustive]
+pub enum Split {
+    /// This process is the copy.
+    Copy,
+    /// This process is the original.
+    CopyHasEnded,
+    /// There is no copy, or it has died.
+    Failed,
 }

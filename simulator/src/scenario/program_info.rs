@@ -1,6 +1,6 @@
 use std::path::PathBuf;
 
-/// Gives stories and debuggers access to machines that run programs.
+/// Gives stories, debuggers and snapshots access to machines that run programs.
 pub struct ProgramInfo<M> {
     /// Lets a program note its calls on files from now on.
     pub note_file_calls: fn(&M),
@@ -10,6 +10,10 @@ pub struct ProgramInfo<M> {
     pub threads: fn(&M) -> Vec<String>,
     /// Calls the function before any further code of the program runs.
     pub before_it_runs: fn(&M, AtBreakpoint),
+    /// Prepares a program for copies of this real process. It never runs again in the original.
+    pub freeze: fn(&mut M),
+    /// Lets a frozen program continue in such a copy. False if that fails.
+    pub thaw: fn(&mut M) -> bool,
 }
 
 /// Gets the place at which a debugger can stop a program.

@@ -11,7 +11,7 @@ use stormglass_machine::Time;
 
 use crate::decisions::deviation::Deviation;
 use crate::decisions::{Decider, Replay};
-use crate::faults::{Change, Onset, RequestOf};
+use crate::faults::RequestOf;
 use crate::run::Run;
 use crate::scenario::knob::Knobs;
 use crate::world::clients::Driver;
@@ -22,6 +22,7 @@ use crate::world::node::Node;
 use crate::world::operations::Made;
 use crate::world::queued::QueuedEvent;
 use crate::world::run_hash::Chain;
+use crate::world::underway::is_to_come;
 use crate::{Scenario, World};
 
 /// Copies machines and ghost states, and with them whole worlds.
@@ -93,25 +94,10 @@ impl<S: Scenario> Checkpoints<S> {
 
     /// The last copy on which the deviation cannot have had an effect yet.
     fn before(&self, deviation: &Deviation, most_events: u64) -> Option<&Saved<S>> {
-        let unaffected =
-            |saved: &Saved<S>| saved.events < most_events && !saved.may_be_affected_by(deviation);
+        let unaffected = |Saved { events, now, nodes, decisions, .. }: &Saved<S>| {
+            *events < most_events && is_to_come(deviation, *now, nodes, decisions)
+        };
         self.saved[..self.saved.partition_point(unaffected)].last()
-    }
-}
-
-impl<S: Scenario> Saved<S> {
-    fn may_be_affected_by(&self, deviation: &Deviation) -> bool {
-        // The nodes that may lose data are selected at the start.
-        if deviation.destroys().is_some() {
-            return true;
-        }
-        match (deviation.onset(), deviation.at()) {
-            (_, Some(at)) => Time::ZERO + at <= self.now,
-            (Some(Onset::Event(Change::TornRecord { node, nth })), _) => {
-                self.nodes.get(node.index()).is_some_and(|node| node.disk.next_number() > nth)
-            }
-            _ => !self.decisions.is_to_come(deviation),
-        }
     }
 }
 

@@ -5,15 +5,17 @@
 //! random numbers after that moment, so a future is no plan that could be recorded.
 
 use std::collections::BTreeMap;
+use std::mem::{replace, take};
 
 use stormglass_machine::{NodeId, Time};
 
+use crate::decisions::Decider;
 use crate::decisions::deviation::Deviation;
-use crate::decisions::{Decider, Replay};
 use crate::run::Run;
 use crate::world::modes::{Outcome, Replayed};
 use crate::world::node::node_rng;
 use crate::world::queued::QueuedEvent;
+use crate::world::underway::Underway;
 use crate::{Scenario, Watch, World};
 
 /// The plan of a seed for a run that has begun already.
@@ -38,23 +40,37 @@ impl<S: Scenario> World<'_, S> {
         most_events: u64,
         mut watch: Option<&mut dyn Watch<S::Machine>>,
     ) -> Outcome {
-        let mut search = self.draw(other);
-        let drawn = Drawn {
-            seed: other,
-            plan: std::mem::take(&mut self.cluster.plan),
-            victims: self.planner.victims.clone(),
-        };
-        self.take_plan(plan.iter());
-        let bound = most_events.min(self.settings.max_events);
-        let mut replay = Replay::new(plan);
-        self.guard(|world| {
-            if world.begins_with((seed, &mut replay), after, bound, watch.as_deref_mut()) {
-                world.continue_with(drawn);
+        let run = self.begin_watched(seed, plan, most_events, watch.as_deref_mut());
+        self.finish_future(run, after, other, watch)
+    }
+
+    /// True if a run that has paused is the beginning of the futures of a list after so many events.
+    #[doc(hidden)]
+    pub fn can_have_future(&self, plan: &[Deviation], after: u64) -> bool {
+        self.events < after && self.cluster.plan == plan
+    }
+
+    /// Makes the rest of the run of [`future_of`](World::future_of).
+    #[doc(hidden)]
+    pub fn finish_future(
+        &mut self,
+        mut run: Underway,
+        after: u64,
+        other: u64,
+        mut watch: Option<&mut dyn Watch<S::Machine>>,
+    ) -> Outcome {
+        if self.run_until(&mut run, watch.as_deref_mut(), &|world| world.events >= after) {
+            let (plan, victims) = (take(&mut self.cluster.plan), take(&mut self.planner.victims));
+            let mut search = self.draw(other);
+            let plan = replace(&mut self.cluster.plan, plan);
+            let victims = replace(&mut self.planner.victims, victims);
+            self.guard(|world| {
+                world.continue_with(Drawn { seed: other, plan, victims });
                 Run::new(world, Decider::Search(&mut search), watch).finish();
-            }
-        });
-        self.sites = search.sites;
-        self.outcome_within(bound)
+            });
+            self.sites = search.sites;
+        }
+        self.outcome_within(run.bound)
     }
 
     /// Runs a list for exactly so many events, or to its end.
@@ -65,30 +81,9 @@ impl<S: Scenario> World<'_, S> {
         events: u64,
         watch: &mut dyn Watch<S::Machine>,
     ) -> Replayed {
-        self.take_plan(plan.iter());
-        let (bound, mut replay) = (self.settings.max_events, Replay::new(plan));
-        self.guard(|world| {
-            world.begins_with((seed, &mut replay), events, bound, Some(watch));
-        });
-        self.replayed(bound, &replay)
-    }
-
-    /// Runs the plan for so many events. False if the run is over then.
-    fn begins_with(
-        &mut self,
-        (seed, replay): (u64, &mut Replay),
-        events: u64,
-        bound: u64,
-        watch: Option<&mut (dyn Watch<S::Machine> + '_)>,
-    ) -> bool {
-        let mut run = Run::new(self, Decider::Replay(replay), watch);
-        run.begin(seed, bound);
-        while run.events < events {
-            if run.failure.is_some() || !run.next_event() {
-                return false;
-            }
-        }
-        run.failure.is_none()
+        let mut run = self.begin_watched(seed, plan, u64::MAX, Some(watch));
+        self.run_until(&mut run, Some(watch), &|world| world.events >= events);
+        self.replayed(run.bound, &run.replay)
     }
 
     /// Replaces all that is still to come of the plan by what another seed has drawn.

@@ -19,6 +19,7 @@ pub(crate) mod queued;
 pub(crate) mod run_hash;
 pub mod shared;
 pub(crate) mod typed;
+pub(crate) mod underway;
 
 use std::cell::Cell;
 use std::collections::BTreeMap;

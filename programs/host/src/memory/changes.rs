@@ -65,6 +65,11 @@ impl Space {
                 self.stub
                     .try_call(Sysno::madvise, [start, length, advice as u64])
                     .map_err(errno)?;
+                self.stub.call(Sysno::madvise, [start, length, libc::MADV_KEEPONFORK as u64]);
+                let is_wiped_on_fork = advice == libc::MADV_WIPEONFORK;
+                for (part, region) in self.regions.remove(&range) {
+                    self.regions.insert(part, Region { is_wiped_on_fork, ..region });
+                }
             }
             // After `MADV_DONTFORK`, a child has pages that a correct program does not touch.
             _ => {}

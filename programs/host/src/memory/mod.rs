@@ -92,12 +92,16 @@ impl Space {
     }
 
     pub(crate) fn fork(&mut self) -> Result<Space, Error> {
+        let mut stub = self.stub.fork()?;
+        for Range { start, end } in self.regions.wiped_on_fork() {
+            stub.call(Sysno::madvise, [start, end - start, libc::MADV_DONTNEED as u64]);
+        }
         Ok(Space {
             regions: self.regions.clone(),
             heap: self.heap.clone(),
             watched_calls: self.watched_calls,
             planted: self.planted.clone(),
-            ..Space::new(self.stub.fork()?)
+            ..Space::new(stub)
         })
     }
 
@@ -181,7 +185,7 @@ impl Space {
             [range.start, range.end - range.start, protection as u64, flags, file, offset]
         };
         let sharing = if is_shared { MAP_SHARED } else { MAP_PRIVATE };
-        let mut region = Region { protection, is_shared, file: None };
+        let mut region = Region { protection, is_shared, ..Region::default() };
         match source {
             Source::Real(path) => {
                 self.stub.map_file(path, arguments(MAP_PRIVATE, 0, offset));

@@ -6,11 +6,13 @@ use std::path::Path;
 use std::rc::Rc;
 
 /// The properties of a mapped range.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Region {
     pub(crate) protection: i32,
     /// Other processes or the kernel see its changes.
     pub(crate) is_shared: bool,
+    /// The child of a program has zeros there. The host does not know that, since a snapshot needs the content.
+    pub(crate) is_wiped_on_fork: bool,
     /// The real file that it shows, and the address that the start of the file would have.
     pub(crate) file: Option<(Rc<Path>, u64)>,
 }
@@ -27,6 +29,11 @@ impl Regions {
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Region> {
         self.0.values().map(|(_, region)| region)
+    }
+
+    pub(crate) fn wiped_on_fork(&self) -> impl Iterator<Item = Range<u64>> {
+        let wiped = self.0.iter().filter(|(_, (_, region))| region.is_wiped_on_fork);
+        wiped.map(|(start, (end, _))| *start..*end)
     }
 
     pub(crate) fn is_free(&self, range: &Range<u64>) -> bool {
@@ -119,7 +126,7 @@ mod tests {
             pages[part].fill((protection > 0).then_some(protection));
             match protection {
                 0 => drop(regions.remove(&range)),
-                _ => regions.insert(range, Region { protection, is_shared: false, file: None }),
+                _ => regions.insert(range, Region { protection, ..Region::default() }),
             }
             let seen = std::array::from_fn(|at| regions.at(at as u64).map(|at| at.protection));
             assert_eq!(pages, seen);

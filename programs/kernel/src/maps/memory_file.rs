@@ -23,6 +23,33 @@ pub(super) fn create() -> Arc<File> {
     Arc::new(file)
 }
 
+/// The content of the file: the position and the bytes of each part that is no hole.
+pub(super) struct Content(Vec<(u64, Vec<u8>)>);
+
+impl Content {
+    pub(super) fn of(file: &File) -> Content {
+        let (mut parts, mut end) = (Vec::new(), 0);
+        while let Ok(start) = seek(file, SeekFrom::Data(end)) {
+            end = seek(file, SeekFrom::Hole(start)).expect(NO_MEMORY);
+            let mut bytes = vec![0; (end - start) as usize];
+            file.read_exact_at(&mut bytes, start).expect(NO_MEMORY);
+            parts.push((start, bytes));
+        }
+        Content(parts)
+    }
+
+    /// Replaces the whole content of a file. Its mappings stay valid.
+    pub(super) fn restore(&self, file: Arc<File>) {
+        let (whole, mut end) = (Window { file, start: 0 }, 0);
+        for (start, bytes) in &self.0 {
+            whole.clear(end..*start);
+            whole.write(*start, bytes);
+            end = start + bytes.len() as u64;
+        }
+        whole.clear(end..REGION * MOST_REGIONS as u64);
+    }
+}
+
 /// A region of the memory file.
 #[derive(Debug)]
 pub(super) struct Window {

@@ -13,7 +13,7 @@ use std::os::fd::{AsFd, BorrowedFd};
 use std::sync::Arc;
 
 pub(crate) use self::memory_file::REGION;
-use self::memory_file::{MOST_REGIONS, Window};
+use self::memory_file::{Content, MOST_REGIONS, Window};
 use self::segments::Segments;
 use crate::disk::syncs::Target;
 use crate::files::{Ino, Pages as _};
@@ -63,6 +63,8 @@ struct Region {
 #[derive(Default)]
 pub(crate) struct Maps {
     file: Option<Arc<File>>,
+    /// The content of the file while this real process is a snapshot.
+    saved: Option<Content>,
     regions: Vec<Region>,
     /// By process and first address.
     mappings: BTreeMap<(ProcessId, u64), Mapping>,
@@ -87,6 +89,21 @@ impl Kernel {
     /// If the computer cannot create it.
     pub fn memory_file(&mut self) -> BorrowedFd<'_> {
         self.maps.file().as_fd()
+    }
+
+    /// Saves the content of the memory file. Copies of this real process share that file, and use it one after the
+    /// other.
+    #[doc(hidden)]
+    pub fn freeze(&mut self) {
+        self.maps.saved = self.maps.file.as_deref().map(Content::of);
+    }
+
+    /// Gives the memory file the content that was [saved](Kernel::freeze).
+    #[doc(hidden)]
+    pub fn thaw(&mut self) {
+        if let Some(content) = self.maps.saved.take() {
+            content.restore(self.maps.file().clone());
+        }
     }
 
     /// The place in the [memory file](Kernel::memory_file) that the running process has mapped at an

@@ -1,20 +1,17 @@
-//! Redis: one server that syncs each write, and three with Sentinel, which may lose acknowledged writes.
+//! A server of Redis and its client, and three servers with Sentinel.
 
 use std::time::Duration;
 
-use stormglass_process::{Executable, Node, Programs, StoreAnswer, StoreRequest};
-use stormglass_simulator::{Faults, Scenario, Settings};
+use stormglass_process::{Executable, Node, Programs};
+use stormglass_simulator::{Faults, Settings};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
 use tokio::time::sleep;
 
-use crate::numbers::{Answer, KEPT, Request, attempt, insist, with_numbers};
-use crate::support::{
-    assert_found, assert_no_false_alarm, assert_repeats, assert_repeats_despite, narrowed,
-};
+use crate::numbers::{Answer, Request, attempt, insist, with_numbers};
 
 /// Sends a command. Returns the strings of its reply, or `None` after an error.
-async fn command(address: &str, words: &[&str]) -> Option<Vec<String>> {
+pub async fn command(address: &str, words: &[&str]) -> Option<Vec<String>> {
     let mut stream = BufReader::new(TcpStream::connect(address).await.ok()?);
     let parts: String = words.iter().map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
     stream.write_all(format!("*{}\r\n{parts}", words.len()).as_bytes()).await.ok()?;
@@ -33,37 +30,10 @@ async fn command(address: &str, words: &[&str]) -> Option<Vec<String>> {
 }
 
 /// A server that makes each write durable before it answers.
-fn server(more: &str) -> Executable {
+pub fn server(more: &str) -> Executable {
     let settings = format!("protected-mode no\nappendonly yes\nappendfsync always\n{more}");
     let server = Executable::new("redis-server").arg("/data/redis.conf").working_folder("/data");
     server.file("redis.conf", settings).ready_at(6379)
-}
-
-fn single() -> impl Scenario {
-    Programs::executables("redis", 1, |_| server("")).store(20, |request| async move {
-        match request {
-            StoreRequest::Read { key } => {
-                let key = key.to_string();
-                let value = insist(async |_| command("node-0:6379", &["GET", &key]).await).await;
-                StoreAnswer::Value(value.first().map(|value| value.parse().unwrap()))
-            }
-            StoreRequest::Write { key, value } => {
-                let words = ["SET", &key.to_string(), &value.to_string()];
-                let reply = attempt(command("node-0:6379", &words)).await;
-                reply.map_or(StoreAnswer::Unknown, |_| StoreAnswer::Written)
-            }
-        }
-    })
-}
-
-#[test]
-fn runs_of_one_server_repeat() {
-    assert_repeats(&single(), 4);
-}
-
-#[test]
-fn one_server_that_syncs_is_linearizable() {
-    assert_no_false_alarm(&single(), 15);
 }
 
 /// The first server begins as the master.
@@ -92,7 +62,7 @@ async fn ask_master(nth: u64, words: &[&str]) -> Option<Vec<String>> {
     command(&master.join(":"), words).await
 }
 
-fn with_sentinel(faults: Faults) -> impl Scenario {
+pub fn with_sentinel(faults: Faults) -> Programs<Request, Answer> {
     let servers =
         Programs::executables("redis-sentinel", 3, replica).beside("sentinel", 3, |_| sentinel());
     let scenario = with_numbers(servers, 30, |request| async move {
@@ -112,15 +82,4 @@ fn with_sentinel(faults: Faults) -> impl Scenario {
     });
     let (storm, calm) = (Duration::from_secs(5), Duration::from_secs(4));
     scenario.settings(Settings { storm, calm, faults, ..Settings::default() })
-}
-
-/// Replication is asynchronous, and a master that is cut off goes on to acknowledge writes.
-#[test]
-fn sentinel_loses_acknowledged_writes() {
-    assert_found(&with_sentinel(narrowed(Faults { cut: true, ..Faults::NONE })), KEPT, 5);
-}
-
-#[test]
-fn runs_with_sentinel_repeat() {
-    assert_repeats_despite(&with_sentinel(Faults::ALL), 2, Some(KEPT));
 }
