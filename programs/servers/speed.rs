@@ -20,7 +20,7 @@ use stormglass_replay::{Simulate as _, TypedWorld};
 use stormglass_shrinker::Budget;
 use stormglass_simulator::{Faults, Scenario, Settings};
 
-const SEEDS: u64 = 20;
+const SEEDS: u64 = 40;
 /// Number of failing seeds that are shrunk, and the limit of the runs for each.
 const FAILURES: usize = 3;
 const MOST_RUNS: u64 = 300;
@@ -39,23 +39,27 @@ fn measured<T>(work: impl FnOnce() -> T) -> (T, f64) {
 }
 
 fn seeds_of_etcd() {
-    for (name, storm, faults) in [
-        ("no faults", 0, Faults::NONE),
-        ("no faults", 20, Faults::NONE),
-        ("all faults", 20, Faults::ALL),
+    for (name, faults, seeds_per_start) in [
+        ("no faults", Faults::NONE, 1),
+        ("all faults", Faults::ALL, 1),
+        ("all faults, from a ready cluster", Faults::ALL, 10),
     ] {
-        let storm = Duration::from_secs(storm).max(Duration::from_millis(1));
-        let etcd = etcd::etcd().settings(Settings { storm, faults, ..Settings::default() });
+        let settings = Settings { storm: Duration::from_secs(20), faults, ..Settings::default() };
+        let etcd = etcd::etcd().settings(settings).seeds_per_start(seeds_per_start);
         etcd.prepare().unwrap_or_else(|error| panic!("{error}"));
-        let virtual_seconds = |seed| {
-            let outcome = etcd.world(false).search(seed);
-            assert_eq!(outcome.failure, None, "seed {seed}");
-            outcome.time.since(Time::ZERO).as_secs_f64()
-        };
-        let (simulated, used) = measured(|| (0..SEEDS).map(virtual_seconds).sum::<f64>());
+        let (simulated, used) = measured(|| {
+            let world = etcd.world(false);
+            let virtual_seconds = |seed| {
+                let outcome = world.search(seed);
+                assert_eq!(outcome.failure, None, "seed {seed}");
+                outcome.time.since(Time::ZERO).as_secs_f64()
+            };
+            (0..SEEDS).map(virtual_seconds).sum::<f64>()
+        });
         let [simulated, used] = [simulated, used].map(|sum| sum / SEEDS as f64);
+        let each = 20.0 * used / simulated;
         println!(
-            "{name} for {storm:?}: a seed has {simulated:.1} virtual s, and takes {used:.2} CPU s"
+            "{name}: a seed has {simulated:.1} virtual s in {used:.2} CPU s, or 20 in {each:.2}"
         );
     }
 }

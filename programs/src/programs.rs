@@ -64,6 +64,7 @@ pub(crate) struct Servers {
     /// The shortest recovery phase in which the checker can judge a run.
     pub(crate) least_recovery: Duration,
     pub(crate) avoids_snapshots: bool,
+    pub(crate) seeds_per_start: u32,
 }
 
 /// Name of the first version of a program that has upgrades.
@@ -290,8 +291,17 @@ where
         self
     }
 
-    /// Sets whether the runs that shrink or explain a failure continue from snapshots of their common beginning. They
-    /// do by default. Without snapshots, the results are the same and take more time, but less memory.
+    /// Lets so many successive seeds continue from a snapshot of one [warm-up](Programs::warm_up). That saves the start
+    /// of the nodes. But those seeds have the same knobs and wrong clocks, and their nodes the same random numbers until
+    /// they restart. The default is 1. A log replays exactly only with the number that it was made with.
+    #[must_use]
+    pub fn seeds_per_start(mut self, seeds: u32) -> Self {
+        self.servers.seeds_per_start = seeds;
+        self
+    }
+
+    /// Sets whether similar runs continue from snapshots of their common beginning, as those that shrink or explain a
+    /// failure. They do by default. Without snapshots, the results are the same and take more time, but less memory.
     #[must_use]
     pub fn snapshots(mut self, on: bool) -> Self {
         self.servers.avoids_snapshots = !on;

@@ -300,6 +300,10 @@ where
         self.prepared().warm_up.max(self.servers.warm_up)
     }
 
+    fn seeds_per_start(&self) -> u32 {
+        if Scenario::warm_up(self).is_zero() { 1 } else { self.servers.seeds_per_start.max(1) }
+    }
+
     fn start_date(&self) -> Time {
         self.servers.start_date.unwrap_or(START_DATE)
     }

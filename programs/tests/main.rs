@@ -16,6 +16,7 @@ mod ports;
 mod processes;
 mod programs;
 mod races;
+mod snapshots;
 mod threads;
 mod transactions;
 mod workloads;

@@ -98,8 +98,8 @@ pub use story::watch::{Story, script};
 #[doc(hidden)]
 pub use {
     child::events::LatestStep,
+    dynamic::pausable::{Order, Pausable},
     dynamic::runs::{Run, Traced, Until},
-    dynamic::snapshots::Pausable,
     dynamic::totals::as_list,
     files::numbered::{free_name, numbered, without_copy, write_new},
     files::read::{EMPTY_FILE, HISTORY, LOG, REPORT, YAML, check_kind, read_text},

@@ -147,4 +147,4 @@ pub use world::modes::{Outcome, Recorded, Replayed, Watch};
 #[doc(hidden)]
 pub use world::shared;
 #[doc(hidden)]
-pub use world::underway::Underway;
+pub use world::{shared_start::SharedStart, underway::Underway};

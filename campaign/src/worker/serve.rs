@@ -123,7 +123,10 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: 
         let mut tallies = None;
         if count {
             tallies = Some(Box::new(Share::of(world.totals(), task.beyond)));
-            (world, counted) = (task.world(scenario), Stopwatch::start());
+            if !world.reset_totals() {
+                world = task.world(scenario);
+            }
+            counted = Stopwatch::start();
         }
         answer(&Answer::Done(tallies));
     }

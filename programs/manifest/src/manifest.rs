@@ -35,6 +35,7 @@ pub struct Manifest {
     pub(crate) switches: Vec<FaultSwitch>,
     /// Most servers that are faulty in a run.
     pub(crate) faulty: u32,
+    pub(crate) seeds_per_start: u32,
 }
 
 /// Nodes that have the same job. Their hosts are `NAME-0`, `NAME-1` and so on.

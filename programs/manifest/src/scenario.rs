@@ -95,6 +95,7 @@ impl Manifest {
             .patience(if has_clients { self.phases.patience } else { self.phases.check })
             .simpler(Request::simpler)
             .faulty(self.faulty)
+            .seeds_per_start(self.seeds_per_start)
             .settled(|world| world.ghost().are_done());
         if let Some(workload) = self.clients.as_ref().map(|clients| clients.workload.clone())
             && let Some(property) = workload.property()

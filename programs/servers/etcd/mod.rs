@@ -2,6 +2,8 @@
 
 mod scenario;
 
+use stormglass_replay::Simulate as _;
+
 use self::scenario::etcd;
 use crate::support::{assert_no_false_alarm, assert_repeats};
 
@@ -13,4 +15,13 @@ fn runs_repeat() {
 #[test]
 fn is_linearizable() {
     assert_no_false_alarm(&etcd(), 6);
+}
+
+#[test]
+fn a_seed_that_continues_from_a_ready_cluster_has_the_run_of_its_recording() {
+    let etcd = etcd().seeds_per_start(2);
+    let world = etcd.world(false);
+    let [_, second] = [0, 1].map(|seed| world.search(seed));
+    assert!(world.skipped_events() > 0);
+    assert_eq!(second, world.record(1, None).outcome);
 }

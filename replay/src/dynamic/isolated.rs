@@ -9,7 +9,7 @@
 //!
 //! [`Scenario::isolation`]: stormglass_simulator::Scenario::isolation
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::io::{Cursor, Read, Write};
 use std::process::ExitStatus;
 use std::rc::Rc;
@@ -26,9 +26,10 @@ use stormglass_simulator::{
 use crate::child::events::{LatestStep, Reported};
 use crate::child::wire::{FromChild, receive, send_answer, send_event};
 use crate::dynamic::future::{Future, Orders};
+use crate::dynamic::pausable::Order;
 use crate::dynamic::pause::Pause;
 use crate::dynamic::runs::{Run, RunOf, Traced, Until};
-use crate::dynamic::snapshots::{Order, Stack};
+use crate::dynamic::snapshots::Stack;
 use crate::dynamic::totals::Totals;
 use crate::dynamic::world::{AnyWorld, Simulate};
 
@@ -65,7 +66,9 @@ struct Isolated<'s> {
     totals: RefCell<Totals>,
     /// The run for [`AnyWorld::replay_with`].
     kept: RefCell<Option<(u64, Vec<Deviation>)>>,
-    stack: RefCell<Option<Stack<'s>>>,
+    stack: Option<RefCell<Stack<'s>>>,
+    /// See [`AnyWorld::use_snapshots`].
+    resumes_plans: Cell<bool>,
 }
 
 /// Work for a process: makes a run in a world, and may report its events.
@@ -90,7 +93,8 @@ impl<'s> Isolated<'s> {
             here,
             totals,
             kept: None.into(),
-            stack: None.into(),
+            stack: Stack::new(scenario, beyond).map(RefCell::new),
+            resumes_plans: false.into(),
         }
     }
 
@@ -126,13 +130,15 @@ impl<'s> Isolated<'s> {
         Ok(result)
     }
 
-    /// Makes a run from a snapshot, if they are in use.
+    /// Makes a run from a snapshot, if they are in use for it.
     fn resume(&self, order: Order<&[Deviation]>) -> Option<Replayed> {
-        let Order { seed, plan, most_events, future } = order;
-        let mut stack = self.stack.borrow_mut();
-        let stack = stack.as_mut()?;
-        let plan = portable(&*self.here, plan);
-        let (replayed, totals) = stack.run(Order { seed, plan, most_events, future })?;
+        let uses_snapshots = match order.plan {
+            Some(_) => self.resumes_plans.get(),
+            None => self.scenario.seeds_per_start() > 1,
+        };
+        let mut stack = self.stack.as_ref().filter(|_| uses_snapshots)?.borrow_mut();
+        let order = order.with_plan(|plan| portable(&*self.here, plan));
+        let (replayed, totals) = stack.run(order, &self.known.borrow())?;
         self.totals.borrow_mut().add(totals);
         Some(replayed)
     }
@@ -208,9 +214,15 @@ impl AnyWorld for Isolated<'_> {
 
     fn continue_after(&self, known: &[Signature]) {
         self.known.replace(known.to_vec());
+        self.stack.iter().for_each(|stack| stack.borrow_mut().clear());
     }
 
     fn search(&self, seed: u64) -> Outcome {
+        if let Some(replayed) =
+            self.resume(Order { seed, plan: None, most_events: u64::MAX, future: None })
+        {
+            return replayed.outcome;
+        }
         self.make(RunOf::Seed(seed), &|world, fatal| match fatal {
             Some(_) => world.record(seed, fatal).outcome,
             None => world.search(seed),
@@ -226,7 +238,9 @@ impl AnyWorld for Isolated<'_> {
     }
 
     fn replay(&self, seed: u64, plan: &[Deviation], most_events: u64) -> Replayed {
-        if let Some(replayed) = self.resume(Order { seed, plan, most_events, future: None }) {
+        if let Some(replayed) =
+            self.resume(Order { seed, plan: Some(plan), most_events, future: None })
+        {
             return replayed;
         }
         self.make_plan(seed, plan, &|world, plan, fatal| match fatal {
@@ -268,8 +282,12 @@ impl AnyWorld for Isolated<'_> {
         let Future { seed, plan, after, other, most_events } = *future;
         // The orders of inputs include those of the beginning.
         if !orders
-            && let Some(replayed) =
-                self.resume(Order { seed, plan, most_events, future: Some((after, other)) })
+            && let Some(replayed) = self.resume(Order {
+                seed,
+                plan: Some(plan),
+                most_events,
+                future: Some((after, other)),
+            })
         {
             return (replayed.outcome, Orders::new());
         }
@@ -345,12 +363,16 @@ impl AnyWorld for Isolated<'_> {
     }
 
     fn use_snapshots(&self) {
-        let mut stack = self.stack.borrow_mut();
-        *stack = stack.take().or_else(|| Stack::new(self.scenario, self.beyond));
+        self.resumes_plans.set(true);
     }
 
     fn skipped_events(&self) -> u64 {
-        self.stack.borrow().as_ref().map_or(0, |stack| stack.skipped)
+        self.stack.as_ref().map_or(0, |stack| stack.borrow().skipped)
+    }
+
+    fn reset_totals(&self) -> bool {
+        self.totals.replace(self.here.totals());
+        true
     }
 
     fn simpler(&self, request: &RequestNumber) -> Vec<RequestNumber> {

@@ -7,6 +7,7 @@ pub(crate) mod catalogue;
 mod encoding;
 pub(crate) mod future;
 pub(crate) mod isolated;
+pub(crate) mod pausable;
 pub(crate) mod pause;
 pub(crate) mod runs;
 pub(crate) mod snapshots;

@@ -8,15 +8,15 @@ use stormglass_machine::NodeId;
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::{
     Checkpoints, Deviation, FatalStep, Menu, Outcome, Recorded, Replayed, RequestNumber, RequestOf,
-    Scenario, Signature, Transcript, Underway, Watch, World,
+    Scenario, Signature, Transcript, Watch, World,
 };
 
 use crate::child::events::Reported;
 use crate::dynamic::future::{Future, OrderObserver, Orders};
 use crate::dynamic::isolated;
+use crate::dynamic::pausable::{Order, Pausable, TypedRun};
 use crate::dynamic::pause::{Pause, Pausing};
 use crate::dynamic::runs::{self, Run, RunOf, Traced, Until};
-use crate::dynamic::snapshots::Pausable;
 use crate::dynamic::totals::Totals;
 use crate::dynamic::world::{AnyWorld, Simulate};
 use crate::log::compact;
@@ -45,7 +45,6 @@ fn world<S: Scenario>(scenario: &S, beyond: bool) -> World<'_, S> {
 pub struct TypedWorld<'s, S: Scenario> {
     world: RefCell<World<'s, S>>,
     checkpoints: RefCell<Option<Checkpoints<S>>>,
-    underway: RefCell<Option<Underway>>,
 }
 
 impl<'s, S: Scenario> TypedWorld<'s, S> {
@@ -55,7 +54,7 @@ impl<'s, S: Scenario> TypedWorld<'s, S> {
     }
 
     fn of(world: World<'s, S>) -> Self {
-        TypedWorld { world: world.into(), checkpoints: None.into(), underway: None.into() }
+        TypedWorld { world: world.into(), checkpoints: None.into() }
     }
 
     /// The same requests, in a world whose runs take place where the scenario
@@ -257,56 +256,7 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
         world.replay_plan_watched(seed, plan, u64::MAX, watch);
     }
 
-    fn pausable(&self) -> Option<&dyn Pausable> {
-        Some(self)
-    }
-}
-
-const BEGUN: &str = "a replay has begun";
-
-impl<S: Scenario> Pausable for TypedWorld<'_, S> {
-    fn begin_replay(&self, seed: u64, plan: &[Deviation], most_events: u64) {
-        self.underway.replace(Some(self.world.borrow_mut().begin_replay(seed, plan, most_events)));
-    }
-
-    fn run_to_pause(&self, events: u64) -> Option<u64> {
-        let (mut world, mut run) = (self.world.borrow_mut(), self.underway.borrow_mut());
-        world.run_to_pause(run.as_mut().expect(BEGUN), events).then(|| world.events())
-    }
-
-    fn can_continue_as(&self, seed: u64, plan: &[Deviation], most_events: u64) -> bool {
-        let run = self.underway.borrow();
-        self.world.borrow().can_continue_as(run.as_ref().expect(BEGUN), seed, plan, most_events)
-    }
-
-    fn continue_as(&self, plan: &[Deviation], most_events: u64) {
-        let mut run = self.underway.borrow_mut();
-        self.world.borrow_mut().continue_as(run.as_mut().expect(BEGUN), plan, most_events);
-    }
-
-    fn finish_replay(&self) -> Replayed {
-        self.world.borrow_mut().finish_replay(self.underway.take().expect(BEGUN))
-    }
-
-    fn can_have_future(&self, plan: &[Deviation], after: u64) -> bool {
-        self.world.borrow().can_have_future(plan, after)
-    }
-
-    fn finish_future(&self, after: u64, other: u64) -> Replayed {
-        let run = self.underway.take().expect(BEGUN);
-        let outcome = self.world.borrow_mut().finish_future(run, after, other, None);
-        Replayed { outcome, matched: Vec::new() }
-    }
-
-    fn freeze(&self) {
-        let mut world = self.world.borrow_mut();
-        if let Some(info) = world.scenario().program_info() {
-            world.machines_mut().for_each(info.freeze);
-        }
-    }
-
-    fn thaw(&self) -> bool {
-        let mut world = self.world.borrow_mut();
-        world.scenario().program_info().is_none_or(|info| world.machines_mut().all(info.thaw))
+    fn begin(&self, order: &Order) -> Option<Box<dyn Pausable + '_>> {
+        Some(Box::new(TypedRun::begin(&self.world, order)))
     }
 }

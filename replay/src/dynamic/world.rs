@@ -12,9 +12,9 @@ use stormglass_simulator::{Scenario, World};
 
 use crate::child::events::Reported;
 use crate::dynamic::future::{Future, Orders};
+use crate::dynamic::pausable::{Order, Pausable};
 use crate::dynamic::pause::Pause;
 use crate::dynamic::runs::{Run, RunOf, Traced, Until};
-use crate::dynamic::snapshots::Pausable;
 use crate::dynamic::totals::Totals;
 
 /// A scenario that can be run. Every [`Scenario`] is one.
@@ -133,9 +133,14 @@ pub trait AnyWorld {
     fn skipped_events(&self) -> u64 {
         0
     }
-    /// The world, if its runs take place in this process.
+    /// Sets the totals to zero, and keeps the snapshots. False if only a new world can do that.
     #[doc(hidden)]
-    fn pausable(&self) -> Option<&dyn Pausable> {
+    fn reset_totals(&self) -> bool {
+        false
+    }
+    /// Begins a run, if the runs of this world take place in this process.
+    #[doc(hidden)]
+    fn begin(&self, _order: &Order) -> Option<Box<dyn Pausable + '_>> {
         None
     }
 }

@@ -273,7 +273,8 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         } else if !self.restore_with_gaps(node, &mut machine) {
             return false;
         }
-        let (seed, now) = (self.seed, self.cluster.now);
+        let seed = if self.cluster.is_warming_up() { self.start_of(self.seed) } else { self.seed };
+        let now = self.cluster.now;
         let slot = &mut self.world.cluster.nodes[node.index()];
         slot.machine = Some(machine);
         slot.rng = node_rng(seed, node, boot);

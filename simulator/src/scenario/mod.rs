@@ -116,6 +116,13 @@ pub trait Scenario: Sized + Sync {
         Duration::ZERO
     }
 
+    /// Number of successive seeds that have the same warm-up: the same knobs, wrong clocks and random numbers of
+    /// nodes. Only for a cluster of one size.
+    #[doc(hidden)]
+    fn seeds_per_start(&self) -> u32 {
+        1
+    }
+
     /// Reading of correct wall clocks at the start of a run, as time since the Unix epoch. The default is
     /// 2024-01-01 00:00:00 UTC. A log keeps the date of its run.
     fn start_date(&self) -> Time {

@@ -43,6 +43,10 @@ pub trait AnyScenario: Sync {
     fn warm_up(&self) -> Duration {
         Duration::ZERO
     }
+    /// See [`Scenario::seeds_per_start`].
+    fn seeds_per_start(&self) -> u32 {
+        1
+    }
     /// See [`Scenario::start_date`].
     fn start_date(&self) -> Time {
         USUAL_START_DATE
@@ -130,6 +134,10 @@ impl<S: Scenario> AnyScenario for S {
 
     fn warm_up(&self) -> Duration {
         Scenario::warm_up(self)
+    }
+
+    fn seeds_per_start(&self) -> u32 {
+        Scenario::seeds_per_start(self)
     }
 
     fn start_date(&self) -> Time {

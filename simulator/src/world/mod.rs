@@ -18,6 +18,7 @@ pub(crate) mod queue;
 pub(crate) mod queued;
 pub(crate) mod run_hash;
 pub mod shared;
+pub(crate) mod shared_start;
 pub(crate) mod typed;
 pub(crate) mod underway;
 
@@ -77,6 +78,8 @@ pub struct World<'s, S: Scenario> {
     bound: u64,
     pub(crate) failure: Option<Failure>,
     pub(crate) seed: u64,
+    /// See [`Scenario::seeds_per_start`].
+    pub(crate) seeds_per_start: u64,
     /// For each deviation of the plan, whether it has taken effect.
     pub(crate) applied: Vec<bool>,
     /// The effects of the current step that have not been carried out yet, the next one last.
@@ -157,6 +160,7 @@ impl<'s, S: Scenario> World<'s, S> {
             bound: 0,
             failure: None,
             seed: 0,
+            seeds_per_start: scenario.seeds_per_start().max(1).into(),
             applied: Vec::new(),
             effects: Vec::new(),
             planner: Planner::default(),
@@ -356,13 +360,10 @@ impl<'s, S: Scenario> World<'s, S> {
                     };
                     continue;
                 }
-                (_, Some(Onset::Heal(nodes, _))) => {
-                    if self.leaves_core(nodes) {
-                        self.cluster.unhealed.push(position);
-                    }
-                    continue;
-                }
-                (_, Some(Onset::Event(_) | Onset::Start(Setting::KnownFailure))) => continue,
+                (
+                    _,
+                    Some(Onset::Heal(..) | Onset::Event(_) | Onset::Start(Setting::KnownFailure)),
+                ) => continue,
                 (_, None) => {
                     self.applied[position] = true;
                     continue;
@@ -370,6 +371,7 @@ impl<'s, S: Scenario> World<'s, S> {
             };
             self.cluster.queue.push(Time::ZERO + at, QueuedEvent::Planned(position));
         }
+        (0..self.cluster.plan.len()).for_each(|position| self.note_unhealed(position));
         self.cluster.nodes.iter_mut().for_each(|node| node.clock.start_on(date));
         self.cluster.queue.push(Time::ZERO + self.settings.whole(), QueuedEvent::End);
         if let Some(gap) = self.cluster.made.gap {
@@ -385,12 +387,17 @@ impl<'s, S: Scenario> World<'s, S> {
         (self.moment_began, self.bound) = (self.events, 0);
     }
 
-    /// True if enough nodes heal without these. Otherwise the deviation has no effect: the shrinker
-    /// may have made the cluster smaller, or the code may have changed.
-    fn leaves_core(&self, nodes: &[NodeId]) -> bool {
-        let core = self.scenario.core(self.cluster.count());
-        let left = self.cluster.core().filter(|node| nodes.binary_search(node).is_err());
-        core.is_some_and(|core| left.count() >= core as usize)
+    /// Notes a deviation of the plan that outlasts the fault phase, if enough nodes heal without its own. Otherwise it
+    /// has no effect: the shrinker may have made the cluster smaller, or the code may have changed.
+    pub(crate) fn note_unhealed(&mut self, position: usize) {
+        let (deviation, count) = (&self.cluster.plan[position], self.cluster.count());
+        let Some(Onset::Heal(nodes, _)) = deviation.onset() else { return };
+        let left = self.cluster.core().filter(|node| nodes.binary_search(node).is_err()).count();
+        if deviation.last_node().is_none_or(|node| node.0 < count)
+            && self.scenario.core(count).is_some_and(|core| left >= core as usize)
+        {
+            self.cluster.unhealed.push(position);
+        }
     }
 
     /// Checks the `always` and the unseen `sometimes` properties after an event of a node.

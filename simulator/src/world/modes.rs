@@ -10,6 +10,7 @@ use crate::faults::{Aim, Lies};
 use crate::run::Run;
 use crate::world::clients::MOST_CLIENTS;
 use crate::world::cluster::request_rng;
+use crate::world::shared_start::is_setting;
 use crate::{
     Asked, Cluster, Counters, Event, KnownFailure, RequestNumber, Scenario, Seeds, Settings, World,
     checks::panic,
@@ -228,8 +229,18 @@ impl<'s, S: Scenario> World<'s, S> {
     }
 
     /// Draws the plan of a seed, and returns what decides the rest.
-    #[inline(never)]
     pub(crate) fn draw(&mut self, seed: u64) -> Search {
+        if self.seeds_per_start == 1 {
+            return self.draw_with(seed, None);
+        }
+        self.sites = self.draw_with(self.start_of(seed), None).sites;
+        let settings = self.cluster.plan.iter().filter(|one| is_setting(one)).cloned().collect();
+        self.draw_with(seed, Some(settings))
+    }
+
+    /// The same with the settings of another seed, at the beginning of the plan.
+    #[inline(never)]
+    fn draw_with(&mut self, seed: u64, shared: Option<Vec<Deviation>>) -> Search {
         let scenario = self.scenario();
         let Cluster { plan, knobs, requests, clients, .. } = &mut self.cluster;
         let mut ask =
@@ -250,6 +261,10 @@ impl<'s, S: Scenario> World<'s, S> {
         };
         let odds = self.planner.draw(scenario, settings, knobs, seed, plan, &mut ask);
         plan.extend_from_slice(&self.known);
+        if let Some(shared) = shared {
+            plan.retain(|deviation| !is_setting(deviation));
+            plan.splice(..0, shared);
+        }
         if clients.clients.is_some() {
             assert_clients(plan);
         }

@@ -162,7 +162,7 @@ impl<S: Scenario> World<'_, S> {
 
     /// Replaces the requests and episodes in the event queue by those at these positions of the plan. They get the
     /// places that they have in a run from the start.
-    fn queue_planned(&mut self, positions: &[usize]) {
+    pub(crate) fn queue_planned(&mut self, positions: &[usize]) {
         let Cluster { now, heal, plan, queue, nodes, .. } = &mut self.cluster;
         let is_kept = |(_, event): &(Time, QueuedEvent<_>)| {
             !matches!(event, QueuedEvent::Heal | QueuedEvent::Planned(_))

@@ -20,7 +20,7 @@ use crate::Error;
 use crate::manifest::{Checks, Clients, Group, Manifest, Phases, Role};
 use crate::workload::Workload;
 
-const KEYS: &[&str] = &["name", "nodes", "clients", "checks", "faults"];
+const KEYS: &[&str] = &["name", "seeds_per_start", "nodes", "clients", "checks", "faults"];
 const SERVER_KEYS: &[&str] =
     &["count", "run", "prepare", "env", "files", "root", "ready", "restart", "upgrade"];
 const CLIENT_KEYS: &[&str] = &[
@@ -52,6 +52,7 @@ const MOST_NODES: u32 = 100;
 const MOST_OPERATIONS: u32 = 10_000;
 /// Most requests per second of a steady load.
 const MOST_LOAD: u32 = 1_000;
+const MOST_SEEDS_PER_START: u32 = 1_000_000;
 const LONGEST_NAME: usize = 40;
 const TIMES: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_hours(1);
 const LATENCIES: RangeInclusive<Duration> = Duration::from_micros(1)..=Duration::from_secs(1);
@@ -90,6 +91,9 @@ pub(crate) fn manifest(file: &Path, text: &str, folder: PathBuf) -> Result<Manif
         faults: allowed,
         switches,
         faulty: faulty.map_or(Ok(0), |count| count.number(0..=MOST_NODES))?,
+        seeds_per_start: top
+            .get("seeds_per_start")
+            .map_or(Ok(1), |seeds| seeds.number(1..=MOST_SEEDS_PER_START))?,
     };
     Ok(Manifest { named_files: manifest.checksums(), ..manifest })
 }

@@ -1,0 +1,130 @@
+//! A run that pauses for [snapshots](super::snapshots), and continues as a similar run.
+
+use std::cell::RefCell;
+
+use serde::{Deserialize, Serialize};
+use stormglass_simulator::{Deviation, Replayed, Scenario, SharedStart, Underway, World};
+
+/// A run to be made. Between processes, its plan is JSON.
+#[doc(hidden)]
+#[derive(Clone, Serialize, Deserialize)]
+pub struct Order<P = Vec<Deviation>> {
+    pub(crate) seed: u64,
+    /// Without one, the seed draws it.
+    pub(crate) plan: Option<P>,
+    pub(crate) most_events: u64,
+    /// After so many events, the run of the plan continues with the choices of this seed.
+    pub(crate) future: Option<(u64, u64)>,
+}
+
+impl<P> Order<P> {
+    pub(crate) fn with_plan<T>(self, convert: impl FnOnce(P) -> T) -> Order<T> {
+        let Order { seed, plan, most_events, future } = self;
+        Order { seed, plan: plan.map(convert), most_events, future }
+    }
+}
+
+/// A run that has begun, without the types of its world.
+#[doc(hidden)]
+pub trait Pausable {
+    /// Runs to the next pause that is worth a snapshot, and returns the number of events up to it. After `None`, the
+    /// run can only finish.
+    fn run_to_pause(&mut self, order: &Order, previous: &Order) -> Option<u64>;
+    /// True if the run of an order is the same up to this pause.
+    fn fits(&self, order: &Order) -> bool;
+    /// Takes an order that fits.
+    fn continue_as(&mut self, order: &Order);
+    /// Runs to the end of the order that it has taken. Returns nothing for a seed whose warm-up has failed.
+    fn finish(self: Box<Self>, order: &Order) -> Option<Replayed>;
+    /// Calls [`ProgramInfo::freeze`](stormglass_simulator::ProgramInfo::freeze) for each node.
+    fn freeze(&self);
+    /// Calls [`ProgramInfo::thaw`](stormglass_simulator::ProgramInfo::thaw) for each node. False if that fails.
+    fn thaw(&self) -> bool;
+}
+
+pub(crate) struct TypedRun<'w, 's, S: Scenario> {
+    world: &'w RefCell<World<'s, S>>,
+    stage: Stage,
+}
+
+enum Stage {
+    Plan(Box<Underway>),
+    /// The run of a seed before its warm-up.
+    Seed,
+    /// The same after it, with the seed that has decided it.
+    Warm(SharedStart, u64),
+}
+
+impl<'w, 's, S: Scenario> TypedRun<'w, 's, S> {
+    pub(crate) fn begin(world: &'w RefCell<World<'s, S>>, order: &Order) -> Self {
+        let begin =
+            |plan: &Vec<_>| world.borrow_mut().begin_replay(order.seed, plan, order.most_events);
+        let stage =
+            order.plan.as_ref().map_or(Stage::Seed, |plan| Stage::Plan(Box::new(begin(plan))));
+        TypedRun { world, stage }
+    }
+}
+
+impl<S: Scenario> Pausable for TypedRun<'_, '_, S> {
+    fn run_to_pause(&mut self, order: &Order, previous: &Order) -> Option<u64> {
+        let mut world = self.world.borrow_mut();
+        match &mut self.stage {
+            Stage::Plan(run) => {
+                let (last, other) =
+                    (order.future.map_or(u64::MAX, |(after, _)| after), previous.plan.as_ref()?);
+                (world.run_to_pause(run, last)
+                    && world.can_continue_as(run, previous.seed, other, u64::MAX))
+                .then_some(())?;
+            }
+            Stage::Seed => {
+                self.stage =
+                    Stage::Warm(world.run_shared_start(order.seed)?, world.start_of(order.seed));
+            }
+            Stage::Warm(..) => return None,
+        }
+        Some(world.events())
+    }
+
+    fn fits(&self, order: &Order) -> bool {
+        let world = self.world.borrow();
+        match (&self.stage, &order.plan) {
+            (Stage::Plan(run), Some(plan)) => {
+                world.can_continue_as(run, order.seed, plan, order.most_events)
+                    && order.future.is_none_or(|(after, _)| world.can_have_future(plan, after))
+            }
+            (Stage::Warm(_, start), None) => world.start_of(order.seed) == *start,
+            _ => false,
+        }
+    }
+
+    fn continue_as(&mut self, order: &Order) {
+        if let (Stage::Plan(run), Some(plan)) = (&mut self.stage, &order.plan) {
+            self.world.borrow_mut().continue_as(run, plan, order.most_events);
+        }
+    }
+
+    fn finish(self: Box<Self>, order: &Order) -> Option<Replayed> {
+        let mut world = self.world.borrow_mut();
+        let outcome = match (self.stage, order.future) {
+            (Stage::Plan(run), None) => return Some(world.finish_replay(*run)),
+            (Stage::Plan(run), Some((after, other))) => {
+                world.finish_future(*run, after, other, None)
+            }
+            (Stage::Warm(start, _), _) => world.search_from(&start, order.seed),
+            (Stage::Seed, _) => return None,
+        };
+        Some(Replayed { outcome, matched: Vec::new() })
+    }
+
+    fn freeze(&self) {
+        let mut world = self.world.borrow_mut();
+        if let Some(info) = world.scenario().program_info() {
+            world.machines_mut().for_each(info.freeze);
+        }
+    }
+
+    fn thaw(&self) -> bool {
+        let mut world = self.world.borrow_mut();
+        world.scenario().program_info().is_none_or(|info| world.machines_mut().all(info.thaw))
+    }
+}

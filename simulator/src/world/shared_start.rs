@@ -1,0 +1,129 @@
+//! The warm-up that several seeds [share](Scenario::seeds_per_start). It runs once, and copies of its process continue
+//! with one seed each.
+//!
+//! A seed draws an outcome for each message, timer and flush of the warm-up, without any effect. So the shared
+//! warm-up notes these questions, and each seed is asked them afterwards.
+
+use std::time::Duration;
+
+use stormglass_machine::{FiredPoint, NodeId, Sites};
+
+use crate::decisions::deviation::Deviation;
+use crate::decisions::{Decider, Decisions, FlushOutcome, Passage};
+use crate::faults::{Fate, Onset};
+use crate::run::Run;
+use crate::world::disk::RecordOutcome;
+use crate::world::modes::Outcome;
+use crate::{Scenario, World};
+
+/// A warm-up that has run in a [`World`].
+pub struct SharedStart(Vec<Question>);
+
+enum Question {
+    Message(NodeId, NodeId, &'static str),
+    Timer(NodeId, &'static str),
+    Flush(NodeId),
+    Record(NodeId, u32),
+    /// Only this outcome has an effect in a warm-up, on a program that exits there.
+    Torn,
+}
+
+/// No client asks in a warm-up, and no buggify point counts.
+impl Decisions for SharedStart {
+    fn message(&mut self, from: NodeId, to: NodeId, kind: &'static str) -> Fate {
+        self.0.push(Question::Message(from, to, kind));
+        Fate::Dull
+    }
+
+    fn timer(&mut self, node: NodeId, kind: &'static str) -> Duration {
+        self.0.push(Question::Timer(node, kind));
+        Duration::ZERO
+    }
+
+    fn flush(&mut self, node: NodeId, _: bool) -> FlushOutcome {
+        self.0.push(Question::Flush(node));
+        FlushOutcome::default()
+    }
+
+    fn record(&mut self, node: NodeId, nth: u32) -> RecordOutcome {
+        self.0.push(Question::Record(node, nth));
+        RecordOutcome::Sound
+    }
+
+    fn torn(&mut self, _: NodeId, _: u32, _: u32) -> Option<u32> {
+        self.0.push(Question::Torn);
+        None
+    }
+
+    fn client_link(&mut self, _: Passage) -> Fate {
+        Fate::Dull
+    }
+
+    fn sites(&mut self) -> Option<&mut Sites> {
+        None
+    }
+
+    fn fired(&mut self, _: &FiredPoint) {}
+}
+
+/// True for a deviation that holds from the start of a run.
+pub(crate) fn is_setting(deviation: &Deviation) -> bool {
+    matches!(deviation, Deviation::Nodes { .. } | Deviation::Beyond)
+        || matches!(deviation.onset(), Some(Onset::Start(_)))
+}
+
+#[doc(hidden)]
+impl<S: Scenario> World<'_, S> {
+    /// The seed that decides the warm-up of a seed.
+    pub fn start_of(&self, seed: u64) -> u64 {
+        seed - seed % self.seeds_per_start
+    }
+
+    /// Runs the warm-up of a seed. Returns nothing if other seeds cannot continue from it.
+    pub fn run_shared_start(&mut self, seed: u64) -> Option<SharedStart> {
+        // Aimed faults learn from the steps of the warm-up.
+        if self.aims || self.seeds_per_start == 1 {
+            return None;
+        }
+        self.sites = self.draw(seed).sites;
+        self.cluster.plan.retain(is_setting);
+        let (mut start, mut goes_on) = (SharedStart(Vec::new()), true);
+        self.guard(|world| {
+            let mut run = Run::new(world, Decider::Other(&mut start), None);
+            run.begin(seed, run.settings.max_events);
+            run.world.cluster.nodes.iter_mut().for_each(|node| node.losable = true);
+            while goes_on && run.cluster.queue.next_time() < Some(run.cluster.warm) {
+                goes_on = run.next_event() && run.failure.is_none();
+            }
+        });
+        let may_tear = start.0.iter().any(|question| matches!(question, Question::Torn));
+        (goes_on && self.failure.is_none() && self.events > 0 && !may_tear).then_some(start)
+    }
+
+    /// Continues a warm-up with any seed that shares it. The same run as that of [`search`](World::search).
+    pub fn search_from(&mut self, start: &SharedStart, seed: u64) -> Outcome {
+        let mut search = self.draw(seed);
+        self.seed = seed;
+        let count = self.cluster.plan.len();
+        self.applied.resize(count, false);
+        for (node, id) in self.cluster.nodes.iter_mut().zip(0..) {
+            node.losable = self.planner.victims.contains(&NodeId(id));
+        }
+        (0..count).for_each(|position| self.note_unhealed(position));
+        self.queue_planned(&Vec::from_iter(0..count));
+        let is_losable = |node: NodeId| self.cluster.nodes[node.index()].losable;
+        for question in &start.0 {
+            match *question {
+                Question::Message(from, to, kind) => _ = search.message(from, to, kind),
+                Question::Timer(node, kind) => _ = search.timer(node, kind),
+                Question::Flush(node) => _ = search.flush(node, is_losable(node)),
+                Question::Record(node, nth) if is_losable(node) => _ = search.record(node, nth),
+                Question::Record(..) | Question::Torn => {}
+            }
+        }
+        self.guard(|world| Run::new(world, Decider::Search(&mut search), None).finish());
+        self.sites = search.sites;
+        self.count_run();
+        self.outcome()
+    }
+}
