@@ -90,7 +90,7 @@ fn assert_same_runs(executable: Executable, seeds: u64) {
     assert!(of_lists > 500 * seeds, "{of_lists}");
 
     let plan = whole.record(0, None).deviations;
-    for (after, other) in [(500, 1), (500, 2), (100, 3)] {
+    for (after, other) in [(500, 1), (500, 2), (500, 3), (100, 4)] {
         let future = Future { seed: 0, plan: &plan, after, other, most_events: u64::MAX };
         assert_eq!(resumed.future(&future, false), whole.future(&future, false), "{future:?}");
     }
