@@ -1,4 +1,6 @@
 use alloc::vec::Vec;
+use core::iter;
+use core::mem::ManuallyDrop;
 use core::time::Duration;
 
 use crate::{Effect, FaultFamily, Machine, NodeId, Point, RequestId, Rng, Sites, Time};
@@ -120,19 +122,19 @@ impl<'a, M: Machine> Env<'a, M> {
     /// Sends a message.
     #[inline]
     pub fn send(&mut self, to: NodeId, message: M::Message) {
-        self.effects.push(Effect::Send { to, message });
+        self.push(Effect::Send { to, message });
     }
 
     /// Sets a timer. Moves it if it is already set.
     #[inline]
     pub fn set_timer(&mut self, timer: M::Timer, after: Duration) {
-        self.effects.push(Effect::SetTimer { timer, after });
+        self.push(Effect::SetTimer { timer, after });
     }
 
     /// Cancels a timer, if it is set.
     #[inline]
     pub fn cancel_timer(&mut self, timer: M::Timer) {
-        self.effects.push(Effect::CancelTimer { timer });
+        self.push(Effect::CancelTimer { timer });
     }
 
     /// Writes a record and flushes it. All later effects wait until it is durable.
@@ -146,7 +148,7 @@ impl<'a, M: Machine> Env<'a, M> {
     /// wait until it is durable.
     #[inline]
     pub fn checkpoint(&mut self, record: M::Record) {
-        self.effects.push(Effect::Checkpoint(record));
+        self.push(Effect::Checkpoint(record));
         self.flush();
     }
 
@@ -154,18 +156,26 @@ impl<'a, M: Machine> Env<'a, M> {
     /// may lose it, together with all records written after it.
     #[inline]
     pub fn write(&mut self, record: M::Record) {
-        self.effects.push(Effect::Write(record));
+        self.push(Effect::Write(record));
     }
 
     /// Makes all records written so far durable. All later effects wait for the disk.
     #[inline]
     pub fn flush(&mut self) {
-        self.effects.push(Effect::Flush);
+        self.push(Effect::Flush);
     }
 
     /// Responds to a request.
     #[inline]
     pub fn respond(&mut self, id: RequestId, response: M::Response) {
-        self.effects.push(Effect::Respond { id, response });
+        self.push(Effect::Respond { id, response });
+    }
+
+    /// Adds an effect, which the compiler can build in its place in the list. With `Vec::push` it is built on the
+    /// stack, to be dropped if the list cannot grow, and the copy from there stalls the processor.
+    #[inline(always)]
+    fn push(&mut self, effect: Effect<M>) {
+        let effect = ManuallyDrop::new(effect);
+        self.effects.extend(iter::once(effect).map(ManuallyDrop::into_inner));
     }
 }

@@ -54,7 +54,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
                 0 => request.entries.clone(),
                 skipped => Entries::from(&request.entries[skipped..]),
             };
-            self.replace_from(index, &fresh);
+            self.replace_from(index, fresh);
         }
     }
 
@@ -70,7 +70,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
     }
 
     /// Replaces the log from `first` on by these entries.
-    pub(crate) fn replace_from(&mut self, first: LogIndex, entries: &Entries<S::Command>) {
+    pub(crate) fn replace_from(&mut self, first: LogIndex, entries: Entries<S::Command>) {
         if first <= self.log.last_index() {
             self.ensure(first > self.commit_index, "a committed entry would be overwritten");
             self.log.truncate_after(first - 1);
@@ -88,10 +88,10 @@ impl<S: StateMachine> Step<'_, '_, S> {
     }
 
     /// Appends entries at `first`, the end of the log, and writes them.
-    pub(crate) fn extend_log(&mut self, first: LogIndex, entries: &Entries<S::Command>) {
-        self.log.append(entries);
-        self.memberships.append(first, entries);
-        self.write(Record::Append { first, entries: entries.clone() });
+    pub(crate) fn extend_log(&mut self, first: LogIndex, entries: Entries<S::Command>) {
+        self.log.append(&entries);
+        self.memberships.append(first, &entries);
+        self.write(Record::Append { first, entries });
         let last = self.log.last_index();
         self.observe(Observation::LogAppended { first, last });
     }

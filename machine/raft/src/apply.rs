@@ -82,6 +82,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
 
     /// Answers the request that proposed the entry at `index`, if this node has it.
     #[flawed_by(ReplyMixedUp)]
+    #[inline(always)]
     fn respond_to_proposal(&mut self, index: LogIndex, response: Response<S::Response>) {
         let pending = &mut self.raft.leadership.pending;
         while let Some((_, id)) = pending.pop_front_if(|(position, _)| *position == index) {

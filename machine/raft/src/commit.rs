@@ -24,11 +24,17 @@ impl<S: StateMachine> Step<'_, '_, S> {
     }
 
     /// Commits the log up to `index`, or up to its end.
+    #[inline]
     pub(crate) fn commit_to(&mut self, index: LogIndex) {
-        let (old, new) = (self.commit_index, index.min(self.log.last_index()));
-        if new <= old {
-            return;
+        let new = index.min(self.log.last_index());
+        if new > self.commit_index {
+            self.raise_commit_index(new);
         }
+    }
+
+    #[inline(never)]
+    fn raise_commit_index(&mut self, new: LogIndex) {
+        let old = self.commit_index;
         // A new leader may find a committed configuration that still needs its next step.
         let first_of_term = self.log.term_at(old) != Some(self.term);
         self.commit_index = new;

@@ -33,6 +33,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
 
     /// Creates a snapshot at `last_applied`. One checkpoint contains both the snapshot and the
     /// compacted log, so that no crash can separate them.
+    #[cold]
     fn create_snapshot(&mut self) {
         let last_included_index = self.last_applied;
         self.incoming.retain(|chunk| chunk.last_included_index > last_included_index);

@@ -79,8 +79,13 @@ impl Configuration {
     /// True if a majority of the voters satisfies `counts`; in a joint configuration, a majority of
     /// both sets. A configuration without voters has no majority.
     pub fn has_quorum(&self, counts: impl Fn(NodeId) -> bool) -> bool {
-        let majority =
-            |set: &[NodeId]| set.iter().filter(|node| counts(**node)).count() > set.len() / 2;
+        self.has_majorities(|set| set.iter().filter(|node| counts(**node)).count())
+    }
+
+    /// True if `count` gives a majority of the voters, and of the old voters if there are any.
+    #[inline(always)]
+    pub(crate) fn has_majorities(&self, count: impl Fn(&[NodeId]) -> usize) -> bool {
+        let majority = |set: &[NodeId]| count(set) > set.len() / 2;
         majority(&self.voters) && (self.outgoing.is_empty() || majority(&self.outgoing))
     }
 

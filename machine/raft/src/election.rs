@@ -56,6 +56,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
             || *index > self.commit_index && before.1.is_voter(self.id())
     }
 
+    #[cold]
     pub(crate) fn election_timeout(&mut self) {
         if self.role == Role::Leader {
             return;
@@ -116,6 +117,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
         self.flush();
     }
 
+    #[cold]
     pub(crate) fn pre_vote_request(&mut self, from: NodeId, request: &PreVoteRequest) {
         if self.fails_check(request) {
             return;
@@ -135,6 +137,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
             && self.is_up_to_date(request.last_log_term, request.last_log_index)
     }
 
+    #[cold]
     pub(crate) fn pre_vote_response(&mut self, from: NodeId, response: &PreVoteResponse) {
         let current = response.election_term == self.term + 1;
         if self.role == Role::PreCandidate && current && response.vote_granted {
@@ -144,6 +147,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
         }
     }
 
+    #[cold]
     pub(crate) fn request_vote(&mut self, from: NodeId, request: &RequestVote) {
         let (candidate, term) = (from, request.term);
         self.observe(Observation::VoteRequested { candidate, term });
@@ -174,6 +178,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
         self.flush_and_send(candidate, Message::RequestVoteResponse(response));
     }
 
+    #[cold]
     pub(crate) fn request_vote_response(&mut self, from: NodeId, response: &RequestVoteResponse) {
         if self.role == Role::Candidate && response.vote_granted {
             self.count_vote(from);

@@ -18,6 +18,7 @@ impl<S: StateMachine> Raft<S> {
 }
 
 impl<S: StateMachine> Step<'_, '_, S> {
+    #[cold]
     pub(crate) fn install_snapshot(&mut self, from: NodeId, request: InstallSnapshot<S::Response>) {
         self.recognize_leader(from);
         if self.ask_for_recovery_index(from) {

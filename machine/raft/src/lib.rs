@@ -105,6 +105,7 @@ macro_rules! name_of {
     };
 }
 
+mod answers;
 mod append_entries;
 mod apply;
 mod bug;
@@ -148,6 +149,7 @@ mod terms;
 mod timer;
 mod transfer;
 
+use answers::Answers;
 use empty_disk::Abstention;
 use memberships::Memberships;
 use message::MessageOf;

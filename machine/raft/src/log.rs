@@ -78,10 +78,14 @@ impl<C: Clone> Log<C> {
         last
     }
 
-    /// Appends entries. Sharing the same entries later needs no copy.
-    pub(crate) fn append(&mut self, entries: &Entries<C>) {
-        self.shared = (self.last_index() + 1, entries.clone());
-        self.entries.extend_from_slice(entries);
+    #[inline]
+    pub(crate) fn append(&mut self, entries: &[Entry<C>]) {
+        self.entries.extend(entries.iter().cloned());
+    }
+
+    /// Keeps the entries that were appended at `first`, so that sharing them needs no copy.
+    pub(crate) fn prepare_sharing(&mut self, first: LogIndex, entries: Entries<C>) {
+        self.shared = (first, entries);
     }
 
     /// Removes all entries after `index`.

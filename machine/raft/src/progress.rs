@@ -17,8 +17,7 @@ pub(crate) struct Peer<R> {
     /// Index of the next entry to send.
     pub(crate) next_index: LogIndex,
     pub(crate) mode: Mode<R>,
-    /// Last index and bytes of commands of each unconfirmed message with entries.
-    pub(crate) in_flight: VecDeque<(LogIndex, usize)>,
+    pub(crate) in_flight: InFlight,
     /// Last heartbeat round that the follower has answered.
     pub(crate) acked_round: u64,
     /// The round in which the node became a follower. Responses to earlier rounds belong to a
@@ -37,6 +36,56 @@ pub(crate) struct Peer<R> {
     pub(crate) is_distant: bool,
     #[serde(default)]
     pub(crate) chunks: ChunkCursor,
+}
+
+/// The unconfirmed messages with entries to a follower.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(from = "Messages", into = "Messages")]
+pub(crate) struct InFlight {
+    messages: Messages,
+    /// Sum of their bytes.
+    bytes: usize,
+}
+
+/// Last index and bytes of commands of each message.
+type Messages = VecDeque<(LogIndex, usize)>;
+
+impl InFlight {
+    #[inline]
+    pub(crate) fn is_empty(&self) -> bool {
+        self.messages.is_empty()
+    }
+
+    #[inline]
+    pub(crate) fn push(&mut self, last: LogIndex, bytes: usize) {
+        self.messages.push_back((last, bytes));
+        self.bytes += bytes;
+    }
+
+    /// Removes the messages that end at or before this index.
+    #[inline]
+    fn confirm(&mut self, index: LogIndex) {
+        while let Some((_, bytes)) = self.messages.pop_front_if(|(last, _)| *last <= index) {
+            self.bytes -= bytes;
+        }
+    }
+
+    pub(crate) fn clear(&mut self) {
+        self.messages.clear();
+        self.bytes = 0;
+    }
+}
+
+impl From<Messages> for InFlight {
+    fn from(messages: Messages) -> InFlight {
+        InFlight { bytes: messages.iter().map(|(_, bytes)| bytes).sum(), messages }
+    }
+}
+
+impl From<InFlight> for Messages {
+    fn from(in_flight: InFlight) -> Messages {
+        in_flight.messages
+    }
 }
 
 /// The way in which a follower gets entries.
@@ -61,7 +110,7 @@ impl<R> Peer<R> {
             match_index: 0,
             next_index,
             mode: Mode::Probe { waiting: false },
-            in_flight: VecDeque::new(),
+            in_flight: InFlight::default(),
             acked_round: 0,
             first_round,
             heard_at: now,
@@ -81,9 +130,7 @@ impl<R> Peer<R> {
     pub(crate) fn raise_match_index(&mut self, index: LogIndex) {
         self.match_index = self.match_index.max(index);
         self.next_index = self.next_index.max(self.match_index + 1);
-        while self.in_flight.front().is_some_and(|(last, _)| *last <= self.match_index) {
-            self.in_flight.pop_front();
-        }
+        self.in_flight.confirm(self.match_index);
     }
 
     /// Searches for the last common entry again, from `next` on.
@@ -94,7 +141,7 @@ impl<R> Peer<R> {
     }
 
     pub(crate) fn bytes_in_flight(&self) -> usize {
-        self.in_flight.iter().map(|(_, bytes)| bytes).sum()
+        self.in_flight.bytes
     }
 
     /// True if entries can be sent now, of which the first has this size.
@@ -102,7 +149,7 @@ impl<R> Peer<R> {
         match self.mode {
             Mode::Probe { waiting } => !waiting,
             Mode::Replicate => {
-                let few = self.in_flight.len() < options.in_flight_messages;
+                let few = self.in_flight.messages.len() < options.in_flight_messages;
                 let small = self.bytes_in_flight() + bytes <= options.in_flight_bytes;
                 self.in_flight.is_empty() || few && small
             }
@@ -123,7 +170,7 @@ mod tests {
         let options = Options { in_flight_messages: 2, in_flight_bytes: 10, ..options };
         let mut peer = Peer::<u8>::new(NodeId(1), 10, Time::ZERO, 0);
         peer.mode = Mode::Replicate;
-        (peer.next_index, peer.in_flight) = (14, VecDeque::from([(11, 3), (13, 4)]));
+        (peer.next_index, peer.in_flight) = (14, VecDeque::from([(11, 3), (13, 4)]).into());
         assert!(!peer.accepts_entries(1, &options), "two messages are unconfirmed");
         peer.raise_match_index(12);
         assert!(peer.accepts_entries(6, &options), "one message is unconfirmed");

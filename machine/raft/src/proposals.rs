@@ -91,7 +91,8 @@ impl<S: StateMachine> Step<'_, '_, S> {
     /// Appends new entries to the leader's log and replicates them.
     pub(crate) fn append(&mut self, entries: &Entries<S::Command>) {
         let first = self.log.last_index() + 1;
-        self.extend_log(first, entries);
+        self.extend_log(first, entries.clone());
+        self.log.prepare_sharing(first, entries.clone());
         let append = (self.log.last_index(), self.env.now());
         self.leadership.appends.push_back(append);
         if self.memberships.newest().0 >= first {
@@ -101,6 +102,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
         self.recount();
     }
 
+    #[cold]
     fn adopt_configuration(&mut self) {
         #[cfg(feature = "first-release")]
         if self.imitates_first_release {

@@ -216,8 +216,16 @@ impl<S: StateMachine> Raft<S> {
 
     /// Panics if an invariant is violated, unless a bug is planted: then the properties must find
     /// it.
+    #[inline]
     pub(crate) fn ensure(&self, holds: bool, invariant: &str) {
-        assert!(holds || !self.options.planted.is_sound(), "node {}: {invariant}", self.id());
+        if !holds {
+            self.violate(invariant);
+        }
+    }
+
+    #[cold]
+    fn violate(&self, invariant: &str) {
+        assert!(!self.options.planted.is_sound(), "node {}: {invariant}", self.id());
     }
 
     #[inline]

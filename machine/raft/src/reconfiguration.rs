@@ -12,6 +12,7 @@ use crate::{
 };
 
 impl<S: StateMachine> Step<'_, '_, S> {
+    #[cold]
     pub(crate) fn change_configuration(&mut self, id: RequestId, change: ConfigurationChange) {
         // The waiting proposals come first, and committing them may start another change.
         self.append_batch();
@@ -55,6 +56,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
 
     /// Continues after the current configuration is committed: answers requests, and proposes the
     /// next configuration if the change needs one.
+    #[cold]
     pub(crate) fn configuration_committed(&mut self) {
         let (index, configuration) = self.configuration_entry().clone();
         let Step { raft, env } = self;

@@ -69,6 +69,7 @@ impl<S: StateMachine> Raft<S> {
 impl<S: StateMachine> Step<'_, '_, S> {
     /// Starts the node. Before a crash it may have heard a leader, whose lease relies on this
     /// node's vote. So it acts as if it had heard one just now.
+    #[cold]
     pub(crate) fn start(&mut self) {
         assert_eq!(self.env.node(), self.id(), "a node runs with its own options");
         self.durable_index = self.log.last_index();

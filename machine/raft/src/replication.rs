@@ -48,12 +48,17 @@ impl<S: StateMachine> Step<'_, '_, S> {
     }
 
     /// Sends new entries to all followers, within the limits of the options.
+    #[inline]
     pub(crate) fn replicate(&mut self) {
+        let last = self.log.last_index();
         for position in 0..self.leadership.peers.len() {
-            self.replicate_to(position);
+            if self.leadership.peers[position].next_index <= last {
+                self.replicate_to(position);
+            }
         }
     }
 
+    #[inline(never)]
     fn replicate_to(&mut self, position: usize) {
         while let peer = &self.leadership.peers[position]
             && peer.next_index <= self.log.last_index()
@@ -115,7 +120,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
             *waiting = true;
         } else if count > 0 {
             peer.next_index += count as u64;
-            peer.in_flight.push_back((peer.next_index - 1, bytes));
+            peer.in_flight.push(peer.next_index - 1, bytes);
         }
     }
 

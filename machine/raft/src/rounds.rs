@@ -89,10 +89,15 @@ impl<S: StateMachine> Step<'_, '_, S> {
 
     /// Confirms the rounds that a quorum has answered. This extends the lease and answers waiting
     /// reads.
+    #[inline]
     pub(crate) fn confirm_rounds(&mut self) {
-        if self.leadership.rounds.is_empty() {
-            return;
+        if !self.leadership.rounds.is_empty() {
+            self.confirm_open_rounds();
         }
+    }
+
+    #[inline(never)]
+    fn confirm_open_rounds(&mut self) {
         while let Some((round, began)) = self.leadership.rounds.front().copied()
             && self.is_confirmed(round)
         {

@@ -32,6 +32,7 @@ pub(crate) struct ChunkCursor {
 
 impl<S: StateMachine> Step<'_, '_, S> {
     /// Starts to send the current snapshot.
+    #[cold]
     pub(crate) fn start_snapshot_transfer(&mut self, position: usize) {
         let Some(snapshot) = self.snapshot.clone() else {
             self.ensure(false, "compacted without a snapshot");
@@ -92,6 +93,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
         self.send_next_chunk(position);
     }
 
+    #[cold]
     pub(crate) fn install_snapshot_response(
         &mut self,
         from: NodeId,

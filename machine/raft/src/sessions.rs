@@ -8,7 +8,7 @@ use core::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{ClientError, LogIndex};
+use crate::{Answers, ClientError, LogIndex};
 
 /// Id of a client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -73,8 +73,7 @@ pub struct Sessions<R> {
 pub struct Session<R> {
     last_active: LogIndex,
     acknowledged: u64,
-    /// Index and response of each applied command, by its number.
-    answers: BTreeMap<u64, (LogIndex, R)>,
+    answers: Answers<R>,
 }
 
 /// The decision about a command of a session.
@@ -111,11 +110,12 @@ impl<R: Clone> Sessions<R> {
             let idle = *idle.expect("the limit is at least one").0;
             self.open.remove(&idle);
         }
-        let fresh = Session { last_active: index, acknowledged: 0, answers: BTreeMap::new() };
+        let fresh = Session { last_active: index, acknowledged: 0, answers: Answers::new() };
         self.open.insert(client, fresh);
     }
 
     /// Decides about a command that is committed at `index`.
+    #[inline(always)]
     pub(crate) fn admit(&mut self, stamp: Stamp, index: LogIndex) -> Admission<R> {
         let Some(session) = self.open.get_mut(&stamp.client) else {
             return Admission::Refused(ClientError::SessionExpired);
@@ -123,11 +123,11 @@ impl<R: Clone> Sessions<R> {
         session.last_active = index;
         if stamp.acknowledged > session.acknowledged {
             session.acknowledged = stamp.acknowledged;
-            session.answers.retain(|sequence, _| *sequence > stamp.acknowledged);
+            session.answers.remove_up_to(stamp.acknowledged);
         }
         if stamp.sequence <= session.acknowledged {
             Admission::Refused(ClientError::SequenceStale)
-        } else if let Some((applied_at, response)) = session.answers.get(&stamp.sequence) {
+        } else if let Some((applied_at, response)) = session.answers.get(stamp.sequence) {
             Admission::Known(*applied_at, response.clone())
         } else if session.answers.len() >= UNACKNOWLEDGED_MAX {
             Admission::Refused(ClientError::SequenceTooFarAhead)
@@ -148,7 +148,7 @@ impl<R> Session<R> {
     /// Index and response of a command. `None` if it was never applied, or if the client has
     /// acknowledged the response.
     pub fn answer(&self, sequence: u64) -> Option<&(LogIndex, R)> {
-        self.answers.get(&sequence)
+        self.answers.get(sequence)
     }
 }
 

@@ -30,12 +30,14 @@ impl<S: StateMachine> DerefMut for Step<'_, '_, S> {
 
 impl<S: StateMachine> Step<'_, '_, S> {
     /// Writes a record. Messages that depend on it have to wait for a flush.
+    #[inline(always)]
     pub(crate) fn write(&mut self, record: Record<S::Command, S::Response>) {
         self.env.write(record);
         self.unflushed = true;
     }
 
     /// Flushes the written records, if there are any.
+    #[inline(always)]
     pub(crate) fn flush(&mut self) {
         if self.unflushed {
             self.env.flush();
@@ -50,18 +52,21 @@ impl<S: StateMachine> Step<'_, '_, S> {
 
     /// Sends a message that depends on written records.
     #[flawed_by(VoteNotDurable)]
+    #[inline(always)]
     pub(crate) fn flush_and_send(&mut self, to: NodeId, message: MessageOf<S>) {
         self.flush();
         self.send(to, message);
     }
 
     /// Sends a message that depends on no unflushed record, except for a leader's own entries.
+    #[inline(always)]
     pub(crate) fn send(&mut self, to: NodeId, message: MessageOf<S>) {
         let kind = message.kind();
         self.observe(Observation::MessageSent { to, kind });
         self.env.send(to, message);
     }
 
+    #[inline(always)]
     pub(crate) fn set_timer(&mut self, timer: Timer, after: Duration) {
         self.observe(Observation::TimerReset { timer });
         self.env.set_timer(timer, after);

@@ -31,6 +31,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
         }
     }
 
+    #[cold]
     pub(crate) fn follow_later_term(&mut self, from: NodeId, message: &MessageOf<S>) -> bool {
         let term = message.term();
         self.observe(Observation::HigherTermDiscovered { term });
@@ -47,6 +48,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
     /// Sends the current term to a node with an earlier one, if it has sent a request. The response
     /// does not repeat the round of the request: if that node leads again in the current term, it
     /// would mistake the response for one to its new round with the same number.
+    #[cold]
     pub(crate) fn answer_earlier_term(&mut self, from: NodeId, message: &MessageOf<S>) -> bool {
         match message {
             Message::AppendEntries(_) | Message::InstallSnapshot(_) => {
@@ -107,6 +109,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
     }
 
     /// Handles the fact that the leader of the current term has sent a message.
+    #[inline(always)]
     pub(crate) fn recognize_leader(&mut self, from: NodeId) {
         self.ensure(self.role != Role::Leader, "the term has two leaders");
         if self.role != Role::Follower {

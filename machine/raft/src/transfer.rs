@@ -33,6 +33,7 @@ pub(crate) struct Takeover {
 }
 
 impl<S: StateMachine> Step<'_, '_, S> {
+    #[cold]
     pub(crate) fn transfer_leadership(&mut self, id: RequestId, to: Option<NodeId>) {
         match self.transfer_target(to) {
             Ok(target) => {
@@ -98,6 +99,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
 
     /// Takes over on request of the leader. A removed leader has stepped down already, so that an
     /// election can do no harm.
+    #[cold]
     pub(crate) fn timeout_now(&mut self, from: NodeId) {
         if !self.may_take_over() || self.leader.is_some_and(|leader| leader != from) {
             return;

@@ -15,8 +15,17 @@ pub type Written = Record<Command, Answer>;
 #[derive(Clone, Debug, Default)]
 pub struct Terms {
     base: LogIndex,
-    base_term: Term,
-    terms: Vec<Term>,
+    last: LogIndex,
+    /// The runs up to the last index, oldest first. The first one begins at the base.
+    older: Vec<Run>,
+    newest: Run,
+}
+
+/// Consecutive entries of one term.
+#[derive(Clone, Copy, Debug, Default)]
+struct Run {
+    first: LogIndex,
+    term: Term,
 }
 
 impl Terms {
@@ -28,15 +37,22 @@ impl Terms {
     /// Index of the last entry, or the base of an empty log.
     #[inline]
     pub fn last(&self) -> LogIndex {
-        self.base + self.terms.len() as u64
+        self.last
     }
 
     /// The term at an index between the base and the last index.
+    #[inline]
     pub fn at(&self, index: LogIndex) -> Option<Term> {
-        match index.checked_sub(self.base)? {
-            0 => Some(self.base_term),
-            behind => self.terms.get(behind as usize - 1).copied(),
+        match index >= self.newest.first {
+            true => (index <= self.last).then_some(self.newest.term),
+            false => self.older_at(index),
         }
+    }
+
+    #[inline(never)]
+    fn older_at(&self, index: LogIndex) -> Option<Term> {
+        let begun = self.older.partition_point(|run| run.first <= index);
+        self.older[..begun].last().map(|run| run.term)
     }
 
     /// True if the log has this entry, or has compacted it.
@@ -45,17 +61,45 @@ impl Terms {
         index < self.base || self.at(index) == Some(term)
     }
 
+    /// Applies an append.
+    #[inline]
+    pub fn append(&mut self, append: &UniformAppend) {
+        self.cut(append.first);
+        self.extend(append.count, append.term);
+    }
+
+    /// Adds at least one entry.
+    #[inline]
+    fn extend(&mut self, count: usize, term: Term) {
+        if term != self.newest.term {
+            let run = Run { first: self.last + 1, term };
+            self.older.push(std::mem::replace(&mut self.newest, run));
+        }
+        self.last += count as u64;
+    }
+
+    /// Removes the entries from an index on.
+    #[inline]
+    fn cut(&mut self, first: LogIndex) {
+        self.last = (first - 1).clamp(self.base, self.last);
+        while self.newest.first > self.last {
+            self.newest = self.older.pop().expect("the first run begins at the base");
+        }
+    }
+
     /// Applies a record.
+    #[inline]
     pub fn follow(&mut self, record: &Written) {
         match record {
             Record::Append { first, entries } => {
-                self.terms.truncate((first - 1).saturating_sub(self.base) as usize);
-                self.terms.extend(entries.iter().map(|entry| entry.term));
+                self.cut(*first);
+                entries.iter().for_each(|entry| self.extend(1, entry.term));
             }
             Record::Image(image) => {
-                (self.base, self.base_term) = (image.base, image.base_term);
-                self.terms.clear();
-                self.terms.extend(image.entries.iter().map(|entry| entry.term));
+                (self.base, self.last) = (image.base, image.base);
+                self.older.clear();
+                self.newest = Run { first: image.base, term: image.base_term };
+                image.entries.iter().for_each(|entry| self.extend(1, entry.term));
             }
             Record::Ballot { .. } | Record::Commit(_) | Record::Chunk(_) => {}
         }
@@ -76,6 +120,21 @@ impl Incoming {
     }
 }
 
+/// A record that appends entries of one term, without their payloads.
+#[derive(Clone, Copy, Debug)]
+pub struct UniformAppend {
+    pub first: LogIndex,
+    pub count: usize,
+    pub term: Term,
+}
+
+/// A record that is written, but not flushed. Most are appends that need no copy.
+#[derive(Clone, Debug)]
+pub enum Unflushed {
+    Append(UniformAppend),
+    Other(Written),
+}
+
 /// The content of a disk, and the unflushed records.
 #[derive(Clone, Debug, Default)]
 pub struct Disk {
@@ -89,7 +148,7 @@ pub struct Disk {
     /// Last index that the records show to be committed.
     pub committed: LogIndex,
     pub incoming: Incoming,
-    unflushed: Vec<Written>,
+    unflushed: Vec<Unflushed>,
 }
 
 impl Disk {
@@ -100,16 +159,23 @@ impl Disk {
 
     /// Adds an unflushed record.
     pub fn write(&mut self, record: &Written) {
-        self.unflushed.push(record.clone());
+        if let Record::Append { first, entries } = record
+            && let [head, rest @ ..] = &**entries
+            && rest.iter().all(|entry| entry.term == head.term)
+        {
+            let append = UniformAppend { first: *first, count: entries.len(), term: head.term };
+            return self.unflushed.push(Unflushed::Append(append));
+        }
+        self.unflushed.push(Unflushed::Other(record.clone()));
     }
 
     /// Takes the unflushed records.
-    pub fn take_unflushed(&mut self) -> Vec<Written> {
+    pub fn take_unflushed(&mut self) -> Vec<Unflushed> {
         std::mem::take(&mut self.unflushed)
     }
 
     /// Returns the empty list to reuse its memory.
-    pub fn reuse(&mut self, list: Vec<Written>) {
+    pub fn reuse(&mut self, list: Vec<Unflushed>) {
         self.unflushed = list;
     }
 
@@ -119,6 +185,7 @@ impl Disk {
     }
 
     /// Applies a record that has become durable.
+    #[inline(never)]
     pub fn keep(&mut self, record: &Written) {
         self.log.follow(record);
         self.has_ballot |= matches!(record, Record::Ballot { .. } | Record::Image(_));
@@ -141,47 +208,57 @@ impl Disk {
 /// The configurations of a log with their indices, oldest first. The first is that of the snapshot,
 /// or the initial one of the group.
 #[derive(Clone, Debug)]
-pub struct Configurations(Vec<(LogIndex, Arc<Configuration>)>);
+pub struct Configurations {
+    older: Vec<(LogIndex, Arc<Configuration>)>,
+    newest: (LogIndex, Arc<Configuration>),
+}
 
 impl Configurations {
     /// The configurations of a new group.
     pub fn new(first: Arc<Configuration>) -> Self {
-        Configurations(vec![(0, first)])
+        Configurations { older: Vec::new(), newest: (0, first) }
     }
 
     /// The newest configuration, which is in force.
     #[inline]
     pub fn newest(&self) -> &(LogIndex, Arc<Configuration>) {
-        self.0.last().expect("there is always one")
+        &self.newest
     }
 
     /// The configuration in force at an index.
     pub fn at(&self, index: LogIndex) -> &(LogIndex, Arc<Configuration>) {
-        self.0.iter().rev().find(|(position, _)| *position <= index).unwrap_or(&self.0[0])
+        let found = self.newest_first().find(|(position, _)| *position <= index);
+        found.or(self.older.first()).unwrap_or(&self.newest)
     }
 
     /// The configurations after an index.
     pub fn after(&self, index: LogIndex) -> impl Iterator<Item = &Configuration> {
-        let newer = self.0.iter().rev().take_while(move |(position, _)| *position > index);
+        let newer = self.newest_first().take_while(move |(position, _)| *position > index);
         newer.map(|(_, configuration)| &**configuration)
+    }
+
+    fn newest_first(&self) -> impl Iterator<Item = &(LogIndex, Arc<Configuration>)> {
+        std::iter::once(&self.newest).chain(self.older.iter().rev())
     }
 
     /// Removes the configurations from an index on.
     pub fn cut(&mut self, first: LogIndex) {
-        while self.0.len() > 1 && self.newest().0 >= first {
-            self.0.pop();
+        while self.newest.0 >= first
+            && let Some(previous) = self.older.pop()
+        {
+            self.newest = previous;
         }
     }
 
     /// Adds the next configuration.
     pub fn push(&mut self, index: LogIndex, configuration: Arc<Configuration>) {
-        self.0.push((index, configuration));
+        self.older.push(std::mem::replace(&mut self.newest, (index, configuration)));
     }
 
     /// Replaces all configurations by one.
     pub fn replace(&mut self, index: LogIndex, configuration: Arc<Configuration>) {
-        self.0.clear();
-        self.0.push((index, configuration));
+        self.older.clear();
+        self.newest = (index, configuration);
     }
 
     /// Applies a restored record.
@@ -209,6 +286,43 @@ impl Configurations {
                 && index > self.newest().0
             {
                 self.push(index, configuration.clone());
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use stormglass_machine::Rng;
+    use stormglass_raft::{Entry, Image};
+
+    use super::*;
+
+    #[test]
+    fn terms_agree_with_a_list() {
+        let mut rng = Rng::new(0, "terms", 0);
+        let (mut terms, mut base, mut list) = (Terms::default(), 0, vec![0]);
+        for _ in 0..2_000 {
+            let (first, is_image) = (1 + rng.below(12), rng.below(8) == 0);
+            let new: Vec<Term> = (0..rng.below(5)).map(|_| rng.below(3)).collect();
+            let entries =
+                new.iter().map(|term| Entry { term: *term, payload: Payload::Noop }).collect();
+            if is_image {
+                let base_term = rng.below(3);
+                (base, list) = (first, vec![base_term]);
+                let (voted_for, snapshot, incoming) = (None, None, Vec::new());
+                let image =
+                    Image { term: 0, voted_for, snapshot, base, base_term, entries, incoming };
+                terms.follow(&Record::Image(image));
+            } else {
+                list.truncate(first.saturating_sub(base).max(1) as usize);
+                terms.follow(&Record::Append { first, entries });
+            }
+            list.extend(new);
+            assert_eq!(terms.last() + 1, base + list.len() as u64);
+            for index in 0..20_u64 {
+                let expected = index.checked_sub(base).and_then(|at| list.get(at as usize));
+                assert_eq!(terms.at(index), expected.copied());
             }
         }
     }

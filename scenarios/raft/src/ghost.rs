@@ -9,7 +9,6 @@ use stormglass_simulator::{Cluster, Event, Verdict};
 use super::findings::{Findings, Judge};
 use super::group::{Group, Tally};
 use super::host::{GroupEffect, GroupInput, Host};
-use super::observations::Asked;
 use super::properties::LAST_REQUEST;
 use super::witness::MOST_NODES;
 
@@ -49,7 +48,7 @@ impl Ghost {
     pub fn owes_answers(&self) -> bool {
         let witnesses = self.groups.iter().flat_map(|group| &group.witnesses);
         let mut pending = witnesses.flat_map(|witness| &witness.pending);
-        pending.any(|pending| !matches!(pending.asked, Asked::Change(_) | Asked::Transfer(_)))
+        pending.any(|pending| !pending.asked.is_by_operator())
     }
 
     /// All violations.

@@ -5,17 +5,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stormglass_machine::{Machine, NodeId, Time};
-use stormglass_raft::{ClientId, Configuration, LogIndex, Message, Record, Role, Term};
+use stormglass_raft::{Configuration, LogIndex, Message, Record, Role, Term};
 use stormglass_simulator::Cluster;
 
-use super::disk::Written;
+use super::answers::Answers;
+use super::disk::{Unflushed, Written};
 use super::entries::Entries;
 use super::findings::{Findings, Judge};
 use super::history::History;
 use super::host::{GroupEffect, GroupInput, Node, RaftMessage};
 use super::judge::{self, transfers::Takeover};
 use super::observations::{Heard, Seen};
-use super::store::Answer;
 use super::witness::Witness;
 
 /// The global knowledge about one group.
@@ -40,7 +40,7 @@ pub struct Group {
     /// The bytes of all snapshots by index.
     pub snapshots: BTreeMap<LogIndex, Arc<[u8]>>,
     /// The responses to the commands of sessions.
-    pub answers: BTreeMap<(ClientId, u64), (LogIndex, Answer)>,
+    pub answers: Answers,
     /// The term of a new commit since the last check of leases.
     pub committed_in: Option<Term>,
     /// The highest term at the end of the fault phase, and the number of successful transfers at
@@ -190,7 +190,7 @@ impl Group {
             newcomers: 0,
             ended_by_newcomer: None,
             snapshots: BTreeMap::new(),
-            answers: BTreeMap::new(),
+            answers: Answers::default(),
             committed_in: None,
             term_at_heal: 0,
             takeovers_at_heal: 0,
@@ -305,6 +305,7 @@ impl Group {
         }
     }
 
+    #[inline(always)]
     fn will_send(
         &mut self,
         node: NodeId,
@@ -420,10 +421,19 @@ impl Group {
             return;
         }
         let mut records = self.of_mut(node).disk.take_unflushed();
-        let compacts = records.iter().any(|record| matches!(record, Record::Image(_)));
+        let mut compacts = false;
         for record in &records {
-            judge::log::durable(self, node, record);
-            self.of_mut(node).disk.keep(record);
+            match record {
+                Unflushed::Append(append) => {
+                    judge::log::durable_append(self, node, append);
+                    self.of_mut(node).disk.log.append(append);
+                }
+                Unflushed::Other(record) => {
+                    compacts |= matches!(record, Record::Image(_));
+                    judge::log::durable(self, node, record);
+                    self.of_mut(node).disk.keep(record);
+                }
+            }
         }
         records.clear();
         self.of_mut(node).disk.reuse(records);
@@ -434,6 +444,7 @@ impl Group {
     }
 
     /// Drops entries that all logs have compacted long ago, so that memory is bounded in long runs.
+    #[cold]
     fn forget(&mut self) {
         let bases = |witness: &Witness| witness.disk.log.base().min(witness.memory.base());
         let upto = self.witnesses.iter().map(bases).min().unwrap_or(0).saturating_sub(1);
@@ -443,7 +454,7 @@ impl Group {
         self.history.forget(upto);
         self.entries.forget(upto);
         self.snapshots.retain(|index, _| *index > upto);
-        self.answers.retain(|_, (index, _)| *index > upto);
+        self.answers.forget(upto);
     }
 
     /// Called when a disk is replaced, before it is read again. The node counts as another server,
@@ -462,6 +473,7 @@ impl Group {
         judge::commits::crashed(self, node);
         let witness = self.of_mut(node);
         witness.pending.clear();
+        witness.pending_of_operators = 0;
         witness.claim.1.clear();
         witness.lease = None;
         witness.heard = Heard::default();
@@ -471,8 +483,7 @@ impl Group {
 /// True if a majority of the voters satisfies `counts`.
 #[inline]
 pub fn majority(voters: &[NodeId], counts: impl Fn(NodeId) -> bool) -> bool {
-    let counted = voters.iter().filter(|voter| counts(**voter)).count();
-    counted * 2 > voters.len()
+    voters.iter().filter(|voter| counts(**voter)).nth(voters.len() / 2).is_some()
 }
 
 /// True if the voters, and the old voters of a joint configuration, each have such a majority.

@@ -142,7 +142,8 @@ struct Clients {
 struct Session {
     last_active: LogIndex,
     acknowledged: u64,
-    answers: BTreeMap<u64, (LogIndex, Answer)>,
+    /// Number, index and response of each unacknowledged command.
+    answers: Vec<(u64, LogIndex, Answer)>,
 }
 
 impl Clients {
@@ -154,7 +155,7 @@ impl Clients {
                 self.open.remove(&client);
             }
         }
-        let fresh = || Session { last_active: 0, acknowledged: 0, answers: BTreeMap::new() };
+        let fresh = || Session { last_active: 0, acknowledged: 0, answers: Vec::new() };
         self.open.entry(client).or_insert_with(fresh).last_active = index;
     }
 
@@ -165,18 +166,19 @@ impl Clients {
         session.last_active = index;
         session.acknowledged = session.acknowledged.max(stamp.acknowledged);
         let acknowledged = session.acknowledged;
-        session.answers.retain(|sequence, _| *sequence > acknowledged);
+        session.answers.retain(|(sequence, ..)| *sequence > acknowledged);
         if stamp.sequence <= acknowledged {
             return Reply::Refused(ClientError::SequenceStale);
         }
-        if let Some((first, answer)) = session.answers.get(&stamp.sequence) {
+        let known = session.answers.iter().find(|(sequence, ..)| *sequence == stamp.sequence);
+        if let Some((_, first, answer)) = known {
             return Reply::Applied(*first, answer.clone());
         }
         if session.answers.len() >= UNACKNOWLEDGED_MAX {
             return Reply::Refused(ClientError::SequenceTooFarAhead);
         }
         let answer = apply();
-        session.answers.insert(stamp.sequence, (index, answer.clone()));
+        session.answers.push((stamp.sequence, index, answer.clone()));
         Reply::Applied(index, answer)
     }
 }

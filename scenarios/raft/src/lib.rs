@@ -15,6 +15,7 @@
 
 #![forbid(unsafe_code)]
 
+mod answers;
 mod clocks;
 mod counters;
 mod crashes;

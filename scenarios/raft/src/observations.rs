@@ -1,6 +1,8 @@
 //! The parts of a [`Witness`](super::witness::Witness): inputs, pending requests, and the state of a
 //! node after a step.
 
+use std::collections::VecDeque;
+
 use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_raft::{
     ClientId, ConfigurationChange, LogIndex, Message, Request, Role, Stamp, Term, Timer,
@@ -49,6 +51,48 @@ pub struct Strain {
     /// True if it has missed a heartbeat while entries waited, and has not been idle for an
     /// election timeout since.
     pub may_refuse: bool,
+}
+
+/// The unconfirmed appends of a leader to one follower.
+#[derive(Clone, Debug, Default)]
+pub struct InFlight {
+    /// Last index and bytes of each. The indices increase.
+    messages: VecDeque<(LogIndex, usize)>,
+    bytes: usize,
+}
+
+impl InFlight {
+    /// Number of messages.
+    pub fn messages(&self) -> usize {
+        self.messages.len()
+    }
+
+    /// Bytes of commands in all messages.
+    pub fn bytes(&self) -> usize {
+        self.bytes
+    }
+
+    /// Last index of the last message.
+    pub fn end(&self) -> Option<LogIndex> {
+        self.messages.back().map(|(last, _)| *last)
+    }
+
+    pub fn push(&mut self, last: LogIndex, bytes: usize) {
+        self.messages.push_back((last, bytes));
+        self.bytes += bytes;
+    }
+
+    /// Removes the messages that end at or before this index.
+    pub fn confirm(&mut self, index: LogIndex) {
+        while let Some((_, bytes)) = self.messages.pop_front_if(|(last, _)| *last <= index) {
+            self.bytes -= bytes;
+        }
+    }
+
+    pub fn clear(&mut self) {
+        self.messages.clear();
+        self.bytes = 0;
+    }
 }
 
 /// The origin of a read.
@@ -231,6 +275,7 @@ impl Seen {
 }
 
 impl Heard {
+    #[inline(always)]
     pub fn note(&mut self, message: &RaftMessage, term: Term) {
         let pre_vote = matches!(message, Message::PreVoteRequest(_) | Message::PreVoteResponse(_));
         self.pre_vote |= pre_vote;
@@ -246,6 +291,11 @@ impl Heard {
 }
 
 impl Asked {
+    /// True for a membership change or a transfer.
+    pub fn is_by_operator(&self) -> bool {
+        matches!(self, Asked::Change(_) | Asked::Transfer(_))
+    }
+
     pub fn of(request: &RaftRequest) -> Self {
         match request {
             Request::ClientCommand { command, session } => {

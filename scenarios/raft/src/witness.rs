@@ -15,7 +15,8 @@ use super::disk::{Configurations, Disk, Incoming, Terms};
 use super::host::{GroupInput, Node, RaftMessage, RaftRequest};
 use super::limits::{FIRST_CHECK, shortest_timeout};
 use super::observations::{
-    Append, Asked, Candidacy, Forwarded, Grants, Heard, Pending, Reader, Seen, Strain, Ticket, Vote,
+    Append, Asked, Candidacy, Forwarded, Grants, Heard, InFlight, Pending, Reader, Seen, Strain,
+    Ticket, Vote,
 };
 use super::store::Store;
 
@@ -79,6 +80,8 @@ pub struct Witness {
     /// The term for which a leader has asked it to start an election.
     pub asked_to_stand: Term,
     pub pending: Vec<Pending>,
+    /// Number of membership changes and transfers among them.
+    pub pending_of_operators: usize,
     /// For a leader: the reads that followers have forwarded.
     pub tickets: Vec<Ticket>,
     /// The reads that it has to confirm or refuse, each with the heartbeat round of its arrival.
@@ -89,8 +92,8 @@ pub struct Witness {
     pub used_tickets: Vec<u64>,
     /// For a leader: number of accepted proposals that are not in the log yet.
     pub batched: usize,
-    /// For a leader: last index and bytes of the latest appends to each node.
-    pub in_flight: [Vec<(LogIndex, usize)>; MOST_NODES],
+    /// For a leader: the latest appends to each node.
+    pub in_flight: [InFlight; MOST_NODES],
     /// For a leader: last index and time by its clock of each append that is not committed.
     pub appends: VecDeque<(LogIndex, Time)>,
     /// For a leader: the signs that it may be saturated.
@@ -153,6 +156,7 @@ impl Witness {
             first_handover: None,
             asked_to_stand: 0,
             pending: Vec::new(),
+            pending_of_operators: 0,
             tickets: Vec::new(),
             unconfirmed: Vec::new(),
             forwarded: Vec::new(),
@@ -236,6 +240,7 @@ impl Witness {
         self.heard.other = true;
     }
 
+    #[inline(never)]
     fn is_asked(
         &mut self,
         raft: &Node,
@@ -250,7 +255,7 @@ impl Witness {
             Asked::Command(command, _) => self.is_proposed(raft, Store::command_bytes(command)),
             Asked::Register(_) => self.is_proposed(raft, 0),
             Asked::Read => self.unconfirmed.push((Reader::Client(id), round.unwrap_or(0))),
-            Asked::Change(_) | Asked::Transfer(_) => {}
+            Asked::Change(_) | Asked::Transfer(_) => self.pending_of_operators += 1,
         }
         self.heard.request = Some(id);
         self.pending.push(Pending { id, asked, at, committed, round, answered: false });
@@ -355,6 +360,7 @@ impl Witness {
     }
 
     /// Only a response that shows progress restarts the time limits of requests.
+    #[cold]
     fn gets_receipt(&mut self, from: NodeId, response: &InstallSnapshotResponse) {
         let offset = if response.done { u64::MAX } else { response.next_offset };
         let received = (response.last_included_index, offset);
@@ -366,11 +372,13 @@ impl Witness {
         }
     }
 
+    #[cold]
     fn is_asked_to_vote(&mut self, candidate: NodeId, candidacy: Candidacy) {
         self.heard.candidate = Some(candidate);
         self.last_candidacy = Some(candidacy);
     }
 
+    #[inline(never)]
     fn gets_ticket(&mut self, raft: &Node, from: NodeId, number: u64, at: Time) {
         let round = raft.leadership().round();
         self.unconfirmed.push((Reader::Follower(from, number), round));
@@ -382,6 +390,7 @@ impl Witness {
         }
     }
 
+    #[inline(never)]
     fn gets_read_index(&mut self, response: &ReadIndexResponse) {
         if self.recovery.0 == Some(response.ticket) {
             self.recovery.1 = self.recovery.1.or(response.read_index);
@@ -393,9 +402,16 @@ impl Witness {
         read.indices = Some((lowest.min(index), highest.max(index)));
     }
 
+    /// Removes a request that gets its response.
+    pub fn take_pending(&mut self, id: RequestId) -> Option<Pending> {
+        let position = self.pending.iter().position(|one| one.id == id)?;
+        self.pending_of_operators -= usize::from(self.pending[position].asked.is_by_operator());
+        Some(self.pending.swap_remove(position))
+    }
+
     /// Forgets the unconfirmed appends, when the term or the followers change.
     pub fn forget_in_flight(&mut self) {
-        self.in_flight.iter_mut().for_each(Vec::clear);
+        self.in_flight.iter_mut().for_each(InFlight::clear);
     }
 
     /// Records that a timer was set, or has fired or was cancelled.

@@ -20,7 +20,7 @@ const SHORTEST_WAIT: Duration = Duration::from_millis(10);
 const MOST_FAILURES: u32 = 1_000;
 
 impl<S: Scenario> Run<'_, '_, S> {
-    #[inline]
+    #[inline(always)]
     pub(super) fn write(
         &mut self,
         node: NodeId,
@@ -55,25 +55,39 @@ impl<S: Scenario> Run<'_, '_, S> {
     }
 
     /// Begins a flush. The node waits unless the flush is done at once.
+    #[inline]
     pub(super) fn flush(&mut self, node: NodeId) {
         let slot = &self.cluster.nodes[node.index()];
         if slot.disk.unacknowledged() == 0 {
             return;
         }
         let losable = slot.losable;
+        let outcome = match self.cluster.in_fault_phase() {
+            true => self.decisions.flush(node, losable),
+            false => FlushOutcome::default(),
+        };
+        let is_sound = outcome.fails == 0 && outcome.cached == 0 && !outcome.lost;
+        let is_instant = outcome.slow.is_zero() && self.settings.flush.is_zero();
+        if is_sound && is_instant && self.cluster.bad_disks.is_empty() {
+            let slot = &mut self.world.cluster.nodes[node.index()];
+            slot.flush_outcome = FlushOutcome::default();
+            return slot.disk.flush();
+        }
+        self.flush_with_outcome(node, outcome);
+    }
+
+    /// Begins a flush that may take time or have a fault.
+    #[inline(never)]
+    fn flush_with_outcome(&mut self, node: NodeId, mut outcome: FlushOutcome) {
         let due = self.cluster.now + self.settings.flush;
-        let mut outcome = FlushOutcome::default();
+        if self.cluster.is_warming_up() {
+            outcome = FlushOutcome::default();
+        }
+        if !self.cluster.bad_disks.is_empty() {
+            outcome.slow += self.cluster.disk_delay(node);
+        }
         if self.cluster.in_fault_phase() {
-            let decided = self.decisions.flush(node, losable);
-            if !self.cluster.is_warming_up() {
-                outcome = decided;
-            }
-            if !self.cluster.bad_disks.is_empty() {
-                outcome.slow += self.cluster.disk_delay(node);
-            }
             outcome.slow = self.cluster.until_heal(due, outcome.slow);
-        } else if !self.cluster.bad_disks.is_empty() {
-            outcome.slow = self.cluster.disk_delay(node);
         }
         if !outcome.slow.is_zero() {
             self.emit(Event::Slow { node, by: outcome.slow });

@@ -169,7 +169,7 @@ impl<S: Scenario> Run<'_, '_, S> {
         let token = slot.next_token;
         slot.next_token += 1;
         slot.timers.push((timer, token));
-        let due = cluster.now + slot.clock.true_span(after);
+        let mut due = cluster.now + slot.clock.true_span(after);
         let mut late = match cluster.in_fault_phase() {
             true => cluster.until_heal(due, self.decisions.timer(node, timer.kind())),
             false => Duration::ZERO,
@@ -179,7 +179,8 @@ impl<S: Scenario> Run<'_, '_, S> {
         }
         if !late.is_zero() {
             self.emit(Event::Late { node, timer, by: late });
+            due = due + late;
         }
-        self.world.cluster.queue.push(due + late, QueuedEvent::Timer { node, token });
+        self.world.cluster.queue.push_with(due, || QueuedEvent::Timer { node, token });
     }
 }

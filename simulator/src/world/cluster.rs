@@ -222,7 +222,7 @@ impl<M: Machine> Cluster<M> {
 
     /// Limits a delay, so that the event happens at the end of the fault phase at the latest.
     pub(crate) fn until_heal(&self, due: Time, by: Duration) -> Duration {
-        by.min(self.heal.since(due))
+        if by.is_zero() { by } else { by.min(self.heal.since(due)) }
     }
 
     /// The nodes that heal at the end of the fault phase: all, unless some stay broken for ever,

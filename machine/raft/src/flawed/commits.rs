@@ -9,16 +9,16 @@ use crate::{
 };
 
 impl<S: StateMachine> Raft<S> {
-    pub(crate) fn flawed_has_quorum(&self, counts: impl Fn(NodeId) -> bool) -> bool {
+    pub(crate) fn flawed_has_majorities(&self, count: impl Fn(&[NodeId]) -> usize) -> bool {
         let configuration = self.configuration();
         let voters = configuration.voters();
-        let counted = voters.iter().filter(|node| counts(**node)).count();
+        let counted = count(voters);
         if self.has(Bug::HalfIsMajority) {
             counted >= voters.len() / 2 && counted > 0
         } else if self.has(Bug::OneMajorityInJoint) {
             counted > voters.len() / 2
         } else if configuration.is_voter(self.id()) {
-            configuration.has_quorum(counts)
+            configuration.has_majorities(count)
         } else {
             // Counts a removed leader.
             counted + usize::from(self.role == Role::Leader) > voters.len() / 2

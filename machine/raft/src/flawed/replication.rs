@@ -14,7 +14,7 @@ impl<S: StateMachine> Step<'_, '_, S> {
         }
         let conflict = self.conflict_with(request);
         if request.prev_log_index < self.log.base() {
-            self.replace_from(self.log.first_index(), &self.log.none());
+            self.replace_from(self.log.first_index(), self.log.none());
         }
         conflict
     }

@@ -17,6 +17,7 @@ fn is_eligible(witness: &Witness, node: NodeId, commit: LogIndex) -> bool {
 }
 
 /// Called before a node asks for a vote, or for a pre-vote if there is no such request.
+#[cold]
 pub fn asks(
     group: &mut Group,
     node: NodeId,
@@ -60,6 +61,7 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
 
 /// A voter starts an election after its timeout. On request of its leader it does so, or checks that
 /// it reaches a quorum.
+#[cold]
 fn stands_when_due(group: &mut Group, step: &Step<'_>) {
     let (node, witness) = (step.node, group.of(step.node));
     let stays = step.raft.role() == Role::Follower

@@ -163,6 +163,7 @@ pub fn flushed(group: &mut Group, node: NodeId) {
 }
 
 /// Adds the claims of a leader up to an index to the history. They are committed for ever.
+#[inline(never)]
 fn register(group: &mut Group, node: NodeId, leader: Term, upto: LogIndex) {
     let (first, mut terms) = std::mem::take(&mut group.of_mut(node).claim);
     let count = terms.len().min((upto + 1).saturating_sub(first) as usize);

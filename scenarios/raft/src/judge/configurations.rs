@@ -29,6 +29,7 @@ pub fn appended(
 }
 
 /// Checks a configuration that a leader proposes.
+#[cold]
 fn proposed(group: &mut Group, node: NodeId, raft: &Node, index: LogIndex, next: &Configuration) {
     group.tally.configurations += 1;
     group.tally.joint += u64::from(next.is_joint());

@@ -51,6 +51,7 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
 
 /// A pre-vote must not change the term or the vote, unless the node learns of a later term or
 /// starts an election after winning the pre-vote.
+#[cold]
 fn pre_vote_is_pure(group: &mut Group, step: &Step<'_>) {
     let (before, raft) = (&step.before, step.raft);
     let same = (before.term, before.vote) == (raft.current_term(), raft.voted_for());
@@ -66,6 +67,7 @@ fn pre_vote_is_pure(group: &mut Group, step: &Step<'_>) {
 }
 
 /// Called before a term and vote are written.
+#[cold]
 pub fn ballot(group: &mut Group, node: NodeId, raft: &Node) {
     let heard = &group.of(node).heard;
     let asked = heard.pre_vote && !heard.pre_vote_response && !heard.other;
@@ -81,6 +83,7 @@ fn has_quorum(group: &Group, step: &Step<'_>, grants: Grants) -> bool {
 }
 
 /// A node that starts an election must have the pre-votes of a quorum, each counted once.
+#[cold]
 fn pre_votes_were_granted(group: &mut Group, step: &Step<'_>) {
     let grants = group.of(step.node).pre_granted;
     let enough = has_quorum(group, step, grants);
@@ -95,6 +98,7 @@ fn pre_votes_were_granted(group: &mut Group, step: &Step<'_>) {
 }
 
 /// Each counted vote was granted in this term, and counts once.
+#[cold]
 fn votes_were_granted(group: &mut Group, step: &Step<'_>) {
     let grants = group.of(step.node).granted;
     let votes = step.raft.votes();
@@ -110,6 +114,7 @@ fn votes_were_granted(group: &mut Group, step: &Step<'_>) {
     });
 }
 
+#[cold]
 fn elected_by_a_quorum(group: &mut Group, step: &Step<'_>) {
     let elected = has_quorum(group, step, group.of(step.node).granted);
     group.ensure(elected, Judge::ElectionSafety, "without a quorum", |group| {
@@ -121,6 +126,7 @@ fn elected_by_a_quorum(group: &mut Group, step: &Step<'_>) {
 
 /// A node that was no member may be in a later term than the leader that adds it. Terms never
 /// decrease, so it can follow only after another election.
+#[cold]
 fn note_newcomers(group: &mut Group, step: &Step<'_>) {
     let is_deposed =
         step.before.role == Role::Leader && step.raft.current_term() > step.before.term;
@@ -146,6 +152,7 @@ fn follows_an_outsider(group: &Group, step: &Step<'_>, last: usize) -> bool {
 
 /// No leader is elected long after the end of the faults, except in place of a partly broken one, or
 /// for a new member with a later term.
+#[cold]
 fn long_after_the_faults(group: &mut Group, step: &Step<'_>) {
     let term = step.raft.current_term();
     let asked = group.of(step.node).asked_to_stand == term;
@@ -161,6 +168,7 @@ fn long_after_the_faults(group: &mut Group, step: &Step<'_>) {
     });
 }
 
+#[cold]
 fn one_leader(group: &mut Group, step: &Step<'_>) {
     let (node, term) = (step.node, step.raft.current_term());
     if group.leaders.len() <= term as usize {
@@ -173,6 +181,7 @@ fn one_leader(group: &mut Group, step: &Step<'_>) {
 }
 
 /// The log of a leader has all committed entries, except for compacted ones.
+#[cold]
 pub fn has_everything(group: &mut Group, node: NodeId, term: u64) {
     let log = &group.of(node).memory;
     let lacks = |index: &LogIndex| {

@@ -9,6 +9,7 @@ use crate::host::{Node, RaftMessage};
 use crate::observations::Asked;
 
 /// Called before a node asks for its recovery index, which is its response to a leader.
+#[cold]
 pub fn asks(group: &mut Group, node: NodeId, ticket: u64) {
     let witness = group.of_mut(node);
     witness.heard.answered = true;

@@ -10,7 +10,7 @@ use stormglass_raft::{
 
 use super::{commits, configurations, proposals, terms};
 use crate::description::{entry_term, payload};
-use crate::disk::Written;
+use crate::disk::{UniformAppend, Written};
 use crate::findings::Judge;
 use crate::group::Group;
 use crate::host::Node;
@@ -47,6 +47,7 @@ fn only_appends(group: &mut Group, node: NodeId, raft: &Node, first: LogIndex) {
 }
 
 /// Entries with the same index and term must be equal on all nodes, and so must their predecessors.
+#[inline(always)]
 fn matches(
     group: &mut Group,
     node: NodeId,
@@ -74,6 +75,7 @@ fn matches(
 }
 
 /// Checks an image, which contains a new snapshot of the node itself or of a leader.
+#[cold]
 fn imaged(group: &mut Group, node: NodeId, raft: &Node, image: &Image<Command, Answer>) {
     let Some(snapshot) = &image.snapshot else { return };
     let metadata = &snapshot.metadata;
@@ -200,7 +202,14 @@ fn exact(group: &mut Group, node: NodeId, snapshot: &Snapshot<Answer>) {
     });
 }
 
+/// Like [`durable`], for entries of one term.
+pub fn durable_append(group: &mut Group, node: NodeId, append: &UniformAppend) {
+    let UniformAppend { first, count, term } = *append;
+    keeps_committed(group, node, first, |index| (index - first < count as u64).then_some(term));
+}
+
 /// Called when a record becomes durable, before it is applied to the known disk.
+#[inline(never)]
 pub fn durable(group: &mut Group, node: NodeId, record: &Written) {
     match record {
         Record::Append { first, entries } => {

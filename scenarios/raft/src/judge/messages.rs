@@ -101,14 +101,14 @@ fn within_limits(
     });
     let in_flight = &mut group.of_mut(node).in_flight[to.index()];
     // A message that does not continue the last one replaces the earlier ones.
-    if in_flight.last().is_some_and(|(last, _)| *last != request.prev_log_index) {
+    if in_flight.end().is_some_and(|last| last != request.prev_log_index) {
         in_flight.clear();
     }
     let confirmed = raft.leadership().match_index(to).unwrap_or(LogIndex::MAX);
-    in_flight.retain(|(last, _)| *last > confirmed);
-    let earlier: usize = in_flight.iter().map(|(_, bytes)| bytes).sum();
-    in_flight.push((request.prev_log_index + entries as u64, bytes));
-    let messages = in_flight.len();
+    in_flight.confirm(confirmed);
+    let earlier = in_flight.bytes();
+    in_flight.push(request.prev_log_index + entries as u64, bytes);
+    let messages = in_flight.messages();
     let fits = messages <= options.in_flight_messages
         && (earlier == 0 || earlier + bytes <= options.in_flight_bytes);
     group.tally.pipelined += u64::from(messages > 1 && commands > 1);
@@ -121,6 +121,7 @@ fn within_limits(
 }
 
 /// Until its removal is committed, a node gets no entries.
+#[cold]
 fn spares_removed(group: &mut Group, node: NodeId, to: NodeId) {
     let configurations = &group.of(node).configurations;
     let (index, newest) = configurations.newest();
@@ -162,6 +163,7 @@ pub fn outcome(group: &mut Group, node: NodeId, outcome: &AppendOutcome) {
 }
 
 /// Called before a chunk of a snapshot is sent.
+#[cold]
 pub fn chunk(
     group: &mut Group,
     node: NodeId,
@@ -185,6 +187,7 @@ pub fn chunk(
 }
 
 /// Called before a chunk is answered. A transfer never starts again, not even after a restart.
+#[cold]
 pub fn received(group: &mut Group, node: NodeId, response: &InstallSnapshotResponse) {
     let transfer = (response.term, response.last_included_index);
     let bytes = if response.done { 0 } else { response.next_offset };

@@ -32,6 +32,7 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
 }
 
 /// Called before a chunk is sent. Chunks ahead of the follower's responses are within the limit.
+#[cold]
 pub fn chunk(
     group: &mut Group,
     node: NodeId,
@@ -50,6 +51,7 @@ pub fn chunk(
 }
 
 /// A leader drops a removed node that has not answered for an election timeout.
+#[cold]
 fn silent_outsiders_are_dropped(group: &mut Group, step: &Step<'_>) {
     let (witness, patience) = (group.of(step.node), longest_timeout(step.raft.options()));
     let (_, configuration) = witness.configurations.at(step.before.configuration);
@@ -64,6 +66,7 @@ fn silent_outsiders_are_dropped(group: &mut Group, step: &Step<'_>) {
 }
 
 /// A node that joins in this step, perhaps again, has an empty log and counts as heard.
+#[cold]
 fn newcomers_begin_anew(group: &mut Group, step: &Step<'_>) {
     let clock = step.clock;
     let witness = &mut group.witnesses[step.node.index()];
@@ -114,7 +117,7 @@ fn match_is_sound(group: &mut Group, step: &Step<'_>, follower: NodeId, matched:
     if disk.term > step.raft.current_term() {
         return;
     }
-    let own = group.of(step.node).memory.at(matched).or(group.history.term(matched));
+    let own = group.of(step.node).memory.at(matched).or_else(|| group.history.term(matched));
     // Entries that the leader has compacted in this step are not known any more.
     let ends_before = matched <= group.of(step.node).memory.last();
     let sound =

@@ -60,6 +60,7 @@ pub fn restarted(group: &mut Group, node: NodeId, raft: &Node) {
 }
 
 /// The vote must be on disk, and be the only one in its term.
+#[cold]
 fn vote(group: &mut Group, node: NodeId, term: Term, candidate: NodeId) {
     let disk = &group.of(node).disk;
     let durable = (disk.term, disk.vote) == (term, Some(candidate));

@@ -49,6 +49,7 @@ fn needs_no_forfeited_lease(group: &mut Group, node: NodeId, raft: &Node, round:
 }
 
 /// Called before a client gets the result of a read.
+#[inline(never)]
 pub fn served(group: &mut Group, node: NodeId, raft: &Node, id: RequestId, clock: Time) {
     if raft.role() != Role::Leader {
         return;
@@ -62,6 +63,7 @@ pub fn served(group: &mut Group, node: NodeId, raft: &Node, id: RequestId, clock
 }
 
 /// Called before a follower gets a read index.
+#[inline(never)]
 pub fn allowed(
     group: &mut Group,
     node: NodeId,
@@ -104,6 +106,7 @@ fn unconfirmed(raft: &Node, at: Time, round: u64) -> String {
 }
 
 /// A quorum must have answered a confirmed round.
+#[inline(never)]
 fn a_quorum_has_answered(group: &mut Group, step: &Step<'_>, confirmed: u64) {
     let witness = group.of(step.node);
     let answered = |node: NodeId| node == step.node || witness.answered[node.index()] >= confirmed;
@@ -126,6 +129,7 @@ fn a_quorum_has_answered(group: &mut Group, step: &Step<'_>, confirmed: u64) {
 }
 
 /// At most one node has a lease, each judged by its own clock.
+#[inline(never)]
 fn nobody_else_has_one(group: &mut Group, step: &Step<'_>) {
     let other = (0..).zip(&group.witnesses).find(|(node, witness)| {
         let node = NodeId(*node);

@@ -16,9 +16,7 @@ use crate::store::Answer;
 
 /// Called when a client gets a response.
 pub fn answered(group: &mut Group, node: NodeId, id: RequestId, response: &RaftResponse) {
-    let pending = &mut group.of_mut(node).pending;
-    let Some(position) = pending.iter().position(|one| one.id == id) else { return };
-    let pending = pending.swap_remove(position);
+    let Some(pending) = group.of_mut(node).take_pending(id) else { return };
     match response {
         Response::Applied { index, response } => {
             applied(group, node, &pending, *index, response);
@@ -53,14 +51,13 @@ fn applied(group: &mut Group, node: NodeId, pending: &Pending, index: LogIndex, 
             format!("node {node} tells {:?} of a command that it has not asked for", pending.id)
         });
     };
-    if let Some(stamp) = session {
-        let key = (stamp.client, stamp.sequence);
-        let first = group.answers.entry(key).or_insert_with(|| (index, answer.clone()));
-        let same = (first.0, &first.1) == (index, answer);
-        group.ensure(same, Judge::ExactlyOnce, "two answers", |group| {
-            let (first, now) = (&group.answers[&key], (index, answer));
-            format!("{key:?} was told {first:?}, and now {now:?}")
-        });
+    if let Some(stamp) = session
+        && let Some(first) = group.answers.add(stamp, index, answer)
+        && (first.0, &first.1) != (index, answer)
+    {
+        let (key, now) = ((stamp.client, stamp.sequence), (index, answer));
+        let detail = || format!("{key:?} was told {first:?}, and now {now:?}");
+        group.findings.add(Judge::ExactlyOnce, "two answers", detail);
     }
     if index <= group.history.forgotten() {
         return;

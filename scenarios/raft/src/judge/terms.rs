@@ -31,6 +31,7 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
 }
 
 /// Called when a term and vote become durable, before they are applied to the known disk.
+#[cold]
 pub fn durable(group: &mut Group, node: NodeId, term: Term, vote: Option<NodeId>) {
     let (before, given) = (group.of(node).disk.term, group.of(node).disk.vote);
     group.ensure(term >= before, Judge::TermMonotone, "on disk", |_| {

@@ -27,7 +27,9 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
     if group.of(step.node).pending.is_empty() {
         return;
     }
-    operators_wait_for_a_reason(group, step);
+    if group.of(step.node).pending_of_operators > 0 {
+        operators_wait_for_a_reason(group, step);
+    }
     if let Some(since_faults) = step.since_faults() {
         clients_are_answered(group, step, since_faults);
         proposals_are_committed(group, step, since_faults);
@@ -45,6 +47,7 @@ fn waits_for_snapshot(group: &Group, step: &Step<'_>) -> bool {
 }
 
 /// A leader that sends heartbeats must have heard a quorum within two election timeouts.
+#[inline(never)]
 fn leader_hears_a_quorum(group: &mut Group, step: &Step<'_>) {
     let raft = step.raft;
     if raft.role() != Role::Leader || step.before.role != Role::Leader {
@@ -102,6 +105,7 @@ fn timers_are_set(group: &mut Group, step: &Step<'_>) {
 }
 
 /// Membership changes and transfers get a response in the step that ends them.
+#[cold]
 fn operators_wait_for_a_reason(group: &mut Group, step: &Step<'_>) {
     for position in 0..group.of(step.node).pending.len() {
         let pending = &group.of(step.node).pending[position];
@@ -117,6 +121,7 @@ fn operators_wait_for_a_reason(group: &mut Group, step: &Step<'_>) {
 }
 
 /// After the faults end, requests get a response in time.
+#[inline(never)]
 fn clients_are_answered(group: &mut Group, step: &Step<'_>, since_faults: Duration) {
     let bound = longest_timeout(step.raft.options()) * 5;
     if since_faults < bound {
@@ -138,6 +143,7 @@ fn clients_are_answered(group: &mut Group, step: &Step<'_>, since_faults: Durati
 /// Long after the faults, a leader without a pending membership change commits within two round
 /// trips and a heartbeat. The shortest election timeout is more than enough for the round trips. If
 /// its quorum needs a follower that receives a snapshot, the time counts from its last progress.
+#[inline(never)]
 fn proposals_are_committed(group: &mut Group, step: &Step<'_>, since_faults: Duration) {
     let (raft, options) = (step.raft, step.raft.options());
     let bound = shortest_timeout(options) + options.heartbeat_interval + options.batch_delay;
@@ -157,6 +163,7 @@ fn proposals_are_committed(group: &mut Group, step: &Step<'_>, since_faults: Dur
 }
 
 /// Called before a timer is set. Its duration must follow from the options.
+#[inline(always)]
 pub fn set(
     group: &mut Group,
     node: NodeId,

@@ -24,6 +24,7 @@ pub struct Takeover {
 
 /// Called before a node asks for a pre-vote in `term`. A target must give its check an election
 /// timeout, although the leader repeats its request: otherwise it fails over all but the fastest links.
+#[cold]
 pub fn checks(group: &mut Group, node: NodeId, raft: &Node, term: Term, clock: Time) {
     let committed = group.history.last();
     let witness = group.of_mut(node);
@@ -39,6 +40,7 @@ pub fn checks(group: &mut Group, node: NodeId, raft: &Node, term: Term, clock: T
 }
 
 /// Called before a leader asks another node to start an election.
+#[cold]
 pub fn hands_over(group: &mut Group, node: NodeId, to: NodeId, term: Term) {
     group.tally.transfers += 1;
     group.of_mut(node).handed_over = term;
@@ -57,6 +59,7 @@ pub fn hands_over(group: &mut Group, node: NodeId, to: NodeId, term: Term) {
 }
 
 /// Called before an operator gets the outcome of a transfer to `to`.
+#[cold]
 pub fn answered(
     group: &mut Group,
     node: NodeId,
@@ -142,6 +145,7 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
 
 /// Called at the end of a transfer. After the faults, it does not time out if a target in the core has
 /// had all entries for an election timeout.
+#[cold]
 fn healthy_target_takes_over(group: &mut Group, step: &Step<'_>) {
     let Some((target, since, last)) = group.of_mut(step.node).first_handover.take() else { return };
     let votes = |node| step.around.heals(node) && !group.of(node).has_no_vote();
@@ -161,6 +165,7 @@ fn healthy_target_takes_over(group: &mut Group, step: &Step<'_>) {
 
 /// A target must not depose the leader if it is cut off from a quorum, or if the request is so late
 /// that it lacks committed entries. A removed leader steps down anyway.
+#[cold]
 fn target_can_win(group: &mut Group, step: &Step<'_>) {
     let (node, witness) = (step.node, group.of(step.node));
     let leader = group.leaders.get(step.before.term as usize).copied().flatten();
@@ -194,6 +199,7 @@ fn target_can_win(group: &mut Group, step: &Step<'_>) {
 
 /// After the faults, a target must not depose the leader if its disk or its links are too slow for an
 /// election. It cannot know the disks of other nodes outside the core.
+#[cold]
 fn target_is_answered(group: &mut Group, step: &Step<'_>, mut takeover: Takeover) {
     let Takeover { node, term, since, .. } = takeover;
     if let Some((voter, _)) = step.heard.voter.filter(|(_, of)| step.node == node && *of >= term) {

@@ -11,6 +11,7 @@ use crate::limits::{FIRST_CHECK, shortest_timeout};
 use crate::observations::{Candidacy, Vote};
 
 /// Called before a candidate gets the response to its request for a pre-vote.
+#[cold]
 pub fn pre_vote(
     group: &mut Group,
     node: NodeId,
@@ -55,6 +56,7 @@ pub fn pre_vote(
 }
 
 /// Called before a candidate gets the response to its request for a vote.
+#[cold]
 pub fn vote(
     group: &mut Group,
     node: NodeId,

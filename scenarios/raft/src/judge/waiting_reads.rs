@@ -18,6 +18,7 @@ fn take(witness: &mut Witness, reader: Reader) -> bool {
 }
 
 /// Called before a follower asks for a read index.
+#[inline(never)]
 pub fn forwards(group: &mut Group, node: NodeId, raft: &Node, ticket: u64, clock: Time) {
     let witness = group.of_mut(node);
     let is_new = !witness.used_tickets.contains(&ticket);
@@ -37,6 +38,7 @@ pub fn forwards(group: &mut Group, node: NodeId, raft: &Node, ticket: u64, clock
 }
 
 /// Called before a follower gets a read index or a refusal.
+#[inline(never)]
 pub fn answers_follower(
     group: &mut Group,
     node: NodeId,
@@ -116,6 +118,7 @@ pub fn stepped(group: &mut Group, step: &Step<'_>) {
 }
 
 /// Reads wait only at a leader, until it has confirmed a later round and committed in its term.
+#[inline(never)]
 fn wait_for_a_round(group: &mut Group, step: &Step<'_>) {
     let (node, raft, witness) = (step.node, step.raft, group.of(step.node));
     let ((reader, round), leads) = (witness.unconfirmed[0], raft.role() == Role::Leader);
@@ -134,6 +137,7 @@ fn wait_for_a_round(group: &mut Group, step: &Step<'_>) {
 }
 
 /// Forwarded reads wait until their index is applied, they are refused, or their time is up.
+#[inline(never)]
 fn wait_for_an_index(group: &mut Group, step: &Step<'_>) {
     let (node, witness) = (step.node, group.of(step.node));
     let is_due = |read: &&Forwarded| {

@@ -175,13 +175,19 @@ impl<R> Disk<R> {
         }
         let news = &self.records[self.durable..];
         if let Some(last) = news.iter().rposition(|stored| stored.kind == Kind::Checkpoint) {
-            self.records.drain(..self.durable + last);
-            if self.unreadable > 0 {
-                self.count_unreadable();
-            }
+            self.remove_before(self.durable + last);
         }
         self.durable = self.records.len();
         self.acknowledged = self.durable;
+    }
+
+    /// Removes the records that the checkpoint at this position replaces.
+    #[inline(never)]
+    fn remove_before(&mut self, checkpoint: usize) {
+        self.records.drain(..checkpoint);
+        if self.unreadable > 0 {
+            self.count_unreadable();
+        }
     }
 
     /// Acknowledges all records without making them durable.

@@ -48,12 +48,18 @@ impl<T> EventQueue<T> {
     /// Adds an item. Its time must not be before that of the last item taken out.
     #[inline]
     pub(crate) fn push(&mut self, time: Time, item: T) {
+        self.push_with(time, || item);
+    }
+
+    /// Like [`push`](Self::push), for hot paths: the item is built in its slot.
+    #[inline(always)]
+    pub(crate) fn push_with(&mut self, time: Time, item: impl FnOnce() -> T) {
         assert!(time >= self.last, "an event is queued for a time that is over");
         if time == self.ring_until {
-            return self.ring.push(time, item);
+            return self.ring.push(time, item());
         }
         self.heap_from = self.heap_from.min(time);
-        self.heap.push(time, time < self.ring_until, item);
+        *self.heap.link(time, time < self.ring_until) = Some(item());
     }
 
     /// Adds an item faster. Its time must not be before that of any other item that was added in this way.

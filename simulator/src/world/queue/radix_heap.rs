@@ -70,25 +70,26 @@ impl<T, Tag: Copy> RadixHeap<T, Tag> {
         self.free = NONE;
     }
 
-    /// Adds an item. Its time must not be before that of the last item taken out.
+    /// Adds a slot, and returns its content, which the caller must fill. The time must not be before that of
+    /// the last item taken out.
     #[inline(always)]
-    pub(crate) fn push(&mut self, time: Time, tag: Tag, item: T) {
+    pub(crate) fn link(&mut self, time: Time, tag: Tag) -> &mut Option<T> {
         let time = time.as_nanos();
         assert!(time >= self.last, "an event is queued for a time that is over");
-        let full = Slot { time, next: NONE, tag, item: Some(item) };
         let slot = match self.slots.get_mut(self.free as usize) {
             Some(empty) => {
                 let slot = self.free;
                 self.free = empty.next;
-                *empty = full;
+                (empty.time, empty.next, empty.tag) = (time, NONE, tag);
                 slot
             }
             None => {
-                self.slots.push(full);
+                self.slots.push(Slot { time, next: NONE, tag, item: None });
                 self.slots.len() as u32 - 1
             }
         };
         self.place(slot, time);
+        &mut self.slots[slot as usize].item
     }
 
     /// Frees the slot of the earliest item, and returns its content, which the caller must take.
@@ -184,7 +185,7 @@ impl<T, Tag: Copy> RadixHeap<T, Tag> {
         })
     }
 
-    /// Appends a full slot to its list.
+    /// Appends a slot to its list.
     #[inline(always)]
     fn place(&mut self, slot: u32, time: u64) {
         let difference = (time ^ self.last) | 1;
