@@ -121,6 +121,15 @@ impl RealDisk {
         consulted.collect()
     }
 
+    /// The names in a folder that are mounts, or lead to one. Visible folders are left out, since their paths
+    /// differ between computers.
+    pub(super) fn mounted_in<'a>(&'a self, folder: &'a [u8]) -> impl Iterator<Item = &'a [u8]> {
+        let mounts = self.mounts.iter().filter(|it| it.is_writable && is_inside(&it.at, folder));
+        mounts.filter_map(|it| {
+            it.at[folder.len()..].split(|byte| *byte == b'/').find(|name| !name.is_empty())
+        })
+    }
+
     /// The entries of a real folder.
     pub(super) fn entries<'a>(&self, folder: &'a Lower) -> &'a [Entry] {
         let Body::RealFolder(real, entries) = &folder.body else { return &[] };

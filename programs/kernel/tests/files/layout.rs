@@ -87,6 +87,19 @@ fn copies_of_a_real_file_have_the_same_attributes() {
 }
 
 #[test]
+fn a_folder_lists_its_mounts() {
+    let folder = real(&[("app/a", ""), ("extra", "")]);
+    let [app, extra] = ["app", "extra"].map(|name| folder.path().join(name));
+    let layout = Layout::new().mount("/app", app).mount("/app/b", &extra);
+    let mut files = layout.mount("/app/conf.d/c", &extra).files();
+    assert!(names(&mut files, "/").unwrap().contains(&"app".to_owned()));
+    assert_eq!(names(&mut files, "/app").unwrap(), ["a", "b", "conf.d"]);
+    assert_eq!(names(&mut files, "/app/conf.d").unwrap(), ["c"]);
+    files.unlink(at("/app/b")).unwrap();
+    assert_eq!(names(&mut files, "/app").unwrap(), ["a", "conf.d"]);
+}
+
+#[test]
 fn real_links_lead_only_to_files_of_the_node() {
     let folder = real(&[("image/etc/name", "inner"), ("outer", "outer")]);
     let image = folder.path().join("image");
