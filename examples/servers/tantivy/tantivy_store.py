@@ -1,0 +1,43 @@
+"""A key-value store in a Tantivy index. With the argument `sync`, it syncs the folder after each commit."""
+
+import os
+import sys
+import threading
+from typing import Any
+
+import tantivy  # type: ignore[import-not-found]
+
+FOLDER = "/data"
+
+
+def handle(request: dict[str, Any]) -> dict[str, Any]:
+    query = tantivy.Query.term_query(schema, "key", request["key"])
+    with lock:
+        if request["type"] == "write":
+            writer.delete_documents_by_query(query)
+            writer.add_document(tantivy.Document.from_dict({"key": request["key"], "value": request["value"]}, schema))
+            writer.commit()
+            sync()
+            return {"type": "write_ok"}
+        index.reload()
+        searcher = index.searcher()
+        values = [searcher.doc(address)["value"][0] for _, address in searcher.search(query).hits]
+        # Several documents with one key give a value that no client has written.
+        return {"type": "read_ok", "value": -1 if len(values) > 1 else next(iter(values), None)}
+
+
+def sync() -> None:
+    if "sync" in sys.argv:
+        os.fsync(folder)
+
+
+builder = tantivy.SchemaBuilder()
+builder.add_integer_field("key", indexed=True)
+builder.add_integer_field("value", stored=True)
+schema = builder.build()
+index = tantivy.Index(schema, FOLDER)
+index.config_reader("manual")
+writer = index.writer(15_000_000, 1)
+lock = threading.Lock()
+folder = os.open(FOLDER, os.O_RDONLY)
+sync()

@@ -1,0 +1,57 @@
+"""Lists in a Turso database. The arguments are the kind of `BEGIN`, and pragmas."""
+
+import random
+import sys
+import time
+from typing import Any
+
+import turso  # type: ignore[import-not-found]
+
+begin, *pragmas = sys.argv[1:]
+
+
+def connect() -> turso.Connection:
+    connection = turso.connect("/data/lists.db", isolation_level=None)
+    for pragma in pragmas:
+        connection.execute(f"PRAGMA {pragma}").fetchall()
+    return connection
+
+
+def step(connection: turso.Connection, kind: str, key: int, value: int | None) -> list[object]:
+    rows = connection.execute("SELECT items FROM lists WHERE key = ?", (key,)).fetchall()
+    items = [int(item) for item in rows[0][0].split()] if rows else []
+    if kind == "r":
+        return [kind, key, items]
+    # The padding makes rows span pages.
+    text = "".join(f"{item:<700}" for item in [*items, value])
+    change = "UPDATE lists SET items = ? WHERE key = ?" if rows else "INSERT INTO lists (items, key) VALUES (?, ?)"
+    connection.execute(change, (text, key))
+    return [kind, key, value]
+
+
+def handle(request: dict[str, Any]) -> dict[str, Any]:
+    connection = idle.pop() if idle else connect()
+    code = 30  # no effect
+    try:
+        connection.execute(f"BEGIN {begin}")
+        steps = []
+        for kind, key, value in request["txn"]:
+            steps.append(step(connection, kind, key, value))
+            time.sleep(0.002)  # lets transactions overlap
+        code = 0  # unknown outcome
+        connection.execute("COMMIT")
+    except turso.Error as error:
+        print(repr(error), file=sys.stderr)
+        connection.close()
+        return {"type": "error", "code": code, "text": str(error)}
+    if request["msg_id"] % 5 == 0:
+        try:
+            connection.execute(f"PRAGMA wal_checkpoint({random.choice(['PASSIVE', 'RESTART', 'TRUNCATE'])})").fetchall()
+        except turso.Error as error:
+            print("checkpoint:", repr(error), file=sys.stderr)
+    idle.append(connection)
+    return {"type": "txn_ok", "txn": steps}
+
+
+idle = [connect()]
+idle[0].execute("CREATE TABLE IF NOT EXISTS lists (key INTEGER PRIMARY KEY, items TEXT)")
