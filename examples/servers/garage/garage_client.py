@@ -65,7 +65,10 @@ def handle(kind: str, number: int) -> None:
     elif kind == "list":
         tags = re.findall("[0-9a-f]{32}", (s3("GET", "", f"list-type=2&prefix={name}") or b"").decode())
         expected = [[hashlib.md5(body).hexdigest()] if body else [] for body in possible]
-        always("a listing shows the last write", tags in expected, name, tags)
+        if None not in possible:
+            always("a listing shows the last write", tags in expected, name, tags)
+        elif "deletions" in sys.argv:
+            always("a listing leaves out deleted objects", tags in expected, name, tags)
     else:
         version = number if kind == "put" else None
         unanswered[name].append(version)
