@@ -5,8 +5,7 @@ import sys
 import threading
 from typing import Any
 
-import tantivy  # type: ignore[import-not-found]
-
+tantivy = __import__("tantivy")  # mypy would take this folder for the package
 FOLDER = "/data"
 
 

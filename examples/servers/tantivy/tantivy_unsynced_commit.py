@@ -5,7 +5,7 @@ import subprocess
 import sys
 import tempfile
 
-import tantivy  # type: ignore[import-not-found]
+tantivy = __import__("tantivy")  # mypy would take this folder for the package
 
 if len(sys.argv) > 1:
     builder = tantivy.SchemaBuilder()

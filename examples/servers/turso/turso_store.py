@@ -5,19 +5,18 @@ import sys
 import time
 from typing import Any
 
-import turso  # type: ignore[import-not-found]
-
+turso = __import__("turso")  # mypy would take this folder for the package
 begin, *pragmas = sys.argv[1:]
 
 
-def connect() -> turso.Connection:
+def connect() -> Any:
     connection = turso.connect("/data/lists.db", isolation_level=None)
     for pragma in pragmas:
         connection.execute(f"PRAGMA {pragma}").fetchall()
     return connection
 
 
-def step(connection: turso.Connection, kind: str, key: int, value: int | None) -> list[object]:
+def step(connection: Any, kind: str, key: int, value: int | None) -> list[object]:
     rows = connection.execute("SELECT items FROM lists WHERE key = ?", (key,)).fetchall()
     items = [int(item) for item in rows[0][0].split()] if rows else []
     if kind == "r":
