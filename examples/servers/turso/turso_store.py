@@ -1,16 +1,18 @@
 """Lists in a Turso database. The arguments are the kind of `BEGIN`, and pragmas."""
 
+import os
 import random
 import sys
 import time
 from typing import Any
 
 turso = __import__("turso")  # mypy would take this folder for the package
+FILE = "/data/lists.db"
 begin, *pragmas = sys.argv[1:]
 
 
 def connect() -> Any:
-    connection = turso.connect("/data/lists.db", isolation_level=None)
+    connection = turso.connect(FILE, isolation_level=None)
     for pragma in pragmas:
         connection.execute(f"PRAGMA {pragma}").fetchall()
     return connection
@@ -52,5 +54,7 @@ def handle(request: dict[str, Any]) -> dict[str, Any]:
     return {"type": "txn_ok", "txn": steps}
 
 
+if feature := os.environ.get("RECOVER_WITH"):
+    turso.connect(FILE, experimental_features=feature).close()
 idle = [connect()]
 idle[0].execute("CREATE TABLE IF NOT EXISTS lists (key INTEGER PRIMARY KEY, items TEXT)")
