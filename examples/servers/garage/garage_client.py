@@ -30,7 +30,7 @@ def s3(method: str, name: str, query: str = "", body: bytes = b"") -> bytes | No
         key = hmac.digest(key, part.encode(), "sha256")
     credential = f"Credential=GK{'0' * 24}/{scope}"
     headers["authorization"] = f"AWS4-HMAC-SHA256 {credential},SignedHeaders={signed},Signature={key.hex()}"
-    connection = HTTPConnection(host, 3900, timeout=2.5)
+    connection = HTTPConnection(host, 3900, timeout=0.5)
     try:
         connection.request(method, f"{path}?{query}", body, headers)
         response = connection.getresponse()

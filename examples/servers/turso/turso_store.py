@@ -1,14 +1,18 @@
 """Lists in a Turso database. The arguments are the kind of `BEGIN`, and pragmas."""
 
+import contextlib
 import os
 import random
 import sys
+import threading
 import time
 from typing import Any
 
 turso = __import__("turso")  # mypy would take this folder for the package
 FILE = "/data/lists.db"
 begin, *pragmas = sys.argv[1:]
+# With MVCC, a commit waits for another one in a loop without system calls, which the simulator cannot interrupt.
+committing = threading.Lock() if begin == "CONCURRENT" else contextlib.nullcontext()
 
 
 def connect() -> Any:
@@ -40,14 +44,16 @@ def handle(request: dict[str, Any]) -> dict[str, Any]:
             steps.append(step(connection, kind, key, value))
             time.sleep(0.002)  # lets transactions overlap
         code = 0  # unknown outcome
-        connection.execute("COMMIT")
+        with committing:
+            connection.execute("COMMIT")
     except turso.Error as error:
         print(repr(error), file=sys.stderr)
         connection.close()
         return {"type": "error", "code": code, "text": str(error)}
     if request["msg_id"] % 5 == 0:
         try:
-            connection.execute(f"PRAGMA wal_checkpoint({random.choice(['PASSIVE', 'RESTART', 'TRUNCATE'])})").fetchall()
+            with committing:
+                connection.execute(f"PRAGMA wal_checkpoint({random.choice(['PASSIVE', 'RESTART', 'TRUNCATE'])})").fetchall()
         except turso.Error as error:
             print("checkpoint:", repr(error), file=sys.stderr)
     idle.append(connection)
