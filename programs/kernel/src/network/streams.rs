@@ -102,6 +102,24 @@ pub(super) struct Output {
 }
 
 impl Stream {
+    /// Linux's number of its state. An end counts as acknowledged as soon as it is sent.
+    pub(crate) fn state(&self) -> u8 {
+        const ESTABLISHED: u8 = 1;
+        const SYN_SENT: u8 = 2;
+        const SYN_RECV: u8 = 3;
+        const FIN_WAIT2: u8 = 5;
+        const CLOSE: u8 = 7;
+        const CLOSE_WAIT: u8 = 8;
+        match (self.phase, self.input.is_ended, self.output.is_ended) {
+            (Phase::Connecting, ..) => SYN_SENT,
+            (Phase::Accepting, ..) => SYN_RECV,
+            (Phase::Open, false, false) => ESTABLISHED,
+            (Phase::Open, false, true) => FIN_WAIT2,
+            (Phase::Open, true, false) => CLOSE_WAIT,
+            _ => CLOSE,
+        }
+    }
+
     pub(super) fn new(bound: Option<SocketAddr>) -> Self {
         Stream {
             bound,

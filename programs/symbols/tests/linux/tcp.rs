@@ -139,6 +139,19 @@ fn listeners_on_one_port_share_the_connections() {
 }
 
 #[test]
+fn the_info_of_a_socket_begins_with_its_state() {
+    same(|seen: &Seen| {
+        let state = |socket| option::<u8>(socket, IPPROTO_TCP, TCP_INFO);
+        let [client, server] = connection();
+        see!(seen, [tcp(), listening(bound(tcp())), client, server].map(state));
+        sys!(SYS_shutdown, client, SHUT_WR);
+        see!(seen, (get(server, 1), state(server)));
+        sys!(SYS_shutdown, server, SHUT_WR);
+        see!(seen, (get(client, 1), state(client)));
+    });
+}
+
+#[test]
 fn options_are_checked_and_read_back() {
     same(|seen: &Seen| {
         let listener = listening(bound(tcp()));

@@ -21,6 +21,9 @@ const UDP_GRO: i32 = 104;
 /// Second numbers of the two timeouts, which `rustix` uses.
 const SO_RCVTIMEO_NEW: i32 = 66;
 const SO_SNDTIMEO_NEW: i32 = 67;
+/// Size of `tcp_info` in the C library. Its first byte is the state; the statistics after it stay zero.
+const TCP_INFO_SIZE: usize = 104;
+const TCP_LISTEN: u8 = 10;
 /// The largest buffer that a program may ask for. Linux doubles the size that it gets.
 const LARGEST_BUFFER: u32 = 4 << 20;
 
@@ -187,6 +190,14 @@ pub(crate) fn getsockopt(
             let peer = if let Object::Local(local) = object { local.peer_process } else { None };
             let (user, group) = peer.map_or((u32::MAX, u32::MAX), |_| call.kernel.user());
             return call.put_option(to, (peer.unwrap_or(0), user, group));
+        }
+        (IPPROTO_TCP, libc::TCP_INFO) => {
+            let mut info = [0; TCP_INFO_SIZE];
+            info[0] = match object {
+                Object::Stream(stream) => stream.state(),
+                _ => TCP_LISTEN,
+            };
+            return call.put_option(to, info);
         }
         (SOL_SOCKET, libc::SO_ACCEPTCONN) => match object {
             Object::Local(local) => local.is_listening().into(),
