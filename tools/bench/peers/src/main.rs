@@ -44,7 +44,7 @@ struct Arguments {
           value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
     /// Size of each timed run: messages, in multiples of 20000, or for raft virtual seconds, in
-    /// multiples of 20 [default: a size that takes some tenths of a second]
+    /// multiples of 20, or for start runs [default: a size that takes some tenths of a second]
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u64).range(1..))]
     size: Option<u64>,
     /// Measure only time, without counting allocations and instructions

@@ -35,7 +35,7 @@ pub struct System {
 pub const STORMGLASS: &str = "Stormglass";
 
 /// All workloads.
-pub const WORKLOADS: &[Workload] = &[PING_PONG, RAFT, ECHO, HTTP];
+pub const WORKLOADS: &[Workload] = &[PING_PONG, RAFT, ECHO, HTTP, START];
 
 const PING_PONG: Workload = Workload {
     name: "ping-pong",
@@ -271,6 +271,32 @@ const HTTP: Workload = Workload {
             way: "http",
             rustflags: &[],
             size: 20_000,
+            counted: None,
+        },
+    ],
+};
+
+const START: Workload = Workload {
+    name: "start",
+    about: "Three nodes start, sleep for a second, and end.",
+    unit: "run",
+    systems: &[
+        System {
+            name: "floor: a process that ends at once",
+            release: None,
+            package: "peer-programs",
+            way: "fork",
+            rustflags: &[],
+            size: 500,
+            counted: None,
+        },
+        System {
+            name: STORMGLASS,
+            release: None,
+            package: "peer-programs",
+            way: "functions",
+            rustflags: &[],
+            size: 500,
             counted: None,
         },
     ],

@@ -20,6 +20,9 @@ const RAFT: &str = "raft";
 const ECHO: &str = "echo";
 const HTTP: &str = "http";
 
+/// Name of the workload with almost empty runs; its size is their number.
+const START: &str = "start";
+
 /// Largest number of messages per seed. A larger workload has more seeds, as in a campaign, so that
 /// the memory for a run is bounded.
 const MESSAGES_PER_SEED: u64 = 20_000;
@@ -39,6 +42,7 @@ enum Run {
     Raft(fn(u64) -> Done),
     /// The name of the workload, and the function for one seed.
     Requests(&'static str, fn(u64)),
+    Start(fn(u64)),
 }
 
 impl Way {
@@ -64,11 +68,17 @@ impl Way {
         Way { name, run: Run::Requests(HTTP, run) }
     }
 
+    /// A way to make almost empty runs. The function is given the number of seeds.
+    pub const fn start(name: &'static str, run: fn(u64)) -> Way {
+        Way { name, run: Run::Start(run) }
+    }
+
     fn workload(&self) -> &'static str {
         match self.run {
             Run::Requests(workload, _) => workload,
             Run::PingPong(_) => PING_PONG,
             Run::Raft(_) => RAFT,
+            Run::Start(_) => START,
         }
     }
 
@@ -101,6 +111,10 @@ impl Way {
                 }
                 Ok(Box::new(move || run(size / SECONDS_PER_SEED)))
             }
+            Run::Start(run) => Ok(Box::new(move || {
+                run(size);
+                Done { delivered: size, operations: 0 }
+            })),
         }
     }
 }

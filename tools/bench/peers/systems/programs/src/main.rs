@@ -19,7 +19,34 @@ fn main() -> ExitCode {
         Way::echo("echo-all-faults", |seed| run(Protocol::Bytes, Faults::ALL, seed)),
         Way::http("http", |seed| run(Protocol::Http, Faults::NONE, seed)),
         Way::http("http-all-faults", |seed| run(Protocol::Http, Faults::ALL, seed)),
+        Way::start("functions", start),
+        Way::start("fork", forks),
     ])
+}
+
+/// Runs three functions that sleep for a second.
+fn start(seeds: u64) {
+    let sleepers = Programs::new("sleepers", 3, |_| async {
+        sleep(Duration::from_secs(1)).await;
+        publish(());
+    })
+    .settings(Settings { faults: Faults::NONE, ..Settings::default() })
+    .finally("each node has slept", |world| {
+        let has_slept = |node| world.machine(NodeId(node)).published::<()>().is_some();
+        ensure((0..3).all(has_slept), || "a node still sleeps".to_owned())
+    });
+    let world = sleepers.world(false);
+    for seed in 0..seeds {
+        assert_eq!(world.search(seed).failure, None, "seed {seed}");
+    }
+}
+
+/// Starts processes that end at once.
+fn forks(seeds: u64) {
+    for _ in 0..seeds {
+        let status = stormglass_symbols::fork(&mut |_| {}, &mut |_| {});
+        assert!(status.expect("a process can be started").success());
+    }
 }
 
 fn run(protocol: Protocol, faults: Faults, seed: u64) {
