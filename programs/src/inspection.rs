@@ -42,6 +42,7 @@ impl Inspection {
     }
 
     /// Takes the results, after threads have run.
+    #[inline]
     pub(crate) fn collect(&mut self, running: &mut Running) {
         if self.notes_file_calls.get() {
             self.file_calls.get_mut().extend(running.kernel().take_file_calls());

@@ -21,11 +21,8 @@ pub(crate) struct Output {
 }
 
 impl Output {
-    /// Adds the output of a step.
+    /// Adds the output of a step that has any.
     pub(crate) fn add(&mut self, printed: &str) {
-        if printed.is_empty() {
-            return;
-        }
         if let Some(excess) = self.text.len().checked_sub(EARLIER) {
             let cut = self.text.ceil_char_boundary(excess);
             self.text.drain(..self.text[cut..].find('\n').map_or(cut, |end| cut + end + 1));

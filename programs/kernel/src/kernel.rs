@@ -147,7 +147,9 @@ impl Kernel {
         self.threads.swaps = false;
         self.disk_errors.is_recent = false;
         self.threads.expire(now);
-        self.fire_timers();
+        if !self.timers.is_empty() {
+            self.fire_timers();
+        }
         self.end_full_disk(now);
     }
 
@@ -211,7 +213,7 @@ impl Kernel {
     }
 
     /// The thread that runs next, if one can. Its process becomes the running one.
-    #[inline]
+    #[inline(always)]
     pub fn next_runnable(&mut self) -> Option<ThreadId> {
         loop {
             let thread = self.threads.next_runnable()?;

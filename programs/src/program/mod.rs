@@ -273,7 +273,9 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     /// Runs the program until all its threads wait. False if the run fails.
     fn run<M: Machine>(&mut self, env: &mut Env<'_, M>) -> bool {
         let now = env.now();
-        if let Err(message) = self.load(now) {
+        if matches!(self.running, Some(Running::Waiting(..)))
+            && let Err(message) = self.load(now)
+        {
             self.panics.borrow_mut().fail("start".to_owned(), message);
             return false;
         }
@@ -289,7 +291,9 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         if !reports.is_empty() {
             printed += self.output.add_reports(reports);
         }
-        self.output.add(&printed);
+        if !printed.is_empty() {
+            self.output.add(&printed);
+        }
         if let Some(duty) = &mut self.duty {
             duty.collect(running.kernel(), &mut self.desk.answers.borrow_mut());
         }

@@ -4,7 +4,25 @@ use super::{Call, Done, Outcome, Stop, Sysno};
 use crate::process::pace::{Activity, PAUSE, SHORTEST_WAIT};
 use crate::process::signals::{FORCED, Info};
 use crate::process::threads::Thread;
-use crate::{Errno, Result, Wait};
+use crate::{Errno, Kernel, Result, ThreadId, Wait};
+
+impl Kernel {
+    /// True if the running thread continues at once after its call, with the same signal mask.
+    #[inline(always)]
+    pub(super) fn returns_plainly(&self, thread: ThreadId) -> bool {
+        let Thread { has_ended, saved_mask, pace, .. } = &self.threads[thread];
+        !has_ended && saved_mask.is_none() && pace.is_free() && self.process().stopped.is_none()
+    }
+
+    /// Counts a call that [returns plainly](Kernel::returns_plainly) with this value.
+    #[inline(always)]
+    pub(super) fn count_plain_call(&mut self, thread: ThreadId, name: Sysno, value: i64) {
+        if let Some(activity) = activity(name, value) {
+            let now = self.time();
+            self.threads[thread].pace.count_free(activity, now);
+        }
+    }
+}
 
 impl Call<'_> {
     /// The state of the calling thread.
@@ -30,7 +48,7 @@ impl Call<'_> {
     }
 
     /// Lets the pending signals take effect that the mask of this call does not block.
-    #[inline]
+    #[inline(always)]
     pub(super) fn admit_signals(&mut self) {
         if self.caller().saved_mask.is_some() {
             self.kernel.route_signals(self.kernel.processes.running);
@@ -53,15 +71,11 @@ impl Call<'_> {
             }
             _ => return self.conclude_rarely(name, done),
         };
-        let (now, is_stopped) = (self.kernel.time(), self.kernel.process().stopped.is_some());
-        let caller = self.caller();
-        let is_plain = !caller.has_ended && caller.saved_mask.is_none() && caller.pace.is_free();
-        if !is_plain || is_stopped || name == Sysno::sched_yield || value == negated(Errno::EPIPE) {
+        let is_plain = self.kernel.returns_plainly(self.thread);
+        if !is_plain || name == Sysno::sched_yield || value == negated(Errno::EPIPE) {
             return self.conclude_rarely(name, Ok(value));
         }
-        if let Some(activity) = activity(name, value) {
-            caller.pace.count_free(activity, now);
-        }
+        self.kernel.count_plain_call(self.thread, name, value);
         Outcome::Returned(value)
     }
 
@@ -143,6 +157,7 @@ impl Call<'_> {
     }
 
     /// Keeps the state of the call for its next attempt.
+    #[inline(always)]
     fn suspend(&mut self, name: Sysno) {
         if let Some((_, object)) = self.progress.held {
             self.kernel.retain(object);
@@ -171,7 +186,7 @@ impl Call<'_> {
 }
 
 #[inline]
-fn negated(error: Errno) -> i64 {
+pub(super) fn negated(error: Errno) -> i64 {
     -i64::from(error.0)
 }
 

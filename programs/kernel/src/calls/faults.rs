@@ -112,8 +112,12 @@ impl Kernel {
     /// Decides the faults of the call that has asked for them. Returns false if none has. `fires` returns the
     /// parameters of a fault that happens.
     #[doc(hidden)]
+    #[inline]
     pub fn decide_call(&mut self, fires: &mut Fires<'_>) -> bool {
-        let Some((thread, question)) = self.asking.take() else { return false };
+        self.asking.take().map(|(thread, question)| self.answer(thread, question, fires)).is_some()
+    }
+
+    fn answer(&mut self, thread: ThreadId, question: Question, fires: &mut Fires<'_>) {
         let mut delay = None;
         let answer = match question {
             Question::Read(file) => self.decide_file_error(Family::FailingRead, file, fires),
@@ -143,7 +147,6 @@ impl Kernel {
                 self.wait(thread, Wait::Sleep, Some(end));
             }
         }
-        true
     }
 
     fn decide_file_error(
@@ -172,10 +175,12 @@ impl Kernel {
 
     /// Asks for [`INTERRUPTED_WAIT`](crate::faults::INTERRUPTED_WAIT), if a thread is in such a wait. Returns true if threads can run again.
     #[doc(hidden)]
+    #[inline]
     pub fn decide_interruption(&mut self, fires: &mut Fires<'_>) -> bool {
-        if !self.allows(Family::InterruptedWait) {
-            return false;
-        }
+        self.allows(Family::InterruptedWait) && self.interrupt_waits(fires)
+    }
+
+    fn interrupt_waits(&mut self, fires: &mut Fires<'_>) -> bool {
         let name = self.threads.waiting().find_map(|id| fragile_call(&self.threads[id]));
         let Some(subject) = name.map(|name| self.subject(name.name())) else { return false };
         if self.ask(Family::InterruptedWait, subject, fires).is_none() {

@@ -1,10 +1,11 @@
 //! Reads and writes descriptors of any kind.
 
-use super::{Call, Done, Memory};
-use crate::descriptors::{Object, Open};
+use super::attempts::negated;
+use super::{Call, Done, Memory, Sysno};
+use crate::descriptors::{Object, ObjectId, Open};
 use crate::files::DIRECT_ALIGNMENT;
 use crate::network::local::LocalKind;
-use crate::{DiskCall, Errno, Kernel, Result};
+use crate::{DiskCall, Errno, Kernel, Result, ThreadId};
 
 /// Most bytes that one call transfers.
 const MOST_BYTES: usize = 0x7fff_f000;
@@ -148,21 +149,52 @@ impl Call<'_> {
 #[inline(always)]
 pub(super) fn read_into(call: &mut Call<'_>, descriptor: i32, buffers: Buffers) -> Done<usize> {
     let id = call.kernel.descriptors.find(descriptor)?;
-    let Open { object, is_nonblocking, .. } = call.kernel.descriptors.get(id);
-    if buffers.length == 0 && object.is_socket() {
+    if buffers.length == 0 && call.kernel.descriptors.get(id).object.is_socket() {
         return Ok(0);
     }
-    // Most reads are of TCP, and need no copy on the way.
-    if let (Object::Stream(stream), None) = (object, buffers.count)
-        && let Some(bytes) = stream.readable(buffers.length).filter(|bytes| bytes.len() < CHUNK)
-        && (*is_nonblocking || !bytes.is_empty())
-    {
-        let count @ 1.. = bytes.len() else { return Err(Errno::EAGAIN.into()) };
-        call.memory.write(buffers.address, bytes)?;
-        call.kernel.skip_stream(id, count);
-        return Ok(count);
+    match call.kernel.read_plain_stream(id, buffers, call.memory) {
+        Some(read) => Ok(read?),
+        None => read_any(call, descriptor, buffers),
     }
-    read_any(call, descriptor, buffers)
+}
+
+impl Kernel {
+    /// Reads TCP without a copy on the way, as most reads can. `None` if the read waits or needs more work.
+    #[inline(always)]
+    fn read_plain_stream(
+        &mut self,
+        id: ObjectId,
+        buffers: Buffers,
+        memory: &mut dyn Memory,
+    ) -> Option<Result<usize>> {
+        let Open { object, is_nonblocking, .. } = self.descriptors.get(id);
+        let (Object::Stream(stream), None) = (object, buffers.count) else { return None };
+        let bytes = stream.readable(buffers.length).filter(|bytes| bytes.len() < CHUNK)?;
+        let count @ 1.. = bytes.len() else { return is_nonblocking.then_some(Err(Errno::EAGAIN)) };
+        Some(memory.write(buffers.address, bytes).map(|()| {
+            self.skip_stream(id, count);
+            count
+        }))
+    }
+
+    /// The value of a `recvfrom(2)` that is such a read. It is the most frequent call of services, and needs no [`Call`].
+    #[inline(always)]
+    pub(super) fn receive_at_once(
+        &mut self,
+        thread: ThreadId,
+        arguments: &[u64; 6],
+        memory: &mut dyn Memory,
+    ) -> Option<i64> {
+        let [descriptor, into, length @ (1..), 0, 0, _] = *arguments else { return None };
+        if self.file_calls.is_some() || !self.returns_plainly(thread) {
+            return None;
+        }
+        let id = self.descriptors.find(descriptor as i32).ok()?;
+        let read = self.read_plain_stream(id, Buffers::one(into, length as usize), memory)?;
+        let value = read.map_or_else(negated, |count| count as i64);
+        self.count_plain_call(thread, Sysno::recvfrom, value);
+        Some(value)
+    }
 }
 
 #[inline(never)]

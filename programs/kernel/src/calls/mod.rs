@@ -152,7 +152,7 @@ impl Call<'_> {
     }
 
     /// Takes the state of an earlier attempt, and makes a further one.
-    #[inline(never)]
+    #[inline(always)]
     fn resume(&mut self, name: Sysno) -> Done<i64> {
         self.progress = self.caller().progress.take().unwrap_or_default();
         self.woken = self.progress.has_waited.then(|| self.kernel.woken(self.thread));
@@ -188,7 +188,7 @@ impl Kernel {
         arguments: &[u64; 6],
         memory: &mut dyn Memory,
     ) -> Outcome {
-        let Some(name) = Sysno::new(number as usize) else {
+        let Some(name) = table::name_of(number) else {
             return Outcome::Refused(number.to_string());
         };
         let caller = &mut self.threads[thread];
@@ -197,6 +197,12 @@ impl Kernel {
         }
         let (is_first, progress) = (caller.progress.is_none(), Progress::default());
         self.switch_to_thread(thread);
+        if name == Sysno::recvfrom
+            && is_first
+            && let Some(value) = self.receive_at_once(thread, arguments, memory)
+        {
+            return Outcome::Returned(value);
+        }
         let mut call =
             Call { kernel: self, memory, thread, arguments, woken: None, progress, retained: None };
         let done = if is_first { table::dispatch(&mut call, name) } else { call.resume(name) };

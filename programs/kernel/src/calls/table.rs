@@ -10,14 +10,36 @@ use super::{maps, segments, syncs};
 use crate::Errno;
 use crate::process::USER;
 
-/// Calls the function that implements a system call.
+/// The call with a number. The compiler resolves a constant number of the most frequent calls.
+#[inline(always)]
+pub(super) fn name_of(number: u64) -> Option<Sysno> {
+    match number as i64 {
+        libc::SYS_recvfrom => Some(Sysno::recvfrom),
+        libc::SYS_sendto => Some(Sysno::sendto),
+        libc::SYS_writev => Some(Sysno::writev),
+        libc::SYS_epoll_wait => Some(Sysno::epoll_wait),
+        _ => Sysno::new(number as usize),
+    }
+}
+
+/// Calls the function that implements a system call. Those of the most frequent calls are listed here.
+#[inline(always)]
 pub(super) fn dispatch(call: &mut Call<'_>, name: Sysno) -> Done<i64> {
+    match name {
+        Sysno::recvfrom => sockets::messages::recvfrom.handle(call),
+        Sysno::sendto => sockets::messages::sendto.handle(call),
+        Sysno::writev => io::writev.handle(call),
+        Sysno::epoll_wait => polls::epoll_wait.handle(call),
+        _ => dispatch_others(call, name),
+    }
+}
+
+fn dispatch_others(call: &mut Call<'_>, name: Sysno) -> Done<i64> {
     match name {
         // Descriptors of any kind.
         Sysno::read => io::read.handle(call),
         Sysno::readv => io::readv.handle(call),
         Sysno::write => io::write.handle(call),
-        Sysno::writev => io::writev.handle(call),
         Sysno::getrandom => io::getrandom.handle(call),
         Sysno::close => descriptors::close.handle(call),
         Sysno::close_range => descriptors::close_range.handle(call),
@@ -35,7 +57,6 @@ pub(super) fn dispatch(call: &mut Call<'_>, name: Sysno) -> Done<i64> {
         Sysno::epoll_create => polls::epoll_create.handle(call),
         Sysno::epoll_create1 => polls::epoll_create1.handle(call),
         Sysno::epoll_ctl => polls::epoll_ctl.handle(call),
-        Sysno::epoll_wait => polls::epoll_wait.handle(call),
         Sysno::epoll_pwait => polls::epoll_pwait.handle(call),
         Sysno::epoll_pwait2 => polls::epoll_pwait2.handle(call),
         Sysno::poll => polls::poll.handle(call),
@@ -56,10 +77,8 @@ pub(super) fn dispatch(call: &mut Call<'_>, name: Sysno) -> Done<i64> {
         Sysno::shutdown => sockets::shutdown.handle(call),
         Sysno::getsockopt => sockets::options::getsockopt.handle(call),
         Sysno::setsockopt => sockets::options::setsockopt.handle(call),
-        Sysno::sendto => sockets::messages::sendto.handle(call),
         Sysno::sendmsg => sockets::messages::sendmsg.handle(call),
         Sysno::sendmmsg => sockets::messages::sendmmsg.handle(call),
-        Sysno::recvfrom => sockets::messages::recvfrom.handle(call),
         Sysno::recvmsg => sockets::messages::recvmsg.handle(call),
         Sysno::recvmmsg => sockets::messages::recvmmsg.handle(call),
 

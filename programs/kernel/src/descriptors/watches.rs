@@ -28,8 +28,17 @@ impl Kernel {
         Ok(self.ready(id))
     }
 
+    /// Sockets of TCP are asked most often, and need no call.
+    #[inline(always)]
     fn ready(&self, id: ObjectId) -> Readiness {
         match &self.descriptors.get(id).object {
+            Object::Stream(stream) => stream.readiness(),
+            object => self.readiness_of(id, object),
+        }
+    }
+
+    fn readiness_of(&self, id: ObjectId, object: &Object) -> Readiness {
+        match object {
             Object::Stream(stream) => stream.readiness(),
             Object::Listener(listener) => Readiness::IN.when(!listener.waiting.is_empty()),
             Object::Datagrams(socket) => socket.readiness(),
@@ -156,7 +165,9 @@ impl Kernel {
 
     /// Like [`changed`](Kernel::changed), with an edge only for the watches that want one of these flags.
     pub(crate) fn changed_for(&mut self, id: ObjectId, flags: Readiness) {
-        self.notify_watchers(id, flags);
+        if !self.descriptors.get(id).watchers.is_empty() {
+            self.notify_watchers(id, flags);
+        }
         self.wake(Wait::Object(id), usize::MAX);
         if std::mem::take(&mut self.descriptors.get_mut(id).is_polled) {
             self.wake(POLLED, usize::MAX);

@@ -84,13 +84,20 @@ impl Kernel {
     /// Like [`reorder_writes`](Kernel::reorder_writes), with all faults of a crash model. `fires` returns the
     /// parameters of a fault that happens.
     #[doc(hidden)]
+    #[inline]
     pub fn write_back(&mut self, fires: &mut dyn FnMut(&Point) -> Option<[u64; 4]>) {
+        if self.files.has_mapped() {
+            self.write_page_early(fires);
+        }
+        self.write_back.reorder(&mut self.actions, &self.files, fires);
+    }
+
+    fn write_page_early(&mut self, fires: &mut dyn FnMut(&Point) -> Option<[u64; 4]>) {
         if self.files.stored_files().next().is_some()
             && let Some([nth, ..]) = fires(EARLY_PAGE.point())
         {
             self.files(|files| files.collect_one(nth));
             self.write_back.writes_early = true;
         }
-        self.write_back.reorder(&mut self.actions, &self.files, fires);
     }
 }

@@ -117,7 +117,13 @@ impl Kernel {
     /// Like [`resume_disk_call`](Kernel::resume_disk_call), with all faults of a
     /// crash model. `fires` returns the parameters of a fault that happens.
     #[doc(hidden)]
+    #[inline]
     pub fn decide_disk_call(&mut self, fires: &mut dyn FnMut(&Point) -> Option<[u64; 4]>) -> bool {
+        (self.syncs.asking.is_some() || self.threads.waits_for_disk())
+            && self.answer_disk_call(fires)
+    }
+
+    fn answer_disk_call(&mut self, fires: &mut dyn FnMut(&Point) -> Option<[u64; 4]>) -> bool {
         let Some((thread, target)) = self.syncs.asking.take() else {
             return self.resume_disk_call(|name| fires(faults::of_disk(name).point()).is_some());
         };

@@ -89,6 +89,7 @@ impl WriteBack {
     }
 
     /// Moves the writes among the actions of a step.
+    #[inline]
     pub(super) fn reorder(
         &mut self,
         actions: &mut Vec<Action>,
@@ -99,8 +100,12 @@ impl WriteBack {
         let only_sends = actions.iter().all(|action| matches!(action, Action::Send { .. }));
         if only_sends && self.events.is_empty() {
             self.count = actions.len();
-            return;
+        } else {
+            self.reorder_changes(actions, files, fires);
         }
+    }
+
+    fn reorder_changes(&mut self, actions: &mut Vec<Action>, files: &Files, fires: &mut Fires<'_>) {
         self.count = 0;
         let (events, made) = (mem::take(&mut self.events), mem::take(actions));
         let exists = &|inode| files.is_named(inode);

@@ -67,6 +67,12 @@ impl Files {
         self.mapped.get(&inode).filter(|mapped| mapped.takes_stores).map(|mapped| &*mapped.pages)
     }
 
+    /// True if a process has mapped a file.
+    #[inline]
+    pub(crate) fn has_mapped(&self) -> bool {
+        !self.mapped.is_empty()
+    }
+
     /// The files on the disk whose pages may differ from the tree.
     pub(crate) fn stored_files(&self) -> impl Iterator<Item = Ino> {
         let stored = self.mapped.iter().filter(|(_, mapped)| mapped.takes_stores);

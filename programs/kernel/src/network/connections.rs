@@ -117,6 +117,7 @@ impl Kernel {
     }
 
     /// Tells the other side how much the program has read, if that is due.
+    #[inline]
     fn report_read(&mut self, id: ObjectId) {
         let stream = self.stream(id);
         if let Some(bytes) = stream.report_read() {
@@ -266,6 +267,7 @@ impl Kernel {
         self.send_on(id, Content::Notice(connection, notice), kind);
     }
 
+    #[inline(always)]
     fn send_on(&mut self, id: ObjectId, content: Content, kind: &'static str) {
         let stream = self.stream(id);
         if !stream.is_forgotten {

@@ -89,7 +89,7 @@ impl Kernel {
     }
 
     /// Sends a message. One to this node arrives at once.
-    #[inline]
+    #[inline(always)]
     pub(super) fn send(
         &mut self,
         route: Route,

@@ -165,6 +165,7 @@ impl Stream {
     }
 
     /// Takes a segment, which may come too early or for the second time. `None` is the end.
+    #[inline(always)]
     pub(super) fn receive(&mut self, nth: u32, bytes: Option<Vec<u8>>, kind: &'static str) {
         if nth < self.input.next {
             return;
@@ -192,12 +193,16 @@ impl Stream {
     }
 
     /// Takes the next segment, and those that have waited for it.
+    #[inline(always)]
     fn advance(&mut self, mut bytes: Option<Vec<u8>>) {
         loop {
             self.input.next += 1;
             match bytes {
                 Some(bytes) => self.append(bytes),
                 None => self.input.is_ended = true,
+            }
+            if self.input.early.is_empty() {
+                return;
             }
             let Some(next) = self.input.early.remove(&self.input.next) else { return };
             bytes = next;
@@ -210,6 +215,7 @@ impl Stream {
     }
 
     /// Takes the next bytes of the other side.
+    #[inline(always)]
     pub(super) fn append(&mut self, bytes: Vec<u8>) {
         if self.is_service {
             self.dialogue.hear(&bytes);
@@ -234,6 +240,7 @@ impl Stream {
 
     /// The bytes that a read of at most `length` returns, if they lie together. None of them if it would wait. `None`
     /// for any other result.
+    #[inline(always)]
     pub(crate) fn readable(&self, length: usize) -> Option<&[u8]> {
         let Input { buffer, is_ended, is_shut, .. } = &self.input;
         let is_open = self.phase == Phase::Open && !is_ended && !is_shut && self.error.is_none();
@@ -270,6 +277,7 @@ impl Stream {
     }
 
     /// The number of bytes that this side has read, if the other side should learn it.
+    #[inline(always)]
     pub(super) fn report_read(&mut self) -> Option<u64> {
         let most = self.default_buffer(true);
         let Input { read, reported, window, .. } = &mut self.input;
@@ -295,6 +303,7 @@ impl Stream {
     }
 
     /// Number of bytes that the buffers of both sides still take.
+    #[inline(always)]
     pub(super) fn room(&self) -> u64 {
         let Output { buffer, window, written, read, .. } = self.output;
         let default = self.default_buffer(false);
@@ -322,6 +331,7 @@ impl Stream {
         (sends && least < self.room().min(length as u64)).then_some(least as usize)
     }
 
+    #[inline(always)]
     pub(crate) fn readiness(&self) -> Readiness {
         let ended = self.input.is_ended || self.input.is_shut;
         match self.phase {

@@ -139,6 +139,7 @@ impl Timers {
 
 impl Stream {
     /// Begins to wait for an answer to data, unless the socket waits already.
+    #[inline(always)]
     pub(super) fn note_write(&mut self, now: Time, is_new_step: bool) {
         let is_full = self.room() == 0;
         let Timers { limits, backoff, writes, .. } = &mut self.timers;

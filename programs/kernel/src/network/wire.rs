@@ -47,7 +47,7 @@ pub(super) fn connection_number(random: u32, is_v6: bool) -> u32 {
     random & !1 | u32::from(is_v6)
 }
 
-#[inline]
+#[inline(always)]
 pub(super) fn pack(
     (from, to): (u16, u16),
     is_v6: bool,
@@ -78,7 +78,7 @@ pub(super) fn pack(
 }
 
 /// The sender's port, whether the family is IPv6, and the content of the trailer if there is one.
-#[inline]
+#[inline(always)]
 pub(super) fn head(packet: &Packet) -> (u16, bool, Option<Content>) {
     let trailer = match &packet.segment {
         Segment::Datagram(bytes) if packet.from == 0 => bytes.last_chunk::<TRAILER>(),

@@ -11,10 +11,14 @@ impl Kernel {
     /// True if the node has had several threads, and none can ever run again: each waits without a timeout for a
     /// futex or for a child process.
     #[doc(hidden)]
+    #[inline]
     pub fn is_deadlocked(&self) -> bool {
-        if self.threads.created() < 2 || self.threads.deadline().is_some() {
-            return false;
-        }
+        self.threads.created() >= 2
+            && self.threads.deadline().is_none()
+            && self.all_wait_for_each_other()
+    }
+
+    fn all_wait_for_each_other(&self) -> bool {
         let processes = || self.processes.listed.iter().map(|id| &self.processes[*id]);
         let mut waits = processes().flat_map(|it| &it.threads).map(|id| self.threads[*id].waits);
         let is_futex = |on| matches!(on, Wait::Futex(address) if address.is_multiple_of(4));

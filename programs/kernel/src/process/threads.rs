@@ -8,6 +8,7 @@ use stormglass_machine::Time;
 use super::pace::Pace;
 use super::{FIRST_PID, ProcessId};
 use crate::descriptors::ObjectId;
+use crate::kernel::earlier;
 use crate::{AlternateStack, DiskCall, Errno};
 
 /// A thread of a node, by the order of creation.
@@ -193,11 +194,17 @@ impl<K: Copy + Ord> Queue<K> {
         (first..).zip(equal.map(|entry| entry.1))
     }
 
+    #[inline(always)]
     fn remove(&mut self, key: K, thread: ThreadId) {
         if self.0.pop_if(|last| last.1 == thread).is_none() {
-            let found = self.at(key).find(|entry| entry.1 == thread);
-            self.0.remove(found.expect("the thread is in the queue").0);
+            self.remove_earlier(key, thread);
         }
+    }
+
+    #[inline(never)]
+    fn remove_earlier(&mut self, key: K, thread: ThreadId) {
+        let found = self.at(key).find(|entry| entry.1 == thread);
+        self.0.remove(found.expect("the thread is in the queue").0);
     }
 }
 
@@ -346,16 +353,24 @@ impl Threads {
     }
 
     /// Wakes at most so many threads that wait for this, the first one first. A futex is one of `process`.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn wake(&mut self, process: ProcessId, on: Wait, most: usize) -> usize {
         // Most changes concern no thread.
         let key = key_of(process, on);
-        let ends = self.waiting.0.first().zip(self.waiting.0.last());
-        let may_wait = ends.is_some_and(|(first, last)| (first.0..=last.0).contains(&key));
-        if may_wait { self.wake_where(process, on, most, |_| true) } else { 0 }
+        match self.waiting.0[..] {
+            [(only, thread)] if only == key && most > 0 => {
+                self.resume(thread);
+                1
+            }
+            [(first, _), .., (last, _)] if (first..=last).contains(&key) => {
+                self.wake_where(process, on, most, |_| true)
+            }
+            _ => 0,
+        }
     }
 
     /// Like [`wake`](Threads::wake), for the threads for which a condition holds.
+    #[inline(never)]
     pub(crate) fn wake_where(
         &mut self,
         process: ProcessId,
@@ -406,8 +421,9 @@ impl Threads {
     }
 
     /// The earliest time at which a thread runs again without any other event.
+    #[inline]
     pub(crate) fn deadline(&self) -> Option<Time> {
-        self.timeouts.0.first().map(|(until, _)| *until).into_iter().chain(self.late_until).min()
+        earlier(self.timeouts.0.first().map(|(until, _)| *until), self.late_until)
     }
 }
 

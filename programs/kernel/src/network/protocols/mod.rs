@@ -42,16 +42,25 @@ enum Protocol {
     Other,
 }
 
+impl Protocol {
+    /// The protocol that begins with these bytes.
+    #[cold]
+    fn of(bytes: &[u8]) -> Protocol {
+        match Http2::begins(bytes) {
+            Some(http2) => Protocol::Http2(Box::new(http2), BTreeMap::new()),
+            None if nats::begins(bytes) => Protocol::Nats,
+            None if postgres::startup(bytes).is_some() => Protocol::Postgres,
+            None if bytes.starts_with(b"*") => Protocol::Redis,
+            None => Protocol::Other,
+        }
+    }
+}
+
 impl Dialogue {
+    #[inline]
     fn detect(&mut self, bytes: &[u8]) {
         if let Protocol::Unknown = self.protocol {
-            self.protocol = match Http2::begins(bytes) {
-                Some(http2) => Protocol::Http2(Box::new(http2), BTreeMap::new()),
-                None if nats::begins(bytes) => Protocol::Nats,
-                None if postgres::startup(bytes).is_some() => Protocol::Postgres,
-                None if bytes.starts_with(b"*") => Protocol::Redis,
-                None => Protocol::Other,
-            };
+            self.protocol = Protocol::of(bytes);
         }
     }
 
