@@ -273,6 +273,12 @@ impl State {
     /// Takes the lifted breakpoints of the node out of the code, so that they do not trap again.
     #[inline]
     pub(crate) fn disarm(&mut self) {
+        if self.breakpoints.is_some() {
+            self.remove_lifted();
+        }
+    }
+
+    fn remove_lifted(&mut self) {
         if let Some(wanted) = &mut self.breakpoints
             && wanted.armed.take().is_some()
         {

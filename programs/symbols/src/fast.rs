@@ -28,12 +28,20 @@ pub(crate) fn with_errno(value: i64) -> i64 {
 /// # Safety
 ///
 /// The arguments are those of the call.
-#[inline]
+#[inline(always)]
 pub(crate) unsafe fn call<const N: usize>(number: i64, given: [u64; N]) -> i64 {
     let mut arguments = [0; 6];
     *arguments.first_chunk_mut().expect("a call has at most 6 arguments") = given;
     // SAFETY: the caller's.
-    unsafe { gate::call(number as u64, &arguments) }
+    unsafe {
+        match number {
+            libc::SYS_recvfrom => gate::call_of::<{ libc::SYS_recvfrom }>(&arguments),
+            libc::SYS_sendto => gate::call_of::<{ libc::SYS_sendto }>(&arguments),
+            libc::SYS_writev => gate::call_of::<{ libc::SYS_writev }>(&arguments),
+            libc::SYS_epoll_wait => gate::call_of::<{ libc::SYS_epoll_wait }>(&arguments),
+            _ => gate::call(number as u64, &arguments),
+        }
+    }
 }
 
 /// Defines functions that pass their arguments to a call. Its further arguments are 0.

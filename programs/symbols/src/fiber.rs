@@ -1,9 +1,10 @@
 //! Threads that run one at a time, on the thread of the simulation.
 //!
 //! A fiber needs what a thread has: a stack, and thread-local storage that glibc and Rust have set up.
-//! So each fiber begins as a real thread, which exits at once and leaves both as they are. The simulation then
-//! continues on its stack, with its thread-local storage, up to the system call with which glibc ends a thread. A switch
-//! between two fibers takes some nanoseconds, where two real threads take microseconds to hand over.
+//! So glibc creates each fiber as a thread, but its call of `clone` is trapped, and Linux never sees it. The simulation
+//! later returns from that call on the new stack, with the new thread-local storage, and continues up to the system call
+//! with which glibc ends a thread. A switch between two fibers takes some nanoseconds, where two real threads take
+//! microseconds to hand over.
 //!
 //! The stacks are ours. glibc would give a forked process those of the threads that it does not have,
 //! and these hold what the forking thread has borrowed.
@@ -14,19 +15,20 @@ use std::mem::{ManuallyDrop, offset_of};
 use std::ptr::null_mut;
 use std::sync::atomic::{AtomicBool, AtomicIsize, AtomicU32, AtomicUsize, Ordering};
 
-use libc::{c_int, c_void, pthread_attr_t, pthread_t};
+use libc::{c_int, c_void, greg_t, pthread_attr_t, pthread_t};
 use stormglass_kernel::ThreadId;
 use stormglass_kernel::calls::Sysno;
 
 use crate::real::real;
 use crate::state::State;
 use crate::traps::{self, Switches, on_linux, stormglass_exempt_call};
-use crate::{heap, signals};
+use crate::{gate, heap, signals};
 
 /// The start routine of a thread.
 pub(crate) type Routine = extern "C-unwind" fn(*mut c_void) -> *mut c_void;
 
 /// The place at which a suspended fiber continues.
+#[derive(Clone, Copy)]
 #[repr(C)]
 struct Context {
     /// The stack pointer. The registers that a function preserves lie above it.
@@ -49,6 +51,8 @@ pub(crate) struct Fiber {
     stack: ManuallyDrop<Stack>,
     /// Identifies the real process whose C library knows the thread.
     generation: u32,
+    /// glibc has set the thread up, and called its start routine.
+    has_begun: bool,
     pub(crate) has_finished: bool,
     /// The program has joined it.
     pub(crate) is_joined: bool,
@@ -79,6 +83,8 @@ pub(crate) const TID_MARK: u32 = 1 << 29;
 thread_local! {
     /// The fiber to which this thread-local storage belongs.
     static CURRENT: Cell<*mut Fiber> = const { Cell::new(null_mut()) };
+    /// The first context of the fiber that glibc creates for this thread at the moment, or null.
+    static CREATED: Cell<*mut Context> = const { Cell::new(null_mut()) };
 }
 
 /// True if programs may write the base of the segment FS. Otherwise the kernel has to do it.
@@ -92,6 +98,8 @@ static END: AtomicUsize = AtomicUsize::new(TID);
 
 /// Examines the processor and the C library. Called before `main` begins.
 pub(crate) fn prepare() -> Result<(), String> {
+    // Otherwise each forked process would look it up.
+    find_pthread_create();
     // SAFETY: the functions have no preconditions. The symbol is such a number, and the descriptor is larger.
     unsafe {
         WRITES_BASE.store(libc::getauxval(libc::AT_HWCAP2) & FSGSBASE != 0, Ordering::Relaxed);
@@ -130,6 +138,19 @@ unsafe fn end_of<'a>(thread: pthread_t) -> &'a AtomicU32 {
     unsafe { AtomicU32::from_ptr((thread as usize + END.load(Ordering::Relaxed)) as *mut u32) }
 }
 
+type Create = unsafe extern "C-unwind" fn(
+    *mut pthread_t,
+    *const pthread_attr_t,
+    Routine,
+    *mut c_void,
+) -> c_int;
+
+fn find_pthread_create() -> Create {
+    real!(
+        pthread_create as fn(*mut pthread_t, *const pthread_attr_t, Routine, *mut c_void) -> c_int
+    )
+}
+
 /// # Safety
 ///
 /// As for `pthread_create(3)`.
@@ -139,11 +160,8 @@ pub(crate) unsafe fn real_pthread_create(
     routine: Routine,
     argument: *mut c_void,
 ) -> c_int {
-    let create = real!(
-        pthread_create as fn(*mut pthread_t, *const pthread_attr_t, Routine, *mut c_void) -> c_int
-    );
     // SAFETY: the caller's.
-    unsafe { create(thread, attributes, routine, argument) }
+    unsafe { find_pthread_create()(thread, attributes, routine, argument) }
 }
 
 /// Bit of `AT_HWCAP2`: the instructions for segment bases are enabled.
@@ -190,31 +208,82 @@ unsafe extern "C" fn switch(from: *mut Context, to: *const Context) {
     )
 }
 
-/// Saves the context of a new thread, and ends the real thread. Returns on the thread that switches to the context.
+/// Returns from `clone` as a new thread does. The first [`switch`] to a fiber leads here.
+#[unsafe(naked)]
+unsafe extern "C" fn return_from_clone() {
+    naked_asm!(
+        "pop rdi",
+        "pop rsi",
+        "pop rdx",
+        "pop r10",
+        "pop r8",
+        "pop r9",
+        "xor eax, eax",
+        "ret"
+    )
+}
+
+impl Context {
+    /// The context in which a new thread returns from the call with these registers.
+    ///
+    /// # Safety
+    ///
+    /// Nothing uses the memory below the stack pointer.
+    unsafe fn after_clone(registers: &[greg_t], stack: usize, local: usize) -> Context {
+        use libc::{REG_R8, REG_R9, REG_R10, REG_RDI, REG_RDX, REG_RIP, REG_RSI};
+        use libc::{REG_R12, REG_R13, REG_R14, REG_R15, REG_RBP, REG_RBX};
+        let value = |register: c_int| registers[register as usize];
+        let frame = [
+            &[REG_R15, REG_R14, REG_R13, REG_R12, REG_RBX, REG_RBP].map(value)[..],
+            &[return_from_clone as *const () as greg_t],
+            &[REG_RDI, REG_RSI, REG_RDX, REG_R10, REG_R8, REG_R9, REG_RIP].map(value),
+        ];
+        let mut stack = stack as *mut greg_t;
+        for word in frame.into_iter().flatten().rev() {
+            // SAFETY: the caller's.
+            unsafe {
+                stack = stack.sub(1);
+                stack.write(*word);
+            }
+        }
+        Context { stack: stack as usize, local }
+    }
+}
+
+/// Answers a trapped call with which glibc creates a fiber or sets it up. `None` for the calls of programs.
 ///
 /// # Safety
 ///
-/// Called once by a new thread, whose stack is not freed at its end.
-#[unsafe(naked)]
-unsafe extern "C" fn leave(context: *mut Context) {
-    naked_asm!(
-        "push rbp",
-        "push rbx",
-        "push r12",
-        "push r13",
-        "push r14",
-        "push r15",
-        "mov [rdi + {stack}], rsp",
-        // The first word of the thread-local storage is its address.
-        "mov rax, fs:[0]",
-        "mov [rdi + {local}], rax",
-        // exit(0)
-        "mov eax, 60",
-        "xor edi, edi",
-        "syscall",
-        stack = const offset_of!(Context, stack),
-        local = const offset_of!(Context, local),
-    )
+/// The number, the arguments and the registers are those of the call.
+pub(crate) unsafe fn answer_setup(
+    number: i64,
+    arguments: [u64; 6],
+    registers: &[greg_t],
+) -> Option<i64> {
+    /// Positions in the argument of `clone3`.
+    const STACK: usize = 5;
+    const STACK_SIZE: usize = 6;
+    const LOCAL: usize = 7;
+    // SAFETY: the caller's. A fiber that runs is alive, and so is the context until its thread is created.
+    unsafe {
+        let Some(context) = CREATED.get().as_mut() else {
+            // Its list of robust futexes, its area of `rseq` and its signal mask must not become the real thread's.
+            return Fiber::own().as_ref().filter(|fiber| !fiber.has_begun).map(|_| 0);
+        };
+        let (stack, local) = match Sysno::new(number as usize) {
+            Some(Sysno::clone) => (arguments[1], arguments[4]),
+            Some(Sysno::clone3) => {
+                let fields = *(arguments[0] as *const [u64; LOCAL + 1]);
+                (fields[STACK] + fields[STACK_SIZE], fields[LOCAL])
+            }
+            Some(Sysno::rt_sigprocmask) => return Some(0),
+            Some(name) => return Some(gate::value_of(on_linux(name, arguments))),
+            None => return Some(-i64::from(libc::ENOSYS)),
+        };
+        *context = Context::after_clone(registers, stack as usize, local as usize);
+    }
+    // The fiber gets its tid later.
+    Some(TID_MARK.into())
 }
 
 /// Address of the thread-local storage.
@@ -253,14 +322,11 @@ impl Stack {
         }
     }
 
-    /// Creates a thread on this stack.
-    ///
-    /// # Safety
-    ///
-    /// As for `pthread_create(3)`, and the stack outlives the thread.
-    unsafe fn start(&self, routine: Routine, argument: *mut c_void) -> Result<pthread_t, c_int> {
-        let mut thread = 0;
-        // SAFETY: the caller's, and nothing else uses the stack.
+    /// Lets glibc create a thread on this stack, which Linux does not start. The system calls of the real thread
+    /// must be [reported](traps::simulates_direct_calls).
+    fn create_thread(&self) -> Result<(pthread_t, Context), c_int> {
+        let (mut thread, mut context) = (0, Context { stack: 0, local: 0 });
+        // SAFETY: nothing else uses the stack. The switches outlive the caller.
         let error = unsafe {
             let mut attributes = std::mem::zeroed();
             libc::pthread_attr_init(&mut attributes);
@@ -269,11 +335,16 @@ impl Stack {
                 self.start.byte_add(PAGE),
                 self.size - PAGE,
             );
-            let error = real_pthread_create(&mut thread, &attributes, routine, argument);
+            let (create, is_inside) = (find_pthread_create(), &(*traps::switches()).is_inside);
+            CREATED.set(&raw mut context);
+            let was_inside = is_inside.replace(true);
+            let error = create(&mut thread, &attributes, begin, null_mut());
+            is_inside.set(was_inside);
+            CREATED.set(null_mut());
             libc::pthread_attr_destroy(&mut attributes);
             error
         };
-        if error == 0 { Ok(thread) } else { Err(error) }
+        if error == 0 { Ok((thread, context)) } else { Err(error) }
     }
 
     /// Frees the pages below a stack pointer. The others stay for ever: statics may have their addresses.
@@ -305,32 +376,9 @@ impl Fiber {
         owner: *mut State,
     ) -> Result<Box<Fiber>, c_int> {
         let stack = Stack::new(attributes)?;
-        let mut start =
-            Start { context: Context { stack: 0, local: 0 }, fiber: null_mut(), running: 0 };
-        let mut fiber = Box::<Fiber>::new_uninit();
-        start.fiber = fiber.as_mut_ptr();
-        // SAFETY: the stack outlives the real thread, and so does `start`: Linux clears the word at the thread's end.
-        let thread = unsafe {
-            let thread = stack.start(begin, (&raw mut start).cast())?;
-            let word = end_of(thread);
-            while let running @ 1.. = word.load(Ordering::Acquire) {
-                let _ = on_linux(
-                    Sysno::futex,
-                    [word.as_ptr() as u64, libc::FUTEX_WAIT as u64, running.into()],
-                );
-            }
-            word.store(start.running, Ordering::Relaxed);
-            thread
-        };
-        let offset = RSEQ.load(Ordering::Relaxed);
-        if offset != 0 {
-            // SAFETY: the area begins with two copies of the number of the real processor.
-            unsafe {
-                (start.context.local.wrapping_add_signed(offset) as *mut [u32; 2]).write([0; 2])
-            };
-        }
-        let value = Fiber {
-            context: start.context,
+        let (thread, context) = stack.create_thread()?;
+        let mut fiber = Box::new(Fiber {
+            context,
             home: null_mut(),
             switches: traps::switches(),
             routine,
@@ -338,13 +386,17 @@ impl Fiber {
             thread,
             stack: ManuallyDrop::new(stack),
             generation: traps::generation(),
+            has_begun: false,
             has_finished: false,
             is_joined: false,
             is_detached: false,
             owner,
             id: ThreadId(0),
-        };
-        Ok(Box::write(fiber, value))
+        });
+        let offset = (CURRENT.with(Cell::as_ptr) as usize).wrapping_sub(local_storage());
+        // SAFETY: a variable of the executable has the same place in the local storage of each thread.
+        unsafe { *(context.local.wrapping_add(offset) as *mut *mut Fiber) = &raw mut *fiber };
+        Ok(fiber)
     }
 
     /// Gives a new fiber its numbers in the kernel.
@@ -430,23 +482,15 @@ impl Drop for Fiber {
     }
 }
 
-/// The argument of a new thread. It lives until the real thread has ended.
-struct Start {
-    context: Context,
-    fiber: *mut Fiber,
-    /// The value of its [word](end_of) before the end.
-    running: u32,
-}
-
-/// The start routine of the real thread.
-extern "C-unwind" fn begin(start: *mut c_void) -> *mut c_void {
-    let start: *mut Start = start.cast();
-    // SAFETY: after `leave` only the code of the fiber runs, on the thread of the simulation.
+/// The start routine of all fibers.
+extern "C-unwind" fn begin(_: *mut c_void) -> *mut c_void {
+    let (fiber, offset) = (Fiber::own(), RSEQ.load(Ordering::Relaxed));
+    // SAFETY: a fiber that runs is alive. The area begins with two copies of the number of the real processor.
     unsafe {
-        let fiber = std::hint::black_box((*start).fiber);
-        (*start).running = end_of(libc::pthread_self()).load(Ordering::Relaxed);
-        leave(&raw mut (*start).context);
-        CURRENT.set(fiber);
+        (*fiber).has_begun = true;
+        if offset != 0 {
+            (local_storage().wrapping_add_signed(offset) as *mut [u32; 2]).write([0; 2]);
+        }
         crate::inspection::inspect();
         signals::handle_pending();
         ((*fiber).routine)((*fiber).argument)

@@ -20,6 +20,11 @@ pub(crate) fn is_error(value: i64) -> bool {
     (-4095..0).contains(&value)
 }
 
+/// The value that a call with this result returns.
+pub(crate) fn value_of(result: Result<u64>) -> i64 {
+    result.map_or_else(|Errno(number)| -i64::from(number), |value| value as i64)
+}
+
 /// The work of a thread after an attempt of its call. Unlike an [`Outcome`], it fits into registers.
 #[derive(Clone, Copy)]
 enum Next {
@@ -36,18 +41,40 @@ enum Next {
 /// The arguments are those of the call.
 #[inline(never)]
 pub(crate) unsafe fn call(number: u64, arguments: &[u64; 6]) -> i64 {
+    // SAFETY: the caller's.
+    unsafe { make(|| number, arguments) }
+}
+
+/// Like [`call`], compiled for one of the most frequent calls.
+///
+/// # Safety
+///
+/// The arguments are those of the call.
+#[inline(never)]
+pub(crate) unsafe fn call_of<const NUMBER: i64>(arguments: &[u64; 6]) -> i64 {
+    // SAFETY: the caller's.
+    unsafe { make(|| NUMBER as u64, arguments) }
+}
+
+/// The number is a function, so that a constant one is compiled into each attempt.
+///
+/// # Safety
+///
+/// The arguments are those of the call.
+#[inline(always)]
+unsafe fn make(number: impl Fn() -> u64, arguments: &[u64; 6]) -> i64 {
     let (guard, thread) = (&Guard::enter(), Fiber::thread_id());
-    pass_call(guard, number, false);
+    pass_call(guard, number(), false);
     loop {
         let attempt = |state: &mut State| {
             let memory = &mut Own { shared: &mut state.shared };
-            let next = match state.kernel.call(thread, number, arguments, memory) {
+            let next = match state.kernel.call(thread, number(), arguments, memory) {
                 Outcome::Returned(value) => Next::Return(value),
                 Outcome::Waits => Next::Wait,
                 Outcome::Restarts => Next::Repeat,
                 Outcome::Exited => Next::Stop,
                 Outcome::Refused(name) => state.refuse(&name),
-                _ => state.refuse(Sysno::new(number as usize).map_or("", |name| name.name())),
+                _ => state.refuse(Sysno::new(number() as usize).map_or("", |name| name.name())),
             };
             (next, state.kernel.has_signal(thread))
         };
@@ -63,7 +90,7 @@ pub(crate) unsafe fn call(number: u64, arguments: &[u64; 6]) -> i64 {
             signals::handle(&signal);
         }
         if let Next::Return(value) = next {
-            pass_call(guard, number, true);
+            pass_call(guard, number(), true);
             return value;
         }
     }
@@ -79,7 +106,7 @@ pub(crate) unsafe fn trapped(number: u64, mut arguments: [u64; 6]) -> i64 {
     if let Some(name) = Sysno::new(number as usize) {
         // SAFETY: the caller's.
         if let Some(result) = unsafe { of_real_process(name, arguments) } {
-            return result.map_or_else(|Errno(number)| -i64::from(number), |value| value as i64);
+            return value_of(result);
         }
         match name {
             Sysno::exit => threads::finish(),

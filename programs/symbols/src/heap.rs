@@ -109,7 +109,7 @@ pub(crate) fn contains(address: usize) -> bool {
 /// The reference ends before the next call.
 #[inline(always)]
 pub(crate) unsafe fn of_node<'a>() -> Option<&'a mut Heap> {
-    // SAFETY: while it is set, only fibers run, and the real threads on which they begin.
+    // SAFETY: while it is set, only fibers run.
     unsafe { if ACTIVE as usize != 0 && *(*ACTIVE).is_inside { Some(&mut *ACTIVE) } else { None } }
 }
 

@@ -10,6 +10,7 @@ use crate::caller::frames;
 use crate::fiber::Fiber;
 use crate::process::{Process, TURN};
 use crate::state::with;
+use crate::traps;
 
 /// Work for a thread before it continues.
 pub(crate) enum Inspection {
@@ -49,6 +50,8 @@ impl Process {
     /// standard library and of the simulation.
     pub fn stacks(&self) -> Vec<(String, Vec<String>)> {
         let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+        // A thread that has not run yet makes system calls before it begins.
+        traps::simulates_direct_calls();
         let (state, stack) = (self.0, Rc::new(Cell::new(None)));
         // SAFETY: no thread of the process runs while the simulation does. Each reference ends before a fiber runs,
         // and that runs no code of the program.

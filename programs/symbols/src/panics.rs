@@ -8,9 +8,10 @@ use std::any::Any;
 use std::cell::Cell;
 use std::panic::{PanicHookInfo, set_hook, take_hook};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Once};
+use std::sync::{Arc, Once, OnceLock};
 use std::thread;
 
+use crate::objects::words_with;
 use crate::process::Ended;
 use crate::state::{is_outside, is_simulated, return_inside, stop, with};
 
@@ -41,6 +42,9 @@ type Hook = dyn Fn(&PanicHookInfo<'_>) + Send + Sync;
 
 /// Address of the hook that this module has set last.
 static LATEST: AtomicUsize = AtomicUsize::new(0);
+
+/// The static in which the standard library keeps the address of the current hook.
+static CURRENT: OnceLock<&AtomicUsize> = OnceLock::new();
 
 thread_local! {
     /// True while the program's hook runs. It may call an earlier hook of this module.
@@ -106,8 +110,38 @@ pub(crate) fn keep_panics() {
     ONCE.call_once(|| Wrapper { of_program: None, usual: take_hook().into() }.set());
 }
 
+/// Finds the static with the address of the hook, which has no public name.
+///
+/// # Safety
+///
+/// No other thread runs.
+pub(crate) unsafe fn find_hook() {
+    let (earlier, size) = (take_hook(), std::hint::black_box(0_u8));
+    // A function without captures would have no address of its own.
+    let probe: Box<Hook> = Box::new(move |_| _ = std::hint::black_box(size));
+    let address = address_of(&*probe);
+    set_hook(probe);
+    // SAFETY: the caller's. Later, the word is only read, and only while no other thread exists.
+    let word = words_with(address).next().map(|word| unsafe { AtomicUsize::from_ptr(word) });
+    drop(take_hook());
+    if let Some(word) = word.filter(|word| word.load(Ordering::Relaxed) == 0) {
+        let _ = CURRENT.set(word);
+    }
+    set_hook(earlier);
+}
+
+/// Lets this module see the panics of a node with its own statics. No thread may be in the middle of a hook.
+#[inline]
+pub(crate) fn watch_hook() {
+    let current = CURRENT.get().map_or(0, |word| word.load(Ordering::Relaxed));
+    if current == 0 || current != LATEST.load(Ordering::Relaxed) {
+        keep_panics();
+        wrap_hook_of_program(None);
+    }
+}
+
 /// Wraps the current hook, unless it is that of this module. No thread may be in the middle of a hook.
-pub(crate) fn wrap_hook_of_program(usual: Option<Arc<Hook>>) {
+fn wrap_hook_of_program(usual: Option<Arc<Hook>>) {
     let hook = take_hook();
     if address_of(&*hook) == LATEST.load(Ordering::Relaxed) {
         return set_hook(hook);

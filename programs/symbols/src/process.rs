@@ -12,7 +12,7 @@ use stormglass_machine::{FaultFamily, Point};
 
 use crate::exits::killed_by;
 use crate::fiber::Fiber;
-use crate::panics::{Panic, keep_panics, message_of, wrap_hook_of_program};
+use crate::panics::{Panic, keep_panics, message_of, watch_hook};
 use crate::state::{State, Work, ask, suspend, with};
 use crate::{fast, fork, heap, mirrors, start, traps};
 
@@ -89,7 +89,7 @@ impl Process {
         // SAFETY: the state has just been created, and no thread runs on it yet.
         unsafe {
             (*state).own = state;
-            if start::obstacle().is_none() {
+            if can_create_threads() {
                 begin(&mut *state, Box::new(main));
             }
         }
@@ -135,7 +135,7 @@ impl Process {
         let state = unsafe { &mut *self.0 };
         state.calls.push_back(Box::new(work));
         state.kernel.wake(Wait::Futex(CALLS), 1);
-        if !std::mem::replace(&mut state.answers_calls, true) && start::obstacle().is_none() {
+        if !std::mem::replace(&mut state.answers_calls, true) && can_create_threads() {
             begin(state, Box::new(answer_calls));
         }
     }
@@ -193,6 +193,7 @@ impl Process {
     }
 
     /// Returns the reason for which the program must not run, if there is one.
+    #[inline]
     fn prepare(&self) -> Result<(), String> {
         if let Some(obstacle) = start::obstacle() {
             return Err(obstacle.to_owned());
@@ -214,8 +215,7 @@ impl Process {
         // SAFETY: each reference ends before a fiber runs. A thread that can run is suspended.
         unsafe {
             if (*state).has_own_statics && (*state).panicking == 0 {
-                keep_panics();
-                wrap_hook_of_program(None);
+                watch_hook();
             }
             (*state).plant_breakpoints();
             let mut asked = (*state).asking.take().map(|(thread, _)| thread);
@@ -229,7 +229,8 @@ impl Process {
                 if (*state).asking.is_some() {
                     return Ok(());
                 }
-                let next = asked.take().or_else(|| (*state).kernel.next_runnable());
+                let next =
+                    if asked.is_some() { asked.take() } else { (*state).kernel.next_runnable() };
                 let Some(place) = next.map(|thread| thread.0 as usize) else { return Ok(()) };
                 let fiber = (&mut (*state).fibers)[place].as_deref_mut();
                 Fiber::resume(fiber.expect("a thread that can run was not joined"));
@@ -276,6 +277,11 @@ fn answer_calls() {
         ask(|kernel| kernel.wait(Fiber::thread_id(), Wait::Futex(CALLS), None));
         suspend();
     }
+}
+
+/// False if no program can run. [`Process::run`] then returns the reason.
+fn can_create_threads() -> bool {
+    start::obstacle().is_none() && traps::simulates_direct_calls()
 }
 
 /// Creates a thread for work of the simulation.

@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 use libc::{c_char, c_int};
 
 use crate::real::real;
-use crate::{breakpoints, environment, fiber, objects, random, statics, traps, vdso};
+use crate::{breakpoints, environment, fiber, objects, panics, random, statics, traps, vdso};
 
 type Main = unsafe extern "C-unwind" fn(c_int, *mut *mut c_char, *mut *mut c_char) -> c_int;
 
@@ -69,6 +69,7 @@ unsafe fn prepare(count: usize, arguments: usize) -> Result<(), String> {
         }
         libc::pthread_atfork(None, None, Some(traps::after_fork));
         environment::find_arguments(count, arguments);
+        panics::find_hook();
         vdso::disable().and_then(|()| random::replace_device()).map_err(|error| {
             format!("programs would read the real clock, since /proc/self/mem cannot be written: {error}")
         })?;
@@ -88,6 +89,7 @@ fn allocates_with_malloc() -> bool {
 }
 
 /// The reason for which this process cannot run nodes, if there is one.
+#[inline]
 pub(crate) fn obstacle() -> Option<&'static str> {
     match OBSTACLE.get() {
         Some(obstacle) => obstacle.as_deref(),

@@ -19,7 +19,7 @@ use std::sync::OnceLock;
 
 use crate::mirrors::Mirror;
 use crate::streams::Streams;
-use crate::{coverage, fork, objects};
+use crate::{coverage, fork, objects, real};
 
 /// The unit in which statics are compared and exchanged.
 #[derive(Clone, Copy)]
@@ -27,6 +27,9 @@ use crate::{coverage, fork, objects};
 struct Block([u64; 8]);
 
 const BLOCK: usize = size_of::<Block>();
+const ZERO: Block = Block([0; 8]);
+/// Number of blocks that are compared in one round of a loop.
+const GROUP: usize = 8;
 
 /// Statics that lie together.
 #[derive(Clone, Copy)]
@@ -35,9 +38,25 @@ struct Segment {
     start: usize,
     /// Their values when `main` began.
     new: &'static [Block],
+    /// All these values are 0, so a comparison need not read them.
+    is_zero: bool,
 }
 
 impl Segment {
+    /// Divides statics into long runs of zeros, and the parts between them.
+    fn divide(mut start: usize, new: &'static [Block]) -> Vec<Segment> {
+        let (first, mut parts) = (start, Vec::<Segment>::new());
+        for run in new.chunk_by(|one, other| (one.0 == ZERO.0) == (other.0 == ZERO.0)) {
+            let is_zero = run.len() >= GROUP && run[0].0 == ZERO.0;
+            let earlier = parts.pop_if(|last| !last.is_zero && !is_zero);
+            let from = earlier.map_or(start, |earlier| earlier.start);
+            start += run.len() * BLOCK;
+            let blocks = (from - first) / BLOCK..(start - first) / BLOCK;
+            parts.push(Segment { start: from, new: &new[blocks], is_zero });
+        }
+        parts
+    }
+
     /// Their present values.
     ///
     /// # Safety
@@ -71,23 +90,47 @@ thread_local! {
 ///
 /// No other thread runs.
 pub(crate) unsafe fn copy() {
-    let counters = coverage::counters();
-    let without_counters = |all: Range<usize>| match all.contains(&counters.start) {
-        true => [all.start..counters.start, counters.end..all.end],
-        false => [all, 0..0],
+    // Forked processes inherit the answer, which takes microseconds in a virtual machine.
+    fastest_exchange();
+    let without = |part: Range<usize>| {
+        move |all: Range<usize>| match all.contains(&part.start) {
+            true => [all.start..part.start, part.end..all.end],
+            false => [all, 0..0],
+        }
     };
-    let ranges = objects::exchanged().flat_map(|object| without_counters(object.statics.clone()));
+    let ranges = objects::exchanged().map(|object| object.statics.clone());
+    let ranges = ranges.flat_map(without(coverage::counters())).flat_map(without(real::found()));
     let mut segments: Vec<Segment> = Vec::new();
     for range in ranges.filter(|range| !range.is_empty()) {
         // Whole blocks do not reach into other pages.
         let blocks = range.start / BLOCK..range.end.div_ceil(BLOCK);
+        // A block that lay in two segments would be exchanged twice.
+        let taken = segments
+            .last()
+            .map_or(0..0, |last| last.start / BLOCK..last.start / BLOCK + last.new.len());
+        let blocks = if taken.contains(&blocks.start) { taken.end..blocks.end } else { blocks };
         // SAFETY: the caller's, and the statics are readable.
         let new = unsafe {
             std::slice::from_raw_parts((blocks.start * BLOCK) as *const Block, blocks.len())
         };
-        segments.push(Segment { start: blocks.start * BLOCK, new: new.to_vec().leak() });
+        segments.extend(Segment::divide(blocks.start * BLOCK, new.to_vec().leak()));
     }
     let _ = SEGMENTS.set(segments);
+}
+
+/// The fastest exchange that the processor can make.
+fn fastest_exchange() -> unsafe fn(&mut Statics) {
+    match () {
+        // Earlier processors with AVX-512 slow down for it.
+        () if is_x86_feature_detected!("avx512vbmi2") && !cfg!(debug_assertions) => {
+            Statics::exchange_with_avx512
+        }
+        () if is_x86_feature_detected!("avx2") && !cfg!(debug_assertions) => {
+            Statics::exchange_with_avx2
+        }
+        // Without optimisation, the comparison of the C library is faster.
+        () => Statics::exchange_plainly,
+    }
 }
 
 /// The statics of a program while it does not run.
@@ -102,7 +145,6 @@ pub(crate) struct Statics {
     pub(crate) inner_mirror: Option<Mirror>,
     outer_mirror: Rc<Cell<Option<Mirror>>>,
     streams: Streams,
-    /// The fastest exchange that the processor can make.
     exchange: unsafe fn(&mut Statics),
 }
 
@@ -113,14 +155,6 @@ impl Statics {
         let blocks: usize = segments.iter().map(|segment| segment.new.len()).sum();
         let mut unchanged = Vec::with_capacity(blocks + segments.len());
         unchanged.extend(segments);
-        let exchange = match () {
-            // Without optimisation, the comparison of the C library is faster.
-            () if cfg!(debug_assertions) => Statics::exchange_plainly,
-            // Earlier processors with AVX-512 slow down for it.
-            () if is_x86_feature_detected!("avx512vbmi2") => Statics::exchange_with_avx512,
-            () if is_x86_feature_detected!("avx2") => Statics::exchange_with_avx2,
-            () => Statics::exchange_plainly,
-        };
         let (inner_mirror, outer_mirror) = (None, OUTER_MIRROR.with(Rc::clone));
         Statics {
             segments,
@@ -130,7 +164,7 @@ impl Statics {
             inner_mirror,
             outer_mirror,
             streams: Streams::new(),
-            exchange,
+            exchange: fastest_exchange(),
         }
     }
 
@@ -181,10 +215,11 @@ impl Statics {
     #[cold]
     fn learn(&mut self, differs: impl Fn(usize, &Block) -> bool) {
         for position in 0..self.unchanged.len() {
-            let Segment { start, new } = self.unchanged[position];
+            let Segment { start, new, is_zero } = self.unchanged[position];
             let part = |blocks: Range<usize>| Segment {
                 start: start + blocks.start * BLOCK,
                 new: &new[blocks],
+                is_zero,
             };
             let mut first = 0;
             for nth in (0..new.len()).filter(|nth| differs(start + nth * BLOCK, &new[*nth])) {
@@ -293,8 +328,22 @@ impl Statics {
     unsafe fn compare(&self, mut visit: impl FnMut(&Block, &Block)) {
         for part in &self.unchanged {
             // SAFETY: the caller's.
-            for (present, new) in unsafe { part.present() }.iter().zip(part.new) {
-                visit(present, new);
+            let present = unsafe { part.present() };
+            if part.is_zero {
+                // The compiler unrolls the loop over a group.
+                let (groups, rest) = present.as_chunks::<GROUP>();
+                for group in groups {
+                    for block in group {
+                        visit(block, &ZERO);
+                    }
+                }
+                for block in rest {
+                    visit(block, &ZERO);
+                }
+            } else {
+                for (present, new) in present.iter().zip(part.new) {
+                    visit(present, new);
+                }
             }
         }
     }
@@ -345,5 +394,20 @@ impl Edges {
             // SAFETY: counters may have any value.
             unsafe { bytes.as_ptr().copy_to(edge.start as *mut u8, edge.len()) };
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_long_runs_of_zeros_are_segments_of_their_own() {
+        let runs = [(1, 2), (0, GROUP - 1), (1, 1), (0, GROUP), (1, 1), (0, 1)];
+        let blocks = runs.into_iter().flat_map(|(value, count)| vec![Block([value; 8]); count]);
+        let parts = Segment::divide(BLOCK, Vec::from_iter(blocks).leak());
+        let parts =
+            Vec::from_iter(parts.iter().map(|it| (it.start / BLOCK, it.new.len(), it.is_zero)));
+        assert_eq!(parts, [(1, 10, false), (11, 8, true), (19, 2, false)]);
     }
 }

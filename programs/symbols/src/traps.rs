@@ -12,7 +12,7 @@ use libc::{REG_RAX, REG_RCX, REG_RDX, REG_RIP, c_int, siginfo_t, ucontext_t};
 use stormglass_kernel::calls::Sysno;
 use stormglass_kernel::{Errno, Result};
 
-use crate::fiber::Fiber;
+use crate::fiber::{Fiber, answer_setup};
 use crate::gate;
 use crate::state::{ask, is_simulated};
 
@@ -113,7 +113,14 @@ pub fn simulates_direct_calls() -> bool {
 }
 
 /// Prepares the calling thread for the code of nodes. Returns the reason if the computer cannot run them.
+#[inline]
 pub(crate) fn turn_on() -> std::result::Result<(), String> {
+    let is_on = SWITCHES.with(|it| it.reports_calls.get() && it.reports_counter.get());
+    if is_on { Ok(()) } else { report_all() }
+}
+
+#[cold]
+fn report_all() -> std::result::Result<(), String> {
     report_calls().map_err(|error| {
         format!(
             "programs need syscall user dispatch, and this computer refuses it with {error:?}. Use Linux 5.11 \
@@ -242,7 +249,8 @@ extern "C-unwind" fn on_call(signal: c_int, info: *mut siginfo_t, context: *mut 
         let arguments = [REG_RDI, REG_RSI, REG_RDX, REG_R10, REG_R8, REG_R9];
         let arguments = arguments.map(|register| registers[register as usize] as u64);
         let errno = *libc::__errno_location();
-        registers[REG_RAX as usize] = gate::trapped(number as u64, arguments);
+        registers[REG_RAX as usize] = answer_setup(number, arguments, registers)
+            .unwrap_or_else(|| gate::trapped(number as u64, arguments));
         *libc::__errno_location() = errno;
     }
 }

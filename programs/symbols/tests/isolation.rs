@@ -257,3 +257,19 @@ fn a_node_does_not_get_the_temporary_folder_of_the_test() {
     });
     assert_eq!(printed, "/tmp\n");
 }
+
+#[test]
+fn the_threads_of_a_node_leave_the_real_thread_as_it_was() {
+    let real_settings = || {
+        let status = std::fs::read_to_string("/proc/thread-self/status").unwrap();
+        let blocked = status.lines().find(|line| line.starts_with("SigBlk")).unwrap().to_owned();
+        let (mut list, mut length) = (0_usize, 0_usize);
+        unsafe { libc::syscall(libc::SYS_get_robust_list, 0, &raw mut list, &raw mut length) };
+        (blocked, list)
+    };
+    let before = real_settings();
+    let process = crate::start(|| std::thread::spawn(|| {}).join().unwrap());
+    assert_eq!(process.stacks().len(), 1, "a thread that has not run yet has a stack");
+    crate::run_all(&mut [process]);
+    assert_eq!(real_settings(), before);
+}
