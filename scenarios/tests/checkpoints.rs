@@ -103,7 +103,7 @@ fn a_run_that_changes_its_list_at_pauses_is_the_run_of_the_last_list() {
 
 #[test]
 fn pauses_of_a_node_that_end_together_keep_their_order() {
-    let scenario = Replicated::new(&RAFT[0]);
+    let scenario = Replicated::new(RAFT[0]);
     let mut world = World::new(&scenario);
     let end = scenario.settings().storm - Duration::from_millis(1);
     let pause = |at| Deviation::Pause(Pause { node: NodeId(0), at, lasts: end - at });

@@ -44,7 +44,7 @@ impl Floor {
         self.queue.clear_at(Time::ZERO);
         for from in 0..self.nodes {
             let ball = Ball { from: NodeId(from), to: NodeId((from + 1) % self.nodes), number: 0 };
-            self.queue.push(Time::ZERO, (), ball);
+            *self.queue.link(Time::ZERO, ()) = Some(ball);
         }
         let mut end = Time::ZERO;
         for _ in 0..EVENTS {
@@ -53,7 +53,7 @@ impl Floor {
             let ball = slot.take().expect("a slot in a list is full");
             let delay = Duration::from_nanos(5_000_000 + rng.below(10_000_000));
             let ball = Ball { from: ball.to, to: ball.from, number: ball.number + 1 };
-            self.queue.push(now + delay, (), ball);
+            *self.queue.link(now + delay, ()) = Some(ball);
             end = now;
         }
         end
