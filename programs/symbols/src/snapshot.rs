@@ -13,7 +13,7 @@ use crate::traps::{self, on_linux};
 /// A child process, and a stream in both directions to it. Dropping it closes the stream, and waits for the child.
 pub struct Server(Child<UnixStream>);
 
-/// Like [`fork`](crate::fork), for a child that goes on after this returns. It must end at the end of its stream.
+/// Like [`fork`](crate::fork()), for a child that goes on after this returns. It must end at the end of its stream.
 /// If it has inherited a lock, it ends without an answer.
 ///
 /// # Errors
