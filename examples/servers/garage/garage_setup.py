@@ -8,7 +8,7 @@ import tomllib
 from http.client import HTTPConnection
 from pathlib import Path
 
-NODES = [peer.split("@")[0] for peer in tomllib.loads(Path("garage.toml").read_text())["bootstrap_peers"]]
+NODES = [peer.split("@")[0] for peer in tomllib.loads(Path("garage.conf").read_text())["bootstrap_peers"]]
 KEY = "GK" + "0" * 24
 
 
