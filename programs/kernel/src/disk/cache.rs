@@ -31,8 +31,13 @@ impl Pending {
 
     /// The change as a later one sees it. `is_in_place` says that this overwrites blocks of the disk.
     fn as_earlier(&self, is_in_place: bool) -> Earlier<'_> {
-        let is_overtaken = self.hold == Hold::Overtaken;
-        Earlier { edit: self.edit(), is_overtaken, adds_no_blocks: self.shortens || is_in_place }
+        let (is_held, is_overtaken) = (self.hold != Hold::None, self.hold == Hold::Overtaken);
+        Earlier {
+            edit: self.edit(),
+            is_held,
+            is_overtaken,
+            adds_no_blocks: self.shortens || is_in_place,
+        }
     }
 }
 
@@ -121,7 +126,7 @@ impl Cache {
                     && !is_only_inside(later.edit(), pending.edit())
             };
             if pending.serial < end && self.model.covers(scope, pending.edit())
-                || is_name && needed.iter().any(needs)
+                || needed.iter().any(needs)
             {
                 pending.hold = Hold::None;
                 needed.extend(is_name.then(|| pending.clone()));

@@ -6,9 +6,9 @@ use crate::files::{Edit, Ino};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum CrashModel {
-    /// A sector of 512 bytes is written whole. Changes of names stay in order, and a sync of any folder
-    /// makes all of them durable. Unlike on ext4, a sync of a new file does not save its name: `fsync(2)` does not
-    /// promise that.
+    /// A sector of 512 bytes is written whole. Changes of names stay in order, also with an earlier `ftruncate`, and a sync
+    /// of any folder makes all of them durable. Unlike on ext4, a sync of a new file does not save its name:
+    /// `fsync(2)` does not promise that.
     #[default]
     Ext4,
     /// A write may be torn at any byte, and may overtake any change of the length. Changes of names overtake
@@ -32,6 +32,8 @@ pub(crate) enum Scope {
 #[derive(Clone, Copy)]
 pub(super) struct Earlier<'a> {
     pub(super) edit: &'a Edit,
+    /// It stays in the page cache by a fault, and not only behind another change.
+    pub(super) is_held: bool,
     /// A change of the length and a write may pass each other.
     pub(super) is_overtaken: bool,
     /// It gives the later one no blocks: it makes the file shorter, or the disk has those blocks already.
@@ -70,6 +72,12 @@ impl CrashModel {
         match (edit.inode(), earlier.edit.inode()) {
             (None, None) => self == CrashModel::Ext4 || names_conflict(edit, earlier.edit, exists),
             (Some(inode), None) => created(earlier.edit) == Some(inode),
+            // The journal of ext4 has both. A length that only waits for data does not hold back the name.
+            (None, Some(_)) => {
+                let is_length =
+                    matches!(earlier.edit, Edit::SetLength { .. } | Edit::Allocate { .. });
+                self == CrashModel::Ext4 && is_length && earlier.is_held
+            }
             (inode, other) => inode == other && self.contents_conflict(edit, earlier),
         }
     }

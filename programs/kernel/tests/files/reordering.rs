@@ -107,6 +107,23 @@ fn on_ext4_only_a_write_in_place_overtakes_a_greater_length() {
 }
 
 #[test]
+fn on_ext4_no_rename_overtakes_a_new_length() {
+    for (model, length) in [(CrashModel::Ext4, 100), (CrashModel::Posix, 0)] {
+        let (mut kernel, mut disk) = (kernel().with_crash_model(model), empty());
+        let file = write(&mut kernel, "new", "");
+        kernel.file(file, |files, file| files.ftruncate(file, 100)).unwrap();
+        kernel.files(|files| rename(files, "new", "old")).unwrap();
+        kernel.reorder_writes(|name| name.starts_with("a write"));
+        kernel.actions().filter_map(change).for_each(|change| disk.restore(&change));
+        assert_eq!(load(&mut disk.clone(), "old").is_ok(), model == CrashModel::Posix);
+        sync_folder(&mut kernel);
+        kernel.reorder_writes(|_| false);
+        kernel.actions().filter_map(change).for_each(|change| disk.restore(&change));
+        assert_eq!(load(&mut disk, "old").map(|text| text.len()), Ok(length), "{model:?}");
+    }
+}
+
+#[test]
 fn a_process_that_is_killed_in_a_step_leaves_what_it_has_written_so_far() {
     let mut kernel = kernel();
     let file = write(&mut kernel, "first", "text");
