@@ -162,7 +162,7 @@ impl Shape {
 
 pub(super) fn arrows(links: &[(NodeId, NodeId)]) -> String {
     let links: Vec<_> = links.iter().map(|(from, to)| format!("{from}→{to}")).collect();
-    links.join(" ")
+    if links.is_empty() { "no links".to_owned() } else { links.join(" ") }
 }
 
 fn nodes(side: &[NodeId]) -> String {
