@@ -1,7 +1,9 @@
 //! The state of a simulated cluster, and the ways to run it.
 
 pub mod any;
+mod beginning;
 pub(crate) mod checkpoints;
+mod checks;
 pub(crate) mod clients;
 pub(crate) mod clock;
 pub(crate) mod cluster;
@@ -27,26 +29,20 @@ use std::collections::BTreeMap;
 use std::hash::Hasher;
 use std::ops::Deref;
 
-use stormglass_machine::{Effect, NodeId, SiteTally, Sites, Time};
+use stormglass_machine::{Effect, SiteTally, Sites, Time};
 
 use crate::checks::counters::Counters;
 use crate::checks::coverage::Coverage;
 use crate::checks::fatal::announce;
 use crate::checks::liveness::Liveness;
 use crate::checks::panic;
-use crate::checks::property::{
-    BOUNDED_EVENTS, Check, Failure, TIME_GOES_ON, Violation, bounds_events,
-};
+use crate::checks::property::{Check, Failure, bounds_events};
 use crate::decisions::deviation::Deviation;
-use crate::faults::{
-    AIMED_FAULTS, FAULTY_NODE, LOAD, Onset, Planner, RequestOf, Setting, WrongClock, load_gap,
-};
+use crate::faults::{AIMED_FAULTS, Planner, RequestOf};
 use crate::scenario::closures::{NodeCheck, NodeCondition, WorldCheck};
 use crate::scenario::knob::Knobs;
 use crate::scenario::{Asked, Scenario, Settings};
-use crate::world::clock::Clock;
 use crate::world::cluster::Cluster;
-use crate::world::queued::QueuedEvent;
 use crate::world::run_hash::Chain;
 use crate::{KnownFailure, Signature};
 
@@ -289,200 +285,6 @@ impl<'s, S: Scenario> World<'s, S> {
         for (position, (_, count)) in self.sometimes_seen.iter_mut().enumerate() {
             if unseen.next_if(|next| **next == position).is_none() {
                 *count += 1;
-            }
-        }
-    }
-
-    /// Fills the event queue of a new run from `self.cluster.plan`.
-    #[inline(never)]
-    pub(crate) fn begin(&mut self, seed: u64, most_events: u64) {
-        let fewest = *self.scenario.nodes().start();
-        let count = Deviation::cluster_size(&self.cluster.plan).unwrap_or(fewest);
-        let heal = Time::ZERO + self.settings.storm;
-        self.cluster.reset(seed, count, heal);
-        self.ghost = S::Ghost::default();
-        self.chain = Chain::default();
-        self.events = 0;
-        // A step that panicked has left some.
-        self.effects.clear();
-        self.set_bounds(most_events);
-        self.liveness.begin(if self.cluster.beyond { Time::MAX } else { heal });
-        self.failure = None;
-        self.undecided.set(0);
-        self.tolerated.clear();
-        self.seed = seed;
-        self.unseen.clear();
-        if !self.cluster.beyond {
-            self.unseen.extend(0..self.sometimes.len());
-        }
-        self.applied.clear();
-        self.applied.resize(self.cluster.plan.len(), false);
-        for node in &self.planner.victims {
-            self.cluster.nodes[node.index()].losable = true;
-        }
-        // Before all other events of that time: a request then belongs to the recovery phase.
-        self.cluster.queue.push(heal, QueuedEvent::Heal);
-        for node in self.cluster.ids() {
-            self.cluster.queue.push(Time::ZERO, QueuedEvent::Start { node, boot: 0 });
-        }
-        let mut date = self.scenario.start_date();
-        for (position, deviation) in self.cluster.plan.iter().enumerate() {
-            // A list for a larger cluster may name nodes that do not exist.
-            if deviation.last_node().is_some_and(|node| node.0 >= count) {
-                continue;
-            }
-            let at = match (deviation, deviation.onset()) {
-                (Deviation::Request { at, .. }, _) => *at,
-                (_, Some(Onset::At(at, _))) => at,
-                (_, Some(Onset::Start(Setting::Clock(clock)))) => {
-                    let &WrongClock { node, ahead_ns, drift_ppm } = clock;
-                    self.cluster.nodes[node.index()].clock =
-                        Clock { ahead_ns, drift_ppm, ..Clock::default() };
-                    self.applied[position] = true;
-                    continue;
-                }
-                (_, Some(Onset::Start(Setting::Knob(knob)))) => {
-                    date = knob.start_date().unwrap_or(date);
-                    let (knobs, made) = (&mut self.cluster.knobs, &mut self.cluster.made);
-                    self.applied[position] = match knob.name.as_str() {
-                        _ if knob.start_date().is_some() || knobs.turn(&knob.name, knob.value) => {
-                            true
-                        }
-                        LOAD if made.gap.is_none() && self.scenario.load().is_some() => {
-                            made.gap = load_gap(knob.value);
-                            made.gap.is_some()
-                        }
-                        FAULTY_NODE => {
-                            let servers = self.scenario.server_count(count);
-                            knobs.add_faulty(knob.value, servers, self.scenario.most_faulty(count))
-                        }
-                        _ => false,
-                    };
-                    continue;
-                }
-                (
-                    _,
-                    Some(Onset::Heal(..) | Onset::Event(_) | Onset::Start(Setting::KnownFailure)),
-                ) => continue,
-                (_, None) => {
-                    self.applied[position] = true;
-                    continue;
-                }
-            };
-            self.cluster.queue.push(Time::ZERO + at, QueuedEvent::Planned(position));
-        }
-        (0..self.cluster.plan.len()).for_each(|position| self.note_unhealed(position));
-        self.cluster.nodes.iter_mut().for_each(|node| node.clock.start_on(date));
-        self.cluster.queue.push(Time::ZERO + self.settings.whole(), QueuedEvent::End);
-        if let Some(gap) = self.cluster.made.gap {
-            let first = Time::ZERO + self.scenario.warm_up() + gap;
-            self.cluster.queue.push(first, QueuedEvent::Load { nth: 0 });
-        }
-    }
-
-    /// Bounds the events of the run, and those of the moment that begins now.
-    pub(crate) fn set_bounds(&mut self, most_events: u64) {
-        self.most_events = most_events;
-        self.most_at_once = 100_000 + 16 * u64::from(self.cluster.count()).pow(2);
-        (self.moment_began, self.bound) = (self.events, 0);
-    }
-
-    /// Notes a deviation of the plan that outlasts the fault phase, if enough nodes heal without its own. Otherwise it
-    /// has no effect: the shrinker may have made the cluster smaller, or the code may have changed.
-    pub(crate) fn note_unhealed(&mut self, position: usize) {
-        let (deviation, count) = (&self.cluster.plan[position], self.cluster.count());
-        let Some(Onset::Heal(nodes, _)) = deviation.onset() else { return };
-        let left = self.cluster.core().filter(|node| nodes.binary_search(node).is_err()).count();
-        if deviation.last_node().is_none_or(|node| node.0 < count)
-            && self.scenario.core(count).is_some_and(|core| left >= core as usize)
-        {
-            self.cluster.unhealed.push(position);
-        }
-    }
-
-    /// Checks the `always` and the unseen `sometimes` properties after an event of a node.
-    #[inline(always)]
-    pub(crate) fn check(&mut self, node: NodeId) {
-        if self.cluster.is_up(node) {
-            if self.scenario.has_findings(&self.ghost) {
-                for (name, check) in &self.always {
-                    if let Err(violation) = check.call(self, node) {
-                        return self.violated(node, name, violation);
-                    }
-                }
-            }
-            if !self.unseen.is_empty() {
-                self.check_sometimes(node);
-            }
-        }
-        if self.events >= self.bound {
-            self.check_bounds();
-        }
-    }
-
-    /// Ends the run with the violation of an `always` property. If that is overlooked, checks the others.
-    #[cold]
-    fn violated(&mut self, node: NodeId, property: &str, violation: Violation) {
-        self.fail(property, violation);
-        if self.failure.is_some() {
-            return;
-        }
-        let other = self.always.iter().find_map(|(name, check)| {
-            let violation = check.call(self, node).err()?;
-            (!self.overlooks(name, &violation)).then_some((*name, violation))
-        });
-        match other {
-            Some((name, violation)) => self.violated(node, name, violation),
-            None if self.check_bounds() => self.check_sometimes(node),
-            None => {}
-        }
-    }
-
-    /// Ends the run with a violation, unless it has one already.
-    #[cold]
-    pub(crate) fn fail(&mut self, property: &str, mut violation: Violation) {
-        if self.overlooks(property, &violation) {
-            return;
-        }
-        let stands_for = violation.stands_for.take();
-        let (property, event) = (stands_for.unwrap_or(property).to_owned(), self.events);
-        match KnownFailure::position(&self.cluster.plan, &property, &violation.cause) {
-            Some(position) => self.applied[position] = true,
-            None => drop(self.failure.get_or_insert(Failure { property, violation, event })),
-        }
-    }
-
-    /// True if a violation does not end this run.
-    #[cold]
-    pub(crate) fn overlooks(&self, property: &str, violation: &Violation) -> bool {
-        let property = violation.stands_for.unwrap_or(property);
-        self.overlooked.iter().any(|overlooked| overlooked == property)
-            || KnownFailure::met(&self.cluster.plan, &self.applied)
-                .any(|known| known.property == property)
-    }
-
-    /// True if the events are within their bounds. Otherwise ends the run.
-    #[cold]
-    fn check_bounds(&mut self) -> bool {
-        let (events, now) = (self.events, self.cluster.now);
-        self.bound = self.most_events.min(self.moment_began + self.most_at_once);
-        if events >= self.most_events {
-            self.fail(BOUNDED_EVENTS, format!("there were {events} events by {now}").into());
-        } else if events >= self.bound {
-            let most = self.most_at_once;
-            let detail = format!("there were {most} events at {now}, and there is no end to them");
-            self.fail(TIME_GOES_ON, detail.into());
-        }
-        events < self.bound
-    }
-
-    fn check_sometimes(&mut self, node: NodeId) {
-        // The list is complete while checks run: a property that panics has not been shown.
-        let mut next = 0;
-        while let Some(position) = self.unseen.get(next).copied() {
-            match self.sometimes[position].holds(self, node) {
-                true => drop(self.unseen.remove(next)),
-                false => next += 1,
             }
         }
     }

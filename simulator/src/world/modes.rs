@@ -149,7 +149,8 @@ impl<'s, S: Scenario> World<'s, S> {
     /// numbers and the first readings of their monotonic clocks. The run ends without a violation
     /// after `most_events`, if the scenario allows as many.
     pub fn replay_plan(&mut self, seed: u64, plan: &[Deviation], most_events: u64) -> Replayed {
-        self.replay_list(seed, plan, most_events, None)
+        let run = self.begin_watched(seed, plan, most_events, None);
+        self.finish_watched(run, None)
     }
 
     /// The same run as that of [`replay_plan`](World::replay_plan), with a watch.
@@ -160,21 +161,8 @@ impl<'s, S: Scenario> World<'s, S> {
         most_events: u64,
         watch: &mut dyn Watch<S::Machine>,
     ) -> Replayed {
-        self.replay_list(seed, plan, most_events, Some(watch))
-    }
-
-    fn replay_list(
-        &mut self,
-        seed: u64,
-        plan: &[Deviation],
-        most_events: u64,
-        watch: Option<&mut dyn Watch<S::Machine>>,
-    ) -> Replayed {
-        let mut decisions = Replay::new(plan);
-        self.take_plan(plan.iter());
-        let bound = most_events.min(self.settings.max_events);
-        self.run_plan(seed, bound, Decider::Replay(&mut decisions), watch);
-        self.replayed(bound, &decisions)
+        let run = self.begin_watched(seed, plan, most_events, Some(watch));
+        self.finish_watched(run, Some(watch))
     }
 
     pub(crate) fn replayed(&self, bound: u64, decisions: &Replay) -> Replayed {

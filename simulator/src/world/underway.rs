@@ -50,7 +50,13 @@ impl<S: Scenario> World<'_, S> {
         let (mut replay, bound) = (Replay::new(plan), most_events.min(self.settings.max_events));
         self.guard(|world| Run::new(world, Decider::Replay(&mut replay), watch).begin(seed, bound));
         let positions = Vec::from_iter(0..plan.len());
-        Underway { replay, positions, bound, due: (self.cluster.warm, 1), is_over: false }
+        Underway {
+            replay,
+            positions,
+            bound,
+            due: (self.cluster.warm, 1),
+            is_over: self.failure.is_some(),
+        }
     }
 
     /// Runs to the next pause. False if there is none before this number of events.
@@ -135,9 +141,17 @@ impl<S: Scenario> World<'_, S> {
     }
 
     /// Runs to the end.
-    pub fn finish_replay(&mut self, mut run: Underway) -> Replayed {
+    pub fn finish_replay(&mut self, run: Underway) -> Replayed {
+        self.finish_watched(run, None)
+    }
+
+    pub(crate) fn finish_watched(
+        &mut self,
+        mut run: Underway,
+        watch: Option<&mut (dyn Watch<S::Machine> + '_)>,
+    ) -> Replayed {
         if !run.is_over {
-            self.guard(|world| Run::new(world, Decider::Replay(&mut run.replay), None).finish());
+            self.guard(|world| Run::new(world, Decider::Replay(&mut run.replay), watch).finish());
         }
         let Replayed { outcome, matched } = self.replayed(run.bound, &run.replay);
         Replayed { outcome, matched: run.positions.iter().map(|at| matched[*at]).collect() }
