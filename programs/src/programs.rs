@@ -9,7 +9,7 @@ use stormglass_kernel::{Classifier, CrashModel, plane_of};
 use stormglass_machine::{FaultSwitch, Kind, NodeId, Rng, Time};
 use stormglass_simulator::builder::{Checks, Draw, Receivers, Setup, Workload};
 use stormglass_simulator::{
-    Checker, Earlier, Knob, LoggedRequest, Property, Reply, Settings, Verdict, World, ensure,
+    Checker, Earlier, Knob, LoggedRequest, Property, Reply, Settings, Verdict, World,
 };
 #[cfg(doc)]
 use stormglass_simulator::{MachineInfo, Scenario};
@@ -20,8 +20,8 @@ use crate::clients::Client;
 use crate::executable::{Code, Workers, block_on};
 use crate::groups::{Describe, Group, NODE};
 use crate::preparation::Prepared;
-use crate::published::{Kept, When};
-use crate::{Driver, Executable, NoRequest, Node, Program, Published};
+use crate::published::Kept;
+use crate::{Driver, Executable, NoRequest, Node, Program};
 
 /// A cluster whose nodes run programs: async functions, or any [`Executable`].
 ///
@@ -59,7 +59,7 @@ pub(crate) struct Servers {
     pub(crate) warm_up: Duration,
     pub(crate) start_date: Option<Time>,
     pub(crate) grace: Option<Duration>,
-    published: Vec<Kept>,
+    pub(crate) published: Vec<Kept>,
     pub(crate) patience: Option<Duration>,
     /// The shortest recovery phase in which the checker can judge a run.
     pub(crate) least_recovery: Duration,
@@ -447,62 +447,5 @@ where
     pub fn recall(mut self, recall: Recall<Q, A>) -> Self {
         self.recall = Some(recall);
         self
-    }
-
-    /// Like [`always`](Programs::always), for a property of the published values.
-    #[must_use]
-    pub fn always_published(
-        self,
-        name: &'static str,
-        check: impl Fn(&Published<'_>) -> Verdict + Send + Sync + 'static,
-    ) -> Self {
-        self.keep(Kept { name, when: When::Always, check: Arc::new(check) })
-    }
-
-    /// Like [`finally`](Programs::finally), for a property of the published values.
-    #[must_use]
-    pub fn finally_published(
-        self,
-        name: &'static str,
-        check: impl Fn(&Published<'_>) -> Verdict + Send + Sync + 'static,
-    ) -> Self {
-        self.keep(Kept { name, when: When::Finally, check: Arc::new(check) })
-    }
-
-    /// Like [`sometimes`](Programs::sometimes), for a state of the published values.
-    #[must_use]
-    pub fn sometimes_published(
-        self,
-        name: &'static str,
-        check: impl Fn(&Published<'_>) -> bool + Send + Sync + 'static,
-    ) -> Self {
-        let check = Arc::new(move |values: &Published<'_>| ensure(check(values), String::new));
-        self.keep(Kept { name, when: When::Sometimes, check })
-    }
-
-    /// Like [`eventually`](Programs::eventually), for a property of the published values.
-    #[must_use]
-    pub fn eventually_published(
-        self,
-        name: &'static str,
-        within: Duration,
-        check: impl Fn(&Published<'_>) -> Verdict + Send + Sync + 'static,
-    ) -> Self {
-        self.keep(Kept { name, when: When::Eventually(within), check: Arc::new(check) })
-    }
-
-    /// Adds a property of the published values, and keeps it for the next type of the scenario.
-    fn keep(mut self, kept: Kept) -> Self {
-        self.servers.published.push(kept.clone());
-        let Kept { name, when, check } = kept;
-        let check = move |world: &World<'_, Self>| {
-            check(&Published::new(world, world.scenario().setup.nodes))
-        };
-        match when {
-            When::Always => self.always(name, move |world, _| check(world)),
-            When::Finally => self.finally(name, check),
-            When::Sometimes => self.sometimes(name, move |world, _| check(world).is_ok()),
-            When::Eventually(within) => self.eventually(name, within, check),
-        }
     }
 }
