@@ -96,7 +96,7 @@ fn assert_snapshots_change_nothing(scenario: &impl Scenario, seed: u64) {
     let second = world.replay(seed, &shorter, u64::MAX);
     assert!(second.outcome.is_same_run(&from_the_start.outcome), "seed {seed}: {second:?}");
     assert_eq!(second.matched, from_the_start.matched, "seed {seed}");
-    println!("{} of {} events were skipped", world.skipped_events(), second.outcome.events);
+    assert!(world.skipped_events() > 0, "seed {seed}: both runs began at the start");
 }
 
 /// Runs so many seeds, which must pass.
