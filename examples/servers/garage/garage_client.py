@@ -9,6 +9,9 @@ import sys
 import time
 from http.client import HTTPConnection, HTTPException
 
+IS_STRICT = "strict" in sys.argv
+# Garage keeps objects up to this size in their metadata, and others in blocks.
+INLINE = 3072
 # Each start of a client has new objects, since it has forgotten the old ones.
 PREFIX = f"{random.getrandbits(64):x}"
 NAMES = [f"{PREFIX}-{number}" for number in range(2)]
@@ -45,7 +48,7 @@ def s3(method: str, name: str, query: str = "", body: bytes = b"") -> bytes | No
 
 
 def content(version: int | None) -> bytes | None:
-    """Garage keeps small objects in their metadata, and others in blocks."""
+    """Every second version is larger than `INLINE`."""
     return None if version is None else f"{PREFIX} {version};".encode() * (1 + version % 2 * 200)
 
 
@@ -67,13 +70,15 @@ def handle(kind: str, number: int) -> None:
         expected = [[hashlib.md5(body).hexdigest()] if body else [] for body in possible]
         if None not in possible:
             always("a listing shows the last write", tags in expected, name, tags)
-        elif "deletions" in sys.argv:
+        elif IS_STRICT:
             always("a listing leaves out deleted objects", tags in expected, name, tags)
     else:
         version = number if kind == "put" else None
-        unanswered[name].append(version)
-        s3(kind.upper(), name, body=content(version) or b"")
-        acknowledged[name] = unanswered[name].pop()
+        body, earlier = content(version) or b"", unanswered[name]
+        may_delete = len(body) > INLINE and not IS_STRICT
+        unanswered[name] = [*earlier, version, *([None] if may_delete else [])]
+        s3(kind.upper(), name, body=body)
+        acknowledged[name], unanswered[name] = version, earlier
 
 
 for line in sys.stdin:

@@ -10,6 +10,7 @@ from typing import Any
 
 turso = __import__("turso")  # mypy would take this folder for the package
 FILE = "/data/lists.db"
+CHECKPOINTS = os.environ.get("CHECKPOINTS", "PASSIVE RESTART TRUNCATE").split()
 begin, *pragmas = sys.argv[1:]
 # With MVCC, a commit waits for another one in a loop without system calls, which the simulator cannot interrupt.
 committing = threading.Lock() if begin == "CONCURRENT" else contextlib.nullcontext()
@@ -53,7 +54,7 @@ def handle(request: dict[str, Any]) -> dict[str, Any]:
     if request["msg_id"] % 5 == 0:
         try:
             with committing:
-                connection.execute(f"PRAGMA wal_checkpoint({random.choice(['PASSIVE', 'RESTART', 'TRUNCATE'])})").fetchall()
+                connection.execute(f"PRAGMA wal_checkpoint({random.choice(CHECKPOINTS)})").fetchall()
         except turso.Error as error:
             print("checkpoint:", repr(error), file=sys.stderr)
     idle.append(connection)
