@@ -34,7 +34,7 @@ impl<'s> Tested<'s> {
     }
 
     /// The scenario itself, for as long as it lives.
-    pub(crate) fn scenario(self) -> &'s dyn Simulate {
+    pub fn scenario(self) -> &'s dyn Simulate {
         self.scenario
     }
 

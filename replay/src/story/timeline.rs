@@ -107,6 +107,11 @@ impl Timeline {
         self.input_of(number)?.strip_prefix("receives ")
     }
 
+    /// The lines that a node prints in the step with this number, each as `[log: LINE]`.
+    pub fn printed_in(&self, number: usize) -> Option<&str> {
+        self.trace.get(number.checked_sub(1)?)?.printed()
+    }
+
     /// The state that a node enters in the step with this number, also by starting.
     pub fn state_entered(&self, number: usize) -> Option<&str> {
         let entry = self.trace.get(number.checked_sub(1)?)?;
