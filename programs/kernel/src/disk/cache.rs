@@ -31,13 +31,8 @@ impl Pending {
 
     /// The change as a later one sees it. `is_in_place` says that this overwrites blocks of the disk.
     fn as_earlier(&self, is_in_place: bool) -> Earlier<'_> {
-        let (is_held, is_overtaken) = (self.hold != Hold::None, self.hold == Hold::Overtaken);
-        Earlier {
-            edit: self.edit(),
-            is_held,
-            is_overtaken,
-            adds_no_blocks: self.shortens || is_in_place,
-        }
+        let is_overtaken = self.hold == Hold::Overtaken;
+        Earlier { edit: self.edit(), is_overtaken, adds_no_blocks: self.shortens || is_in_place }
     }
 }
 
@@ -117,7 +112,7 @@ impl Cache {
         count: usize,
         exists: &dyn Fn(Ino) -> bool,
     ) -> Vec<Pending> {
-        // The changes of names that the sync covers, or needs for later ones.
+        // The changes of names that the sync covers, and all changes that it needs for them.
         let mut needed: Vec<Pending> = Vec::new();
         for Cached { pending, .. } in self.entries.iter_mut().rev() {
             let is_name = pending.edit().inode().is_none();
@@ -125,11 +120,10 @@ impl Cache {
                 self.model.depends(later.edit(), pending.as_earlier(false), exists)
                     && !is_only_inside(later.edit(), pending.edit())
             };
-            if pending.serial < end && self.model.covers(scope, pending.edit())
-                || needed.iter().any(needs)
-            {
+            let is_covered = pending.serial < end && self.model.covers(scope, pending.edit());
+            if is_covered || needed.iter().any(needs) {
                 pending.hold = Hold::None;
-                needed.extend(is_name.then(|| pending.clone()));
+                needed.extend((is_name || !is_covered).then(|| pending.clone()));
             }
         }
         let mut written = Vec::new();
@@ -146,5 +140,5 @@ impl Cache {
 
 /// True if a change concerns only the folder that an earlier one creates. A sync does not give it its name.
 fn is_only_inside(edit: &Edit, earlier: &Edit) -> bool {
-    names(edit).all(|(folder, _)| created(earlier) == Some(folder))
+    edit.inode().is_none() && names(edit).all(|(folder, _)| created(earlier) == Some(folder))
 }

@@ -32,8 +32,6 @@ pub(crate) enum Scope {
 #[derive(Clone, Copy)]
 pub(super) struct Earlier<'a> {
     pub(super) edit: &'a Edit,
-    /// It stays in the page cache by a fault, and not only behind another change.
-    pub(super) is_held: bool,
     /// A change of the length and a write may pass each other.
     pub(super) is_overtaken: bool,
     /// It gives the later one no blocks: it makes the file shorter, or the disk has those blocks already.
@@ -72,11 +70,11 @@ impl CrashModel {
         match (edit.inode(), earlier.edit.inode()) {
             (None, None) => self == CrashModel::Ext4 || names_conflict(edit, earlier.edit, exists),
             (Some(inode), None) => created(earlier.edit) == Some(inode),
-            // The journal of ext4 has both. A length that only waits for data does not hold back the name.
+            // The journal of ext4 has both.
             (None, Some(_)) => {
                 let is_length =
                     matches!(earlier.edit, Edit::SetLength { .. } | Edit::Allocate { .. });
-                self == CrashModel::Ext4 && is_length && earlier.is_held
+                self == CrashModel::Ext4 && is_length
             }
             (inode, other) => inode == other && self.contents_conflict(edit, earlier),
         }

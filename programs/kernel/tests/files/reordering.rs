@@ -124,6 +124,22 @@ fn on_ext4_no_rename_overtakes_a_new_length() {
 }
 
 #[test]
+fn on_ext4_no_rename_overtakes_a_length_that_waits_for_a_write() {
+    let (mut kernel, mut disk) = (kernel(), empty());
+    let file = write(&mut kernel, "new", "too long");
+    kernel.file(file, |files, file| files.ftruncate(file, 3)).unwrap();
+    kernel.files(|files| rename(files, "new", "old")).unwrap();
+    let mut is_first = true;
+    kernel.reorder_writes(|name| name.starts_with("a write") && std::mem::take(&mut is_first));
+    kernel.actions().filter_map(change).for_each(|change| disk.restore(&change));
+    assert!(load(&mut disk.clone(), "old").is_err());
+    sync_folder(&mut kernel);
+    kernel.reorder_writes(|_| false);
+    kernel.actions().filter_map(change).for_each(|change| disk.restore(&change));
+    assert_eq!(load(&mut disk, "old").as_deref(), Ok("too"));
+}
+
+#[test]
 fn a_process_that_is_killed_in_a_step_leaves_what_it_has_written_so_far() {
     let mut kernel = kernel();
     let file = write(&mut kernel, "first", "text");
