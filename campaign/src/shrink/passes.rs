@@ -18,7 +18,7 @@ use super::cuts::lists_with_cut;
 use super::item::DeviationItem;
 use super::observer::Observer;
 use super::plain::{Burden, is_outage, rounded, shortened};
-use super::runs::{Runs, cost};
+use super::runs::Runs;
 use super::shrunk::{ShrunkLog, ShrunkSize, Size};
 use crate::clock::Stopwatch;
 use crate::tested::Tested;
@@ -34,7 +34,7 @@ pub struct Shrunk<S: Scenario> {
 /// Limit of the events of all runs that look for one kind of replacement: some thousand runs of some
 /// hundred events each.
 const REPLACEMENT_EVENTS: u64 = 1_000_000;
-/// The same limit for their [`cost`], which ends the search sooner if each run takes a process.
+/// The same limit for their [cost](stormglass_simulator::Isolation::cost), which ends the search sooner if each run takes a process.
 const REPLACEMENT_COST: u64 = 10_000_000;
 
 /// No replacement is looked for if the run of a list has more events: its candidates would fill the memory,
@@ -256,7 +256,7 @@ impl Shrinking<'_> {
 
     /// The number of runs of so many events that look for one kind of replacement.
     fn replacement_runs(&self, events: u64) -> usize {
-        let affordable = REPLACEMENT_COST / cost(self.runs.world(), events);
+        let affordable = REPLACEMENT_COST / self.runs.world().cost(events);
         affordable.min(REPLACEMENT_EVENTS / events.max(1)) as usize
     }
 

@@ -18,15 +18,10 @@ use crate::tested::Tested;
 /// Quicker runs take no longer than handing them to another thread.
 const SLOW: Duration = Duration::from_micros(500);
 
-/// The cost of a run of so many events: an estimate of its time that is the same on every computer.
-pub(crate) fn cost(world: &dyn AnyWorld, events: u64) -> u64 {
-    world.scenario().isolation().map_or(events, |isolation| isolation.cost(events)).max(1)
-}
-
 /// The resources for shrinking one failure.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Effort {
-    /// Limit of the [`cost`] of all runs.
+    /// Limit of the [cost](stormglass_simulator::Isolation::cost) of all runs.
     pub(crate) cost: u64,
     pub(crate) threads: usize,
 }
@@ -77,12 +72,12 @@ impl<'w> Runs<'w> {
 
     /// The number of runs of so many events that the whole limit allows.
     pub(crate) fn affordable(&self, events: u64) -> u64 {
-        self.limit / cost(self.world, events)
+        self.limit / self.world.cost(events)
     }
 
     /// Counts a run of so many events.
     pub(crate) fn count(&self, events: u64) {
-        self.spent.update(|spent| spent.saturating_add(cost(self.world, events)));
+        self.spent.update(|spent| spent.saturating_add(self.world.cost(events)));
     }
 
     /// See [`AnyWorld::replay`].

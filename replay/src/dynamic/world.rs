@@ -124,8 +124,8 @@ pub trait AnyWorld {
     /// Runs a plan, and calls `pause` before the step of a machine with this number.
     #[doc(hidden)]
     fn pause_at(&self, _seed: u64, _plan: &[Deviation], _input: u64, _pause: Pause) {}
-    /// Lets further replays and futures continue from snapshots of earlier ones, if the scenario has that. Their
-    /// processes then have this one's memory of an earlier time.
+    /// Lets further replays and futures continue from snapshots of earlier ones, and seeds share a process that is
+    /// rewound, if the scenario has that. Their processes then have this one's memory of an earlier time.
     #[doc(hidden)]
     fn use_snapshots(&self) {}
     /// Number of events that runs have skipped by snapshots.
@@ -146,6 +146,12 @@ pub trait AnyWorld {
 }
 
 impl dyn AnyWorld + '_ {
+    /// The cost of a run of so many events: an estimate of its time that is the same on every computer.
+    #[doc(hidden)]
+    pub fn cost(&self, events: u64) -> u64 {
+        self.scenario().isolation().map_or(events, |isolation| isolation.cost(events)).max(1)
+    }
+
     /// Runs a seed up to `times` times, until a run differs from the first. Returns the first step
     /// that differs. `beyond`: see [`World::beyond_tolerance`].
     pub fn first_difference(&self, beyond: bool, seed: u64, times: u32) -> Option<Difference> {

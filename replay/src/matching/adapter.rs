@@ -26,6 +26,8 @@ const MOST_WORK: u64 = 1_000_000;
 /// Maximum total number of events in these runs, which take some seconds. Limits the number of long
 /// runs.
 const MOST_EVENTS: u64 = 50_000_000;
+/// Maximum total [cost](stormglass_simulator::Isolation::cost) of these runs. Limits those of programs to about a minute.
+const MOST_COST: u64 = 10 * MOST_EVENTS;
 /// Number of runs that are allowed despite these limits.
 const LEAST_RUNS: u64 = 8;
 
@@ -41,8 +43,10 @@ pub(crate) fn adapt(
     keep_going: &dyn Fn(u64) -> bool,
 ) -> (Reproduction, u64) {
     let Some(context) = log.places() else { return (None, 0) };
+    let events = most_events(log.expected.event);
     let most_runs = (MOST_WORK / (1 + log.deviations.len() as u64))
-        .min(MOST_EVENTS / most_events(log.expected.event))
+        .min(MOST_EVENTS / events)
+        .min(MOST_COST / world.cost(events))
         .clamp(LEAST_RUNS, MOST_RUNS);
     let mut adapter = Adapter::new(world, log, context, keep_going);
     for adaptation in align::adaptations(context, *world.scenario().nodes().start()) {
