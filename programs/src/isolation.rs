@@ -4,24 +4,21 @@ use std::io::{self, Read, Write};
 use std::process::ExitStatus;
 
 use stormglass_simulator::{Isolation, Link, Snapshots, Split};
-use stormglass_symbols::{fork, serve, split, try_to_fix_addresses};
+use stormglass_symbols::{fork, repeat, serve, split, try_to_fix_addresses};
 
 /// Runs each seed in a child of this process.
 pub(crate) struct Forked {
-    /// The [costs](Isolation::cost) of the start of a run, and of each event.
-    costs: (u64, u64),
+    has_executables: bool,
     has_snapshots: bool,
 }
 
 impl Forked {
     pub(crate) fn of(has_executables: bool, has_snapshots: bool) -> &'static Forked {
-        const OF_FUNCTIONS: (u64, u64) = (20_000, 50);
-        const OF_EXECUTABLES: (u64, u64) = (500_000, 200);
         match (has_executables, has_snapshots) {
-            (false, false) => &Forked { costs: OF_FUNCTIONS, has_snapshots: false },
-            (false, true) => &Forked { costs: OF_FUNCTIONS, has_snapshots: true },
-            (true, false) => &Forked { costs: OF_EXECUTABLES, has_snapshots: false },
-            (true, true) => &Forked { costs: OF_EXECUTABLES, has_snapshots: true },
+            (false, false) => &Forked { has_executables: false, has_snapshots: false },
+            (false, true) => &Forked { has_executables: false, has_snapshots: true },
+            (true, false) => &Forked { has_executables: true, has_snapshots: false },
+            (true, true) => &Forked { has_executables: true, has_snapshots: true },
         }
     }
 }
@@ -40,7 +37,7 @@ impl Isolation for Forked {
     }
 
     fn cost(&self, events: u64) -> u64 {
-        let (start, each) = self.costs;
+        let (start, each) = if self.has_executables { (500_000, 200) } else { (20_000, 50) };
         events.saturating_mul(each).saturating_add(start)
     }
 
@@ -73,5 +70,13 @@ impl Snapshots for Forked {
             Ok(false) => Split::CopyHasEnded,
             Err(_) => Split::Failed,
         }
+    }
+
+    fn rewinds(&self) -> bool {
+        !self.has_executables
+    }
+
+    fn repeat(&self, work: &mut dyn FnMut() -> bool) {
+        repeat(work);
     }
 }

@@ -301,7 +301,8 @@ where
     }
 
     /// Sets whether similar runs continue from snapshots of their common beginning, as those that shrink or explain a
-    /// failure. They do by default. Without snapshots, the results are the same and take more time, but less memory.
+    /// failure, and whether the seeds of functions share a process. They do by default. Otherwise the results are the
+    /// same and take more time, but less memory.
     #[must_use]
     pub fn snapshots(mut self, on: bool) -> Self {
         self.servers.avoids_snapshots = !on;

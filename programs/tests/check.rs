@@ -1,7 +1,6 @@
 //! Programs in `cargo test`: each run has a process of its own.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::process::Command;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -11,17 +10,7 @@ use stormglass_machine::Kind;
 use stormglass_process::Programs;
 use tokio::time::sleep;
 
-use crate::{assert_contains, test_name};
-
-/// Runs this test in a new process with these variables. Returns true if it passes, and its errors.
-fn rerun(variables: &[(&str, &str)]) -> (bool, String) {
-    let mut command = Command::new(std::env::current_exe().expect("tests are a file"));
-    command
-        .args([&test_name(), "--exact", "--include-ignored", "--nocapture"])
-        .envs(variables.iter().copied());
-    let output = command.output().expect("it can be started");
-    (output.status.success(), String::from_utf8_lossy(&output.stderr).into_owned())
-}
+use crate::{assert_contains, rerun};
 
 #[test]
 #[ignore = "slow"]

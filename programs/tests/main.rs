@@ -61,6 +61,17 @@ fn sleep(milliseconds: u64) {
     std::thread::sleep(bugs::ms(milliseconds));
 }
 
+/// Runs this test in a new process with these variables. Returns true if it passes, and its errors.
+fn rerun(variables: &[(&str, &str)]) -> (bool, String) {
+    let mut command =
+        std::process::Command::new(std::env::current_exe().expect("tests are a file"));
+    command
+        .args([&test_name(), "--exact", "--include-ignored", "--nocapture"])
+        .envs(variables.iter().copied());
+    let output = command.output().expect("it can be started");
+    (output.status.success(), String::from_utf8_lossy(&output.stderr).into_owned())
+}
+
 /// Name of the test that is running.
 fn test_name() -> String {
     std::thread::current().name().expect("a test has a name").to_owned()

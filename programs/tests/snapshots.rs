@@ -1,17 +1,22 @@
-//! A run that continues from a snapshot is the run that it would have been from its start.
+//! A run that continues from a snapshot, or begins in a rewound process, is the run that a new process would make.
 
+use std::collections::BTreeSet;
 use std::fs;
+use std::io::Write as _;
 use std::ptr::null_mut;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
 use rustix::process::{getpid, set_child_subreaper};
 use stormglass_machine::Rng;
+use stormglass_process::faults::HOLD_IN_CODE;
 use stormglass_process::{Executable, Programs};
 use stormglass_replay::{Future, Simulate as _};
 use stormglass_simulator::{Deviation, Faults, Scenario, Settings};
 
 use crate::executables::compile;
-use crate::{forked, sleep};
+use crate::{forked, rerun, sleep};
 
 /// Writes the counts of two processes to a file, and its random number. Each kind of memory has a count: shared,
 /// mapped from a file, and wiped by a fork.
@@ -144,4 +149,51 @@ fn a_run_that_ends_its_process_is_made_without_snapshots() {
         assert_eq!(resumed.replay(0, &[], most_events), expected);
     }
     assert!(resumed.skipped_events() > 0);
+    for seed in 0..5 {
+        assert_eq!(resumed.search(seed), whole.search(seed));
+    }
+}
+
+/// Changes a static, the heap and files, and has threads for which breakpoints change the code.
+fn leaving_traces() {
+    static HAS_STARTED: AtomicBool = AtomicBool::new(false);
+    assert!(!HAS_STARTED.swap(true, Relaxed));
+    println!("{:p} {:?}", Box::leak(Box::new(0)), fs::read("Cargo.toml").map(|text| text.len()));
+    let count = Mutex::new(0);
+    for _ in 0..20 {
+        std::thread::scope(|scope| {
+            (0..2).for_each(|_| drop(scope.spawn(|| *count.lock().unwrap() += 1)));
+        });
+        sleep(100);
+    }
+    counting();
+}
+
+#[test]
+fn seeds_that_share_a_process_make_the_same_runs() {
+    const SEEDS: u64 = 40;
+    // Other tests leave more stacks behind than a rewound process may have.
+    if std::env::var_os("ALONE").is_none() {
+        let (has_passed, errors) = rerun(&[("ALONE", "1")]);
+        return assert!(has_passed, "{errors}");
+    }
+    let ids = tempfile::NamedTempFile::new().unwrap();
+    let scenario = |file: Option<fs::File>| {
+        let nodes = nodes(Executable::from_fn(leaving_traces)).switch(HOLD_IN_CODE.on());
+        let nodes = nodes.finally("notes its process", move |_| {
+            file.iter().for_each(|mut file| writeln!(file, "{}", std::process::id()).unwrap());
+            Ok(())
+        });
+        nodes.prepare().unwrap();
+        nodes
+    };
+    let (forking, rewinding) = (scenario(None), scenario(Some(ids.reopen().unwrap())));
+    let (forked, rewound) = (forking.world(false), rewinding.world(false));
+    rewound.use_snapshots();
+    for seed in 0..SEEDS {
+        assert_eq!(rewound.search(seed), forked.search(seed), "seed {seed}");
+    }
+    assert_eq!(format!("{:?}", rewound.totals()), format!("{:?}", forked.totals()));
+    let ids = fs::read_to_string(ids.path()).unwrap();
+    assert_eq!((ids.lines().count() as u64, BTreeSet::from_iter(ids.lines()).len()), (SEEDS, 1));
 }

@@ -47,7 +47,9 @@ impl Task {
 
     /// The world in which its seeds are run.
     pub(crate) fn world<'s>(&self, scenario: Tested<'s>) -> Box<dyn AnyWorld + 's> {
-        scenario.world_for_seeds(self.beyond, &self.known)
+        let world = scenario.world_for_seeds(self.beyond, &self.known);
+        world.use_snapshots();
+        world
     }
 }
 

@@ -72,6 +72,7 @@ impl<'s> Runner<'s> {
             tallies: Share::default(),
             uncounted: Vec::new(),
         };
+        runner.world.use_snapshots();
         runner.start();
         runner
     }

@@ -134,12 +134,8 @@ impl Sample {
             return Ok(known);
         }
         let sample = Sample::new(chosen, trap);
-        if let Some((first, last)) = sample.sites.first().zip(sample.sites.last()) {
-            let (start, end) =
-                (first.address / PAGE * PAGE, last.address + usize::from(last.length));
-            let access = (PROT_READ | PROT_WRITE | PROT_EXEC) as u64;
-            // SAFETY: the pages have code, and stay executable.
-            unsafe { on_linux(Sysno::mprotect, [start as u64, (end + 1 - start) as u64, access])? };
+        if !sample.sites.is_empty() {
+            sample.protect(PROT_READ | PROT_WRITE)?;
             let signal = if trap == INT3 { libc::SIGTRAP } else { libc::SIGILL };
             set_action(signal, on_trap as Handler as usize, libc::SA_NODEFER);
             unblock(signal);
@@ -176,6 +172,15 @@ impl Sample {
         // Always trapping, pauses would make channels ten times as slow.
         let lifted = pauses.iter().copied().map(AtomicU64::new).collect();
         Sample { chosen, trap, sites, pauses, lifted, earlier: samples().next() }
+    }
+
+    /// Sets the permissions of the pages with its sites, which stay executable.
+    fn protect(&self, access: c_int) -> Result<(), Errno> {
+        let Some((first, last)) = self.sites.first().zip(self.sites.last()) else { return Ok(()) };
+        let (start, end) = (first.address / PAGE * PAGE, last.address + usize::from(last.length));
+        let arguments = [start as u64, (end + 1 - start) as u64, (access | PROT_EXEC) as u64];
+        // SAFETY: the pages have code.
+        unsafe { on_linux(Sysno::mprotect, arguments) }.map(drop)
     }
 
     fn position(&self, address: usize) -> Option<usize> {
@@ -289,6 +294,20 @@ impl State {
                 words.for_each(|(bits, pauses)| *bits &= !pauses);
             }
         }
+    }
+}
+
+/// Restores the code and its permissions. No node may run afterwards.
+pub(crate) fn remove_all() {
+    let Shared { next, next_byte, .. } = shared();
+    if next.load(Relaxed) != 0 {
+        set_byte(next.load(Relaxed), next_byte.load(Relaxed));
+    }
+    for site in samples().flat_map(|sample| &sample.sites) {
+        set_byte(site.address, site.first_byte);
+    }
+    for sample in samples() {
+        let _ = sample.protect(PROT_READ);
     }
 }
 

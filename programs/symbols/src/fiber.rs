@@ -67,6 +67,8 @@ pub(crate) struct Fiber {
 struct Stack {
     start: *mut c_void,
     size: usize,
+    /// It belongs to a larger mapping, and keeps its pages.
+    is_reserved: bool,
 }
 
 /// Size of that page.
@@ -115,6 +117,23 @@ pub(crate) fn prepare() -> Result<(), String> {
         is_known
             .then_some(())
             .ok_or_else(|| "this version of glibc has threads of an unknown form".to_owned())
+    }
+}
+
+/// Ends the use of `rseq(2)` by the calling thread. Linux may kill a thread that restores an earlier content of its area.
+pub(crate) fn unregister_rseq() {
+    const UNREGISTER: u64 = 1;
+    const SIGNATURE: u64 = 0x5305_3053;
+    const LEAST_SIZE: u32 = 32;
+    let area = local_storage().wrapping_add_signed(RSEQ.load(Ordering::Relaxed));
+    // SAFETY: the symbol is such a number. glibc then asks Linux for the number of the processor.
+    unsafe {
+        if let Some(size) =
+            libc::dlsym(libc::RTLD_DEFAULT, c"__rseq_size".as_ptr()).cast::<u32>().as_ref()
+        {
+            let size = LEAST_SIZE.max(*size).into();
+            let _ = on_linux(Sysno::rseq, [area as u64, size, UNREGISTER, SIGNATURE]);
+        }
     }
 }
 
@@ -313,12 +332,15 @@ impl Stack {
             let access = libc::PROT_READ | libc::PROT_WRITE;
             let kind =
                 libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_STACK | libc::MAP_NORESERVE;
-            let start = libc::mmap(heap::place_for_stack(size) as _, size, access, kind, -1, 0);
+            let (place, is_reserved) = heap::place_for_stack(size);
+            let place = place as *mut c_void;
+            let start =
+                if is_reserved { place } else { libc::mmap(place, size, access, kind, -1, 0) };
             if start == libc::MAP_FAILED {
                 return Err(libc::EAGAIN);
             }
             libc::mprotect(start, PAGE, libc::PROT_NONE);
-            Ok(Stack { start, size })
+            Ok(Stack { start, size, is_reserved })
         }
     }
 
@@ -349,6 +371,9 @@ impl Stack {
 
     /// Frees the pages below a stack pointer. The others stay for ever: statics may have their addresses.
     fn abandon(&self, pointer: usize) {
+        if self.is_reserved {
+            return;
+        }
         // A handler of a signal may have been on another stack.
         let unused = (pointer / PAGE * PAGE).wrapping_sub(self.start as usize);
         let unused = if unused < self.size { unused } else { 0 };
@@ -362,8 +387,10 @@ impl Stack {
 
 impl Drop for Stack {
     fn drop(&mut self) {
-        // SAFETY: its thread has ended, and the mapping is ours.
-        unsafe { libc::munmap(self.start, self.size) };
+        if !self.is_reserved {
+            // SAFETY: its thread has ended, and the mapping is ours.
+            unsafe { libc::munmap(self.start, self.size) };
+        }
     }
 }
 

@@ -13,7 +13,7 @@ use crate::preemption::pass_call;
 use crate::process::Ended;
 use crate::state::{State, stop, suspend, with, within};
 use crate::traps::on_linux;
-use crate::{objects, signals, threads};
+use crate::{objects, rewind, signals, threads};
 
 /// True if a call that returns this value has failed. The value is then the negated number of the error.
 pub(crate) fn is_error(value: i64) -> bool {
@@ -160,6 +160,11 @@ unsafe fn of_real_process(name: Sysno, arguments: [u64; 6]) -> Option<Result<u64
         }
         _ => false,
     };
+    // Arenas grow in this way. If that changes a mapping of the start, its size shows it.
+    let unprotects = name == Sysno::mprotect && advice as i32 == libc::PROT_READ | libc::PROT_WRITE;
+    if is_real && name != Sysno::futex && !unprotects {
+        rewind::note_change(address, if name == Sysno::brk { 1 } else { length });
+    }
     // SAFETY: the caller's.
     is_real.then(|| unsafe { on_linux(name, arguments) })
 }

@@ -8,6 +8,8 @@
 
 use std::arch::asm;
 use std::cell::UnsafeCell;
+use std::ffi::c_int;
+use std::ops::Range;
 use std::ptr::null_mut;
 
 use stormglass_kernel::calls::Sysno;
@@ -21,6 +23,10 @@ pub(crate) const BITS: u32 = 40;
 /// Linux places no mapping of its own choice near this address.
 pub(crate) const START: usize = 0x40 << BITS;
 const END: usize = START + (1 << BITS);
+
+/// A process that is [rewound](crate::rewind) maps the heap and the stacks up to these addresses once.
+const RESERVED_HEAP: usize = START + (8 << 20);
+const RESERVED_STACKS: usize = END + (128 << 20);
 
 /// The alignment of `malloc`.
 pub(crate) const ALIGNMENT: usize = 16;
@@ -53,6 +59,7 @@ pub(crate) struct Heap {
     /// The latest free block of each class, or 0. Each begins with the address of the one before.
     free: [usize; CLASSES],
     next_stack: usize,
+    is_reserved: bool,
     /// True while the code of a node runs.
     is_inside: *mut bool,
     /// The addresses of the executable.
@@ -68,6 +75,7 @@ thread_local! {
         mapped: START,
         free: [0; CLASSES],
         next_stack: END,
+        is_reserved: false,
         // SAFETY: the switches live as long as this thread.
         is_inside: unsafe { (*traps::switches()).is_inside.as_ptr() },
         executable: objects::executable(),
@@ -85,14 +93,43 @@ pub(crate) unsafe fn set_active(is_active: bool) {
     unsafe { ACTIVE = if is_active { HEAP.with(UnsafeCell::get) } else { null_mut() } };
 }
 
-/// The address for a new stack of this size, or 0 if any will do.
-pub(crate) fn place_for_stack(size: usize) -> usize {
+/// Maps the first part of the heap and of the stacks. False if that fails, or if a node has run in this process.
+pub(crate) fn reserve() -> bool {
+    // SAFETY: no node runs, so no other reference exists.
+    let heap = unsafe { &mut *HEAP.with(UnsafeCell::get) };
+    let kind = libc::MAP_STACK | libc::MAP_NORESERVE;
+    heap.is_reserved =
+        heap.next_stack == END && heap.grow(RESERVED_HEAP) && map(END..RESERVED_STACKS, kind);
+    heap.is_reserved
+}
+
+/// Makes the pages between the reserved stacks writable again.
+pub(crate) fn remove_guards() {
+    let access = (libc::PROT_READ | libc::PROT_WRITE) as u64;
+    // SAFETY: the pages were mapped so.
+    let _ =
+        unsafe { on_linux(Sysno::mprotect, [END as u64, (RESERVED_STACKS - END) as u64, access]) };
+}
+
+/// Maps new pages with further flags. False if that fails.
+fn map(pages: Range<usize>, flags: c_int) -> bool {
+    let access = (libc::PROT_READ | libc::PROT_WRITE) as u64;
+    let kind = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_FIXED_NOREPLACE | flags) as u64;
+    let arguments = [pages.start as u64, pages.len() as u64, access, kind, u64::MAX];
+    // SAFETY: the call replaces no other mapping.
+    unsafe { on_linux(Sysno::mmap, arguments) }.is_ok()
+}
+
+/// The address for a new stack of this size, or 0 if any will do. With true, it is [reserved](reserve).
+pub(crate) fn place_for_stack(size: usize) -> (usize, bool) {
     // SAFETY: only the thread of the simulation and its fibers get here, and none is in a function of the heap.
     let heap =
         unsafe { if fork::is_child() { HEAP.with(UnsafeCell::get) } else { ACTIVE }.as_mut() };
-    heap.map_or(0, |heap| {
-        heap.next_stack += size;
-        heap.next_stack - size
+    heap.map_or((0, false), |heap| {
+        let fits = heap.next_stack + size <= RESERVED_STACKS;
+        let start = if fits { heap.next_stack } else { heap.next_stack.max(RESERVED_STACKS) };
+        heap.next_stack = start + size;
+        (start, fits && heap.is_reserved)
     })
 }
 
@@ -231,11 +268,7 @@ impl Heap {
     /// Maps the pages up to an address. False if that fails.
     #[cold]
     fn grow(&mut self, end: usize) -> bool {
-        let access = (libc::PROT_READ | libc::PROT_WRITE) as u64;
-        let kind = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_FIXED_NOREPLACE) as u64;
-        let arguments = [self.mapped as u64, (end - self.mapped) as u64, access, kind, u64::MAX];
-        // SAFETY: the call replaces no other mapping.
-        let has_grown = end <= END && unsafe { on_linux(Sysno::mmap, arguments) }.is_ok();
+        let has_grown = end <= END && map(self.mapped..end, 0);
         if has_grown {
             self.mapped = end;
         }

@@ -36,6 +36,7 @@ mod preemption;
 mod process;
 mod random;
 mod real;
+mod rewind;
 mod signals;
 mod snapshot;
 mod spins;
@@ -54,6 +55,8 @@ pub use fork::{fix_addresses, fork, try_to_fix_addresses};
 pub use mirrors::import;
 pub use panics::Panic;
 pub use process::{Ended, Process, fault, last_published, new_files, publish};
+#[doc(hidden)]
+pub use rewind::repeat;
 #[doc(hidden)]
 pub use snapshot::{Server, serve, split};
 pub use traps::{simulates_direct_calls, trap_counter};

@@ -7,6 +7,7 @@ use stormglass_kernel::calls::{Map, Memory, Source, Sysno};
 use stormglass_kernel::{Errno, Result};
 
 use crate::fiber::PAGE;
+use crate::rewind;
 use crate::traps::on_linux;
 
 /// The addresses that Linux can give to a program.
@@ -76,6 +77,7 @@ impl Memory for Own<'_> {
     }
 
     fn map(&mut self, map: &Map<'_>) -> Result<u64> {
+        rewind::note_change(map.address, map.length);
         let from = |descriptor: u64| {
             let (access, flags) = (map.protection as u64, map.flags as u64);
             // SAFETY: the program has asked for this mapping.
@@ -114,11 +116,13 @@ impl Memory for Own<'_> {
         // SAFETY: the program has made this call.
         let value = unsafe { on_linux(call, arguments)? };
         let [address, length, new_length, ..] = arguments;
+        rewind::note_change(address, length);
         if matches!(call, Sysno::munmap | Sysno::mremap) {
             let was_shared = self.shared.overlaps(address, length);
             self.shared.replace(address, length, false);
             if call == Sysno::mremap {
                 self.shared.replace(value, new_length, was_shared);
+                rewind::note_change(value, new_length);
             }
         }
         Ok(value)

@@ -22,6 +22,9 @@ const SHARED: [&str; 12] = [
     "libheaptrack",
 ];
 
+/// The size and the alignment of the heap of an arena of `malloc`.
+pub(crate) const ARENA_HEAP: usize = 64 << 20;
+
 /// A file of code in memory.
 pub(crate) struct Object {
     /// True if all nodes and the simulation share its statics.
@@ -97,9 +100,8 @@ pub(crate) fn is_in_c_library(address: usize) -> bool {
 
 /// True for the address of a lock of the C library itself: a static one, or that of an arena of `malloc`.
 pub(crate) fn is_lock_of_c_library(address: usize) -> bool {
-    /// The alignment of the heap of an arena. It begins with the address of the arena, which begins with the lock.
-    const HEAP: usize = 64 << 20;
-    let heap = address & !(HEAP - 1);
+    // The heap begins with the address of the arena, which begins with the lock.
+    let heap = address & !(ARENA_HEAP - 1);
     // SAFETY: the heap begins in the page of the address, which a program has passed to `futex`.
     let is_arena = || unsafe { (heap as *const usize).read_volatile() } == address;
     heap != 0 && (8..=64).contains(&(address - heap)) && is_arena() || is_in_c_library(address)

@@ -56,6 +56,15 @@ pub(crate) fn watch() {
     }
 }
 
+/// Stops the timer.
+pub(crate) fn stop_watching() {
+    let never = [0_u64; 4];
+    // SAFETY: the array has the layout of `itimerval`.
+    let _ = unsafe {
+        on_linux(Sysno::setitimer, [libc::ITIMER_VIRTUAL as u64, &raw const never as u64])
+    };
+}
+
 extern "C-unwind" fn on_tick(_: c_int, _: *mut siginfo_t, context: *mut c_void) {
     let Some(entries) = Guard::entries().filter(|_| is_simulated()) else { return };
     // SAFETY: Linux passes the registers of the interrupted thread. The page of its instruction is readable.

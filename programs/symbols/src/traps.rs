@@ -14,6 +14,7 @@ use stormglass_kernel::{Errno, Result};
 
 use crate::fiber::{Fiber, answer_setup};
 use crate::gate;
+use crate::rewind::Start;
 use crate::state::{ask, is_simulated};
 
 const PR_SET_SYSCALL_USER_DISPATCH: c_int = 59;
@@ -87,6 +88,8 @@ pub(crate) struct Switches {
     reports_counter: Cell<bool>,
     /// Number of forks between the first process and this one.
     generation: Cell<u32>,
+    /// The state to which this process is rewound, or null.
+    pub(crate) start: Cell<*mut Start>,
 }
 
 thread_local! {
@@ -96,6 +99,7 @@ thread_local! {
             reports_calls: Cell::new(false),
             reports_counter: Cell::new(false),
             generation: Cell::new(0),
+            start: Cell::new(std::ptr::null_mut()),
         }
     };
 }

@@ -2,12 +2,11 @@
 #![allow(unsafe_code, clippy::undocumented_unsafe_blocks, reason = "defines an allocator")]
 
 use std::alloc::{GlobalAlloc, Layout, System};
-use std::process::Command;
 use std::sync::LazyLock;
 
 use stormglass_symbols::{Ended, Process};
 
-use crate::{FORKING, kernel};
+use crate::{has_passed_with, kernel};
 
 /// True in the second process of the test.
 static MAPS: LazyLock<bool> =
@@ -44,9 +43,5 @@ fn is_refused_by_name() {
         return assert!(panic.message.contains("mimalloc or jemalloc"), "{panic:?}");
     }
     assert_eq!(ended, Ok(()));
-    let _alone = FORKING.lock();
-    let mut again = Command::new(std::env::current_exe().unwrap());
-    let output = again.args(["allocator::is_refused_by_name", "--exact"]).env("MAPS", "1").output();
-    let printed = String::from_utf8(output.unwrap().stdout).unwrap();
-    assert!(printed.contains("1 passed"), "{printed}");
+    assert!(has_passed_with("MAPS"));
 }

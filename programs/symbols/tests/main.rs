@@ -11,10 +11,11 @@ mod heap;
 mod isolation;
 mod linux;
 mod observed;
+mod rewind;
 mod standard;
 
 use std::io::Write;
-use std::process::ExitStatus;
+use std::process::{Command, ExitStatus};
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -68,4 +69,17 @@ fn forked(mut child: impl FnMut(&mut dyn Write)) -> (ExitStatus, String) {
         from.read_to_string(&mut text).unwrap();
     });
     (ended.unwrap(), text)
+}
+
+/// Runs the calling test in a new process that has this variable. False in that process.
+fn has_passed_with(variable: &str) -> bool {
+    if std::env::var_os(variable).is_some() {
+        return false;
+    }
+    let (_alone, test) = (FORKING.lock(), std::thread::current());
+    let mut again = Command::new(std::env::current_exe().unwrap());
+    let output = again.args([test.name().unwrap(), "--exact"]).env(variable, "1").output();
+    let printed = String::from_utf8(output.unwrap().stdout).unwrap();
+    assert!(printed.contains("1 passed"), "{printed}");
+    true
 }

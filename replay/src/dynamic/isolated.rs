@@ -28,6 +28,7 @@ use crate::child::wire::{FromChild, receive, send_answer, send_event};
 use crate::dynamic::future::{Future, Orders};
 use crate::dynamic::pausable::Order;
 use crate::dynamic::pause::Pause;
+use crate::dynamic::rewound::Rewound;
 use crate::dynamic::runs::{Run, RunOf, Traced, Until};
 use crate::dynamic::snapshots::Stack;
 use crate::dynamic::totals::Totals;
@@ -67,8 +68,9 @@ struct Isolated<'s> {
     /// The run for [`AnyWorld::replay_with`].
     kept: RefCell<Option<(u64, Vec<Deviation>)>>,
     stack: Option<RefCell<Stack<'s>>>,
+    rewound: Option<RefCell<Rewound<'s>>>,
     /// See [`AnyWorld::use_snapshots`].
-    resumes_plans: Cell<bool>,
+    reuses_processes: Cell<bool>,
 }
 
 /// Work for a process: makes a run in a world, and may report its events.
@@ -94,7 +96,8 @@ impl<'s> Isolated<'s> {
             totals,
             kept: None.into(),
             stack: Stack::new(scenario, beyond).map(RefCell::new),
-            resumes_plans: false.into(),
+            rewound: Rewound::new(scenario, beyond).map(RefCell::new),
+            reuses_processes: false.into(),
         }
     }
 
@@ -133,7 +136,7 @@ impl<'s> Isolated<'s> {
     /// Makes a run from a snapshot, if they are in use for it.
     fn resume(&self, order: Order<&[Deviation]>) -> Option<Replayed> {
         let uses_snapshots = match order.plan {
-            Some(_) => self.resumes_plans.get(),
+            Some(_) => self.reuses_processes.get(),
             None => self.scenario.seeds_per_start() > 1,
         };
         let mut stack = self.stack.as_ref().filter(|_| uses_snapshots)?.borrow_mut();
@@ -215,6 +218,7 @@ impl AnyWorld for Isolated<'_> {
     fn continue_after(&self, known: &[Signature]) {
         self.known.replace(known.to_vec());
         self.stack.iter().for_each(|stack| stack.borrow_mut().clear());
+        self.rewound.iter().for_each(|rewound| rewound.borrow_mut().clear());
     }
 
     fn search(&self, seed: u64) -> Outcome {
@@ -222,6 +226,12 @@ impl AnyWorld for Isolated<'_> {
             self.resume(Order { seed, plan: None, most_events: u64::MAX, future: None })
         {
             return replayed.outcome;
+        }
+        if let Some(rewound) = self.rewound.as_ref().filter(|_| self.reuses_processes.get())
+            && let Some((outcome, totals)) = rewound.borrow_mut().search(seed, &self.known.borrow())
+        {
+            self.totals.borrow_mut().add(totals);
+            return outcome;
         }
         self.make(RunOf::Seed(seed), &|world, fatal| match fatal {
             Some(_) => world.record(seed, fatal).outcome,
@@ -363,7 +373,7 @@ impl AnyWorld for Isolated<'_> {
     }
 
     fn use_snapshots(&self) {
-        self.resumes_plans.set(true);
+        self.reuses_processes.set(true);
     }
 
     fn skipped_events(&self) -> u64 {

@@ -9,6 +9,7 @@ pub(crate) mod future;
 pub(crate) mod isolated;
 pub(crate) mod pausable;
 pub(crate) mod pause;
+mod rewound;
 pub(crate) mod runs;
 pub(crate) mod snapshots;
 pub(crate) mod totals;

@@ -54,6 +54,17 @@ pub trait Snapshots {
     /// Copies a process of [`start`](Snapshots::start), or a copy of one. The original waits until the copy has
     /// returned from `child`.
     fn split(&self) -> Split;
+
+    /// True if a process can make several runs: see [`repeat`](Snapshots::repeat).
+    fn rewinds(&self) -> bool {
+        false
+    }
+
+    /// Calls `work` in a process of [`start`](Snapshots::start) until it returns false, and rewinds the process after
+    /// each call. If that fails, this returns or the process ends.
+    fn repeat(&self, work: &mut dyn FnMut() -> bool) {
+        work();
+    }
 }
 
 /// A stream in both directions between two processes.

@@ -282,7 +282,7 @@ const START: Workload = Workload {
     unit: "run",
     systems: &[
         System {
-            name: "floor: a process that ends at once",
+            name: "a process that ends at once",
             release: None,
             package: "peer-programs",
             way: "fork",
@@ -296,7 +296,7 @@ const START: Workload = Workload {
             package: "peer-programs",
             way: "functions",
             rustflags: &[],
-            size: 500,
+            size: 5_000,
             counted: None,
         },
     ],

@@ -1,5 +1,6 @@
 //! A process that does the work once and prints its cost.
 
+use std::ops::Range;
 use std::process::ExitCode;
 
 use cpu_time::ProcessTime;
@@ -40,8 +41,8 @@ pub struct Way {
 enum Run {
     PingPong(fn(&Work) -> u64),
     Raft(fn(u64) -> Done),
-    /// The name of the workload, and the function for one seed.
-    Requests(&'static str, fn(u64)),
+    /// The name of the workload, and the function for its seeds.
+    Requests(&'static str, fn(Range<u64>)),
     Start(fn(u64)),
 }
 
@@ -57,14 +58,14 @@ impl Way {
         Way { name, run: Run::Raft(run) }
     }
 
-    /// A way to ask a service that returns bytes. The function runs one seed, and returns when all requests
+    /// A way to ask a service that returns bytes. The function runs each seed until all its requests
     /// are answered.
-    pub const fn echo(name: &'static str, run: fn(u64)) -> Way {
+    pub const fn echo(name: &'static str, run: fn(Range<u64>)) -> Way {
         Way { name, run: Run::Requests(ECHO, run) }
     }
 
     /// The same over HTTP.
-    pub const fn http(name: &'static str, run: fn(u64)) -> Way {
+    pub const fn http(name: &'static str, run: fn(Range<u64>)) -> Way {
         Way { name, run: Run::Requests(HTTP, run) }
     }
 
@@ -101,7 +102,7 @@ impl Way {
                     return Err(format!("{size} is no multiple of {PER_SEED} requests"));
                 }
                 Ok(Box::new(move || {
-                    (0..size / PER_SEED).for_each(run);
+                    run(0..size / PER_SEED);
                     Done { delivered: size, operations: 0 }
                 }))
             }

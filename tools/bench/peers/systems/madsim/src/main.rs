@@ -16,7 +16,7 @@ fn main() -> ExitCode {
 
     peers_harness::main(&[
         Way::ping_pong("endpoint", simulation::run),
-        Way::echo("echo", |seed| service::run(Protocol::Bytes, seed)),
+        Way::echo("echo", |seeds| seeds.for_each(|seed| service::run(Protocol::Bytes, seed))),
     ])
 }
 

@@ -1,6 +1,7 @@
 //! A service and its clients on Stormglass, as ordinary tokio programs.
 
 use std::cell::Cell;
+use std::ops::Range;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -8,17 +9,17 @@ use peers_harness::{CLIENTS, EACH, Way};
 use peers_service::Protocol;
 use stormglass_machine::NodeId;
 use stormglass_process::{Node, Programs, publish};
-use stormglass_replay::Simulate as _;
+use stormglass_replay::Simulate;
 use stormglass_simulator::{Faults, Settings, ensure};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{sleep, timeout};
 
 fn main() -> ExitCode {
     peers_harness::main(&[
-        Way::echo("echo", |seed| run(Protocol::Bytes, Faults::NONE, seed)),
-        Way::echo("echo-all-faults", |seed| run(Protocol::Bytes, Faults::ALL, seed)),
-        Way::http("http", |seed| run(Protocol::Http, Faults::NONE, seed)),
-        Way::http("http-all-faults", |seed| run(Protocol::Http, Faults::ALL, seed)),
+        Way::echo("echo", |seeds| run(Protocol::Bytes, Faults::NONE, seeds)),
+        Way::echo("echo-all-faults", |seeds| run(Protocol::Bytes, Faults::ALL, seeds)),
+        Way::http("http", |seeds| run(Protocol::Http, Faults::NONE, seeds)),
+        Way::http("http-all-faults", |seeds| run(Protocol::Http, Faults::ALL, seeds)),
         Way::start("functions", start),
         Way::start("fork", forks),
     ])
@@ -35,8 +36,14 @@ fn start(seeds: u64) {
         let has_slept = |node| world.machine(NodeId(node)).published::<()>().is_some();
         ensure((0..3).all(has_slept), || "a node still sleeps".to_owned())
     });
-    let world = sleepers.world(false);
-    for seed in 0..seeds {
+    search(&sleepers, 0..seeds);
+}
+
+/// Runs seeds as a worker of a campaign does.
+fn search(scenario: &dyn Simulate, seeds: Range<u64>) {
+    let world = scenario.world(false);
+    world.use_snapshots();
+    for seed in seeds {
         assert_eq!(world.search(seed).failure, None, "seed {seed}");
     }
 }
@@ -49,7 +56,7 @@ fn forks(seeds: u64) {
     }
 }
 
-fn run(protocol: Protocol, faults: Faults, seed: u64) {
+fn run(protocol: Protocol, faults: Faults, seeds: Range<u64>) {
     let settings = Settings {
         latency: Duration::from_millis(1),
         storm: Duration::from_secs(5),
@@ -67,8 +74,7 @@ fn run(protocol: Protocol, faults: Faults, seed: u64) {
             let missing = (1..=CLIENTS as u32).find(|node| answers(*node) < EACH);
             ensure(missing.is_none(), || format!("client {missing:?} has too few"))
         });
-    let outcome = service.world(false).search(seed);
-    assert_eq!(outcome.failure, None, "seed {seed}");
+    search(&service, seeds);
 }
 
 /// Node 0 serves, the others ask.

@@ -19,13 +19,17 @@ fn main() -> ExitCode {
     peers_harness::main(&[
         Way::ping_pong("defaults", |work| run(work, &mut Builder::new())),
         Way::ping_pong("tick-of-latency", tick_of_latency),
-        Way::echo("echo", |seed| service::run(Protocol::Bytes, &mut Builder::new(), seed)),
-        Way::echo("echo-tick-of-latency", |seed| {
-            service::run(Protocol::Bytes, &mut ticks_of_latency(), seed);
+        Way::echo("echo", |seeds| {
+            seeds.for_each(|seed| service::run(Protocol::Bytes, &mut Builder::new(), seed))
         }),
-        Way::http("http", |seed| service::run(Protocol::Http, &mut Builder::new(), seed)),
-        Way::http("http-tick-of-latency", |seed| {
-            service::run(Protocol::Http, &mut ticks_of_latency(), seed);
+        Way::echo("echo-tick-of-latency", |seeds| {
+            seeds.for_each(|seed| service::run(Protocol::Bytes, &mut ticks_of_latency(), seed));
+        }),
+        Way::http("http", |seeds| {
+            seeds.for_each(|seed| service::run(Protocol::Http, &mut Builder::new(), seed))
+        }),
+        Way::http("http-tick-of-latency", |seeds| {
+            seeds.for_each(|seed| service::run(Protocol::Http, &mut ticks_of_latency(), seed));
         }),
     ])
 }

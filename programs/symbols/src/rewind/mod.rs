@@ -1,0 +1,142 @@
+//! Rewinds a forked process to its start, so that the next run needs no fork and no page faults.
+//!
+//! The start consists of the registers, the [memory](memory) and the [descriptors](descriptors). A process whose run has
+//! changed more than this module can undo ends instead, and its parent starts a new one.
+
+mod descriptors;
+mod mappings;
+mod memory;
+
+use std::arch::naked_asm;
+use std::ptr::null_mut;
+
+use stormglass_kernel::calls::Sysno;
+
+use self::descriptors::Descriptors;
+use self::memory::{Memory, Pages};
+use crate::traps::{self, on_linux};
+use crate::{breakpoints, coverage, fiber, fork, heap, spins};
+
+/// The state to which a process returns. It lies in a mapping that is not rewound.
+#[repr(C, align(4096))]
+pub(crate) struct Start {
+    /// The stack for [`mark`] and [`rewind`].
+    stack: [u8; STACK],
+    pages: Pages,
+    memory: Memory,
+    descriptors: Descriptors,
+    /// The stack pointer of the first call of [`on_own_stack`]. The other registers lie above it.
+    registers: usize,
+    /// True if a node has changed a mapping of the start.
+    is_lost: bool,
+}
+
+const STACK: usize = 256 << 10;
+
+/// Calls `work` in a process of [`serve`](crate::serve) until it returns false. Each call finds the memory and the
+/// descriptors as the first one did. If they cannot be restored, this returns or the process ends after a call.
+pub fn repeat(work: &mut dyn FnMut() -> bool) {
+    let Some(start) = prepare() else {
+        work();
+        return;
+    };
+    // SAFETY: the process has one thread. After `rewind` it continues behind `mark` as a copy of `fork` would.
+    unsafe {
+        on_own_stack(start, mark);
+        if work() && !(*start).is_lost && !fork::has_other_threads() {
+            coverage::write();
+            spins::stop_watching();
+            breakpoints::remove_all();
+            heap::remove_guards();
+            traps::release_counter();
+            on_own_stack(start, rewind);
+        }
+        (*start).memory.release();
+    }
+}
+
+/// Notes that a node changes the mapping of some memory, or drops its content. It allocates nothing.
+pub(crate) fn note_change(address: u64, length: u64) {
+    // SAFETY: the switches outlive the caller, and no other code uses the start during a run.
+    if let Some(start) = unsafe { (*traps::switches()).start.get().as_mut() } {
+        start.is_lost |= start.memory.overlaps(address as usize, length as usize);
+    }
+}
+
+/// Returns nothing if this process cannot be rewound.
+fn prepare() -> Option<*mut Start> {
+    let is_fit = fork::is_child() && !fork::has_other_threads();
+    (is_fit && traps::simulates_direct_calls() && heap::reserve()).then_some(())?;
+    fiber::unregister_rseq();
+    // The first write of a process may empty its profile.
+    coverage::write();
+    coverage::reset();
+    let (access, kind) =
+        (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
+    // SAFETY: the mapping is new, and zeros are valid for the fields that are not written.
+    unsafe {
+        let start = libc::mmap(null_mut(), size_of::<Start>(), access, kind, -1, 0);
+        let start = (start != libc::MAP_FAILED).then_some(start.cast::<Start>())?;
+        (&raw mut (*start).memory).write(Memory::new(start.addr()..start.add(1).addr()).ok()?);
+        (&raw mut (*start).descriptors).write(Descriptors::new().ok()?);
+        (*traps::switches()).start.set(start);
+        Some(start)
+    }
+}
+
+/// Calls a function on the stack of the start. It gets the stack pointer of this call, and returns that of the call
+/// from which the process returns.
+///
+/// # Safety
+///
+/// As for the function. The stack of that call must have the content that it had then.
+#[unsafe(naked)]
+unsafe extern "C" fn on_own_stack(
+    start: *mut Start,
+    function: unsafe extern "C" fn(*mut Start, usize) -> usize,
+) {
+    naked_asm!(
+        ".irp register, rbp, rbx, r12, r13, r14, r15, rax",
+        "push \\register",
+        ".endr",
+        "stmxcsr [rsp]",
+        "fnstcw [rsp + 4]",
+        "mov rax, rsi",
+        "mov rsi, rsp",
+        "lea rsp, [rdi + {stack}]",
+        "call rax",
+        "mov rsp, rax",
+        "ldmxcsr [rsp]",
+        "fldcw [rsp + 4]",
+        ".irp register, rax, r15, r14, r13, r12, rbx, rbp",
+        "pop \\register",
+        ".endr",
+        "ret",
+        stack = const STACK,
+    )
+}
+
+/// Makes the present state the start.
+unsafe extern "C" fn mark(start: *mut Start, registers: usize) -> usize {
+    // SAFETY: the references do not cover the stack.
+    unsafe {
+        (*start).registers = registers;
+        (*start).is_lost = (*start).memory.keep().is_none();
+    }
+    registers
+}
+
+/// Returns to the start, or ends the process.
+unsafe extern "C" fn rewind(start: *mut Start, _: usize) -> usize {
+    // SAFETY: the references do not cover the stack. No code of the run continues.
+    unsafe {
+        let (memory, registers) = (&mut (*start).memory, (*start).registers);
+        if (*start).descriptors.restore().is_err()
+            || memory.restore(&mut (*start).pages, registers).is_none()
+        {
+            memory.release();
+            let _ = on_linux(Sysno::exit_group, [0]);
+        }
+        registers
+    }
+}
