@@ -1,6 +1,6 @@
 //! Rewinds a forked process to its start, so that the next run needs no fork and no page faults.
 //!
-//! The start consists of the registers, the [memory](memory) and the [descriptors](descriptors). A process whose run has
+//! The start consists of the registers, the [memory] and the [descriptors]. A process whose run has
 //! changed more than this module can undo ends instead, and its parent starts a new one.
 
 mod descriptors;
