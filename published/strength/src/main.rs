@@ -6,7 +6,6 @@ use stormglass_campaign::Registry;
 
 #[path = "../../../programs/tests/bugs.rs"]
 mod bugs;
-mod guided;
 mod releases;
 mod small;
 
@@ -18,9 +17,5 @@ fn main() -> ExitCode {
         published_chitchat::scenarios,
         published_openraft::scenarios,
     ];
-    let registry = sources.iter().fold(Registry::new(), |all, scenarios| scenarios(all));
-    match Vec::from_iter(std::env::args().skip(1)).split_first() {
-        Some((command, arguments)) if command == "guided" => guided::main(&registry, arguments),
-        _ => stormglass_cli::main(&registry),
-    }
+    stormglass_cli::main(&sources.iter().fold(Registry::new(), |all, scenarios| scenarios(all)))
 }
