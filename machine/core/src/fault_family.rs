@@ -68,6 +68,13 @@ impl<const N: usize> FaultFamily<N> {
         FaultFamily(Point { is_on_by_default: false, ..self.0 })
     }
 
+    /// Makes it a random choice of the program: each seed draws uniform parameters for each of a node's first calls.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn choice(self) -> Self {
+        FaultFamily(Point { is_choice: true, ..self.0 })
+    }
+
     /// The same family with the description of one place or subject, such as `"GET /orders:
     /// connection reset"`. Its calls are numbered and counted apart, and it has the same switch.
     ///
@@ -137,6 +144,8 @@ pub struct Point {
     /// False for a point of [`Env::sometimes_here`](crate::Env::sometimes_here).
     pub is_family: bool,
     pub(crate) is_on_by_default: bool,
+    /// See [`FaultFamily::choice`].
+    pub(crate) is_choice: bool,
     /// Highest probability to fire, in a million.
     pub(crate) odds: u32,
     parameters: usize,
@@ -154,6 +163,7 @@ impl Point {
             description: name,
             is_family: false,
             is_on_by_default: true,
+            is_choice: false,
             odds: 500_000,
             parameters: 0,
             lowest: [0; 4],
@@ -171,6 +181,7 @@ impl Point {
         for (value, highest) in values.iter_mut().zip(self.highest).take(self.parameters) {
             let width = highest - *value;
             *value += match rng.below(4) {
+                _ if self.is_choice => rng.within(0..=width),
                 0 => 0,
                 1 => width,
                 _ => {

@@ -8,6 +8,9 @@ pub use self::places::Account;
 use crate::fault_family::Values;
 use crate::{FaultSwitch, NodeId, Point, Rng};
 
+/// Most calls of a choice by one node that fire in a run. It bounds the size of a log.
+const MOST_CHOICES: u32 = 1_000;
+
 /// The buggify points of simulated machines: decides which calls of
 /// [`Env::sometimes_here`](crate::Env::sometimes_here) return true, and which calls of
 /// [`Env::fault`](crate::Env::fault) return a fault. Production has none.
@@ -78,6 +81,8 @@ pub struct SiteTally {
 enum Rule {
     /// Random calls fire. Each site has its own stream of this seed.
     Drawn(u64),
+    /// The same for choices. No other point fires.
+    Choices(u64),
     /// The listed calls fire.
     Listed(Listed),
 }
@@ -138,6 +143,12 @@ impl Sites {
     /// Starts a run in which random calls fire.
     pub fn draw(&mut self, seed: u64) {
         self.begin(Rule::Drawn(seed));
+    }
+
+    /// Starts a run in which only [choices](crate::FaultFamily::choice) fire.
+    #[doc(hidden)]
+    pub fn draw_choices(&mut self, seed: u64) {
+        self.begin(Rule::Choices(seed));
     }
 
     /// Starts a run in which exactly the listed calls fire. A call is given by its node, the name
@@ -256,6 +267,10 @@ impl Sites {
         let site = &mut self.sites[index];
         let nth = site.count_call(node);
         let values = match &self.rule {
+            Rule::Drawn(_) | Rule::Choices(_) if point.is_choice => {
+                (nth < MOST_CHOICES).then(|| point.draw(&mut site.rng))?
+            }
+            Rule::Choices(_) => return None,
             Rule::Drawn(_) => {
                 let fires = site.odds > 0 && site.rng.per_million(site.odds);
                 fires.then(|| point.draw(&mut site.rng))?
@@ -300,7 +315,7 @@ impl Sites {
         site.runs.reached += 1;
         site.calls.fill(0);
         match &self.rule {
-            Rule::Drawn(seed) => {
+            Rule::Drawn(seed) | Rule::Choices(seed) => {
                 site.rng = Rng::new(*seed, "site", stream(point.description));
                 // Active in half of all runs, with its highest rate down to a 32nd of it.
                 site.odds = match site.rng.per_million(500_000) {

@@ -159,7 +159,7 @@ impl Search {
         if let Some(sites) = &mut sites {
             match rng("swarm-sites").per_million(500_000) {
                 true => sites.draw(seed),
-                false => sites.list([]),
+                false => sites.draw_choices(seed),
             }
         }
         Search {
