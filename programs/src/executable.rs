@@ -122,8 +122,8 @@ impl Executable {
         self
     }
 
-    /// Sets an environment variable. An executable file gets only these and a `PATH`; a function also sees
-    /// those of the test.
+    /// Sets an environment variable. An executable file gets only these, a `PATH`, and with a
+    /// [mount](Executable::mount) `PYTHONDONTWRITEBYTECODE=1`. A function also sees those of the test.
     pub fn env(mut self, name: impl AsRef<OsStr>, value: impl AsRef<OsStr>) -> Self {
         self.environment.insert(name.as_ref().to_owned(), value.as_ref().to_owned());
         self

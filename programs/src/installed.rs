@@ -139,6 +139,10 @@ impl Executable {
         let path = match program {
             Some(program) => {
                 environment.entry("PATH".into()).or_insert_with(|| self.search_path());
+                if !self.mounts.is_empty() {
+                    // Otherwise the writes of a run would depend on the bytecode that a checkout has.
+                    environment.entry("PYTHONDONTWRITEBYTECODE".into()).or_insert("1".into());
+                }
                 launch.executable = bytes(&self.find(program, files)?).to_owned();
                 launch.executable.clone()
             }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
-use stormglass_kernel::files::{Files, O_RDONLY, S_IFDIR, S_IFLNK, S_IFMT, S_IFREG};
+use stormglass_kernel::files::{FileOrder, Files, O_RDONLY, S_IFDIR, S_IFLNK, S_IFMT, S_IFREG};
 use stormglass_kernel::{Errno, Result};
 use stormglass_machine::Time;
 
@@ -59,8 +59,9 @@ impl Archive {
                 S_IFLNK => Content::SymbolicLink(after.readlink(path.into())?.to_vec()),
                 _ => continue,
             };
-            let (permissions, modified) =
-                (stat.attributes.mode & !S_IFMT, stat.attributes.modified.as_nanos());
+            let permissions = stat.attributes.mode & !S_IFMT;
+            // A rank also depends on files whose changes do not renew the cache.
+            let modified = FileOrder::unranked(stat.attributes.modified).as_nanos();
             archive.entries.push(Entry { path: path.clone(), permissions, modified, content });
         }
         Ok(archive)

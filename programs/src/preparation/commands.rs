@@ -61,19 +61,19 @@ impl Commands<'_> {
             return Ok(layout);
         }
         let entry = Entry::of("prepared", &self.description(&layout.files()));
-        let lock = entry.lock();
+        let (lock, given) = (entry.lock(), layout.clone().preparing());
         let cached = entry.read().and_then(|bytes| decode::<Product>(&bytes));
         let product = match cached.filter(|it| it.sources.iter().all(Source::is_unchanged)) {
             Some(product) => product,
             None => {
-                let product = elsewhere(|_| self.produce(&layout))?;
+                let product = elsewhere(|_| self.produce(&given))?;
                 entry.write(&encode(&product));
                 product
             }
         };
         drop(lock);
         // Also new files take this way, so that no run depends on the state of the cache.
-        let mut files = layout.files();
+        let mut files = given.files();
         match product.files.unpack(&mut files) {
             Ok(()) => Ok(layout.prepared(&files)),
             Err(error) => Err(format!("the prepared files cannot be stored: {}", reason(error))),

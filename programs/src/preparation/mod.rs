@@ -11,7 +11,7 @@ use std::time::Duration;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stormglass_host::{Scans, reuse_scans};
-use stormglass_kernel::files::Layout;
+use stormglass_kernel::files::{FileOrder, Layout};
 use stormglass_machine::{NodeId, Rng, Time};
 use stormglass_simulator::Settings;
 
@@ -51,6 +51,8 @@ pub(crate) struct Prepared {
 /// The files of a node before its first start.
 struct Base {
     layout: Layout,
+    /// The order of the files that any node mounts.
+    order: FileOrder,
     /// Those that its first version gives, with the usual knobs.
     given: Given,
 }
@@ -81,8 +83,10 @@ impl Prepared {
         let all = nodes_of(groups).map(|(group, node)| (node, group.programs(node, stage.knobs)));
         let (all, mut names, mut bases) = (Vec::from_iter(all), Names::default(), Vec::new());
         all.iter().try_for_each(|(node, programs)| names.add(*node, programs))?;
+        let mounts = all.iter().flat_map(|(_, programs)| programs).flat_map(|it| &it.mounts);
+        let order = FileOrder::of(mounts.map(|(_, real)| real.as_path()));
         for (node, programs) in &all {
-            let base = Base::new(*node, programs, stage.date);
+            let base = Base::new(*node, programs, stage.date, order.clone());
             bases.push(base.map_err(|problem| format!("{}: {problem}", node.name()))?);
         }
         let of_clients = Layout::system().package(".");
@@ -116,7 +120,7 @@ impl Prepared {
             && program.mounts.is_empty();
         let layout = match is_plain {
             true => base.layout.clone(),
-            false => program.real_files()?.prepared(&base.layout.files()),
+            false => program.real_files()?.ordered(&base.order).prepared(&base.layout.files()),
         };
         let launch = program.launch(node, &layout.files())?;
         let others: Vec<_> = programs.iter().map(Executable::given).collect();
@@ -142,16 +146,21 @@ impl Prepared {
 
 impl Base {
     /// Lays out the files of a node, and checks that each of its versions can start with them.
-    fn new(node: Node, programs: &[Executable], date: Time) -> Result<Base, String> {
+    fn new(
+        node: Node,
+        programs: &[Executable],
+        date: Time,
+        order: FileOrder,
+    ) -> Result<Base, String> {
         let first = &programs[0];
         // The files of later versions exist from the start, since a program cannot create those in `/etc`.
         let given =
             programs.iter().rev().try_fold(first.real_files()?, |layout, it| it.give(layout))?;
-        let layout = Commands { node, program: first, date }.apply(given)?;
+        let layout = Commands { node, program: first, date }.apply(given.ordered(&order))?;
         for program in programs {
             program.launch(node, &program.real_files()?.prepared(&layout.files()).files())?;
         }
-        Ok(Base { layout, given: first.given() })
+        Ok(Base { layout, order, given: first.given() })
     }
 }
 

@@ -1,10 +1,12 @@
+use std::hash::{Hash, Hasher};
+
 use stormglass_machine::Time;
 
 use super::content::PAGE;
 use super::lower::Handle;
 use super::path::Follow;
 use super::tree::{Inode, Node};
-use super::{Edit, FileId, Files, Ino, PathAt};
+use super::{Edit, FileId, FileOrder, Files, Ino, PathAt};
 use crate::Result;
 
 /// Mask of the type in a mode.
@@ -23,7 +25,7 @@ pub const S_IFIFO: u32 = 0o010_000;
 pub const S_IFSOCK: u32 = 0o140_000;
 
 /// The attributes of an inode that programs can set.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Attributes {
     /// Permissions.
     pub mode: u32,
@@ -35,6 +37,14 @@ pub struct Attributes {
     pub accessed: Time,
     /// Time of the last change of the content.
     pub modified: Time,
+}
+
+/// The copy of a mounted file has the same hash in each checkout.
+impl Hash for Attributes {
+    fn hash<H: Hasher>(&self, into: &mut H) {
+        let [accessed, modified] = [self.accessed, self.modified].map(FileOrder::unranked);
+        (self.mode, self.uid, self.gid, accessed, modified).hash(into);
+    }
 }
 
 /// The result of `stat`.

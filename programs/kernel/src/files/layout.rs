@@ -8,7 +8,7 @@ use super::lower::split;
 use super::path::Follow;
 use super::real::{Mount, RealDisk};
 use super::shared::hash_of;
-use super::{Bytes, Files, O_CREAT, O_TRUNC, O_WRONLY, PathAt, Tree};
+use super::{Bytes, FileOrder, Files, O_CREAT, O_TRUNC, O_WRONLY, PathAt, Tree};
 use crate::{Errno, Result};
 
 /// The real folders with programs, libraries and their settings.
@@ -111,6 +111,23 @@ impl Layout {
     pub fn root(mut self, real: impl AsRef<Path>) -> Layout {
         self.real = Arc::default();
         self.mount("/", real)
+    }
+
+    /// Lets the times of mounted files have the order of the real ones. Otherwise they are equal.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn ordered(mut self, order: &FileOrder) -> Layout {
+        self.real_mut().order = order.clone();
+        self
+    }
+
+    /// The layout for the commands of a preparation. The times of mounted files are further apart, for tools that
+    /// round them. Python finds no bytecode in mounts, so it leaves the same files in each checkout.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn preparing(mut self) -> Layout {
+        self.real_mut().is_preparing = true;
+        self
     }
 
     fn add(&mut self, at: &Path, real: &Path, is_writable: bool) {

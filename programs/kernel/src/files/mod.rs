@@ -22,6 +22,7 @@ use crate::disk::cache::Left;
 use crate::process::USER;
 
 mod attributes;
+mod bytecode;
 mod bytes;
 mod change;
 mod content;
@@ -42,6 +43,7 @@ mod processes;
 mod real;
 mod shared;
 mod system;
+mod times;
 mod tree;
 pub(crate) mod watches;
 
@@ -61,6 +63,7 @@ pub use open::*;
 pub use path::PathAt;
 pub use system::{Image, ImageContent};
 pub(crate) use system::{Mounted, Status};
+pub use times::FileOrder;
 pub use tree::{Ino, Tree};
 
 use content::PAGE;

@@ -169,6 +169,11 @@ impl Files {
             self.check_replacement(moved, replaced)?;
         }
         self.check_alive(new_folder)?;
+        if self.caches_bytecode(new_folder, &name, &new_name) {
+            // No fault can tear an empty file, and Python ignores it.
+            self.create(new_folder, new_name, NewNode::File, 0o644);
+            return self.remove_name(&Handle::Own(folder), name);
+        }
         self.edit(Edit::Rename { folder, name: name.clone(), new_folder, new_name });
         match self.hidden(&old.folder, &name) {
             Some(_) => self.remove_name(&Handle::Own(folder), name),

@@ -89,7 +89,7 @@ impl Files {
             _ => {
                 let way = || Arc::new(Lower::way(&path));
                 let found = real.find(&path).or_else(|| (path == b"/etc").then(way));
-                return Ok(found.map(Handle::Lower));
+                return Ok(found.filter(|it| !self.is_outdated_bytecode(it)).map(Handle::Lower));
             }
         };
         Ok(lower.map(|body| Lower::new(&path, body).into()))
@@ -152,14 +152,18 @@ impl Files {
         }
         let (node, data) = match &lower.body {
             Body::RealFile(path) => (NewNode::File, real::load(path)?),
+            Body::Text(bytes) if lower.is_writable => (NewNode::File, bytes.to_vec()),
             Body::RealFolder(..) | Body::Way => (NewNode::Folder, Vec::new()),
             Body::Link(target) => (NewNode::Symlink(target.clone()), Vec::new()),
             _ => return Err(Errno::EROFS),
         };
-        let (inode, time) = (self.tree.next(folder), lower.stat.attributes.modified);
+        let (inode, time) = (self.tree.next(folder), lower.stat.changed);
         let mode = lower.stat.attributes.mode & !S_IFMT;
         self.tree.apply(&Edit::Create { folder, name: name.into(), inode, node, mode }, time);
         self.tree.apply(&Edit::Write { inode, at: 0, data: data[..].into() }, time);
+        let mut attributes = self.tree.inode(inode)?.attributes;
+        attributes.modified = lower.stat.attributes.modified;
+        self.tree.apply(&Edit::SetAttributes { inode, attributes }, time);
         self.watches.follow(lower.stat.inode, inode);
         Ok(inode)
     }

@@ -1,16 +1,15 @@
-//! The visible parts of the real disk. No other module touches it, and this one only reads.
+//! The visible parts of the real disk. They are only read.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, Metadata};
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
-use std::time::UNIX_EPOCH;
 
-use stormglass_machine::Time;
-
+use super::bytecode::{self, CACHE};
 use super::content::PAGE;
 use super::lower::{Body, Lower, is_inside, join, split};
+use super::times::{FileOrder, MOUNTED, modified};
 use super::{Bytes, Entry, OWNER, S_IFREG};
 use crate::{Errno, Result};
 
@@ -18,10 +17,7 @@ use crate::{Errno, Result};
 const OF_THE_KERNEL: [&str; 3] = ["/dev", "/proc", "/sys"];
 
 /// The usual folder of a campaign's logs. It changes while seeds run, so mounts hide it.
-const LOGS: &str = "stormglass-logs";
-
-/// The time of all mounted files: the start of 2020.
-const MOUNTED: Time = Time::from_nanos(1_577_836_800_000_000_000);
+pub(super) const LOGS: &str = "stormglass-logs";
 
 /// A real file or folder, and its path in a node.
 #[derive(Clone, Debug)]
@@ -40,6 +36,9 @@ pub(super) struct RealDisk {
     pub(super) package: Option<Bytes>,
     /// The path of the running executable, if it is visible.
     pub(super) executable: Option<Bytes>,
+    pub(super) order: FileOrder,
+    /// See [`Layout::preparing`](super::Layout::preparing).
+    pub(super) is_preparing: bool,
     /// By path in the node. Each real file is looked at once.
     known: Mutex<BTreeMap<Bytes, Option<Arc<Lower>>>>,
 }
@@ -48,7 +47,8 @@ impl Clone for RealDisk {
     /// The copy is about to get other mounts, so it knows no files.
     fn clone(&self) -> RealDisk {
         let (mounts, package) = (self.mounts.clone(), self.package.clone());
-        RealDisk { mounts, package, executable: self.executable.clone(), known: Mutex::default() }
+        let (executable, order) = (self.executable.clone(), self.order.clone());
+        RealDisk { mounts, package, executable, order, known: Mutex::default(), ..*self }
     }
 }
 
@@ -80,7 +80,9 @@ impl RealDisk {
         let (folder, name) = split(path);
         let folder = self.find((!name.is_empty()).then_some(folder)?)?;
         let Body::RealFolder(real, _) = &folder.body else { return None };
-        if name == LOGS.as_bytes() && folder.is_writable {
+        if name == LOGS.as_bytes() && folder.is_writable
+            || self.is_preparing && self.is_mounted_cache(path)
+        {
             return None;
         }
         self.describe(path, real.join(str::from_utf8(name).ok()?), folder.is_writable)
@@ -90,15 +92,39 @@ impl RealDisk {
     /// keep their times, on which the caches of Python rely.
     fn describe(&self, path: &[u8], real: PathBuf, is_writable: bool) -> Option<Lower> {
         let mut lower = describe(path, real, is_writable)?;
-        let has_it =
-            |mount: &Mount| mount.is_writable && *mount.at != *b"/" && is_inside(path, &mount.at);
-        if matches!(lower.body, Body::RealFile(_)) && self.mounts.iter().any(has_it) {
+        if let Body::RealFile(real) = &lower.body
+            && self.is_mounted(path)
+        {
             let stat = &mut lower.stat;
-            (stat.attributes.accessed, stat.attributes.modified) = (MOUNTED, MOUNTED);
-            (stat.changed, stat.created) = (MOUNTED, MOUNTED);
+            stat.attributes.modified =
+                self.order.shown(stat.attributes.modified, self.is_preparing);
+            (stat.attributes.accessed, stat.changed, stat.created) = (MOUNTED, MOUNTED, MOUNTED);
             stat.attributes.mode &= !0o022;
+            if let Some(source) = bytecode::source_of(path).filter(|it| self.find(it).is_some()) {
+                lower.body = bytecode::mounted(real, &self.real_path(&source)?)?;
+            }
         }
         Some(lower)
+    }
+
+    /// True if a path lies in a mount other than the root.
+    fn is_mounted(&self, path: &[u8]) -> bool {
+        self.mounts.iter().any(|it| it.is_writable && *it.at != *b"/" && is_inside(path, &it.at))
+    }
+
+    /// True for a folder of bytecode in a mount. Other checkouts lack it, so it is not listed.
+    fn is_mounted_cache(&self, path: &[u8]) -> bool {
+        split(path).1 == CACHE.as_bytes() && self.is_mounted(path)
+    }
+
+    /// The real path for one of the node, whether it exists or not.
+    fn real_path(&self, path: &[u8]) -> Option<PathBuf> {
+        let mounts = self.mounts.iter().filter(|mount| is_inside(path, &mount.at));
+        let mount = mounts.max_by_key(|mount| mount.at.len())?;
+        let rest = str::from_utf8(&path[mount.at.len()..]).ok()?;
+        let mut real = mount.real.clone();
+        real.extend(rest.split('/').filter(|part| !part.is_empty()));
+        Some(real)
     }
 
     fn way(&self, path: &[u8]) -> Option<Lower> {
@@ -110,11 +136,7 @@ impl RealDisk {
     pub(super) fn consulted(&self) -> Vec<(PathBuf, bool)> {
         let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         let consulted = known.iter().filter_map(|(path, found)| {
-            let mounts = self.mounts.iter().filter(|mount| is_inside(path, &mount.at));
-            let mount = mounts.max_by_key(|mount| mount.at.len())?;
-            let rest = str::from_utf8(&path[mount.at.len()..]).ok()?;
-            let mut real = mount.real.clone();
-            real.extend(rest.split('/').filter(|part| !part.is_empty()));
+            let real = self.real_path(path)?;
             let body = found.as_ref().map(|found| &found.body);
             Some((real, matches!(body, Some(Body::RealFolder(_, list)) if list.get().is_some())))
         });
@@ -136,7 +158,8 @@ impl RealDisk {
         entries.get_or_init(|| {
             let entry = |entry: fs::DirEntry| {
                 let name = Bytes::from(entry.file_name().to_str()?.as_bytes());
-                let found = self.find(&join(&folder.path, &name))?;
+                let path = join(&folder.path, &name);
+                let found = self.find(&path).filter(|_| !self.is_mounted_cache(&path))?;
                 Some(Entry { name, inode: found.stat.inode, file_type: found.file_type() })
             };
             fs::read_dir(real).into_iter().flatten().flatten().filter_map(entry).collect()
@@ -162,8 +185,7 @@ fn describe(path: &[u8], real: PathBuf, is_writable: bool) -> Option<Lower> {
         (stat.attributes.uid, stat.attributes.gid) = OWNER;
     }
     if metadata.is_file() {
-        let age = metadata.modified().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
-        let time = Time::ZERO + age.unwrap_or_default();
+        let time = modified(&metadata);
         (stat.attributes.accessed, stat.attributes.modified) = (time, time);
         (stat.changed, stat.created) = (time, time);
         stat.attributes.mode = S_IFREG | permissions(&metadata);
