@@ -4,6 +4,7 @@
 //! braces. So it is described and simplified without the declaration of its family, which a process
 //! that runs no machine does not have.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
@@ -61,7 +62,7 @@ impl Fault for SiteFires {
     fn simpler(&self) -> Vec<Self> {
         let earlier = fewer(self.nth).map(|nth| SiteFires { nth, ..self.clone() });
         let lower = parameters(&self.site).flat_map(|(place, value)| {
-            smaller(value).map(move |lower| {
+            lower_values(value).into_iter().map(move |lower| {
                 let mut fault = self.clone();
                 fault.site.replace_range(place.clone(), &format!("{{{lower}}}"));
                 fault
@@ -79,6 +80,19 @@ impl Fault for SiteFires {
         let (node, nth, site) = (self.node, ordinal(self.nth), in_words(&self.site));
         Words::Change(format!("{site} (node {node}, {nth} call)"))
     }
+}
+
+/// Lower values of a parameter, the boldest first.
+///
+/// A huge one is a random word, of which programs use a remainder or the top bits. Bisection keeps neither.
+fn lower_values(value: u64) -> Vec<u64> {
+    if value < 1 << 48 {
+        return smaller(value).collect();
+    }
+    let divisors = (1..=32).chain([100, 256, 1_000, 1 << 16, 720_720, 1_000_000, 1 << 32, 1 << 53]);
+    let top_bits = [0, 1, 3, 7, 15].map(|bits| value & (u64::MAX << (value.ilog2() - bits)));
+    let all = divisors.map(|divisor| value % divisor).chain(top_bits).chain([value / 2]);
+    BTreeSet::from_iter(all.filter(|lower| *lower < value)).into_iter().collect()
 }
 
 /// The most parameters of a family.
