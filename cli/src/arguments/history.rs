@@ -30,7 +30,7 @@ The models list-append and rw-register are for transactions, as Elle records the
 the anomalies that --level forbids, each with the transactions that show it, and then exits with 1.
 
 Exit codes: 0 linearizable; 1 not linearizable; 2 no verdict, because of bad usage, an unreadable \
-file, or a search that needs more than --steps or --memory.")]
+or ambiguous file, or a search that needs more than --steps or --memory.")]
 pub(crate) struct History {
     /// File with the history.
     pub(crate) file: PathBuf,
@@ -46,6 +46,15 @@ pub(crate) struct History {
     /// One object per key: each value is a pair of key and value, as in jepsen.independent.
     #[arg(long)]
     pub(crate) keyed: bool,
+    /// One object per value of this field of the events [default: key, if its values differ].
+    #[arg(long, value_name = "FIELD", value_parser = parse_field, conflicts_with = "keyed")]
+    pub(crate) key: Option<String>,
+    /// Fields that do not matter where the model has no use for them, separated by commas.
+    #[arg(long, value_name = "FIELDS", value_parser = parse_field, value_delimiter = ',')]
+    pub(crate) ignore: Vec<String>,
+    /// Order of the events if their times go back [default: both must give the same verdict].
+    #[arg(long, value_enum)]
+    pub(crate) order: Option<EventOrder>,
     /// Meaning of a read or dequeue that returns nil.
     #[arg(long, value_enum, default_value_t = Nil::Empty)]
     pub(crate) nil: Nil,
@@ -92,6 +101,14 @@ pub(crate) enum Nil {
     Unknown,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum EventOrder {
+    /// As they stand in the file, as in Jepsen.
+    File,
+    /// By their times, or else by their indices.
+    Time,
+}
+
 impl From<Nil> for NilRead {
     fn from(nil: Nil) -> NilRead {
         match nil {
@@ -105,6 +122,14 @@ fn level_parser() -> impl TypedValueParser<Value = Level> {
     PossibleValuesParser::new(Level::ALL.iter().map(|level| level.name())).map(|name| {
         *Level::ALL.iter().find(|level| level.name() == name).expect("it is one of the names")
     })
+}
+
+/// Accepts the name of a field with or without the colon of EDN.
+fn parse_field(text: &str) -> Result<String, String> {
+    match text.trim_start_matches(':') {
+        "" => Err("name a field of the events".to_owned()),
+        name => Ok(name.to_owned()),
+    }
 }
 
 fn parse_value(text: &str) -> Result<AnyValue, String> {

@@ -22,7 +22,7 @@ pub(crate) use debug::Debugger;
 pub(crate) use exchange::{Fraction, Merge, Status, Worker};
 pub(crate) use executables::{Files, LogManifest};
 pub(crate) use exhaust::Exhaust;
-pub(crate) use history::{History, Model};
+pub(crate) use history::{EventOrder, History, Model};
 pub(crate) use incident::Incident;
 pub(crate) use values::Seeds;
 use values::{parse_range, parse_seed, parse_time};

@@ -1,5 +1,6 @@
 //! Checks a history from a file for linearizability.
 
+mod readings;
 mod transactions;
 
 use std::fmt::Display;
@@ -7,6 +8,7 @@ use std::fmt::Display;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stormglass_history::form::jepsen::{self, NilRead, Notation};
+use stormglass_history::form::survey::Survey;
 use stormglass_history::form::{ImportError, json};
 use stormglass_history::isolation::Data;
 use stormglass_history::models::counter::Counter;
@@ -98,26 +100,82 @@ struct Judge<'a> {
     text: &'a str,
 }
 
+/// A history in the order of its file, and the other ways to read that.
+struct Reading<'r, M: Readable> {
+    history: &'r HistoryOf<M>,
+    survey: &'r Survey,
+    /// The field from which its keys are.
+    key: Option<&'r str>,
+    /// Reads it again with [`NilRead::Unknown`].
+    without_nil: &'r dyn Fn() -> Option<HistoryOf<M>>,
+    /// The answer with keys from a field, if that can have them.
+    answer_by: &'r dyn Fn(&str) -> Option<Answer>,
+}
+
 impl Judge<'_> {
     /// Checks one object, or one per key.
     fn objects<M: Readable>(&self, session: &mut Session, model: M) -> Result<Exit, Problem> {
         let keyed = Keyed::<_, AnyValue>::new(model);
         let nil = self.arguments.nil.into();
-        match (self.arguments.keyed, self.read(&keyed, nil)) {
-            (true, Ok(history)) => self.judge(session, &keyed, &history),
-            (true, Err(error)) if self.read(&keyed.model, nil).is_ok() => {
+        let of_pairs = match self.read(&keyed, nil) {
+            Ok((history, survey)) if self.arguments.keyed => {
+                let without_nil = &|| Some(self.read(&keyed, NilRead::Unknown).ok()?.0);
+                let (history, survey, answer_by) = (&history, &survey, &|_: &str| None);
+                return self.judge(
+                    session,
+                    &keyed,
+                    Reading { history, survey, key: None, without_nil, answer_by },
+                );
+            }
+            // The pairs could be read as the values of one object, with a wrong verdict.
+            Ok((history, _)) if !history.calls().is_empty() && self.arguments.key.is_none() => {
+                return Err(self.refused("each operation of this history has a key; add --keyed"));
+            }
+            other => other.err(),
+        };
+        match (self.read(&keyed.model, nil), of_pairs) {
+            (Ok((_, survey)), Some(error)) if self.arguments.keyed && !survey.has_keys() => {
                 Err(self.refused(format!("{error}; this history has no keys: leave out --keyed")))
             }
-            (true, Err(error)) => Err(self.unreadable(&error)),
-            // The pairs could be read as the values of one object, with a wrong verdict.
-            (false, Ok(history)) if !history.calls().is_empty() => {
-                Err(self.refused("each operation of this history has a key; add --keyed"))
-            }
-            (false, _) => match self.read(&keyed.model, nil) {
-                Ok(history) => self.judge(session, &keyed.model, &history),
-                Err(error) => Err(self.unreadable(&error)),
-            },
+            (Ok((history, survey)), _) => self.without_pairs(session, &keyed, &history, &survey),
+            (Err(_), Some(error)) if self.arguments.keyed => Err(self.unreadable(&error)),
+            (Err(ImportError::UnexpectedKey { line, .. }), Some(error)) => Err(self.refused(format!(
+                "the value in line {line} begins with a key, but the history cannot be read with keys: \
+                 {error}; correct it there, or remove the keys"
+            ))),
+            (Err(error), _) => Err(self.unreadable(&error)),
         }
+    }
+
+    /// Checks a history whose values have no keys. A field may have them.
+    fn without_pairs<M: Readable>(
+        &self,
+        session: &mut Session,
+        keyed: &Keyed<M, AnyValue>,
+        history: &HistoryOf<M>,
+        survey: &Survey,
+    ) -> Result<Exit, Problem> {
+        let without_nil = &|| Some(self.read(&keyed.model, NilRead::Unknown).ok()?.0);
+        let key = self.key_field(survey);
+        let Some(field) = key else {
+            let answer_by = &|field: &str| {
+                let history = survey.keyed(field, history).ok()?;
+                Some(self.answer(keyed, &self.ordered(survey, &history)))
+            };
+            return self.judge(
+                session,
+                &keyed.model,
+                Reading { history, survey, key, without_nil, answer_by },
+            );
+        };
+        let history = &survey.keyed(field, history).map_err(|problem| {
+            self.refused(format!(
+                "{problem}; give each call one key, or name another field with --key"
+            ))
+        })?;
+        let (without_nil, answer_by) =
+            (&|| survey.keyed(field, &without_nil()?).ok(), &|_: &str| None);
+        self.judge(session, keyed, Reading { history, survey, key, without_nil, answer_by })
     }
 
     fn refused(&self, why: impl Display) -> Problem {
@@ -125,12 +183,8 @@ impl Judge<'_> {
     }
 
     fn unreadable(&self, error: &ImportError) -> Problem {
-        let advice = match error {
-            ImportError::UnexpectedKey { .. } => "add --keyed",
-            _ => {
-                self.advice_for_transactions().unwrap_or("correct it there, or try another --model")
-            }
-        };
+        let advice =
+            self.advice_for_transactions().unwrap_or("correct it there, or try another --model");
         match check_kind(&self.arguments.file, self.text, HISTORY) {
             Ok(()) => self.refused(format!("{error}; {advice}")),
             Err(foreign) => foreign.into(),
@@ -141,15 +195,16 @@ impl Judge<'_> {
         &self,
         session: &mut Session,
         model: &M,
-        history: &HistoryOf<M>,
+        reading: Reading<M>,
     ) -> Result<Exit, Problem> {
+        let history = &*self.ordered(reading.survey, reading.history);
+        self.check_doubts(reading.survey)?;
         if history.calls().is_empty() {
             return Err(self.refused("this history has no calls"));
         }
         let History { steps, memory, .. } = *self.arguments;
-        let bounds = Bounds { steps, bytes: memory << 20 };
         let call = |id: &CallId| Call::new(model, history, *id);
-        let (order, misfit, mut text) = match check(model, history, bounds).verdict {
+        let (order, misfit, mut text) = match check(model, history, self.bounds()).verdict {
             Verdict::Linearizable(witness) => {
                 let order = witness.order.iter().map(call).collect();
                 (Some(order), None, witness.describe(model, history))
@@ -167,7 +222,9 @@ impl Judge<'_> {
             }
         };
         let linearizable = misfit.is_none();
-        if !linearizable && self.is_linearizable_without_nil(model, history, bounds) {
+        self.check_other_readings(model, &reading, linearizable)?;
+        text.push_str(&Self::unused_fields(reading.survey, reading.key));
+        if !linearizable && self.is_linearizable_without_nil(model, &reading) {
             text.push_str(NIL_MATTERS);
         }
         let calls = history.calls().len();
@@ -177,32 +234,59 @@ impl Judge<'_> {
         Ok(Exit::of(linearizable))
     }
 
-    /// True if the history is linearizable when reads of `nil` have an unknown result.
-    fn is_linearizable_without_nil<M: Readable>(
+    fn bounds(&self) -> Bounds {
+        Bounds { steps: self.arguments.steps, bytes: self.arguments.memory << 20 }
+    }
+
+    fn answer<M: Readable>(&self, model: &M, history: &HistoryOf<M>) -> Answer {
+        decide(model, history, self.bounds()).0
+    }
+
+    /// Refuses the file if its times, or keys in one of its fields, give another verdict.
+    fn check_other_readings<M: Readable>(
         &self,
         model: &M,
-        history: &HistoryOf<M>,
-        bounds: Bounds,
-    ) -> bool {
+        reading: &Reading<M>,
+        linearizable: bool,
+    ) -> Result<(), Problem> {
+        let Reading { history, survey, answer_by, .. } = *reading;
+        let answer = if linearizable { Answer::Linearizable } else { Answer::NotLinearizable };
+        self.check_order(survey, &|| self.answer(model, &survey.by_time(history)) == answer)?;
+        let matters = |field: &&str| answer_by(field).is_some_and(|other| other != answer);
+        match survey.possible_keys(!linearizable).find(matters) {
+            Some(field) => Err(self.refused(format!(
+                "the verdict depends on the field `{field}`; add --key {field} if it names the object of \
+                 a call, or else --ignore {field}"
+            ))),
+            None => Ok(()),
+        }
+    }
+
+    /// True if the history is linearizable when reads of `nil` have an unknown result.
+    fn is_linearizable_without_nil<M: Readable>(&self, model: &M, reading: &Reading<M>) -> bool {
         let results = |it: &HistoryOf<M>| it.calls().iter().filter_map(|it| it.result()).count();
-        self.read(model, NilRead::Unknown).is_ok_and(|without| {
-            results(&without) < results(history)
-                && decide(model, &without, bounds).0 == Answer::Linearizable
+        (reading.without_nil)().is_some_and(|without| {
+            results(&without) < results(reading.history)
+                && self.answer(model, &self.ordered(reading.survey, &without))
+                    == Answer::Linearizable
         })
     }
 
-    fn read<M: Readable>(&self, model: &M, nil: NilRead) -> Result<HistoryOf<M>, ImportError> {
+    fn read<M: Readable>(
+        &self,
+        model: &M,
+        nil: NilRead,
+    ) -> Result<(HistoryOf<M>, Survey), ImportError> {
         let limits = Limits::default();
         if !json::is_document(self.text) {
-            return jepsen::read_with(model, self.text, limits, nil);
+            let (history, survey) = jepsen::read_surveyed(model, self.text, limits, nil)?;
+            return Ok((history, self.without_ignored(survey)));
         }
-        let history = json::read(self.text, limits)?;
-        match nil {
-            NilRead::Empty => Ok(history),
+        let mut history = json::read(self.text, limits)?;
+        if nil == NilRead::Unknown {
             // Only the reader of Jepsen's events has this option.
-            NilRead::Unknown => {
-                jepsen::read_with(model, &jepsen::write(model, &history), limits, nil)
-            }
+            history = jepsen::read_with(model, &jepsen::write(model, &history), limits, nil)?;
         }
+        Ok((history, self.without_ignored(json::survey(self.text)?)))
     }
 }

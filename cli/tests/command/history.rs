@@ -157,7 +157,7 @@ fn a_history_with_keys_gets_no_verdict_without_keyed() {
     assert_eq!(judged(&pairs, &["--model", "register"]).code, 0);
     // A history that cannot be read with keys either.
     judged(STALE.replace("nil, :time 8", "[0 nil]"), &["--model", "register"])
-        .assert_refused(&["add --keyed"]);
+        .assert_refused(&["cannot be read with keys"]);
 }
 
 #[test]

@@ -22,6 +22,7 @@ mod manifests;
 mod new;
 mod process;
 mod prove;
+mod readings;
 mod reference;
 mod repair;
 mod shapes;

@@ -148,9 +148,15 @@ fn errors_in_edn_name_line_and_field() {
         ("[\n1]", "line 2: an event is a map, not 1"),
         ("{:type :ok}", "line 1: :process: it is missing"),
         ("{:process 1}", "line 1: :type: it is missing"),
-        ("{:process -1 :type :ok}", "line 1: :process: -1 is not a number"),
+        (
+            "{:process -1 :type :ok}",
+            "line 1: :process: -1 is negative, but clients are numbered from 0, and faults belong to :nemesis",
+        ),
         ("{:process 4294967296 :type :ok}", "line 1: :process: 4294967296 is too large"),
-        ("{:process 1 :client nil :type :ok}", "line 1: :client: nil is not a number"),
+        (
+            "{:process 1 :client nil :type :ok}",
+            "line 1: :client: nil is not an integer from 0 to 4294967295",
+        ),
         ("{:process 1 :type ok}", "line 1: :type: ok is not :invoke, :ok, :fail or :info"),
         ("{:process 1 :type :invoke}", "line 1: :f: it is missing"),
         ("{:process 1 :type :invoke :f 7}", "line 1: :f: a keyword is needed"),
@@ -166,7 +172,10 @@ fn errors_in_edn_name_line_and_field() {
         ),
         ("{:process 1 :type :invoke :f :write}", "line 1: :value: nil is not a value"),
         ("{:process 1 :type :invoke :f :cas :value [1]}", "line 1: :value: [1] is not two values"),
-        ("{:process 1 :time -5 :type :info}", "line 1: :time: -5 is not a number"),
+        (
+            "{:process 1 :time :noon :type :info}",
+            "line 1: :time: :noon is not a number such as 15 or 1.5",
+        ),
         (
             "{:process 1 :type :ok :f :read}",
             "line 1: client 1 has no open call that could complete, fail or time out",

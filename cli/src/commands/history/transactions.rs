@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use stormglass_history::form::jepsen::NilRead;
-use stormglass_history::isolation::{Anomaly, Data, Level, check, read};
+use stormglass_history::isolation::{Anomaly, Data, Level, check, read, read_surveyed};
 use stormglass_history::{Bounds, Limits};
 
 use super::Judge;
@@ -49,6 +49,7 @@ pub(super) fn check_flags(arguments: &History) -> Result<(), Problem> {
     }
     let flags = [
         ("--keyed", keyed),
+        ("--key", arguments.key.is_some()),
         ("--nil", NilRead::from(nil) != NilRead::Empty),
         ("--steps", steps != Bounds::default().steps),
         ("--memory", memory << 20 != Bounds::default().bytes),
@@ -63,8 +64,11 @@ pub(super) fn check_flags(arguments: &History) -> Result<(), Problem> {
 
 impl Judge<'_> {
     pub(super) fn transactions(&self, session: &mut Session, data: Data) -> Result<Exit, Problem> {
-        let history = read(self.text, data, Limits::default());
-        let history = history.map_err(|error| self.unreadable(&error))?;
+        let read = read_surveyed(self.text, data, Limits::default());
+        let (history, survey) = read.map_err(|error| self.unreadable(&error))?;
+        let survey = &self.without_ignored(survey);
+        self.check_doubts(survey)?;
+        let history = self.ordered(survey, &history);
         let calls = history.calls().len();
         if calls == 0 {
             return Err(self.refused("this history has no calls"));
@@ -73,6 +77,9 @@ impl Judge<'_> {
         let level = self.arguments.level.unwrap_or(Level::StrictSerializable);
         let anomalies = check(&history, level).map_err(|error| self.refused(error))?;
         let valid = anomalies.is_empty();
+        self.check_order(survey, &|| {
+            check(&survey.by_time(&history), level).is_ok_and(|all| all.is_empty() == valid)
+        })?;
         let committed = history.calls().iter().filter(|call| call.result().is_some()).count();
         let verdict = if valid { "no anomaly" } else { "VIOLATED" };
         let mut text =
@@ -85,6 +92,7 @@ impl Judge<'_> {
                 text.push_str(&format!("\nThere is no anomaly with --level {}\n", weaker.name()));
             }
         }
+        text.push_str(&Self::unused_fields(survey, None));
         let anomalies = anomalies.iter().map(Found::from).collect();
         let judged = Judged { model, level: level.name(), valid, calls, anomalies, text };
         session.print(&judged, || judged.text.clone());

@@ -5,12 +5,14 @@
 //! that only Clojure has: `0x1f`, `1/3`, `##NaN`, `#"a+"`, `#'name`. Operations have no such
 //! values. Therefore numbers that are not integers are kept as text, and characters as symbols.
 
+mod decimal;
 mod reader;
 
 use std::fmt;
 
 use super::ImportError;
 
+pub(crate) use decimal::canonical_decimal;
 pub(crate) use reader::Reader;
 
 /// A value.

@@ -7,8 +7,8 @@
 //!
 //! `:type` is `:invoke`, `:ok`, `:fail` (the operation did not take effect) or `:info` (unknown
 //! outcome). Events may be in a vector or a list, or follow each other. The reader uses `:type`,
-//! `:process`, `:f`, `:value` and the optional `:time` in nanoseconds. It skips events whose
-//! process is not a number: these belong to the nemesis.
+//! `:process`, `:f`, `:value` and the optional `:time` in nanoseconds. It skips the events of
+//! the nemesis, and the `:info` events of any other process that is not a number.
 //!
 //! In JSON, an event is an object with the same fields, and keywords are strings. Events are in an
 //! array, or follow each other, usually one to a line. The reader recognises the syntax.
@@ -47,6 +47,8 @@ use crate::model::{HistoryOf, Model};
 
 use super::edn::Edn;
 
+#[doc(hidden)]
+pub use reader::read_surveyed;
 pub use reader::{NilRead, read, read_with};
 
 /// Conversion of a model's operations and results to EDN and back.

@@ -27,6 +27,8 @@ use serde::{Deserialize, Deserializer, Serialize};
 use crate::call::{CallId, ClientId};
 use crate::history::{Event, FurtherAnswer, History};
 
+use super::edn::Edn;
+use super::survey::{PARTS, ROUNDED, Survey, is_rounded};
 use super::{ImportError, Limits};
 
 /// The only supported version of the format.
@@ -141,6 +143,38 @@ pub fn read<O: DeserializeOwned, R: DeserializeOwned>(
         }
         _ => import_error(&error, &track.path().to_string()),
     })
+}
+
+/// The unused parts of a text that [`read`] accepts.
+#[doc(hidden)]
+pub fn survey(text: &str) -> Result<Survey, ImportError> {
+    /// True if an operation or a result has a number that is too large.
+    #[derive(Deserialize)]
+    #[serde(from = "serde_json::Value")]
+    struct Rounded(bool);
+
+    impl From<serde_json::Value> for Rounded {
+        fn from(value: serde_json::Value) -> Rounded {
+            Rounded(is_rounded(&Edn::from_json(value)))
+        }
+    }
+
+    #[derive(Deserialize)]
+    struct Events {
+        events: Vec<Record<Rounded, Rounded>>,
+    }
+
+    let text = text.trim_start_matches('\u{feff}');
+    let Events { events } =
+        serde_json::from_str(text).map_err(|error| import_error(&error, "."))?;
+    let mut survey = Survey::default();
+    for (nth, event) in events.into_iter().enumerate().filter(|(_, it)| it.r#type != Kind::Answer) {
+        survey.add_stamp(Some(i128::from(event.time) * PARTS), || format!("events[{nth}].time"));
+        if let Some(Rounded(true)) = event.operation.or(event.result) {
+            survey.add_doubt("value", || format!("events[{nth}]: {ROUNDED}"));
+        }
+    }
+    Ok(survey)
 }
 
 /// The value of `version`, which may also come after the events.

@@ -3,6 +3,8 @@
 pub mod edn;
 pub mod jepsen;
 pub mod json;
+#[doc(hidden)]
+pub mod survey;
 
 use crate::history::HistoryError;
 

@@ -3,6 +3,7 @@
 use super::{Data, Step, TransactionHistory};
 use crate::form::edn::Edn;
 use crate::form::jepsen::events::{EventType, JepsenEvent, for_each_event};
+use crate::form::survey::Survey;
 use crate::models::value::{AnyValue, Value};
 use crate::{History, HistoryError, ImportError, Limits};
 
@@ -27,8 +28,17 @@ pub fn read(
     data: Data,
     limits: Limits,
 ) -> Result<TransactionHistory<AnyValue, AnyValue>, ImportError> {
+    read_surveyed(text, data, limits).map(|(history, _)| history)
+}
+
+/// Like [`read`], and also returns the unused parts of the text.
+pub fn read_surveyed(
+    text: &str,
+    data: Data,
+    limits: Limits,
+) -> Result<(TransactionHistory<AnyValue, AnyValue>, Survey), ImportError> {
     let mut history: TransactionHistory<AnyValue, AnyValue> = History::new();
-    for_each_event(text, limits, &mut |client, event| {
+    let survey = for_each_event(text, limits, &mut |client, event, _| {
         let reader = StepReader { event, data };
         let time = event.time()?.unwrap_or(0).max(history.now());
         let added = match event.event_type()? {
@@ -45,7 +55,7 @@ pub fn read(
         };
         added.map(|_| ()).map_err(|problem| ImportError::Malformed { line: event.line, problem })
     })?;
-    Ok(history)
+    Ok((history, survey))
 }
 
 struct StepReader<'a> {

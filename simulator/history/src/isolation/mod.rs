@@ -57,6 +57,8 @@ use std::hash::Hash;
 
 pub use anomaly::{Anomaly, Phenomenon};
 pub use elle::read;
+#[doc(hidden)]
+pub use elle::read_surveyed;
 pub use level::Level;
 pub use transaction::{Data, Step, TransactionError, TransactionHistory};
 

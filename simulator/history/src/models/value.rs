@@ -6,7 +6,7 @@ use std::hash::Hash;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 
-use crate::form::edn::Edn;
+use crate::form::edn::{Edn, canonical_decimal};
 use crate::form::jepsen::Misread;
 
 /// A value that can be converted to EDN and back.
@@ -30,6 +30,10 @@ macro_rules! integers {
             fn from_edn(edn: &Edn) -> Option<Self> {
                 match edn {
                     Edn::Integer(value) => (*value).try_into().ok(),
+                    Edn::Decimal(text) => match canonical_decimal(text)? {
+                        Edn::Integer(value) => value.try_into().ok(),
+                        _ => None,
+                    },
                     _ => None,
                 }
             }
@@ -54,7 +58,8 @@ impl Value for String {
 
 /// A value of any type, for histories whose types are unknown.
 ///
-/// As in Clojure, the order in a set or map does not matter, and a list equals a vector.
+/// As in Clojure, the order in a set or map does not matter, and a list equals a vector. As in JSON,
+/// `1.0` equals `1`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct AnyValue(Edn);
 
@@ -87,6 +92,7 @@ fn canonical(edn: &Edn) -> Edn {
         Edn::Map(entries) => {
             Edn::Map(sorted(entries.iter().map(|(key, value)| (canonical(key), canonical(value)))))
         }
+        Edn::Decimal(text) => canonical_decimal(text).unwrap_or_else(|| edn.clone()),
         atom => atom.clone(),
     }
 }

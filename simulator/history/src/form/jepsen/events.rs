@@ -2,6 +2,7 @@
 
 use crate::call::ClientId;
 use crate::form::edn::{Edn, Reader};
+use crate::form::survey::{PARTS, Survey, whole_time};
 use crate::form::{ImportError, Limits};
 use crate::models::value::Value;
 
@@ -16,6 +17,9 @@ pub(crate) enum EventType {
     Info,
 }
 
+/// Adds the event of a client to a history.
+type Visit<'v> = dyn FnMut(ClientId, &JepsenEvent, &mut Survey) -> Result<(), ImportError> + 'v;
+
 /// Calls `visit` with each event of a client, in the order of the text. Skips those of the nemesis.
 ///
 /// # Errors
@@ -24,23 +28,26 @@ pub(crate) enum EventType {
 pub(crate) fn for_each_event(
     text: &str,
     limits: Limits,
-    visit: &mut dyn FnMut(ClientId, &JepsenEvent) -> Result<(), ImportError>,
-) -> Result<(), ImportError> {
+    visit: &mut Visit<'_>,
+) -> Result<Survey, ImportError> {
     let text = limits.check(text)?;
     let is_json = is_json(text);
-    let mut events = 0;
+    let (mut events, mut survey) = (0, Survey::default());
     let mut add = |line, fields| {
         events += 1;
         if events > limits.events {
             return Err(ImportError::TooManyEvents { line, most: limits.events });
         }
         let event = JepsenEvent::new(line, fields, is_json)?;
-        event.client()?.map_or(Ok(()), |client| visit(client, &event))
+        let Some(client) = event.client()? else { return Ok(()) };
+        visit(client, &event, &mut survey)?;
+        survey.add(client, &event)
     };
     match is_json {
-        true => JsonEvents::new(text).for_each(&mut add),
-        false => for_each_edn_value(text, &mut add),
+        true => JsonEvents::new(text).for_each(&mut add)?,
+        false => for_each_edn_value(text, &mut add)?,
     }
+    Ok(survey)
 }
 
 /// Calls `visit` with the line and the value of each event.
@@ -78,7 +85,7 @@ pub(crate) struct JepsenEvent {
     pub(crate) line: usize,
     /// A map with keywords as keys.
     fields: Edn,
-    is_json: bool,
+    pub(crate) is_json: bool,
 }
 
 impl JepsenEvent {
@@ -88,20 +95,44 @@ impl JepsenEvent {
             let problem = format!("an event is a map, not {}", event.quote(&event.fields));
             return Err(ImportError::Syntax { line, problem });
         }
+        let mut names = Vec::from_iter(event.fields().map(|(name, _)| name));
+        names.sort_unstable();
+        if let Some(pair) = names.windows(2).find(|pair| pair[0] == pair[1]) {
+            return Err(event.wrong(pair[0], "it is there twice".to_owned()));
+        }
         Ok(event)
+    }
+
+    /// The names and values of all fields.
+    pub(crate) fn fields(&self) -> impl Iterator<Item = (&str, &Edn)> {
+        let entries = if let Edn::Map(entries) = &self.fields { &entries[..] } else { &[] };
+        entries.iter().filter_map(|(name, value)| match name {
+            Edn::Keyword(name) | Edn::Text(name) | Edn::Symbol(name) => Some((&**name, value)),
+            _ => None,
+        })
     }
 
     /// The client, or `None` if the event belongs to the nemesis.
     fn client(&self) -> Result<Option<ClientId>, ImportError> {
         let process = self.field("process")?;
+        let unnumbered = |problem| {
+            let (process, nemesis) = (self.quote(process), self.quote_name("nemesis"));
+            let remedy = format!("clients are numbered from 0, and faults belong to {nemesis}");
+            Err(self.wrong("process", format!("{process} {problem}, but {remedy}")))
+        };
         match process {
-            Edn::Integer(_) => {}
+            Edn::Integer(0..) => {}
+            Edn::Integer(_) => return unnumbered("is negative"),
             // Skipping the events of this process would hide its violations.
             Edn::Text(text) | Edn::Decimal(text) if text.parse::<f64>().is_ok() => {
                 let problem = format!("{} is not an integer", self.quote(process));
                 return Err(self.wrong("process", problem));
             }
-            _ => return Ok(None),
+            Edn::Keyword(name) | Edn::Text(name) | Edn::Symbol(name) if name == "nemesis" => {
+                return Ok(None);
+            }
+            _ if self.event_type()? == EventType::Info => return Ok(None),
+            _ => return unnumbered("makes calls"),
         }
         let (field, number) = match self.get("client") {
             Some(client) => ("client", client),
@@ -128,10 +159,26 @@ impl JepsenEvent {
 
     /// The `:time` in nanoseconds, if there is one.
     pub(crate) fn time(&self) -> Result<Option<u64>, ImportError> {
-        match self.get("time") {
-            None | Some(Edn::Nil) => Ok(None),
-            Some(time) => self.number("time", time).map(Some),
-        }
+        Ok(self.exact_time()?.map(whole_time))
+    }
+
+    /// The `:time` with its sign and its fraction, in [`PARTS`] of its unit.
+    pub(crate) fn exact_time(&self) -> Result<Option<i128>, ImportError> {
+        let time = self.get("time").unwrap_or(&Edn::Nil);
+        let exact = match time {
+            Edn::Nil => return Ok(None),
+            Edn::Integer(whole) => Some(whole.saturating_mul(PARTS)),
+            Edn::Decimal(text) => text.parse().ok().map(|time: f64| {
+                (time as i128)
+                    .saturating_mul(PARTS)
+                    .saturating_add((time.fract() * PARTS as f64) as i128)
+            }),
+            _ => None,
+        };
+        let wrong = || {
+            self.wrong("time", format!("{} is not a number such as 15 or 1.5", self.quote(time)))
+        };
+        exact.map(Some).ok_or_else(wrong)
     }
 
     /// The name of the operation: `:f`, without the colon.
@@ -158,7 +205,12 @@ impl JepsenEvent {
     }
 
     fn number(&self, field: &str, value: &Edn) -> Result<u64, ImportError> {
-        let wrong = || self.wrong(field, format!("{} is not a number", self.quote(value)));
+        let wrong = || {
+            self.wrong(
+                field,
+                format!("{} is not an integer from 0 to {}", self.quote(value), u32::MAX),
+            )
+        };
         u64::from_edn(value).ok_or_else(wrong)
     }
 

@@ -1,5 +1,8 @@
 //! Jepsen's events in JSON: an array of objects, or objects that follow each other.
 
+use std::fmt;
+
+use serde::de::{Deserialize, DeserializeOwned, MapAccess, Visitor};
 use serde_json::{Deserializer, Value};
 
 use crate::form::ImportError;
@@ -11,6 +14,30 @@ pub(super) fn is_json(text: &str) -> bool {
     let text = text.trim_start();
     let events = text.strip_prefix('[').unwrap_or(text).trim_start();
     events.strip_prefix('{').is_some_and(|fields| fields.trim_start().starts_with('"'))
+}
+
+/// The fields of an object. Unlike a map, it keeps both values of a repeated name.
+struct Fields(Vec<(String, Value)>);
+
+impl<'de> Deserialize<'de> for Fields {
+    fn deserialize<D: serde::Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        from.deserialize_map(Fields(Vec::new()))
+    }
+}
+
+impl<'de> Visitor<'de> for Fields {
+    type Value = Fields;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an event")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(mut self, mut map: A) -> Result<Fields, A::Error> {
+        while let Some(field) = map.next_entry()? {
+            self.0.push(field);
+        }
+        Ok(self)
+    }
 }
 
 /// Parses one event at a time, which gives each its line and keeps only one in memory.
@@ -50,15 +77,22 @@ impl<'t> JsonEvents<'t> {
         }
     }
 
-    fn event(&mut self) -> Result<Edn, ImportError> {
-        let mut values = Deserializer::from_str(self.rest).into_iter::<Value>();
+    fn value<T: DeserializeOwned>(&mut self) -> Result<T, ImportError> {
+        let mut values = Deserializer::from_str(self.rest).into_iter::<T>();
         let value = values.next().ok_or_else(|| self.error("a value is missing"))?;
         let value = value.map_err(|error| ImportError::Syntax {
             line: self.line + error.line().saturating_sub(1),
             problem: without_position(&error),
         })?;
         self.advance(values.byte_offset());
-        let Value::Object(fields) = value else { return Ok(Edn::from_json(value)) };
+        Ok(value)
+    }
+
+    fn event(&mut self) -> Result<Edn, ImportError> {
+        if !self.rest.starts_with('{') {
+            return self.value().map(Edn::from_json);
+        }
+        let Fields(fields) = self.value()?;
         let fields = fields.into_iter().map(|(name, value)| {
             let value = match (name.as_str(), value) {
                 ("type" | "f" | "result", Value::String(word)) => Edn::Keyword(word),

@@ -1,10 +1,14 @@
 //! Reading histories.
 
+use std::collections::BTreeMap;
+
 use crate::call::{CallId, ClientId};
 use crate::form::edn::Edn;
+use crate::form::survey::Survey;
 use crate::form::{ImportError, Limits};
 use crate::history::{History, HistoryError};
 use crate::model::HistoryOf;
+use crate::models::value::{AnyValue, Value as _};
 
 use super::events::{EventType, JepsenEvent, for_each_event};
 use super::{Misread, Notation, Reply};
@@ -44,11 +48,33 @@ pub fn read_with<M: Notation>(
     limits: Limits,
     nil: NilRead,
 ) -> Result<HistoryOf<M>, ImportError> {
-    let mut history = History::new();
-    for_each_event(text, limits, &mut |client, event| {
-        EventReader { model, client, event, nil }.read(&mut history)
+    read_surveyed(model, text, limits, nil).map(|(history, _)| history)
+}
+
+/// Like [`read_with`], and also returns the unused parts of the text.
+pub fn read_surveyed<M: Notation>(
+    model: &M,
+    text: &str,
+    limits: Limits,
+    nil: NilRead,
+) -> Result<(HistoryOf<M>, Survey), ImportError> {
+    // The `:value` of each client's last invocation.
+    let (mut history, mut invoked) = (History::new(), BTreeMap::new());
+    let survey = for_each_event(text, limits, &mut |client, event, survey| {
+        let reader = EventReader { model, client, event, nil };
+        match (event.event_type()?, history.open_call(client)) {
+            (EventType::Invoke, _) => drop(invoked.insert(client, event.value().clone())),
+            (EventType::Ok, Some(call)) => {
+                reader.survey(&call.operation, &invoked[&client], survey)
+            }
+            (_, Some(call)) if event.get("f").is_some_and(|name| *name != Edn::Nil) => {
+                reader.same_name(&call.operation)?;
+            }
+            _ => {}
+        }
+        reader.read(&mut history)
     })?;
-    Ok(history)
+    Ok((history, survey))
 }
 
 /// Adds one event to a history.
@@ -96,10 +122,7 @@ impl<M: Notation> EventReader<'_, M> {
         let Some(call) = history.open_call(client) else {
             return Ok(Err(HistoryError::NothingOpen { client }));
         };
-        let (name, _) = model.write_operation(&call.operation);
-        if event.name()? != name {
-            return Err(event.wrong("f", format!("the open call of {client} is a {name}")));
-        }
+        let name = self.same_name(&call.operation)?;
         let (field, reply) = match refusal {
             Some(result) => ("result", Reply::Refused(result.clone())),
             None => ("value", Reply::Ok(event.value().clone())),
@@ -112,6 +135,54 @@ impl<M: Notation> EventReader<'_, M> {
         }
         let result = result.map_err(|misread| self.misread(misread, name, field))?;
         Ok(history.complete(client, time, result))
+    }
+
+    /// The name of the open call's operation, which the event must repeat.
+    fn same_name(&self, operation: &M::Operation) -> Result<&'static str, ImportError> {
+        let (name, _) = self.model.write_operation(operation);
+        match self.event.name()? == name {
+            true => Ok(name),
+            false => {
+                Err(self.event.wrong("f", format!("the open call of {} is a {name}", self.client)))
+            }
+        }
+    }
+
+    /// Notes the parts of a successful call that the model does not use, although they look like its data.
+    fn survey(&self, operation: &M::Operation, invoked: &Edn, survey: &mut Survey) {
+        let EventReader { model, event, .. } = *self;
+        let ((name, argument), value) = (model.write_operation(operation), event.value());
+        let mut doubt = |field, problem| survey.add_doubt(field, || event.wrong(field, problem));
+        let differs =
+            |other: &Edn| other != value && AnyValue::from_edn(other) != AnyValue::from_edn(value);
+        if event.get("result").is_some_and(|result| *result != Edn::Nil && differs(result)) {
+            doubt(
+                "result",
+                format!("only a failure has this field; move it to {}", event.quote_name("value")),
+            );
+        }
+        let is_read = model.is_nil(&argument) || model.reads_only(operation, None);
+        // Knossos copies the result of a read to its invocation.
+        if model.is_nil(&argument) && !model.is_nil(invoked) && differs(invoked) {
+            let invoked = event.quote(invoked);
+            doubt(
+                "value",
+                format!("a {name} has no argument, but was invoked with {invoked}; remove that"),
+            );
+        }
+        if !is_read && !model.is_nil(value) && *value != Edn::Bool(true) && differs(&argument) {
+            let (value, invoked, fail) =
+                (event.quote(value), event.quote(invoked), event.quote_name("fail"));
+            doubt(
+                "value",
+                format!(
+                    "{value} is not the invoked {invoked}; repeat that, record a refusal as {fail}"
+                ),
+            );
+        }
+        if is_read && event.get("value").is_none() {
+            survey.add_read_without_value(event);
+        }
     }
 
     /// The error for a field of an event of the operation `name`.
