@@ -29,7 +29,8 @@ pub(crate) struct Manifests {
 
 /// True if an argument is the path of a manifest, and not the name of a scenario.
 pub(crate) fn is_manifest(argument: &str) -> bool {
-    argument.ends_with(".toml")
+    let is_path = argument.contains(['.', '/']) && Path::new(argument).exists();
+    is_path || argument.to_ascii_lowercase().ends_with(".toml")
 }
 
 impl Manifests {

@@ -38,6 +38,8 @@ pub struct Executable {
     pub(crate) files: BTreeMap<PathBuf, Arc<[u8]>>,
     /// Paths in the node, each with a real one.
     pub(crate) mounts: Vec<(PathBuf, PathBuf)>,
+    /// Real programs that the node sees at their own paths, besides those of its commands.
+    pub(crate) installed: Vec<PathBuf>,
     pub(crate) root: Option<PathBuf>,
     /// The commands of the preparation.
     pub(crate) commands: Vec<Vec<OsString>>,
@@ -102,6 +104,7 @@ impl Executable {
             host_name: None,
             files: BTreeMap::new(),
             mounts: Vec::new(),
+            installed: Vec::new(),
             root: None,
             commands: Vec::new(),
             ready_ports: Vec::new(),

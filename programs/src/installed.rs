@@ -55,6 +55,13 @@ pub(crate) fn write_file(
 }
 
 impl Executable {
+    /// Shows a real program at its own path, as the target of a symbolic link. Has no effect under another root.
+    #[doc(hidden)]
+    pub fn installed(mut self, real: PathBuf) -> Self {
+        self.installed.push(real);
+        self
+    }
+
     pub(crate) fn given(&self) -> Given {
         self.files.iter().map(|(path, content)| (self.absolute(path), content.clone())).collect()
     }
@@ -77,6 +84,12 @@ impl Executable {
         let commands = self.commands.iter().filter_map(|command| command.first());
         let programs = self.program().into_iter().chain(commands.map(Path::new));
         layout = programs.filter_map(|program| self.find_real(program)).fold(layout, with_program);
+        layout = self
+            .installed
+            .iter()
+            .filter(|_| self.root.is_none())
+            .cloned()
+            .fold(layout, with_program);
         for (path, real) in &self.mounts {
             exists(real)?;
             let path = self.absolute(path);
@@ -124,7 +137,8 @@ impl Executable {
         files: &Files,
     ) -> Result<Launch, String> {
         let (program, arguments) = command.split_first().ok_or("the command is empty")?;
-        self.launch_of(Some(Path::new(program)), arguments, node, files)
+        let launch = self.launch_of(Some(Path::new(program)), arguments, node, files)?;
+        crate::format::check(&launch, files).map(|()| launch)
     }
 
     fn launch_of(

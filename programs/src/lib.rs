@@ -32,6 +32,7 @@ mod deadlock;
 mod desk;
 mod driver;
 mod executable;
+mod format;
 mod groups;
 mod inputs;
 mod inspection;

@@ -102,7 +102,7 @@ pub use {
     dynamic::runs::{Run, Traced, Until},
     dynamic::totals::as_list,
     files::numbered::{free_name, numbered, without_copy, write_new},
-    files::read::{EMPTY_FILE, HISTORY, LOG, REPORT, YAML, check_kind, read_text},
+    files::read::{EMPTY_FILE, HISTORY, LOG, REPORT, YAML, check_kind, read_text, unicode},
     files::write::{probe, target, write_whole},
     stormglass_simulator::span_in_words,
     story::deviations::in_words as words_of,

@@ -23,6 +23,7 @@ mod files;
 mod judges;
 mod logs;
 mod manifest;
+mod outside;
 mod protocol;
 mod read;
 mod requests;

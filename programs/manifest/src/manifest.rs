@@ -76,6 +76,8 @@ pub(crate) struct Command {
     pub(crate) words: Vec<String>,
     /// Its line in the manifest.
     pub(crate) line: usize,
+    /// It is an item of a list that may be meant as the words of one command.
+    pub(crate) may_be_word: bool,
 }
 
 impl Command {
@@ -87,7 +89,7 @@ impl Command {
 
 #[derive(Clone, Debug)]
 pub(crate) enum Content {
-    /// A file of this computer.
+    /// A file or folder of this computer.
     Path(PathBuf),
     Text(String),
 }
@@ -155,8 +157,8 @@ impl Manifest {
             let problem = "a manifest has at most 64 KiB; move long texts to files";
             return Err(Error::new(file, None, problem));
         }
-        let text = str::from_utf8(bytes).map_err(|error| {
-            let line = read::line_at(bytes, error.valid_up_to());
+        let text = stormglass_replay::unicode(bytes.to_vec()).map_err(|before| {
+            let line = before.matches('\n').count() + 1;
             Error::new(file, Some(line), "the text is not UTF-8; save the file in that encoding")
         })?;
         let folder = fs::canonicalize(folder).map_err(|error| {

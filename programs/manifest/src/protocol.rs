@@ -35,9 +35,12 @@ impl Protocol<Request, Answer> for Session {
 
     fn answer(&mut self, line: &str) -> Result<(RequestId, Answer), String> {
         let wrong = |problem: &str| format!("{problem}; the line is: {}", excerpt(line, QUOTED));
-        let Ok(body @ Value::Object(_)) = serde_json::from_str(line) else {
+        let Ok(written @ Value::Object(_)) =
+            serde_json::from_str(line.trim_start_matches('\u{feff}'))
+        else {
             return Err(wrong("the output is no JSON object: print other text to standard error"));
         };
+        let body = with_integers(&written);
         let position = body["in_reply_to"].as_u64().and_then(|id| id.checked_sub(1));
         let open =
             position.and_then(|position| match self.requests.get_mut(position as usize)? {
@@ -46,7 +49,26 @@ impl Protocol<Request, Answer> for Session {
             });
         let (id, request) = open
             .ok_or_else(|| wrong("`in_reply_to` must be the `msg_id` of an unanswered request"))?;
+        // No checker reads the answer to a listed request.
+        let is_verbatim = matches!(request, Request::Listed(_)) && body["type"] != "error";
+        let body = if is_verbatim { written } else { body };
         Ok((id, answer(&request, body).map_err(|problem| wrong(&problem))?))
+    }
+}
+
+/// Writes each whole number as an integer, since some languages print `1` as `1.0`.
+fn with_integers(value: &Value) -> Value {
+    /// From here on, a float may be a rounded integer.
+    const EXACT: f64 = (1_u64 << f64::MANTISSA_DIGITS) as f64;
+    match (value, value.as_f64()) {
+        (_, Some(number)) if number.fract() == 0.0 && number.abs() < EXACT => {
+            (number as i64).into()
+        }
+        (Value::Array(items), _) => items.iter().map(with_integers).collect(),
+        (Value::Object(fields), _) => {
+            fields.iter().map(|(name, it)| (name, with_integers(it))).collect()
+        }
+        _ => value.clone(),
     }
 }
 

@@ -11,12 +11,16 @@ use stormglass_simulator::{Asked, Cluster, Counters, Event, Scenario, Settings};
 
 use crate::judges::{self, Judges};
 use crate::manifest::{Clients, Command, Content, Group, Node, Role};
+use crate::outside::Way;
 use crate::protocol::Session;
 use crate::requests::{Answer, Request, Text};
 use crate::{Error, Manifest};
 
 /// The working folder of each node, which shows the folder of the manifest.
 const FOLDER: &str = "/project";
+
+/// Follows the problem of a command that may be meant as a word of another.
+const LIST_HINT: &str = "\nNote that each item of this list is a command; write the words of a single one as [[\"…\", \"…\"]]";
 
 /// The name of the version whose groups run their `upgrade` commands.
 const UPGRADE: &str = "upgrade";
@@ -151,12 +155,14 @@ impl Manifest {
     }
 
     fn executable(&self, node: &Node, command: &Command) -> Executable {
-        let words = words(command);
+        let words = self.words(command);
         let mut executable = Executable::new(&words[0]).args(&words[1..]).restart(node.restarts);
         if let Some(root) = &node.root {
             executable = executable.root(root);
         }
         executable = executable.mount(FOLDER, &self.folder).working_folder(FOLDER);
+        let ways = node.commands().flat_map(|command| self.ways(command)).flatten();
+        executable = ways.fold(executable, |executable, way| way.open_for(executable));
         for (name, value) in VARIABLES.into_iter().chain(node.env.iter().map(|(a, b)| (&**a, &**b)))
         {
             executable = executable.env(name, value);
@@ -167,7 +173,8 @@ impl Manifest {
                 Content::Text(text) => executable.file(path, text),
             };
         }
-        executable = node.prepare.iter().map(self::words).fold(executable, Executable::prepare);
+        executable =
+            node.prepare.iter().map(|it| self.words(it)).fold(executable, Executable::prepare);
         executable = node.ready_at.into_iter().fold(executable, Executable::ready_at);
         node.ready_after.iter().fold(executable, Executable::ready_after)
     }
@@ -176,24 +183,36 @@ impl Manifest {
     fn located(&self, problem: &str) -> Error {
         let host = problem.split([' ', ':']).next();
         let position = self.hosts().iter().position(|name| Some(&**name) == host);
-        let line = position.map(|position| {
+        let command = position.map(|position| {
             let (_, node) = self.node(NodeId(position as u32));
             let summary = problem.lines().next().unwrap_or_default();
-            let named = node.commands().find(|command| summary.contains(&words(command)[0]));
-            named.unwrap_or(&node.run).line
+            let named = node.commands().find(|command| summary.contains(&self.words(command)[0]));
+            named.unwrap_or(&node.run)
         });
-        Error::new(&self.file, line, problem)
+        let hint = if command.is_some_and(|it| it.may_be_word) { LIST_HINT } else { "" };
+        Error::new(&self.file, command.map(|it| it.line), format!("{problem}{hint}"))
     }
-}
 
-/// The words of a command. A relative path of its executable begins in the folder of the manifest.
-fn words(command: &Command) -> Vec<String> {
-    let mut words = command.words.clone();
-    if words[0].contains('/') {
-        let path = Path::new(FOLDER).join(words[0].trim_start_matches("./"));
-        words[0] = path.display().to_string();
+    /// The way to the real file of each word that names one. An executable without a slash is searched instead.
+    fn ways(&self, command: &Command) -> impl Iterator<Item = Option<Way>> {
+        let words = command.words.iter().enumerate();
+        words.map(|(nth, word)| {
+            Way::of(&self.folder, word).filter(|_| nth > 0 || word.contains('/'))
+        })
     }
-    words
+
+    /// The words of a command in the node. Relative paths begin in the folder of the manifest.
+    fn words(&self, command: &Command) -> Vec<String> {
+        let paths = self.ways(command).map(|way| Some(way?.in_node?.display().to_string()));
+        let mut words = Vec::from_iter(
+            paths.zip(&command.words).map(|(path, word)| path.unwrap_or_else(|| word.clone())),
+        );
+        if words[0].contains('/') {
+            let path = Path::new(FOLDER).join(words[0].trim_start_matches("./"));
+            words[0] = path.display().to_string();
+        }
+        words
+    }
 }
 
 impl Driver<Request, Answer, Judges> for Manifest {

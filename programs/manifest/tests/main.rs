@@ -6,6 +6,7 @@ mod guide;
 mod judges;
 mod logs;
 mod reading;
+mod spellings;
 mod workloads;
 
 use std::fs;

@@ -158,7 +158,8 @@ impl Base {
             programs.iter().rev().try_fold(first.real_files()?, |layout, it| it.give(layout))?;
         let layout = Commands { node, program: first, date }.apply(given.ordered(&order))?;
         for program in programs {
-            program.launch(node, &program.real_files()?.prepared(&layout.files()).files())?;
+            let files = program.real_files()?.prepared(&layout.files()).files();
+            crate::format::check(&program.launch(node, &files)?, &files)?;
         }
         Ok(Base { layout, order, given: first.given() })
     }

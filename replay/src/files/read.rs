@@ -54,18 +54,7 @@ pub(crate) fn decode(
     if let Some(found) = binary(&bytes) {
         return Err(foreign(found));
     }
-    let decoded = match &bytes[..] {
-        [0xff, 0xfe, rest @ ..] => utf_16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => utf_16(rest, u16::from_be_bytes),
-        // All texts that are read here begin with an ASCII character.
-        [1..=255, 0, ..] => utf_16(&bytes, u16::from_le_bytes),
-        [0, 1..=255, ..] => utf_16(&bytes, u16::from_be_bytes),
-        _ => String::from_utf8(bytes).map_err(|error| {
-            let before = error.utf8_error().valid_up_to();
-            String::from_utf8_lossy(&error.as_bytes()[..before]).into_owned()
-        }),
-    };
-    let mut text = decoded.map_err(|before| {
+    let mut text = unicode(bytes).map_err(|before| {
         let line = before.rsplit('\n').next().unwrap_or_default();
         let (line, column) = (before.matches('\n').count() + 1, line.chars().count() + 1);
         LogError::Malformed {
@@ -80,6 +69,25 @@ pub(crate) fn decode(
     match text.trim().is_empty() {
         true => Err(foreign(EMPTY_FILE)),
         false => Ok(text),
+    }
+}
+
+/// Decodes UTF-8 or UTF-16.
+///
+/// # Errors
+///
+/// The text before the first invalid byte.
+pub fn unicode(bytes: Vec<u8>) -> Result<String, String> {
+    match &bytes[..] {
+        [0xff, 0xfe, rest @ ..] => utf_16(rest, u16::from_le_bytes),
+        [0xfe, 0xff, rest @ ..] => utf_16(rest, u16::from_be_bytes),
+        // All texts that are read here begin with an ASCII character.
+        [1..=255, 0, ..] => utf_16(&bytes, u16::from_le_bytes),
+        [0, 1..=255, ..] => utf_16(&bytes, u16::from_be_bytes),
+        _ => String::from_utf8(bytes).map_err(|error| {
+            let before = error.utf8_error().valid_up_to();
+            String::from_utf8_lossy(&error.as_bytes()[..before]).into_owned()
+        }),
     }
 }
 

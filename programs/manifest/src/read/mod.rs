@@ -1,9 +1,11 @@
 //! Reads the text of a manifest, and checks it.
 
+mod commands;
 mod faults;
 mod node;
 mod placeholders;
 mod values;
+mod words;
 
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
@@ -12,9 +14,9 @@ use std::time::Duration;
 use stormglass_checkers::{Data, Level};
 use stormglass_simulator::Faults;
 
+use self::commands::Commands;
 use self::node::Reader;
 use self::placeholders::{Cluster, Place};
-pub(crate) use self::values::line_at;
 use self::values::{Table, Value};
 use crate::Error;
 use crate::manifest::{Checks, Clients, Group, Manifest, Phases, Role};
@@ -83,7 +85,7 @@ pub(crate) fn manifest(file: &Path, text: &str, folder: PathBuf) -> Result<Manif
         named_files: Vec::new(),
         text: text.to_owned(),
         name: check_name(name.string()?).map_err(|remedy| name.error(remedy))?.to_owned(),
-        groups: groups(&outlines(&servers, clients, checks)?, &folder)?,
+        groups: groups(&outlines(&servers, clients, checks, &folder)?, &folder)?,
         folder,
         clients: clients.map(self::clients).transpose()?,
         checks: checks.map(self::checks).transpose()?.unwrap_or_default(),
@@ -100,12 +102,12 @@ pub(crate) fn manifest(file: &Path, text: &str, folder: PathBuf) -> Result<Manif
 
 /// Checks a name that becomes a part of host names and file names.
 pub(crate) fn check_name(name: &str) -> Result<&str, String> {
-    let is_part = |letter| matches!(letter, 'a'..='z' | '0'..='9' | '-');
+    let is_part = |letter| matches!(letter, 'a'..='z' | '0'..='9' | '-' | '_');
     let begins_well = name.starts_with(|letter: char| letter.is_ascii_lowercase());
     match begins_well && name.chars().all(is_part) && name.len() <= LONGEST_NAME {
         true => Ok(name),
         false => Err(format!(
-            "write a name that begins with a letter, and has at most {LONGEST_NAME} of a-z, 0-9 and -"
+            "write a name that begins with a letter, and has at most {LONGEST_NAME} of a-z, 0-9, - and _"
         )),
     }
 }
@@ -132,6 +134,7 @@ fn outlines<'t, 'm>(
     servers: &'t [(&'m str, Table<'m>)],
     clients: Option<&'t Table<'m>>,
     checks: Option<&'t Table<'m>>,
+    folder: &Path,
 ) -> Result<Vec<Outline<'t, 'm>>, Error> {
     let mut outlines = Vec::new();
     let servers = servers.iter().map(|(name, table)| (*name, Role::Server, table, 1));
@@ -142,8 +145,12 @@ fn outlines<'t, 'm>(
         outlines.push(Outline { name, role, table, commands: vec![run.clone(); count as usize] });
     }
     for (name, role) in [(ANYTIME, Role::Anytime), (FINALLY, Role::Finally)] {
-        let outline =
-            checks.map(|table| Outline { name, role, table, commands: table.items(name) });
+        let outline = checks.map(|table| Outline {
+            name,
+            role,
+            table,
+            commands: Commands { table, folder }.of(name),
+        });
         outlines.extend(outline.filter(|outline| !outline.commands.is_empty()));
     }
     let mut all =

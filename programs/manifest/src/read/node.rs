@@ -2,14 +2,12 @@
 
 use std::path::{Component, Path, PathBuf};
 
+use super::commands::Commands;
 use super::placeholders::Place;
 use super::values::{Table, Value};
 use crate::Error;
 use crate::error::excerpt;
-use crate::manifest::{Command, Content, Node};
-
-/// Words that only a shell understands.
-const OPERATORS: [&str; 9] = ["|", "||", "&", "&&", ";", "<", ">", ">>", "2>&1"];
+use crate::manifest::{Content, Node};
 
 /// Reads the keys of one node.
 #[derive(Clone, Copy)]
@@ -22,11 +20,13 @@ pub(super) struct Reader<'r> {
 impl Reader<'_> {
     /// Reads a node that runs this command.
     pub(super) fn node(self, table: &Table, run: &Value) -> Result<Node, Error> {
-        let prepare = table.items("prepare").into_iter().map(|item| self.command(&item));
+        let commands = Commands { table, folder: self.folder };
+        let prepare =
+            commands.of("prepare").into_iter().map(|item| commands.read(&item, self.place));
         let (ready_at, ready_after) = table.read("ready", |it| self.ready(it))?.unwrap_or_default();
         Ok(Node {
-            run: self.command(run)?,
-            upgrade: table.read("upgrade", |value| self.command(value))?,
+            run: commands.read(run, self.place)?,
+            upgrade: table.read("upgrade", |value| commands.read(value, self.place))?,
             prepare: prepare.collect::<Result<_, _>>()?,
             env: table.read("env", |value| self.env(value))?.unwrap_or_default(),
             files: table.read("files", |value| self.files(value))?.unwrap_or_default(),
@@ -55,44 +55,20 @@ impl Reader<'_> {
         self.fill(value.string()?, value)
     }
 
-    /// Splits a command before it fills in placeholders, so that their values stay in their words.
-    fn command(self, value: &Value) -> Result<Command, Error> {
-        let text = value.string()?;
-        let words = shlex::split(text).ok_or_else(|| {
-            value.error("a quote is open, or a backslash is at the end; close it")
-        })?;
-        let Some(executable) = words.first().filter(|first| !first.is_empty()) else {
-            return Err(value.error("the command is empty; name an executable"));
-        };
-        let is_bare = |operator: &&str| {
-            text.split_whitespace().any(|part| part == *operator)
-                && words.iter().any(|word| word == operator)
-        };
-        if let Some(operator) = OPERATORS.into_iter().find(is_bare) {
-            return Err(value.error(format!(
-                "no shell runs the command, so `{operator}` would be an argument; quote it, or \
-                 write sh -c '…'"
-            )));
-        }
-        if executable.contains('=') && !executable.contains('/') {
-            return Err(value.error("no shell runs the command; set variables with env = { … }"));
-        }
-        let words = words.iter().map(|word| self.fill(word, value)).collect::<Result<_, _>>()?;
-        Ok(Command { words, line: value.line() })
-    }
-
     fn env(self, table: &Value) -> Result<Vec<(String, String)>, Error> {
         let variable = |(name, value): (&str, Value)| {
             if name.is_empty() || name.contains(['=', '\0']) {
                 return Err(value.error("this is no name of a variable; write one without `=`"));
             }
-            Ok((name.to_owned(), self.text(&value)?))
+            Ok((name.to_owned(), self.fill(&value.scalar()?, &value)?))
         };
         table.entries()?.into_iter().map(variable).collect()
     }
 
     fn files(self, table: &Value) -> Result<Vec<(String, Content)>, Error> {
         let file = |(path, value): (&str, Value)| {
+            let is_folder = self.path(&value, Path::is_dir, "folder").is_ok();
+            let path = if is_folder { path.trim_end_matches('/') } else { path };
             let goes_up = Path::new(path).components().any(|part| part == Component::ParentDir);
             if !path.starts_with('/') || path.ends_with('/') || path.contains('\0') || goes_up {
                 let remedy = "write its whole path in the node, such as \"/etc/api.conf\"";
@@ -103,7 +79,11 @@ impl Reader<'_> {
                     let table = value.table(&["text"])?;
                     Content::Text(self.text(table.require("text", "text = \"…\"")?)?)
                 }
-                false => Content::Path(self.path(&value, Path::is_file, "file")?),
+                false => Content::Path(self.path(
+                    &value,
+                    |it| it.is_file() || it.is_dir(),
+                    "file or folder",
+                )?),
             };
             Ok((self.fill(path, &value)?, content))
         };

@@ -13,7 +13,7 @@ use crate::error::{excerpt, remedy};
 const QUOTED: usize = 60;
 
 /// The line of a byte, from 1.
-pub(crate) fn line_at(text: &[u8], position: usize) -> usize {
+fn line_at(text: &[u8], position: usize) -> usize {
     text.iter().take(position).filter(|byte| **byte == b'\n').count() + 1
 }
 
@@ -38,7 +38,11 @@ pub(super) struct Table<'m> {
 pub(super) fn parse<'m>(file: &Path, text: &'m str) -> Result<DeValue<'m>, Error> {
     let table = DeTable::parse(text).map_err(|error| {
         let line = error.span().map(|span| line_at(text.as_bytes(), span.start));
-        Error::new(file, line, format!("{}; correct the TOML there", error.message()))
+        let remedy = match file.extension().is_some_and(|it| it.eq_ignore_ascii_case("toml")) {
+            true => "correct the TOML there",
+            false => "a manifest is written in TOML, and `stormglass new NAME --executables` writes an example",
+        };
+        Error::new(file, line, format!("{}; {remedy}", error.message()))
     })?;
     Ok(DeValue::Table(table.into_inner()))
 }
@@ -67,6 +71,20 @@ impl<'m> Value<'m> {
 
     pub(super) fn is_table(&self) -> bool {
         self.value.is_table()
+    }
+
+    pub(super) fn is_array(&self) -> bool {
+        self.value.is_array()
+    }
+
+    /// Its key in the table around it.
+    pub(super) fn last_key(&self) -> &str {
+        self.key.rsplit('.').next().unwrap_or_default()
+    }
+
+    /// The value of a key, if this is a table that has it.
+    pub(super) fn entry(&self, key: &str) -> Option<Value<'m>> {
+        Some(Value { value: self.value.get(key)?.get_ref(), ..self.clone() })
     }
 
     /// The entries of a table with any keys, in the order of the file.
@@ -104,6 +122,17 @@ impl<'m> Value<'m> {
             true => Err(self.error("has a zero byte; remove it")),
             false => Ok(text),
         }
+    }
+
+    /// A string, or the text of a number, a boolean or a date. `3.10` keeps its zero.
+    pub(super) fn scalar(&self) -> Result<String, Error> {
+        Ok(match self.value {
+            DeValue::Integer(digits) => digits.to_string(),
+            DeValue::Float(digits) => digits.as_str().to_owned(),
+            DeValue::Boolean(flag) => flag.to_string(),
+            DeValue::Datetime(time) => time.to_string(),
+            _ => self.string()?.to_owned(),
+        })
     }
 
     pub(super) fn boolean(&self) -> Result<bool, Error> {
