@@ -125,7 +125,7 @@ fn a_program_outside_of_the_folder_runs_alike_in_each_checkout() {
             let manifest = Manifest::parse("m.toml".as_ref(), text.as_bytes(), &tests);
             manifest.expect(command).scenario().expect(command).run(0, false)
         });
-        assert!(one.passed && one.hash == other.hash, "{command}: {one:?}, {other:?}");
+        assert!(one.passed && one.chain == other.chain, "{command}: {one:?}, {other:?}");
     }
 }
 
