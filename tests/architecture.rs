@@ -146,6 +146,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-checkers",
             "stormglass-kernel",
             "stormglass-symbols",
+            "stormglass-history",
             "stormglass-host",
         ],
     ),

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stormglass_kernel::Kernel;
-use stormglass_machine::{Kind, NodeId, RequestId, Rng};
+use stormglass_machine::{Kind, NodeId, RequestId, Rng, Time};
 use stormglass_simulator::builder::Receivers;
 use stormglass_simulator::{Asked, Checker, Cluster, Counters, Event, LoggedRequest, Reply};
 
@@ -40,6 +40,11 @@ where
         cluster: &Cluster<Program<Q, A>>,
         event: Event<'_, Program<Q, A>>,
     );
+
+    /// True if this last request must still wait. `None` stands for the end of the run.
+    fn delays(&self, _ghost: &C, _now: Time, _next: Option<&Q>) -> bool {
+        false
+    }
 
     /// Adds to the counters at the end of a run.
     fn count(&self, ghost: &C, counters: &mut Counters);
@@ -82,11 +87,20 @@ pub(crate) struct OnDuty<Q, A> {
     running_for: Option<RequestId>,
     /// The first line of a client that is no valid answer.
     pub(crate) wrong_answer: Option<String>,
+    has_printed: bool,
+    /// The output of a client ends within a line.
+    lacks_newline: bool,
 }
 
 impl<Q, A> OnDuty<Q, A> {
     pub(crate) fn new(duty: Duty<Q, A>) -> Self {
-        OnDuty { duty, running_for: None, wrong_answer: None }
+        OnDuty {
+            duty,
+            running_for: None,
+            wrong_answer: None,
+            has_printed: false,
+            lacks_newline: false,
+        }
     }
 
     /// True if it is a command that has no request.
@@ -115,12 +129,27 @@ impl<Q, A> OnDuty<Q, A> {
     /// Collects the answers that a client has printed.
     pub(crate) fn collect(&mut self, kernel: &mut Kernel, answers: &mut Vec<(RequestId, A)>) {
         let Duty::Client(protocol) = &mut self.duty else { return };
+        self.lacks_newline = kernel.has_unfinished_answer();
         for line in kernel.take_answers().lines().filter(|line| !line.trim().is_empty()) {
+            self.has_printed = true;
             match protocol.answer(line) {
                 Ok(answer) => answers.push(answer),
                 Err(problem) => drop(self.wrong_answer.get_or_insert(problem)),
             }
         }
+    }
+
+    /// The probable mistake of a client that does not answer.
+    pub(crate) fn cause_of_silence(&self) -> Option<&'static str> {
+        if self.lacks_newline {
+            return Some(
+                "The client's output ends within a line: end each answer with a newline, and flush it",
+            );
+        }
+        (!self.has_printed).then_some(
+            "The client has printed nothing on standard output: end each answer with a newline, and \
+             flush it. If it waits for a server, give it a timeout",
+        )
     }
 
     /// The answer for the end of a command with this output. `None` if the end fails the run.

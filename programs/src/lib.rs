@@ -38,6 +38,7 @@ mod inputs;
 mod inspection;
 mod installed;
 mod isolation;
+mod last;
 mod node;
 mod output;
 mod panics;
@@ -58,6 +59,8 @@ pub use clients::Answers;
 #[doc(hidden)]
 pub use driver::{Driver, Duty, Protocol};
 pub use executable::Executable;
+#[doc(hidden)]
+pub use last::{Last, LastWorkload, Tries, last_transaction, last_transfer};
 pub use node::Node;
 pub use program::{NoRequest, Program, Wake};
 pub use programs::Programs;

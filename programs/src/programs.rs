@@ -21,7 +21,7 @@ use crate::executable::{Code, Workers, block_on};
 use crate::groups::{Describe, Group, NODE};
 use crate::preparation::Prepared;
 use crate::published::Kept;
-use crate::{Driver, Executable, NoRequest, Node, Program};
+use crate::{Driver, Executable, Last, NoRequest, Node, Program};
 
 /// A cluster whose nodes run programs: async functions, or any [`Executable`].
 ///
@@ -42,6 +42,7 @@ where
     pub(crate) driver: Option<Arc<dyn Driver<Q, A, C>>>,
     pub(crate) reply: fn(&Q, &A) -> Reply,
     pub(crate) recall: Option<Recall<Q, A>>,
+    pub(crate) last: Option<Last<Q, A>>,
 }
 
 /// Makes a request of a drawn one and the earlier answers.
@@ -156,6 +157,7 @@ where
             driver: None,
             reply,
             recall: None,
+            last: None,
         };
         published.into_iter().fold(programs, Programs::keep)
     }

@@ -14,8 +14,9 @@ use stormglass_kernel::files::Files;
 use stormglass_kernel::{DiskCall, Launch};
 use stormglass_machine::{FaultFamily, FaultSwitch, Kind, Machine as _, NodeId, Rng, Time};
 use stormglass_simulator::{
-    Asked, Checker, Clients, Cluster, Counters, Event, Isolation, Knob, Knobs, LoggedRequest,
-    MachineInfo, ProgramInfo, Property, Scenario, Settings, USUAL_STEP_LIMIT, World, panic_at,
+    Asked, Checker, Clients, Cluster, Counters, Event, Isolation, Knob, Knobs, LastRequests,
+    LoggedRequest, MachineInfo, ProgramInfo, Property, Scenario, Settings, USUAL_STEP_LIMIT, World,
+    panic_at,
 };
 use stormglass_symbols::OWN_EXECUTABLE;
 
@@ -32,6 +33,9 @@ use crate::{Executable, Program, Programs, damage};
 
 /// The default start date: 2026-12-01 00:00:00 UTC. Certificates that were made since are not valid yet.
 const START_DATE: Time = Time::from_nanos(1_796_083_200_000_000_000);
+
+/// Difference between the clocks of successive nodes. It also shows in whole microseconds.
+const CLOCK_LEAD: Duration = Duration::from_nanos(1_001);
 
 /// Limit of the real time of a step of executables. A virtual machine for Java starts in one step.
 const STEP_LIMIT: Duration = Duration::from_secs(120);
@@ -54,6 +58,11 @@ where
         let mut program = self.tuned_machine(node, cluster.count(), cluster.knobs());
         cluster.records(node).for_each(|change| program.restore(change.clone()));
         program.take_files()
+    }
+
+    /// The time for which a client waits for an answer.
+    pub(crate) fn timeout(&self) -> Duration {
+        self.servers.patience.unwrap_or(PATIENCE)
     }
 
     fn usual_knobs(&self) -> Tunables {
@@ -235,6 +244,20 @@ where
         if let Some(driver) = &self.driver {
             driver.requests(warm_up, rng, asked);
         }
+        if self.has_last() {
+            self.plan_last(asked);
+        }
+    }
+
+    fn last_requests(&self) -> Option<&dyn LastRequests<Program<Q, A>, C>> {
+        self.has_last().then_some(self)
+    }
+
+    /// Restarts, the ends of pauses, healed links and broadcasts all wake several nodes at once. Programs that seed
+    /// their timeouts from equal clocks would then stay in lockstep. No lead exceeds the latency of a packet.
+    fn clock_lead(&self, node: NodeId) -> Duration {
+        let most = self.setup.settings.latency / *self.nodes().end();
+        most.clamp(Duration::from_nanos(1), CLOCK_LEAD) * node.0
     }
 
     #[inline(always)]
@@ -354,9 +377,8 @@ where
         if self.client.is_none() && self.driver.is_none() {
             return None;
         }
-        let patience = self.servers.patience.unwrap_or(PATIENCE);
         let clients =
-            Clients::new(self.reply).latency(Duration::ZERO).timeout(patience).attempts(1);
+            Clients::new(self.reply).latency(Duration::ZERO).timeout(self.timeout()).attempts(1);
         Some(self.recall.map_or(clients, |recall| clients.recall(recall)))
     }
 }

@@ -184,7 +184,12 @@ fn a_store_has_its_warm_up_after_the_faults_and_no_longer() {
             .warm_up(warm_up)
             .store(40, client)
     };
-    assert_eq!(search(&store(3 * SECOND, 3 * SECOND), 3), []);
+    // It confirms no write, which only the end of the run shows.
+    let failures = search(&store(3 * SECOND, 3 * SECOND), 3).into_iter();
+    assert_eq!(
+        Vec::from_iter(failures.map(|it| it.property)),
+        ["changes complete after the faults"; 3]
+    );
     let failures = search(&store(3 * SECOND, 7 * SECOND), 3);
     assert!(!failures.is_empty() && failures.iter().all(|it| it.property == Store::PROGRESS));
 }

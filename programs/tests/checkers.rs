@@ -26,21 +26,30 @@ fn assert_finds<S: Scenario>(property: &str, scenario: impl Fn(Programs, bool) -
 
 /// Its bug: the money rests in a further account between the debit and the credit.
 async fn bank(request: BankRequest, has_bug: bool) -> BankAnswer {
-    if let BankRequest::Transfer { from, to, amount } = request {
-        let path: &[usize] = if has_bug { &[from, Bank::ACCOUNTS, to] } else { &[from, to] };
-        for pair in path.windows(2) {
-            append(amount as u64 * 100 + (pair[0] * 10 + pair[1]) as u64).await;
+    let BankRequest::Transfer { from, to, amount } = request else {
+        return BankAnswer::Balances(balances(&read().await)[..Bank::ACCOUNTS].to_vec());
+    };
+    let path: &[usize] = if has_bug { &[from, Bank::ACCOUNTS, to] } else { &[from, to] };
+    for pair in path.windows(2) {
+        let entries = append(amount as u64 * 100 + (pair[0] * 10 + pair[1]) as u64).await;
+        if balances(&entries[..entries.len() - 1])[pair[0]] < amount {
+            return BankAnswer::Refused;
         }
-        return BankAnswer::Transferred;
     }
+    BankAnswer::Transferred
+}
+
+fn balances(entries: &[u64]) -> [i64; Bank::ACCOUNTS + 1] {
     let mut balances = [Bank::BALANCE; Bank::ACCOUNTS + 1];
-    for entry in read().await {
-        let (from, to) = (entry as usize / 10 % 10, entry as usize % 10);
-        let amount = balances[from].min(entry as i64 / 100);
-        balances[from] -= amount;
-        balances[to] += amount;
+    for &entry in entries {
+        let (from, to, amount) =
+            (entry as usize / 10 % 10, entry as usize % 10, entry as i64 / 100);
+        if balances[from] >= amount {
+            balances[from] -= amount;
+            balances[to] += amount;
+        }
     }
-    BankAnswer::Balances(balances[..Bank::ACCOUNTS].to_vec())
+    balances
 }
 
 #[test]

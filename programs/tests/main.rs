@@ -11,6 +11,8 @@ mod debugging;
 mod executables;
 mod files;
 mod journal;
+mod last;
+mod lockstep;
 mod panics;
 mod ports;
 mod processes;

@@ -87,6 +87,8 @@ pub use checks::fatal::FatalStep;
 pub use checks::fatal::with_announcements;
 pub use checks::findings::Findings;
 pub use checks::linearizable::UNDECIDED;
+#[doc(hidden)]
+pub use checks::linearizable::UNJUDGED;
 pub use checks::oracle::{NOT_DETERMINISTIC, ORACLES, Oracle};
 #[doc(hidden)]
 pub use checks::panic::caught;
@@ -135,6 +137,8 @@ pub use world::any;
 pub use world::checkpoints::Checkpoints;
 #[doc(hidden)]
 pub use world::checkpoints::Copies;
+#[doc(hidden)]
+pub use world::clients::last::{Demand, FollowUp, LastRequests};
 pub use world::clients::{Attempt, ClientEvent, Clients, Earlier, Reply};
 pub use world::clock::MAX_DRIFT_PPM;
 #[doc(hidden)]

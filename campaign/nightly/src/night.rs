@@ -160,6 +160,7 @@ impl<'n> Night<'n> {
                 all.push(format!("never seen: {name}"));
             }
         }
+        all.extend(report.unjudged().map(str::to_owned));
         all.extend(
             report
                 .mostly_undecided()

@@ -260,6 +260,9 @@ impl Check<'_> {
             printing::note_failure(self.scenario, &self.test, found);
             return Err(self.failure(report, found, wanted));
         }
+        if report.unjudged().next().is_some() {
+            return Err(report.verdict().to_string());
+        }
         let never: Vec<_> = report.missed().collect();
         if !never.is_empty() {
             return Err(format!(

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use serde::Serialize;
 use stormglass_replay::Summary;
-use stormglass_simulator::{Difference, Signature, Tally, UNDECIDED};
+use stormglass_simulator::{Difference, Signature, Tally, UNDECIDED, UNJUDGED};
 
 use super::novelty::Novelty;
 use super::recovery::Recovery;
@@ -50,7 +50,7 @@ pub struct Report {
     /// A digest of the run hashes of all seeds ([`with_chain`](crate::with_chain)), in hexadecimal. It is equal in two
     /// campaigns over the same seeds if each seed was the same run in both.
     pub chains: String,
-    /// No failure, and nothing [missed](Report::missed).
+    /// No failure, and nothing [missed](Report::missed) or [unjudged](Report::unjudged).
     pub passed: bool,
     /// The user ended it before all seeds were run.
     pub interrupted: bool,
@@ -183,11 +183,28 @@ impl Report {
             reached,
             unreached,
         };
+        let seeds = report.seeds_run;
+        if share.facts.lack_success() {
+            let name = format!("{UNJUDGED}no request of a client has succeeded");
+            report.facts.insert(name, Tally { runs: seeds, total: seeds, most: 1 });
+        }
+        // A failure ends its run before the judges are done, and nothing needs to work beyond tolerance.
+        let must_judge = report.failures.is_empty() && !report.beyond;
+        report
+            .facts
+            .retain(|name, it| !name.starts_with(UNJUDGED) || must_judge && it.runs >= seeds);
         report.passed = report.seeds_run > 0
             && report.failures.is_empty()
+            && report.unjudged().next().is_none()
             && report.missed().next().is_none()
             && report.mostly_undecided().is_none();
         report
+    }
+
+    /// The reasons why a judge has seen nothing in any seed: for example, no request has succeeded. They fail the
+    /// campaign at any number of seeds.
+    pub fn unjudged(&self) -> impl Iterator<Item = &str> {
+        self.facts.keys().filter_map(|name| name.strip_prefix(UNJUDGED))
     }
 
     /// The `sometimes` properties that no seed showed.

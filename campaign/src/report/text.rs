@@ -181,6 +181,10 @@ impl Report {
         if self.seeds_run == 0 {
             return "FAILED: no seed was run".to_owned();
         }
+        if self.unjudged().next().is_some() {
+            let (seeds, reasons) = (counted(self.seeds_run, "seed"), listed(self.unjudged()));
+            return format!("FAILED: nothing is violated, but in {seeds} {reasons}");
+        }
         if let (Some(undecided), 0, 0) = (self.mostly_undecided(), self.failures.len(), unseen) {
             return format!(
                 "FAILED: nothing is violated, but in {} the history of the clients could not be \

@@ -79,6 +79,11 @@ impl Assertions {
         self.met.get(message) == Some(&true)
     }
 
+    /// True if this run has declared or evaluated the assertion with this message.
+    pub(crate) fn knows(&self, message: &str) -> bool {
+        self.met.contains_key(message)
+    }
+
     pub(crate) fn count(&self, counters: &mut Counters) {
         for (id, is_met) in &self.met {
             let result = if *is_met { "met" } else { "not met" };

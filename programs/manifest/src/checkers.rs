@@ -46,10 +46,7 @@ impl Workload {
                     Request::Transaction { steps } => Some(steps.clone()),
                     _ => None,
                 },
-                |_, answer| match answer {
-                    Answer::Committed(reads) => reads.clone(),
-                    _ => Vec::new(),
-                },
+                |_, answer| committed(answer),
             ),
             Workload::Listed(_) => Ok(()),
         }
@@ -113,6 +110,10 @@ fn watched(request: &Request) -> Option<u64> {
     if let Request::Watch { from } = request { Some(*from) } else { None }
 }
 
-fn events(answer: &Answer) -> Vec<(u64, u64)> {
+pub(crate) fn committed(answer: &Answer) -> Vec<Vec<u64>> {
+    if let Answer::Committed(reads) = answer { reads.clone() } else { Vec::new() }
+}
+
+pub(crate) fn events(answer: &Answer) -> Vec<(u64, u64)> {
     if let Answer::Events(events) = answer { events.clone() } else { Vec::new() }
 }

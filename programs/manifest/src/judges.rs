@@ -4,10 +4,11 @@ use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use stormglass_machine::{Effect, Input, NodeId};
+use stormglass_machine::{Effect, Input, NodeId, Time};
 use stormglass_process::Program;
 use stormglass_simulator::{
-    Checker, ClientEvent, Cluster, Event, Holds, Property, Scenario, Verdict, Violation,
+    Checker, ClientEvent, Cluster, Counters, Event, Holds, Property, Scenario, UNJUDGED, Verdict,
+    Violation,
 };
 
 use crate::Manifest;
@@ -22,8 +23,7 @@ const ASSERTIONS: &str = "assertions hold";
 const CHECKS: &str = "checks pass";
 const CHECKS_END: &str = "checks end in time";
 const PROTOCOL: &str = "clients follow the protocol";
-const PROGRESS: &str = "reads complete after the faults";
-const BACKLOG: &str = "clients finish their requests";
+pub(crate) const PROGRESS: &str = "reads complete after the faults";
 
 /// The ghost state of a run.
 #[derive(Default)]
@@ -33,8 +33,12 @@ pub(crate) struct Judges {
     violations: BTreeMap<&'static str, Violation>,
     /// The `finally` commands that run, each with the violation for the case that it does not end.
     running: BTreeMap<NodeId, Violation>,
-    /// The open requests that must succeed, by their clients.
-    promised: BTreeMap<u32, Request>,
+    /// The time by which they must end.
+    deadline: Time,
+    /// The time at which the system has had its `recovery` after the last change.
+    quiet: Time,
+    /// The nodes of checks whose command has ended.
+    ended: BTreeSet<NodeId>,
     /// The clients with an open request that changes data.
     writing: BTreeSet<u32>,
     /// A request of a client has succeeded.
@@ -55,30 +59,23 @@ impl Judges {
         // The shrinker moves requests, so their times decide what they can prove.
         let is_past = |time| cluster.time_in_recovery().is_some_and(|now| now >= warm_up + time);
         self.has_recovered = is_past(manifest.phases.recovery);
-        // Under a load, the property of throughput judges a backlog.
-        let has_load = manifest.clients.as_ref().is_some_and(|clients| clients.load.is_some());
-        let must_be_done = !has_load && is_past(manifest.time_of_finally());
-        if let Some(client) = self.writing.first().filter(|_| must_be_done) {
-            let time = humantime::format_duration(manifest.time_of_finally());
-            let detail = format!(
-                "client {client} still makes requests of the fault phase {time} after it, so its last \
-                 reads come too late. If the story shows no answers after the faults, the system has not \
-                 recovered. Otherwise lower `clients.operations`, or raise `faults.lasts`"
-            );
-            self.report(BACKLOG, detail.into());
-        }
         match event {
+            // A final check may rely on the clients being done.
             Event::Input { node, input: Input::Request { .. } }
                 if manifest.node(node).0 == Role::Finally
+                    && self.writing.is_empty()
                     && is_past(manifest.time_of_finally()) =>
             {
+                self.deadline = cluster.now() + manifest.phases.check;
                 let within = humantime::format_duration(manifest.phases.check);
                 let command = manifest.node(node).1.run.text();
                 let detail = format!("`{command}` has not ended within {within}");
                 self.running.insert(node, Violation::new(detail).because(command));
             }
             Event::Stepped { node, effects } => self.stepped(manifest, cluster, node, effects),
-            Event::Client { client, what, .. } => self.client(manifest, client, what),
+            Event::Client { client, what, .. } => {
+                self.client(manifest, cluster.now(), client, what)
+            }
             _ => {}
         }
     }
@@ -104,10 +101,11 @@ impl Judges {
         for effect in effects {
             let Effect::Respond { response, .. } = effect else { continue };
             let (role, check) = manifest.node(node);
-            // A final check may rely on the clients being done.
-            let is_final = self.running.remove(&node).is_some();
-            let counts =
-                is_final && !self.violations.contains_key(BACKLOG) || role == Role::Anytime;
+            let is_final = cluster.now() <= self.deadline && self.running.remove(&node).is_some();
+            let counts = is_final || role == Role::Anytime;
+            if counts {
+                self.ended.insert(node);
+            }
             if let (Answer::Objection(Text(end)), true) = (response, counts) {
                 let command = check.run.text();
                 self.report(CHECKS, Violation::new(format!("`{command}` {end}")).because(command));
@@ -115,35 +113,53 @@ impl Judges {
         }
     }
 
-    fn client(&mut self, manifest: &Manifest, client: u32, event: ClientEvent<'_, Node>) {
+    fn client(
+        &mut self,
+        manifest: &Manifest,
+        now: Time,
+        client: u32,
+        event: ClientEvent<'_, Node>,
+    ) {
         if client as usize >= manifest.client_nodes().len() {
             return;
-        }
-        if let ClientEvent::Completed { .. } | ClientEvent::Failed | ClientEvent::GaveUp = event {
-            self.writing.remove(&client);
         }
         match event {
             ClientEvent::Invoked { request } if !request.is_repeatable() => {
                 self.writing.insert(client);
+                // The shrinker has moved a change beside the final checks, which then prove nothing.
+                if now <= self.deadline {
+                    self.running.clear();
+                }
             }
-            ClientEvent::Invoked { request } if self.has_recovered => {
-                self.promised.insert(client, request.clone());
-            }
-            ClientEvent::Completed { .. } => {
-                self.promised.remove(&client);
-                self.has_succeeded = true;
-            }
-            ClientEvent::Failed | ClientEvent::GaveUp => {
-                let Some(request) = self.promised.remove(&client) else { return };
-                let [recovery, patience] = [manifest.phases.recovery, manifest.phases.patience]
-                    .map(humantime::format_duration);
-                let detail = format!(
-                    "{request:?} of client {client} began at least {recovery} after the faults, and \
-                     has not succeeded within {patience}"
-                );
-                self.report(PROGRESS, detail.into());
+            ClientEvent::Completed { .. } | ClientEvent::Failed | ClientEvent::GaveUp => {
+                self.has_succeeded |= matches!(event, ClientEvent::Completed { .. });
+                if self.writing.remove(&client) && self.has_recovered {
+                    self.quiet = now + manifest.phases.recovery;
+                }
             }
             _ => {}
+        }
+    }
+
+    /// True if a last request, or the end of the run, must wait for the sake of the `finally` commands.
+    pub(crate) fn delay(&self, now: Time, next: Option<&Request>) -> bool {
+        !self.running.is_empty() && now <= self.deadline
+            || next == Some(&Request::Check) && now < self.quiet
+    }
+
+    /// Counts the checks and the listed assertions that have had no result in this run.
+    pub(crate) fn count_unjudged(&self, manifest: &Manifest, counters: &mut Counters) {
+        let checks = [Role::Anytime, Role::Finally].map(|role| manifest.nodes_of(role)).concat();
+        for node in checks.into_iter().filter(|node| !self.ended.contains(node)) {
+            let (command, host) = (manifest.node(node).1.run.text(), manifest.host(node));
+            counters.add(&format!("{UNJUDGED}the check `{command}` of {host} has never ended"), 1);
+        }
+        for message in manifest.checks.sometimes.iter().filter(|it| !self.assertions.knows(it)) {
+            let name = format!(
+                "{UNJUDGED}no program has declared or reached the assertion \"{message}\": check \
+                 its spelling in `checks.sometimes`, or run more seeds"
+            );
+            counters.add(&name, 1);
         }
     }
 
@@ -178,8 +194,7 @@ impl Checker<Node> for Judges {
             Property::always(ASSERTIONS, |world, _| Judges::verdict(world.ghost(), ASSERTIONS)),
             Property::always(PROTOCOL, |world, _| Judges::verdict(world.ghost(), PROTOCOL)),
             Property::always(CHECKS, |world, _| Judges::verdict(world.ghost(), CHECKS)),
-            Property::finally(PROGRESS, |world| Judges::verdict(world.ghost(), PROGRESS)),
-            Property::finally(BACKLOG, |world| Judges::verdict(world.ghost(), BACKLOG)),
+            Property::<S>::finally(PROGRESS, |world| world.meets_demands(PROGRESS)),
             Property::finally(CHECKS_END, |world| Judges::unfinished(world.ghost())),
         ]
     }

@@ -21,6 +21,7 @@ mod error;
 mod example;
 mod files;
 mod judges;
+mod last;
 mod logs;
 mod manifest;
 mod outside;

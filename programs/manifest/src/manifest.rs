@@ -101,6 +101,8 @@ pub(crate) struct Clients {
     pub(crate) operations: u32,
     /// Number of further requests per second, for the whole run.
     pub(crate) load: Option<u32>,
+    /// The types of listed requests that need not succeed after the faults.
+    pub(crate) may_fail: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default)]

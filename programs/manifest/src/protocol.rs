@@ -14,6 +14,8 @@ use crate::requests::{Answer, Request, Text};
 const NO_SUCH_KEY: u64 = 20;
 /// The error codes that say that a request has not taken effect.
 const DEFINITE: [u64; 9] = [1, 10, 11, 12, 14, NO_SUCH_KEY, 21, 22, 30];
+/// Those of them that depend on the data: a key is missing, a key exists, a precondition is false.
+const DECLINED: [u64; 3] = [NO_SUCH_KEY, 21, 22];
 
 /// Longest part of a line that a message repeats.
 const QUOTED: usize = 200;
@@ -72,7 +74,7 @@ fn with_integers(value: &Value) -> Value {
     }
 }
 
-fn body(request: &Request) -> Option<Value> {
+pub(crate) fn body(request: &Request) -> Option<Value> {
     let step = |step: &Step| match step {
         Step::Read(key) => json!(["r", key, null]),
         Step::Append(key, value) => json!(["append", key, value]),
@@ -152,6 +154,7 @@ fn error(request: &Request, body: &Value) -> Result<Answer, String> {
     });
     Ok(match (request, code) {
         (Request::Read { .. }, NO_SUCH_KEY) => Answer::Value(None),
+        (Request::Listed(_), _) if DECLINED.contains(&code) => Answer::Declined(text),
         _ if DEFINITE.contains(&code) => Answer::Failed(text),
         _ => Answer::Unknown(text),
     })

@@ -71,6 +71,8 @@ pub(crate) enum Answer {
     Unknown(Text),
     /// The command of a check has failed.
     Objection(Text),
+    /// The system works, but its data do not allow this listed request.
+    Declined(Text),
 }
 
 /// Text that stories show without escapes.
@@ -115,7 +117,7 @@ impl Answer {
     /// Its meaning for the history.
     pub(crate) fn reply(&self) -> Reply {
         match self {
-            Answer::Failed(_) => Reply::Failed,
+            Answer::Failed(_) | Answer::Declined(_) => Reply::Failed,
             Answer::Unknown(_) => Reply::Unclear(None),
             _ => Reply::Done,
         }

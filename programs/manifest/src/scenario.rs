@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use stormglass_machine::{NodeId, Rng};
+use stormglass_machine::{NodeId, Rng, Time};
 use stormglass_process::{Driver, Duty, Executable, Programs};
 use stormglass_replay::{Build, Listed};
 use stormglass_simulator::{Asked, Cluster, Counters, Event, Scenario, Settings};
@@ -28,7 +28,7 @@ const UPGRADE: &str = "upgrade";
 /// The variable that only a faulty node has.
 const FAULTY: &str = "STORMGLASS_FAULTY";
 
-/// Without it, a system that refuses all requests would pass.
+/// Counts the seeds in which the clients have had a result.
 const SUCCESS: &str = "a request of a client succeeds";
 
 /// The variables of each node, unless the manifest sets them.
@@ -106,15 +106,16 @@ impl Manifest {
         {
             programs = programs.finally(property, move |world| workload.verdict(world));
         }
-        if let Some(Clients { workload, operations, load: Some(rate) }) = self.clients.clone() {
+        if let Some(Clients { workload, operations, load: Some(rate), .. }) = self.clients.clone() {
             programs = programs
                 .steady_load(rate, move |number, rng| {
                     workload.draw(operations + number as u32, rng)
                 })
                 .throughput_returns(self.phases.recovery, self.phases.patience);
         }
-        if has_clients {
-            programs = programs.sometimes(SUCCESS, |world, _| world.ghost().has_succeeded);
+        if let Some(last) = self.last() {
+            programs =
+                programs.with_last(last).sometimes(SUCCESS, |world, _| world.ghost().has_succeeded);
         }
         for message in self.checks.sometimes.iter().map(|message| leaked(message)) {
             programs = programs
@@ -124,9 +125,8 @@ impl Manifest {
     }
 
     fn settings(&self) -> Settings {
-        let has_finally = self.nodes().any(|(role, _)| role == Role::Finally);
-        // The last request of a store follows one that may take all patience.
-        let rest = if has_finally { self.phases.check } else { self.phases.patience };
+        // The run lasts longer if its last requests need that.
+        let rest = if self.has_finally() { self.phases.check } else { self.phases.patience };
         let settings = Settings {
             latency: self.phases.latency,
             faults: self.faults.clone(),
@@ -241,8 +241,13 @@ impl Driver<Request, Answer, Judges> for Manifest {
         judges.judge(self, warm_up, cluster, event);
     }
 
+    fn delays(&self, judges: &Judges, now: Time, next: Option<&Request>) -> bool {
+        judges.delay(now, next)
+    }
+
     fn count(&self, judges: &Judges, counters: &mut Counters) {
         judges.assertions.count(counters);
+        judges.count_unjudged(self, counters);
     }
 
     fn inputs(&self) -> Vec<(String, String)> {

@@ -13,7 +13,7 @@ use crate::manifest::{Clients, Manifest, Phases, Role};
 use crate::requests::{Request, Text};
 
 /// Number of keys of a store.
-const KEYS: u64 = 2;
+pub(crate) const KEYS: u64 = 2;
 /// The requests of a burst are sent within so many latencies.
 const BURST: u32 = 4;
 /// Stands for the number of a request in a listed one.
@@ -72,26 +72,9 @@ impl Workload {
             Workload::Listed(all) => numbered(rng.pick(all), number),
         }
     }
-
-    /// The requests of each client after the recovery. They show what the system has kept.
-    fn last(&self, rng: &mut Rng) -> Vec<Request> {
-        match self {
-            Workload::Store => (0..KEYS).map(|key| Request::Read { key }).collect(),
-            Workload::Counter => vec![Request::ReadCounter],
-            Workload::Set => vec![Request::ReadSet],
-            Workload::Identifiers => vec![Request::Generate],
-            Workload::Transactions(_, data) => {
-                // A number beyond the last one reads all keys.
-                vec![Request::Transaction { steps: Transactions::draw(*data, 1, 0, rng) }]
-            }
-            Workload::Bank => vec![Request::ReadAccounts],
-            Workload::Stream => vec![Request::Watch { from: 0 }],
-            Workload::Listed(_) => Vec::new(),
-        }
-    }
 }
 
-fn numbered(listed: &Value, number: u32) -> Request {
+pub(crate) fn numbered(listed: &Value, number: u32) -> Request {
     let mut request = listed.clone();
     fill_in(&mut request, number);
     Request::Listed(Text(request.to_string()))
@@ -115,7 +98,7 @@ fn time_within(most: Duration, rng: &mut Rng) -> Duration {
 
 impl Manifest {
     /// The nodes that have this role.
-    fn nodes_of(&self, role: Role) -> Vec<NodeId> {
+    pub(crate) fn nodes_of(&self, role: Role) -> Vec<NodeId> {
         let all = (0..).map(NodeId).zip(self.nodes());
         all.filter_map(|(node, (its, _))| (its == role).then_some(node)).collect()
     }
@@ -127,13 +110,17 @@ impl Manifest {
         servers..servers + clients
     }
 
-    /// Time after the faults at which `finally` commands begin. The clients are done by then.
+    pub(crate) fn has_finally(&self) -> bool {
+        self.nodes().any(|(role, _)| role == Role::Finally)
+    }
+
+    /// Earliest time after the faults at which `finally` commands begin. They also wait for the clients.
     pub(crate) fn time_of_finally(&self) -> Duration {
         let Phases { recovery, patience, .. } = self.phases;
         if self.clients.is_some() { recovery + patience } else { recovery }
     }
 
-    /// Draws the requests of a run. Each node that takes requests has a client of its own.
+    /// Draws the requests of a run, except the last ones. Each node that takes requests has a client of its own.
     ///
     /// Nodes get the time `warm_up` to start, both before and after the faults.
     pub(crate) fn draw_requests(
@@ -142,7 +129,7 @@ impl Manifest {
         rng: &mut Rng,
         asked: &mut Vec<Asked<Request>>,
     ) {
-        let Phases { faults, recovery, latency, .. } = self.phases;
+        let Phases { faults, latency, .. } = self.phases;
         let (servers, mix) = (self.client_nodes().start, Mix::of(rng));
         let healed = faults + warm_up;
         let mut ask = |node: NodeId, at: Duration, request| {
@@ -160,9 +147,6 @@ impl Manifest {
                     let at = faults.min(begins + time_within(latency * BURST, rng));
                     ask(*node, at, workload.draw_mixed(&mix, number, rng));
                 }
-            }
-            for node in clients {
-                workload.last(rng).into_iter().for_each(|read| ask(node, healed + recovery, read));
             }
         }
         for node in self.nodes_of(Role::Anytime) {

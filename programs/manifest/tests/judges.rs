@@ -96,7 +96,7 @@ fn listed_requests_reach_the_client_with_their_numbers() {
         );
         client("requests = [{ type = \"buy\", order = \"{number}\" }]", &answer)
     };
-    shop(6).assert_passes(1);
+    shop(8).assert_passes(1);
     shop(5).assert_fails(1, "assertions hold [in stock]", "is false on client-");
 }
 
@@ -120,16 +120,6 @@ fn reads_must_succeed_after_the_faults() {
             "ReadCounter",
         );
     }
-}
-
-#[test]
-fn a_backlog_of_requests_is_reported_in_place_of_a_final_check() {
-    let clients = |seconds| {
-        let keys = "count = 1\nrequests = [{ type = \"buy\" }]\n[checks]\nfinally = \"false\"";
-        client(keys, &format!(r#"sleep {seconds}; echo '{{"type":"buy_ok","in_reply_to":'$id'}}'"#))
-    };
-    clients("0.1").assert_fails(1, "checks pass", "status 1");
-    clients("2.9").assert_fails(1, "clients finish their requests", "lower `clients.operations`");
 }
 
 #[test]

@@ -4,6 +4,7 @@
 mod file_times;
 mod guide;
 mod judges;
+mod last;
 mod logs;
 mod reading;
 mod spellings;

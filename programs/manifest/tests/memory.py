@@ -35,7 +35,9 @@ for line in sys.stdin:
             count += 1
             fields["id"] = count
         case "bank", "transfer":
-            amount = min(request["amount"], balances[request["from"]])
+            amount = request["amount"]
+            if amount > balances[request["from"]]:
+                amount, fields = 0, {"type": "error", "code": 22}
             balances[request["from"]] -= amount
             # A second client forgets the credit.
             balances[request["to"]] += amount if sys.argv[2] == "0" else 0

@@ -16,7 +16,7 @@ fn some_seeds_leave_out_a_type_of_request() {
     let types = (0..100).map(|seed| {
         let mut asked = Vec::new();
         scenario.requests(3, &mut Rng::new(seed, "test", 0), &mut asked);
-        BTreeSet::from_iter(asked.iter().map(|it| format!("{:?}", it.request)))
+        BTreeSet::from_iter(asked[..30].iter().map(|it| format!("{:?}", it.request)))
     });
     assert_eq!(BTreeSet::from_iter(types).len(), 3);
 }
@@ -25,11 +25,13 @@ fn some_seeds_leave_out_a_type_of_request() {
 fn all_answers_to_a_watch_are_judged() {
     let watch = |step| {
         let answer = format!(
-            r#"case $line in *publish*) echo '{{"type":"publish_ok","in_reply_to":'$id'}}';;
+            r#"case $line in *publish*) value=${{line#*value\":}}; eval v$((n += 1))=${{value%%[!0-9]*}}
+            echo '{{"type":"publish_ok","in_reply_to":'$id'}}';;
             *) from=${{line#*from\":}}; from=${{from%%[!0-9]*}}; for at in $from $((from + {step})); do
-            echo '{{"type":"watch_ok","events":[['$at',7]],"in_reply_to":'$id'}}'; done;; esac"#
+            eval value=\$v$((at + 1)); events=${{value:+[$at,$value]}}
+            echo '{{"type":"watch_ok","events":['$events'],"in_reply_to":'$id'}}'; done;; esac"#
         );
-        client("checker = \"stream\"", &answer)
+        client("count = 1\nchecker = \"stream\"", &answer)
     };
     watch(1).assert_passes(1);
     watch(2).assert_fails(1, "results are consistent [watches have no gaps]", "skips from");

@@ -5,7 +5,7 @@ use stormglass_checkers::{AccountStore, Bank};
 use stormglass_machine::Kind;
 use stormglass_simulator::Reply;
 
-use super::CLIENTS;
+use super::{CLIENTS, Fixed, last};
 use crate::{Program, Programs};
 
 /// An operation of a client of [`Programs::bank`].
@@ -45,6 +45,8 @@ impl Programs {
     /// Adds the properties of a [`Bank`] without overdrafts, and four clients. They transfer or read `times` times
     /// during the faults, and read three times after them. `client` must retry a read until it succeeds: after the
     /// faults, each has 3.5 s.
+    ///
+    /// The run ends with last requests, as that of a [`store`](Programs::store) does.
     #[must_use]
     #[track_caller]
     pub fn bank<F: Future<Output = BankAnswer> + 'static>(
@@ -60,6 +62,7 @@ impl Programs {
                 Some((from, to, amount)) => BankRequest::Transfer { from, to, amount },
                 None => BankRequest::Read,
             })
+            .with_last(last(Bank::PROGRESS, Fixed))
     }
 }
 

@@ -5,7 +5,7 @@ use stormglass_checkers::{IdentifierSource, Identifiers};
 use stormglass_machine::Kind;
 use stormglass_simulator::Reply;
 
-use super::CLIENTS;
+use super::{CLIENTS, Fixed, last};
 use crate::{Program, Programs};
 
 /// The only operation of a client of [`Programs::identifiers`].
@@ -19,6 +19,8 @@ impl Programs {
     /// Adds the properties of [`Identifiers`], and four clients. They ask `times` times during the faults, and
     /// three times after them. `client` returns a new identifier, or `None` if it gives up. It must retry until it
     /// succeeds: after the faults, each request has 3.5 s.
+    ///
+    /// The run ends with last requests, as that of a [`store`](Programs::store) does.
     #[must_use]
     #[track_caller]
     pub fn identifiers<F: Future<Output = Option<u128>> + 'static>(
@@ -31,6 +33,7 @@ impl Programs {
             .checked()
             .reply(|_, answer| Node::reply(answer))
             .ask(times, |_| NewIdentifier)
+            .with_last(last(Identifiers::PROGRESS, Fixed))
     }
 }
 

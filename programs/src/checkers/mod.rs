@@ -2,6 +2,7 @@
 
 mod bank;
 mod identifiers;
+mod last;
 mod set;
 mod stream;
 
@@ -17,6 +18,7 @@ use stormglass_simulator::Reply;
 
 pub use self::bank::{BankAnswer, BankRequest};
 pub use self::identifiers::NewIdentifier;
+use self::last::{Fixed, Isolated, last};
 pub use self::set::{SetAnswer, SetRequest};
 pub use self::stream::{StreamAnswer, StreamRequest};
 use crate::{NoRequest, Program, Programs};
@@ -90,6 +92,9 @@ impl Programs {
     /// Adds the properties of a linearizable [`Store`], and two clients. They read or write `times`
     /// times during the faults, and three times after them. `client` must retry a read until it succeeds:
     /// after the faults, each has 3.5 s.
+    ///
+    /// At the end, each client reads all data, makes a change, and reads again. These last requests are repeated after
+    /// an error. They must succeed, and show all confirmed changes. `ask_later(0)` turns them off.
     #[must_use]
     #[track_caller]
     pub fn store<F: Future<Output = StoreAnswer> + 'static>(
@@ -105,12 +110,13 @@ impl Programs {
                 (key, 0) => StoreRequest::Read { key },
                 (key, _) => StoreRequest::Write { key, value },
             })
+            .with_last(last(Store::PROGRESS, Fixed))
     }
 
     /// Adds the properties of [`Transactions`] at this level, and four clients. They run `times`
     /// transactions during the faults, and read all keys three times after them. `client` must retry a
     /// transaction without writes until it commits: after the faults, each has 3.5 s. It must not retry
-    /// one that may have written.
+    /// one that may have written. The run ends with last requests, as that of a [`store`](Programs::store) does.
     #[must_use]
     #[track_caller]
     pub fn transactions<F: Future<Output = TransactionAnswer> + 'static>(
@@ -129,6 +135,7 @@ impl Programs {
             })
             .simpler(Transactions::simpler::<Program<Transaction, TransactionAnswer>>)
             .finally(Transactions::ISOLATED, move |world| Transactions::verdict(world, level))
+            .with_last(last(Transactions::PROGRESS, Isolated(level, data)))
     }
 
     /// Like [`with_final_reads`](Programs::with_final_reads), and lets the other requests overlap.

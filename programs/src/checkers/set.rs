@@ -5,7 +5,7 @@ use stormglass_checkers::{Set, SetStore};
 use stormglass_machine::Kind;
 use stormglass_simulator::Reply;
 
-use super::CLIENTS;
+use super::{CLIENTS, Fixed, last};
 use crate::{Program, Programs};
 
 /// An operation of a client of [`Programs::set`].
@@ -38,6 +38,8 @@ impl Programs {
     /// Adds the properties of a [`Set`], and four clients. They add or read `times` times during the faults, and
     /// read three times after them. `client` must retry each request until it succeeds: after the faults, each
     /// has 3.5 s.
+    ///
+    /// The run ends with last requests, as that of a [`store`](Programs::store) does.
     #[must_use]
     #[track_caller]
     pub fn set<F: Future<Output = SetAnswer> + 'static>(
@@ -52,6 +54,7 @@ impl Programs {
             .ask_numbered(times, move |number, rng| {
                 Set::draw(number, times, rng).map_or(SetRequest::Read, SetRequest::Add)
             })
+            .with_last(last(Set::PROGRESS, Fixed))
     }
 }
 

@@ -5,7 +5,7 @@ use stormglass_checkers::{EventStream, Stream};
 use stormglass_machine::Kind;
 use stormglass_simulator::Reply;
 
-use super::CLIENTS;
+use super::{CLIENTS, Fixed, last};
 use crate::{Answers, Program, Programs};
 
 /// An operation of a client of [`Programs::stream`].
@@ -38,6 +38,8 @@ impl Programs {
     ///
     /// `client` must retry a watch until it begins, and then answer at once: after the faults, each has 3.5 s.
     /// It sends further events as they arrive, and may end or resume the watch at any time.
+    ///
+    /// The run ends with last requests, as that of a [`store`](Programs::store) does.
     #[must_use]
     #[track_caller]
     pub fn stream<F: Future<Output = ()> + 'static>(
@@ -53,6 +55,7 @@ impl Programs {
                 Stream::draw(number, times, rng)
                     .map_or(StreamRequest::Publish(number), StreamRequest::Watch)
             })
+            .with_last(last(Stream::PROGRESS, Fixed))
     }
 }
 

@@ -21,6 +21,9 @@ const FAMILIES: [[&Point; 2]; 2] = [
     [GIVE_WAY_IN_CODE.point(), HOLD_IN_CODE.point()],
 ];
 
+/// The holds that last to the end of the fault phase end so much earlier on each further node.
+const STAGGER: Duration = Duration::from_micros(1_100);
+
 /// The limits of a scenario for the preemption of a node.
 #[derive(Clone, Copy)]
 pub(crate) struct Limits {
@@ -64,7 +67,7 @@ impl Preemptor {
             self.planned = Some((seed, (!is_empty).then(|| Arc::new(plan))));
         }
         if let Some((_, Some(plan))) = &self.planned {
-            let until = now + self.limits.until.saturating_sub(elapsed);
+            let until = now + self.limits.until.saturating_sub(elapsed + STAGGER * self.node.0);
             kernel.begin_preemptions(plan.clone(), sites.passes(self.node), until);
             self.is_active = true;
         }

@@ -141,6 +141,10 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         self.duty.as_ref()?.wrong_answer.as_deref()
     }
 
+    pub(crate) fn cause_of_silence(&self) -> Option<&'static str> {
+        self.duty.as_ref()?.cause_of_silence()
+    }
+
     pub(crate) fn on_duty(mut self, duty: Duty<Q, A>) -> Self {
         self.duty = Some(OnDuty::new(duty));
         self

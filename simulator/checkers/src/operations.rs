@@ -55,7 +55,9 @@ impl Operations {
         let (_, since) = self.open.swap_remove(position);
         if completed {
             self.completed = cluster.now();
-        } else if let Some(recovered) = cluster.time_in_recovery() {
+        } else if let Some(recovered) = cluster.time_in_recovery()
+            && !cluster.repeats_after_error(client)
+        {
             self.lost.extend(recovered.checked_sub(cluster.now().since(since)));
         }
     }

@@ -80,7 +80,7 @@ impl Transactions {
     /// ones read all keys. The values of transaction 7 are 71, 72 and so on.
     pub fn draw(data: Data, number: u64, times: u32, rng: &mut Rng) -> Vec<Step> {
         if number > u64::from(times) {
-            return (0..KEYS).map(Step::Read).collect();
+            return Transactions::read_all();
         }
         let mut steps = Vec::new();
         for value in number * 10 + 1..=number * 10 + 1 + rng.below(4) {
@@ -94,6 +94,12 @@ impl Transactions {
             }
         }
         steps
+    }
+
+    /// The transaction that reads all keys.
+    #[doc(hidden)]
+    pub fn read_all() -> Vec<Step> {
+        (0..KEYS).map(Step::Read).collect()
     }
 
     /// The transactions that the shrinker tries in place of one: each lacks a step.

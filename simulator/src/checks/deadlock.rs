@@ -45,7 +45,10 @@ impl<M: Machine> Cluster<M> {
                 answer.is_none_or(|answer| self.clients.awaiting(answer.attempt).is_none())
             }
             QueuedEvent::Wake { position, attempt } => !self.is_waited_for(position, attempt),
-            QueuedEvent::Load { .. } | QueuedEvent::Heal | QueuedEvent::End => false,
+            QueuedEvent::Load { .. }
+            | QueuedEvent::FollowUp(_)
+            | QueuedEvent::Heal
+            | QueuedEvent::End => false,
         }
     }
 }

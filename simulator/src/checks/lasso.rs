@@ -168,6 +168,7 @@ impl<M: Machine> Cluster<M> {
             }
             QueuedEvent::Wake { position, attempt } => (position, attempt).hash(chain),
             QueuedEvent::Load { nth } => nth.hash(chain),
+            QueuedEvent::FollowUp(client) => client.hash(chain),
             QueuedEvent::Moved | QueuedEvent::Heal | QueuedEvent::End => {}
         }
     }
@@ -195,6 +196,7 @@ impl<M: Machine> Cluster<M> {
                 }
                 None => self.plan[*position].begins().unwrap_or_default(),
             },
+            QueuedEvent::FollowUp(_) => "a last request".to_owned(),
             QueuedEvent::Moved => "nothing".to_owned(),
             QueuedEvent::Load { .. } => "a request of the load".to_owned(),
             QueuedEvent::Flushed { node, .. } => format!("a flush of node {node}"),

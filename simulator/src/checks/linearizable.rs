@@ -12,6 +12,10 @@ use crate::{Counters, Scenario, World};
 /// Counter of histories that could not be checked within the bounds.
 pub const UNDECIDED: &str = "histories too hard to judge within the bounds";
 
+/// Begins the name of a counter of runs in which a judge has seen nothing. The reason follows. A campaign fails if
+/// all its seeds raise the same one.
+pub const UNJUDGED: &str = "not judged: ";
+
 const COMPLETED: &str = "operations of clients: completed";
 const FAILED: &str = "operations of clients: failed";
 const UNKNOWN: &str = "operations of clients: of unknown outcome";
@@ -81,5 +85,13 @@ impl<S: Scenario> World<'_, S> {
         counters.add(COMPLETED, count(|outcome| matches!(outcome, Outcome::Completed { .. })));
         counters.add(FAILED, count(|outcome| matches!(outcome, Outcome::Failed { .. })));
         counters.add(UNKNOWN, count(|outcome| matches!(outcome, Outcome::Unknown { .. })));
+    }
+}
+
+impl Counters {
+    /// True if clients have made requests, and none has succeeded.
+    #[doc(hidden)]
+    pub fn lack_success(&self) -> bool {
+        self.get(COMPLETED).runs == 0 && [FAILED, UNKNOWN].iter().any(|it| self.get(it).runs > 0)
     }
 }

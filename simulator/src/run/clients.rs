@@ -7,17 +7,23 @@ use stormglass_machine::{Input, Machine, NodeId, RequestId, Time};
 
 use super::Run;
 use crate::decisions::{Decisions, Passage};
-use crate::faults::{Fate, Way};
+use crate::faults::{FIRST_LOAD_CLIENT, Fate, Way};
 use crate::world::clients::{Answer, Attempt, ClientEvent, MOST_CLIENTS, Step};
 use crate::world::operations::Operation;
 use crate::world::queued::QueuedEvent;
 use crate::{Event, Scenario};
 
 impl<S: Scenario> Run<'_, '_, S> {
-    /// Begins an operation now, or once the client has completed the one before.
     #[cold]
     #[inline(never)]
     pub(super) fn operation_is_due(&mut self, position: usize) {
+        if !self.queue_last(position) {
+            self.give_to_client(position);
+        }
+    }
+
+    /// Begins an operation now, or once the client has completed the one before.
+    pub(super) fn give_to_client(&mut self, position: usize) {
         let client = self.cluster.operation(position).client;
         // Higher numbers come only from logs of scenarios without such clients.
         if client < MOST_CLIENTS && self.world.cluster.clients.is_free_for(client, position) {
@@ -28,14 +34,22 @@ impl<S: Scenario> Run<'_, '_, S> {
     /// Begins an operation. If the client skips it, begins its next one that is due.
     fn begin_operation(&mut self, client: u32, mut position: usize) {
         let made = loop {
-            if let Some(made) = self.recalled(position) {
+            if !self.is_overdue(position)
+                && let Some(made) = self.recalled(position)
+            {
                 break made;
             }
             let Some(next) = self.world.cluster.clients.end(client) else { return };
             position = next;
         };
         self.world.mark_requested(position);
-        let Operation { nth, node, request, .. } = self.cluster.operation(made);
+        self.note_demand(position, made);
+        self.invoke(made);
+    }
+
+    /// Begins the call for the request at a position.
+    pub(super) fn invoke(&mut self, made: usize) {
+        let Operation { client, nth, node, request } = self.cluster.operation(made);
         let (request, now) = (request.clone(), self.cluster.now);
         let what = ClientEvent::Invoked { request: &request };
         self.emit(Event::Client { client, nth, what });
@@ -173,6 +187,10 @@ impl<S: Scenario> Run<'_, '_, S> {
         let Some(open) = self.cluster.clients.open(client) else { return };
         let (nth, position, attempt, node) =
             (open.nth, open.position as u32, open.attempt, open.node);
+        let last = &mut self.world.cluster.clients.last;
+        if let Some(index) = last.demand_of(client) {
+            last.demands[index].answer = answer.as_ref().map(|(_, response)| response.clone());
+        }
         let mut emit = |what| self.emit(Event::Client { client, nth, what });
         match (step, answer) {
             (Step::Wait, _) => return,
@@ -199,8 +217,18 @@ impl<S: Scenario> Run<'_, '_, S> {
                 self.world.cluster.clients.history_of(client).give_up(now);
             }
         }
+        if !self.repeats(client, false) {
+            self.next_operation(client);
+        }
+    }
+
+    /// Ends the operation of a client, and begins those that have waited for it.
+    pub(super) fn next_operation(&mut self, client: u32) {
         if let Some(next) = self.world.cluster.clients.end(client) {
             self.begin_operation(client, next);
+        }
+        if client < FIRST_LOAD_CLIENT {
+            self.release_last();
         }
     }
 }

@@ -20,6 +20,7 @@ mod clients;
 mod disk;
 mod down;
 mod faults;
+mod last;
 mod links;
 mod load;
 mod panics;
@@ -148,6 +149,9 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
             match slot.take() {
                 None => unreachable!("a slot in the queue is full"),
                 Some(QueuedEvent::End) => {
+                    if self.delays_end() {
+                        return true;
+                    }
                     if !self.cluster.beyond {
                         self.world.check_at_end();
                     }
@@ -224,6 +228,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
             }
             QueuedEvent::Answer { slot } => return self.answer_arrives(slot),
             QueuedEvent::Wake { position, attempt } => return self.wake_client(position, attempt),
+            QueuedEvent::FollowUp(client) => return self.follow_up(client),
             QueuedEvent::Moved => return,
             QueuedEvent::Heal => return self.heal(),
             QueuedEvent::End => unreachable!("the event loop handles the end"),
@@ -275,10 +280,11 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         }
         let seed = if self.cluster.is_warming_up() { self.start_of(self.seed) } else { self.seed };
         let now = self.cluster.now;
+        let reading = first_reading(seed, node, boot) + self.scenario.clock_lead(node);
         let slot = &mut self.world.cluster.nodes[node.index()];
         slot.machine = Some(machine);
         slot.rng = node_rng(seed, node, boot);
-        slot.clock.restart(now, first_reading(seed, node, boot));
+        slot.clock.restart(now, reading);
         self.emit(Event::Started { node });
         !self.cluster.nodes[node.index()].disk.is_cached() || self.write_back(node)
     }

@@ -270,6 +270,18 @@ pub trait Scenario: Sized + Sync {
         None
     }
 
+    /// The rules for its last requests, if they must succeed.
+    #[doc(hidden)]
+    fn last_requests(&self) -> Option<&dyn crate::LastRequests<Self::Machine, Self::Ghost>> {
+        None
+    }
+
+    /// Time by which both clocks of a node are ahead in the fault-free run.
+    #[doc(hidden)]
+    fn clock_lead(&self, _node: NodeId) -> Duration {
+        Duration::ZERO
+    }
+
     /// The names by which summaries call the first nodes. A node with `None` keeps its number.
     #[doc(hidden)]
     fn node_names(&self) -> Vec<Option<String>> {

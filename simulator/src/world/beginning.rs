@@ -1,6 +1,6 @@
 //! The beginning of a run: its settings, and the first content of its event queue.
 
-use stormglass_machine::Time;
+use stormglass_machine::{NodeId, Time};
 
 use crate::decisions::deviation::Deviation;
 use crate::faults::{FAULTY_NODE, LOAD, Onset, Setting, WrongClock, load_gap};
@@ -48,7 +48,9 @@ impl<S: Scenario> World<'_, S> {
             self.begin_deviation(position, &mut date);
         }
         (0..self.cluster.plan.len()).for_each(|position| self.note_unhealed(position));
-        self.cluster.nodes.iter_mut().for_each(|node| node.clock.start_on(date));
+        for (node, id) in self.cluster.nodes.iter_mut().zip(0..) {
+            node.clock.start_on(date + self.scenario.clock_lead(NodeId(id)));
+        }
         self.cluster.queue.push(Time::ZERO + self.settings.whole(), QueuedEvent::End);
         if let Some(gap) = self.cluster.made.gap {
             let first = Time::ZERO + self.scenario.warm_up() + gap;

@@ -57,6 +57,8 @@ pub(crate) enum QueuedEvent<M: Machine> {
     Moved,
     Heal,
     End,
+    /// A client repeats a request that must succeed. Without a client, a delayed last request may begin.
+    FollowUp(Option<u32>),
 }
 
 impl<M: Machine> QueuedEvent<M> {
@@ -93,6 +95,7 @@ impl<M: Machine> Clone for QueuedEvent<M> {
             QueuedEvent::Answer { slot } => QueuedEvent::Answer { slot },
             QueuedEvent::Wake { position, attempt } => QueuedEvent::Wake { position, attempt },
             QueuedEvent::Load { nth } => QueuedEvent::Load { nth },
+            QueuedEvent::FollowUp(client) => QueuedEvent::FollowUp(client),
             QueuedEvent::Moved => QueuedEvent::Moved,
             QueuedEvent::Heal => QueuedEvent::Heal,
             QueuedEvent::End => QueuedEvent::End,

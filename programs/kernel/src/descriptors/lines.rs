@@ -35,6 +35,7 @@ impl LineWriter {
 pub(crate) struct Lines {
     /// The writing end of the standard input, to which no descriptor refers.
     input: Option<ObjectId>,
+    has_unfinished_answer: bool,
     /// The whole lines of each channel.
     written: [Vec<u8>; 2],
 }
@@ -51,6 +52,9 @@ impl Lines {
             written.extend_from_slice(&bytes[..whole]);
         }
         writer.unfinished.extend_from_slice(&bytes[whole..]);
+        if writer.channel == Channel::Answers {
+            self.has_unfinished_answer = !writer.unfinished.is_empty();
+        }
         Ok(bytes.len())
     }
 
@@ -98,6 +102,11 @@ impl Kernel {
         buffer.extend(line.as_bytes());
         buffer.extend(b"\n");
         self.changed(reading);
+    }
+
+    /// True if the standard output of a node that takes requests ends within a line.
+    pub fn has_unfinished_answer(&self) -> bool {
+        self.lines.has_unfinished_answer
     }
 
     /// Returns the whole lines of the standard output since the last call, if the node takes

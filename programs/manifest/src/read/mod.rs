@@ -36,6 +36,7 @@ const CLIENT_KEYS: &[&str] = &[
     "level",
     "data",
     "requests",
+    "may_fail",
     "operations",
     "load",
     "patience",
@@ -204,7 +205,14 @@ fn clients(table: &Table) -> Result<Clients, Error> {
     }
     let load = table.read("load", |rate| rate.number(1..=MOST_LOAD))?;
     let operations = table.read("operations", |count| count.number(1..=MOST_OPERATIONS))?;
-    Ok(Clients { workload, operations: operations.unwrap_or(30), load })
+    let listed_type = |kind: &Value| match (&workload, kind.string()?) {
+        (Workload::Listed(all), name) if all.iter().any(|it| it["type"] == name) => {
+            Ok(name.to_owned())
+        }
+        _ => Err(kind.error("none of your own `requests` has this type; correct or remove it")),
+    };
+    let may_fail = table.items("may_fail").iter().map(listed_type).collect::<Result<_, _>>()?;
+    Ok(Clients { workload, operations: operations.unwrap_or(30), load, may_fail })
 }
 
 fn transactions(table: &Table) -> Result<Workload, Error> {

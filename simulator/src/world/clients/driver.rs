@@ -7,7 +7,9 @@ use std::time::Duration;
 use stormglass_history::{CallId, ClientId, History};
 use stormglass_machine::{Machine, NodeId, Rng, Time};
 
+use super::last::Progress;
 use super::{Attempt, Clients, Earlier, Reply};
+use crate::faults::FIRST_LOAD_CLIENT;
 
 /// All clients of a run.
 pub(crate) struct Driver<M: Machine> {
@@ -22,6 +24,7 @@ pub(crate) struct Driver<M: Machine> {
     free: Vec<u32>,
     /// The attempt that completed each call. Further answers to it belong to the same call.
     completed: Vec<(Attempt, CallId)>,
+    pub(crate) last: Progress<M::Response>,
 }
 
 /// An answer that has not arrived yet.
@@ -83,6 +86,7 @@ impl<M: Machine> Driver<M> {
             answers: Vec::new(),
             free: Vec::new(),
             completed: Vec::new(),
+            last: Progress::new(),
         }
     }
 
@@ -93,6 +97,7 @@ impl<M: Machine> Driver<M> {
             self.answers.clear();
             self.free.clear();
             self.completed.clear();
+            self.last = Progress::new();
         }
     }
 
@@ -141,11 +146,22 @@ impl<M: Machine> Driver<M> {
 
     /// True if a client can begin an operation now. Otherwise it will do so later.
     pub(crate) fn is_free_for(&mut self, client: u32, position: usize) -> bool {
-        let state = self.state(client);
-        if state.open.is_some() {
-            state.waiting.push_back(position);
+        let is_free = self.open(client).is_none() && self.last.demand_of(client).is_none();
+        if !is_free {
+            self.state(client).waiting.push_back(position);
         }
-        state.open.is_none()
+        is_free
+    }
+
+    /// True if only the clients of a steady load have operations.
+    pub(crate) fn are_idle(&self) -> bool {
+        let mut planned = self.states.iter().take_while(|state| state.client < FIRST_LOAD_CLIENT);
+        self.last.demands.is_empty() && planned.all(|state| state.open.is_none())
+    }
+
+    /// Ends an operation that the client will repeat.
+    pub(crate) fn rest(&mut self, client: u32) {
+        self.state(client).open = None;
     }
 
     pub(crate) fn begin(
@@ -342,6 +358,7 @@ impl<M: Machine> Clone for Driver<M> {
             answers: self.answers.clone(),
             free: self.free.clone(),
             completed: self.completed.clone(),
+            last: self.last.clone(),
         }
     }
 }

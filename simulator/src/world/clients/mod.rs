@@ -25,6 +25,7 @@ use crate::faults::{Fate, Way};
 
 mod driver;
 mod earlier;
+pub(crate) mod last;
 
 pub(crate) use driver::{Answer, Driver, Step};
 pub use earlier::Earlier;

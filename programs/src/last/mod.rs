@@ -1,0 +1,190 @@
+//! The requests that must succeed after the faults, for the checkers of functions and of manifests. Not a stable API.
+//!
+//! Clients read, change the data one after another, and read again. The first reads keep the changes from hiding a
+//! loss. One error proves nothing, since a pool may still have a broken connection. So requests are repeated.
+
+mod effects;
+mod tries;
+
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::ops::Range;
+use std::time::Duration;
+
+use stormglass_machine::{Kind, NodeId, Time};
+use stormglass_simulator::builder::Receivers;
+use stormglass_simulator::{
+    Asked, Checker, Cluster, Demand, FollowUp, LastRequests, LoggedRequest, Scenario, Verdict,
+};
+
+pub use self::effects::{last_transaction, last_transfer};
+pub use self::tries::Tries;
+use crate::{Program, Programs};
+
+const CHANGES: &str = "changes complete after the faults";
+const EFFECTS: &str = "confirmed changes take effect";
+
+/// Distance of the planned times, which only decide the order.
+const TURN: Duration = Duration::from_micros(1);
+
+/// The numbers of a steady load stay below this one.
+const AFTER_LOAD: u64 = 100_000_000;
+
+/// The last requests of a workload.
+pub trait LastWorkload<Q: Kind, A>: Send + Sync {
+    /// The requests that read all data.
+    fn reads(&self) -> Vec<Q>;
+
+    /// A change of each type. `number` returns a number that no request has.
+    fn changes(&self, number: &mut dyn FnMut() -> u64) -> Vec<Q>;
+
+    /// True if a request changes no data.
+    fn is_read(&self, request: &Q) -> bool;
+
+    /// The type of a request, if it is a change that must succeed.
+    fn type_of_change(&self, request: &Q) -> Option<String> {
+        (!self.is_read(request)).then(|| request.kind().to_owned())
+    }
+
+    /// The next request after these tries, if it is neither the same read nor the first of the
+    /// [changes](LastWorkload::changes).
+    fn next(&self, _tries: &Tries<'_, Q, A>, _number: u64) -> Option<Q> {
+        None
+    }
+
+    /// Holds if these tries of a read show all confirmed changes, or if another property checks that.
+    ///
+    /// # Errors
+    ///
+    /// A change that is missing.
+    fn shows_changes(&self, _tries: &Tries<'_, Q, A>) -> Verdict {
+        Ok(())
+    }
+
+    /// True for an error with which a working system declines a request.
+    fn is_declined(&self, _answer: &A) -> bool {
+        false
+    }
+
+    /// Number of further tries that a change needs, since it may depend on the data.
+    fn further_tries(&self) -> usize {
+        0
+    }
+
+    /// The end of the message about a change that does not succeed.
+    fn remedy(&self) -> &'static str {
+        ""
+    }
+}
+
+/// The last requests of a scenario. Their times count from one warm-up after the faults.
+pub struct Last<Q, A> {
+    /// The requests.
+    pub workload: Box<dyn LastWorkload<Q, A>>,
+    /// The name of the property that reads succeed.
+    pub progress: &'static str,
+    /// Time from which each read must succeed.
+    pub readable: Duration,
+    /// Time of the first reads.
+    pub reads: Duration,
+    /// Time after which the changes follow.
+    pub changes: Duration,
+    /// Time from which changes must succeed. Reads may also be stale for so long.
+    pub recovery: Duration,
+    /// Number of the requests that a driver makes.
+    pub driven: u32,
+}
+
+impl<Q, A, C> Programs<Q, A, C>
+where
+    Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
+    A: Clone + Hash + Debug + 'static,
+    C: Checker<Program<Q, A>>,
+{
+    /// Adds the last requests with their properties.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_last(mut self, last: Last<Q, A>) -> Self {
+        let progress = last.progress;
+        self.last = Some(last);
+        self.finally(CHANGES, move |it| it.meets_demands(progress).and(it.meets_demands(CHANGES)))
+            .finally(EFFECTS, |world| world.meets_demands(EFFECTS))
+    }
+
+    pub(crate) fn has_last(&self) -> bool {
+        self.last.is_some() && self.workload.later != Some(0)
+    }
+
+    fn last(&self) -> &Last<Q, A> {
+        self.last.as_ref().expect("the scenario has last requests")
+    }
+
+    /// The time at which a node is ready that starts at the end of the fault phase.
+    fn healed(&self) -> Time {
+        Time::ZERO + self.setup.settings.storm + 2 * Scenario::warm_up(self)
+    }
+
+    fn client_nodes(&self) -> Range<u32> {
+        let Receivers::After { servers, clients } = self.workload.receivers else { return 0..0 };
+        servers..servers + clients
+    }
+
+    /// The highest number of all other requests.
+    fn used_numbers(&self) -> u64 {
+        let counts = [self.workload.times, self.workload.later.unwrap_or(0), self.last().driven];
+        counts.map(u64::from).iter().sum::<u64>() + self.workload.load().map_or(0, |_| AFTER_LOAD)
+    }
+
+    /// A number for the repetition of a change, after so many calls.
+    fn new_number(&self, calls: usize) -> u64 {
+        let planned = self.last().workload.changes(&mut || 0).len() * self.client_nodes().len();
+        self.used_numbers() + (planned + calls) as u64
+    }
+
+    pub(crate) fn plan_last(&self, asked: &mut Vec<Asked<Q>>) {
+        let (Last { workload, reads, changes, .. }, nodes) = (self.last(), self.client_nodes());
+        let mut ask = |node: u32, after: Duration, requests: Vec<Q>| {
+            let (client, at) = (node - nodes.start, self.healed().since(Time::ZERO) + after);
+            let node = NodeId(node);
+            asked.extend(requests.into_iter().map(|request| Asked { client, at, node, request }));
+        };
+        let mut numbers = self.used_numbers() + 1..;
+        let mut number = || numbers.next().expect("the range has no end");
+        for (node, turn) in nodes.clone().zip(1..) {
+            ask(node, *reads, workload.reads());
+            ask(node, *changes + TURN * turn, workload.changes(&mut number));
+            ask(node, *changes + TURN * (nodes.len() as u32 + 1), workload.reads());
+        }
+    }
+}
+
+impl<Q, A, C> LastRequests<Program<Q, A>, C> for Programs<Q, A, C>
+where
+    Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
+    A: Clone + Hash + Debug + 'static,
+    C: Checker<Program<Q, A>>,
+{
+    fn begin(&self) -> Time {
+        self.healed() + self.last().reads
+    }
+
+    fn demands(&self, now: Time, request: &Q, is_last: bool) -> bool {
+        let Last { workload, readable, .. } = self.last();
+        match workload.is_read(request) {
+            true => now >= self.healed() + *readable,
+            false => is_last && workload.type_of_change(request).is_some(),
+        }
+    }
+
+    fn follow_up(&self, cluster: &Cluster<Program<Q, A>>, demand: &Demand<A>) -> FollowUp<Q> {
+        let tries = Tries::of(cluster.history(), demand);
+        match self.last().workload.type_of_change(tries.request()) {
+            None => self.follow_read(cluster, demand, &tries),
+            Some(kind) => self.follow_change(cluster, demand, &tries, &kind),
+        }
+    }
+
+    fn delays(&self, ghost: &C, now: Time, next: Option<&Q>) -> bool {
+        self.driver.as_ref().is_some_and(|driver| driver.delays(ghost, now, next))
+    }
+}

@@ -1,0 +1,179 @@
+//! Decides if a request that must succeed is repeated, or fails the run.
+
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::time::Duration;
+
+use stormglass_history::{Call, CallId, History, Outcome};
+use stormglass_machine::{Kind, NodeId, Time};
+use stormglass_simulator::{
+    Checker, Cluster, Demand, FollowUp, LastRequests as _, LoggedRequest, Violation,
+};
+
+use super::{CHANGES, EFFECTS, Last};
+use crate::{Program, Programs};
+
+/// A request fails after at least so many errors, or after two tries without an answer.
+const ERRORS: usize = 6;
+
+/// The calls of a client for one request that must succeed.
+#[derive(Debug)]
+pub struct Tries<'h, Q, A> {
+    pub(super) history: &'h History<Q, A>,
+    /// There is at least one.
+    pub(super) calls: Vec<(CallId, &'h Call<Q, A>)>,
+}
+
+impl<'h, Q, A> Tries<'h, Q, A> {
+    pub(super) fn of(history: &'h History<Q, A>, demand: &Demand<A>) -> Self {
+        let later = history.numbered().skip(demand.first.index());
+        Tries { history, calls: later.filter(|(_, it)| it.client.0 == demand.client).collect() }
+    }
+
+    /// The request of the first one.
+    pub fn request(&self) -> &'h Q {
+        &self.first().operation
+    }
+
+    /// Their number.
+    pub fn count(&self) -> usize {
+        self.calls.len()
+    }
+
+    pub(super) fn first(&self) -> &'h Call<Q, A> {
+        self.calls[0].1
+    }
+
+    pub(super) fn latest(&self) -> (CallId, &'h Call<Q, A>) {
+        self.calls[self.count() - 1]
+    }
+
+    fn all(&self) -> impl Iterator<Item = &'h Call<Q, A>> {
+        self.calls.iter().map(|(_, call)| *call)
+    }
+}
+
+fn began<Q, A>(call: &Call<Q, A>) -> Time {
+    Time::from_nanos(call.invoked.nanoseconds)
+}
+
+impl<Q, A, C> Programs<Q, A, C>
+where
+    Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
+    A: Clone + Hash + Debug + 'static,
+    C: Checker<Program<Q, A>>,
+{
+    pub(super) fn follow_read(
+        &self,
+        cluster: &Cluster<Program<Q, A>>,
+        demand: &Demand<A>,
+        tries: &Tries<'_, Q, A>,
+    ) -> FollowUp<Q> {
+        let Last { workload, progress, recovery, .. } = self.last();
+        let next = workload.next(tries, 0).unwrap_or_else(|| tries.request().clone());
+        // A read in pages has its time for each page. Each earlier call may have added one.
+        let page = match tries.count() <= demand.first.index() {
+            true => tries.all().find(|call| call.operation == next),
+            false => Some(tries.first()),
+        };
+        let waited = page.map_or(Duration::ZERO, |call| cluster.now().since(began(call)));
+        if tries.latest().1.result().is_none() {
+            if waited >= self.timeout() && self.errors(tries.all(), ERRORS) >= ERRORS {
+                return FollowUp::Unmet(progress, self.failure(cluster, demand, tries, ""));
+            }
+        } else {
+            match demand.is_last.then(|| workload.shows_changes(tries)) {
+                None | Some(Ok(())) => return FollowUp::Met,
+                Some(Err(mut missing)) if waited >= self.timeout().max(*recovery) => {
+                    let client = demand.client;
+                    missing.detail = format!(
+                        "client {client} has read for {waited:.1?} after the faults, and {}",
+                        missing.detail
+                    );
+                    return FollowUp::Unmet(EFFECTS, missing);
+                }
+                Some(Err(_)) => {}
+            }
+        }
+        FollowUp::Ask(self.pause(waited), demand.node, next)
+    }
+
+    pub(super) fn follow_change(
+        &self,
+        cluster: &Cluster<Program<Q, A>>,
+        demand: &Demand<A>,
+        tries: &Tries<'_, Q, A>,
+        kind: &str,
+    ) -> FollowUp<Q> {
+        let (Last { workload, recovery, .. }, (_, latest)) = (self.last(), tries.latest());
+        let is_of_kind =
+            |call: &&Call<Q, A>| workload.type_of_change(&call.operation).as_deref() == Some(kind);
+        let is_declined = demand.answer.as_ref().is_some_and(|it| workload.is_declined(it));
+        if is_of_kind(&latest) && (latest.result().is_some() || is_declined) {
+            return FollowUp::Met;
+        }
+        // A client that has never made such a change may use a read-only replica. Then any other one can make it.
+        let calls = tries.history.calls();
+        let confirmed = || calls.iter().filter(|call| call.result().is_some()).filter(is_of_kind);
+        let is_writer =
+            confirmed().any(|it| it.client == latest.client && began(it) < self.begin());
+        if !is_writer && confirmed().any(|call| began(call) >= self.begin()) {
+            return FollowUp::Met;
+        }
+        let others = self.client_nodes().map(NodeId).filter(|it| !is_writer && *it != demand.node);
+        let nodes = Vec::from_iter([demand.node].into_iter().chain(others));
+        let allowed = ERRORS + workload.further_tries();
+        let turn = self.errors(tries.all().filter(is_of_kind), allowed) / allowed;
+        let waited = cluster.now().since(began(tries.first()));
+        let is_late = waited >= self.timeout() && began(latest) >= self.healed() + *recovery;
+        if is_of_kind(&latest) && turn >= nodes.len() && is_late {
+            let failure = self.failure(cluster, demand, tries, workload.remedy());
+            return FollowUp::Unmet(CHANGES, failure.because(kind));
+        }
+        let number = self.new_number(calls.len());
+        let next = workload.next(tries, number);
+        let next = next.unwrap_or_else(|| workload.changes(&mut || number).swap_remove(0));
+        FollowUp::Ask(self.pause(waited), nodes[turn % nodes.len()], next)
+    }
+
+    /// Counts the calls that have not succeeded. One without an answer counts for half of the allowed errors.
+    fn errors<'h>(&self, calls: impl Iterator<Item = &'h Call<Q, A>>, allowed: usize) -> usize {
+        let weight = |call: &Call<Q, A>| match call.outcome {
+            Outcome::Completed { .. } => 0,
+            Outcome::Unknown { at: Some(at) }
+                if Time::from_nanos(at.nanoseconds) >= began(call) + self.timeout() =>
+            {
+                allowed.div_ceil(2)
+            }
+            _ => 1,
+        };
+        calls.map(weight).sum()
+    }
+
+    /// The pause before the next try grows, so that the history stays short.
+    fn pause(&self, waited: Duration) -> Duration {
+        let longest = self.timeout().max(self.last().recovery) / 8;
+        (waited / 4).min(longest).max(Duration::from_millis(50))
+    }
+
+    fn failure(
+        &self,
+        cluster: &Cluster<Program<Q, A>>,
+        Demand { client, node, answer, .. }: &Demand<A>,
+        tries: &Tries<'_, Q, A>,
+        remedy: &str,
+    ) -> Violation {
+        let (request, count, patience) = (tries.request(), tries.count(), self.timeout());
+        let waited = cluster.now().since(began(tries.first()));
+        let end = match (answer, cluster.get(*node).and_then(Program::cause_of_silence)) {
+            (Some(answer), _) => format!("The last answer is {answer:?}{remedy}"),
+            (None, Some(cause)) => cause.to_owned(),
+            (None, None) => format!("The last one has had no answer within {patience:?}{remedy}"),
+        };
+        let detail = format!(
+            "{request:?} of client {client} has not succeeded after the faults, in {count} tries over \
+             {waited:.1?}. {end}"
+        );
+        Violation::new(detail).shown_by([tries.latest().0])
+    }
+}
