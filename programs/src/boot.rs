@@ -40,6 +40,8 @@ pub(crate) struct Boot {
     pub(crate) layout: Layout,
     /// The given files that depend on the version or on a knob.
     pub(crate) rewritten: Given,
+    /// The lines that SDKs have reported in its preparation.
+    pub(crate) prepared_reports: Arc<str>,
     pub(crate) disk_errors: Vec<DiskCall>,
     /// The names of the allowed fault families of calls.
     pub(crate) families: Vec<&'static str>,
@@ -68,6 +70,7 @@ impl Boot {
             launch,
             layout,
             rewritten: Given::new(),
+            prepared_reports: Arc::default(),
             disk_errors: Vec::new(),
             families: Vec::new(),
             stops: None,

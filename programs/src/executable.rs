@@ -41,6 +41,7 @@ pub struct Executable {
     /// Real programs that the node sees at their own paths, besides those of its commands.
     pub(crate) installed: Vec<PathBuf>,
     pub(crate) root: Option<PathBuf>,
+    pub(crate) has_sdk_library: bool,
     /// The commands of the preparation.
     pub(crate) commands: Vec<Vec<OsString>>,
     pub(crate) ready_ports: Vec<u16>,
@@ -106,6 +107,7 @@ impl Executable {
             mounts: Vec::new(),
             installed: Vec::new(),
             root: None,
+            has_sdk_library: false,
             commands: Vec::new(),
             ready_ports: Vec::new(),
             ready_text: None,
@@ -165,6 +167,13 @@ impl Executable {
     /// system folders, so that runs do not depend on the libraries of this computer.
     pub fn root(mut self, real: impl AsRef<Path>) -> Self {
         self.root = Some(real.as_ref().to_owned());
+        self
+    }
+
+    /// If true, the node has the native library of Antithesis' SDKs.
+    #[doc(hidden)]
+    pub fn sdk_library(mut self, has_sdk_library: bool) -> Self {
+        self.has_sdk_library = has_sdk_library;
         self
     }
 

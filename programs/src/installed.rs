@@ -76,6 +76,9 @@ impl Executable {
             Some(root) => exists(root).map(|()| Layout::new().root(root))?,
             None => Layout::system(),
         };
+        if self.has_sdk_library {
+            layout = layout.sdk_library(stormglass_host::SDK_LIBRARY);
+        }
         // The folder in which a user happens to call a command must not matter.
         let is_package = Path::new("Cargo.toml").exists();
         if self.root.is_none() && (is_package || matches!(self.code, Code::Function(_))) {

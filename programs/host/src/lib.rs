@@ -41,3 +41,7 @@ pub use end::{End, Error};
 pub use processes::Processes;
 pub use real::end_all;
 pub use trace::signal_name;
+
+/// The shared library that the SDKs of Antithesis look for.
+#[doc(hidden)]
+pub static SDK_LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/voidstar"));

@@ -151,6 +151,7 @@ impl Processes {
             .map_err(|error| Error(format!("cannot execute {}: {error}", text(&program.path))))?;
         self.note_loaded(&mut space);
         self.kernel.exec(id, program.path, program.arguments, program.environment);
+        self.kernel.set_dynamic(program.interpreter.is_some());
         Ok(Some(Thread::new(id, Rc::new(RefCell::new(space)), registers)))
     }
 

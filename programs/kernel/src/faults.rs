@@ -63,6 +63,11 @@ pub const FAILING_READ: FaultFamily =
 pub const FAILING_WRITE: FaultFamily =
     FaultFamily::new("a write fails with EIO", []).at_most_one_in(4).off_by_default();
 
+/// An SDK of Antithesis draws a random number. Only the nodes of manifests have its native library.
+#[doc(hidden)]
+pub const RANDOM_CHOICE: FaultFamily<1> =
+    FaultFamily::new("a random choice is {}", [0..=u64::MAX]).choice();
+
 /// Of two threads that can run, the second one runs first.
 pub const THREAD_ORDER: FaultFamily = FaultFamily::new("threads run in another order", []);
 

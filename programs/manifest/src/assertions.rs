@@ -1,14 +1,19 @@
 //! Assertions of Antithesis' SDKs, which report each as a line of JSON.
 
-use std::collections::BTreeMap;
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
 
-use serde::Deserialize;
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer};
 use serde_json::Value;
+use stormglass_machine::NodeId;
 use stormglass_simulator::{Counters, Verdict, Violation};
 
+use crate::Manifest;
 use crate::error::excerpt;
+use crate::judges::Node;
 
-/// Most assertions whose coverage a run reports.
+/// Most assertions of a run that have counters of their own.
 const MOST_COUNTED: usize = 1_000;
 /// Longest part of a message or of details that is shown.
 const QUOTED: usize = 300;
@@ -21,11 +26,44 @@ struct Assertion {
     /// False if the line only declares the assertion.
     hit: bool,
     must_hit: bool,
+    #[serde(deserialize_with = "truth")]
     condition: bool,
     #[serde(default)]
     location: Value,
     #[serde(default)]
     details: Value,
+}
+
+/// Reads a condition. The SDK for Python passes on any value, and counts empty ones as false.
+fn truth<'d, D: Deserializer<'d>>(condition: D) -> Result<bool, D::Error> {
+    Ok(match Value::deserialize(condition)? {
+        Value::Null => false,
+        Value::Bool(is_true) => is_true,
+        Value::Number(number) => number.as_f64() != Some(0.0),
+        // It is true for Python, and false for the author of a shell script.
+        Value::String(text) if text.eq_ignore_ascii_case("false") => {
+            return Err(D::Error::custom("the condition \"false\" is a string; pass a boolean"));
+        }
+        Value::String(text) => !text.is_empty(),
+        Value::Array(items) => !items.is_empty(),
+        Value::Object(fields) => !fields.is_empty(),
+    })
+}
+
+/// Quotes the numbers that JSON lacks, as the SDKs for C++ and older ones for Python write them.
+fn quote_non_finite(line: &str) -> String {
+    let (mut quoted, mut is_in_string, mut is_escaped) = (String::new(), false, false);
+    let ends_word = |letter: char| !letter.is_ascii_alphabetic() && letter != '-';
+    for part in line.split_inclusive(ends_word) {
+        let (word, end) = part.split_at(part.trim_end_matches(ends_word).len());
+        let is_number = matches!(word.trim_start_matches('-'), "nan" | "inf" | "NaN" | "Infinity");
+        let quote = if is_number && !is_in_string { "\"" } else { "" };
+        quoted.extend([quote, word, quote, end]);
+        let is_literal = is_escaped && word.is_empty();
+        is_in_string ^= end == "\"" && !is_literal;
+        is_escaped = end == "\\" && !is_literal;
+    }
+    quoted
 }
 
 #[derive(Clone, Copy, Deserialize)]
@@ -41,11 +79,28 @@ enum Type {
 pub(crate) struct Assertions {
     /// For each assertion that some run should meet, true if this one has.
     met: BTreeMap<String, bool>,
+    /// The nodes whose preparations were judged.
+    started: BTreeSet<NodeId>,
 }
 
 impl Assertions {
+    /// Judges the reports of a node's step, and at its first one those of its preparation.
+    pub(crate) fn stepped(&mut self, manifest: &Manifest, node: NodeId, program: &Node) -> Verdict {
+        let prepared = program.prepared_reports();
+        let prepared =
+            if !prepared.is_empty() && self.started.insert(node) { prepared } else { "" };
+        let mut verdict = Ok(());
+        for (reports, phase) in [(prepared, " in `prepare`"), (program.reports(), "")] {
+            let host = LazyCell::new(|| manifest.host(node) + phase);
+            for line in reports.lines().filter(|line| !line.trim().is_empty()) {
+                verdict = verdict.and(self.read(&host, line));
+            }
+        }
+        verdict
+    }
+
     /// Judges a line of a host. Lines about other subjects than assertions pass.
-    pub(crate) fn read(&mut self, host: &str, line: &str) -> Verdict {
+    fn read(&mut self, host: &str, line: &str) -> Verdict {
         let unreadable = |error: serde_json::Error| {
             let line = excerpt(line, QUOTED);
             Violation::new(format!(
@@ -53,14 +108,16 @@ impl Assertions {
             ))
             .because("unreadable assertion")
         };
-        let report: Value = serde_json::from_str(line).map_err(unreadable)?;
+        let report: Value = serde_json::from_str(line)
+            .or_else(|_| serde_json::from_str(&quote_non_finite(line)))
+            .map_err(unreadable)?;
         let Some(assertion) = report.get("antithesis_assert") else { return Ok(()) };
         let assertion = Assertion::deserialize(assertion).map_err(unreadable)?;
         let holds = match assertion.assert_type {
             Type::Always | Type::Sometimes => assertion.condition,
             Type::Reachability => assertion.must_hit,
         };
-        if assertion.must_hit && self.met.len() < MOST_COUNTED {
+        if assertion.must_hit {
             self.met.entry(assertion.id.clone()).or_default();
         }
         match (assertion.hit, holds, assertion.assert_type) {
@@ -85,9 +142,13 @@ impl Assertions {
     }
 
     pub(crate) fn count(&self, counters: &mut Counters) {
-        for (id, is_met) in &self.met {
+        for (nth, (id, is_met)) in self.met.iter().enumerate() {
             let result = if *is_met { "met" } else { "not met" };
-            counters.add(&format!("assertion \"{}\": {result}", excerpt(id, QUOTED)), 1);
+            let name = match nth < MOST_COUNTED {
+                true => format!("assertion \"{}\": {result}", excerpt(id, QUOTED)),
+                false => format!("further assertions: {result}"),
+            };
+            counters.add(&name, 1);
         }
     }
 }

@@ -1,6 +1,5 @@
 //! Judges the events of a run: assertions, the ends of checks, and the answers of clients.
 
-use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -88,12 +87,10 @@ impl Judges {
         effects: &[Effect<Node>],
     ) {
         let Some(program) = cluster.get(node) else { return };
-        let reports = if cluster.is_faulty(node) { "" } else { program.reports() };
-        let host = LazyCell::new(|| manifest.host(node));
-        for line in reports.lines().filter(|line| !line.trim().is_empty()) {
-            if let Err(violation) = self.assertions.read(&host, line) {
-                self.report(ASSERTIONS, violation);
-            }
+        if !cluster.is_faulty(node)
+            && let Err(violation) = self.assertions.stepped(manifest, node, program)
+        {
+            self.report(ASSERTIONS, violation);
         }
         if let Some(problem) = program.wrong_answer() {
             self.report(PROTOCOL, format!("{}: {problem}", manifest.host(node)).into());

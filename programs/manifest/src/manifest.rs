@@ -65,6 +65,7 @@ pub(crate) struct Node {
     /// The given files, by their paths in the node.
     pub(crate) files: Vec<(String, Content)>,
     pub(crate) root: Option<PathBuf>,
+    pub(crate) has_sdk_library: bool,
     pub(crate) ready_at: Option<u16>,
     pub(crate) ready_after: Option<String>,
     pub(crate) restarts: bool,

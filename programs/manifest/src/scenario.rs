@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use stormglass_kernel::faults::RANDOM_CHOICE;
 use stormglass_machine::{NodeId, Rng, Time};
 use stormglass_process::{Driver, Duty, Executable, Programs};
 use stormglass_replay::{Build, Listed};
@@ -99,6 +100,8 @@ impl Manifest {
             .patience(if has_clients { self.phases.patience } else { self.phases.check })
             .simpler(Request::simpler)
             .faulty(self.faulty)
+            // Choices belong to the workload, so `only` keeps them.
+            .switch(RANDOM_CHOICE.on())
             .seeds_per_start(self.seeds_per_start)
             .settled(|world| world.ghost().are_done());
         if let Some(workload) = self.clients.as_ref().map(|clients| clients.workload.clone())
@@ -163,6 +166,7 @@ impl Manifest {
         executable = executable.mount(FOLDER, &self.folder).working_folder(FOLDER);
         let ways = node.commands().flat_map(|command| self.ways(command)).flatten();
         executable = ways.fold(executable, |executable, way| way.open_for(executable));
+        executable = executable.sdk_library(node.has_sdk_library);
         for (name, value) in VARIABLES.into_iter().chain(node.env.iter().map(|(a, b)| (&**a, &**b)))
         {
             executable = executable.env(name, value);

@@ -7,6 +7,7 @@ mod judges;
 mod last;
 mod logs;
 mod reading;
+mod sdks;
 mod spellings;
 mod workloads;
 

@@ -31,6 +31,8 @@ const LATENCY: Duration = Duration::from_millis(1);
 struct Product {
     sources: Vec<Source>,
     files: Archive,
+    /// The lines of their SDKs.
+    reports: String,
 }
 
 /// A real file that the commands have looked at.
@@ -55,10 +57,10 @@ pub(super) struct Commands<'c> {
 }
 
 impl Commands<'_> {
-    /// Adds their files to a layout.
-    pub(super) fn apply(&self, layout: Layout) -> Result<Layout, String> {
+    /// Adds their files to a layout. Also returns the lines of their SDKs.
+    pub(super) fn apply(&self, layout: Layout) -> Result<(Layout, String), String> {
         if self.program.commands.is_empty() {
-            return Ok(layout);
+            return Ok((layout, String::new()));
         }
         let entry = Entry::of("prepared", &self.description(&layout.files()));
         let (lock, given) = (entry.lock(), layout.clone().preparing());
@@ -75,7 +77,7 @@ impl Commands<'_> {
         // Also new files take this way, so that no run depends on the state of the cache.
         let mut files = given.files();
         match product.files.unpack(&mut files) {
-            Ok(()) => Ok(layout.prepared(&files)),
+            Ok(()) => Ok((layout.prepared(&files), product.reports)),
             Err(error) => Err(format!("the prepared files cannot be stored: {}", reason(error))),
         }
     }
@@ -92,15 +94,16 @@ impl Commands<'_> {
             (files.load((&path).into()).map(|it| blake3::hash(&it)), path)
         };
         let given = Vec::from_iter(files.all().into_iter().map(hashed));
-        let process = (commands, launches, environment, working_folder, host_name);
+        let process =
+            (commands, launches, environment, working_folder, host_name, program.has_sdk_library);
         format!("{:?}", (node, date, process, given, mounts, root, std::env::current_dir().ok()))
     }
 
     fn produce(&self, given: &Layout) -> Result<Product, String> {
-        let mut layout = given.clone();
+        let (mut layout, mut reports) = (given.clone(), String::new());
         for (command, nth) in self.program.commands.iter().zip(0..) {
             let rng = Rng::new(self.node.id().into(), "preparation", nth);
-            let files = self.run(command, &layout, rng).map_err(|problem| {
+            let files = self.run(command, &layout, rng, &mut reports).map_err(|problem| {
                 let words = command.join(OsStr::new(" "));
                 format!("the preparation `{}` has failed: {problem}", words.display())
             })?;
@@ -113,13 +116,19 @@ impl Commands<'_> {
         };
         let sources = layout.consulted().into_iter().map(source).collect();
         match Archive::of(&given.files(), &layout.files()) {
-            Ok(files) => Ok(Product { sources, files }),
+            Ok(files) => Ok(Product { sources, files, reports }),
             Err(error) => Err(format!("the prepared files cannot be read: {}", reason(error))),
         }
     }
 
-    /// Returns the files that a command leaves.
-    fn run(&self, command: &[OsString], layout: &Layout, rng: Rng) -> Result<Files, String> {
+    /// Returns the files that a command leaves, and adds the lines of its SDKs to `reports`.
+    fn run(
+        &self,
+        command: &[OsString],
+        layout: &Layout,
+        rng: Rng,
+        reports: &mut String,
+    ) -> Result<Files, String> {
         let (id, launch) =
             (self.node.id, self.program.launch_command(command, self.node, &layout.files())?);
         let mut names = Names::default();
@@ -130,6 +139,7 @@ impl Commands<'_> {
         loop {
             let stepped = rehearsal.step(LIMIT).map_err(|(_, message)| message)?;
             let actor = rehearsal.actor(id);
+            *reports += actor.reports();
             let problem = match actor.end.clone() {
                 Some(End::Exited(0)) => return Ok(actor.kernel().copy_files()),
                 Some(end) => format!("it {end}"),

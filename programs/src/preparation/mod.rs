@@ -6,6 +6,7 @@ mod commands;
 mod rehearsal;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::Serialize;
@@ -53,6 +54,8 @@ struct Base {
     layout: Layout,
     /// The order of the files that any node mounts.
     order: FileOrder,
+    /// The lines that the SDKs of its commands have reported.
+    reports: Arc<str>,
     /// Those that its first version gives, with the usual knobs.
     given: Given,
 }
@@ -130,7 +133,7 @@ impl Prepared {
         });
         let mut boot = Boot::new((node.id, nodes), &self.names, common, launch, layout);
         boot.common.rules.restarts = program.restarts;
-        Ok(Boot { rewritten, ..boot })
+        Ok(Boot { rewritten, prepared_reports: base.reports.clone(), ..boot })
     }
 
     /// Starts the first version of all nodes.
@@ -156,12 +159,13 @@ impl Base {
         // The files of later versions exist from the start, since a program cannot create those in `/etc`.
         let given =
             programs.iter().rev().try_fold(first.real_files()?, |layout, it| it.give(layout))?;
-        let layout = Commands { node, program: first, date }.apply(given.ordered(&order))?;
+        let (layout, reports) =
+            Commands { node, program: first, date }.apply(given.ordered(&order))?;
         for program in programs {
             let files = program.real_files()?.prepared(&layout.files()).files();
             crate::format::check(&program.launch(node, &files)?, &files)?;
         }
-        Ok(Base { layout, order, given: first.given() })
+        Ok(Base { layout, order, reports: reports.into(), given: first.given() })
     }
 }
 

@@ -135,6 +135,12 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         &self.output.reports
     }
 
+    /// The same for the commands of its preparation.
+    #[doc(hidden)]
+    pub fn prepared_reports(&self) -> &str {
+        &self.boot.prepared_reports
+    }
+
     /// What is wrong with the first line of a client that is no valid answer.
     #[doc(hidden)]
     pub fn wrong_answer(&self) -> Option<&str> {

@@ -31,7 +31,7 @@ pub(crate) struct Program {
     pub(crate) arguments: Vec<Vec<u8>>,
     pub(crate) environment: Vec<Vec<u8>>,
     executable: Elf,
-    interpreter: Option<Elf>,
+    pub(crate) interpreter: Option<Elf>,
 }
 
 /// An error of `execve`, and the file that has caused it.

@@ -6,11 +6,14 @@ use super::sockets::interfaces;
 use super::{Call, Done, refuse};
 use crate::descriptors::Object;
 use crate::descriptors::counters::Counter;
+use crate::descriptors::lines::Channel;
 use crate::descriptors::pipes::Pipe;
 use crate::descriptors::tables::MOST;
 use crate::{Errno, Result};
 
 const F_SET_RW_HINT: i32 = 1036;
+/// Size of the kernel's `struct termios`.
+const TERMIOS: usize = 36;
 
 impl Call<'_> {
     /// Applies `O_NONBLOCK` and `O_CLOEXEC` to a new descriptor. All calls have these values for their flags.
@@ -147,6 +150,7 @@ pub(super) fn fcntl(call: &mut Call<'_>, descriptor: i32, command: i32, value: u
 
 pub(super) fn ioctl(call: &mut Call<'_>, descriptor: i32, request: u32, at: u64) -> Done {
     let object = call.kernel.descriptors.object(descriptor)?;
+    let is_reports = matches!(object, Object::Lines(writer) if writer.channel == Channel::Reports);
     match request as libc::Ioctl {
         libc::FIONBIO => {
             Ok(call.kernel.set_nonblocking(descriptor, call.memory.get::<i32>(at)? != 0)?)
@@ -163,7 +167,15 @@ pub(super) fn ioctl(call: &mut Call<'_>, descriptor: i32, request: u32, at: u64)
             };
             Ok(call.memory.put(at, count as i32)?)
         }
-        // A node has no terminal.
+        // C libraries flush each line to a terminal, and would otherwise keep the last assertions.
+        libc::TCGETS if is_reports => Ok(call.memory.write(at, &[0; TERMIOS])?),
+        libc::TCGETS2 if is_reports => {
+            Ok(call.memory.write(at, &[0; size_of::<libc::termios2>()])?)
+        }
+        libc::TIOCGWINSZ if is_reports => {
+            Ok(call.memory.write(at, &[0; size_of::<libc::winsize>()])?)
+        }
+        // A node has no other terminal.
         libc::TCGETS | libc::TCGETS2 | libc::TIOCGWINSZ | libc::TIOCGPGRP | libc::TIOCSPGRP => {
             Err(Errno::ENOTTY.into())
         }

@@ -10,6 +10,7 @@ use crate::deciding::{Family, Subject};
 use crate::descriptors::watches::POLLED;
 use crate::descriptors::{Object, ObjectId};
 use crate::disk::write_back::Fires;
+use crate::faults::RANDOM_CHOICE;
 use crate::files::{FileId, Handle, S_IFREG};
 use crate::process::threads::{Answer, Thread};
 use crate::{Errno, Kernel, ThreadId, Wait};
@@ -27,12 +28,14 @@ pub(crate) enum Question {
     /// An accept of a TCP listener at which a connection waits.
     Accept(ObjectId),
     Lookup,
+    /// A random choice of an SDK.
+    Choice,
 }
 
 impl Call<'_> {
     /// Lets the simulation decide on the faults of this call. The call must not have had an effect yet, since it is
     /// repeated.
-    fn ask(&mut self, question: Question) -> Done<Answer> {
+    pub(super) fn ask(&mut self, question: Question) -> Done<Answer> {
         match self.progress.answer.take() {
             Some(Answer::Fails(error)) => Err(error.into()),
             Some(answer) => Ok(answer),
@@ -97,6 +100,7 @@ impl Call<'_> {
 impl Kernel {
     fn allows_some(&self, question: Question) -> bool {
         match question {
+            Question::Choice => true,
             Question::Read(_) => self.allows(Family::FailingRead),
             Question::Write(_) => self.allows(Family::FailingWrite),
             Question::Send(_) => self.allows(Family::ShortWrite),
@@ -120,6 +124,9 @@ impl Kernel {
     fn answer(&mut self, thread: ThreadId, question: Question, fires: &mut Fires<'_>) {
         let mut delay = None;
         let answer = match question {
+            Question::Choice => {
+                fires(RANDOM_CHOICE.point()).map(|[value, ..]| Answer::Chosen(value))
+            }
             Question::Read(file) => self.decide_file_error(Family::FailingRead, file, fires),
             Question::Write(file) => self.decide_file_error(Family::FailingWrite, file, fires),
             Question::Send(id) => {

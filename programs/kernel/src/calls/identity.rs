@@ -1,7 +1,7 @@
 //! The user, the limits and the options of a process, and the description of its computer.
 
 use super::signals::MOST_PENDING;
-use super::{Call, Done, refuse};
+use super::{Call, Done, refuse, sdk};
 use crate::descriptors::tables::MOST;
 use crate::process::USER;
 use crate::process::signals::LAST_SIGNAL;
@@ -143,6 +143,8 @@ pub(super) fn prctl(call: &mut Call<'_>, option: i32, value: u64) -> Done<u64> {
     const LAST_CAPABILITY: u64 = 40;
     let process = call.kernel.process_mut();
     match option {
+        sdk::REPORT => sdk::report(call, value)?,
+        sdk::CHOOSE => sdk::choose(call, value)?,
         libc::PR_SET_NAME => call.caller().name = read_name(call, value)?,
         libc::PR_GET_NAME => call.memory.put(value, call.kernel.threads[call.thread].name)?,
         libc::PR_SET_PDEATHSIG if value <= LAST_SIGNAL as u64 => {

@@ -122,6 +122,15 @@ impl Call<'_> {
                 let path = CString::new(path.as_os_str().as_bytes()).map_err(|_| Errno::ENODEV)?;
                 self.map_private(request, Source::Real(&path))
             }
+            Mappable::Bytes(bytes) => {
+                let (bytes, files) = (bytes.to_vec(), &mut self.kernel.files);
+                let copy = files.open_volatile();
+                let target = Target::whole(copy, files.handle(copy)?.inode());
+                let written = files.write(copy, &bytes);
+                let mapped =
+                    written.and_then(|_| self.map_shared(request, Some(target), may_write));
+                self.kernel.files.close(copy).and(mapped)
+            }
             Mappable::Inode(inode) => {
                 self.map_shared(request, Some(Target::whole(file, inode)), may_write)
             }

@@ -23,6 +23,7 @@ mod paths;
 mod places;
 mod polls;
 mod processes;
+mod sdk;
 mod segments;
 mod signals;
 mod sockets;

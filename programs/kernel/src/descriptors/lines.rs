@@ -22,11 +22,44 @@ pub(crate) enum Channel {
 pub(crate) struct LineWriter {
     pub(crate) channel: Channel,
     unfinished: Vec<u8>,
+    nesting: Nesting,
+}
+
+/// A position in a text of JSON.
+#[derive(Default)]
+struct Nesting {
+    objects: u32,
+    is_in_string: bool,
+    is_escaped: bool,
+}
+
+impl Nesting {
+    /// Moves past a byte. Returns true if it closes the outermost object.
+    fn closes(&mut self, byte: u8) -> bool {
+        match byte {
+            _ if self.is_escaped => self.is_escaped = false,
+            b'"' => self.is_in_string = !self.is_in_string,
+            _ if self.is_in_string => self.is_escaped = byte == b'\\',
+            b'{' => self.objects += 1,
+            b'}' if self.objects <= 1 => return true,
+            b'}' => self.objects -= 1,
+            _ => {}
+        }
+        false
+    }
 }
 
 impl LineWriter {
     pub(crate) fn object(channel: Channel) -> Object {
-        Object::Lines(LineWriter { channel, unfinished: Vec::new() })
+        Object::Lines(LineWriter { channel, unfinished: Vec::new(), nesting: Nesting::default() })
+    }
+
+    fn end_report(&mut self, written: &mut Vec<u8>) {
+        if !self.unfinished.is_empty() {
+            written.append(&mut self.unfinished);
+            written.push(b'\n');
+        }
+        self.nesting = Nesting::default();
     }
 }
 
@@ -46,6 +79,16 @@ impl Lines {
         if written.len() + writer.unfinished.len() + bytes.len() > MOST_BYTES {
             return Err(Errno::ENOSPC);
         }
+        if writer.channel == Channel::Reports {
+            // A report ends with its object. Its newline may come after another thread's report, or never.
+            for &byte in bytes {
+                writer.unfinished.extend((byte != b'\n').then_some(byte));
+                if byte == b'\n' || writer.nesting.closes(byte) {
+                    writer.end_report(written);
+                }
+            }
+            return Ok(bytes.len());
+        }
         let whole = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
         if whole > 0 {
             written.append(&mut writer.unfinished);
@@ -58,11 +101,20 @@ impl Lines {
         Ok(bytes.len())
     }
 
-    /// Ends the last line of a report, which may lack its newline.
+    /// Adds a report of this length, which the caller fills in. `None` if there is no room.
+    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    pub(crate) fn new_report(&mut self, length: usize) -> Option<&mut [u8]> {
+        let written = &mut self.written[Channel::Reports as usize];
+        let start = written.len();
+        let end = start.checked_add(length).filter(|end| *end < MOST_BYTES)?;
+        written.resize(end + 1, b'\n');
+        Some(&mut written[start..end])
+    }
+
+    /// Ends the last report, which may be incomplete.
     pub(super) fn close(&mut self, mut writer: LineWriter) {
-        if writer.channel == Channel::Reports && !writer.unfinished.is_empty() {
-            writer.unfinished.push(b'\n');
-            self.written[writer.channel as usize].append(&mut writer.unfinished);
+        if writer.channel == Channel::Reports {
+            writer.end_report(&mut self.written[Channel::Reports as usize]);
         }
     }
 

@@ -130,6 +130,14 @@ impl Layout {
         self
     }
 
+    /// Generates `/usr/lib/libvoidstar.so` with this content. It is not in the tree, so no run hash depends on it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn sdk_library(mut self, content: &'static [u8]) -> Layout {
+        self.real_mut().sdk_library = Some(content);
+        self
+    }
+
     fn add(&mut self, at: &Path, real: &Path, is_writable: bool) {
         let Some(at) = bytes_of(at) else { return };
         let mounts = &mut self.real_mut().mounts;

@@ -24,6 +24,8 @@ pub(super) const SETTINGS: [&str; 11] = [
     "resolv.conf",
     "timezone",
 ];
+/// The place at which the SDKs of Antithesis look for their native library.
+pub(super) const SDK_LIBRARY: &[u8] = b"/usr/lib/libvoidstar.so";
 /// The folder whose files are only in memory.
 pub(super) const SHM_PATH: &[u8] = b"/dev/shm";
 /// The mode of an entry of the tree that says that the file below it was removed.
@@ -81,8 +83,9 @@ impl Files {
         let is_mounted = || real.mounts.iter().any(|it| it.is_writable && *it.at == *path);
         let is_setting =
             folder == b"/etc" && SETTINGS.iter().any(|it| it.as_bytes() == name) && !is_mounted();
+        let is_library = path == SDK_LIBRARY && real.sdk_library.is_some() && !is_mounted();
         let lower = match generate {
-            Some(generate) if generated.is_some() || is_setting => generate(&path),
+            Some(generate) if generated.is_some() || is_setting || is_library => generate(&path),
             None if folder == b"/" && generated.is_some() => Some(Body::Names(Vec::new())),
             None if generated.is_some() => return Err(Errno::EROFS),
             None if is_setting => Some(Body::Text(Bytes::from(&b""[..]))),

@@ -36,6 +36,7 @@ pub(super) struct RealDisk {
     pub(super) package: Option<Bytes>,
     /// The path of the running executable, if it is visible.
     pub(super) executable: Option<Bytes>,
+    pub(super) sdk_library: Option<&'static [u8]>,
     pub(super) order: FileOrder,
     /// See [`Layout::preparing`](super::Layout::preparing).
     pub(super) is_preparing: bool,

@@ -62,6 +62,8 @@ impl Launch {
 #[derive(Clone, Default)]
 pub(crate) struct Inherited {
     pub(crate) launch: Arc<Launch>,
+    /// Its program has a dynamic loader.
+    pub(crate) is_dynamic: bool,
     pub(crate) group: i32,
     pub(crate) session: i32,
     /// The soft and hard limits that it has changed, by resource.
@@ -179,6 +181,12 @@ impl Kernel {
     /// The program of the running process.
     pub fn launch(&self) -> &Launch {
         &self.process().inherited.launch
+    }
+
+    /// Notes whether the program of the running process has a dynamic loader.
+    #[doc(hidden)]
+    pub fn set_dynamic(&mut self, is_dynamic: bool) {
+        self.process_mut().inherited.is_dynamic = is_dynamic;
     }
 
     /// The user and the group of all processes. They are never those of root.

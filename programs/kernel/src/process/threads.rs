@@ -107,6 +107,8 @@ pub(crate) enum Answer {
     Fails(Errno),
     /// A write leaves out so many percent of its bytes.
     Short(u8),
+    /// The value of a random choice.
+    Chosen(u64),
 }
 
 #[derive(Default)]

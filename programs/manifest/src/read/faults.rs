@@ -61,6 +61,7 @@ const NAMES: &[(&str, Switches)] = &[
     ("graceful stop", of_programs!(GRACEFUL_STOP)),
     ("pause", built_in(|faults, on| faults.pause = on)),
     ("upgrade", built_in(|faults, on| faults.upgrade = on)),
+    ("random choice", of_programs!(RANDOM_CHOICE)),
     ("thread order", of_programs!(THREAD_ORDER)),
     ("interrupted wait", of_programs!(INTERRUPTED_WAIT)),
     ("late wake", of_programs!(LATE_WAKE)),

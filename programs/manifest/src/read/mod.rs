@@ -23,8 +23,18 @@ use crate::manifest::{Checks, Clients, Group, Manifest, Phases, Role};
 use crate::workload::Workload;
 
 const KEYS: &[&str] = &["name", "seeds_per_start", "nodes", "clients", "checks", "faults"];
-const SERVER_KEYS: &[&str] =
-    &["count", "run", "prepare", "env", "files", "root", "ready", "restart", "upgrade"];
+const SERVER_KEYS: &[&str] = &[
+    "count",
+    "run",
+    "prepare",
+    "env",
+    "files",
+    "root",
+    "sdk_library",
+    "ready",
+    "restart",
+    "upgrade",
+];
 const CLIENT_KEYS: &[&str] = &[
     "count",
     "run",
@@ -32,6 +42,7 @@ const CLIENT_KEYS: &[&str] = &[
     "env",
     "files",
     "root",
+    "sdk_library",
     "checker",
     "level",
     "data",
@@ -42,7 +53,7 @@ const CLIENT_KEYS: &[&str] = &[
     "patience",
 ];
 const CHECK_KEYS: &[&str] =
-    &["finally", "anytime", "times", "within", "sometimes", "env", "files", "root"];
+    &["finally", "anytime", "times", "within", "sometimes", "env", "files", "root", "sdk_library"];
 const FAULT_KEYS: &[&str] = &["lasts", "recovery", "latency", "on", "off", "only", "faulty"];
 
 /// The groups of the nodes of clients and checks.

@@ -31,6 +31,7 @@ impl Reader<'_> {
             env: table.read("env", |value| self.env(value))?.unwrap_or_default(),
             files: table.read("files", |value| self.files(value))?.unwrap_or_default(),
             root: table.read("root", |value| self.path(value, Path::is_dir, "folder"))?,
+            has_sdk_library: table.read("sdk_library", Value::boolean)?.unwrap_or(true),
             ready_at,
             ready_after,
             restarts: table.read("restart", Value::boolean)?.unwrap_or(false),

@@ -6,6 +6,7 @@ mod processes;
 use std::collections::BTreeSet;
 
 use super::lower::{Body, Device};
+use super::overlay::SDK_LIBRARY;
 use crate::Kernel;
 use crate::process::USER;
 
@@ -41,6 +42,11 @@ fn folder<T: ToString>(names: impl IntoIterator<Item = T>) -> Body {
 impl Kernel {
     /// The generated file at an absolute path.
     pub(super) fn generated(&self, path: &[u8]) -> Option<Body> {
+        if path == SDK_LIBRARY {
+            // A static program may be unable to load it, and some SDKs then stop.
+            let is_dynamic = self.process().inherited.is_dynamic;
+            return self.files.real.as_ref()?.sdk_library.filter(|_| is_dynamic).map(text);
+        }
         let path = str::from_utf8(path).ok()?;
         match path.split('/').skip(1).collect::<Vec<_>>()[..] {
             ["dev"] => {

@@ -1,0 +1,31 @@
+//! The calls of the native library of Antithesis' SDKs. They are options of `prctl` that Linux lacks.
+
+use super::faults::Question;
+use super::{Call, Done, refuse};
+use crate::process::threads::Answer;
+
+pub(super) const REPORT: i32 = 0x5347_0001;
+pub(super) const CHOOSE: i32 = 0x5347_0002;
+
+/// Takes one object of JSON. `at` points to its address and its length.
+pub(super) fn report(call: &mut Call<'_>, at: u64) -> Done {
+    let (address, length) = call.memory.get::<(u64, u64)>(at)?;
+    // The SDKs would not notice an error.
+    let Some(line) = call.kernel.lines.new_report(length as usize) else {
+        return refuse("fuzz_json_data with more than 16 MiB in one step");
+    };
+    call.memory.read(address, line)?;
+    // It must stay one line, and the SDK for C++ does not escape these in strings.
+    line.iter_mut().for_each(|byte| *byte = b' '.max(*byte));
+    Ok(())
+}
+
+/// Stores a random word: that of a deviation, or else the node's next one.
+///
+/// A constant in the fault-free run would repeat identifiers, and never end a loop that draws until a value fits.
+pub(super) fn choose(call: &mut Call<'_>, to: u64) -> Done {
+    let answer = call.ask(Question::Choice)?;
+    // It is always drawn, so that the removal of a deviation changes no other number.
+    let usual = call.kernel.rng.next_u64();
+    Ok(call.memory.put(to, if let Answer::Chosen(value) = answer { value } else { usual })?)
+}
