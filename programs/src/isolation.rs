@@ -3,8 +3,18 @@
 use std::io::{self, Read, Write};
 use std::process::ExitStatus;
 
-use stormglass_simulator::{Isolation, Link, Snapshots, Split};
-use stormglass_symbols::{fork, repeat, serve, split, try_to_fix_addresses};
+use stormglass_simulator::{Isolation, Link, Snapshots, Split, cancel};
+use stormglass_symbols::{fork_until, repeat, serve, split, try_to_fix_addresses};
+
+/// Calls `child` in a new process, and `parent` with its output. A [cancellation](cancel) kills the process.
+pub(crate) fn fork(
+    child: &mut dyn FnMut(&mut dyn Write),
+    parent: &mut dyn FnMut(&mut dyn Read),
+) -> io::Result<ExitStatus> {
+    let status = fork_until(cancel::is_due, child, parent);
+    cancel::check();
+    status
+}
 
 /// Runs each seed in a child of this process.
 pub(crate) struct Forked {
@@ -61,7 +71,7 @@ impl Snapshots for Forked {
             child(link);
             stormglass_host::end_all();
         })?;
-        Ok(Box::new(server))
+        Ok(Box::new(server.until(cancel::is_due)))
     }
 
     fn split(&self) -> Split {

@@ -68,6 +68,8 @@
 
 #![forbid(unsafe_code)]
 
+#[doc(hidden)]
+pub mod cancel;
 mod checks;
 mod decisions;
 mod faults;

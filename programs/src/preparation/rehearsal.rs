@@ -12,9 +12,9 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use stormglass_kernel::Packet;
 use stormglass_machine::{CaughtPanic, Effect, Env, Input, Machine as _, NodeId, Rng, Time};
-use stormglass_symbols::fork;
 
 use super::encode;
+use crate::isolation::fork;
 use crate::{NoRequest, Program, Wake};
 
 pub(super) type Actor = Program<NoRequest, ()>;

@@ -4,6 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::ffi::{c_int, c_void};
 use std::io::{self, PipeReader, Read, Write};
 use std::mem::ManuallyDrop;
+use std::os::fd::AsRawFd;
 use std::os::unix::process::ExitStatusExt as _;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::ExitStatus;
@@ -29,6 +30,9 @@ const MOST_ATTEMPTS: u32 = 16;
 /// Higher numbers of descriptors are [simulated](stormglass_kernel::is_simulated).
 const MOST_FILES: u64 = 1 << 16;
 
+/// Milliseconds between two checks for cancellation.
+const POLL_EVERY: c_int = 100;
+
 thread_local! {
     /// Only in a process of [`fork`]: each further thread has a clone while it runs.
     static THREADS: RefCell<ManuallyDrop<Option<Arc<()>>>> = const { RefCell::new(ManuallyDrop::new(None)) };
@@ -50,8 +54,22 @@ pub fn fork(
     child: &mut dyn FnMut(&mut dyn Write),
     parent: &mut dyn FnMut(&mut dyn Read),
 ) -> io::Result<ExitStatus> {
+    fork_until(|| false, child, parent)
+}
+
+/// Like [`fork`], and kills the new process once `is_cancelled` returns true.
+///
+/// # Errors
+///
+/// The same.
+pub fn fork_until(
+    is_cancelled: fn() -> bool,
+    child: &mut dyn FnMut(&mut dyn Write),
+    parent: &mut dyn FnMut(&mut dyn Read),
+) -> io::Result<ExitStatus> {
     let process = Child::start(io::pipe, &mut |to| child(to), true)?;
-    let mut output = Output { child, process, attempts: 1, delivered: 0, error: None };
+    let mut output =
+        Output { child, process, is_cancelled, attempts: 1, delivered: 0, error: None };
     parent(&mut output);
     let rest = io::copy(&mut output, &mut io::sink());
     let status = output.process.wait();
@@ -62,6 +80,7 @@ pub fn fork(
 struct Output<'c> {
     child: &'c mut dyn FnMut(&mut dyn Write),
     process: Child<PipeReader>,
+    is_cancelled: fn() -> bool,
     attempts: u32,
     /// Number of bytes that were read.
     delivered: u64,
@@ -87,7 +106,7 @@ impl Output<'_> {
 impl Read for Output<'_> {
     fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
         loop {
-            let count = self.process.output.read(into)?;
+            let count = self.process.read(into, self.is_cancelled)?;
             self.delivered += count as u64;
             if count > 0
                 || into.is_empty()
@@ -164,6 +183,31 @@ impl<R> Child<R> {
             }
         }
         Ok(*self.end.get_or_insert(ExitStatus::from_raw(status)))
+    }
+}
+
+impl<R: Read + AsRawFd> Child<R> {
+    /// Reads from its stream. Once `is_cancelled` returns true, kills the process and ends the stream.
+    pub(crate) fn read(
+        &mut self,
+        into: &mut [u8],
+        is_cancelled: fn() -> bool,
+    ) -> io::Result<usize> {
+        let mut wanted =
+            libc::pollfd { fd: self.output.as_raw_fd(), events: libc::POLLIN, revents: 0 };
+        while !is_cancelled() {
+            // SAFETY: the pointer is valid during the call.
+            match unsafe { libc::poll(&raw mut wanted, 1, POLL_EVERY) } {
+                0 => {}
+                -1 if io::Error::last_os_error().kind() == io::ErrorKind::Interrupted => {}
+                _ => return self.output.read(into),
+            }
+        }
+        if self.end.is_none() {
+            // SAFETY: the child has not been reaped, so the id is still its own.
+            unsafe { libc::kill(self.id, libc::SIGKILL) };
+        }
+        Ok(0)
     }
 }
 

@@ -51,6 +51,8 @@ mod vdso;
 #[doc(hidden)]
 pub use breakpoints::OWN_EXECUTABLE;
 pub use caller::portable_path;
+#[doc(hidden)]
+pub use fork::fork_until;
 pub use fork::{fix_addresses, fork, try_to_fix_addresses};
 pub use mirrors::import;
 pub use panics::Panic;

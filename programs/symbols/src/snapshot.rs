@@ -11,7 +11,10 @@ use crate::fork::{Child, has_other_threads};
 use crate::traps::{self, on_linux};
 
 /// A child process, and a stream in both directions to it. Dropping it closes the stream, and waits for the child.
-pub struct Server(Child<UnixStream>);
+pub struct Server {
+    child: Child<UnixStream>,
+    is_cancelled: fn() -> bool,
+}
 
 /// Like [`fork`](crate::fork()), for a child that goes on after this returns. It must end at the end of its stream.
 /// If it has inherited a lock, it ends without an answer.
@@ -20,18 +23,29 @@ pub struct Server(Child<UnixStream>);
 ///
 /// If no process can be started.
 pub fn serve(child: &mut dyn FnMut(&mut UnixStream)) -> io::Result<Server> {
-    Child::start(UnixStream::pair, child, true).map(Server)
+    Child::start(UnixStream::pair, child, true)
+        .map(|child| Server { child, is_cancelled: || false })
+}
+
+impl Server {
+    /// Lets a read kill the child once `is_cancelled` returns true.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn until(mut self, is_cancelled: fn() -> bool) -> Server {
+        self.is_cancelled = is_cancelled;
+        self
+    }
 }
 
 impl Read for Server {
     fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
-        self.0.output.read(into)
+        self.child.read(into, self.is_cancelled)
     }
 }
 
 impl Write for Server {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0.output.write(bytes)
+        self.child.output.write(bytes)
     }
 
     fn flush(&mut self) -> io::Result<()> {
@@ -42,8 +56,8 @@ impl Write for Server {
 impl Drop for Server {
     fn drop(&mut self) {
         // Children that were started since have the descriptor, too.
-        let _ = self.0.output.shutdown(Shutdown::Both);
-        let _ = self.0.wait();
+        let _ = self.child.output.shutdown(Shutdown::Both);
+        let _ = self.child.wait();
     }
 }
 

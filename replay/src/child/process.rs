@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use stormglass_simulator::FatalStep;
+use stormglass_simulator::{FatalStep, cancel};
 
 use crate::child::events::LatestStep;
 use crate::child::output::Output;
@@ -129,8 +129,22 @@ impl<O: Serialize, A: DeserializeOwned + Send + 'static> Child<O, A> {
 }
 
 impl<O, A> Child<O, A> {
-    /// Follows the events that the child reports, up to an answer or a short pause.
+    /// Follows the events that the child reports, up to an answer or a short pause. Can be [cancelled](cancel),
+    /// but first returns the answers that have arrived.
     pub fn poll(&mut self) -> Polled<A> {
+        let polled = self.receive();
+        if matches!(polled, Polled::Nothing) {
+            cancel::check();
+        }
+        polled
+    }
+
+    /// Ends the child without waiting for its work.
+    pub fn kill(mut self) {
+        let _ = self.process.kill();
+    }
+
+    fn receive(&mut self) -> Polled<A> {
         loop {
             let polls = self.polls.take();
             match self.messages.recv_timeout(POLL_EVERY) {
@@ -148,6 +162,9 @@ impl<O, A> Child<O, A> {
                     return Polled::Nothing;
                 }
                 Err(RecvTimeoutError::Disconnected) => return Polled::End,
+            }
+            if cancel::is_due() {
+                return Polled::Nothing;
             }
         }
     }
@@ -201,7 +218,9 @@ impl<O, A> Drop for Child<O, A> {
     fn drop(&mut self) {
         // Without orders it ends by itself, and a test in it removes its temporary files.
         self.process.stdin = None;
-        while self.silence() < GRACE && !matches!(self.poll(), Polled::End) {}
+        while self.silence() < GRACE && !cancel::is_due() && !matches!(self.receive(), Polled::End)
+        {
+        }
         // It may have ended already.
         let _ = self.process.kill();
         let _ = self.process.wait();

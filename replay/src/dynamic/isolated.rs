@@ -20,7 +20,7 @@ use stormglass_machine::Time;
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::{
     Deviation, Failure, FatalStep, Isolation, Menu, Outcome, Recorded, Replayed, RequestNumber,
-    STEP_RETURNS, Signature, Transcript, Violation,
+    STEP_RETURNS, Signature, Transcript, Violation, cancel,
 };
 
 use crate::child::events::{LatestStep, Reported};
@@ -107,6 +107,7 @@ impl<'s> Isolated<'s> {
         work: &Work<'_, T>,
         each: &mut dyn FnMut(Reported<'_>),
     ) -> Result<T, ExitStatus> {
+        cancel::check();
         let (scenario, beyond, known) = (self.scenario, self.beyond, &*self.known.borrow());
         let mut child = |to: &mut dyn Write| {
             // Never dropped: the process ends now, and machines may run long destructors.
@@ -370,6 +371,10 @@ impl AnyWorld for Isolated<'_> {
             &|world, _| world.pause_at(seed, &numbered(world, &plan), input, pause.clone());
         // The debugger may end the process.
         let _ = self.call(work, &mut |_| {});
+    }
+
+    fn inputs(&self) -> Vec<(String, String)> {
+        self.here.inputs()
     }
 
     fn use_snapshots(&self) {

@@ -242,6 +242,10 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
         Traced { inputs: world.scenario().inputs(), ..traced }
     }
 
+    fn inputs(&self) -> Vec<(String, String)> {
+        self.world.borrow().scenario().inputs()
+    }
+
     fn threads(&self, seed: u64, plan: &[Deviation]) -> Vec<Vec<String>> {
         let mut world = self.world.borrow_mut();
         let Some(info) = world.scenario().program_info() else { return Vec::new() };

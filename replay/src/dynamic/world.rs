@@ -116,6 +116,11 @@ pub trait AnyWorld {
         until: Until<'_>,
         digests: Option<&str>,
     ) -> Traced;
+    /// The [inputs](Scenario::inputs) that are known without a run.
+    #[doc(hidden)]
+    fn inputs(&self) -> Vec<(String, String)> {
+        Vec::new()
+    }
     /// Describes the threads of each node at the end of a plan's run, if the nodes run programs.
     #[doc(hidden)]
     fn threads(&self, _seed: u64, _plan: &[Deviation]) -> Vec<Vec<String>> {

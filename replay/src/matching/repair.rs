@@ -10,7 +10,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use stormglass_machine::{NodeId, Time};
-use stormglass_simulator::{Crash, Deviation, LONGEST_SPAN};
+use stormglass_simulator::{Crash, Deviation, LONGEST_SPAN, cancel};
 
 use crate::dynamic::runs::{Until, most_events};
 use crate::dynamic::world::AnyWorld;
@@ -88,7 +88,7 @@ impl dyn AnyWorld + '_ {
     pub fn repair(&self, log: &Log, keep_going: &dyn Fn(u64) -> bool) -> RepairedLog {
         let verdict = Verdict::Absent;
         let mut search = Search { world: self, log, verdict, tried: 0, keep_going };
-        let found = search.search();
+        let found = cancel::catch(|| search.search()).unwrap_or(Err(Stopped));
         let (exhausted, found) = match found {
             Ok(found) => (true, found),
             Err(Stopped) => (false, None),

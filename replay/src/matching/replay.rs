@@ -122,15 +122,28 @@ impl dyn AnyWorld + '_ {
         mut plan: Vec<Deviation>,
         fatal: Option<&FatalStep>,
     ) -> Option<Log> {
-        // The world ignores deviations of missing nodes, but a log with them would be refused.
-        let scenario = self.scenario();
-        let fewest = *scenario.nodes().start();
-        let count = Deviation::cluster_size(&plan).unwrap_or(fewest);
-        plan.retain(|one| one.last_node().is_none_or(|node| node.0 < count));
+        self.retain_existing(&mut plan);
         let Traced { replayed, trace, steps, inputs } =
             self.trace(seed, &plan, Until::of(fatal), None);
-        let outcome = replayed.outcome;
-        let context = Context::of(fewest, &plan, &steps);
+        Some(Log {
+            made_by: made_by(self.scenario().start_date(), &inputs),
+            context: Some(Context::of(*self.scenario().nodes().start(), &plan, &steps)),
+            story: lines::render(&trace, Form::default()),
+            ..self.bare_log(seed, plan, replayed.outcome)?
+        })
+    }
+
+    /// Removes the deviations of missing nodes. The world ignores them, but a log with them would be refused.
+    fn retain_existing(&self, plan: &mut Vec<Deviation>) {
+        let count = Deviation::cluster_size(plan).unwrap_or(*self.scenario().nodes().start());
+        plan.retain(|one| one.last_node().is_none_or(|node| node.0 < count));
+    }
+
+    /// The log of a run whose outcome is known, without the story and the context, which would take another run.
+    #[doc(hidden)]
+    pub fn bare_log(&self, seed: u64, mut plan: Vec<Deviation>, outcome: Outcome) -> Option<Log> {
+        self.retain_existing(&mut plan);
+        let scenario = self.scenario();
         let Failure { property, violation, event } = outcome.failure?;
         let expected = Expected {
             property,
@@ -144,11 +157,13 @@ impl dyn AnyWorld + '_ {
             scenario: scenario.name().to_owned(),
             planted: scenario.planted().map(str::to_owned),
             seed,
-            made_by: made_by(scenario.start_date(), &inputs),
+            made_by: made_by(scenario.start_date(), &self.inputs()),
             expected,
             deviations: plan,
-            context: Some(context),
-            story: lines::render(&trace, Form::default()),
+            context: None,
+            story: vec![
+                "There was no time for the story; `replay LOG --story` prints it.".to_owned(),
+            ],
         })
     }
 }

@@ -5,7 +5,6 @@ use stormglass_simulator::{Deviation, Scenario};
 use super::layout::Layout;
 use super::passing::Passing;
 use super::{page, svg};
-use crate::dynamic::runs::{Traced, Until};
 use crate::dynamic::typed::TypedWorld;
 use crate::dynamic::world::AnyWorld;
 use crate::log::format::{Log, LogOf};
@@ -42,8 +41,8 @@ impl Picture {
     /// The same in a world without types.
     #[doc(hidden)]
     pub fn of_log(world: &dyn AnyWorld, log: &Log) -> Picture {
-        let Comparison { verdict, seed, deviations, .. } = world.replay_log(log);
-        let Traced { trace, .. } = world.trace(seed, &deviations, Until::END, None);
+        let Comparison { verdict, seed, deviations, timeline, .. } = world.replay_log(log);
+        let trace = timeline.trace;
         let chain = CausalChain::of(&trace);
         let compared = match verdict {
             Verdict::Exact => "exact: the same run as in the log",

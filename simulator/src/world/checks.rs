@@ -3,7 +3,10 @@
 use stormglass_machine::NodeId;
 
 use crate::checks::property::{BOUNDED_EVENTS, Failure, TIME_GOES_ON, Violation};
-use crate::{KnownFailure, Scenario, World};
+use crate::{KnownFailure, Scenario, World, cancel};
+
+/// Number of events between two checks for cancellation.
+const CANCEL_EVERY: u64 = 256;
 
 impl<S: Scenario> World<'_, S> {
     /// Bounds the events of the run, and those of the moment that begins now.
@@ -78,7 +81,9 @@ impl<S: Scenario> World<'_, S> {
     #[cold]
     fn check_bounds(&mut self) -> bool {
         let (events, now) = (self.events, self.cluster.now);
-        self.bound = self.most_events.min(self.moment_began + self.most_at_once);
+        self.check_cancellation();
+        let bound = self.most_events.min(self.moment_began + self.most_at_once);
+        self.bound = bound.min(events + CANCEL_EVERY);
         if events >= self.most_events {
             self.fail(BOUNDED_EVENTS, format!("there were {events} events by {now}").into());
         } else if events >= self.bound {
@@ -87,6 +92,13 @@ impl<S: Scenario> World<'_, S> {
             self.fail(TIME_GOES_ON, detail.into());
         }
         events < self.bound
+    }
+
+    /// Unwinds if the run is cancelled. A run in a process of its own is ended by the parent instead.
+    pub(crate) fn check_cancellation(&self) {
+        if self.scenario.isolation().is_none() {
+            cancel::check();
+        }
     }
 
     fn check_sometimes(&mut self, node: NodeId) {

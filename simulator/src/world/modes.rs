@@ -286,6 +286,7 @@ impl<'s, S: Scenario> World<'s, S> {
     /// Executes a part of a run. A panic in it is a failure of the run.
     pub(crate) fn guard(&mut self, run: impl FnOnce(&mut Self)) {
         if let Err((place, message)) = panic::caught_with_path(|| run(self)) {
+            self.check_cancellation();
             self.failure = Some(panic::failure(&place, message, self.events()));
         }
     }
