@@ -6,7 +6,7 @@ pub(crate) use stormglass_replay::child::Polled;
 use super::launch::{Launch, Task};
 use super::protocol::{Answer, Order};
 use crate::debugger;
-use crate::progress::say;
+use crate::progress::note;
 
 /// A worker, as its parent sees it. Ends when it is dropped.
 pub(crate) type Worker = Child<Order, Answer>;
@@ -26,7 +26,7 @@ impl Launch {
     /// Starts a worker and waits until it is ready. Returns nothing if it cannot be started, or does not come
     /// to the scenario within this time.
     pub(crate) fn start(&self, task: &Task, limit: Duration, shown: Shown) -> Option<Worker> {
-        let print_if = |wanted| -> fn(&str) { if wanted { say } else { |_| {} } };
+        let print_if = |wanted| -> fn(&str) { if wanted { note } else { |_| {} } };
         let (output, errors) = (print_if(shown == Shown::All), print_if(shown != Shown::Nothing));
         let (command, is_debugged) =
             (self.command(task).ok()?, debugger::is_attached_here_or_below);

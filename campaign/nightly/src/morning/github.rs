@@ -1,6 +1,6 @@
 //! The morning report for GitHub Actions.
 
-use stormglass_replay::{escaped, shown};
+use stormglass_replay::{escaped, shown, shown_lines};
 
 use super::Morning;
 
@@ -41,7 +41,7 @@ impl Morning {
 }
 
 fn error(title: &'static str, message: &str) -> String {
-    let message = message.replace('%', "%25").replace('\n', "%0A");
+    let message = shown_lines(message).replace('%', "%25").replace('\n', "%0A");
     format!("::error title={}::{message}", title.replace(',', "%2C"))
 }
 
@@ -52,14 +52,16 @@ mod tests {
 
     fn with_regressions(count: usize) -> Morning {
         let subject = Subject { scenario: "store".to_owned(), planted: None, beyond: false };
-        let regression = Regression { subject, description: "5 %\n::stop</pre>".to_owned() };
+        let regression =
+            Regression { subject, description: "5 %\n::stop</pre> ##[error]".to_owned() };
         Morning { regressions: vec![regression; count], ..Morning::new(String::new(), None) }
     }
 
     #[test]
     fn text_is_neither_a_command_nor_markup() {
         let morning = with_regressions(1);
-        let expected = r"::error title=No longer reached%2C or slower::store: 5 %25\n::stop</pre>";
+        let expected =
+            r"::error title=No longer reached%2C or slower::store: 5 %25\n::stop</pre> ##\[error]";
         assert_eq!(morning.annotations(""), [expected]);
         assert_eq!(morning.job_summary("").matches("</pre>").count(), 1);
     }
