@@ -5,14 +5,16 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use serde::Serialize;
-use stormglass_replay::{AnyWorld, LogError, Summary, without_copy, write_new};
+use stormglass_replay::{
+    AnyWorld, Log, LogError, Need, Summary, shown, without_copy, words_of, write_new,
+};
 use stormglass_shrinker::{Bound, Budget, Exhausted, Run, Space};
-use stormglass_simulator::{Deviation, Outcome};
+use stormglass_simulator::{Deviation, Outcome, cancel};
 
 use crate::clock::Stopwatch;
 use crate::progress::Counting;
 use crate::registry::Runnable;
-use crate::shrink::DeviationItem;
+use crate::shrink::{DeviationItem, exhaust};
 use crate::tested::Tested;
 use crate::words::file_name;
 
@@ -122,19 +124,21 @@ impl SmallWorld {
             requests: Vec::new(),
             families: BTreeMap::new(),
             known: 0,
+            failed: None,
             progress: Counting::new(self.progress),
         };
         lists.prepare()?;
         let bound = Bound { items: self.faults, cost: u64::MAX, to_the_end: true };
-        let Exhausted { found, sizes, candidates, runs } =
-            stormglass_shrinker::exhaust(bound, budget, &mut lists);
+        let Exhausted { found, sizes, candidates, runs } = exhaust(bound, budget, &mut lists);
         if candidates > 0 && lists.known == candidates {
             return Err(ExhaustError::OnlyKnownDefects);
         }
         let found = found.map(|(faults, _)| faults);
         Ok(Certificate {
             none_below: found.as_ref().map_or(sizes, Vec::len),
-            counterexample: found.map(|faults| lists.write(scenario, &faults, out)).transpose()?,
+            counterexample: found
+                .map(|faults| lists.write(scenario, &faults, budget, out))
+                .transpose()?,
             nodes: *scenario.nodes().start(),
             requests: lists.requests.len(),
             families: lists.families.into_values().filter(|name| self.has(name)).collect(),
@@ -158,6 +162,8 @@ struct Lists<'w> {
     /// The name of each variant that was a candidate.
     families: BTreeMap<u32, String>,
     known: u64,
+    /// The outcome of the best list that fails.
+    failed: Option<Outcome>,
     progress: Counting,
 }
 
@@ -210,11 +216,16 @@ impl<'w> Lists<'w> {
         &self,
         scenario: Tested<'_>,
         faults: &[DeviationItem<'w>],
+        budget: Budget<'_>,
         out: &Path,
     ) -> Result<Counterexample, ExhaustError> {
         let world = self.world;
-        let log = scenario.log_of(world, self.small.seed, self.plan(faults), None);
-        let summary = log.as_ref().and_then(|log| world.summary_of(log));
+        let outcome = self.failed.clone().expect("a list has failed");
+        let log = scenario.log_in_time(world, (self.small.seed, self.plan(faults), outcome), None);
+        let summary = log.as_ref().and_then(|log| {
+            cancel::catch(|| world.summary_while(log, &|| budget.allows(0)))
+                .unwrap_or_else(|| Some(bare_summary(world, log)))
+        });
         let (log, summary) = log.zip(summary).ok_or(ExhaustError::NotDeterministic)?;
         let name = file_name(scenario.name(), scenario.planted, &log.signature().to_string());
         let path = out.join(format!("{name}-exhaustive.json"));
@@ -226,11 +237,15 @@ impl<'w> Lists<'w> {
 impl<'w> Space<DeviationItem<'w>> for Lists<'w> {
     fn run(&mut self, faults: &[DeviationItem<'w>], below: u64) -> Run {
         self.progress.one_more(faults.len());
-        let Outcome { chain, failure, events, .. } =
-            self.world.replay(self.small.seed, &self.plan(faults), below).outcome;
-        let is_known = failure.map(|failure| failure.violation.known);
+        let outcome = self.world.replay(self.small.seed, &self.plan(faults), below).outcome;
+        let is_known = outcome.failure.as_ref().map(|failure| failure.violation.known);
         self.known += u64::from(is_known == Some(true));
-        Run { which: chain, cost: (is_known == Some(false) && events < below).then_some(events) }
+        let Outcome { chain, events, .. } = outcome;
+        let cost = (is_known == Some(false) && events < below).then_some(events);
+        if cost.is_some() {
+            self.failed = Some(outcome);
+        }
+        Run { which: chain, cost }
     }
 
     fn offers(&mut self, faults: &[DeviationItem<'w>], below: u64) -> Vec<DeviationItem<'w>> {
@@ -249,6 +264,15 @@ impl<'w> Space<DeviationItem<'w>> for Lists<'w> {
         });
         offers.into_iter().map(|deviation| DeviationItem { deviation, world }).collect()
     }
+}
+
+/// The violation and the deviations of a log: a summary that takes no run.
+fn bare_summary(world: &dyn AnyWorld, log: &Log) -> Summary {
+    let need = |one| Need { deviation: shown(&words_of(one, world)), without: None };
+    let (violated, needs) =
+        (shown(&log.signature().to_string()), log.deviations.iter().map(need).collect());
+    let (steps, irrelevant, stops, repeats, states) = Default::default();
+    Summary { violated, needs, steps, irrelevant, stops, repeats, states }
 }
 
 /// The name of a fault's family: its first key in a log.

@@ -51,15 +51,17 @@
 //!   replaces only files that it has written itself.
 //! * A shrunk log does not depend on the number of threads or on the speed of the computer, unless the report
 //!   says that a time limit has ended shrinking.
+//! * Time limits and Ctrl-C also end runs that are under way. A failure that was found stays in the report.
 //! * A failure is recorded, and its recording replayed, before it is reported. If they differ, that is a
 //!   failure of its own: the machine is not deterministic.
 
-#![forbid(unsafe_code)]
-
 // No module uses one of a later group.
+#[cfg(target_os = "linux")]
+mod abort;
 mod build;
 mod clock;
 mod debugger;
+mod limit;
 mod options;
 mod progress;
 mod tested;
@@ -81,6 +83,8 @@ mod registry;
 
 mod exhaustive;
 mod parts;
+
+mod fresh;
 
 pub use build::{build_digest, extend_build};
 pub use check::check;
@@ -107,8 +111,11 @@ pub use worker::{is_worker, step_limit};
 // For the other crates of Stormglass.
 #[doc(hidden)]
 pub use {
+    fresh::FreshSeeds,
+    limit::Limit,
     progress::{Countdown, say},
     report::junit,
+    stormglass_simulator::cancel,
     tested::Tested,
     words::{counted, quoted, title},
     worker::debug_log,

@@ -12,12 +12,18 @@ use crate::tested::Tested;
 /// Default limit of the runs that shrink one failure.
 pub const SHRINK_ATTEMPTS: u64 = 100_000;
 
+/// The time that a search leaves for a new failure, unless the options have one.
+const TIME_FOR_NEW: Duration = Duration::from_secs(300);
+/// The time that it leaves for the page of a known failure.
+const TIME_FOR_KNOWN: Duration = Duration::from_secs(15);
+
 /// The size of a campaign, and the treatment of its failures.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// The seeds to run.
     pub seeds: Range<u64>,
-    /// Ends after this much real time even if there are seeds left.
+    /// Ends after this much real time even if there are seeds left. It includes shrinking: after a failure, the search
+    /// leaves up to a quarter of it for that.
     pub time_limit: Option<Duration>,
     /// Number of threads, for seeds and for shrinking.
     pub jobs: NonZeroUsize,
@@ -30,9 +36,9 @@ pub struct Options {
     pub beyond: bool,
     /// The folder for the logs of failures.
     pub out: PathBuf,
-    /// Limit of the runs that shrink one failure.
+    /// Limit of the runs that shrink one failure, and of the similar runs for its summary.
     pub shrink_attempts: u64,
-    /// Limit of the real time that shrinks one failure. If it is reached, the log depends on the speed of the
+    /// Limit of the real time that shrinks and summarises one failure. If it is reached, the log depends on the speed of the
     /// computer, and [`Found::trouble`](crate::Found::trouble) says so.
     pub shrink_time: Option<Duration>,
     /// Show progress on standard error: with the feature `progress`, as a bar if that is a terminal.
@@ -79,6 +85,14 @@ impl Options {
     /// The world in which the seeds are run.
     pub(crate) fn world<'s>(&self, scenario: Tested<'s>) -> Box<dyn AnyWorld + 's> {
         scenario.world_for_seeds(self.beyond, &self.known)
+    }
+
+    /// The part of the time limit that a search may take once it has found so many distinct failures.
+    #[doc(hidden)]
+    pub fn search_time(&self, failures: usize) -> Option<Duration> {
+        let new = self.shrink_time.unwrap_or(TIME_FOR_NEW).saturating_mul(failures as u32);
+        let reserve = new.saturating_add(TIME_FOR_KNOWN * self.known.len() as u32);
+        self.time_limit.map(|limit| limit - reserve.min(limit / 4))
     }
 
     pub(crate) fn stopped(&self) -> bool {

@@ -1,7 +1,7 @@
 use std::ops::Deref;
 
 use stormglass_replay::{AnyWorld, Log, Simulate};
-use stormglass_simulator::{Deviation, FatalStep, Signature};
+use stormglass_simulator::{Deviation, FatalStep, Outcome, Signature, cancel};
 
 /// A scenario that is tested, with the names under which a registry has built it. The scenario itself may
 /// not know them, and a worker has to build the same one.
@@ -58,6 +58,18 @@ impl<'s> Tested<'s> {
         fatal: Option<&FatalStep>,
     ) -> Option<Log> {
         let log = world.log_of(seed, plan, fatal)?;
+        Some(Log { planted: self.planted.map(str::to_owned), ..log })
+    }
+
+    /// The same for a run that has had this outcome. If another run is cancelled, the log has no story.
+    pub(crate) fn log_in_time(
+        self,
+        world: &dyn AnyWorld,
+        (seed, plan, outcome): (u64, Vec<Deviation>, Outcome),
+        fatal: Option<&FatalStep>,
+    ) -> Option<Log> {
+        let whole = cancel::catch(|| world.log_of(seed, plan.clone(), fatal));
+        let log = whole.unwrap_or_else(|| world.bare_log(seed, plan, outcome))?;
         Some(Log { planted: self.planted.map(str::to_owned), ..log })
     }
 }

@@ -13,6 +13,7 @@ mod explain;
 mod families;
 mod findings;
 mod isolation;
+mod limits;
 mod processes;
 mod reactions;
 mod scripted;

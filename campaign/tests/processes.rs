@@ -86,17 +86,49 @@ fn a_committed_log_that_now_comes_to_an_endless_loop_ends_the_test() {
     assert_step_is_named(&test.fails(&[BUG, QUICK]), "bug.json");
 }
 
+#[cfg(target_os = "linux")]
+#[expect(unconditional_recursion, reason = "the bug")]
+fn overflow() {
+    overflow();
+    std::hint::black_box(());
+}
+
+#[cfg(target_os = "linux")]
 #[test]
 #[ignore = "slow"]
-fn a_test_whose_process_has_died_says_why_the_next_time() {
+fn an_abort_or_a_stack_overflow_names_its_seed_in_the_first_run() {
+    const NAME: &str = "processes::an_abort_or_a_stack_overflow_names_its_seed_in_the_first_run";
+    let rare = |end: fn()| {
+        let rare = nodes("rare", 1, move |_, input, _| {
+            if matches!(input, Input::Request { request: 0, .. }) {
+                end();
+            }
+        });
+        rare.ask(1, |rng| rng.below(100))
+    };
     if is_subject() {
-        return check(&adders(|_| std::process::abort()), 0..50);
+        return check(&rare(if has_bug() { overflow } else { || std::process::abort() }), 0..1);
     }
-    let test = Subject::new("processes::a_test_whose_process_has_died_says_why_the_next_time");
-    let (status, text) = test.run(&[]);
-    assert_ne!(status.code(), Some(101), "{text}");
-    for _ in 0..2 {
-        assert_step_is_named(&test.fails(&[]), "_LOG=");
+    let seed = only_failure(&run(&rare(|| panic!("it ends")), 0..1_000).0).seed;
+    let (seeds, alone) = (format!("0..{}", seed + 1), seed.to_string());
+    for bug in [BUG, ("ABORT", "1")] {
+        let (test, variables) = (Subject::new(NAME), [bug, ("STORMGLASS_SEEDS", &seeds)]);
+        let (status, text) = test.run(&variables);
+        assert_eq!(status.code(), None, "{text}");
+        assert_has(
+            &text,
+            &[
+                &format!("rare: VIOLATED in seed {seed}:"),
+                &format!("STORMGLASS_SEED={seed} cargo test {NAME}"),
+            ],
+        );
+        for _ in 0..2 {
+            assert_step_is_named(&test.fails(&variables), "_LOG=");
+        }
+        assert_step_is_named(
+            &Subject::new(NAME).fails(&[bug, ("STORMGLASS_SEED", &alone)]),
+            "_LOG=",
+        );
     }
 }
 

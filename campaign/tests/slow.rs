@@ -169,3 +169,19 @@ fn progress_lines_escape_the_texts_of_users() {
     assert_has(&text, &["shrinking: a\\n::error::b\\u{1b}[2J"]);
     assert!(["\n::error::", "\u{1b}", "##["].iter().all(|bad| !text.contains(bad)), "{text}");
 }
+
+#[test]
+fn progress_lines_do_not_break_the_lines_of_the_harness() {
+    if is_subject() {
+        return check(&sums(2, 5, 0, || {}), 0..1);
+    }
+    for option in ["--test-threads=1", "--quiet"] {
+        let test = Subject::new("slow::progress_lines_do_not_break_the_lines_of_the_harness");
+        let output = test.command(&[]).arg(option).output().expect("it can be started");
+        assert_eq!(String::from_utf8_lossy(&output.stderr), "");
+        assert_has(
+            &String::from_utf8_lossy(&output.stdout),
+            &["not yet shrunk", "sums: shrinking"],
+        );
+    }
+}

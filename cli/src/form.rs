@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use stormglass_campaign::{Replay, Runnable};
+use stormglass_campaign::{Replay, Runnable, cancel};
 use stormglass_replay::{Form, RawLog, Verdict};
 
 use crate::session::Session;
@@ -32,7 +32,7 @@ impl Session<'_> {
         let form = self.form(false);
         let is_usual = form == Form::default() || stored.is_empty();
         let log = if is_usual { None } else { RawLog::open(log).ok() };
-        match log.and_then(|log| replay_exactly(scenario, &log)) {
+        match log.and_then(|log| cancel::catch(|| replay_exactly(scenario, &log))?) {
             Some(replay) => replay.timeline.story(form),
             None => stored.to_vec(),
         }

@@ -2,6 +2,8 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use stormglass_campaign::Limit;
+
 use crate::exit::Exit;
 
 /// State of Ctrl-C. The first one asks the command to end with its results; a second one, or the
@@ -60,6 +62,11 @@ impl Interrupt {
     pub fn heed(&self) -> &AtomicBool {
         self.heeded.store(true, Ordering::Relaxed);
         &self.stop
+    }
+
+    /// The limit of a command that begins now.
+    pub(crate) fn limit(&'static self, time: Option<Duration>) -> Limit {
+        Limit::new(&self.stop, time)
     }
 
     pub(crate) fn is_raised(&self) -> bool {

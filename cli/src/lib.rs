@@ -151,10 +151,16 @@ pub fn run_at_width(
         Err(misuse) => Err(Problem::from(misuse)),
         Ok(Arguments { command, json }) => {
             let (program, line) = (program(arguments.first()), &arguments[1..]);
-            let (manifests, problem) = match Manifests::of(&command) {
-                Ok(manifests) => (manifests.map(|read| &*Box::leak(Box::new(read))), None),
-                Err(problem) => (None, Some(problem)),
-            };
+            let limit = interrupt.limit(commands::time_limit(&command));
+            let (scope, too_late) = (limit.scope(), |end| {
+                Problem::new(format!("--for: the time was over before {end}; give it more time"))
+            });
+            let prepared = scope.run(|| Manifests::of(&command));
+            let (manifests, problem) =
+                match prepared.unwrap_or_else(|| Err(too_late("the nodes were prepared"))) {
+                    Ok(manifests) => (manifests.map(|read| &*Box::leak(Box::new(read))), None),
+                    Err(problem) => (None, Some(problem)),
+                };
             let registry = manifests.map_or(registry, |read| &read.registry);
             let mut session = Session {
                 registry,
@@ -166,10 +172,19 @@ pub fn run_at_width(
                 width,
                 progress,
                 interrupt,
+                limit,
             };
-            let exit = problem.map_or_else(|| commands::execute(&mut session, command), Err);
+            let exit =
+                scope.run(|| problem.map_or_else(|| commands::execute(&mut session, command), Err));
             screen = session.screen;
-            exit
+            match exit {
+                Some(exit) => exit,
+                None if interrupt.is_raised() => {
+                    let _ = writeln!(errors, "interrupted before the first result");
+                    Ok(Exit::Interrupted)
+                }
+                None => Err(too_late("the first result")),
+            }
         }
     };
     let exit = exit.and_then(|exit| screen.finish().map(|()| exit));

@@ -1,10 +1,8 @@
 use std::ffi::OsString;
 use std::path::Path;
-use std::sync::atomic::Ordering;
-use std::time::Duration;
 
 use serde::Serialize;
-use stormglass_campaign::{Entry, Registry, Runnable, Stopwatch, UnknownName};
+use stormglass_campaign::{Entry, Limit, Registry, Runnable, UnknownName};
 
 use crate::arguments::ALL;
 use crate::exit::Exit;
@@ -29,6 +27,8 @@ pub(crate) struct Session<'t> {
     pub(crate) width: Option<usize>,
     pub(crate) progress: bool,
     pub(crate) interrupt: &'static Interrupt,
+    /// Ctrl-C and `--for`, from the start of the command.
+    pub(crate) limit: Limit,
 }
 
 /// True for `all` and for patterns.
@@ -138,9 +138,10 @@ impl<'t> Session<'t> {
     }
 
     /// A condition that holds until Ctrl-C, or until the time limit has passed.
-    pub(crate) fn keep_going(&self, limit: Option<Duration>) -> impl Fn() -> bool + use<> {
-        let (stop, time) = (self.interrupt.heed(), Stopwatch::start());
-        move || !stop.load(Ordering::Relaxed) && limit.is_none_or(|limit| time.elapsed() < limit)
+    pub(crate) fn keep_going(&self) -> impl Fn() -> bool + use<> {
+        self.interrupt.heed();
+        let limit = self.limit;
+        move || !limit.is_reached()
     }
 
     /// Exit code of a command that Ctrl-C can end early; a failure counts more than the interrupt.

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use stormglass_campaign::{
-    Job, JobResult, Options, Part, Registry, SeedSet, Stopwatch, counted, say,
+    Job, JobResult, Options, Part, Registry, SeedSet, Stopwatch, cancel, counted, say,
 };
 
 use crate::backoff::Backoff;
@@ -58,10 +58,10 @@ impl Coordinator<'_> {
     /// If the exchange cannot be reached at the start, or refuses an operation.
     pub fn run(self, merged: &dyn Fn(usize, &Part)) -> Result<Collected, ExchangeError> {
         let mut state = State::start(self)?;
-        let is_over = AtomicBool::new(false);
+        let (is_over, limits) = (AtomicBool::new(false), cancel::Scope::current());
         std::thread::scope(|scope| {
             let work = || self.worker().run(&|_| is_over.load(Ordering::Relaxed));
-            let worker = self.works.then(|| scope.spawn(work));
+            let worker = self.works.then(|| scope.spawn(move || limits.run(work).unwrap_or(Ok(0))));
             let has_failed = || worker.as_ref().is_some_and(|worker| worker.is_finished());
             let coordinated = state.run(merged, &|| self.worker().is_stopped() || has_failed());
             is_over.store(true, Ordering::Relaxed);
@@ -69,6 +69,12 @@ impl Coordinator<'_> {
             coordinated.and(worked.transpose())
         })?;
         Ok(state.finish())
+    }
+
+    /// The time for which the results of workers are awaited after the time limit.
+    #[doc(hidden)]
+    pub fn grace(lease: Duration) -> Duration {
+        lease * GRACE
     }
 
     fn worker(&self) -> Worker<'_> {
@@ -145,11 +151,12 @@ impl<'c> State<'c> {
     fn probe(&mut self, position: usize) -> Result<Option<u64>, ExchangeError> {
         let (worker, job) = (self.coordinator.worker(), &self.coordinator.jobs[position]);
         let batch = Batch::probe(position, job);
+        let limits = cancel::Scope::current();
         let (first, second) = std::thread::scope(|scope| {
-            let second = scope.spawn(|| worker.search(job, batch));
+            let second = scope.spawn(|| limits.run(|| worker.search(job, batch)));
             (worker.search(job, batch), second.join().expect("a search does not panic"))
         });
-        let (first, second) = (first?, second?);
+        let (first, second) = (first?, second.transpose()?.unwrap_or_default());
         let is_whole = first.seeds().len() == batch.len();
         let hashes =
             Some(first.run_hashes()).filter(|hashes| is_whole && *hashes == second.run_hashes());
@@ -221,7 +228,7 @@ impl<'c> State<'c> {
                 wanted.end = wanted.start;
             }
         }
-        let is_due = |limit: &_| self.since_limit.is_none() && self.elapsed() >= *limit;
+        let is_due = |_: &_| self.since_limit.is_none() && self.time_left() == Some(Duration::ZERO);
         let Some(limit) = self.coordinator.options.time_limit.filter(is_due) else { return Ok(()) };
         let end = |(position, job): (usize, &Job)| {
             let assigned = assigned(position, &self.results, &self.queued);
@@ -242,7 +249,7 @@ impl<'c> State<'c> {
     }
 
     fn is_over(&self) -> bool {
-        let grace = self.coordinator.lease * GRACE;
+        let grace = Coordinator::grace(self.coordinator.lease);
         self.since_limit.is_some_and(|since| since.elapsed() > grace)
             || (0..self.wanted.len()).all(|job| self.missing(job).is_empty())
     }
@@ -256,7 +263,13 @@ impl<'c> State<'c> {
     }
 
     fn time_left(&self) -> Option<Duration> {
-        self.coordinator.options.time_limit.map(|limit| limit.saturating_sub(self.elapsed()))
+        let Coordinator { jobs, options, .. } = self.coordinator;
+        let new_failures = |(position, job): (usize, &Job)| {
+            let failures = self.results.sum(position).failures(job.strict);
+            failures.filter(|(signature, ..)| !job.canary && !job.known.contains(signature)).count()
+        };
+        let time = options.search_time(jobs.iter().enumerate().map(new_failures).sum());
+        time.map(|limit| limit.saturating_sub(self.elapsed()))
     }
 
     fn seeds_done(&self) -> u64 {

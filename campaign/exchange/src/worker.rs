@@ -8,7 +8,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
-use stormglass_campaign::{Job, Options, Part, Registry, Stopwatch, build_digest};
+use stormglass_campaign::{Job, Options, Part, Registry, Stopwatch, build_digest, cancel};
 
 use crate::backoff::Backoff;
 use crate::protocol::{Batch, Record, Task, decode, encode};
@@ -47,16 +47,19 @@ impl Worker<'_> {
             seeds: AtomicU64::new(0),
             error: OnceLock::new(),
         };
+        let limits = cancel::Scope::current();
         std::thread::scope(|scope| {
             for _ in 0..self.options.jobs.get() {
-                scope.spawn(|| threads.work().map_err(|error| threads.error.set(error)));
+                scope.spawn(|| {
+                    limits.run(|| threads.work().map_err(|error| threads.error.set(error)))
+                });
             }
         });
         threads.error.into_inner().map_or(Ok(threads.seeds.into_inner()), Err)
     }
 
     pub(crate) fn is_stopped(&self) -> bool {
-        self.options.stop.load(Ordering::Relaxed)
+        self.options.stop.load(Ordering::Relaxed) || cancel::is_due()
     }
 
     /// Runs a batch on one thread.

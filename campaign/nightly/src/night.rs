@@ -7,7 +7,9 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 
-use stormglass_campaign::{Job, Options, Registry, Report, Runnable, Trend, compare, say};
+use stormglass_campaign::{
+    Job, Limit, Options, Registry, Report, Runnable, Trend, cancel, compare, say,
+};
 use stormglass_replay::{Form, LogError, RawLog, StoredStory, shown_line, without_copy, write_new};
 
 use self::tracked::{Tracked, Tracker};
@@ -38,6 +40,8 @@ impl<'n> Night<'n> {
         options: &'n Options,
     ) -> Self {
         let (mut subjects, mut warnings) = (BTreeMap::new(), Vec::new());
+        // Half of the time is left for the search.
+        let scope = Limit::new(options.stop, options.time_limit.map(|time| time / 2)).scope();
         for job in jobs.iter_mut().filter(|job| !job.canary) {
             let Ok(scenario) = job.build(registry) else { continue };
             let subject = Subject::from(&*job);
@@ -51,7 +55,11 @@ impl<'n> Night<'n> {
                         log.display()
                     ));
                 }
-                let recheck = Recheck::of(&*scenario, log, finding.open, options);
+                let recheck = scope
+                    .run(|| Recheck::of(&*scenario, log, finding.open, options))
+                    .unwrap_or_else(|| {
+                        Recheck::Undecided("there was no time to replay its log".to_owned())
+                    });
                 if let Recheck::Fails { signature, .. } = &recheck {
                     finding.signature = signature.clone();
                     if !job.known.contains(signature) {
@@ -125,13 +133,15 @@ impl<'n> Night<'n> {
         }
         let Some(path) = &failure.log else { return Ok(()) };
         let log = RawLog::open(path)?;
-        // A step that never returns has a story, but no picture.
-        let page = scenario.picture(&log).map(|picture| picture.html());
-        let page = page.or_else(|_| StoredStory::read(&log).map(|story| story.html()))?;
+        // A step that never returns has a story, but no picture. So has a run for which no time is left.
+        let page = match cancel::catch(|| scenario.picture(&log)) {
+            Some(Ok(picture)) => picture.html(),
+            _ => StoredStory::read(&log)?.html(),
+        };
         failure.page = Some(self.write(&path.with_extension("html"), page.as_bytes())?);
         if failure.status.is_worse() && failure.summary.is_empty() {
-            failure.summary = scenario
-                .summary(&log)?
+            failure.summary = cancel::catch(|| scenario.summary(&log))
+                .unwrap_or(Ok(None))?
                 .map(|summary| summary.lines(Form::default()))
                 .unwrap_or_default();
         }

@@ -3,6 +3,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::running::Running;
+use crate::limit::Limit;
 use crate::options::Options;
 use crate::search::{Campaign, Deadline, Journal};
 use crate::tested::Tested;
@@ -45,6 +46,8 @@ impl Check<'_> {
         let Check { scenario, ref launch, limit, ref deadline, .. } = *self;
         let journal = Journal::of_logs(scenario, options);
         let processes = Processes::new(Task::of(scenario, false), workers, launch.as_ref(), limit);
-        Campaign { scenario, options, journal, processes, deadline: Some(deadline) }
+        let (limit, deadline, test) =
+            (Limit::new(options.stop, None), Some(deadline), Some(&*self.test));
+        Campaign { scenario, options, journal, processes, limit, deadline, test, has_pages: false }
     }
 }

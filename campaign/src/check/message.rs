@@ -2,9 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use stormglass_replay::{
-    Form, LogError, Picture, RawLog, Summary, shown, shown_line, without_copy, write_new,
-};
+use stormglass_replay::{Form, LogError, Summary, shown, shown_line, without_copy, write_new};
 use stormglass_simulator::STEP_RETURNS;
 
 use super::context::Check;
@@ -12,7 +10,7 @@ use super::environment;
 use crate::report::{Found, Report};
 use crate::search::OUT_OF_TIME;
 use crate::words::{counted, quoted};
-use crate::worker::{is_worker, printed_in, read_repeatable};
+use crate::worker::{is_worker, picture_of};
 
 /// Number of the last printed lines of a new failure that its message lists.
 const MOST_PRINTED: usize = 40;
@@ -157,13 +155,8 @@ impl Check<'_> {
         log: &Path,
         summary: Option<&Summary>,
     ) -> Result<(Vec<String>, PathBuf), LogError> {
-        let (world, launch) = (&*self.scenario.scenario().world(false), self.launch.as_ref());
-        let raw = RawLog::open(log)?;
-        let read = read_repeatable(self.scenario, world, &raw, launch)?;
-        let picture = Picture::of_log(world, &read).with_summary(summary.cloned());
-        let picture = picture.with_printed(|run| printed_in(self.scenario, world, run, launch));
-        let printed = picture.printed_lines(MOST_PRINTED);
-        let page = picture.with_passing_run(world, &read).html();
+        let picture = picture_of(self.scenario, log, summary, self.launch.as_ref())?;
+        let (printed, page) = (picture.printed_lines(MOST_PRINTED), picture.html());
         let path = self.out.join(log.file_name().unwrap_or_default()).with_extension("html");
         Ok((printed, without_copy(&path, write_new(&path, page.as_bytes())?)))
     }

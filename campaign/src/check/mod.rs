@@ -7,7 +7,7 @@ use stormglass_simulator::{STEP_RETURNS, Scenario, UNDECIDED};
 
 use crate::debugger;
 use crate::options::Options;
-use crate::progress::note;
+use crate::progress::{capture, note};
 use crate::report::Report;
 use crate::results::Searched;
 use crate::search::{Deadline, USUAL_LIMIT, search, triage};
@@ -18,6 +18,7 @@ use crate::worker::{Answer, Launch, Order, Polled, Shown, Task, serve_check, ste
 mod context;
 mod environment;
 mod folder;
+mod harness;
 mod message;
 mod printing;
 mod rehearsal;
@@ -35,7 +36,8 @@ use second_run::SecondRun;
 
 /// Runs a range of seeds in a `cargo test`, after the logs that are committed with the package.
 ///
-/// A failure is printed as soon as it is found. It is shrunk on all cores, and the test panics with its
+/// A failure is printed as soon as it is found, unless that would break a line of the test harness: with one test thread
+/// or `--quiet`, progress is part of the captured output. A failure is shrunk on all cores, and the test panics with its
 /// summary, the paths of its log and its page, and the lines that run it again. That takes at most
 /// `STORMGLASS_SHRINK_FOR` (50 s) and a few runs. A test that passes prints what its seeds have reached:
 /// `cargo test -- --nocapture` shows it.
@@ -84,11 +86,14 @@ fn check_seeds(scenario: Tested<'_>, seeds: Range<u64>) {
     if let Some(task) = task() {
         return serve_check(scenario, &task, nth, run_check);
     }
+    if harness::has_open_line() {
+        capture();
+    }
     // A debugger that follows the first child then comes to the run.
     let is_replay = matches!(environment::chosen(), Ok(Some(Chosen::Log(_))));
     let mut rehearsal = None;
     let mut fails_and_prints = || {
-        rehearsal = Rehearsal::of(scenario, &seeds, nth);
+        rehearsal = Rehearsal::of(scenario, &this_test(), &seeds, nth);
         rehearsal.as_ref().is_some_and(|rehearsal| rehearsal.fails_and_prints)
     };
     let elsewhere = if is_replay && (environment::wants_debugger() || debugger::is_attached()) {

@@ -11,10 +11,11 @@ use stormglass_simulator::Outcome;
 use tempfile::TempDir;
 
 use super::environment::{self, Chosen};
+use super::running::Running;
 use super::second_run::{first_seeds, run};
 use crate::debugger;
 use crate::tested::Tested;
-use crate::worker::{Launch, Shown, Task, Worker, step_limit_of};
+use crate::worker::{Launch, Polled, Shown, Task, Worker, step_limit_of};
 
 /// A rehearsal ends at a seed that takes longer. Its step may never return, which the test itself reports.
 const LONGEST_SEED: Duration = Duration::from_secs(1);
@@ -31,7 +32,12 @@ pub(super) struct Rehearsal {
 
 impl Rehearsal {
     /// Runs the first seeds of a test's first check. If they print, also the others, up to a failure.
-    pub(super) fn of(scenario: Tested<'_>, seeds: &Range<u64>, nth: u64) -> Option<Rehearsal> {
+    pub(super) fn of(
+        scenario: Tested<'_>,
+        test: &str,
+        seeds: &Range<u64>,
+        nth: u64,
+    ) -> Option<Rehearsal> {
         let seeds = match environment::chosen().ok()? {
             None => seeds.clone(),
             Some(Chosen::Seed(seed)) => seed..seed + 1,
@@ -49,6 +55,10 @@ impl Rehearsal {
         let fails_and_prints = loop {
             let outcomes = run(&mut worker, batch.clone(), limit.min(LONGEST_SEED), &|| true);
             if !batch.clone().eq(outcomes.keys().copied()) {
+                if matches!(worker.poll(), Polled::End) {
+                    // The same seed would end this process, too.
+                    Running::begin(scenario.name(), test, &environment::out()).keep();
+                }
                 return None;
             }
             let (prints, fails) = (worker.printed_lines() > of_setup, outcomes.values().any(fails));

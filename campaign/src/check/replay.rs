@@ -3,14 +3,14 @@
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use stormglass_replay::{AnyWorld, Comparison, Log, LogError, RawLog, Verdict, shown};
+use stormglass_replay::{AnyWorld, Comparison, Log, LogError, RawLog, Verdict, shown, shown_line};
 use stormglass_simulator::{Failure, STEP_RETURNS};
 
 use super::context::Check;
 use super::environment;
 use super::running::Running;
 use crate::debugger;
-use crate::progress::note;
+use crate::progress::say_now;
 use crate::shrink::FailingRun;
 use crate::words::quoted;
 use crate::worker::{Replayed, debug, replay_log, stack_of};
@@ -83,12 +83,12 @@ impl Check<'_> {
 
     /// Prints that a replay has ended at a known defect. The harness would not show the output of a test that passes.
     fn note_known(&self, path: &Path, failure: &Failure) {
-        note(&format!(
+        say_now(&shown_line(&format!(
             "{}: the replay of {} ends early with a known defect, which may hide its violation: {}",
             self.scenario.name(),
             path.display(),
             failure.signature(),
-        ));
+        )));
     }
 
     /// Replays the logs of this scenario that are committed with the package. Returns their number, or the

@@ -96,6 +96,7 @@ pub(super) fn run(
             Polled::Answer(Answer::Ended(ended)) => {
                 outcomes.extend(ended.into_iter().map(|ended| (ended.seed, ended.outcome)));
             }
+            Polled::Answer(Answer::Counted(_)) => {}
             Polled::Nothing if !worker.is_silent(limit) => {}
             Polled::Answer(_) | Polled::Nothing | Polled::End => break,
         }

@@ -1,13 +1,14 @@
 //! Continues to shrink the log that the user names.
 
 use std::path::Path;
+use std::time::Duration;
 
 use stormglass_replay::AnyWorld;
 use stormglass_simulator::Failure;
 
 use super::context::Check;
 use crate::report::Found;
-use crate::search::Reducer;
+use crate::search::{Confirmed, Reducer};
 use crate::shrink::FailingRun;
 
 impl Check<'_> {
@@ -29,7 +30,8 @@ impl Check<'_> {
         if folder.is_some() && folder == self.out.canonicalize().ok() {
             campaign.journal.adopt(&signature, run.seed, path.to_owned());
         }
-        Reducer::new(&campaign).reduce(world, &signature, (run, failure.event), &[], &mut found);
+        let first = Confirmed { run, events: failure.event, run_time: Duration::ZERO };
+        Reducer::new(&campaign).reduce(world, &signature, (first, &[]), campaign.limit, &mut found);
         let log = found.log.as_deref().unwrap_or(path);
         let uses = self.uses(&found, log, &self.page(log, found.summary.as_ref()));
         format!("{}\nAgain:\n{}{uses}", self.story(&found), self.replays(log))

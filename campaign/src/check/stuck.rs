@@ -12,7 +12,7 @@ use stormglass_simulator::FatalStep;
 use super::context::Check;
 use super::running::Running;
 use crate::debugger;
-use crate::progress::say;
+use crate::progress::say_now;
 use crate::report::Found;
 use crate::results::Hit;
 use crate::search::{Campaign, POLL_EVERY, Stalls};
@@ -39,7 +39,7 @@ impl Check<'_> {
                 );
             }
             Examined::Ended(_) => {}
-            Examined::Unknown => say(&format!(
+            Examined::Unknown => say_now(&format!(
                 "{}: seed {seed} takes very long; a step may never return. Alone:\n    \
                  STORMGLASS_SEED={seed} cargo test {}",
                 shown_line(self.scenario.name()),
@@ -111,7 +111,9 @@ impl Check<'_> {
     }
 
     fn end(&self, failure: &str, next_steps: &str) -> ! {
-        say(&shown_lines(&format!("{failure} This ends all tests of the process.\n{next_steps}")));
+        say_now(&shown_lines(&format!(
+            "{failure} This ends all tests of the process.\n{next_steps}"
+        )));
         // The next run comes to this report as well.
         self.running.iter().for_each(Running::remove);
         std::process::exit(FAILED)

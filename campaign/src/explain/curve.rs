@@ -7,6 +7,7 @@ use std::thread;
 use serde::{Deserialize, Serialize};
 use stormglass_replay::{Future, Orders};
 use stormglass_simulator::Signature;
+use stormglass_simulator::cancel::{self, Scope};
 
 use super::failing::FailingLog;
 use crate::tested::Tested;
@@ -181,13 +182,18 @@ impl Futures<'_> {
             seeds.map(draw).collect::<Vec<_>>()
         };
         thread::scope(|scope| {
-            let part = &part;
-            let others = (1..threads).map(|thread| scope.spawn(move || part(thread)));
+            let (part, limits) = (&part, Scope::current());
+            let others = (1..threads).map(|thread| {
+                let limits = limits.clone();
+                scope.spawn(move || limits.run(|| part(thread)).unwrap_or_default())
+            });
             let others: Vec<_> = others.collect();
             let mut all = part(0);
             for other in others {
                 all.extend(other.join().expect("a panic of a machine is a failure of its run"));
             }
+            // Another thread may have lost its futures.
+            cancel::check();
             all
         })
     }

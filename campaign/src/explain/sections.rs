@@ -41,7 +41,7 @@ impl Section {
                 let (margins, closest) = find_margins(failing);
                 Content::Margins(margins, closest)
             }
-            Section::Next => Content::Next(next_violations(world, log, failing.most)),
+            Section::Next => Content::Next(next_violations(world, log, failing.most, keep_going)),
             Section::Curve => {
                 let (curve, turn, orders) = draw_curve(failing);
                 Content::Curve(curve, turn, orders)

@@ -45,7 +45,7 @@ impl Symptoms {
         let timeline = world.timeline_of(log.seed, &log.deviations, None);
         let steps = timeline.steps();
         let last_input = steps.iter().rev().find_map(|step| timeline.input_of(step.number));
-        let soon = next_violations(world, log, log.expected.event.saturating_add(SOON));
+        let soon = next_violations(world, log, log.expected.event.saturating_add(SOON), keep_going);
         let mut symptoms =
             Symptoms { last_input: last_input.map(str::to_owned), soon, ..Symptoms::default() };
         let length = Duration::from_secs_f64(steps.last().map_or(0.0, |step| step.time_s));
@@ -107,10 +107,15 @@ fn moves(deviation: &Deviation, length: Duration) -> Vec<Deviation> {
 }
 
 /// The signatures of the next violations of a log's run within so many events, if each one before is a known failure.
-pub(crate) fn next_violations(world: &dyn AnyWorld, log: &Log, most: u64) -> Vec<String> {
+pub(crate) fn next_violations(
+    world: &dyn AnyWorld,
+    log: &Log,
+    most: u64,
+    keep_going: &dyn Fn() -> bool,
+) -> Vec<String> {
     let (mut plan, mut known) = (log.deviations.clone(), log.signature());
     let mut next = Vec::new();
-    while next.len() < MOST_NEXT {
+    while next.len() < MOST_NEXT && keep_going() {
         plan.push(Deviation::KnownFailure(KnownFailure(known.clone())));
         let failure = world.replay(log.seed, &plan, most).outcome.failure;
         // A panic and the bounds of events end a run all the same.

@@ -1,7 +1,10 @@
 //! Runs the seeds of a part, and makes the report of merged parts.
 
+use std::time::Duration;
+
 use stormglass_simulator::Signature;
 
+use crate::limit::Limit;
 use crate::options::Options;
 use crate::progress::note;
 use crate::registry::Runnable;
@@ -20,6 +23,8 @@ impl Part {
     ///
     /// If it is to be resumed from a checkpoint that is not its own: see [`Runnable::can_resume`].
     pub fn search(scenario: &dyn Runnable, options: &Options) -> Part {
+        // The search need not leave time for shrinking.
+        let options = &Options { shrink_time: Some(Duration::ZERO), ..options.clone() };
         let campaign = Campaign::open(scenario.tested(), options);
         campaign.journal.write_no_logs();
         search(&campaign, &(0..0), &|seed| campaign.note_stall(seed)).part
@@ -63,14 +68,22 @@ impl<'r> Reporter<'r> {
     }
 
     /// Shrinks the failures and returns the report.
-    pub fn report(self, JobResult { part, missing, deadly }: JobResult) -> Report {
+    pub fn report(self, result: JobResult) -> Report {
+        let limit = Limit::new(self.options.stop, None);
+        self.report_within(result, limit, false)
+    }
+
+    /// [`report`](Reporter::report) within a limit, and possibly with a page for each log.
+    #[doc(hidden)]
+    pub fn report_within(self, result: JobResult, limit: Limit, has_pages: bool) -> Report {
+        let JobResult { part, missing, deadly } = result;
         let Reporter { scenario, options, journal } = self;
         let end = match part.ends_early() {
             true => End::Early,
             false if options.stopped() && !missing.is_empty() => End::Interrupted,
             false => End::Whole,
         };
-        let campaign = Campaign::new(scenario, options, journal);
+        let campaign = Campaign { limit, has_pages, ..Campaign::new(scenario, options, journal) };
         let (mut failures, known) = triage(&campaign, &part.share.hits);
         failures.extend(deadly.ranges().first().map(|first| death(first.start, &deadly)));
         let searched = Searched { part, next: options.seeds.end, end: Some(end) };

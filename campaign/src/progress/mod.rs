@@ -1,6 +1,7 @@
 //! Lines and progress bars on standard error.
 
 use std::io::Write as _;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use stormglass_replay::{shown, shown_line};
 
@@ -58,8 +59,23 @@ impl Countdown {
     }
 }
 
-/// Prints a line on standard error. Ignores errors: the reader may be gone.
+static IS_CAPTURED: AtomicBool = AtomicBool::new(false);
+
+/// From now on, lines of progress go to the captured output of their test.
+pub(crate) fn capture() {
+    IS_CAPTURED.store(true, Ordering::Relaxed);
+}
+
+/// Prints a line on standard error.
 pub fn say(line: &str) {
+    match IS_CAPTURED.load(Ordering::Relaxed) {
+        true => eprintln!("{line}"),
+        false => say_now(line),
+    }
+}
+
+/// Prints a line past the capture of tests. Ignores errors: the reader may be gone.
+pub(crate) fn say_now(line: &str) {
     // Not by a macro, whose output the test harness holds back until the test ends. In one write, since other
     // processes share the stream.
     let _ = std::io::stderr().write_all(format!("{line}\n").as_bytes());

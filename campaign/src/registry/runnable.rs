@@ -6,7 +6,7 @@ use stormglass_replay::{
     Verdict, write_whole,
 };
 use stormglass_shrinker::Budget;
-use stormglass_simulator::{Deviation, STEP_RETURNS, Scenario, Signature};
+use stormglass_simulator::{Deviation, STEP_RETURNS, Scenario, Signature, cancel};
 
 use super::answers::{Repair, Replay, Run, Shrink};
 use crate::check::run_check;
@@ -15,7 +15,7 @@ use crate::options::Options;
 use crate::report::Report;
 use crate::search::{Journal, ResumeError, search_all};
 use crate::shrink::{
-    Effort, Interim, Measured, Proving, Runs, ShrunkLog, measure, prove_plan, shrink_plan,
+    Effort, Interim, Measured, Proving, Runs, ShrunkLog, Size, measure, prove_plan, shrink_plan,
 };
 use crate::tested::Tested;
 use crate::worker::{
@@ -44,7 +44,13 @@ pub trait Runnable {
 
     /// Runs many seeds.
     fn campaign(&self, options: &Options) -> Report {
-        search_all(self.tested(), options)
+        search_all(self.tested(), options, false)
+    }
+
+    /// [`campaign`](Runnable::campaign), which writes a page beside each shrunk log.
+    #[doc(hidden)]
+    fn campaign_with_pages(&self, options: &Options) -> Report {
+        search_all(self.tested(), options, true)
     }
 
     /// Returns true if there is a checkpoint from which this campaign would continue.
@@ -193,9 +199,10 @@ pub trait Runnable {
     ) -> Result<Option<Shrink>, LogError> {
         let tested = self.tested();
         let world = &*tested.scenario().world(false);
+        let read = read_finishing(tested, world, log, Launch::of_command())?;
         // The deviations that make the run of the log with the code of today.
-        let Comparison { verdict, seed, deviations, .. } =
-            world.replay_log(&read_finishing(tested, world, log, Launch::of_command())?);
+        let Comparison { verdict, seed, deviations, outcome, .. } = world.replay_log(&read);
+        let before = Size { deviations: deviations.len(), events: outcome.events };
         if verdict == Verdict::Absent {
             return Ok(None);
         }
@@ -204,14 +211,17 @@ pub trait Runnable {
         let effort =
             Effort { cost: u64::MAX, threads: available_parallelism().map_or(1, usize::from) };
         let shrunk = Runs::with((tested, world), effort, |runs| {
-            shrink_plan(tested, runs, seed, deviations, budget, &interim)
+            cancel::catch(|| shrink_plan(tested, runs, seed, deviations, budget, &interim))
         });
+        let shrunk = shrunk.unwrap_or_else(|| interim.best(Some(read), before));
         let Some(mut shrunk) = shrunk else { return Ok(None) };
         // First, since a proof may take hours.
         write(world, out, &shrunk.log)?;
         let mut proof = None;
-        if let Some(proving) = prove {
-            let (known, smaller) = prove_plan(tested, world, &shrunk, budget, proving);
+        if let Some(proving) = prove
+            && let Some((known, smaller)) =
+                cancel::catch(|| prove_plan(tested, world, &shrunk, budget, proving))
+        {
             proof = Some(known);
             if let Some(smaller) = smaller {
                 write(world, out, &smaller.log)?;

@@ -1,5 +1,8 @@
+use std::time::Duration;
+
 use super::deadline::Deadline;
 use super::journal::Journal;
+use crate::limit::Limit;
 use crate::options::Options;
 use crate::progress::note;
 use crate::tested::Tested;
@@ -11,8 +14,15 @@ pub(crate) struct Campaign<'c> {
     pub(crate) options: &'c Options,
     pub(crate) journal: Journal<'c>,
     pub(crate) processes: Processes<'c>,
+    /// The limit of the search and of all work on its failures.
+    pub(crate) limit: Limit,
     /// Only a test has one. It limits the time after the first failure, and from there on the test shows its progress.
     pub(crate) deadline: Option<&'c Deadline>,
+    /// The arguments of `cargo test` that run only this test, if it is one.
+    #[cfg_attr(not(target_os = "linux"), expect(dead_code))]
+    pub(crate) test: Option<&'c str>,
+    /// Each shrunk log gets a page.
+    pub(crate) has_pages: bool,
 }
 
 impl<'c> Campaign<'c> {
@@ -21,7 +31,18 @@ impl<'c> Campaign<'c> {
         let limit = step_limit_of(scenario).unwrap_or_else(|error| panic!("{error}"));
         let (task, launch) = (Task::of_campaign(scenario, options), Launch::of_command());
         let processes = Processes::new(task, launch, launch, limit);
-        Campaign { scenario, options, journal, processes, deadline: None }
+        let left = |time: Duration| time.saturating_sub(journal.searched().part.elapsed);
+        let limit = Limit::new(options.stop, options.time_limit.map(left));
+        Campaign {
+            scenario,
+            options,
+            journal,
+            processes,
+            limit,
+            deadline: None,
+            test: None,
+            has_pages: false,
+        }
     }
 
     /// [`new`](Campaign::new) at the first seed, or at the checkpoint that is resumed. Panics if that is not its own.

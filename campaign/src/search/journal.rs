@@ -9,12 +9,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_replay::{AnyWorld, Log, LogError, as_list, without_copy, write_new, write_whole};
-use stormglass_simulator::{Deviation, FatalStep, NOT_DETERMINISTIC, Signature};
+use stormglass_replay::{
+    AnyWorld, Log, LogError, RawLog, as_list, without_copy, write_new, write_whole,
+};
+use stormglass_simulator::{Deviation, FatalStep, NOT_DETERMINISTIC, Signature, cancel};
 
 use super::checkpoint::{Checkpoint, ResumeError};
+use crate::clock::Stopwatch;
 use crate::explain::Reasons;
 use crate::options::Options;
 use crate::progress::note;
@@ -52,6 +56,9 @@ struct State {
     /// The failures whose first log this process has tried to write.
     #[serde(skip)]
     tried: BTreeSet<Signature>,
+    /// The real time of one run of each of these logs.
+    #[serde(skip)]
+    run_times: BTreeMap<Signature, Duration>,
 }
 
 impl State {
@@ -190,7 +197,7 @@ impl<'o> Journal<'o> {
         }
     }
 
-    /// Writes the log of a new failure before it is shrunk, and returns a line about it.
+    /// Writes the log of a new failure before it is shrunk, and returns a line about it, unless that is cancelled.
     pub(crate) fn found(&self, signature: &Signature, hit: &Hit) -> Option<String> {
         if !self.state().is_new(signature) {
             return None;
@@ -198,14 +205,16 @@ impl<'o> Journal<'o> {
         let one_less = |left: usize| left.checked_sub(1);
         self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, one_less).ok()?;
         let (name, seed) = (self.scenario.name(), hit.seed);
-        let world = self.options.world(self.scenario);
-        let log = match self.unshrunk(&*world, signature, hit) {
+        let (world, watch) =
+            (cancel::catch(|| self.options.world(self.scenario))?, Stopwatch::start());
+        let log = match cancel::catch(|| self.unshrunk(&*world, signature, hit))? {
             None => "there is no log, since the runs of this seed differ".to_owned(),
             Some(log) => match self.write_new(&*world, &log) {
                 Err(error) => format!("the log could not be written: {error}"),
                 Ok(path) => {
                     let line = format!("{}, not yet shrunk", path.display());
                     let mut state = self.state();
+                    state.run_times.insert(signature.clone(), watch.elapsed() / 2);
                     state.logs.insert(signature.clone(), Written { seed, path });
                     self.save(&state);
                     line
@@ -228,7 +237,13 @@ impl<'o> Journal<'o> {
         }
         let again = recorded.outcome.failure.as_ref()?.signature();
         let same = again == *signature && recorded.outcome.chain == hit.chain;
-        same.then(|| self.scenario.log_of(world, hit.seed, recorded.deviations, fatal))?
+        same.then(|| {
+            self.scenario.log_in_time(
+                world,
+                (hit.seed, recorded.deviations, recorded.outcome),
+                fatal,
+            )
+        })?
     }
 
     /// Writes a log that has no file yet.
@@ -339,6 +354,16 @@ impl<'o> Journal<'o> {
     /// The log of a failure, if this campaign has written one.
     pub(crate) fn log(&self, signature: &Signature) -> Option<PathBuf> {
         self.state().logs.get(signature).map(|written| written.path.clone())
+    }
+
+    /// The content of that log.
+    pub(crate) fn read(&self, world: &dyn AnyWorld, signature: &Signature) -> Option<Log> {
+        world.read(&RawLog::open(&self.log(signature)?).ok()?).ok()
+    }
+
+    /// The real time of a run of a failure's first log, if this process has written it.
+    pub(crate) fn run_time(&self, signature: &Signature) -> Option<Duration> {
+        self.state().run_times.get(signature).copied()
     }
 
     /// Completes a failure that was shrunk before the campaign was resumed.

@@ -20,7 +20,7 @@ pub use checkpoint::ResumeError;
 pub(crate) use context::Campaign;
 pub(crate) use deadline::{Deadline, USUAL_LIMIT};
 pub(crate) use journal::Journal;
-pub(crate) use reducer::{OUT_OF_TIME, Reducer};
+pub(crate) use reducer::{Confirmed, OUT_OF_TIME, Reducer};
 pub(crate) use seeds::{judge, search};
 pub(crate) use stalls::{POLL_EVERY, Stalls};
 pub(crate) use triage::triage;

@@ -1,7 +1,7 @@
 //! The progress of a search on standard error: a bar on a terminal, a line now and then elsewhere.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use crate::words::counted;
 /// Time between two lines if there is no bar.
 const LINE_EVERY: Duration = Duration::from_secs(60);
 
-/// The counters of all threads together. Numbers are written once for each block of seeds, the lists
+/// The counters of all threads together. Numbers are written once for each seed, the lists
 /// only when a thread meets an entry for the first time.
 pub(crate) struct Done<'o> {
     scenario: &'o str,
@@ -30,6 +30,8 @@ pub(crate) struct Done<'o> {
     /// Number of seeds that did not end.
     runaways: AtomicU64,
     signatures: Mutex<BTreeSet<Signature>>,
+    /// Number of these.
+    distinct: AtomicUsize,
     pairs: Mutex<BTreeSet<String>>,
     bar: Option<Bar>,
 }
@@ -53,6 +55,7 @@ impl<'o> Done<'o> {
             fatal: AtomicBool::new(false),
             runaways: share.runaways.into(),
             signatures: Mutex::new(failing().map(|(signature, _)| signature.clone()).collect()),
+            distinct: failing().count().into(),
             pairs: Mutex::new(share.coverage.pairs.keys().cloned().collect()),
             bar: options.progress.then(bar).flatten(),
         }
@@ -80,12 +83,19 @@ impl<'o> Done<'o> {
 
     /// True after the first failure, if the campaign is to end there.
     pub(crate) fn fails_fast(&self) -> bool {
-        self.options.fail_fast && !lock(&self.signatures).is_empty()
+        self.options.fail_fast && self.distinct.load(Ordering::Relaxed) > 0
+    }
+
+    /// The time that the search may take, with the failures so far.
+    pub(crate) fn search_time(&self) -> Option<Duration> {
+        self.options.search_time(self.distinct.load(Ordering::Relaxed))
     }
 
     /// Adds a failure that is new to a thread. Returns true if it is new to all.
     pub(crate) fn distinct(&self, signature: &Signature) -> bool {
-        lock(&self.signatures).insert(signature.clone())
+        let is_new = lock(&self.signatures).insert(signature.clone());
+        self.distinct.fetch_add(is_new.into(), Ordering::Relaxed);
+        is_new
     }
 
     /// Adds pairs of state and input kind, some of them new to a thread.
@@ -152,11 +162,12 @@ impl<'d> Progress<'d> {
         let events = per_second(done.events.load(Ordering::Relaxed) - events_before) / 1e6;
         let failing = done.failures.load(Ordering::Relaxed);
         let (distinct, pairs) = (lock(&done.signatures).len(), lock(&done.pairs).len());
+        let rate = per_second(seeds - seeds_before);
+        let digits = if rate < 10.0 { 2 } else { 0 };
         format!(
-            "{}, {:.0} seeds/s, {events:.1} M events/s, {failing} failing seeds, {distinct} \
+            "{}, {rate:.digits$} seeds/s, {events:.1} M events/s, {failing} failing seeds, {distinct} \
              distinct failures, {pairs} pairs reached",
             counted(seeds, "seed"),
-            per_second(seeds - seeds_before),
         )
     }
 

@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use stormglass_replay::{AnyWorld, Log};
 use stormglass_shrinker::Budget;
-use stormglass_simulator::Signature;
+use stormglass_simulator::{Signature, cancel};
 
 use super::context::Campaign;
 use super::deadline::Deadline;
 use crate::clock::Stopwatch;
+use crate::limit::Limit;
 use crate::progress::note;
 use crate::report::Found;
 use crate::shrink::{Effort, FailingRun, Interim, Runs, ShrunkLog, ShrunkSize, Size, smallest_run};
@@ -22,6 +23,17 @@ const MOST_COST: u64 = 2_000_000_000;
 /// The beginning of the trouble of a failure whose shrinking a time limit has ended.
 pub(crate) const OUT_OF_TIME: &str = "not shrunk to the end: the time limit";
 
+/// Number of runs for which shrinking leaves time: for the log, the summary and the page.
+const LAST_RUNS: u32 = 6;
+
+/// A failing run that has been repeated exactly.
+pub(crate) struct Confirmed {
+    pub(crate) run: FailingRun,
+    pub(crate) events: u64,
+    /// The real time that it takes.
+    pub(crate) run_time: Duration,
+}
+
 /// Shrinks one failure after the other.
 pub(crate) struct Reducer<'r> {
     campaign: &'r Campaign<'r>,
@@ -33,14 +45,14 @@ impl<'r> Reducer<'r> {
         Reducer { campaign, shrinker: Shrinker::new(&campaign.processes) }
     }
 
-    /// Shrinks a failing run of so many events, writes its log, and completes `found`. `others` are further seeds of
+    /// Shrinks a failing run within a limit, writes its log, and completes `found`. `others` are further seeds of
     /// the failure.
     pub(crate) fn reduce(
         &mut self,
         world: &dyn AnyWorld,
         signature: &Signature,
-        (first, events): (FailingRun, u64),
-        others: &[u64],
+        (Confirmed { run: first, events, run_time }, others): (Confirmed, &[u64]),
+        limit: Limit,
         found: &mut Found,
     ) {
         let Campaign { scenario, options, ref journal, deadline, .. } = *self.campaign;
@@ -52,21 +64,39 @@ impl<'r> Reducer<'r> {
         let seed = found.seed;
         let save = |log: &Log| journal.improve(world, signature, seed, log).ok();
         let interim = Interim::new((scenario, world), first.plan.len(), progress, &save);
-        let (watch, is_late) = (Stopwatch::start(), Cell::new(false));
+        let reserve = |time: Duration| (run_time * LAST_RUNS).clamp(time / 5, time / 2);
+        let (shrinking, is_late) = (limit.map(|time| time - reserve(time)), Cell::new(false));
         let keep_going = || {
-            let is_over = options.shrink_time.is_some_and(|limit| watch.elapsed() >= limit);
-            is_late.set(is_over || deadline.is_some_and(Deadline::ends_shrinking));
-            !options.stopped() && !is_late.get()
+            is_late.set(shrinking.is_reached() || deadline.is_some_and(Deadline::ends_shrinking));
+            !is_late.get()
         };
         let before = Size { deviations: first.plan.len(), events };
-        let shrunk = self.shrink(world, (first, others, before), &keep_going, &interim);
+        let has_budget = options.shrink_attempts > 0 && keep_going();
+        let written = journal.read(world, signature);
+        let shrunk = match &written {
+            Some(log) if !has_budget && log.seed == first.seed => None,
+            _ => {
+                cancel::catch(|| self.shrink(world, (first, others, before), &keep_going, &interim))
+            }
+        };
+        let shrunk = shrunk.unwrap_or_else(|| Some((interim.best(written, before)?, None)));
         let Some((shrunk, trouble)) = shrunk else {
+            cancel::check();
+            found.log = journal.log(signature);
             return found.trouble = Some("its recording does not fail again".to_owned());
         };
-        let may_explain = || !deadline.is_some_and(Deadline::ends_summary);
-        let reasons = self.shrinker.reasons(scenario, world, &shrunk.log, &may_explain);
-        let is_late = is_late.get() || !may_explain();
-        found.trouble = trouble.or_else(|| is_late.then(|| self.out_of_time()));
+        let explaining = limit.map(|time| time - reserve(time) / 2);
+        let may_explain =
+            || !explaining.is_reached() && !deadline.is_some_and(Deadline::ends_summary);
+        let reasons = self.shrinker.reasons(
+            scenario,
+            world,
+            &shrunk.log,
+            options.shrink_attempts,
+            &may_explain,
+        );
+        let is_late = (is_late.get() || !may_explain()) && !options.stopped();
+        found.trouble = trouble.or_else(|| is_late.then(|| self.out_of_time(limit)));
         journal.finish(world, signature, (shrunk, reasons), found);
     }
 
@@ -107,28 +137,31 @@ impl<'r> Reducer<'r> {
         let log = self.campaign.scenario.log_of(world, best.seed, best.plan, None)?;
         let reason = match end {
             ShrinkEnd::Whole(size) => return Some((ShrunkLog { log, size }, None)),
-            ShrinkEnd::Lost(symptom) => format!("the process was lost ({symptom})"),
+            ShrinkEnd::Stopped => None,
+            ShrinkEnd::Lost(symptom) => Some(format!("the process was lost ({symptom})")),
             ShrinkEnd::Fatal(FailingRun { seed, plan }, fatal) => {
                 let log = self.campaign.journal.fatal(world, seed, plan, &fatal);
                 let log = log.map(|log| format!("; {}", log.display())).unwrap_or_default();
-                format!("with other faults, {}{log}", fatal.detail)
+                Some(format!("with other faults, {}{log}", fatal.detail))
             }
         };
         let after = Size::of(&log);
         let elapsed_s = elapsed.as_secs_f64();
         let size = ShrunkSize { before, after, attempts, elapsed_s, minimal: false };
-        Some((ShrunkLog { log, size }, Some(format!("not shrunk to the end: {reason}"))))
+        Some((
+            ShrunkLog { log, size },
+            reason.map(|reason| format!("not shrunk to the end: {reason}")),
+        ))
     }
 
-    fn out_of_time(&self) -> String {
+    fn out_of_time(&self, limit: Limit) -> String {
+        let Campaign { options, deadline, .. } = *self.campaign;
         // A test prints its own command.
-        let (limit, advice) = match self.campaign.deadline {
-            Some(deadline) => (deadline.limit, ""),
-            None => {
-                (self.campaign.options.shrink_time.unwrap_or_default(), "; `shrink LOG` continues")
-            }
-        };
-        let limit = humantime::format_duration(limit);
-        format!("{OUT_OF_TIME} of {limit} was reached, so the log depends on this computer{advice}")
+        let advice = if deadline.is_some() { "" } else { "; `shrink LOG` continues" };
+        let own = options.shrink_time.filter(|time| limit.time == Some(*time));
+        let time = deadline.map(|deadline| deadline.limit).or(own);
+        let time = time
+            .map_or("the campaign".to_owned(), |time| humantime::format_duration(time).to_string());
+        format!("{OUT_OF_TIME} of {time} was reached, so the log depends on this computer{advice}")
     }
 }

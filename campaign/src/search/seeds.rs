@@ -3,15 +3,18 @@
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use stormglass_replay::{shown, shown_lines};
+use stormglass_simulator::cancel::{self, Scope};
 use stormglass_simulator::{NOT_DETERMINISTIC, Outcome, Signature, Violation, bounds_events};
 
 use super::context::Campaign;
 use super::progress::{Done, Progress};
 use super::stalls::{NONE, POLL_EVERY, Stalls};
 use crate::clock::Stopwatch;
+use crate::limit::LAST_RUN;
 use crate::progress::say;
 use crate::results::{End, Hit, Searched, Share};
 use crate::worker::{Ended, Runner};
@@ -40,20 +43,21 @@ pub(crate) fn search(
     let done = Done::new(scenario.name(), options, &searched);
     let mut progress = Progress::new(&done, earlier);
     // Once a thread has left a block unfinished, all have to end.
-    let ended = AtomicBool::new(false);
+    let ended = Arc::new(OnceLock::new());
     let over = || {
         let late = |limit| earlier + watch.elapsed() >= limit;
         // A test ends at the first step that never returns: each may take twice the limit.
         let fatal = deadline.is_some() && done.fatal.load(Ordering::Relaxed);
-        let ends_early = options.stopped() || done.runs_away() || done.fails_fast();
-        if fatal || ends_early || campaign.ends_search() || options.time_limit.is_some_and(late) {
-            ended.store(true, Ordering::Relaxed);
+        let ends_early =
+            options.stopped() || done.runs_away() || done.fails_fast() || cancel::is_due();
+        if fatal || ends_early || campaign.ends_search() || done.search_time().is_some_and(late) {
+            ended.get_or_init(Stopwatch::start);
         }
-        ended.load(Ordering::Relaxed)
+        ended.get().is_some()
     };
     loop {
         let (done, next, over) = (&done, &next, &over);
-        let stage = Stage { campaign, compared, done, next, over };
+        let stage = Stage { campaign, compared, done, next, over, ended: &ended };
         searched.part.share.merge(stage.run(&mut progress, stalled));
         searched.next = next.load(Ordering::Relaxed);
         searched.part.elapsed = earlier + watch.elapsed();
@@ -86,6 +90,8 @@ struct Stage<'a> {
     next: &'a AtomicU64,
     /// Returns true if the search has to end, be it in the middle of a block of seeds.
     over: &'a (dyn Fn() -> bool + Sync),
+    /// The time since then.
+    ended: &'a Arc<OnceLock<Stopwatch>>,
 }
 
 impl Stage<'_> {
@@ -95,16 +101,20 @@ impl Stage<'_> {
         let rest = || {
             let due = options.checkpoint.is_some_and(|every| watch.elapsed() >= every);
             pause.store(due, Ordering::Relaxed);
+            // Starts the clock of the last seeds, even if all threads are within one.
+            (self.over)();
         };
         let mut all = Share::default();
         let (sender, shares) = mpsc::channel();
         let under_way: Vec<_> = (0..options.jobs.get()).map(|_| AtomicU64::new(NONE)).collect();
         let mut stalls = Stalls::new(&under_way);
+        let limits = &Scope::current();
         std::thread::scope(|scope| {
             for under_way in &under_way {
                 let (sender, pause) = (sender.clone(), &pause);
                 scope.spawn(move || {
-                    let share = self.work(pause, under_way);
+                    let share =
+                        limits.run(|| self.work_in_test(pause, under_way)).unwrap_or_default();
                     under_way.store(NONE, Ordering::Relaxed);
                     sender.send(share).unwrap_or_else(|_| unreachable!("this scope receives it"));
                 });
@@ -127,28 +137,39 @@ impl Stage<'_> {
         all
     }
 
+    /// [`work`](Stage::work), which names the seed that aborts a test.
+    fn work_in_test(&self, pause: &AtomicBool, under_way: &AtomicU64) -> Share {
+        let work = || self.work(pause, under_way);
+        #[cfg(target_os = "linux")]
+        if let Campaign { scenario, test: Some(test), .. } = *self.campaign
+            && scenario.isolation().is_none()
+        {
+            return crate::abort::naming_seed(scenario.name(), test, under_way, work);
+        }
+        work()
+    }
+
     /// Runs blocks of seeds until none is left or a checkpoint is due, at least one.
     fn work(&self, pause: &AtomicBool, under_way: &AtomicU64) -> Share {
         let Stage { campaign, done, over, .. } = *self;
         let Campaign { scenario, options, ref processes, .. } = *campaign;
         let runner = |again| Runner::new(scenario, options, processes, under_way, again);
-        let mut runs = runner(false);
-        let mut twin = options.twice.then(|| runner(true));
+        let ended = Arc::clone(self.ended);
+        let is_late = move || ended.get().is_some_and(|since| since.elapsed() >= LAST_RUN);
+        let scope = &Scope::current().until(is_late);
+        let runners = scope.run(|| (runner(false), options.twice.then(|| runner(true))));
+        let Some((mut runs, mut twin)) = runners else { return Share::default() };
         let (mut share, mut pairs) = (Share::default(), 0);
         while !over()
             && let Some(block) = self.claim()
         {
-            let (seeds, events, mut failures) = (share.seeds, share.events, 0);
             runs.begin(block);
-            while let Some(ended) = runs.next(over) {
+            while let Some(ended) = runs.next(scope, over) {
                 // A second run of a step that never returns would not return either.
                 let twin = twin.as_mut().filter(|_| ended.fatal.is_none());
-                let again = twin.and_then(|twin| twin.run(ended.seed));
-                failures += u64::from(self.add(&mut share, ended, again));
+                let again = twin.and_then(|twin| twin.run(scope, ended.seed));
+                self.add(&mut share, ended, again);
             }
-            done.seeds.fetch_add(share.seeds - seeds, Ordering::Relaxed);
-            done.events.fetch_add(share.events - events, Ordering::Relaxed);
-            done.failures.fetch_add(failures, Ordering::Relaxed);
             if let Some(reached) = runs.reached(&mut pairs) {
                 done.reached(reached);
             }
@@ -170,16 +191,17 @@ impl Stage<'_> {
         Some(start..after(start))
     }
 
-    /// Adds a seed to the results of a thread; `again` is the outcome of its second run. Returns true if
-    /// it failed, and the failure is not known.
-    fn add(&self, share: &mut Share, ended: Ended, again: Option<Outcome>) -> bool {
+    /// Adds a seed to the results of a thread; `again` is the outcome of its second run.
+    fn add(&self, share: &mut Share, ended: Ended, again: Option<Outcome>) {
         let Stage { campaign: &Campaign { scenario, options, .. }, done, .. } = *self;
         let (seed, outcome) = (ended.seed, &ended.outcome);
         share.count(seed, outcome);
+        done.seeds.fetch_add(1, Ordering::Relaxed);
+        done.events.fetch_add(outcome.events, Ordering::Relaxed);
         if self.compared.contains(&seed) {
             share.compared.push((seed, outcome.clone()));
         }
-        let Some((signature, hit)) = judge(ended, again) else { return false };
+        let Some((signature, hit)) = judge(ended, again) else { return };
         if let Some(fatal) = &hit.fatal {
             done.fatal.store(true, Ordering::Relaxed);
             done.say(&format!("{}: seed {seed}: {}", scenario.name(), fatal.detail));
@@ -189,11 +211,11 @@ impl Stage<'_> {
             done.runaway(seed, &format!("does not end, {events} events so far"));
         }
         let counts = !hit.is_known(&signature, options);
+        done.failures.fetch_add(counts.into(), Ordering::Relaxed);
         if counts && !share.hits.contains_key(&signature) && done.distinct(&signature) {
             self.announce(&signature, &hit);
         }
         share.hit(signature, hit);
-        counts
     }
 
     /// Writes the log of a new failure, and prints it.

@@ -2,17 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use stormglass_simulator::{NOT_DETERMINISTIC, Outcome, Signature};
+use stormglass_replay::{AnyWorld, without_copy, write_new};
+use stormglass_simulator::{NOT_DETERMINISTIC, Outcome, Signature, cancel};
 
 use super::context::Campaign;
 use super::deadline::Deadline;
 use super::journal::MOST_SHRUNK;
-use super::reducer::Reducer;
+use super::reducer::{Confirmed, Reducer};
+use crate::clock::Stopwatch;
+use crate::limit::Limit;
 use crate::options::Options;
+use crate::progress::note;
 use crate::report::Found;
 use crate::results::Hit;
 use crate::shrink::FailingRun;
 use crate::tested::Tested;
+use crate::worker::{Launch, picture_of};
 
 /// Shrinks the failures of a search and writes their logs. Returns them, and the known ones, which are not shrunk.
 pub(crate) fn triage(
@@ -25,7 +30,7 @@ pub(crate) fn triage(
     let mut seeds: Vec<_> = unknown.map(|(_, hit)| hit.seed).collect();
     seeds.sort_unstable();
     let last_shrunk = seeds.get(MOST_SHRUNK - 1).copied().unwrap_or(u64::MAX);
-    let mut reducer = Reducer::new(campaign);
+    let (mut reducer, mut waiting) = (Reducer::new(campaign), seeds.len().min(MOST_SHRUNK) as u32);
     for (signature, hit) in hits {
         let mut found = Found::new(signature, hit.detail.clone(), hit.seed, hit.count);
         if hit.is_known(signature, options) {
@@ -45,11 +50,68 @@ pub(crate) fn triage(
             found.log = journal.log(signature);
             failures.push(found);
         } else {
-            record_and_reduce(campaign, signature, hit, &mut reducer, &mut found);
+            let share = campaign.limit.left().map(|left| left / waiting.max(1));
+            waiting = waiting.saturating_sub(1);
+            let limit =
+                Limit::new(options.stop, share.into_iter().chain(options.shrink_time).min());
+            let finished = limit.scope().run(|| {
+                cancel::check();
+                record_and_reduce(campaign, (signature, hit), &mut reducer, limit, &mut found);
+                if campaign.has_pages && !options.stopped() {
+                    cancel::catch(|| write_page(campaign.scenario, &found));
+                }
+            });
+            if finished.is_none() {
+                leave_unshrunk(campaign, signature, &mut found);
+            }
             add(&mut failures, found);
         }
     }
     (failures, known)
+}
+
+/// Completes a failure whose runs were cancelled.
+fn leave_unshrunk(campaign: &Campaign<'_>, signature: &Signature, found: &mut Found) {
+    let cause = if campaign.options.stopped() { "the interrupt" } else { "the time limit" };
+    found.log = campaign.journal.log(signature);
+    found.trouble = Some(match found.log {
+        Some(_) => format!("not shrunk: {cause} came first; `shrink LOG` continues"),
+        None => {
+            let (seed, end) = (found.seed, found.seed.saturating_add(1));
+            format!("there is no log: {cause} came first; --seeds {seed}..{end} writes it")
+        }
+    });
+}
+
+/// Writes a page beside the log of a failure. A run that cannot be repeated has none.
+fn write_page(scenario: Tested<'_>, found: &Found) {
+    let Some(log) = &found.log else { return };
+    let Ok(picture) = picture_of(scenario, log, found.summary.as_ref(), Launch::of_command())
+    else {
+        return;
+    };
+    let page = log.with_extension("html");
+    match write_new(&page, picture.html().as_bytes()) {
+        Ok(written) => drop(without_copy(&page, written)),
+        Err(error) => note(&error.to_string()),
+    }
+}
+
+/// The run of a failure's first log, if that has confirmed its lowest seed. It saves two runs of programs. Those of
+/// state machines are cheap, and are another chance to find nondeterminism.
+fn logged(
+    campaign: &Campaign<'_>,
+    world: &dyn AnyWorld,
+    signature: &Signature,
+    hit: &Hit,
+) -> Option<Confirmed> {
+    campaign.scenario.isolation()?;
+    let (run_time, log) =
+        (campaign.journal.run_time(signature)?, campaign.journal.read(world, signature)?);
+    let is_same =
+        (log.seed, log.expected.chain) == (hit.seed, hit.chain) && log.signature() == *signature;
+    let run = FailingRun { seed: log.seed, plan: log.deviations };
+    is_same.then_some(Confirmed { run, events: log.expected.event, run_time })
 }
 
 /// Adds a failure. All that are not deterministic become one, since they may fail in another way in each
@@ -69,9 +131,9 @@ fn add(failures: &mut Vec<Found>, found: Found) {
 /// Records the lowest seed of a failure, shrinks it and writes its log.
 fn record_and_reduce(
     campaign: &Campaign<'_>,
-    signature: &Signature,
-    hit: &Hit,
+    (signature, hit): (&Signature, &Hit),
     reducer: &mut Reducer<'_>,
+    limit: Limit,
     found: &mut Found,
 ) {
     let Campaign { scenario, options, ref journal, .. } = *campaign;
@@ -81,7 +143,12 @@ fn record_and_reduce(
     if hit.fatal.is_some() {
         return journal.finish_fatal(signature, hit, found);
     }
-    let world = &*options.world(scenario);
+    // Faults get simpler within the bounds of the scenario, also if those of the seed went beyond.
+    let within_bounds = &*scenario.scenario().world(false);
+    if let Some(first) = logged(campaign, within_bounds, signature, hit) {
+        return reducer.reduce(within_bounds, signature, (first, &hit.others), limit, found);
+    }
+    let (world, watch) = (&*options.world(scenario), Stopwatch::start());
     let recorded = world.record(found.seed, None);
     let replayed = world.replay(found.seed, &recorded.deviations, u64::MAX).outcome;
     let same = |Outcome { failure, chain: again, .. }: &Outcome| {
@@ -93,8 +160,6 @@ fn record_and_reduce(
             format!("a second run of this seed differs; the first violated: {signature}");
         return not_deterministic(scenario, options, found);
     }
-    // Faults get simpler within the bounds of the scenario, also if those of the seed went beyond.
-    let within_bounds = &*scenario.scenario().world(false);
     let plan = world.to_json(&recorded.deviations).and_then(|plan| within_bounds.of_json(&plan));
     let (world, plan) = match plan {
         Ok(plan) => (within_bounds, plan),
@@ -102,8 +167,9 @@ fn record_and_reduce(
             return found.trouble = Some(format!("its requests cannot be read again: {error}"));
         }
     };
-    let first = FailingRun { seed: found.seed, plan };
-    reducer.reduce(world, signature, (first, recorded.outcome.events), &hit.others, found);
+    let run = FailingRun { seed: found.seed, plan };
+    let first = Confirmed { run, events: recorded.outcome.events, run_time: watch.elapsed() / 2 };
+    reducer.reduce(world, signature, (first, &hit.others), limit, found);
 }
 
 /// Number of runs in which the first step that differs is looked for.

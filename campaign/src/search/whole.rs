@@ -24,19 +24,22 @@ use crate::tested::Tested;
 /// [prepared](Scenario::prepare).
 #[track_caller]
 pub fn campaign<S: Scenario>(scenario: &S, options: &Options) -> Report {
-    search_all(Tested::new(scenario), options)
+    search_all(Tested::new(scenario), options, false)
 }
 
-/// [`campaign`] without types.
+/// [`campaign`] without types, and possibly with a page for each log.
 #[track_caller]
-pub(crate) fn search_all(scenario: Tested<'_>, options: &Options) -> Report {
+pub(crate) fn search_all(scenario: Tested<'_>, options: &Options, has_pages: bool) -> Report {
     let Range { start, end } = options.seeds;
     assert!(start < end, "a campaign over the seeds {start}..{end} would run none");
     if let Err(error) = scenario.prepare() {
         panic!("{}: {error}", scenario.name());
     }
-    let campaign = Campaign::open(scenario, options);
-    let searched = search(&campaign, &(0..0), &|seed| campaign.note_stall(seed));
-    let (failures, known) = triage(&campaign, &searched.part.share.hits);
-    Report::new(scenario, options, searched, failures, known)
+    let campaign = Campaign { has_pages, ..Campaign::open(scenario, options) };
+    let report = campaign.limit.scope().run(|| {
+        let searched = search(&campaign, &(0..0), &|seed| campaign.note_stall(seed));
+        let (failures, known) = triage(&campaign, &searched.part.share.hits);
+        Report::new(scenario, options, searched, failures, known)
+    });
+    report.expect("both phases keep their results when they are cancelled")
 }

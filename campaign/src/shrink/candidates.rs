@@ -45,8 +45,9 @@ impl<'w> Failing<'w> {
     pub(crate) fn verdict(&self, list: &[Deviation], most_events: u64, ahead: Ahead) -> Verdict {
         self.observer.attempt(self.seed, list);
         let Replayed { outcome, matched } = self.runs.replay(self.seed, list, most_events, ahead);
-        match outcome.failure {
-            Some(failure) if self.is_same(&failure, list) => {
+        match &outcome.failure {
+            Some(failure) if self.is_same(failure, list) => {
+                self.observer.fails(self.seed, list, &outcome);
                 let used = matched.iter().enumerate().filter(|(_, matched)| **matched);
                 let used = used.map(|(position, _)| position).collect();
                 Verdict::FailsAt { cost: outcome.events, used }

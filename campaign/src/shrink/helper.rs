@@ -5,7 +5,7 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread::{Builder, Scope};
 
 use stormglass_replay::AnyWorld;
-use stormglass_simulator::{Deviation, Replayed, RequestNumber};
+use stormglass_simulator::{Deviation, Replayed, RequestNumber, cancel};
 
 use crate::tested::Tested;
 
@@ -30,9 +30,11 @@ impl Helper {
     /// Returns nothing if no thread can be started.
     pub(super) fn start<'s>(scope: &'s Scope<'s, '_>, scenario: Tested<'s>) -> Option<Helper> {
         let ((attempts, orders), (answers, results)) = (mpsc::channel(), mpsc::channel());
+        let limits = cancel::Scope::current();
         // If the shrinker asks for a run that has panicked here, it panics there as well.
-        let work =
-            move || drop(catch_unwind(AssertUnwindSafe(|| serve(scenario, orders, answers))));
+        let work = move || {
+            drop(catch_unwind(AssertUnwindSafe(|| limits.run(|| serve(scenario, orders, answers)))))
+        };
         Builder::new().spawn_scoped(scope, work).ok()?;
         Some(Helper { attempts, results })
     }

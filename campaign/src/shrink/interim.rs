@@ -5,9 +5,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use stormglass_replay::{AnyWorld, Log};
-use stormglass_simulator::Deviation;
+use stormglass_simulator::{Deviation, Outcome, cancel};
 
 use super::observer::Observer;
+use super::shrunk::{ShrunkLog, ShrunkSize, Size};
 use super::smallest::FailingRun;
 use crate::clock::Stopwatch;
 use crate::progress::note;
@@ -36,6 +37,9 @@ struct State {
     left: usize,
     /// The best run, if it is not on disk yet.
     unsaved: Option<FailingRun>,
+    /// The failing run with the fewest deviations. With its outcome, a log needs no further run.
+    shortest: Option<(u64, Vec<Deviation>, Outcome)>,
+    saved: Option<Log>,
     path: Option<PathBuf>,
     watch: Stopwatch,
     /// The time of the next result.
@@ -51,7 +55,17 @@ impl<'i> Interim<'i> {
         save: &'i dyn Fn(&Log) -> Option<PathBuf>,
     ) -> Self {
         let (watch, due) = (Stopwatch::start(), FIRST_AFTER);
-        let state = State { attempts: 0, left, unsaved: None, path: None, watch, due }.into();
+        let state = State {
+            attempts: 0,
+            left,
+            unsaved: None,
+            shortest: None,
+            saved: None,
+            path: None,
+            watch,
+            due,
+        }
+        .into();
         Interim { scenario, world, progress, save, state }
     }
 
@@ -64,8 +78,13 @@ impl<'i> Interim<'i> {
             return;
         }
         if let Some(FailingRun { seed, plan }) = state.unsaved.take() {
-            let log = self.scenario.log_of(self.world, seed, plan, None);
-            state.path = log.and_then(|log| (self.save)(&log));
+            // The caller may still have to read of shorter runs.
+            let Some(log) = cancel::catch(|| self.scenario.log_of(self.world, seed, plan, None))
+            else {
+                return;
+            };
+            state.path = log.as_ref().and_then(self.save);
+            state.saved = log;
         }
         if self.progress {
             let (left, runs) = (counted(state.left as u64, "deviation"), counted(attempts, "run"));
@@ -75,12 +94,34 @@ impl<'i> Interim<'i> {
         }
         state.due = now + EVERY.max((state.watch.elapsed() - now) * WORK_PER_LOG);
     }
+
+    /// The result of shrinking that was cancelled. `first` is the log from before it, if there is one.
+    pub(crate) fn best(self, first: Option<Log>, before: Size) -> Option<ShrunkLog> {
+        let State { attempts, shortest, saved, watch, .. } = self.state.into_inner();
+        let shortest = shortest.and_then(|run| self.scenario.log_in_time(self.world, run, None));
+        let log = [saved, first, shortest]
+            .into_iter()
+            .flatten()
+            .min_by_key(|log| log.deviations.len())?;
+        let (after, elapsed_s) = (Size::of(&log), watch.elapsed().as_secs_f64());
+        Some(ShrunkLog {
+            log,
+            size: ShrunkSize { before, after, attempts, elapsed_s, minimal: false },
+        })
+    }
 }
 
 impl Observer for Interim<'_> {
     fn attempt(&self, _: u64, _: &[Deviation]) {
         let attempts = self.state.borrow().attempts;
         self.advance(attempts + 1);
+    }
+
+    fn fails(&self, seed: u64, deviations: &[Deviation], outcome: &Outcome) {
+        let shortest = &mut self.state.borrow_mut().shortest;
+        if shortest.as_ref().is_none_or(|(_, plan, _)| deviations.len() < plan.len()) {
+            *shortest = Some((seed, deviations.to_vec(), outcome.clone()));
+        }
     }
 
     fn better(&self, seed: u64, deviations: &[Deviation]) {

@@ -3,6 +3,7 @@
 
 mod candidates;
 mod cuts;
+mod exhaust;
 mod helper;
 mod interim;
 mod item;
@@ -16,6 +17,7 @@ mod runs;
 mod shrunk;
 mod smallest;
 
+pub(crate) use exhaust::exhaust;
 pub(crate) use interim::Interim;
 pub(crate) use item::DeviationItem;
 pub use measure::Measured;

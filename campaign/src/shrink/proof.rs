@@ -5,10 +5,11 @@ use std::rc::Rc;
 
 use serde::Serialize;
 use stormglass_replay::{AnyWorld, Log, TypedWorld};
-use stormglass_shrinker::{Bound, Budget, Exhausted, exhaust};
+use stormglass_shrinker::{Bound, Budget, Exhausted};
 use stormglass_simulator::{Deviation, Scenario};
 
 use super::candidates::{Candidates, Failing};
+use super::exhaust::exhaust;
 use super::passes::{Shrunk, shrink_plan, within_events};
 use super::rank::rank_plan;
 use super::runs::Runs;

@@ -9,7 +9,7 @@ use std::cell::Cell;
 use stormglass_machine::Rng;
 use stormglass_replay::most_events;
 use stormglass_shrinker::{Budget, Item, Verdict, shrink_with_lookahead};
-use stormglass_simulator::{Deviation, Signature};
+use stormglass_simulator::{Deviation, Outcome, Signature};
 
 use super::candidates::Failing;
 use super::item::DeviationItem;
@@ -108,6 +108,10 @@ impl Observer for Tally<'_> {
     fn attempt(&self, seed: u64, deviations: &[Deviation]) {
         self.attempts.update(|attempts| attempts + 1);
         self.observer.attempt(seed, deviations);
+    }
+
+    fn fails(&self, seed: u64, deviations: &[Deviation], outcome: &Outcome) {
+        self.observer.fails(seed, deviations, outcome);
     }
 
     fn better(&self, seed: u64, deviations: &[Deviation]) {

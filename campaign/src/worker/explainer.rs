@@ -3,9 +3,11 @@
 //! The sections come from runs that differ from the failing one, in which a machine may loop or abort. That costs
 //! the worker and its section, but no other section.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use stormglass_replay::Summary;
+use stormglass_simulator::cancel;
 
 use super::launch::{Launch, Task, step_limit_of};
 use super::process::{Polled, Shown, Worker};
@@ -21,6 +23,8 @@ pub(crate) struct Explainer<'l> {
     pub(crate) limit: Duration,
     /// Kept from one section to the next.
     pub(crate) worker: Option<Worker>,
+    /// Number of similar runs that are still allowed.
+    pub(crate) runs: u64,
 }
 
 impl Explainer<'_> {
@@ -28,7 +32,7 @@ impl Explainer<'_> {
     pub(crate) fn of_command(scenario: Tested<'_>) -> Self {
         let (launch, limit) = Launch::of_command().zip(step_limit_of(scenario).ok()).unzip();
         let task = Task::of(scenario, false);
-        Explainer { launch, task, limit: limit.unwrap_or_default(), worker: None }
+        Explainer { launch, task, limit: limit.unwrap_or_default(), worker: None, runs: u64::MAX }
     }
 
     /// Explains the run of a log, and gives `begins` the description of each part. Returns nothing if it does not fail.
@@ -48,22 +52,25 @@ impl Explainer<'_> {
         let mut explanation = Explanation::new(self.summary(failing)?);
         for (nth, (section, name)) in (2..).zip(sections).take_while(|_| (failing.keep_going)()) {
             begin(nth, name);
-            explanation.add(self.find(section, failing));
+            let Some(content) = cancel::catch(|| self.find(section, failing)) else { break };
+            explanation.add(content);
         }
         Some(explanation)
     }
 
     /// The summary of a shrunk run, and the signs by which a report groups it with others.
     pub(crate) fn reasons(&mut self, failing: &FailingLog<'_>) -> Reasons {
-        let mut reasons = Reasons { summary: self.summary(failing), ..Reasons::default() };
-        if !(failing.keep_going)() {
-            return reasons;
-        }
-        if let Some(Content::Next(next)) = self.find(Section::Next, failing) {
-            reasons.next = next;
-        }
-        if let Some(Content::Symptoms(symptoms)) = self.find(Section::Symptoms, failing) {
-            reasons.symptoms = symptoms;
+        let summary = cancel::catch(|| self.summary(failing)).flatten();
+        let mut reasons = Reasons { summary, ..Reasons::default() };
+        for section in [Section::Next, Section::Symptoms] {
+            if self.runs == 0 || !(failing.keep_going)() {
+                break;
+            }
+            match cancel::catch(|| self.find(section, failing)).flatten() {
+                Some(Content::Next(next)) => reasons.next = next,
+                Some(Content::Symptoms(symptoms)) => reasons.symptoms = symptoms,
+                _ => {}
+            }
         }
         reasons
     }
@@ -76,23 +83,37 @@ impl Explainer<'_> {
         }
     }
 
+    fn find_here(&mut self, section: Section, failing: &FailingLog<'_>) -> Content {
+        let (made, runs, in_time) = (AtomicU64::new(0), self.runs, failing.keep_going);
+        let keep_going = &|| in_time() && made.fetch_add(1, Ordering::Relaxed) < runs;
+        let content = section.find(&FailingLog { keep_going, ..*failing });
+        self.runs = runs.saturating_sub(made.into_inner());
+        content
+    }
+
     /// The content of a section. `None` if the worker ends or falls silent.
     fn find(&mut self, section: Section, failing: &FailingLog<'_>) -> Option<Content> {
         let start = || self.launch?.start(&self.task, self.limit, Shown::Nothing);
         let Some(mut worker) = self.worker.take().or_else(start) else {
-            return Some(section.find(failing));
+            return Some(self.find_here(section, failing));
         };
-        worker.order(&Order::Explain(section, failing.world.log_to_json(failing.log).ok()?));
+        let runs = if (failing.keep_going)() { self.runs } else { 0 };
+        worker.order(&Order::Explain(section, failing.world.log_to_json(failing.log).ok()?, runs));
+        let mut stopped = false;
         loop {
-            if !(failing.keep_going)() {
+            cancel::check();
+            if !stopped && !(failing.keep_going)() {
                 worker.order(&Order::Stop);
+                stopped = true;
             }
             match worker.poll() {
                 Polled::Answer(Answer::Explained(content)) => {
-                    self.worker = Some(worker);
+                    // A worker that was stopped takes no further orders.
+                    self.worker = Some(worker).filter(|_| !stopped);
                     return content.map(|content| *content);
                 }
-                // Progress, or the end of the order before.
+                Polled::Answer(Answer::Explaining) => self.runs = self.runs.saturating_sub(1),
+                // The end of the order before.
                 Polled::Answer(_) => {}
                 Polled::Nothing if !worker.is_silent(self.limit) => {}
                 Polled::Nothing | Polled::End => return None,

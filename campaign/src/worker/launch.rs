@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_replay::AnyWorld;
-use stormglass_simulator::{Signature, USUAL_STEP_LIMIT};
+use stormglass_simulator::{Failure, Signature, USUAL_STEP_LIMIT};
 
 use crate::build::this_program;
 use crate::options::Options;
@@ -27,6 +27,8 @@ pub(crate) struct Task {
     pub(crate) planted: Option<String>,
     pub(crate) beyond: bool,
     pub(crate) known: Vec<Signature>,
+    pub(crate) strict: bool,
+    pub(crate) fail_fast: bool,
     /// The number of calls of [`check`](crate::check()) before this one in a test.
     pub(crate) nth_check: u64,
     /// Another process has run the seeds before. State that outlives a run must differ from its state there.
@@ -42,7 +44,15 @@ impl Task {
     }
 
     pub(crate) fn of_campaign(tested: Tested<'_>, options: &Options) -> Task {
-        Task { known: options.known.clone(), ..Task::of(tested, options.beyond) }
+        let Options { strict, fail_fast, beyond, .. } = *options;
+        Task { known: options.known.clone(), strict, fail_fast, ..Task::of(tested, beyond) }
+    }
+
+    /// True if no further seed may begin after this failure.
+    pub(super) fn ends_at(&self, failure: &Failure) -> bool {
+        self.fail_fast
+            && (self.strict || !failure.violation.known)
+            && !self.known.contains(&failure.signature())
     }
 
     /// The world in which its seeds are run.

@@ -34,8 +34,8 @@ pub(crate) enum Order {
         /// The first attempt whose deviations are reported.
         reported_from: u64,
     },
-    /// Find a part of the explanation of a log, in JSON.
-    Explain(Section, String),
+    /// Find a part of the explanation of a log, in JSON, with at most so many similar runs.
+    Explain(Section, String, u64),
 }
 
 /// A run.
@@ -69,18 +69,21 @@ pub(crate) enum Answer {
     Ready,
     /// Some more seeds have been run.
     Ended(Vec<Ended>),
-    /// The order is carried out, or cannot be. Now and then with the counters of all seeds since the last
-    /// ones.
-    Done(Option<Box<Share>>),
+    /// The counters of all seeds since the last ones.
+    Counted(Box<Share>),
+    /// The order is carried out, or cannot be.
+    Done,
     /// The summary of a check, or the message of its failure.
     Checked(Result<String, String>),
-    /// Number of attempts so far, with the one that is about to be made. This and the next three are answers
+    /// Number of attempts so far, with the one that is about to be made. This and the next four are answers
     /// to [`Order::Shrink`].
     Attempts(u64),
     /// The same, with the last attempt.
     Attempt(u64, Encoded),
     /// This run fails in the same way, and is the best so far.
     Better(Encoded),
+    /// This run fails in the same way with this outcome, and has fewer deviations than all before.
+    Fails(Encoded, Outcome),
     /// The shrunk run. Nothing if the run does not fail.
     Shrunk(Option<(Encoded, ShrunkSize)>),
     /// Another run for an explanation begins.

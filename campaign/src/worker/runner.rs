@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use stormglass_replay::AnyWorld;
+use stormglass_simulator::cancel::{self, Scope};
 use stormglass_simulator::{FatalStep, Outcome};
 
 use super::examine::{Examined, examine};
@@ -90,6 +91,7 @@ impl<'s> Runner<'s> {
             if self.worker.is_some() {
                 return;
             }
+            cancel::check();
             std::thread::park_timeout(PAUSE);
         }
     }
@@ -107,8 +109,24 @@ impl<'s> Runner<'s> {
         }
     }
 
-    /// Returns the next seed of the block after its run; nothing at the end of the block or of the campaign.
-    pub(crate) fn next(&mut self, over: &dyn Fn() -> bool) -> Option<Ended> {
+    /// Returns the next seed of the block after its run; nothing at the end of the block or of the campaign. If the scope
+    /// is cancelled, the seed under way is left out.
+    pub(crate) fn next(&mut self, scope: &Scope, over: &dyn Fn() -> bool) -> Option<Ended> {
+        scope.run(|| self.wait_for_next(over)).unwrap_or_else(|| {
+            if let Some(worker) = self.worker.take() {
+                worker.kill();
+                if self.shown == Shown::All && !self.seeds.is_empty() {
+                    let (name, seed) = (self.scenario.name(), self.seeds.start);
+                    let run = if self.task.again { "second run" } else { "run" };
+                    note(&format!("{name}: the search has ended during the {run} of seed {seed}"));
+                }
+            }
+            self.seeds.start = self.seeds.end;
+            self.ended.pop_front()
+        })
+    }
+
+    fn wait_for_next(&mut self, over: &dyn Fn() -> bool) -> Option<Ended> {
         let mut stopped = false;
         loop {
             if let Some(ended) = self.ended.pop_front() {
@@ -132,10 +150,8 @@ impl<'s> Runner<'s> {
                     }
                     self.ended.extend(ended);
                 }
-                Polled::Answer(Answer::Done(tallies)) => {
-                    self.count(tallies);
-                    return None;
-                }
+                Polled::Answer(Answer::Counted(tallies)) => self.count(*tallies),
+                Polled::Answer(Answer::Done) => return None,
                 Polled::Answer(_) => {}
                 Polled::Nothing if !worker.is_silent(self.limit) => {}
                 Polled::Nothing | Polled::End => self.replace(over),
@@ -144,11 +160,11 @@ impl<'s> Runner<'s> {
     }
 
     /// Runs one seed.
-    pub(crate) fn run(&mut self, seed: u64) -> Option<Outcome> {
+    pub(crate) fn run(&mut self, scope: &Scope, seed: u64) -> Option<Outcome> {
         self.begin(seed..seed + 1);
-        let ended = self.next(&|| false)?;
+        let ended = self.next(scope, &|| false)?;
         // A worker also reports the end of the block.
-        while self.next(&|| false).is_some() {}
+        while self.next(scope, &|| false).is_some() {}
         Some(ended.outcome)
     }
 
@@ -156,7 +172,7 @@ impl<'s> Runner<'s> {
     pub(crate) fn finish(mut self) -> Share {
         if let Some(worker) = &mut self.worker {
             worker.order(&Order::Count);
-            self.wait();
+            cancel::catch(|| self.wait());
         }
         self.tallies.merge(Share::of(self.world.totals(), self.task.beyond));
         self.tallies
@@ -171,22 +187,21 @@ impl<'s> Runner<'s> {
         more.then(|| here.keys().map(pair_name).chain(there.keys().cloned()).collect())
     }
 
-    fn count(&mut self, tallies: Option<Box<Share>>) {
-        if let Some(tallies) = tallies {
-            self.tallies.merge(*tallies);
-            self.uncounted.clear();
-        }
+    fn count(&mut self, tallies: Share) {
+        self.tallies.merge(tallies);
+        self.uncounted.clear();
     }
 
-    /// Waits until an order is carried out, and ignores its answers. Returns false if the worker is lost.
+    /// Waits until an order is carried out, and takes only the counters of its seeds. Returns false if the worker is lost.
     fn wait(&mut self) -> bool {
         loop {
             let Some(worker) = &mut self.worker else { return false };
             match worker.poll() {
-                Polled::Answer(Answer::Done(tallies)) => {
-                    self.count(tallies);
-                    return true;
+                Polled::Answer(Answer::Counted(tallies)) => self.count(*tallies),
+                Polled::Answer(Answer::Ended(ended)) => {
+                    self.uncounted.extend(ended.iter().map(|ended| ended.seed..ended.seed + 1))
                 }
+                Polled::Answer(Answer::Done) => return true,
                 Polled::Answer(_) => {}
                 Polled::Nothing if !worker.is_silent(self.limit) => {}
                 Polled::Nothing | Polled::End => return false,
@@ -244,7 +259,6 @@ impl<'s> Runner<'s> {
         }
         self.restart();
         for seeds in std::mem::take(&mut self.uncounted) {
-            self.uncounted.push(seeds.clone());
             if let Some(worker) = &mut self.worker {
                 worker.order(&Order::Run(seeds));
             }

@@ -5,7 +5,7 @@ use std::io::stdout;
 use std::ops::Range;
 use std::panic::resume_unwind;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
 
@@ -25,8 +25,10 @@ use crate::tested::Tested;
 
 /// Answers for quick seeds are collected for this long.
 const COLLECTED: Duration = Duration::from_millis(10);
-/// Counters are sent once in this time. If the worker is lost, the seeds since are run again.
+/// Counters of quick seeds are sent once in this time. If the worker is lost, the seeds since are run again.
 const COUNTED: Duration = Duration::from_secs(1);
+/// Counters are sent after each seed that takes this long, since a time limit may kill the worker in the next one.
+const SLOW: Duration = Duration::from_millis(100);
 
 /// Runs the nth check of a test with these seeds. Returns its summary, or the message of its failure.
 type RunCheck = fn(Tested<'_>, Range<u64>, u64) -> Result<String, String>;
@@ -87,17 +89,17 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: 
         }
         return;
     }
-    let (mut world, mut counted) = (task.world(scenario), Stopwatch::start());
+    let mut search =
+        Search { scenario, task, world: task.world(scenario), counted: Stopwatch::start() };
     let mut is_second = task.again;
     answer(&Answer::Ready);
     for order in orders {
-        let mut count = counted.elapsed() >= COUNTED;
         match order {
             Order::Run(seeds) => {
                 if std::mem::take(&mut is_second) {
                     task.world(scenario).search(seeds.start);
                 }
-                run(&*world, seeds);
+                search.run(seeds);
             }
             Order::Trace(subject) => {
                 if let Some((seed, outcome)) = trace(scenario, task, &subject) {
@@ -109,42 +111,66 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: 
                 let observer = Attempts {
                     world,
                     count: Cell::new(0),
+                    fewest: Cell::new(usize::MAX),
                     since: Cell::new(Stopwatch::start()),
                     reported_from,
                 };
                 let shrunk = shrunk(scenario, &run, &others, (attempts, effort), &observer);
                 answer(&Answer::Shrunk(shrunk));
             }
-            Order::Explain(part, log) => answer(&Answer::Explained(explain(scenario, part, log))),
+            Order::Explain(part, log, runs) => {
+                answer(&Answer::Explained(explain(scenario, part, log, runs)))
+            }
             Order::Check { seeds, nth } => answer(&Answer::Checked(check(scenario, seeds, nth))),
-            Order::Count => count = true,
+            Order::Count => search.count(),
             Order::Stop => unreachable!("the thread that reads orders has taken it"),
         }
-        let mut tallies = None;
-        if count {
-            tallies = Some(Box::new(Share::of(world.totals(), task.beyond)));
-            if !world.reset_totals() {
-                world = task.world(scenario);
-            }
-            counted = Stopwatch::start();
-        }
-        answer(&Answer::Done(tallies));
+        answer(&Answer::Done);
     }
 }
 
-fn run(world: &dyn AnyWorld, seeds: Range<u64>) {
-    let (mut ended, mut since) = (Vec::new(), Stopwatch::start());
-    for seed in seeds {
-        if STOP.load(Ordering::Relaxed) {
-            break;
+/// Runs seeds, and sends their outcomes and counters.
+struct Search<'s> {
+    scenario: Tested<'s>,
+    task: &'s Task,
+    world: Box<dyn AnyWorld + 's>,
+    counted: Stopwatch,
+}
+
+impl Search<'_> {
+    fn run(&mut self, seeds: Range<u64>) {
+        let (mut ended, mut since) = (Vec::new(), Stopwatch::start());
+        for seed in seeds.take_while(|_| !STOP.load(Ordering::Relaxed)) {
+            let outcome = self.world.search(seed);
+            let is_last = outcome.failure.as_ref().map(|failure| self.task.ends_at(failure));
+            ended.push(Ended::new(seed, outcome));
+            if is_last == Some(true) {
+                break;
+            }
+            // A failure does not wait for the next seed, which may be cancelled.
+            if is_last.is_some() || since.elapsed() >= COLLECTED {
+                self.send(std::mem::take(&mut ended), since);
+                since = Stopwatch::start();
+            }
         }
-        ended.push(Ended::new(seed, world.search(seed)));
-        if since.elapsed() >= COLLECTED {
-            answer(&Answer::Ended(std::mem::take(&mut ended)));
-            since = Stopwatch::start();
+        self.send(ended, since);
+    }
+
+    fn send(&mut self, ended: Vec<Ended>, since: Stopwatch) {
+        answer(&Answer::Ended(ended));
+        let may_be_slow = since.elapsed() >= SLOW || self.scenario.isolation().is_some();
+        if may_be_slow || self.counted.elapsed() >= COUNTED {
+            self.count();
         }
     }
-    answer(&Answer::Ended(ended));
+
+    fn count(&mut self) {
+        answer(&Answer::Counted(Box::new(Share::of(self.world.totals(), self.task.beyond))));
+        if !self.world.reset_totals() {
+            self.world = self.task.world(self.scenario);
+        }
+        self.counted = Stopwatch::start();
+    }
 }
 
 /// Makes a run and reports each event. Returns nothing if the log makes no sense.
@@ -171,12 +197,13 @@ fn trace(scenario: Tested<'_>, task: &Task, subject: &Subject) -> Option<(u64, O
 }
 
 /// A part of the explanation of a log; none if the log makes no sense.
-fn explain(scenario: Tested<'_>, part: Section, log: String) -> Option<Box<Content>> {
+fn explain(scenario: Tested<'_>, part: Section, log: String, runs: u64) -> Option<Box<Content>> {
     let world = &*scenario.scenario().world(false);
     let log = world.read(&RawLog::parse(PathBuf::new(), log.into_bytes()).ok()?).ok()?;
+    let made = AtomicU64::new(0);
     let keep_going = || {
         answer(&Answer::Explaining);
-        !STOP.load(Ordering::Relaxed)
+        !STOP.load(Ordering::Relaxed) && made.fetch_add(1, Ordering::Relaxed) < runs
     };
     Some(Box::new(part.find(&FailingLog::new(scenario, world, &log, &keep_going))))
 }
@@ -206,6 +233,8 @@ fn shrunk(
 struct Attempts<'w> {
     world: &'w dyn AnyWorld,
     count: Cell<u64>,
+    /// Number of deviations of the shortest list that has failed.
+    fewest: Cell<usize>,
     since: Cell<Stopwatch>,
     reported_from: u64,
 }
@@ -227,6 +256,13 @@ impl Observer for Attempts<'_> {
             answer(&Answer::Attempt(count, Encoded::new(self.world, seed, deviations)));
         } else {
             self.report_now_and_then();
+        }
+    }
+
+    fn fails(&self, seed: u64, deviations: &[Deviation], outcome: &Outcome) {
+        if deviations.len() < self.fewest.get() {
+            self.fewest.set(deviations.len());
+            answer(&Answer::Fails(Encoded::new(self.world, seed, deviations), outcome.clone()));
         }
     }
 

@@ -9,7 +9,9 @@ use super::launch::{Launch, Task};
 use super::process::{Polled, Shown, Worker};
 use super::protocol::{Answer, Encoded, Order, Subject};
 use super::setup::Processes;
+use crate::clock::Stopwatch;
 use crate::explain::{FailingLog, Reasons};
+use crate::limit::LAST_RUN;
 use crate::shrink::{Effort, FailingRun, Interim, Observer as _, ShrunkSize};
 use crate::tested::Tested;
 
@@ -37,6 +39,8 @@ pub(crate) enum ShrinkEnd {
     Whole(ShrunkSize),
     /// A step never returns in this run.
     Fatal(FailingRun, FatalStep),
+    /// The worker was asked to stop, and has not finished its run in time.
+    Stopped,
     /// The worker was lost for another reason.
     Lost(String),
 }
@@ -82,7 +86,9 @@ impl<'p> Shrinker<'p> {
             }
             let examined =
                 |subject| examine(launch, &self.task, subject, self.step_limit, keep_going);
-            let end = match last.clone().map(Subject::Plan).map(examined) {
+            let is_stopped = symptom.is_none() && !keep_going();
+            let end = match last.clone().filter(|_| !is_stopped).map(Subject::Plan).map(examined) {
+                _ if is_stopped => ShrinkEnd::Stopped,
                 Some(Examined::Fatal(fatal)) => ShrinkEnd::Fatal(last?.read(world)?, fatal),
                 // The attempt takes long, and comes to an end. From the beginning, since the result must
                 // not depend on the speed of the computer.
@@ -98,16 +104,18 @@ impl<'p> Shrinker<'p> {
         }
     }
 
-    /// The reasons of a failure that was shrunk. Finds them in this process if there is no worker.
+    /// The reasons of a failure that was shrunk, from at most so many similar runs. Finds them in this process if there is no worker.
     pub(crate) fn reasons(
         &mut self,
         scenario: Tested<'_>,
         world: &dyn AnyWorld,
         log: &Log,
+        runs: u64,
         keep_going: &(dyn Fn() -> bool + Sync),
     ) -> Reasons {
         let (task, worker) = (self.task.clone(), self.worker.take());
-        let mut explainer = Explainer { launch: self.launch, task, limit: self.step_limit, worker };
+        let mut explainer =
+            Explainer { launch: self.launch, task, limit: self.step_limit, worker, runs };
         let reasons = explainer.reasons(&FailingLog::new(scenario, world, log, keep_going));
         self.worker = explainer.worker;
         reasons
@@ -122,12 +130,14 @@ impl<'p> Shrinker<'p> {
         (world, interim): (&dyn AnyWorld, &Interim<'_>),
     ) -> Result<Option<(Encoded, ShrunkSize)>, Attempts> {
         worker.order(order);
-        let (mut count, mut last, mut best, mut stopped) = (0, None, None, false);
+        let (mut count, mut last, mut best, mut stopped) = (0, None, None, None);
         let symptom = loop {
-            interim.advance(count);
-            if !stopped && !keep_going() {
+            if stopped.is_none() && !keep_going() {
                 worker.order(&Order::Stop);
-                stopped = true;
+                stopped = Some(Stopwatch::start());
+            }
+            if stopped.is_none() {
+                interim.advance(count);
             }
             match worker.poll() {
                 Polled::Answer(Answer::Attempts(so_far)) => count = so_far,
@@ -138,13 +148,22 @@ impl<'p> Shrinker<'p> {
                     }
                     best = Some(run);
                 }
+                Polled::Answer(Answer::Fails(run, outcome)) => {
+                    if let Some(FailingRun { seed, plan }) = run.read(world) {
+                        interim.fails(seed, &plan, &outcome);
+                    }
+                }
                 Polled::Answer(Answer::Shrunk(shrunk)) => {
                     // A worker that was stopped takes no further orders.
-                    self.worker = Some(worker).filter(|_| !stopped);
+                    self.worker = Some(worker).filter(|_| stopped.is_none());
                     return Ok(shrunk);
                 }
                 // The end of the order before.
                 Polled::Answer(_) => {}
+                Polled::Nothing if stopped.is_some_and(|since| since.elapsed() >= LAST_RUN) => {
+                    worker.kill();
+                    break None;
+                }
                 Polled::Nothing if !worker.is_silent(self.limit) => {}
                 Polled::Nothing => break None,
                 Polled::End => break Some(worker.end()),

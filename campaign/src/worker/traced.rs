@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
-use stormglass_replay::{AnyWorld, Comparison, Form, Log, LogError, Printed, RawLog, RunOf};
+use stormglass_replay::{
+    AnyWorld, Comparison, Form, Log, LogError, Picture, Printed, RawLog, RunOf, Summary,
+};
 use stormglass_simulator::{Deviation, Failure, NO_PANIC, STEP_RETURNS, panic_stack};
 
 use super::examine::{Examined, listen};
@@ -157,6 +159,25 @@ pub(crate) fn printed_in(
 ) -> Printed {
     let launch = launch.filter(|_| scenario.isolation().is_none());
     trace_printing(scenario, Subject::Plan(Encoded::new(world, seed, plan)), launch).1
+}
+
+/// The picture of a log whose summary is known.
+///
+/// # Errors
+///
+/// If the log cannot be read, or its run cannot be [repeated](read_repeatable).
+pub(crate) fn picture_of(
+    scenario: Tested<'_>,
+    log: &Path,
+    summary: Option<&Summary>,
+    launch: Option<&Launch>,
+) -> Result<Picture, LogError> {
+    let world = &*scenario.scenario().world(false);
+    let log = read_repeatable(scenario, world, &RawLog::open(log)?, launch)?;
+    Ok(Picture::of_log(world, &log)
+        .with_summary(summary.cloned())
+        .with_printed(|run| printed_in(scenario, world, run, launch))
+        .with_passing_run(world, &log))
 }
 
 /// The stack of the panic that ended a run, if there was one and `RUST_BACKTRACE` asks for it.

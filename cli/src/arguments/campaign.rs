@@ -60,10 +60,10 @@ pub(crate) struct Campaign {
     /// 1000; no end with --for; with --ledger, those after the last night].
     #[arg(long, value_name = "SEEDS", value_parser = Seeds::parse)]
     pub(crate) seeds: Option<Seeds>,
-    /// Time limit, such as 90s or 8h, divided equally among the scenarios.
+    /// Time limit of search and shrinking, such as 90s or 8h, divided equally among the scenarios.
     #[arg(long = "for", value_name = "TIME", value_parser = parse_time)]
     pub(crate) time_limit: Option<Duration>,
-    /// End at the first failure; scenarios after it are not run.
+    /// Start no further seed or scenario after the first failure.
     #[arg(long, conflicts_with_all = ["part", "exchange", "ledger"])]
     pub(crate) fail_fast: bool,
     /// Number of threads [default: one per core].
@@ -120,10 +120,10 @@ pub(crate) struct Reporting {
     /// Compare with the --json output of an earlier campaign.
     #[arg(long, value_name = "OLD.json")]
     pub(crate) compare: Option<PathBuf>,
-    /// Number of runs that shrinking one failure may take.
+    /// Number of runs that shrinking one failure may take. Its summary has the same limit.
     #[arg(long, alias = "shrink-attempts", value_name = "N", default_value_t = SHRINK_ATTEMPTS)]
     pub(crate) shrink_runs: u64,
-    /// Time that shrinking one failure may take, such as 30s.
+    /// Time that shrinking one failure may take, with its summary and its page, such as 30s.
     #[arg(long, value_name = "TIME", value_parser = parse_time)]
     pub(crate) shrink_for: Option<Duration>,
     /// Folder with the failures of earlier nights. Updates it, and reports the changes.

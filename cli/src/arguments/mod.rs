@@ -303,8 +303,8 @@ violation no longer happens; exit code 1).
 
 A log identifies messages, timers and steps by name, so a change of the code can make it miss \
 them. --repair searches for a similar log that fails today in the same way: it varies numbers, \
-times, kinds, nodes and random numbers of one deviation, then of two. If it finds none, the bug is \
-probably fixed. The exit code is 0 if a log fails today, 1 if none was found, 130 after Ctrl-C.
+times, kinds, nodes and random numbers of one deviation, then of two. If it finds none, it runs fresh seeds. \
+If 1000 or more all pass, the bug is probably fixed. The exit code is 0 if a log fails today, 1 if none was found, 130 after Ctrl-C.
 
 --bisect uses the exit codes of git bisect run: 1 if the bug is there, 0 if not, 125 if that \
 cannot be decided. A log in the repository is read as of the commit at which the bisection began, \
@@ -333,7 +333,7 @@ pub(crate) struct Replay {
     /// File for the repaired log [default: NAME.repaired.json beside the log].
     #[arg(long, value_name = "FILE", requires = "repair")]
     pub(crate) out: Option<PathBuf>,
-    /// Number of runs that the search may take.
+    /// Number of similar logs that the search may try, and of fresh seeds after them.
     #[arg(long, alias = "tries", value_name = "N", default_value_t = DEFAULT_TRIES)]
     #[arg(requires = "repair", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) runs: u64,

@@ -34,7 +34,7 @@ pub(crate) fn exhaust(session: &mut Session, arguments: &Exhaust) -> Result<Exit
     let mut world = SmallWorld::new(faults, until);
     world.families.clone_from(&arguments.families);
     (world.requests, world.seed, world.progress) = (arguments.requests, seed, session.progress);
-    let keep_going = session.keep_going(arguments.time_limit);
+    let keep_going = session.keep_going();
     let certificate = &world
         .exhaust(&*built, Budget::new(arguments.runs).keep_going(&keep_going), out)
         .map_err(|error| Problem::new(format!("{scenario}: {error}")))?;

@@ -47,7 +47,7 @@ impl Progress {
 
 pub(crate) fn explain(session: &mut Session, arguments: &Explain) -> Result<Exit, Problem> {
     let log = Opened::open(session, &arguments.log, false)?;
-    let (in_time, progress) = (session.keep_going(arguments.time_limit), Progress::new());
+    let (in_time, progress) = (session.keep_going(), Progress::new());
     let is_shown = session.progress;
     let keep_going = || {
         progress.line_if_due().filter(|_| is_shown).inspect(|line| say(line));

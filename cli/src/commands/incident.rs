@@ -5,7 +5,7 @@ use std::path::Path;
 use serde::Serialize;
 use stormglass_campaign::{
     self as campaign, Entry, IncidentReplay, OtherPath, RecordedNode, Recordings, ShrunkSize,
-    counted,
+    cancel, counted,
 };
 use stormglass_replay::{Step, Timeline, free_name, shown, write_line};
 use stormglass_shrinker::Budget;
@@ -70,7 +70,7 @@ pub(crate) fn incident(session: &mut Session, arguments: &Incident) -> Result<Ex
     check_name(&out)?;
     let opened = recordings.open(planted, &arguments.folders).map_err(Problem::new)?;
     let replay = opened.replay();
-    let keep_going = session.keep_going(arguments.time_limit);
+    let keep_going = session.keep_going();
     let held = replay.signature.is_none() && replay.diverges.is_none();
     let seeds = arguments.seeds.filter(|_| held).map(Seeds::range);
     let run = |seeds: Range<u64>| futures(&*opened, seeds.take_while(|_| keep_going()));
@@ -79,7 +79,8 @@ pub(crate) fn incident(session: &mut Session, arguments: &Incident) -> Result<Ex
         None => None,
         Some(_) => {
             let budget = Budget::new(arguments.runs).keep_going(&keep_going);
-            let (runs, size) = opened.find_log(budget, &out)?;
+            let (runs, size) =
+                cancel::catch(|| opened.find_log(budget, &out)).unwrap_or(Ok((0, None)))?;
             let out = size.is_some().then_some(&*out);
             let reasons = out.map(|out| reasons(session, out)).transpose()?.unwrap_or_default();
             Some(Search { runs, size, out, reasons })
@@ -108,8 +109,9 @@ fn futures(
 ) -> (Vec<Future>, u64) {
     let (mut futures, mut count) = (Vec::<Future>::new(), 0);
     for seed in seeds {
+        let Some(violation) = cancel::catch(|| incident.run_on(seed)) else { break };
         count += 1;
-        let Some(signature) = incident.run_on(seed) else { continue };
+        let Some(signature) = violation else { continue };
         let signature = signature.to_string();
         match futures.iter_mut().find(|future| future.signature == signature) {
             Some(future) => future.seeds += 1,
@@ -153,7 +155,7 @@ fn scenario<'t>(
 /// The reasons why the run of a new log fails.
 fn reasons(session: &Session, log: &Path) -> Result<Vec<String>, Problem> {
     let log = Opened::open(session, log, false)?;
-    let summary = log.scenario.summary(&log.raw)?;
+    let summary = cancel::catch(|| log.scenario.summary(&log.raw)).unwrap_or(Ok(None))?;
     Ok(summary.map(|summary| summary.reasons(session.form(false))).unwrap_or_default())
 }
 

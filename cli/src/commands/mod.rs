@@ -25,10 +25,30 @@ mod shrinking;
 mod story;
 mod walk;
 
+use std::time::Duration;
+
+use stormglass_exchange::Coordinator;
+
 use crate::arguments::Command;
 use crate::exit::Exit;
 use crate::problem::Problem;
 use crate::session::Session;
+
+/// The time that a command may take in all.
+pub(crate) fn time_limit(command: &Command) -> Option<Duration> {
+    match command {
+        Command::Campaign(it) if it.exchange.is_some() => {
+            it.time_limit.map(|time| time.saturating_add(Coordinator::grace(it.lease)))
+        }
+        Command::Campaign(it) => it.time_limit,
+        Command::Exhaust(it) => it.time_limit,
+        Command::Replay(it) => it.time_limit,
+        Command::Explain(it) => it.time_limit,
+        Command::Shrink(it) => it.time_limit,
+        Command::Incident(it) => it.time_limit,
+        _ => None,
+    }
+}
 
 pub(crate) fn execute(session: &mut Session, command: Command) -> Result<Exit, Problem> {
     stormglass_campaign::step_limit().map_err(Problem::new)?;

@@ -40,7 +40,7 @@ pub(crate) fn shrink(session: &mut Session, arguments: &Shrink) -> Result<Exit, 
         }
     };
     check_name(&out)?;
-    let keep_going = session.keep_going(arguments.time_limit);
+    let keep_going = session.keep_going();
     let budget = Budget::new(arguments.runs).keep_going(&keep_going);
     let prove = arguments.prove.then(|| Proving {
         budget: Budget::new(arguments.prove_runs).keep_going(&keep_going),

@@ -17,6 +17,7 @@ mod history;
 mod hostile;
 mod interrupts;
 mod junit;
+mod limits;
 mod logs;
 mod manifests;
 mod new;

@@ -15,13 +15,14 @@ const MANIFEST: &str = "name = \"short\"\n[faults]\nonly = []\n[nodes.db]\n\
                         run = \"sh -c 'echo kept >/tmp/data; sleep 1; exit 3'\"\n";
 
 /// Runs the installed command in a folder. Its arguments have no spaces.
-fn stormglass(folder: &Path, line: &str) -> Ran {
+pub(crate) fn stormglass(folder: &Path, line: &str) -> Ran {
     let mut command = Command::new(env!("CARGO_BIN_EXE_stormglass"));
     command.env_remove("CARGO_MANIFEST_DIR").env("STORMGLASS_CACHE", env!("CARGO_TARGET_TMPDIR"));
+    command.env_remove("GITHUB_STEP_SUMMARY");
     Ran::of(command.args(line.split(' ')).current_dir(folder))
 }
 
-fn project(manifest: &str) -> TempDir {
+pub(crate) fn project(manifest: &str) -> TempDir {
     let folder = tempdir().expect("a folder");
     fs::write(folder.path().join("stormglass.toml"), manifest).expect("the folder is writable");
     folder
@@ -125,4 +126,17 @@ fn the_bug_of_the_example_is_found_shrunk_replayed_and_repaired() {
     assert!(stormglass(here, "replay log.json").out.starts_with("absent"));
     let campaign = stormglass(here, "campaign stormglass.toml --seeds 6");
     assert_eq!(campaign.code, 0, "{campaign:?}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_output_of_a_node_is_no_command_for_github() {
+    let run = "echo ::warning::a; echo \\\"##[error]b ##[group]c\\\"; exit 3";
+    let folder = project(&MANIFEST.replace("exit 3", run));
+    let line = "campaign stormglass.toml --seeds 1 --shrink-runs 0 --ledger ledger --github";
+    let ran = stormglass(folder.path(), line);
+    assert!(ran.errors.contains("::error title=") && ran.errors.contains("[error]b"), "{ran:?}");
+    for line in ran.out.lines().chain(ran.errors.lines()) {
+        assert!(!line.contains("##[") && !line.trim_start().starts_with("::warning"), "{line}");
+    }
 }

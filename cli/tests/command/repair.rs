@@ -63,15 +63,32 @@ fn a_crash_after_too_many_effects_is_repaired_quickly() {
 #[ignore = "slow"]
 fn nothing_is_written_if_the_bug_is_fixed() {
     let (folder, log) = small_log();
-    for tries in ["1", "500"] {
+    for tries in ["1", "1000"] {
         let repair = ["replay", text(&log), "--repair", "--healthy", "--runs", tries];
         let (code, object) = json(&repair);
         assert_eq!((code, &object["repaired"]), (1, &false.into()), "{object}");
+        assert_eq!(object["seeds"]["probably_fixed"], tries == "1000", "{object}");
         let tried = object["tried"].as_u64().expect("a number");
         assert!(tried.to_string() == tries || object["exhausted"] == true, "{object}");
     }
     let written = std::fs::read_dir(folder.path()).expect("it is there").count();
     assert_eq!(written, 1, "only the log itself");
+}
+
+#[test]
+fn fresh_seeds_find_a_bug_that_no_similar_log_shows() {
+    let folder = tempdir().expect("a folder");
+    let empty = |log: &mut Value| {
+        (log["deviations"], log["context"]) = (Value::Array(Vec::new()), Value::Null)
+    };
+    let log = changed(&small(folder.path()), "empty.json", empty);
+    let (code, object) = json(&["replay", text(&log), "--repair", "--runs", "50"]);
+    assert!(code == 0 && object["seeds"]["failing_seed"].is_u64(), "{object}");
+    assert_eq!(json(&["replay", object["out"].as_str().expect("a path")]).1["verdict"], "exact");
+
+    let other = changed(&log, "other.json", |log| log["expected"]["cause"] = "another".into());
+    let ran = run(&["replay", text(&other), "--repair", "--runs", "50"]);
+    assert!(ran.code == 1 && ran.out.contains("failed in another way"), "{ran:?}");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use serde::Serialize;
 use stormglass_campaign::{Changes, EarlierReports, Job, Options, Report, Trend, say};
 use stormglass_nightly::{Ledger, Night};
-use stormglass_replay::{RawLog, shown_line, without_copy, write_new, write_whole};
+use stormglass_replay::{shown_line, write_whole};
 
 use super::search::Results;
 use super::{compare, junit, morning, text};
@@ -81,6 +81,11 @@ impl<'o> Output<'o> {
         Ok(Output { arguments, single, fail_fast: options.fail_fast, earlier, night })
     }
 
+    /// True if the campaigns write the pages of their logs. A night writes its own.
+    pub(super) fn has_pages(&self) -> bool {
+        self.night.is_none()
+    }
+
     /// Prints the figures of a campaign. One that has passed among others only gets a line of progress.
     pub(super) fn show_figures(&self, session: &mut Session, report: &Report) {
         if session.json || self.night.is_some() {
@@ -100,7 +105,6 @@ impl<'o> Output<'o> {
             return morning::report(session, night, arguments, results);
         }
         let Results { reports, unbegun, warnings, .. } = &results;
-        write_pages(session, reports);
         let passed = unbegun.is_empty() && reports.iter().all(|report| report.passed);
         let comparisons = earlier.map(|earlier| compare::with_earlier(&earlier, reports));
         let written = arguments.junit.as_ref().map_or(Ok(()), |path| {
@@ -142,19 +146,5 @@ impl<'o> Output<'o> {
         let worse = all.iter().any(|one| one.trend == Trend::Worse || one.undecided_failures > 0);
         let is_whole = unbegun.is_empty() && reports.iter().all(|report| report.missing.is_empty());
         Ok(session.exit(!worse && is_whole, worse))
-    }
-}
-
-/// Writes a page beside the log of each failure, until Ctrl-C. A run that cannot be repeated has none.
-fn write_pages(session: &Session, reports: &[Report]) {
-    let logs = reports.iter().flat_map(|report| &report.failures).flat_map(|found| &found.log);
-    for path in logs.take_while(|_| !session.interrupt.is_raised()) {
-        let picture = |log: RawLog| session.registry.of(&log, false).ok()?.picture(&log).ok();
-        let Some(picture) = RawLog::open(path).ok().and_then(picture) else { continue };
-        let page = path.with_extension("html");
-        match write_new(&page, picture.html().as_bytes()) {
-            Ok(written) => drop(without_copy(&page, written)),
-            Err(error) => say(&shown_line(&error.to_string())),
-        }
     }
 }

@@ -20,7 +20,7 @@ pub(super) fn write(
     out: &Path,
 ) -> Result<Exit, Problem> {
     let (mut file, mut seeds, mut failures) = (PartFile::default(), 0, 0);
-    for Prepared { job, scenario, options } in jobs {
+    for (Prepared { job, scenario, .. }, ref options) in Prepared::in_turn(session, jobs) {
         let part = Part::search(&**scenario, options);
         if session.interrupt.is_raised() {
             session.print(&json!({ "part": null }), || {

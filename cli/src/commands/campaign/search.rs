@@ -1,12 +1,17 @@
 //! Runs the jobs of a campaign, here or through an exchange.
 
-use stormglass_campaign::{Job, JobResult, Options, Part, Report, Reporter, Runnable};
+use std::time::Duration;
+
+use stormglass_campaign::{Job, JobResult, Options, Part, Report, Reporter, Runnable, cancel};
 use stormglass_exchange::{Collected, Coordinator};
 use stormglass_nightly::Canary;
 
 use super::output::Output;
 use crate::problem::Problem;
 use crate::session::Session;
+
+/// Delay of a command's jobs that does not shorten them.
+const TOLERATED_DELAY: Duration = Duration::from_secs(1);
 
 /// A job that is ready to run.
 pub(super) struct Prepared {
@@ -32,6 +37,22 @@ impl Prepared {
             Ok(Prepared { job: job.clone(), scenario, options })
         };
         jobs.iter().map(prepare).collect()
+    }
+
+    /// The jobs in the order in which they run, each with its share of the time that is left when it is taken. A canary
+    /// needs all its seeds, so it comes first.
+    pub(super) fn in_turn<'j>(
+        session: &Session,
+        jobs: &'j [Prepared],
+    ) -> impl Iterator<Item = (&'j Prepared, Options)> + use<'j> {
+        let limit = session.limit.map(|time| time.saturating_add(TOLERATED_DELAY));
+        let mut sorted = Vec::from_iter(jobs);
+        sorted.sort_by_key(|prepared| !prepared.job.canary);
+        sorted.into_iter().zip((1..=jobs.len() as u32).rev()).map(move |(prepared, waiting)| {
+            let time_limit =
+                prepared.options.time_limit.min(limit.left().map(|left| left / waiting));
+            (prepared, Options { time_limit, ..prepared.options.clone() })
+        })
     }
 
     pub(super) fn discard_checkpoint(&self) {
@@ -72,7 +93,12 @@ impl Results {
     ) {
         match job.canary {
             true => self.add_canary(session, job, &merged.part),
-            false => self.add(session, output, job, reporter.report(merged)),
+            false => self.add(
+                session,
+                output,
+                job,
+                reporter.report_within(merged, session.limit, output.has_pages()),
+            ),
         }
     }
 
@@ -87,14 +113,23 @@ impl Results {
 /// Runs one job after the other on this machine.
 pub(super) fn here(session: &mut Session, output: &Output, jobs: &[Prepared]) -> Results {
     let mut results = Results::default();
-    for Prepared { job, scenario, options } in jobs {
+    for (Prepared { job, scenario, .. }, ref options) in Prepared::in_turn(session, jobs) {
         let interrupted = session.interrupt.is_raised() && !results.reports.is_empty();
         if interrupted || (options.fail_fast && results.has_failures()) {
             results.unbegun.push(job.title());
         } else if job.canary {
             results.add_canary(session, job, &Part::search(&**scenario, options));
         } else {
-            results.add(session, output, job, scenario.campaign(options));
+            let report = cancel::catch(|| match output.has_pages() {
+                true => scenario.campaign_with_pages(options),
+                false => scenario.campaign(options),
+            });
+            match report {
+                Some(report) => results.add(session, output, job, report),
+                // Its preparation was cancelled. Without any report, so is the command.
+                None if results.reports.is_empty() => cancel::check(),
+                None => results.unbegun.push(job.title()),
+            }
         }
     }
     results
