@@ -92,9 +92,9 @@ pub use checks::linearizable::UNDECIDED;
 #[doc(hidden)]
 pub use checks::linearizable::UNJUDGED;
 pub use checks::oracle::{NOT_DETERMINISTIC, ORACLES, Oracle};
-#[doc(hidden)]
-pub use checks::panic::caught;
 pub use checks::panic::{TOLERATED_PANICS, panic_at, panic_stack};
+#[doc(hidden)]
+pub use checks::panic::{caught, last_words};
 pub use checks::property::{
     BOUNDED_EVENTS, Failure, KNOWN_RECEIVER, NO_INTERNAL_PANIC, NO_PANIC, Property, STEP_RETURNS,
     Signature, TIME_GOES_ON, Verdict, Violation, bounds_events, ensure,

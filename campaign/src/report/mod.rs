@@ -6,6 +6,7 @@ mod chance;
 mod compare;
 mod data;
 pub mod junit;
+mod last_words;
 mod novelty;
 mod recovery;
 mod text;

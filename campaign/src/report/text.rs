@@ -4,7 +4,7 @@ use std::fmt::{self, Formatter};
 
 use stormglass_machine::SiteTally;
 use stormglass_replay::{Form, Summary, write_line};
-use stormglass_simulator::{Tally, UNDECIDED};
+use stormglass_simulator::{Tally, UNDECIDED, last_words};
 
 use super::chance::rarest_failure;
 use super::data::{Found, Report};
@@ -82,6 +82,7 @@ impl Report {
                     write_counter(out, name, *counter)?;
                 }
             }
+            self.write_last_words(out)?;
             match self.facts.get(UNDECIDED) {
                 Some(counter) => write_counter(out, UNDECIDED, *counter),
                 None => Ok(()),
@@ -118,8 +119,11 @@ impl Report {
         }
         self.write_unrecoverable(out)?;
         for (name, counter) in self.facts.iter().filter(|(name, _)| !self.reached.contains(name)) {
-            write_counter(out, name, *counter)?;
+            if last_words(name).is_none() {
+                write_counter(out, name, *counter)?;
+            }
         }
+        self.write_last_words(out)?;
         self.write_coverage(out)?;
         self.write_expected(out)
     }

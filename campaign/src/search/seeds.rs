@@ -243,6 +243,7 @@ pub(crate) fn judge(ended: Ended, again: Option<Outcome>) -> Option<(Signature, 
     }
     let failure = outcome.failure?;
     let (signature, violation) = (failure.signature(), failure.violation);
-    let Violation { known, follows_known, detail, .. } = violation;
+    let Violation { known, follows_known, mut detail, hint, .. } = violation;
+    detail.extend(hint.map(|hint| format!("\n{hint}")));
     Some((signature, Hit { known, follows_known, fatal, ..Hit::new(seed, outcome.chain, detail) }))
 }

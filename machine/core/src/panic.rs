@@ -19,4 +19,22 @@ pub enum CaughtPanic {
         /// The reason for which it is no failure.
         reason: &'static str,
     },
+    /// Like [`Fatal`](CaughtPanic::Fatal), for a failure that a switch of the test can allow.
+    #[doc(hidden)]
+    Avoidable {
+        /// File and line.
+        place: String,
+        /// The message.
+        message: String,
+        /// Sentences that name the switch.
+        hint: String,
+    },
+    /// The message of a tolerated one, which the report shows.
+    #[doc(hidden)]
+    LastWords {
+        /// File and line.
+        place: String,
+        /// One line, without the numbers that differ between runs.
+        message: String,
+    },
 }

@@ -2,6 +2,11 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::panic::last_words;
+
+/// Most messages of tolerated panics that are counted for one place.
+const MOST_MESSAGES: usize = 64;
+
 /// Counters of a scenario's runs, by name. They are reported, not checked.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counters {
@@ -49,6 +54,17 @@ impl Counters {
             tally.most = tally.most.max(more.most);
         } else {
             self.counts.insert(name.to_owned(), more);
+            if let Some((head, _)) = last_words(name) {
+                self.limit_messages(head);
+            }
+        }
+    }
+
+    /// Keeps the messages of a place that sort first, so that the order of merges does not matter.
+    fn limit_messages(&mut self, head: &str) {
+        let excess = self.counts.range(head.to_owned()..).nth(MOST_MESSAGES).map(|(name, _)| name);
+        if let Some(excess) = excess.filter(|name| name.starts_with(head)).cloned() {
+            self.counts.remove(&excess);
         }
     }
 

@@ -27,6 +27,10 @@ pub struct Violation {
     /// True if the run had continued after a [known failure](crate::KnownFailure) before.
     #[serde(default)]
     pub follows_known: bool,
+    /// Names the switch of the test that allows it. Reports show that below the description.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub hint: Option<Box<str>>,
     /// Calls of the [history](crate::Cluster::history) that contradict each other, the one with the
     /// wrong result first; empty if the violation is not about a history.
     #[serde(skip)]
@@ -44,6 +48,7 @@ impl Violation {
             known: false,
             detail: detail.into(),
             follows_known: false,
+            hint: None,
             calls: Vec::new(),
             stands_for: None,
         }

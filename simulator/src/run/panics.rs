@@ -5,7 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use stormglass_machine::{CaughtPanic, Machine as _, NodeId};
 
 use super::Run;
-use crate::{Scenario, checks::panic};
+use crate::{NO_PANIC, Scenario, checks::panic};
 
 impl<S: Scenario> Run<'_, '_, S> {
     /// Handles events. If a step panics, first records the buggify points that have fired in it: a replay
@@ -23,18 +23,35 @@ impl<S: Scenario> Run<'_, '_, S> {
     pub(super) fn ends_with_panic(&mut self, node: NodeId, first: CaughtPanic) -> bool {
         let mut next = Some(first);
         while let Some(caught) = next {
-            if let CaughtPanic::Fatal { place, message } = caught {
-                self.record_points_of_unfinished_step();
-                self.world.failure = Some(panic::failure(&place, message, self.events));
-                return true;
-            }
-            if let CaughtPanic::Tolerated { place, reason } = caught {
-                *self.world.tolerated.entry(panic::counter(&place, reason)).or_default() += 1;
+            let counter = match caught {
+                CaughtPanic::Fatal { place, message } => {
+                    self.fail_by_panic(&place, message, None);
+                    return true;
+                }
+                CaughtPanic::Avoidable { place, message, hint } => {
+                    self.fail_by_panic(&place, message, Some(hint));
+                    return true;
+                }
+                CaughtPanic::Tolerated { place, reason } => Some(panic::counter(&place, reason)),
+                CaughtPanic::LastWords { place, message } => {
+                    Some(panic::counter_of_words(&place, &message))
+                }
+                _ => None,
+            };
+            if let Some(counter) = counter {
+                *self.world.tolerated.entry(counter).or_default() += 1;
             }
             let machine = self.world.cluster.nodes[node.index()].machine.as_mut();
             next = machine.and_then(|machine| machine.take_panic());
         }
         false
+    }
+
+    fn fail_by_panic(&mut self, place: &str, message: String, hint: Option<String>) {
+        self.record_points_of_unfinished_step();
+        let mut failure = panic::failure(place, message, self.events);
+        failure.violation.hint = hint.filter(|_| failure.property == NO_PANIC).map(Into::into);
+        self.world.failure = Some(failure);
     }
 
     /// Records the points, and reports them to the watch. The ghost state learns of whole steps only.

@@ -1,0 +1,28 @@
+//! The messages of the panics and exits that a report only counts.
+
+use std::cmp::Reverse;
+use std::fmt::{self, Formatter};
+
+use stormglass_replay::write_line;
+use stormglass_simulator::last_words;
+
+use super::Report;
+use crate::words::counted;
+
+/// Number of messages that are shown for each place.
+const MOST_SHOWN: usize = 3;
+
+impl Report {
+    /// Writes the most frequent messages of each place.
+    pub(super) fn write_last_words(&self, out: &mut Formatter<'_>) -> fmt::Result {
+        let all = self.facts.iter().filter_map(|(name, it)| Some((last_words(name)?, it.runs)));
+        let mut all = Vec::from_iter(all);
+        all.sort_by_key(|((head, _), runs)| (*head, Reverse(*runs)));
+        for of_place in all.chunk_by(|((one, _), _), ((other, _), _)| one == other) {
+            for ((head, message), runs) in of_place.iter().take(MOST_SHOWN) {
+                write_line!(out, "  {head}, in {}: {message}", counted(*runs, "seed"))?;
+            }
+        }
+        Ok(())
+    }
+}
