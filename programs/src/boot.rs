@@ -8,10 +8,10 @@ use stormglass_kernel::files::{Files, Layout};
 use stormglass_kernel::{Classifier, CrashModel, DiskCall, Kernel, Launch};
 use stormglass_machine::{NodeId, Rng};
 
+use crate::ends::Rules;
 use crate::executable::Workers;
 use crate::inputs::Loaded;
 use crate::installed::{Given, bytes, mode_of, reason, write_file};
-use crate::panics::Rules;
 use crate::preemption::{Limits, Tables};
 
 /// The settings that are the same for all nodes of a scenario.

@@ -4,6 +4,9 @@ use stormglass_symbols::Panic;
 
 use crate::running::Running;
 
+/// The place of the failure.
+pub(crate) const DEADLOCK: &str = "deadlock";
+
 /// Parts of the names of the functions in which an async runtime waits for work.
 const RUNTIMES: [&str; 3] = ["tokio::runtime::park", "futures_executor::", "futures_lite::"];
 
@@ -13,10 +16,7 @@ pub(crate) fn failure(running: &mut Running) -> Option<Panic> {
         return None;
     }
     let waits = running.kernel().describe_threads().join("; ");
-    Some(Panic {
-        place: "deadlock".to_owned(),
-        message: format!("no thread can continue: {waits}"),
-    })
+    Some(Panic { place: DEADLOCK.to_owned(), message: format!("no thread can continue: {waits}") })
 }
 
 /// True if the first thread of a function only keeps it from exiting, or if no symbols tell.

@@ -11,6 +11,8 @@ use std::sync::Arc;
 use stormglass_symbols::{import, last_published};
 use tokio::runtime::Builder;
 
+use crate::Rules;
+
 /// The program of a node, with its arguments, environment and files.
 ///
 /// It is an executable file in any language, or a function of the test.
@@ -47,6 +49,8 @@ pub struct Executable {
     pub(crate) ready_ports: Vec<u16>,
     pub(crate) ready_text: Option<String>,
     pub(crate) restarts: bool,
+    /// `None` if it has those of the scenario.
+    pub(crate) rules: Option<Rules>,
     /// It has a [`Duty`](crate::Duty).
     pub(crate) is_driven: bool,
 }
@@ -112,6 +116,7 @@ impl Executable {
             ready_ports: Vec::new(),
             ready_text: None,
             restarts: false,
+            rules: None,
             is_driven: false,
         }
     }
@@ -199,8 +204,8 @@ impl Executable {
         self
     }
 
-    /// If true, the program starts again 500 ms after it exits or a signal kills it, and the report counts that.
-    /// By default such an end fails the run.
+    /// If true, a supervisor starts the program again 500 ms after it exits, and the report counts that. By default
+    /// an exit fails the run. A crash fails it in either case, unless its [signal is allowed](crate::Programs::allow_signal).
     pub fn restart(mut self, restarts: bool) -> Self {
         self.restarts = restarts;
         self

@@ -31,6 +31,7 @@ mod damage;
 mod deadlock;
 mod desk;
 mod driver;
+mod ends;
 mod executable;
 mod format;
 mod groups;
@@ -41,7 +42,6 @@ mod isolation;
 mod last;
 mod node;
 mod output;
-mod panics;
 mod preemption;
 mod preparation;
 mod program;
@@ -58,6 +58,8 @@ pub use checkers::{
 pub use clients::Answers;
 #[doc(hidden)]
 pub use driver::{Driver, Duty, Protocol};
+#[doc(hidden)]
+pub use ends::Rules;
 pub use executable::Executable;
 #[doc(hidden)]
 pub use last::{Last, LastWorkload, Tries, last_transaction, last_transfer};

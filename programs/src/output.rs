@@ -8,12 +8,17 @@ use stormglass_symbols::portable_path;
 /// Number of bytes that are kept of the output before the last step that has any.
 const EARLIER: usize = 2048;
 
+/// Most characters of each line of a [`gist`].
+const LONGEST_LINE: usize = 160;
+
 /// The latest output of a node's processes.
 #[derive(Default)]
 pub(crate) struct Output {
     text: String,
     /// The position at which the last step with output begins.
     step: usize,
+    /// The text is that of a process that has ended, so the next output replaces it.
+    pub(crate) is_stale: bool,
     /// The system calls of the current step, if they are shown.
     pub(crate) calls: Rc<RefCell<String>>,
     /// The lines that the current step has written to `/dev/sdk.jsonl`.
@@ -23,6 +28,9 @@ pub(crate) struct Output {
 impl Output {
     /// Adds the output of a step that has any.
     pub(crate) fn add(&mut self, printed: &str) {
+        if std::mem::take(&mut self.is_stale) {
+            self.forget();
+        }
         if let Some(excess) = self.text.len().checked_sub(EARLIER) {
             let cut = self.text.ceil_char_boundary(excess);
             self.text.drain(..self.text[cut..].find('\n').map_or(cut, |end| cut + end + 1));
@@ -73,6 +81,48 @@ fn describe(printed: &str) -> String {
 /// Adds so many of the last lines to the message with which a program ends. They may name the cause.
 pub(crate) fn with_output(message: &str, printed: &str, count: usize) -> String {
     format!("{message} {}", describe(&last_lines(printed, count).join("\n"))).trim_end().to_owned()
+}
+
+/// The last two lines of an output that are no frames of a stack trace. Each word with a digit becomes `#`, so that
+/// times and identifiers do not distinguish equal messages.
+pub(crate) fn gist(output: &str) -> String {
+    let (plain, mut lines, mut next) = (without_colours(output), Vec::new(), "");
+    for line in plain.lines().rev() {
+        // Go indents only the file of a frame, below its function.
+        let is_function = next.starts_with('\t') && next.contains(" +0x");
+        let is_frame = line.starts_with([' ', '\t']) || line.ends_with(':') || is_function;
+        if !is_frame && line.contains(char::is_alphabetic) && lines.len() < 2 {
+            lines.insert(0, without_numbers(line));
+        }
+        next = line;
+    }
+    lines.dedup();
+    match plain.trim().lines().last() {
+        None => "no output".to_owned(),
+        Some(last) if lines.is_empty() => without_numbers(last),
+        Some(_) => lines.join(" | "),
+    }
+}
+
+/// Replaces the numbers of a line, and the middle of a long one.
+fn without_numbers(line: &str) -> String {
+    let is_separator = |letter: char| !letter.is_ascii_alphanumeric();
+    let parts = line.trim().split_inclusive(is_separator).flat_map(|part| {
+        let (word, separator) = part.split_at(part.trim_end_matches(is_separator).len());
+        [if word.contains(char::is_numeric) { "#" } else { word }, separator]
+    });
+    let mut letters = Vec::new();
+    for letter in parts.flat_map(str::chars) {
+        match (&letters[..], letter) {
+            // A time or an address is one number.
+            ([.., '#', '-' | ':' | '.' | ' '], '#') => _ = letters.pop(),
+            _ => letters.push(letter),
+        }
+    }
+    if letters.len() > LONGEST_LINE {
+        letters.splice(LONGEST_LINE / 2..=letters.len() - LONGEST_LINE / 2, ['…']);
+    }
+    String::from_iter(letters)
 }
 
 pub(crate) fn last_lines(text: &str, count: usize) -> Vec<&str> {

@@ -13,7 +13,7 @@ use stormglass_simulator::{
 };
 #[cfg(doc)]
 use stormglass_simulator::{MachineInfo, Scenario};
-use stormglass_symbols::{fix_addresses, import};
+use stormglass_symbols::{fix_addresses, import, is_stopping};
 
 use crate::boot::Common;
 use crate::clients::Client;
@@ -71,7 +71,7 @@ pub(crate) struct Servers {
 /// Name of the first version of a program that has upgrades.
 const ORIGINAL: &str = "original";
 
-/// Describes the nodes of an async function whose tasks go on after it has returned.
+/// Describes the nodes of an async function whose tasks go on after it has returned, except in a graceful stop.
 fn everlasting<F: Future<Output = ()>>(
     program: impl Fn(Node) -> F + Send + Sync + 'static,
 ) -> impl Fn(Node) -> Executable + Send + Sync + 'static {
@@ -84,16 +84,19 @@ fn everlasting<F: Future<Output = ()>>(
                 let main = Box::pin(import(&program)(node));
                 async {
                     main.await;
-                    pending().await
+                    if !is_stopping() {
+                        pending::<()>().await;
+                    }
                 }
-            })
+            });
+            std::process::exit(0)
         })))
     }
 }
 
 impl Programs {
     /// Creates a cluster of `nodes` nodes that all run `program` on a single-threaded tokio runtime. Its tasks
-    /// go on after it has returned.
+    /// go on after it has returned. But if it returns after `SIGTERM`, they end, and the process exits.
     ///
     /// Each node has its own statics. So `program` must not capture a reference into a changeable static, such as a
     /// `OnceLock`, behind a pointer such as an `Arc` or a `Vec`: a read is undefined behaviour. Capture a copy.
@@ -356,7 +359,7 @@ where
     }
 
     /// Forgets the preparation, which depends on an option that has changed.
-    fn changed(mut self) -> Self {
+    pub(crate) fn changed(mut self) -> Self {
         self.servers.prepared.take();
         self
     }
@@ -396,24 +399,6 @@ where
         self
     }
 
-    /// Allows the panics whose message contains this text. Any other panic of a task or a thread fails the run.
-    ///
-    /// An allowed panic is counted in the report, and has its usual effect. If it ends the program, that starts
-    /// again after 500 ms.
-    #[must_use]
-    pub fn allow_panic(mut self, message: impl Into<String>) -> Self {
-        self.servers.common.rules.messages.push(message.into());
-        self
-    }
-
-    /// Like [`allow_panic`](Programs::allow_panic), for the panics in a folder, a file or a line:
-    /// `"rumqttd-0.20.0"`, `"src/broker.rs"` or `"src/broker.rs:544"`.
-    #[must_use]
-    pub fn allow_panic_at(mut self, place: impl Into<String>) -> Self {
-        self.servers.common.rules.places.push(place.into());
-        self
-    }
-
     /// Sets the guarantees of the file system in a power failure. The default is [`CrashModel::Ext4`].
     #[must_use]
     pub fn crash_model(mut self, model: CrashModel) -> Self {
@@ -427,13 +412,6 @@ where
     #[must_use]
     pub fn damage_files(mut self, node: NodeId, folder: impl Into<std::path::PathBuf>) -> Self {
         self.servers.common.damaged.push((node, folder.into()));
-        self
-    }
-
-    /// Fails the run if a program panics or exits because of `ENOSPC` or `EIO`. By default that is only counted.
-    #[must_use]
-    pub fn must_survive_disk_errors(mut self) -> Self {
-        self.servers.common.rules.must_survive_disk_errors = true;
         self
     }
 

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use stormglass_host::{End as HostEnd, Processes, signal_name};
 use stormglass_kernel::Kernel;
+use stormglass_kernel::endings::{PANIC_OF_GO, PANIC_OF_RUST};
 use stormglass_kernel::files::Files;
 use stormglass_machine::{Point, Time};
 use stormglass_symbols::{Ended, Panic, Process};
@@ -19,7 +20,7 @@ pub(crate) enum Running {
     Waiting(Box<Kernel>, Time),
 }
 
-/// The end of a node's first process.
+/// The end of a process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum End {
     Panicked(Panic),
@@ -39,12 +40,13 @@ pub(crate) fn file_name(path: &str) -> &str {
 
 /// The status of a function that a signal has killed is the signal plus this, as in a shell.
 const SIGNALLED: i32 = 128;
-const SIGABRT: i32 = 6;
-/// The statuses of executables that have panicked.
-const PANIC_OF_GO: i32 = 2;
-const PANIC_OF_RUST: i32 = 101;
 
 impl End {
+    /// Reads a status of `wait4(2)`.
+    pub(crate) fn of_status(status: i32) -> End {
+        if status & 0x7f == 0 { End::Exited(status >> 8) } else { End::Killed(status & 0x7f) }
+    }
+
     /// True if it is no crash, but a possible answer to `SIGTERM`.
     pub(crate) fn is_orderly(&self) -> bool {
         match *self {
@@ -55,9 +57,13 @@ impl End {
         }
     }
 
-    /// True for an exit or an abort.
-    pub(crate) fn is_deliberate(&self) -> bool {
-        matches!(self, End::Exited(_) | End::Killed(SIGABRT))
+    /// The signal that has killed it, or that its status stands for.
+    pub(crate) fn signal(&self) -> Option<i32> {
+        match *self {
+            End::Exited(status @ 129..=159) => Some(status - SIGNALLED),
+            End::Killed(signal) => Some(signal),
+            _ => None,
+        }
     }
 
     /// Distinguishes it from other ends of the same executable.

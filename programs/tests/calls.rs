@@ -52,7 +52,10 @@ fn assert_only<const N: usize, F: Future<Output = ()> + 'static>(
     words: &str,
     main: fn(Node, bool) -> F,
 ) {
-    let program = |has_bug| Programs::new("calls", 2, move |node| main(node, has_bug));
+    // An assertion right after an error of the disk would otherwise count as a deliberate stop.
+    let program = |has_bug| {
+        Programs::new("calls", 2, move |node| main(node, has_bug)).must_survive_disk_errors()
+    };
     assert_contains(&story(family, program(true)), &[words]);
 
     let others = program(true).settings(settings(Faults::ALL)).switch(family.off());

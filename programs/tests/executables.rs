@@ -52,7 +52,7 @@ pub fn build(folder: &Path, (file, source): (&str, &str), command: &[&str]) -> P
     folder.join("program")
 }
 
-fn shell(script: &str) -> Executable {
+pub fn shell(script: &str) -> Executable {
     Executable::new("sh").args(["-c", script])
 }
 

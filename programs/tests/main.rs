@@ -8,6 +8,8 @@ mod check;
 mod checkers;
 mod crashes;
 mod debugging;
+mod disk_stops;
+mod ends;
 mod executables;
 mod files;
 mod journal;

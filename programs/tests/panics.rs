@@ -194,9 +194,7 @@ fn a_program_may_stop_for_a_disk_error_unless_the_test_forbids_it() {
 
 #[test]
 #[ignore = "slow"]
-fn a_full_disk_excuses_eio_only_after_a_short_write() {
-    // Whole pages fit or fail.
-    assert_fails(&appending(FULL_DISK, |_| panic!("Input/output error")), 20, "Input/output error");
+fn a_short_write_is_an_error_of_the_disk() {
     let short = node(FULL_DISK, || async {
         let mut file = std::fs::File::create("log").unwrap();
         loop {
@@ -208,23 +206,7 @@ fn a_full_disk_excuses_eio_only_after_a_short_write() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn a_disk_error_excuses_nothing_else() {
-    for faults in [FULL_DISK, FAILING_SYNC] {
-        assert_fails(&appending(faults.clone(), |_| bug()), 20, "an invariant");
-        let later = appending(faults.clone(), |_| {
-            thread::sleep(MOMENT);
-            bug();
-        });
-        assert_fails(&later, 20, "an invariant");
-        let exits_later = appending(faults, |error| {
-            eprintln!("{error}");
-            thread::sleep(MOMENT);
-            exit(1)
-        });
-        let failures = failures(&exits_later, 20);
-        assert!(failures.iter().any(|one| one.contains("exited with status 1")), "{failures:?}");
-    }
+fn the_words_of_a_disk_error_excuse_nothing() {
     let invented = node(Faults::NONE, || async { panic!("{}", io::Error::from_raw_os_error(28)) });
     assert_fails(&invented, 1, "No space left");
 }

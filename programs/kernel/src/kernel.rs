@@ -4,6 +4,7 @@ use stormglass_machine::{NodeId, Rng, Time};
 
 use crate::deciding::{Allowed, Subject};
 use crate::descriptors::Descriptors;
+use crate::descriptors::forbidden::Forbidden;
 use crate::descriptors::lines::Lines;
 use crate::disk::errors::DiskErrors;
 use crate::disk::syncs::Syncs;
@@ -30,6 +31,8 @@ pub struct Kernel {
     pub(crate) rng: Rng,
     pub(crate) descriptors: Descriptors,
     pub(crate) network: Network,
+    /// Number of TCP connections that programs have accepted.
+    pub(crate) accepted: u64,
     pub(crate) processes: Processes,
     pub(crate) threads: Threads,
     pub(crate) preemptions: Preemptions,
@@ -59,6 +62,7 @@ pub struct Kernel {
     pub(crate) scratch: Vec<u8>,
     /// The output since the simulation has last taken it.
     pub(crate) printed: Vec<u8>,
+    pub(crate) forbidden: Forbidden,
     pub(crate) lines: Lines,
     /// The calls on files since the simulation has last taken them, if it wants them.
     #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
@@ -106,6 +110,7 @@ impl Kernel {
             rng,
             descriptors: Descriptors::new(),
             network: Network::new(),
+            accepted: 0,
             processes: Processes::new(node),
             threads: Threads::default(),
             preemptions: Preemptions::default(),
@@ -126,6 +131,7 @@ impl Kernel {
             step: 0,
             scratch: Vec::new(),
             printed: Vec::new(),
+            forbidden: Forbidden::default(),
             lines: Lines::default(),
             #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
             file_calls: None,
@@ -139,6 +145,9 @@ impl Kernel {
 
     /// Begins a step at this time: threads whose time has come can run.
     pub fn begin_step(&mut self, now: Time, wall: Time) {
+        if self.disk_errors.aftermath.is_some() {
+            self.advance_aftermath(now);
+        }
         // Readings of the last step may have been later.
         let last = self.time();
         (self.now, self.wall, self.readings) = (now.max(last), wall + last.since(now), 0);

@@ -42,6 +42,8 @@ pub use network::kinds::{Classifier, StreamFaults, plane_of};
 pub use network::packet::{Packet, Segment};
 pub use process::delivery::{AlternateStack, Delivery};
 #[doc(hidden)]
+pub use process::endings;
+#[doc(hidden)]
 pub use process::preemption;
 pub use process::threads::{ThreadId, Wait, Woken};
 pub use process::{Launch, ProcessId};

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use stormglass_machine::{FaultSwitch, NodeId};
+use stormglass_process::Rules;
 use stormglass_simulator::Faults;
 
 use crate::workload::Workload;
@@ -69,6 +70,7 @@ pub(crate) struct Node {
     pub(crate) ready_at: Option<u16>,
     pub(crate) ready_after: Option<String>,
     pub(crate) restarts: bool,
+    pub(crate) rules: Rules,
 }
 
 #[derive(Clone, Debug, Default)]

@@ -160,6 +160,7 @@ impl Manifest {
     fn executable(&self, node: &Node, command: &Command) -> Executable {
         let words = self.words(command);
         let mut executable = Executable::new(&words[0]).args(&words[1..]).restart(node.restarts);
+        executable = executable.rules(node.rules.clone());
         if let Some(root) = &node.root {
             executable = executable.root(root);
         }

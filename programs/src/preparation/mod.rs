@@ -3,6 +3,7 @@
 
 mod archive;
 mod commands;
+mod readiness;
 mod rehearsal;
 
 use std::collections::BTreeMap;
@@ -17,7 +18,8 @@ use stormglass_machine::{NodeId, Rng, Time};
 use stormglass_simulator::Settings;
 
 use self::commands::Commands;
-use self::rehearsal::{Actor, Rehearsal, Steps, elsewhere};
+use self::readiness::{failed_start, time_until_ready};
+use self::rehearsal::{Actor, Rehearsal, elsewhere};
 use crate::boot::{Boot, Common};
 use crate::executable::Code as Source;
 use crate::groups::{Group, Names, nodes_of};
@@ -26,9 +28,6 @@ use crate::node::Tunables;
 use crate::output::{last_lines, without_colours};
 use crate::program::Code;
 use crate::{Executable, Node};
-
-/// Virtual time within which all nodes must be ready.
-const READY_WITHIN: Duration = Duration::from_secs(60);
 
 /// The warm-up is a multiple of this, so that small changes of a program do not move the faults of its logs.
 const WARM_UP_UNIT: Duration = Duration::from_millis(250);
@@ -95,16 +94,41 @@ impl Prepared {
         let of_clients = Layout::system().package(".");
         let (warm_up, scans) = Default::default();
         let mut prepared = Prepared { names: names.0, bases, of_clients, warm_up, scans };
-        if all.iter().any(|(_, programs)| programs[0].is_awaited()) {
-            let ready;
-            (ready, prepared.scans) = elsewhere(|steps| {
-                let rehearsal = prepared.rehearsal(&all, stage)?;
-                Ok((time_until_ready(&all, rehearsal, stage, steps)?, stormglass_host::scans()))
-            })?;
-            let units = (2 * ready).as_nanos() / WARM_UP_UNIT.as_nanos() + 1;
-            prepared.warm_up = WARM_UP_UNIT * units as u32;
-        }
+        prepared.rehearse(&all, stage)?;
         Ok(prepared)
+    }
+
+    /// Checks that the nodes start, and measures the warm-up.
+    fn rehearse(&mut self, all: &[Versions], stage: &Stage<'_>) -> Result<(), String> {
+        let is_awaited = all.iter().any(|(_, programs)| programs[0].is_awaited());
+        if !is_awaited && !all.iter().any(|(_, programs)| programs[0].restarts) {
+            return Ok(());
+        }
+        let rehearsed = elsewhere(|steps| {
+            let rehearsal = &mut self.rehearsal(all, stage)?;
+            rehearsal.back_off();
+            let ready = time_until_ready(all, rehearsal, stage, steps)?;
+            let ready = (!rehearsal.has_backed_off()).then_some(ready);
+            Ok((ready, failed_start(all, rehearsal, stage, steps), stormglass_host::scans()))
+        });
+        let (ready, scans) = match rehearsed {
+            Ok((ready, None, scans)) => (ready, scans),
+            // The seeds need no warm-up, and show the step that loops or crashes.
+            Err(_) if !is_awaited => return Ok(()),
+            Ok((_, Some(problem), _)) | Err(problem) => return Err(problem),
+        };
+        self.scans = scans;
+        if is_awaited {
+            let without_back_off = || {
+                elsewhere(|steps| {
+                    time_until_ready(all, &mut self.rehearsal(all, stage)?, stage, steps)
+                })
+            };
+            let ready = ready.map_or_else(without_back_off, Ok)?;
+            let units = (2 * ready).as_nanos() / WARM_UP_UNIT.as_nanos() + 1;
+            self.warm_up = WARM_UP_UNIT * units as u32;
+        }
+        Ok(())
     }
 
     /// The settings for a start of a node with one of its `programs`.
@@ -132,6 +156,9 @@ impl Prepared {
             others.iter().chain([&base.given]).any(|other| other.get(path) != Some(content))
         });
         let mut boot = Boot::new((node.id, nodes), &self.names, common, launch, layout);
+        if let Some(rules) = &program.rules {
+            boot.common.rules.clone_from(rules);
+        }
         boot.common.rules.restarts = program.restarts;
         Ok(Boot { rewritten, prepared_reports: base.reports.clone(), ..boot })
     }
@@ -169,62 +196,6 @@ impl Base {
     }
 }
 
-/// Runs the nodes until all are ready.
-fn time_until_ready(
-    all: &[Versions],
-    mut rehearsal: Rehearsal,
-    stage: &Stage<'_>,
-    steps: &mut Steps<'_>,
-) -> Result<Duration, String> {
-    let name = |node: NodeId| all[node.index()].0.name();
-    // Each with the conditions that it has not met yet.
-    let mut awaited =
-        BTreeMap::from_iter(all.iter().map(|(node, programs)| (node.id, programs[0].clone())));
-    loop {
-        awaited.retain(|_, program| program.is_awaited());
-        let Some((&first, program)) = awaited.first_key_value() else {
-            return Ok(rehearsal.now.since(Time::ZERO) + stage.settings.flush * rehearsal.flushes);
-        };
-        if let Some(node) = rehearsal.next_node() {
-            steps.begin(name(node), stage.step_limit);
-        }
-        match rehearsal.step(READY_WITHIN) {
-            Ok(Some(node)) => {
-                let Some(program) = awaited.get_mut(&node) else { continue };
-                let actor = rehearsal.actor(node);
-                program
-                    .ready_ports
-                    .retain(|port| actor.kernel().listeners_at(*port).all(|ip| ip.is_loopback()));
-                program.ready_text.take_if(|text| actor.output.latest().contains(&**text));
-            }
-            Ok(None) => {
-                let missing = match (program.ready_ports.first(), &program.ready_text) {
-                    (Some(port), _) => format!("does not listen at port {port}"),
-                    (None, text) => format!("has not printed {:?}", text.as_deref().unwrap_or("")),
-                };
-                let kernel = rehearsal.actor(first).kernel();
-                let local =
-                    program.ready_ports.first().and_then(|it| kernel.listeners_at(*it).next());
-                let remedy = local.map_or_else(String::new, |ip| {
-                    format!(
-                        ", except on {ip}, which no other node reaches; let it listen on 0.0.0.0"
-                    )
-                });
-                let (name, state) = (name(first), state_of(rehearsal.actor(first)));
-                return Err(format!(
-                    "{name} is not ready: it {missing} after {READY_WITHIN:?} of virtual time{remedy}{state}"
-                ));
-            }
-            Err((node, message)) => {
-                let (name, state) = (name(node), state_of(rehearsal.actor(node)));
-                return Err(format!(
-                    "{name} has failed before all nodes were ready: {message}{state}"
-                ));
-            }
-        }
-    }
-}
-
 /// The last output of a node and the state of its threads, on further lines of an error.
 fn state_of(actor: &mut Actor) -> String {
     let indented = |line: &str| format!("\n    {line}");
@@ -234,7 +205,10 @@ fn state_of(actor: &mut Actor) -> String {
             nothing if nothing.is_empty() => "\nIt has printed nothing.".to_owned(),
             lines => format!("\nIts last output:{lines}"),
         };
-    if actor.is_alive() {
+    if let Some(end) = &actor.restarts.last_end {
+        text.insert_str(0, &format!("\nAfter start {}, it {end}.", actor.restarts.count));
+    }
+    if actor.is_alive() && !actor.kernel().live_threads().is_empty() {
         text += "\nIts threads:";
         text.extend(actor.kernel().describe_threads().iter().map(|line| indented(line)));
     }

@@ -77,6 +77,21 @@ impl Rehearsal {
         self.queue.first_key_value().map(|(_, (node, _))| *node)
     }
 
+    /// The time of the next event.
+    pub(super) fn next_time(&self) -> Option<Time> {
+        self.queue.first_key_value().map(|((time, _), _)| *time)
+    }
+
+    /// Lets the delays of restarts grow.
+    pub(super) fn back_off(&mut self) {
+        self.nodes.values_mut().for_each(|actor| actor.restarts.backs_off = true);
+    }
+
+    /// True if a node has restarted later than it would in a run.
+    pub(super) fn has_backed_off(&self) -> bool {
+        self.nodes.values().any(|actor| actor.restarts.has_backed_off())
+    }
+
     /// Handles the next event. Returns its node, or nothing if there is no event up to this time.
     ///
     /// # Errors
@@ -92,11 +107,14 @@ impl Rehearsal {
         let actor = self.nodes.get_mut(&node).expect("only nodes have events");
         actor.step(input, &mut Env::new(node, now, wall, &mut self.rng, &mut effects));
         while let Some(caught) = actor.take_panic() {
-            if let CaughtPanic::Fatal { place, message } = caught {
-                // Errors show the output on lines of its own.
-                let message = message.split(" [log: ").next().unwrap_or_default();
-                return Err((node, format!("{message} [{place}]")));
-            }
+            let (place, message, hint) = match caught {
+                CaughtPanic::Fatal { place, message } => (place, message, String::new()),
+                CaughtPanic::Avoidable { place, message, hint } => (place, message, hint),
+                _ => continue,
+            };
+            // Errors show the output on lines of its own.
+            let message = message.split(" [log: ").next().unwrap_or_default();
+            return Err((node, format!("{message} [{place}]\n{hint}").trim_end().to_owned()));
         }
         effects.into_iter().for_each(|effect| self.carry_out(node, effect));
         Ok(Some(node))

@@ -1,3 +1,4 @@
+mod restarts;
 mod steps;
 
 use std::any::Any;
@@ -13,20 +14,19 @@ use stormglass_kernel::files::Files;
 use stormglass_machine::{Env, Kind, Machine, Point, RequestId, Rng, Time};
 use stormglass_symbols::{Process, publish};
 
+pub(crate) use self::restarts::LONGEST_DELAY;
+use self::restarts::Restarts;
 use crate::boot::Boot;
 use crate::desk::Desk;
 use crate::driver::{Duty, OnDuty};
+use crate::ends::Ends;
 use crate::inspection::Inspection;
 use crate::node::Tunables;
 use crate::output::Output;
-use crate::panics::Panics;
 use crate::preemption::Preemptor;
 use crate::running::{End, Running, file_name};
 use crate::stop::Stop;
 use crate::{Executable, deadlock, executable};
-
-/// Time until a program starts again whose end was tolerated.
-const RESTART: Duration = Duration::from_millis(500);
 
 /// An executable starts after a random time up to this one, since some seed their random numbers from the clock.
 const LATEST_START: Duration = Duration::from_millis(10);
@@ -43,7 +43,8 @@ pub struct Wake;
 pub struct Program<Q, A> {
     boot: Boot,
     code: Code<Q, A>,
-    panics: Rc<RefCell<Panics>>,
+    ends: Rc<RefCell<Ends>>,
+    pub(crate) restarts: Restarts,
     pub(crate) running: Option<Running>,
     /// The files that its disk has kept.
     files: Option<Files>,
@@ -91,8 +92,11 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     pub(crate) fn new(boot: Boot, code: Code<Q, A>) -> Self {
         let executable = String::from_utf8_lossy(&boot.launch.executable);
         let name = matches!(code, Code::File).then(|| file_name(&executable).to_owned());
+        let mut ends = Ends::new(boot.common.rules.clone(), name);
+        ends.is_of_test = matches!(code, Code::Client(_));
         Program {
-            panics: Rc::new(Panics::new(boot.common.rules.clone(), name).into()),
+            ends: Rc::new(ends.into()),
+            restarts: Restarts::default(),
             preemptor: boot
                 .preemption
                 .map(|limits| Preemptor::new(boot.node, limits, boot.common.tables.clone())),
@@ -153,6 +157,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
 
     pub(crate) fn on_duty(mut self, duty: Duty<Q, A>) -> Self {
         self.duty = Some(OnDuty::new(duty));
+        self.ends.borrow_mut().is_of_test = true;
         self
     }
 
@@ -186,7 +191,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
 
     /// True until its first process has ended for good.
     pub(crate) fn is_alive(&self) -> bool {
-        self.end.is_none() && self.stop != Stop::Done && !self.panics.borrow().has_failed
+        self.end.is_none() && self.stop != Stop::Done && !self.ends.borrow().has_failed
     }
 
     fn start(&mut self, now: Time, rng: &mut Rng) {
@@ -201,10 +206,15 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     }
 
     /// Lets the first process begin after a delay.
-    fn spawn(&mut self, kernel: Kernel, now: Time, delay: Duration) {
+    fn spawn(&mut self, mut kernel: Kernel, now: Time, delay: Duration) {
         self.is_inert = false;
+        kernel.forbid_output(&self.boot.common.rules.forbidden_output);
         let main: Rc<dyn Fn()> = match &self.code {
             Code::File => {
+                // Only its status judges a preparation: `configure` lets programs crash on purpose.
+                if !self.boot.is_command {
+                    kernel.collect_endings();
+                }
                 let kernel = kernel.with_low_descriptors();
                 let kernel = self.duty.iter().fold(kernel, |kernel, duty| duty.connect(kernel));
                 self.running = Some(Running::Waiting(kernel.into(), now + delay));
@@ -223,8 +233,9 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             std::thread::sleep(delay);
             main();
         });
-        let panics = self.panics.clone();
-        process.tolerate_panics(move |panic, kernel| panics.borrow_mut().tolerate(panic, kernel));
+        let ends = self.ends.clone();
+        process
+            .tolerate_panics(move |panic, kernel| ends.borrow_mut().tolerate_panic(panic, kernel));
         self.running = Some(Running::Function(process));
     }
 
@@ -286,7 +297,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         if matches!(self.running, Some(Running::Waiting(..)))
             && let Err(message) = self.load(now)
         {
-            self.panics.borrow_mut().fail("start".to_owned(), message);
+            self.ends.borrow_mut().fail("start".to_owned(), message);
             return false;
         }
         let result = self.run_threads(env);
@@ -303,34 +314,38 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         }
         if !printed.is_empty() {
             self.output.add(&printed);
+            if !self.ends.borrow_mut().tolerate_output(running.kernel()) {
+                return false;
+            }
+        }
+        while let Some(ending) = running.kernel().take_ending() {
+            if !self.ends.borrow_mut().tolerate_ending(ending, running.kernel()) {
+                return false;
+            }
         }
         if let Some(duty) = &mut self.duty {
             duty.collect(running.kernel(), &mut self.desk.answers.borrow_mut());
         }
         match result {
             Ok(()) => self.is_free_of_deadlock(),
-            Err(end) => self.ends(end, &printed, now) && (!self.is_alive() || self.run(env)),
+            Err(end) => self.handle_end(end, &printed, now) && (!self.is_alive() || self.run(env)),
         }
     }
 
     /// False if all threads of a server wait for each other, and that fails the run.
     fn is_free_of_deadlock(&mut self) -> bool {
         let running = self.running.as_mut().expect("it has been started");
-        if !running.kernel().is_deadlocked() || self.preemptor.is_none() || self.is_inert {
+        let has_runtime = matches!(self.code, Code::File);
+        if !running.kernel().is_deadlocked(has_runtime) || self.preemptor.is_none() || self.is_inert
+        {
             return true;
         }
         self.is_inert = true;
-        let Some(failure) = deadlock::failure(running) else { return true };
-        let mut panics = self.panics.borrow_mut();
-        let is_allowed = panics.tolerate(&failure, running.kernel());
-        if !is_allowed {
-            panics.fail(failure.place, failure.message);
-        }
-        is_allowed
+        deadlock::failure(running).is_none_or(|it| self.ends.borrow_mut().tolerate_deadlock(it))
     }
 
     /// Handles the end of the first process. `printed` is the output of the step. False if the run fails.
-    fn ends(&mut self, end: End, printed: &str, now: Time) -> bool {
+    fn handle_end(&mut self, end: End, printed: &str, now: Time) -> bool {
         let kernel = self.running.as_mut().expect("it has been started").kernel();
         if self.boot.is_command && matches!(end, End::Exited(_) | End::Killed(_)) {
             kernel.kill();
@@ -345,20 +360,23 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             self.spawn(kernel, now, Duration::ZERO);
             return true;
         }
-        if matches!(self.stop, Stop::Signalled(_)) && end.is_orderly() {
+        let is_stopped = matches!(self.stop, Stop::Signalled(_)) && end.is_orderly();
+        let output = if matches!(end, End::Panicked(_)) { printed } else { self.output.latest() };
+        if !self.ends.borrow_mut().tolerate_end((end.clone(), now), is_stopped, output, kernel) {
+            return false;
+        }
+        if is_stopped {
             self.stop = Stop::Done;
             return true;
-        }
-        let printed = if matches!(self.code, Code::File) { self.output.latest() } else { printed };
-        if !self.panics.borrow_mut().tolerate_end(end, printed, kernel) {
-            return false;
         }
         kernel.kill();
         let kernel = kernel.restarted();
         // No destructor of the old process may run.
         std::mem::forget(self.desk.waiting.take());
-        self.stop = Stop::None(now + RESTART);
-        self.spawn(kernel, now, RESTART);
+        self.output.is_stale = true;
+        let delay = self.restarts.add(end, now);
+        self.stop = Stop::None(now + delay);
+        self.spawn(kernel, now, delay);
         true
     }
 

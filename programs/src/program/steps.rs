@@ -33,7 +33,7 @@ where
     /// Turns the actions of a step into effects.
     fn finish_step(&mut self, env: &mut Env<'_, Self>) {
         if let Err(message) = self.desk.check_answers() {
-            return self.panics.borrow_mut().fail("answer".to_owned(), message);
+            return self.ends.borrow_mut().fail("answer".to_owned(), message);
         }
         let is_alive = self.is_alive() && !self.is_idle();
         let running = self.running.as_mut().expect("it has been started");
@@ -117,7 +117,7 @@ where
             }
         };
         if let Err((place, message)) = taken {
-            return self.panics.borrow_mut().fail(place.to_owned(), message);
+            return self.ends.borrow_mut().fail(place.to_owned(), message);
         }
         if !is_first {
             self.stop_gracefully(env);
@@ -128,7 +128,7 @@ where
     }
 
     fn take_panic(&mut self) -> Option<CaughtPanic> {
-        self.panics.borrow_mut().caught.pop_front()
+        self.ends.borrow_mut().take()
     }
 
     fn has_stopped(&self) -> bool {

@@ -56,7 +56,7 @@ pub use fork::fork_until;
 pub use fork::{fix_addresses, fork, try_to_fix_addresses};
 pub use mirrors::import;
 pub use panics::Panic;
-pub use process::{Ended, Process, fault, last_published, new_files, publish};
+pub use process::{Ended, Process, fault, is_stopping, last_published, new_files, publish};
 #[doc(hidden)]
 pub use rewind::repeat;
 #[doc(hidden)]

@@ -75,6 +75,12 @@ pub fn last_published<T: Any + Clone>() -> Option<T> {
     with(|state| state.published.get(&TypeId::of::<T>())?.downcast_ref().cloned())?
 }
 
+/// True if the node of the calling program is in a graceful stop.
+#[doc(hidden)]
+pub fn is_stopping() -> bool {
+    with(|state| state.kernel.is_stopping()) == Some(true)
+}
+
 impl Process {
     /// Creates a process whose first thread will call `main`.
     ///

@@ -96,6 +96,8 @@ impl Call<'_> {
             Err(Stop::Wait(_)) => self.done_or_interrupted(),
         };
         if value == negated(Errno::EPIPE) && self.signals_broken_pipe(name) {
+            let descriptor = self.arguments[if name == Sysno::splice { 2 } else { 0 }];
+            self.kernel.note_broken_pipe(descriptor as i32);
             let info = Info::from_process(libc::SIGPIPE, self.kernel.pid());
             self.kernel.send_signal(self.kernel.processes.running, Some(self.thread), info);
         }

@@ -166,7 +166,7 @@ impl Kernel {
         let subject =
             path.map_or("a file without a name".to_owned(), |path| without_numbers(&path));
         self.ask(family, Subject::of(Some(&subject)), fires)?;
-        self.disk_errors.note(Errno::EIO);
+        self.note_disk_error(Errno::EIO);
         Some(Answer::Fails(Errno::EIO))
     }
 

@@ -22,6 +22,9 @@ impl Call<'_> {
     /// Sends a signal. Number 0 only tests that the receiver exists.
     fn send(&mut self, process: ProcessId, thread: Option<ThreadId>, info: Info) -> Result<()> {
         let pending = self.kernel.processes[process].signals.pending.len() as u64;
+        if info.signal == libc::SIGABRT && process != self.kernel.processes.running {
+            self.kernel.processes[process].origins.is_abort_requested = true;
+        }
         match info.signal {
             0 => {}
             FIRST_QUEUED..=LAST_SIGNAL

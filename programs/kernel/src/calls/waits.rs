@@ -15,7 +15,7 @@ const UNNAMED: &str = "a pair of Unix sockets";
 fn describe(object: &Object) -> Option<String> {
     Some(match object {
         Object::Stream(stream) => stream.describe(),
-        Object::Listener(listener) => format!("a new connection on port {}", listener.local.port()),
+        Object::Listener(listener) => listener.describe(),
         Object::Datagrams(socket) => socket.describe(),
         Object::Local(socket) => match [&socket.name[..], &socket.peer_name[..]].concat() {
             name if name.is_empty() => UNNAMED.to_owned(),

@@ -65,6 +65,10 @@ impl Kernel {
     /// Writes bytes. Returns the number of those that were taken.
     pub fn write(&mut self, descriptor: i32, bytes: &[u8]) -> Result<usize> {
         let id = self.descriptors.find(descriptor)?;
+        let is_standard_error = descriptor == libc::STDERR_FILENO;
+        if is_standard_error || matches!(self.descriptors.get(id).object, Object::Console) {
+            self.note_output(is_standard_error, bytes);
+        }
         match &mut self.descriptors.get_mut(id).object {
             Object::Stream(_) => self.write_stream(id, bytes),
             Object::Datagrams(_) => self.send_to(descriptor, bytes, None),
@@ -95,6 +99,7 @@ impl Kernel {
 
     /// Adds to the output of the node.
     pub fn print(&mut self, bytes: &[u8]) {
+        self.forbidden.search(bytes);
         self.printed.extend_from_slice(bytes);
         if self.printed.len() > 2 * MOST_PRINTED {
             self.printed.drain(..self.printed.len() - MOST_PRINTED);

@@ -3,6 +3,7 @@
 pub(crate) mod buffer;
 pub(crate) mod counters;
 pub(crate) mod epoll;
+pub(crate) mod forbidden;
 mod io;
 mod lifetime;
 pub(crate) mod lines;

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use stormglass_machine::Time;
 
+use super::aftermath::Aftermath;
 use crate::faults::{FAILING_SYNC, FULL_DISK};
 use crate::{Errno, Kernel, Wait};
 
@@ -31,8 +32,8 @@ pub(crate) struct DiskErrors {
     full: Option<(Time, u64)>,
     /// The errors that calls have returned.
     returned: Vec<Errno>,
-    /// A write was short because the disk was full.
-    pub(super) has_short_write: bool,
+    /// `None` if the last of them is long ago.
+    pub(crate) aftermath: Option<Aftermath>,
     /// A call has returned one in this step.
     pub(crate) is_recent: bool,
 }
@@ -47,7 +48,7 @@ impl DiskErrors {
     }
 
     /// Notes that a call returns an error of the disk.
-    pub(crate) fn note(&mut self, error: Errno) {
+    pub(super) fn note(&mut self, error: Errno) {
         self.is_recent = true;
         if !self.returned.contains(&error) {
             self.returned.push(error);
@@ -111,12 +112,6 @@ impl Kernel {
     /// True if a call has failed in this step because of a fault of the disk.
     pub fn has_disk_just_failed(&self) -> bool {
         self.disk_errors.is_recent
-    }
-
-    /// True if a write of this process was short because of [`FULL_DISK`].
-    #[doc(hidden)]
-    pub fn has_short_write(&self) -> bool {
-        self.disk_errors.has_short_write
     }
 
     /// The different errors with which calls of this process have failed because of a fault of the disk.

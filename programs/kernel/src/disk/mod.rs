@@ -1,5 +1,6 @@
 //! The files of a process, and what the disk has to keep.
 
+mod aftermath;
 pub(crate) mod cache;
 pub(crate) mod errors;
 pub(crate) mod order;
@@ -14,7 +15,7 @@ use stormglass_machine::Point;
 
 use crate::descriptors::Object;
 use crate::faults::{EARLY_PAGE, LATE_NAME, LATE_WRITE, TORN_WRITE};
-use crate::files::{FileId, Files, O_DSYNC, Shortage};
+use crate::files::{FileId, Files, O_DSYNC};
 use crate::{Action, CrashModel, Errno, Kernel, Result};
 
 impl Kernel {
@@ -32,9 +33,8 @@ impl Kernel {
     pub fn files<T>(&mut self, call: impl FnOnce(&mut Files) -> T) -> T {
         self.files.set_time(self.wall);
         let result = call(&mut self.files);
-        if let Some(shortage) = self.files.take_shortage().filter(|_| self.disk_errors.is_full()) {
-            self.disk_errors.note(Errno::ENOSPC);
-            self.disk_errors.has_short_write |= shortage == Shortage::ShortWrite;
+        if self.files.take_shortage() && self.disk_errors.is_full() {
+            self.note_disk_error(Errno::ENOSPC);
         }
         let changes = self.files.take_changes();
         // Later data must not join a segment from before, since a kill may fall between the two.

@@ -77,7 +77,7 @@ impl Kernel {
             self.flush(if is_folder { Scope::Folder(inode) } else { Scope::File(inode) }, thread);
         }
         if self.syncs.unreported.extract_if(.., |other| *other == file).count() > 0 || fails {
-            self.disk_errors.note(Errno::EIO);
+            self.note_disk_error(Errno::EIO);
             return Err(Errno::EIO);
         }
         Ok(())

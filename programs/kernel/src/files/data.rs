@@ -6,7 +6,7 @@ use std::path::Path;
 use super::lower::{Body, Handle};
 use super::open::*;
 use super::overlay::SDK_LIBRARY;
-use super::{Edit, Files, Ino, LENGTH_MAX, S_IFDIR, S_IFREG, Shortage, WHOLE, real, watches};
+use super::{Edit, Files, Ino, LENGTH_MAX, S_IFDIR, S_IFREG, WHOLE, real, watches};
 use crate::{Errno, Result};
 
 /// Addresses, offsets and lengths of direct reads and writes are multiples of this.
@@ -143,7 +143,7 @@ impl Files {
             return Err(self.no_space());
         }
         if length < wanted {
-            self.shortage = Some(Shortage::ShortWrite);
+            self.has_shortage = true;
         }
         self.edit(Edit::Write { inode, at, data: data[..length].into() });
         Ok((at, length))

@@ -92,13 +92,6 @@ const CHECKPOINT_RATIO: u64 = 4;
 /// … and have at least this size in bytes.
 const CHECKPOINT_MIN: u64 = 1 << 20;
 
-/// The effect of a lack of space on a call.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Shortage {
-    Error,
-    ShortWrite,
-}
-
 /// The file system of one node.
 #[derive(Clone, Debug)]
 pub struct Files {
@@ -130,7 +123,7 @@ pub struct Files {
     now: Time,
     /// Number of pages that fit on the disk.
     capacity: u64,
-    shortage: Option<Shortage>,
+    has_shortage: bool,
     changes: Vec<Change>,
     /// Number of changes since the start.
     changed: u64,
@@ -163,7 +156,7 @@ impl Files {
             watches: Watches::default(),
             now: Time::ZERO,
             capacity: (16 << 30) / PAGE,
-            shortage: None,
+            has_shortage: false,
             changes: Vec::new(),
             changed: 0,
             weight: 0,
@@ -201,13 +194,13 @@ impl Files {
 
     /// The error of a call that needs more space.
     fn no_space(&mut self) -> Errno {
-        self.shortage = Some(Shortage::Error);
+        self.has_shortage = true;
         Errno::ENOSPC
     }
 
-    /// The last effect of a lack of space since the last call of this function.
-    pub(crate) fn take_shortage(&mut self) -> Option<Shortage> {
-        self.shortage.take()
+    /// True if a call has lacked space since the last call of this function.
+    pub(crate) fn take_shortage(&mut self) -> bool {
+        std::mem::take(&mut self.has_shortage)
     }
 
     /// Returns the changes since the last call, oldest first. The last one is a checkpoint if that

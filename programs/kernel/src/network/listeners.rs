@@ -23,6 +23,20 @@ pub(crate) struct Listener {
     backlog: usize,
 }
 
+impl Listener {
+    /// Names the event for which a thread waits at it.
+    pub(crate) fn describe(&self) -> String {
+        let event = format!("a new connection on port {}", self.local.port());
+        match self.waiting.len() {
+            0 => event,
+            count if count > self.backlog => {
+                format!("{event} (but its backlog is full: it has not accepted {count})")
+            }
+            count => format!("{event} (but it has not accepted {count})"),
+        }
+    }
+}
+
 impl Kernel {
     /// Lets a TCP socket accept connections.
     pub fn listen(&mut self, descriptor: i32) -> Result<()> {
@@ -70,6 +84,7 @@ impl Kernel {
         let new = *self.listener(id)?.waiting.front().ok_or(Errno::EAGAIN)?;
         let descriptor = self.descriptors.refer(new)?;
         self.listener(id)?.waiting.pop_front();
+        self.accepted += 1;
         Ok((descriptor, self.stream(new).route().remote))
     }
 

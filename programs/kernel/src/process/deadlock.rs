@@ -1,34 +1,45 @@
 //! Recognizes a node whose threads all wait for each other.
 
+use libc::{SIGINT, SIGTERM};
+
 use super::signals::Effect;
 use super::threads::{CHILDREN, VFORK};
+use crate::descriptors::Object;
 use crate::{Kernel, Wait};
-
-/// `SIGINT` and `SIGTERM`. A program with a handler for one of them may wait for that.
-const STOPS: [i32; 2] = [2, 15];
 
 impl Kernel {
     /// True if the node has had several threads, and none can ever run again: each waits without a timeout for a
-    /// futex or for a child process.
+    /// futex or for a child process. `has_runtime` is true if a handler for `SIGINT` may be that of a language, as in Python.
     #[doc(hidden)]
     #[inline]
-    pub fn is_deadlocked(&self) -> bool {
+    pub fn is_deadlocked(&self, has_runtime: bool) -> bool {
         self.threads.created() >= 2
             && self.threads.deadline().is_none()
-            && self.all_wait_for_each_other()
+            && self.all_wait_for_each_other(has_runtime)
     }
 
-    fn all_wait_for_each_other(&self) -> bool {
+    fn all_wait_for_each_other(&self, has_runtime: bool) -> bool {
         let processes = || self.processes.listed.iter().map(|id| &self.processes[*id]);
-        let mut waits = processes().flat_map(|it| &it.threads).map(|id| self.threads[*id].waits);
+        let waits = processes().flat_map(|it| &it.threads).map(|id| self.threads[*id].waits);
         let is_futex = |on| matches!(on, Wait::Futex(address) if address.is_multiple_of(4));
-        waits
-            .clone()
-            .all(|wait| wait.is_some_and(|(on, _)| is_futex(on) || on == CHILDREN || on == VFORK))
-            && waits.any(|wait| wait.is_some_and(|(on, _)| is_futex(on)))
-            && self.timer_deadline().is_none()
-            && processes().all(|process| {
-                STOPS.iter().all(|signal| process.signals.effect(*signal) != Effect::RunsHandler)
-            })
+        let is_internal = |(on, _)| is_futex(on) || on == CHILDREN || on == VFORK;
+        if !waits.clone().all(|wait| wait.is_some_and(is_internal))
+            || self.timer_deadline().is_some()
+        {
+            return false;
+        }
+        // A program with a handler may just wait for its signal, but not while it ignores its clients.
+        let handles =
+            |signal| processes().any(|it| it.signals.effect(signal) == Effect::RunsHandler);
+        match waits.flatten().filter(|(on, _)| is_futex(*on)).count() {
+            0 => false,
+            1 => !handles(SIGTERM) && !handles(SIGINT),
+            _ => !handles(SIGTERM) && (has_runtime || !handles(SIGINT)) || self.ignores_clients(),
+        }
+    }
+
+    fn ignores_clients(&self) -> bool {
+        let mut objects = self.descriptors.iter().map(|(_, open)| &open.object);
+        objects.any(|object| matches!(object, Object::Listener(it) if !it.waiting.is_empty()))
     }
 }

@@ -91,8 +91,10 @@ impl Kernel {
         let id = self.process_of(thread);
         let is_handled = self.processes[id].signals.effect(signal) == Effect::RunsHandler;
         if is_handled && self.threads[thread].mask & bit(signal) == 0 {
+            self.processes[id].origins.fault = Some((thread, signal, self.time()));
             self.send_signal(id, Some(thread), Info { signal, code, fields: [address, 0] });
         } else {
+            self.processes[id].origins.fault = None;
             self.end_process(id, signal);
         }
     }

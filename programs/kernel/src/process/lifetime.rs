@@ -94,6 +94,7 @@ impl Kernel {
         let process = self.process_mut();
         process.inherited.launch = Arc::new(launch);
         process.has_executed = true;
+        process.origins.fault = None;
         process.signals.reset_handlers();
         self.resume_parent(id);
         self.route_signals(id);
@@ -107,6 +108,7 @@ impl Kernel {
 
     /// Ends a thread whose code has finished. Its process lives on, even without threads.
     pub fn end_thread(&mut self, thread: ThreadId) {
+        self.note_end_of_thread(thread);
         self.remove_thread(thread);
         let process = self.process_of(thread);
         // The signals that the last thread has blocked stay pending.
@@ -137,10 +139,11 @@ impl Kernel {
 
     /// Ends a process with a status of `wait4(2)`, unless it has ended already.
     pub fn end_process(&mut self, id: ProcessId, status: i32) {
-        let process = &mut self.processes[id];
-        if std::mem::replace(&mut process.has_ended, true) {
+        if std::mem::replace(&mut self.processes[id].has_ended, true) {
             return;
         }
+        self.note_end_of_process(id, status);
+        let process = &mut self.processes[id];
         (process.signals, process.stopped) = Default::default();
         for thread in std::mem::take(&mut process.threads) {
             self.stop_thread(thread);

@@ -2,6 +2,7 @@
 
 mod deadlock;
 pub(crate) mod delivery;
+pub mod endings;
 mod lifetime;
 pub(crate) mod pace;
 pub mod preemption;
@@ -15,6 +16,7 @@ use std::sync::Arc;
 
 use stormglass_machine::NodeId;
 
+use self::endings::{Ending, Origins};
 use self::signals::Signals;
 use crate::descriptors::tables::Table;
 use crate::{Kernel, ThreadId};
@@ -83,6 +85,7 @@ pub(crate) struct Process {
     /// Its descriptors, while another process runs.
     table: Table,
     pub(crate) signals: Signals,
+    pub(crate) origins: Origins,
     /// While it is stopped: the threads that could run otherwise.
     pub(crate) stopped: Option<Vec<ThreadId>>,
     /// The last change of its state that the parent has not waited for, as a status of `wait4(2)`.
@@ -108,6 +111,10 @@ pub(crate) struct Processes {
     pub(crate) thread: Option<ThreadId>,
     /// The ends that the caller has not [taken](Kernel::take_ended).
     ended: VecDeque<(ProcessId, i32)>,
+    /// `None` unless the caller [collects](Kernel::collect_endings) them.
+    endings: Option<VecDeque<Ending>>,
+    /// The service manager has [sent](Kernel::signal_node) `SIGTERM`.
+    is_stopping: bool,
     /// The launch of the first process, before any `exec`.
     pub(crate) first_launch: Arc<Launch>,
 }
@@ -128,6 +135,8 @@ impl Processes {
             running: ProcessId::FIRST,
             thread: None,
             ended: VecDeque::new(),
+            endings: None,
+            is_stopping: false,
             first_launch: launch,
         }
     }

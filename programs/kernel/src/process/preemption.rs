@@ -322,7 +322,7 @@ impl Kernel {
     #[doc(hidden)]
     #[inline]
     pub fn resume_preempted(&mut self) -> bool {
-        // A program may stop for an error of its disk, but only in the same step.
+        // No hold delays the reaction to an error of the disk.
         let ends_holds = self.preemptions.ends_holds || self.disk_errors.is_recent;
         self.preemptions.count > 0 && self.wake_preempted(1, ends_holds) > 0
     }

@@ -221,7 +221,14 @@ impl Kernel {
     /// If the number is not in `1..=64`.
     pub fn signal_node(&mut self, signal: i32) {
         assert!((1..=LAST_SIGNAL).contains(&signal), "{signal} is not the number of a signal");
+        self.processes.is_stopping |= signal == libc::SIGTERM;
         self.send_signal(ProcessId::FIRST, None, Info::from_process(signal, INIT));
+    }
+
+    /// True if the node has got `SIGTERM` in that way.
+    #[doc(hidden)]
+    pub fn is_stopping(&self) -> bool {
+        self.processes.is_stopping
     }
 
     /// Lets the running process ignore a signal, as Rust's runtime does with `SIGPIPE`.

@@ -5,6 +5,7 @@ use std::ops::{Index, IndexMut};
 
 use stormglass_machine::Time;
 
+use super::endings::LastOutput;
 use super::pace::Pace;
 use super::{FIRST_PID, ProcessId};
 use crate::descriptors::ObjectId;
@@ -117,6 +118,7 @@ pub(crate) struct Thread {
     pub(crate) tid: i32,
     pub(crate) name: [u8; 16],
     pub(crate) has_ended: bool,
+    pub(crate) output: Option<Box<LastOutput>>,
 
     /// The reason and the end of its wait.
     pub(crate) waits: Option<(Wait, Option<Time>)>,
@@ -237,7 +239,7 @@ impl Threads {
     pub(super) fn end(&mut self, thread: ThreadId) {
         self.dequeue(thread);
         self.runnable.retain(|other| *other != thread);
-        self[thread].has_ended = true;
+        (self[thread].has_ended, self[thread].output) = (true, None);
     }
 
     #[inline]
@@ -346,7 +348,7 @@ impl Threads {
     }
 
     /// The threads that wait for a reason that all processes share.
-    pub(super) fn waiting_for(&self, on: Wait) -> impl Iterator<Item = ThreadId> {
+    pub(crate) fn waiting_for(&self, on: Wait) -> impl Iterator<Item = ThreadId> {
         self.waiting.at(key_of(ProcessId::FIRST, on)).map(|(_, thread)| thread)
     }
 

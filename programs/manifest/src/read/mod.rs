@@ -4,6 +4,7 @@ mod commands;
 mod faults;
 mod node;
 mod placeholders;
+mod rules;
 mod values;
 mod words;
 
@@ -34,6 +35,14 @@ const SERVER_KEYS: &[&str] = &[
     "ready",
     "restart",
     "upgrade",
+    "allow_signals",
+    "fail_on_output",
+    "fail_on_uncaught_exception",
+    "fail_on_error_exit",
+    "fail_on_crash_loop",
+    "allow_deadlock",
+    "allow_late_disk_stops",
+    "must_survive_disk_errors",
 ];
 const CLIENT_KEYS: &[&str] = &[
     "count",
@@ -51,9 +60,24 @@ const CLIENT_KEYS: &[&str] = &[
     "operations",
     "load",
     "patience",
+    "allow_signals",
+    "fail_on_output",
+    "fail_on_uncaught_exception",
 ];
-const CHECK_KEYS: &[&str] =
-    &["finally", "anytime", "times", "within", "sometimes", "env", "files", "root", "sdk_library"];
+const CHECK_KEYS: &[&str] = &[
+    "finally",
+    "anytime",
+    "times",
+    "within",
+    "sometimes",
+    "env",
+    "files",
+    "root",
+    "sdk_library",
+    "allow_signals",
+    "fail_on_output",
+    "fail_on_uncaught_exception",
+];
 const FAULT_KEYS: &[&str] = &["lasts", "recovery", "latency", "on", "off", "only", "faulty"];
 
 /// The groups of the nodes of clients and checks.

@@ -35,6 +35,7 @@ impl Reader<'_> {
             ready_at,
             ready_after,
             restarts: table.read("restart", Value::boolean)?.unwrap_or(false),
+            rules: super::rules::rules(table)?,
         })
     }
 

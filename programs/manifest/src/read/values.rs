@@ -52,6 +52,10 @@ impl<'m> Value<'m> {
         Value { file, text, key: String::new(), position: 0, value }
     }
 
+    pub(super) fn key(&self) -> &str {
+        &self.key
+    }
+
     pub(super) fn line(&self) -> usize {
         line_at(self.text.as_bytes(), self.position)
     }

@@ -1,0 +1,59 @@
+//! The keys for the crashes, exits and output of a node.
+
+use stormglass_process::Rules;
+
+use super::values::{Table, Value};
+use crate::Error;
+
+pub(super) fn rules(table: &Table) -> Result<Rules, Error> {
+    let flag = |key| table.get(key).map_or(Ok(false), Value::boolean);
+    let mut rules = Rules {
+        table: Some(table.whole.key().to_owned()),
+        signals: table.read("allow_signals", signals)?.unwrap_or_default(),
+        forbidden_output: table
+            .items("fail_on_output")
+            .iter()
+            .map(text)
+            .collect::<Result<_, _>>()?,
+        must_survive_disk_errors: flag("must_survive_disk_errors")?,
+        allows_late_disk_stops: flag("allow_late_disk_stops")?,
+        fails_on_error_exit: flag("fail_on_error_exit")?,
+        fails_on_crash_loop: flag("fail_on_crash_loop")?,
+        fails_on_uncaught_exception: flag("fail_on_uncaught_exception")?,
+        ..Rules::default()
+    };
+    if flag("allow_deadlock")? {
+        rules.allow_deadlock();
+    }
+    match table.get("allow_late_disk_stops") {
+        Some(key) if rules.allows_late_disk_stops && rules.must_survive_disk_errors => {
+            Err(key.error("contradicts `must_survive_disk_errors`; remove one of them"))
+        }
+        _ => Ok(rules),
+    }
+}
+
+fn text(value: &Value) -> Result<String, Error> {
+    match value.string()? {
+        "" => Err(value.error("is empty; write a text such as \"Traceback\"")),
+        text => Ok(text.to_owned()),
+    }
+}
+
+fn signals(table: &Value) -> Result<Vec<(String, i32)>, Error> {
+    if !table.is_table() {
+        return Err(table.error("names no program; write { worker = \"SIGSEGV\" }"));
+    }
+    let known = Rules::crash_signals();
+    let known = known.each_ref().map(|(name, number)| (name.as_str(), *number));
+    let mut allowed = Vec::new();
+    for (program, signals) in table.entries()? {
+        if program.is_empty() || program.contains('/') || signals.is_table() {
+            return Err(signals.error("write the name of a program in quotes, without its folder"));
+        }
+        for signal in signals.items() {
+            allowed.push((program.to_owned(), signal.one_of(&known)?));
+        }
+    }
+    Ok(allowed)
+}

@@ -1,0 +1,78 @@
+//! The keys for crashes, exits and output.
+
+use stormglass_campaign::{Options, campaign};
+
+use crate::Project;
+
+/// A project whose server runs the file `main`, which has this source, under one family of faults or none.
+fn server(interpreter: &str, source: &str, fault: &str, keys: &str) -> Project {
+    let faults = format!("[faults]\nonly = [{fault}]\nlasts = \"3s\"\nrecovery = \"3s\"");
+    let node = format!("[nodes.db]\nrun = \"{interpreter} main\"\n{keys}");
+    Project::new(&format!("name = \"test\"\n{faults}\n{node}")).with("main", source)
+}
+
+/// The report of the first seed that fails.
+#[track_caller]
+fn report(project: &Project) -> String {
+    let seed = project.failure(20).expect("a seed fails").seed;
+    let (scenario, out) = (project.open().unwrap().scenario().unwrap(), project.0.path().into());
+    campaign(&scenario, &Options { out, shrink_attempts: 0, ..Options::new(seed..seed + 1) })
+        .to_string()
+}
+
+const FULL: &str = "\"full disk\"";
+const FILL: &str = "while echo line >/tmp/$((n=n+1)); do [ $n -lt 30 ] || exec sleep 99; done";
+const THREAD: &str = "import threading, time\nthread = threading.Thread";
+
+#[test]
+#[ignore = "needs Python"]
+fn a_verdict_names_the_key_that_allows_it() {
+    let stuck = format!("{THREAD}(target=threading.Event().wait)\nthread.start()\nthread.join()");
+    let late = format!("{FILL}; sleep 1; kill -ABRT $$");
+    for (interpreter, source, fault, key) in [
+        ("sh", "sleep 3", "", "restart = true"),
+        ("sh", "sh -c 'kill -SEGV $$'; sleep 99", "", r#"allow_signals = { "sh" = "SIGSEGV" }"#),
+        ("sh", &late, FULL, "allow_late_disk_stops = true"),
+        ("python3 -S", &stuck, "", "allow_deadlock = true"),
+    ] {
+        let report = report(&server(interpreter, source, fault, ""));
+        assert!(report.contains(&format!("`{key}` in [nodes.db]")), "{report}");
+        server(interpreter, source, fault, key).assert_passes(if fault == FULL { 20 } else { 1 });
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_key_makes_a_counted_end_a_failure() {
+    let dying = format!("{THREAD}(target=lambda: 1 / 0).start()\ntime.sleep(99)");
+    let (looping, stopping) = ("echo oops; sleep 0.6; exit 3", format!("{FILL}; exit 1"));
+    for (interpreter, source, fault, key, detail) in [
+        ("sh", looping, "", "fail_on_error_exit = true", "status 3"),
+        ("sh", looping, "", "fail_on_crash_loop = true", "5 times"),
+        ("sh", looping, "", "fail_on_output = [\"other\", \"oops\"]", "db-0 has printed \"oops\""),
+        ("sh", &stopping, FULL, "must_survive_disk_errors = true", "status 1"),
+        ("python3 -S", &dying, "", "fail_on_uncaught_exception = true", "ZeroDivisionError"),
+    ] {
+        let with = |key| server(interpreter, source, fault, &format!("restart = true\n{key}"));
+        let seeds = if fault == FULL { 20 } else { 1 };
+        with("").assert_passes(seeds);
+        with(key).assert_fails(seeds, "nothing panics", detail);
+    }
+}
+
+#[test]
+fn wrong_keys_name_their_fix() {
+    for (keys, fix) in [
+        ("allow_signals = [\"SIGSEGV\"]", "write { worker = \"SIGSEGV\" }"),
+        ("allow_signals = { db = \"SEGV\" }", "did you mean `SIGSEGV`?"),
+        ("allow_signals = { \"./db\" = \"SIGSEGV\" }", "without its folder"),
+        ("fail_on_output = \"\"", "is empty"),
+        ("allow_late_disk_stops = true\nmust_survive_disk_errors = true", "remove one"),
+    ] {
+        let error = server("sh", "", "", keys).open().unwrap_err();
+        assert!(
+            error.starts_with("stormglass.toml:8: nodes.db.") && error.contains(fix),
+            "{error}"
+        );
+    }
+}

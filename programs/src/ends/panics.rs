@@ -1,0 +1,76 @@
+//! The verdicts on panics of functions, and on deadlocks.
+
+use stormglass_kernel::Kernel;
+use stormglass_symbols::Panic;
+
+use super::{ALLOWED, DISK_ERROR, Ends, LAST_LINES};
+use crate::output::{gist, with_output};
+use crate::running::file_name;
+
+/// Parts of the messages with which a thread or a task passes on a panic that the test allows.
+const PASSED_ON: [&str; 7] = [
+    "JoinError::Panic",
+    "Any { .. }",
+    "a scoped thread panicked",
+    "PoisonError",
+    "RecvError",
+    "SendError",
+    "Disconnected",
+];
+
+/// The beginning of tokio's message for a `#[tokio::main]` in an async function.
+const NESTED_RUNTIME: &str = "Cannot start a runtime from within a runtime";
+
+impl Ends {
+    /// True if the thread may unwind after this panic. Counts it then.
+    pub(crate) fn tolerate_panic(&mut self, panic: &Panic, kernel: &Kernel) -> bool {
+        let reason = if self.rules.allows(panic) {
+            Some(ALLOWED)
+        } else if self.is_excused(kernel.stops_for_disk(true), kernel) {
+            Some(DISK_ERROR)
+        } else {
+            let is_passed_on = PASSED_ON.iter().any(|part| panic.message.contains(part));
+            self.reason_of_step.filter(|_| is_passed_on)
+        };
+        self.tolerated = reason.map(|_| panic.clone());
+        let Some(reason) = reason else { return false };
+        self.reason_of_step = Some(reason);
+        self.count(panic.place.clone(), reason, gist(&panic.message));
+        true
+    }
+
+    /// Judges a panic that has ended the program. `printed` is its last output.
+    pub(super) fn judge_panic(&mut self, panic: Panic, printed: &str, kernel: &Kernel) {
+        if self.tolerated.as_ref() == Some(&panic) {
+            return;
+        }
+        let Panic { place, message } = panic;
+        let others = printed.replace(&format!("panicked at {place}: {message}\n"), "");
+        // Only a panic with a line has passed the hook, which applies the switches.
+        let Some((line, _column)) = file_name(&place).rsplit_once(':') else {
+            return self.fail(place, with_output(&message, &others, LAST_LINES[0]));
+        };
+        let hint = if message.starts_with(NESTED_RUNTIME) {
+            "Run a function with `#[tokio::main]` by `Programs::executables` and `Executable::from_fn`."
+                .to_owned()
+        } else {
+            let hint = format!(
+                "If the panic is intended, `.allow_panic(text)` or `.allow_panic_at({line:?})` allows it."
+            );
+            self.with_disk(hint, kernel.stops_for_disk(true), kernel)
+        };
+        self.fail_with(place, &message, &others, hint);
+    }
+
+    /// True if the test allows this deadlock. Otherwise fails the run.
+    pub(crate) fn tolerate_deadlock(&mut self, deadlock: Panic) -> bool {
+        if self.rules.allows(&deadlock) {
+            self.count(deadlock.place, ALLOWED, gist(&deadlock.message));
+        } else {
+            let switch = self.rules.flag("allow_deadlock");
+            let hint = format!("If the node is idle on purpose, {switch} allows that.");
+            self.fail_with(deadlock.place, &deadlock.message, "", hint);
+        }
+        !self.has_failed
+    }
+}

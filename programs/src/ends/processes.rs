@@ -1,0 +1,203 @@
+//! The verdicts on exits, signals and uncaught exceptions.
+
+use std::time::Duration;
+
+use stormglass_host::signal_name;
+use stormglass_kernel::endings::{CRASH_SIGNALS, Ending};
+use stormglass_kernel::{Kernel, ProcessId};
+use stormglass_machine::{CaughtPanic, Time};
+
+use super::rules::ANY_PROGRAM;
+use super::{ALLOWED, DISK_ERROR, Ends};
+use crate::output::gist;
+use crate::running::{End, file_name};
+use crate::stop::SIGTERM;
+
+const SIGABRT: i32 = 6;
+const SIGPIPE: i32 = 13;
+
+/// A crash loop is so many ends with an error within this time. These are the defaults of systemd.
+const CRASH_LOOP: (usize, Duration) = (5, Duration::from_secs(10));
+
+// Further reasons in the names of counters.
+const OF_CHILD: &str = "of child processes";
+const OF_THREAD: &str = "of threads";
+const IN_STOP: &str = "in a graceful stop";
+const IN_LOOP: &str = "that make a crash loop";
+
+/// A process that has exited, or that a signal has killed.
+struct Case<'c> {
+    end: End,
+    /// The executable with which it has begun, unless it is a function.
+    name: Option<&'c str>,
+    /// The program that it has run last.
+    program: &'c str,
+    crash: Option<i32>,
+    is_for_disk: bool,
+    output: &'c str,
+    /// The reason for which it may end, unless it crashes.
+    permit: Option<&'static str>,
+}
+
+impl Case<'_> {
+    fn place(&self, kind: &str) -> String {
+        self.name.map_or_else(|| kind.to_owned(), |name| format!("{kind} of {name}"))
+    }
+
+    fn message(&self) -> String {
+        let handled = self.crash.filter(|signal| self.end.signal() != Some(*signal));
+        let after = handled.map(|signal| format!(" after {}", signal_name(signal)));
+        format!("{} {}{}", self.name.unwrap_or("the program"), self.end, after.unwrap_or_default())
+    }
+
+    fn last_words(&self) -> String {
+        match (&self.end, gist(self.output)) {
+            (End::Exited(status), gist) => format!("status {status}, {gist}"),
+            (_, gist) => gist,
+        }
+    }
+
+    fn is_error_exit(&self) -> bool {
+        matches!(self.end, End::Exited(_)) && !is_success(&self.end)
+    }
+}
+
+/// True for status 0, and for the usual answer to `SIGTERM`.
+fn is_success(end: &End) -> bool {
+    *end == End::Exited(0) || end.signal() == Some(SIGTERM)
+}
+
+impl Ends {
+    /// Judges the end of a thread or of a child process. False if it fails the run.
+    pub(crate) fn tolerate_ending(&mut self, ending: Ending, kernel: &Kernel) -> bool {
+        let Ending { crash, is_for_disk, ref output, .. } = ending;
+        let program = file_name(&ending.program);
+        match ending.status.map(End::of_status) {
+            None => self.judge_exception(&ending, kernel),
+            Some(_) if ending.process == ProcessId::FIRST => self.of_first = Some(ending),
+            Some(End::Killed(SIGPIPE)) if crash.is_none() || self.is_of_test => {}
+            Some(end) if crash.is_none() && (self.is_of_test || is_success(&end)) => {}
+            Some(end) => {
+                let (name, permit) = (Some(program), Some(OF_CHILD));
+                self.judge(
+                    &Case { end, name, program, crash, is_for_disk, output, permit },
+                    kernel,
+                );
+            }
+        }
+        !self.has_failed
+    }
+
+    fn judge_exception(&mut self, ending: &Ending, kernel: &Kernel) {
+        let program = file_name(&ending.program);
+        let place = format!("uncaught exception in {program}");
+        if self.is_excused(ending.is_for_disk, kernel) {
+            self.count(place, DISK_ERROR, gist(&ending.output));
+        } else if self.rules.fails_on_uncaught_exception {
+            let message = format!("a thread of {program} has ended with a stack trace");
+            let hint = self.forbidden_by("fail_on_uncaught_exception");
+            self.fail_with(place, &message, &ending.output, hint);
+        } else {
+            self.count(place, OF_THREAD, gist(&ending.output));
+        }
+    }
+
+    /// Judges the end of the first process, which may be the answer to a graceful stop. False if it fails the run.
+    pub(crate) fn tolerate_end(
+        &mut self,
+        (end, now): (End, Time),
+        is_stopped: bool,
+        output: &str,
+        kernel: &Kernel,
+    ) -> bool {
+        let (ending, name) = (self.of_first.take(), self.executable.clone());
+        // The kernel does not report the end of a function.
+        let signal = end.signal().filter(|signal| CRASH_SIGNALS.contains(signal));
+        let (program, crash, is_for_disk) = match &ending {
+            Some(ending) => (file_name(&ending.program), ending.crash, ending.is_for_disk),
+            None => (ANY_PROGRAM, signal, kernel.stops_for_disk(signal.is_some())),
+        };
+        match end {
+            End::Panicked(panic) => self.judge_panic(panic, output, kernel),
+            End::Unsupported { place, message } => self.fail(place, message),
+            _ if is_stopped && crash.is_none() && is_success(&end) => {}
+            // The program's panic hook ends the process, or `panic = "abort"` does.
+            _ if self.reason_of_step.is_some() && crash.is_none_or(|it| it == SIGABRT) => {}
+            _ => {
+                let permit =
+                    is_stopped.then_some(IN_STOP).or(self.rules.restarts.then_some(ALLOWED));
+                let name = name.as_deref();
+                let case = Case { end, name, program, crash, is_for_disk, output, permit };
+                if self.judge(&case, kernel) == Some(ALLOWED) && !is_success(&case.end) {
+                    self.judge_loop(&case, now);
+                }
+            }
+        }
+        !self.has_failed
+    }
+
+    /// Counts an end and returns the reason for that, or fails the run.
+    fn judge(&mut self, case: &Case<'_>, kernel: &Kernel) -> Option<&'static str> {
+        let (place, verdict) = (case.place(&case.end.kind()), self.verdict(case, kernel));
+        match verdict {
+            Ok(reason) => self.count(place, reason, case.last_words()),
+            Err(ref hint) => self.fail_with(place, &case.message(), case.output, hint.clone()),
+        }
+        verdict.ok()
+    }
+
+    /// The reason for which an end is tolerated, or the hint for its failure.
+    fn verdict(&self, case: &Case<'_>, kernel: &Kernel) -> Result<&'static str, String> {
+        let Case { program, crash, is_for_disk, .. } = *case;
+        let is_deliberate = crash.map_or(matches!(case.end, End::Exited(_)), |it| it == SIGABRT);
+        if is_deliberate && self.is_excused(is_for_disk, kernel) {
+            return Ok(DISK_ERROR);
+        }
+        let mut names = case.name.into_iter().chain([program]);
+        let hint = match (crash, case.permit) {
+            (Some(signal), _) if names.any(|name| self.rules.allows_signal(name, signal)) => {
+                return Ok(ALLOWED);
+            }
+            (Some(signal), _) => {
+                let signal = signal_name(signal);
+                let switch = self.rules.switch(
+                    &format!(".allow_signal({program:?}, {signal:?})"),
+                    &format!("allow_signals = {{ {program:?} = {signal:?} }}"),
+                );
+                format!("If the crash is intended, {switch} allows it.")
+            }
+            (None, Some(_)) if case.is_error_exit() && self.rules.fails_on_error_exit => {
+                self.forbidden_by("fail_on_error_exit")
+            }
+            (None, Some(ALLOWED)) if case.is_error_exit() && is_for_disk => {
+                self.forbidden_by("must_survive_disk_errors")
+            }
+            (None, Some(reason)) => return Ok(reason),
+            (None, None) if self.is_of_test => "A client must keep running.".to_owned(),
+            (None, None) => {
+                let switch = self.rules.switch(".restart(true)", "restart = true");
+                let owner = if self.rules.table.is_some() { "" } else { " of an `Executable`" };
+                format!("If a supervisor starts it again, {switch}{owner} allows this.")
+            }
+        };
+        Err(if is_deliberate { self.with_disk(hint, is_for_disk, kernel) } else { hint })
+    }
+
+    /// Notes an error of the first process, and judges the crash loop that it completes.
+    fn judge_loop(&mut self, case: &Case<'_>, now: Time) {
+        let (count, within) = CRASH_LOOP;
+        self.errors.retain(|time| now.since(*time) <= within);
+        self.errors.push(now);
+        if self.errors.len() < count {
+            return;
+        }
+        if self.rules.fails_on_crash_loop {
+            let message = format!("{}, and has ended {count} times in {within:?}", case.message());
+            let hint = self.forbidden_by("fail_on_crash_loop");
+            self.fail_with(case.place("crash loop"), &message, case.output, hint);
+        } else {
+            let place = case.place(&case.end.kind());
+            self.caught.push_back(CaughtPanic::Tolerated { place, reason: IN_LOOP });
+        }
+    }
+}
