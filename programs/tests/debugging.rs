@@ -114,6 +114,7 @@ fn a_summary_names_its_nodes_and_a_fault_before_its_effect() {
         assert!(fs::read("a").is_ok(), "it is lost");
     });
     let programs = programs.named("db").settings(with(Faults::NONE)).switch(FAILING_READ.on());
+    let programs = programs.must_survive_disk_errors();
     programs.prepare().unwrap();
     let world = programs.world(false);
     let seed = (0..1_000).find(|seed| world.search(*seed).failure.is_some()).unwrap();

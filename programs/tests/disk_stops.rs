@@ -3,8 +3,8 @@
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};
+use std::net::{TcpListener, TcpStream};
 use std::process::exit;
-use std::time::Duration;
 
 use stormglass_process::faults::{FAILING_SYNC, FULL_DISK};
 use stormglass_process::{Executable, Programs};
@@ -43,6 +43,15 @@ fn work(milliseconds: u64) {
     }
 }
 
+fn serve(milliseconds: u64) {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    for _ in 0..milliseconds / 250 {
+        let _client = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+        listener.accept().unwrap();
+        sleep(250);
+    }
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_stop_soon_after_the_error_is_shown_in_any_wording_and_under_all_faults() {
@@ -68,7 +77,11 @@ fn a_stop_soon_after_the_error_is_shown_in_any_wording_and_under_all_faults() {
 #[test]
 #[ignore = "slow"]
 fn a_program_that_has_gone_on_has_no_excuse() {
-    let stops: [fn(io::Error); 4] = [
+    let stops: [fn(io::Error); 5] = [
+        |_| {
+            serve(1000);
+            exit(1)
+        },
         |error| {
             sleep(1000);
             panic!("{error}")
@@ -109,7 +122,7 @@ fn the_error_of_a_background_thread_may_surface_later() {
         let mut file = tokio::fs::File::create("log").await.unwrap();
         loop {
             file.write_all(&[0; 4096]).await.unwrap();
-            tokio::time::sleep(Duration::from_secs(1)).await;
+            serve(1000);
         }
     };
     let programs = Programs::new("deferred", 1, main).settings(with(Faults::NONE));

@@ -23,24 +23,45 @@ pub(crate) struct Aftermath {
     thread: Option<ThreadId>,
     /// Time since the error, less the delays by faults.
     age: Duration,
-    /// The [work](Kernel::work) before the current step.
-    work: u64,
-    /// For each [`CLEAN_UP`], the age at the first work after it.
+    /// Its changes of files.
+    changes: Work,
+    /// The connections that it accepts.
+    connections: Work,
+}
+
+/// One kind of work since the error.
+struct Work {
+    /// Its amount before the current step.
+    count: u64,
+    /// For each [`CLEAN_UP`], the age of the error at the first work after it.
     resumed: [Option<Duration>; 2],
+}
+
+impl Work {
+    fn note(&mut self, count: u64, age: Duration) {
+        let has_worked = std::mem::replace(&mut self.count, count) != count;
+        for (resumed, clean_up) in self.resumed.iter_mut().zip(CLEAN_UP) {
+            if has_worked && age > clean_up {
+                resumed.get_or_insert(age);
+            }
+        }
+    }
+
+    /// True if it is more than the clean-up for a stop at this age.
+    fn has_gone_on(&self, age: Duration, is_panic: bool) -> bool {
+        let kind = usize::from(is_panic);
+        self.resumed[kind].is_some_and(|resumed| age > resumed + CLEAN_UP[kind])
+    }
 }
 
 impl Kernel {
     /// Notes that the call of the running thread meets an error of the disk.
     pub(crate) fn note_disk_error(&mut self, error: Errno) {
         self.disk_errors.note(error);
-        let (thread, work) = (self.processes.thread, self.work());
-        self.disk_errors.aftermath =
-            Some(Aftermath { thread, age: Duration::ZERO, work, resumed: [None; 2] });
-    }
-
-    /// Number of changes of files and of accepted connections.
-    fn work(&self) -> u64 {
-        self.files.changed() + self.accepted
+        let [changes, connections] =
+            [self.files.changed(), self.accepted].map(|count| Work { count, resumed: [None; 2] });
+        let (thread, age) = (self.processes.thread, Duration::ZERO);
+        self.disk_errors.aftermath = Some(Aftermath { thread, age, changes, connections });
     }
 
     /// Accounts for the last step, and for the time from it until `now`.
@@ -51,14 +72,9 @@ impl Kernel {
             || self.threads.waiting_for(PREEMPTED).next().is_some();
         // Only a fault lets a node miss its deadline.
         let waited = self.deadline().map_or(now, |deadline| deadline.min(now)).since(self.time());
-        let work = self.work();
         let Some(aftermath) = &mut self.disk_errors.aftermath else { return };
-        let has_worked = std::mem::replace(&mut aftermath.work, work) != work;
-        for (resumed, clean_up) in aftermath.resumed.iter_mut().zip(CLEAN_UP) {
-            if has_worked && aftermath.age > clean_up {
-                resumed.get_or_insert(aftermath.age);
-            }
-        }
+        aftermath.changes.note(self.files.changed(), aftermath.age);
+        aftermath.connections.note(self.accepted, aftermath.age);
         if !is_delayed {
             aftermath.age += waited;
         }
@@ -68,11 +84,15 @@ impl Kernel {
     /// True if an error of the disk explains that the running thread exits now, or that it panics or aborts.
     #[doc(hidden)]
     pub fn stops_for_disk(&self, is_panic: bool) -> bool {
-        let Some(Aftermath { thread, age, resumed, .. }) = self.disk_errors.aftermath else {
+        let Some(Aftermath { thread, age, ref changes, ref connections }) =
+            self.disk_errors.aftermath
+        else {
             return false;
         };
-        let kind = usize::from(is_panic);
-        let is_late = is_panic && thread == self.processes.thread && age > AT_ONCE;
-        !is_late && resumed[kind].is_none_or(|resumed| age <= resumed + CLEAN_UP[kind])
+        // After an error in the background, a store such as RocksDB serves reads, and fails the next write.
+        let has_known = thread == self.processes.thread;
+        let is_late =
+            has_known && (is_panic && age > AT_ONCE || connections.has_gone_on(age, is_panic));
+        !is_late && !changes.has_gone_on(age, is_panic)
     }
 }
