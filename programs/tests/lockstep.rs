@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, UNIX_EPOCH};
 
+use stormglass_process::faults::HOLD_AT_CALL;
 use stormglass_process::{Programs, publish};
 use stormglass_simulator::{Faults, ensure};
 use tokio::net::UdpSocket;
 
-use crate::{search, with};
+use crate::{search, sleep, with};
 
 #[test]
 fn no_two_nodes_wake_with_the_same_reading_of_the_clock() {
@@ -38,4 +39,26 @@ fn no_two_nodes_wake_with_the_same_reading_of_the_clock() {
         });
         assert_eq!(search(&nodes, 8), []);
     }
+}
+
+#[test]
+fn the_end_of_the_faults_releases_the_threads_of_only_one_node() {
+    let work = || {
+        for _ in 0..10 {
+            std::fs::write("/tmp/file", "text").unwrap();
+            sleep(7);
+        }
+    };
+    let nodes = Programs::new("held", 3, move |_| async move {
+        std::thread::spawn(work);
+        work();
+    });
+    // No sleep ends at this time.
+    let settings = with(Faults::NONE).with_fault_phase(Duration::from_micros(50_555));
+    let nodes =
+        nodes.settings(settings).switch(HOLD_AT_CALL.on()).always("sleeps", |world, node| {
+            ensure(world.time_in_recovery() != Some(Duration::ZERO), || node.0.to_string())
+        });
+    let released = search(&nodes, 40).into_iter().map(|it| it.violation.detail);
+    assert_eq!(BTreeSet::from_iter(released), ["0".to_owned()].into());
 }

@@ -90,6 +90,10 @@ fn each_acknowledged_commit_lasts() {
 #[test]
 fn without_fsync_a_commit_is_lost() {
     let scenario = store("postgres-without-fsync", "fsync=off", narrowed(POWER_FAILURES));
-    // The manual also warns of corruption, after which the server does not start.
-    Loss { others: &[Store::PROGRESS], ..Loss::new(Store::CONSISTENT, 5) }.assert_found(&scenario);
+    // The manual also warns of corruption, after which the server does not start, or refuses writes.
+    Loss {
+        others: &[Store::PROGRESS, "changes complete after the faults"],
+        ..Loss::new(Store::CONSISTENT, 5)
+    }
+    .assert_found(&scenario);
 }
