@@ -1,4 +1,4 @@
-//! Logs survive changes of a program. Compares the table in docs/results/programs.md.
+//! Logs survive changes of a program. Compares the table in docs/results/libraries.md.
 
 use std::rc::Rc;
 
@@ -59,5 +59,5 @@ fn the_table_of_survival_is_up_to_date() {
         table += &format!("| {name} | {exact} | {drifted} | {absent} | {before} % | {after} % |\n");
         assert!(before >= 90, "\n{table}");
     }
-    stormglass_generated::check_section("../../docs/results/programs.md", "survival", &table);
+    stormglass_generated::check_section("../../docs/results/libraries.md", "survival", &table);
 }
