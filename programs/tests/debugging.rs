@@ -18,7 +18,7 @@ use crate::executables::{compile, nodes};
 use crate::{assert_contains, sleep, test_name, with};
 
 /// The summary and the story of a run that fails.
-fn told(scenario: &impl Scenario, deviations: Vec<Deviation>) -> String {
+pub fn told(scenario: &impl Scenario, deviations: Vec<Deviation>) -> String {
     scenario.prepare().unwrap();
     let world = scenario.world(false);
     let log = world.log_of(0, deviations, None).expect("it fails");

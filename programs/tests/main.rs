@@ -21,6 +21,7 @@ mod processes;
 mod programs;
 mod races;
 mod snapshots;
+mod summaries;
 mod threads;
 mod transactions;
 mod workloads;

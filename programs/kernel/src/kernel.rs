@@ -56,7 +56,7 @@ pub struct Kernel {
     pub(crate) classifiers: Vec<(u16, Classifier)>,
     /// What the program has done in this step.
     pub(crate) actions: Vec<Action>,
-    /// Number of this part of a step. A change of files or a sync begins a new one.
+    /// Number of this part of a step. A change of files, a sync or an error of the disk begins a new one.
     pub(crate) step: u64,
     /// Room for the data of a call on its way from or to the program.
     pub(crate) scratch: Vec<u8>,

@@ -11,7 +11,7 @@ use super::words::{as_it_is, effect_in_full};
 /// The input of a step in which a sleep or a timeout ends.
 pub(super) const WAKES: &str = "wakes";
 
-/// Describes the effects of a program's step. `calls` are its calls on files, each with the number of effects before it.
+/// Describes the effects of a program's step. `calls` are its calls on files, each with the number of sends before it.
 pub(super) fn describe_effects(
     entry: &mut Entry,
     effects: &[Effect<Untyped<'_>>],
@@ -24,10 +24,10 @@ pub(super) fn describe_effects(
     let others = effects.len() - effects.iter().filter(is_timer).count();
     entry.effects.truncate(others);
     entry.effects.extend(calls.iter().map(|(_, call)| as_it_is(call)));
-    let said = effects.iter().enumerate().filter_map(|(position, effect)| {
-        let is_said = matches!(effect, Effect::Send { .. } | Effect::Respond { .. });
-        is_said.then(|| (position, effect_in_full(effect)))
-    });
+    // Responses follow all sends.
+    let said =
+        effects.iter().filter(|it| matches!(it, Effect::Send { .. } | Effect::Respond { .. }));
+    let said = said.map(effect_in_full).enumerate();
     let mut all = Vec::from_iter(calls.iter().map(|(at, call)| (*at, as_it_is(call))).chain(said));
     all.sort_by_key(|(position, _)| *position);
     entry.summary = all.into_iter().map(|(_, text)| text).collect();

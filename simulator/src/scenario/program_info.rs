@@ -4,7 +4,7 @@ use std::path::PathBuf;
 pub struct ProgramInfo<M> {
     /// Lets a program note its calls on files from now on.
     pub note_file_calls: fn(&M),
-    /// Takes the calls on files of its last step in words, each with the number of effects before it.
+    /// Takes the calls on files of its last step in words, each with the number of sent messages before it.
     pub file_calls: fn(&M) -> Vec<(usize, String)>,
     /// Describes each thread that waits, with its stack.
     pub threads: fn(&M) -> Vec<String>,

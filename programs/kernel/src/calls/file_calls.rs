@@ -4,7 +4,7 @@ use super::{Call, Done, Stop, Sysno};
 use crate::descriptors::Object;
 use crate::files::Handle;
 use crate::shown::shown;
-use crate::{Errno, Kernel};
+use crate::{Action, Errno, Kernel};
 
 /// Longest data that is shown in place of its size.
 const SHOWN: usize = 40;
@@ -46,12 +46,21 @@ impl Kernel {
         self.file_calls.get_or_insert_default();
     }
 
-    /// Takes the calls on files in words, each with the number of actions before it.
+    /// Takes the calls on files in words, each with the number of the step's packets before it. Writes are no
+    /// such mark, since the page cache adds, moves and drops them.
     #[doc(hidden)]
     pub fn take_file_calls(&mut self) -> Vec<(usize, String)> {
         let calls = self.file_calls.iter_mut().flat_map(std::mem::take);
-        calls.map(|call| (call.position, call.describe())).collect()
+        let sends = (0..self.actions.len()).filter(|at| is_send(&self.actions[*at]));
+        let sends = Vec::from_iter(sends);
+        calls
+            .map(|call| (sends.partition_point(|at| *at < call.position), call.describe()))
+            .collect()
     }
+}
+
+fn is_send(action: &Action) -> bool {
+    matches!(action, Action::Send { .. })
 }
 
 impl Call<'_> {
@@ -69,11 +78,14 @@ impl Call<'_> {
         let calls = self.kernel.file_calls.get_or_insert_default();
         let last = calls
             .last_mut()
-            .filter(|last| (last.verb, &last.subject, last.error) == (verb, &subject, error));
-        match last.map(|last| &mut last.amount) {
+            .filter(|last| (last.verb, &last.subject, last.error) == (verb, &subject, error))
+            .filter(|last| !self.kernel.actions.iter().skip(last.position).any(is_send));
+        match last {
             // The read that finds the end of the file tells nothing new.
-            Some(Some(_)) if value == 0 => {}
-            Some(Some(Amount::Bytes(bytes))) => *bytes += value,
+            Some(FileCall { amount: Some(_), .. }) if value == 0 => {}
+            Some(FileCall { amount: Some(Amount::Bytes(bytes)), position: last, .. }) => {
+                (*bytes, *last) = (*bytes + value, position);
+            }
             _ => calls.push(FileCall { position, verb, subject, amount, error }),
         }
     }

@@ -57,6 +57,8 @@ impl Work {
 impl Kernel {
     /// Notes that the call of the running thread meets an error of the disk.
     pub(crate) fn note_disk_error(&mut self, error: Errno) {
+        // The reaction to it must not join a segment from before.
+        self.step += 1;
         self.disk_errors.note(error);
         let [changes, connections] =
             [self.files.changed(), self.accepted].map(|count| Work { count, resumed: [None; 2] });
