@@ -5,13 +5,13 @@ use std::hash::{Hash, Hasher};
 use std::iter;
 use std::ops::Range;
 
+use super::Bytes;
 use super::extents::Extents;
+use super::page::Page;
 use super::shared::Shared;
 
 /// Size of a page in bytes.
 pub(super) const PAGE: u64 = 4096;
-
-type Page = [u8; PAGE as usize];
 
 /// The content of a regular file: pages with holes between them, which read as zeros.
 ///
@@ -49,18 +49,17 @@ impl Content {
         let length = self.length.saturating_sub(at).min(into.len() as u64) as usize;
         for (page, inside, part) in parts(at, length) {
             match self.pages.get(&page) {
-                Some(page) => into[part].copy_from_slice(&page[inside]),
+                Some(page) => page.read(inside.start, &mut into[part]),
                 None => into[part].fill(0),
             }
         }
         length
     }
 
-    pub(super) fn write(&mut self, at: u64, data: &[u8]) {
+    pub(super) fn write(&mut self, at: u64, data: &Bytes) {
         for (page, inside, part) in parts(at, data.len()) {
             self.reserved.remove(&(page..page + 1));
-            let page = self.pages.entry(page).or_insert_with(|| Shared::new([0; PAGE as usize]));
-            page.make_mut()[inside].copy_from_slice(&data[part]);
+            self.pages.entry(page).or_default().make_mut().write(inside.start, data, part);
         }
         self.length = self.length.max(at + data.len() as u64);
     }
@@ -131,7 +130,7 @@ impl Content {
             && let Some(page) = self.pages.get_mut(&(start / PAGE))
         {
             let inside = (start % PAGE) as usize;
-            page.make_mut()[inside..inside + (end - start) as usize].fill(0);
+            page.make_mut().change(|bytes| bytes[inside..][..(end - start) as usize].fill(0));
         }
     }
 

@@ -38,6 +38,7 @@ mod mapped;
 mod names;
 mod open;
 mod overlay;
+mod page;
 mod path;
 mod processes;
 mod real;
