@@ -12,6 +12,7 @@ use stormglass_symbols::{import, last_published};
 use tokio::runtime::Builder;
 
 use crate::Rules;
+use crate::temporary::Temporary;
 
 /// The program of a node, with its arguments, environment and files.
 ///
@@ -42,6 +43,7 @@ pub struct Executable {
     pub(crate) mounts: Vec<(PathBuf, PathBuf)>,
     /// Real programs that the node sees at their own paths, besides those of its commands.
     pub(crate) installed: Vec<PathBuf>,
+    pub(crate) temporary: Temporary,
     pub(crate) root: Option<PathBuf>,
     pub(crate) has_sdk_library: bool,
     /// The commands of the preparation.
@@ -110,6 +112,7 @@ impl Executable {
             files: BTreeMap::new(),
             mounts: Vec::new(),
             installed: Vec::new(),
+            temporary: Temporary::default(),
             root: None,
             has_sdk_library: false,
             commands: Vec::new(),

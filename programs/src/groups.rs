@@ -6,6 +6,7 @@ use std::sync::Arc;
 use stormglass_machine::NodeId;
 
 use crate::node::Tunables;
+use crate::temporary::Temporary;
 use crate::{Executable, Node};
 
 /// The name of the first group, unless the test gives another. Each node has a name in it, by its number.
@@ -24,7 +25,7 @@ pub(crate) struct Group {
 
 impl Group {
     pub(crate) fn new(name: &'static str, count: u32, describe: Describe) -> Group {
-        Group { name, count, versions: [(0, describe)].into() }
+        Group { name, count, versions: [(0, Temporary::of_test().give(describe))].into() }
     }
 
     /// The program of one of its nodes in a version.

@@ -102,7 +102,7 @@ impl Executable {
             }
             layout = layout.mount(path, real);
         }
-        Ok(layout)
+        Ok(self.temporary.mount(layout))
     }
 
     /// Adds the working folder and the given files to a layout.

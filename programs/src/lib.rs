@@ -50,6 +50,7 @@ mod published;
 mod running;
 mod scenario;
 mod stop;
+mod temporary;
 
 pub use checkers::{
     BankAnswer, BankRequest, Members, NewIdentifier, SetAnswer, SetRequest, StoreAnswer,

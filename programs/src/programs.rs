@@ -18,9 +18,10 @@ use stormglass_symbols::{fix_addresses, import, is_stopping};
 use crate::boot::Common;
 use crate::clients::Client;
 use crate::executable::{Code, Workers, block_on};
-use crate::groups::{Describe, Group, NODE};
+use crate::groups::{Group, NODE};
 use crate::preparation::Prepared;
 use crate::published::Kept;
+use crate::temporary::Temporary;
 use crate::{Driver, Executable, Last, NoRequest, Node, Program};
 
 /// A cluster whose nodes run programs: async functions, or any [`Executable`].
@@ -251,7 +252,8 @@ where
         let Some(found) = self.servers.groups.iter_mut().find(|other| other.name == group) else {
             panic!("there is no group {group:?}: add it with `beside` or `named` first")
         };
-        let replaced = found.versions.insert(position, Arc::new(executable) as Describe);
+        let replaced =
+            found.versions.insert(position, Temporary::of_test().give(Arc::new(executable)));
         assert!(replaced.is_none(), "two versions are called {version:?}");
         self.changed()
     }

@@ -22,6 +22,7 @@ mod programs;
 mod races;
 mod snapshots;
 mod summaries;
+mod temporary;
 mod threads;
 mod transactions;
 mod workloads;

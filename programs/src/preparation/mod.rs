@@ -91,7 +91,8 @@ impl Prepared {
             let base = Base::new(*node, programs, stage.date, order.clone());
             bases.push(base.map_err(|problem| format!("{}: {problem}", node.name()))?);
         }
-        let of_clients = Layout::system().package(".");
+        let temporary = all.last().map(|(_, programs)| programs[0].temporary.clone());
+        let of_clients = temporary.unwrap_or_default().mount(Layout::system().package("."));
         let (warm_up, scans) = Default::default();
         let mut prepared = Prepared { names: names.0, bases, of_clients, warm_up, scans };
         prepared.rehearse(&all, stage)?;

@@ -44,6 +44,7 @@ mod start;
 mod state;
 mod statics;
 mod streams;
+mod temporary;
 mod threads;
 mod traps;
 mod vdso;
@@ -61,4 +62,6 @@ pub use process::{Ended, Process, fault, is_stopping, last_published, new_files,
 pub use rewind::repeat;
 #[doc(hidden)]
 pub use snapshot::{Server, serve, split};
+#[doc(hidden)]
+pub use temporary::temporary_folders;
 pub use traps::{simulates_direct_calls, trap_counter};

@@ -4,7 +4,7 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 use std::{env, fs};
 
-use super::lower::split;
+use super::lower::{is_inside, split};
 use super::path::Follow;
 use super::real::{Mount, RealDisk};
 use super::shared::hash_of;
@@ -135,6 +135,23 @@ impl Layout {
     #[must_use]
     pub fn sdk_library(mut self, content: &'static [u8]) -> Layout {
         self.real_mut().sdk_library = Some(content);
+        self
+    }
+
+    /// [Mounts](Layout::mount) a real folder beside its own path, which then leads there, too. No listing shows
+    /// either name. Earlier mounts in the folder move along.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn mount_with_alias(mut self, path: &Path, real: &Path) -> Layout {
+        let Some((alias, at)) = bytes_of(real).zip(bytes_of(path)) else { return self };
+        self = self.mount(path, real);
+        let disk = self.real_mut();
+        let inside = disk.mounts.extract_if(.., |mount| is_inside(&mount.at, &alias));
+        for mut mount in Vec::from_iter(inside) {
+            mount.at = [&at[..], &mount.at[alias.len()..]].concat()[..].into();
+            disk.mounts.push(mount);
+        }
+        disk.aliases.push((alias, at));
         self
     }
 

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
-use super::lower::{Body, Handle, is_inside, join};
+use super::lower::{Body, Handle, is_inside, join, split};
 use super::tree::ROOT;
 use super::{Bytes, FileId, Files, PATH_MAX, S_IFDIR};
 use crate::{Errno, Result};
@@ -123,6 +123,14 @@ impl Files {
         loop {
             let last = next_part(&text, from);
             let rest = &text[last.end..];
+            if let Some(name) = self.resolve_alias(&folder, &text[last.clone()]) {
+                links += 1;
+                if links > LINKS_MAX {
+                    return Err(Errno::ELOOP.into());
+                }
+                (text, from) = (Cow::Owned([name, rest].concat()), 0);
+                continue;
+            }
             let ends = rest.iter().all(|byte| *byte == b'/');
             let slash = !rest.is_empty();
             let follows = match follow {
@@ -161,6 +169,14 @@ impl Files {
                 _ => (folder, from) = (file.clone(), last.end),
             }
         }
+    }
+
+    /// The name of the mount for which a name in a folder stands.
+    fn resolve_alias(&self, folder: &Handle, name: &[u8]) -> Option<&[u8]> {
+        let (_, at) =
+            self.real.as_ref()?.aliases.iter().find(|(alias, _)| split(alias).1 == name)?;
+        let (above, name) = split(at);
+        (self.path_of(folder).ok()? == above).then_some(name)
     }
 
     /// The folder in which a path begins.

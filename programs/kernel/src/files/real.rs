@@ -32,6 +32,8 @@ pub(super) struct Mount {
 #[derive(Debug, Default)]
 pub(super) struct RealDisk {
     pub(super) mounts: Vec<Mount>,
+    /// Paths that lead to a mount in the same folder, each with the path of that mount.
+    pub(super) aliases: Vec<(Bytes, Bytes)>,
     /// The folder of the node in which relative paths are looked up that the tree lacks.
     pub(super) package: Option<Bytes>,
     /// The path of the running executable, if it is visible.
@@ -49,7 +51,8 @@ impl Clone for RealDisk {
     fn clone(&self) -> RealDisk {
         let (mounts, package) = (self.mounts.clone(), self.package.clone());
         let (executable, order) = (self.executable.clone(), self.order.clone());
-        RealDisk { mounts, package, executable, order, known: Mutex::default(), ..*self }
+        let aliases = self.aliases.clone();
+        RealDisk { mounts, aliases, package, executable, order, known: Mutex::default(), ..*self }
     }
 }
 
@@ -148,6 +151,7 @@ impl RealDisk {
     /// differ between computers.
     pub(super) fn mounted_in<'a>(&'a self, folder: &'a [u8]) -> impl Iterator<Item = &'a [u8]> {
         let mounts = self.mounts.iter().filter(|it| it.is_writable && is_inside(&it.at, folder));
+        let mounts = mounts.filter(|it| self.aliases.iter().all(|(_, at)| *at != it.at));
         mounts.filter_map(|it| {
             it.at[folder.len()..].split(|byte| *byte == b'/').find(|name| !name.is_empty())
         })
