@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stormglass_kernel::files::{Files, Layout};
-use stormglass_kernel::{Classifier, CrashModel, DiskCall, Kernel, Launch};
+use stormglass_kernel::{Classifier, CrashModel, DiskCall, Kernel, Launch, NodeLimits};
 use stormglass_machine::{NodeId, Rng};
 
 use crate::ends::Rules;
@@ -20,6 +20,7 @@ pub(crate) struct Common {
     pub(crate) classifiers: Vec<(u16, Classifier)>,
     pub(crate) rules: Rules,
     pub(crate) crash_model: CrashModel,
+    pub(crate) limits: NodeLimits,
     /// The folders whose files may be damaged, each with its node.
     pub(crate) damaged: Vec<(NodeId, PathBuf)>,
     pub(crate) shows_calls: bool,
@@ -83,6 +84,7 @@ impl Boot {
     pub(crate) fn kernel(&self, files: Files, rng: &mut Rng) -> Kernel {
         Kernel::new(self.node, self.nodes, Rng::new(rng.next_u64(), "program", 0))
             .with_files(files)
+            .with_limits(self.common.limits)
             .with_classifiers(self.common.classifiers.clone())
             .with_disk_errors(self.disk_errors.clone())
             .with_faults(self.families.clone())

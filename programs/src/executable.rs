@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{ExitCode, Termination};
 use std::sync::Arc;
 
+use stormglass_kernel::NodeLimits;
 use stormglass_symbols::{import, last_published};
 use tokio::runtime::Builder;
 
@@ -37,6 +38,7 @@ pub struct Executable {
     pub(crate) environment: BTreeMap<OsString, OsString>,
     pub(crate) working_folder: Option<PathBuf>,
     pub(crate) host_name: Option<String>,
+    pub(crate) limits: Option<NodeLimits>,
     /// The given files, by their paths as given.
     pub(crate) files: BTreeMap<PathBuf, Arc<[u8]>>,
     /// Paths in the node, each with a real one.
@@ -109,6 +111,7 @@ impl Executable {
             environment: BTreeMap::new(),
             working_folder: None,
             host_name: None,
+            limits: None,
             files: BTreeMap::new(),
             mounts: Vec::new(),
             installed: Vec::new(),
@@ -152,6 +155,12 @@ impl Executable {
     /// Sets the host name, by which all nodes find this one. Its [usual name](crate::Node::name) resolves, too.
     pub fn host_name(mut self, name: impl Into<String>) -> Self {
         self.host_name = Some(name.into());
+        self
+    }
+
+    /// Sets the limits of this node and its preparation, in place of [those of all nodes](crate::Programs::limits).
+    pub fn limits(mut self, limits: NodeLimits) -> Self {
+        self.limits = Some(limits);
         self
     }
 

@@ -69,5 +69,5 @@ pub use program::{NoRequest, Program, Wake};
 pub use programs::Programs;
 pub use published::Published;
 pub use stormglass_kernel::files::Files;
-pub use stormglass_kernel::{Classifier, CrashModel, faults};
+pub use stormglass_kernel::{Classifier, CrashModel, NodeLimits, faults};
 pub use stormglass_symbols::{fault, publish};

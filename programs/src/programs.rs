@@ -5,7 +5,7 @@ use std::mem::take;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use stormglass_kernel::{Classifier, CrashModel, plane_of};
+use stormglass_kernel::{Classifier, CrashModel, NodeLimits, plane_of};
 use stormglass_machine::{FaultSwitch, Kind, NodeId, Rng, Time};
 use stormglass_simulator::builder::{Checks, Draw, Receivers, Setup, Workload};
 use stormglass_simulator::{
@@ -350,6 +350,14 @@ where
     pub fn worker_threads(mut self, count: usize) -> Self {
         assert!(count > 0, "a runtime needs at least one worker thread");
         self.servers.common.workers = Some(Workers(count));
+        self.changed()
+    }
+
+    /// Sets the memory, disk, threads and processes that each node may use, unless it has
+    /// [its own limits](Executable::limits).
+    #[must_use]
+    pub fn limits(mut self, limits: NodeLimits) -> Self {
+        self.servers.common.limits = limits;
         self.changed()
     }
 

@@ -14,6 +14,7 @@ mod executables;
 mod files;
 mod journal;
 mod last;
+mod limits;
 mod lockstep;
 mod panics;
 mod ports;

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use stormglass_kernel::Excess;
+
 use crate::trace::signal_name;
 
 /// The reason for which the processes of a node do not continue.
@@ -26,6 +28,8 @@ pub enum End {
         /// The function of the loop if the file names it, the file, and the address in it.
         place: String,
     },
+    /// The node has exceeded one of its limits.
+    Exceeded(Excess),
     /// The real computer has failed: it has killed a real process, or has no room for another.
     Host(Error),
 }
@@ -41,6 +45,7 @@ impl fmt::Display for End {
             End::Loops { executable, place } => {
                 write!(f, "{executable} loops without a system call, at {place}")
             }
+            End::Exceeded(excess) => excess.fmt(f),
             End::Host(error) => error.fmt(f),
         }
     }

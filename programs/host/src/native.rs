@@ -28,9 +28,6 @@ const OPTIONS: i32 = CLONE_SETTLS
     | libc::CLONE_DETACHED
     | libc::CLONE_UNTRACED;
 
-/// Number of real processes that a node may have. More would burden the computer.
-const MOST_PROCESSES: usize = 1000;
-
 fn set_result(thread: &mut Thread, result: Result<u64, Errno>) -> Next {
     thread.registers.general[RAX] =
         result.unwrap_or_else(|Errno(number)| -i64::from(number) as u64);
@@ -74,9 +71,6 @@ impl Processes {
         // Programs that ask for a descriptor of the child have a fallback.
         if has(libc::CLONE_PIDFD) || (has(CLONE_SETTLS) && storage >= VDSO) {
             return Ok(set_result(parent, Err(Errno::EINVAL)));
-        }
-        if !is_thread && Rc::strong_count(&self.channels) > MOST_PROCESSES {
-            return Ok(set_result(parent, Err(Errno::EAGAIN)));
         }
         if !is_thread && let Err(until) = self.forks.admit(self.kernel.now()) {
             self.kernel.wait(parent.id, Wait::Sleep, Some(until));
@@ -142,7 +136,8 @@ impl Processes {
         id: ThreadId,
         program: Program,
     ) -> Result<Option<Thread>, Error> {
-        let mut space = Space::new(Stub::spawn(&self.channels, self.kernel.memory_file())?);
+        let stub = Stub::spawn(&self.channels, self.kernel.memory_file())?;
+        let mut space = Space::new(stub, self.memory.clone());
         let Ok(registers) = program.load(&mut self.kernel, &mut space) else { return Ok(None) };
         space.stub.flush();
         space

@@ -1,5 +1,6 @@
 //! Runs the threads of a node, and passes their traps to its kernel.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::{swap, take};
 use std::path::{Path, PathBuf};
@@ -14,7 +15,7 @@ use crate::code::instructions::{self, Counter};
 use crate::code::loader::Program;
 use crate::forks::Forks;
 use crate::inspection::Pause;
-use crate::memory::{STACK, Space};
+use crate::memory::{STACK, Space, frees_memory};
 use crate::preemption::Stop;
 use crate::protocol::Trap;
 use crate::real::{Channels, Pin, check_processor};
@@ -33,6 +34,9 @@ const LONGEST_SPIN: Duration = Duration::from_secs(60);
 /// Number of interruptions after which any loop counts as a wait for a thread that is preempted at an instruction.
 const LONGEST_LOOP: u64 = 64;
 
+/// A thread that does not stop has its memory checked after so many calls.
+const UNCHECKED_CALLS: u64 = 16;
+
 /// The processes of one node. Dropping it kills and reaps their real processes.
 ///
 /// While any exists, the calling thread stays on one core.
@@ -41,6 +45,10 @@ pub struct Processes {
     pub(crate) threads: BTreeMap<ThreadId, Thread>,
     pub(crate) kernel: Kernel,
     pub(crate) channels: Rc<Channels>,
+    /// An upper bound of their private memory, in bytes.
+    pub(crate) memory: Rc<Cell<u64>>,
+    /// Number of their system calls.
+    calls: u64,
     /// In ascending order.
     loaded: Vec<PathBuf>,
     counter: Counter,
@@ -86,6 +94,8 @@ impl Processes {
             kernel,
             channels: channels
                 .map_err(|error| Error(format!("cannot create a memory file: {error}")))?,
+            memory: Rc::default(),
+            calls: 0,
             loaded: Vec::new(),
             counter: Counter::default(),
             forks: Forks::default(),
@@ -158,6 +168,7 @@ impl Processes {
             let mut thread = self.threads.remove(&id).expect("each thread has registers");
             let result = self.run_thread(&mut thread);
             self.note_loaded(&mut thread.space.borrow_mut());
+            self.check_limits(&mut thread.space.borrow_mut())?;
             result?;
             thread.space.borrow().stub.check()?;
             if !self.kernel.has_ended(id) {
@@ -266,6 +277,7 @@ impl Processes {
             if trap.signal != SIGVTALRM {
                 return Ok(Some(trap));
             }
+            self.check_limits(space)?;
             // The stub reports every second tick. Single steps are slow, so their number grows with the
             // time of the computation, and they become rarer.
             interruptions += 1;
@@ -308,6 +320,11 @@ impl Processes {
         }
         thread.is_in_call = true;
         let space = &mut *thread.space.borrow_mut();
+        self.calls += 1;
+        if self.calls.is_multiple_of(UNCHECKED_CALLS) || frees_memory(thread.registers.general[RAX])
+        {
+            self.check_limits(space)?;
+        }
         space.count_call();
         let clocks = &mut space.stub.message().clocks;
         if clocks.readings == 0 {

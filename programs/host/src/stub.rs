@@ -30,6 +30,7 @@ pub(crate) struct Stub {
     used: usize,
     /// The first failure. No command runs after it.
     failure: Option<Error>,
+    folder_in_proc: Option<String>,
 }
 
 fn cannot_start(error: io::Error) -> Error {
@@ -77,7 +78,8 @@ impl Stub {
 
     /// Makes the settings that a copy of a process does not inherit.
     fn armed(process: RealProcess, channel: Channel) -> Stub {
-        let mut stub = Stub { process, channel, queued: 0, used: 0, failure: None };
+        let mut stub =
+            Stub { process, channel, queued: 0, used: 0, failure: None, folder_in_proc: None };
         stub.call(
             Sysno::prctl,
             [PR_SET_SYSCALL_USER_DISPATCH, 1, CODE.start, CODE.end - CODE.start],
@@ -90,6 +92,19 @@ impl Stub {
     /// Id of the real process.
     pub(crate) fn id(&self) -> u32 {
         self.process.id()
+    }
+
+    /// The folder of the real process in `/proc`. That may belong to an outer namespace, which has other ids.
+    pub(crate) fn folder_in_proc(&mut self) -> Option<&str> {
+        if self.folder_in_proc.is_none() {
+            const OWN: &[u8] = b"/proc/self\0";
+            let offset = self.store(OWN);
+            let arguments = [address_of(offset), address_of(offset), OWN.len() as u64];
+            let length = self.try_call(Sysno::readlink, arguments).ok()? as usize;
+            let id = self.message().data[offset..][..length].escape_ascii();
+            self.folder_in_proc = Some(format!("/proc/{id}"));
+        }
+        self.folder_in_proc.as_deref()
     }
 
     pub(crate) fn message(&mut self) -> &mut Message {
@@ -118,8 +133,7 @@ impl Stub {
 
     /// Stores a structure for the next call. Returns its address in the stub.
     fn argument<const N: usize>(&mut self, words: [u64; N]) -> u64 {
-        let offset = self.store(words.map(u64::to_le_bytes).as_flattened());
-        CHANNEL + (offset_of!(protocol::Channel, message.data) + offset) as u64
+        address_of(self.store(words.map(u64::to_le_bytes).as_flattened()))
     }
 
     fn queue(&mut self, command: Command) {
@@ -208,6 +222,11 @@ impl Stub {
             self.failure = Some(describe_failure(self.message()));
         }
     }
+}
+
+/// The stub's address of a position in the data of the message.
+fn address_of(offset: usize) -> u64 {
+    CHANNEL + (offset_of!(protocol::Channel, message.data) + offset) as u64
 }
 
 fn call<const N: usize>(name: Sysno, given: [u64; N]) -> Command {

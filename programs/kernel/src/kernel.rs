@@ -10,6 +10,7 @@ use crate::disk::errors::DiskErrors;
 use crate::disk::syncs::Syncs;
 use crate::disk::write_back::WriteBack;
 use crate::files::{Change, Files};
+use crate::limits::{Excess, NodeLimits};
 use crate::network::Network;
 use crate::network::address::{address_of, node_at};
 use crate::network::kinds::Classifier;
@@ -29,6 +30,8 @@ pub struct Kernel {
     /// Number of clock readings of this step.
     readings: u32,
     pub(crate) rng: Rng,
+    pub(crate) limits: NodeLimits,
+    pub(crate) excess: Option<Box<Excess>>,
     pub(crate) descriptors: Descriptors,
     pub(crate) network: Network,
     /// Number of TCP connections that programs have accepted.
@@ -108,6 +111,8 @@ impl Kernel {
             wall: Time::ZERO,
             readings: 0,
             rng,
+            limits: NodeLimits::default(),
+            excess: None,
             descriptors: Descriptors::new(),
             network: Network::new(),
             accepted: 0,

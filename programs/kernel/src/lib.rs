@@ -25,6 +25,7 @@ mod errno;
 pub mod faults;
 pub mod files;
 mod kernel;
+mod limits;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod maps;
 mod network;
@@ -37,6 +38,9 @@ pub use disk::errors::DiskCall;
 pub use disk::order::CrashModel;
 pub use errno::{Errno, Result};
 pub use kernel::{Action, Kernel};
+#[doc(hidden)]
+pub use limits::Excess;
+pub use limits::NodeLimits;
 pub use network::address::{address_of, ipv6_address_of, node_at, resolve};
 pub use network::kinds::{Classifier, StreamFaults, plane_of};
 pub use network::packet::{Packet, Segment};

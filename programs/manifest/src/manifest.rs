@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use stormglass_machine::{FaultSwitch, NodeId};
-use stormglass_process::Rules;
+use stormglass_process::{NodeLimits, Rules};
 use stormglass_simulator::Faults;
 
 use crate::workload::Workload;
@@ -67,6 +67,7 @@ pub(crate) struct Node {
     pub(crate) files: Vec<(String, Content)>,
     pub(crate) root: Option<PathBuf>,
     pub(crate) has_sdk_library: bool,
+    pub(crate) limits: NodeLimits,
     pub(crate) ready_at: Option<u16>,
     pub(crate) ready_after: Option<String>,
     pub(crate) restarts: bool,

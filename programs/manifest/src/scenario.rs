@@ -164,7 +164,8 @@ impl Manifest {
         if let Some(root) = &node.root {
             executable = executable.root(root);
         }
-        executable = executable.mount(FOLDER, &self.folder).working_folder(FOLDER);
+        executable =
+            executable.mount(FOLDER, &self.folder).working_folder(FOLDER).limits(node.limits);
         let ways = node.commands().flat_map(|command| self.ways(command)).flatten();
         executable = ways.fold(executable, |executable, way| way.open_for(executable));
         executable = executable.sdk_library(node.has_sdk_library);

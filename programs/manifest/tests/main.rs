@@ -6,6 +6,7 @@ mod file_times;
 mod guide;
 mod judges;
 mod last;
+mod limits;
 mod logs;
 mod reading;
 mod sdks;

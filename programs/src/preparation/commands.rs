@@ -18,7 +18,7 @@ use crate::groups::Names;
 use crate::installed::{bytes, reason};
 use crate::program::Code;
 use crate::running::End;
-use crate::{Executable, Node};
+use crate::{Executable, Node, NodeLimits};
 
 /// Virtual time within which a command must end.
 const LIMIT: Duration = Duration::from_secs(600);
@@ -54,6 +54,7 @@ pub(super) struct Commands<'c> {
     pub(super) node: Node,
     pub(super) program: &'c Executable,
     pub(super) date: Time,
+    pub(super) limits: NodeLimits,
 }
 
 impl Commands<'_> {
@@ -84,7 +85,7 @@ impl Commands<'_> {
 
     /// All that they depend on, except for the contents of real files.
     fn description(&self, files: &Files) -> String {
-        let Commands { node, program, date } = *self;
+        let Commands { node, program, date, limits } = *self;
         let Executable { commands, environment, working_folder, host_name, mounts, root, .. } =
             program;
         // A command that an earlier one creates is not found yet.
@@ -96,7 +97,10 @@ impl Commands<'_> {
         let given = Vec::from_iter(files.all().into_iter().map(hashed));
         let process =
             (commands, launches, environment, working_folder, host_name, program.has_sdk_library);
-        format!("{:?}", (node, date, process, given, mounts, root, std::env::current_dir().ok()))
+        format!(
+            "{:?}",
+            (node, date, limits, process, given, mounts, root, std::env::current_dir().ok())
+        )
     }
 
     fn produce(&self, given: &Layout) -> Result<Product, String> {
@@ -133,7 +137,8 @@ impl Commands<'_> {
             (self.node.id, self.program.launch_command(command, self.node, &layout.files())?);
         let mut names = Names::default();
         names.add(self.node, std::slice::from_ref(self.program))?;
-        let boot = Boot::new((id, id.0 + 1), &names.0, &Common::default(), launch, layout.clone());
+        let common = Common { limits: self.limits, ..Common::default() };
+        let boot = Boot::new((id, id.0 + 1), &names.0, &common, launch, layout.clone());
         let actor = Actor::new(Boot { is_command: true, ..boot }, Code::File);
         let mut rehearsal = Rehearsal::new([(id, actor)].into(), self.date, LATENCY, rng);
         loop {

@@ -88,7 +88,7 @@ impl Prepared {
         let mounts = all.iter().flat_map(|(_, programs)| programs).flat_map(|it| &it.mounts);
         let order = FileOrder::of(mounts.map(|(_, real)| real.as_path()));
         for (node, programs) in &all {
-            let base = Base::new(*node, programs, stage.date, order.clone());
+            let base = Base::new(*node, programs, stage, order.clone());
             bases.push(base.map_err(|problem| format!("{}: {problem}", node.name()))?);
         }
         let temporary = all.last().map(|(_, programs)| programs[0].temporary.clone());
@@ -161,6 +161,7 @@ impl Prepared {
             boot.common.rules.clone_from(rules);
         }
         boot.common.rules.restarts = program.restarts;
+        boot.common.limits = program.limits.unwrap_or(common.limits);
         Ok(Boot { rewritten, prepared_reports: base.reports.clone(), ..boot })
     }
 
@@ -180,15 +181,16 @@ impl Base {
     fn new(
         node: Node,
         programs: &[Executable],
-        date: Time,
+        stage: &Stage<'_>,
         order: FileOrder,
     ) -> Result<Base, String> {
         let first = &programs[0];
         // The files of later versions exist from the start, since a program cannot create those in `/etc`.
         let given =
             programs.iter().rev().try_fold(first.real_files()?, |layout, it| it.give(layout))?;
+        let (date, limits) = (stage.date, first.limits.unwrap_or(stage.common.limits));
         let (layout, reports) =
-            Commands { node, program: first, date }.apply(given.ordered(&order))?;
+            Commands { node, program: first, date, limits }.apply(given.ordered(&order))?;
         for program in programs {
             let files = program.real_files()?.prepared(&layout.files()).files();
             crate::format::check(&program.launch(node, &files)?, &files)?;

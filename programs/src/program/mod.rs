@@ -314,9 +314,13 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         }
         if !printed.is_empty() {
             self.output.add(&printed);
-            if !self.ends.borrow_mut().tolerate_output(running.kernel()) {
-                return false;
-            }
+        }
+        if let Some(excess) = running.kernel().excess() {
+            self.ends.borrow_mut().fail(excess.place(), excess.to_string());
+            return false;
+        }
+        if !printed.is_empty() && !self.ends.borrow_mut().tolerate_output(running.kernel()) {
+            return false;
         }
         while let Some(ending) = running.kernel().take_ending() {
             if !self.ends.borrow_mut().tolerate_ending(ending, running.kernel()) {

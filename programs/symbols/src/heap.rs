@@ -58,6 +58,8 @@ pub(crate) struct Heap {
     mapped: usize,
     /// The latest free block of each class, or 0. Each begins with the address of the one before.
     free: [usize; CLASSES],
+    /// Bytes that the running node may still allocate. Negative if it has asked for more.
+    pub(crate) room: i64,
     next_stack: usize,
     is_reserved: bool,
     /// True while the code of a node runs.
@@ -74,6 +76,7 @@ thread_local! {
         next: START + ALIGNMENT,
         mapped: START,
         free: [0; CLASSES],
+        room: 0,
         next_stack: END,
         is_reserved: false,
         // SAFETY: the switches live as long as this thread.
@@ -82,15 +85,33 @@ thread_local! {
     });
 }
 
-/// Lets nodes use the heap, or ends that.
+/// Lets a node use the heap, and allocate so many further bytes.
 ///
 /// # Safety
 ///
 /// Called on the thread of the simulation in a forked process, while no other thread exists.
 #[inline]
-pub(crate) unsafe fn set_active(is_active: bool) {
+pub(crate) unsafe fn activate(room: i64) {
     // SAFETY: the caller's.
-    unsafe { ACTIVE = if is_active { HEAP.with(UnsafeCell::get) } else { null_mut() } };
+    unsafe {
+        ACTIVE = HEAP.with(UnsafeCell::get);
+        (*ACTIVE).room = room;
+    }
+}
+
+/// Ends the use of the heap. Returns the room that is left.
+///
+/// # Safety
+///
+/// Called after [`activate`], on the same thread.
+#[inline]
+pub(crate) unsafe fn deactivate() -> i64 {
+    // SAFETY: the caller's.
+    unsafe {
+        let room = (*ACTIVE).room;
+        ACTIVE = null_mut();
+        room
+    }
 }
 
 /// Maps the first part of the heap and of the stacks. False if that fails, or if a node has run in this process.
@@ -213,7 +234,7 @@ pub(crate) unsafe fn clear(address: usize, size: usize) {
 }
 
 impl Heap {
-    /// Allocates for the code at an address. Returns 0 if the C library has to do it.
+    /// Allocates for the code at an address. Returns 0 if the C library has to do it, or the node has no room.
     ///
     /// Libraries whose statics are shared allocate for their first use, which the test may have made.
     #[inline(always)]
@@ -225,7 +246,11 @@ impl Heap {
         }
         let class = class_of(HEADER + size + alignment - ALIGNMENT);
         self.set_inside(false);
-        let block = self.take(class);
+        let room = self.room - size_of_class(class) as i64;
+        let block = if room < 0 { 0 } else { self.take(class) };
+        if room < 0 || block != 0 {
+            self.room = room;
+        }
         self.set_inside(true);
         if block == 0 {
             return 0;
@@ -291,6 +316,7 @@ impl Heap {
             self.set_inside(false);
             *(block as *mut usize) = self.free[class];
             self.free[class] = block;
+            self.room += size_of_class(class) as i64;
             self.set_inside(true);
         }
     }

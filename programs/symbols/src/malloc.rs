@@ -7,6 +7,7 @@ use std::ffi::CStr;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use crate::heap::{self, ALIGNMENT};
+use crate::state::{ask, stop};
 
 /// The registers of the first three arguments, and the address of the calling code.
 type Function = unsafe extern "C" fn(usize, usize, usize, usize) -> usize;
@@ -103,10 +104,17 @@ fn find_hidden() {
 #[inline(always)]
 fn own(size: usize, alignment: usize, caller: usize) -> usize {
     // SAFETY: the reference ends here.
-    match unsafe { heap::of_node() } {
-        Some(heap) => heap.allocate(size, alignment, caller),
-        None => 0,
+    let Some(heap) = (unsafe { heap::of_node() }) else { return 0 };
+    match heap.allocate(size, alignment, caller) {
+        0 if heap.room < 0 => exceed_memory(),
+        address => address,
     }
+}
+
+#[cold]
+fn exceed_memory() -> ! {
+    ask(|kernel| kernel.exceed_memory());
+    stop()
 }
 
 /// Like [`own`], for an alignment of the program's choice.

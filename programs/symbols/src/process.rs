@@ -27,7 +27,8 @@ pub struct Process(pub(crate) *mut State);
 /// The end of a program by itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ended {
-    /// A panic was not [tolerated](Process::tolerate_panics), or has ended the main function.
+    /// A panic was not [tolerated](Process::tolerate_panics), or has ended the main function. Or the node has
+    /// exceeded a limit.
     Panicked(Panic),
     /// It has exited with this status. After a fatal signal, that is 128 and the number of the signal.
     Exited(i32),
@@ -182,14 +183,15 @@ impl Process {
             .map_err(|message| Ended::Panicked(Panic { place: "start".to_owned(), message }))?;
         // SAFETY: only the code of the program uses statics until they are exchanged again.
         unsafe {
+            let room = (*self.0).check_room();
             (*self.0).statics.enter();
             let outer = (*self.0).environment.enter();
             if is_alone {
-                heap::set_active(true);
+                heap::activate(room);
             }
             let result = Self::run_threads(self.0);
             if is_alone {
-                heap::set_active(false);
+                (*self.0).allocated += room - heap::deactivate();
             }
             (*self.0).disarm();
             outer.restore();
@@ -228,6 +230,10 @@ impl Process {
             loop {
                 if let Some((_, status)) = (*state).kernel.take_ended() {
                     (*state).end(Ended::Exited(exit_status(status)));
+                }
+                if let Some(excess) = (*state).kernel.excess() {
+                    let (place, message) = (excess.place(), excess.to_string());
+                    return Err(Ended::Panicked(Panic { place, message }));
                 }
                 if let Some(ended) = &(*state).ended {
                     return Err(ended.clone());

@@ -12,6 +12,7 @@ use crate::environment::Environment;
 use crate::exits::AtExit;
 use crate::fiber::Fiber;
 use crate::guard::Guard;
+use crate::heap;
 use crate::inspection::{Inspection, inspect};
 use crate::memory::Shared;
 use crate::panics::{Panic, end_after_panic_of_system};
@@ -40,6 +41,8 @@ pub(crate) struct State {
     pub(crate) has_own_statics: bool,
     pub(crate) environment: Environment,
     pub(crate) shared: Shared,
+    /// Size of its blocks of the heap in bytes, at the end of its last run.
+    pub(crate) allocated: i64,
     /// The thread-local keys that no other node knows.
     pub(crate) keys: Vec<libc::pthread_key_t>,
     pub(crate) at_exit: Vec<AtExit>,
@@ -78,6 +81,7 @@ impl State {
             statics,
             has_own_statics,
             shared: Shared::default(),
+            allocated: 0,
             keys: Vec::new(),
             at_exit: Vec::new(),
             tolerates: Box::new(|_, _| false),
@@ -91,6 +95,16 @@ impl State {
             inspection: None,
             breakpoints: None,
         }
+    }
+
+    /// Bytes that it may still allocate. With fewer than none, it has exceeded its limit.
+    #[inline]
+    pub(crate) fn check_room(&mut self) -> i64 {
+        let room = self.kernel.memory_for_processes().min(1 << heap::BITS) as i64 - self.allocated;
+        if room < 0 {
+            self.kernel.exceed_memory();
+        }
+        room
     }
 
     /// Notes a panic. Ends the program and returns false unless the panic is tolerated.

@@ -93,6 +93,9 @@ pub unsafe extern "C" fn pthread_create(
         let guard = Guard::enter();
         let created = with(|state| state.create_thread(attributes, routine, argument));
         let created = created.expect("the thread is simulated").map(|id| thread.write(id));
+        if ask(|kernel| kernel.excess().is_some()) {
+            stop();
+        }
         with(State::plant_breakpoints);
         pass_call(&guard, libc::SYS_clone as u64, true);
         created.err().unwrap_or(0)

@@ -7,11 +7,14 @@ mod breakpoints;
 mod changes;
 mod fetched;
 mod regions;
+mod usage;
 
+use std::cell::Cell;
 use std::ffi::OsStr;
 use std::ops::Range;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
+use std::rc::Rc;
 
 use libc::{MAP_ANONYMOUS, MAP_FIXED, MAP_FIXED_NOREPLACE, MAP_NORESERVE, MAP_PRIVATE, MAP_SHARED};
 use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
@@ -21,6 +24,8 @@ use stormglass_kernel::calls::{Map, Memory, Source, Sysno};
 use self::breakpoints::Planted;
 pub(crate) use self::fetched::Fetched;
 use self::regions::{Region, Regions};
+use self::usage::Usage;
+pub(crate) use self::usage::frees_memory;
 use crate::Error;
 use crate::code::elf::{Content, Elf};
 use crate::code::scan;
@@ -46,6 +51,7 @@ pub(crate) struct Space {
     pub(crate) stub: Stub,
     pub(crate) fetched: Fetched,
     regions: Regions,
+    usage: Usage,
     /// From the end of the executable to the program break.
     pub(crate) heap: Range<u64>,
     /// The real files with code that it has mapped recently.
@@ -77,12 +83,14 @@ fn is_arena(map: &Map<'_>) -> bool {
 }
 
 impl Space {
-    pub(crate) fn new(stub: Stub) -> Space {
+    /// Creates an empty space, which adds its usage to `total`.
+    pub(crate) fn new(stub: Stub, total: Rc<Cell<u64>>) -> Space {
         let (fetched, regions, loaded, watched_calls, planted) = Default::default();
         Space {
             stub,
             fetched,
             regions,
+            usage: Usage::new(total),
             heap: 0..0,
             loaded,
             stack_pointer: 0,
@@ -101,7 +109,7 @@ impl Space {
             heap: self.heap.clone(),
             watched_calls: self.watched_calls,
             planted: self.planted.clone(),
-            ..Space::new(stub)
+            ..Space::new(stub, self.usage.total.clone())
         })
     }
 

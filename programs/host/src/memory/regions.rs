@@ -17,33 +17,50 @@ pub(crate) struct Region {
     pub(crate) file: Option<(Rc<Path>, u64)>,
 }
 
-/// Regions that do not overlap, with their ends, by their starts.
+impl Region {
+    /// Bytes of private memory that a program can fill at these addresses.
+    fn writable(&self, range: &Range<u64>) -> u64 {
+        let is_writable = self.protection & libc::PROT_WRITE != 0 && !self.is_shared;
+        if is_writable { range.end - range.start } else { 0 }
+    }
+}
+
+/// Regions that do not overlap.
 #[derive(Clone, Default)]
-pub(crate) struct Regions(BTreeMap<u64, (u64, Region)>);
+pub(crate) struct Regions {
+    /// With their ends, by their starts.
+    all: BTreeMap<u64, (u64, Region)>,
+    writable: u64,
+}
 
 impl Regions {
+    /// Size of the private regions that are writable.
+    pub(crate) fn writable(&self) -> u64 {
+        self.writable
+    }
+
     pub(crate) fn at(&self, address: u64) -> Option<&Region> {
-        let (_, (end, region)) = self.0.range(..=address).next_back()?;
+        let (_, (end, region)) = self.all.range(..=address).next_back()?;
         (address < *end).then_some(region)
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Region> {
-        self.0.values().map(|(_, region)| region)
+        self.all.values().map(|(_, region)| region)
     }
 
     pub(crate) fn wiped_on_fork(&self) -> impl Iterator<Item = Range<u64>> {
-        let wiped = self.0.iter().filter(|(_, (_, region))| region.is_wiped_on_fork);
+        let wiped = self.all.iter().filter(|(_, (_, region))| region.is_wiped_on_fork);
         wiped.map(|(start, (end, _))| *start..*end)
     }
 
     pub(crate) fn is_free(&self, range: &Range<u64>) -> bool {
-        self.0.range(..range.end).next_back().is_none_or(|(_, (end, _))| *end <= range.start)
+        self.all.range(..range.end).next_back().is_none_or(|(_, (end, _))| *end <= range.start)
     }
 
     /// True if the whole range is mapped, and all its regions pass a test.
     pub(crate) fn all(&self, range: &Range<u64>, mut test: impl FnMut(&Region) -> bool) -> bool {
         let mut known = range.end;
-        let mut below = self.0.range(..range.end).rev();
+        let mut below = self.all.range(..range.end).rev();
         while known > range.start {
             match below.next() {
                 Some((start, (end, region))) if *end >= known && test(region) => known = *start,
@@ -56,7 +73,7 @@ impl Regions {
     /// The highest start of a free range of this length within limits.
     pub(crate) fn find_free(&self, length: u64, within: Range<u64>) -> Option<u64> {
         let mut top = within.end;
-        for (start, (end, _)) in self.0.range(..within.end).rev() {
+        for (start, (end, _)) in self.all.range(..within.end).rev() {
             if top.saturating_sub(*end) >= length {
                 break;
             }
@@ -68,33 +85,35 @@ impl Regions {
     /// Replaces the content of a range.
     pub(crate) fn insert(&mut self, range: Range<u64>, region: Region) {
         self.remove(&range);
+        self.writable += region.writable(&range);
         let Range { mut start, mut end } = range;
-        if let Some((next_end, _)) = self.0.get(&end).filter(|(_, next)| *next == region) {
+        if let Some((next_end, _)) = self.all.get(&end).filter(|(_, next)| *next == region) {
             let next_start = std::mem::replace(&mut end, *next_end);
-            self.0.remove(&next_start);
+            self.all.remove(&next_start);
         }
-        if let Some((last_start, (last_end, last))) = self.0.range(..start).next_back()
+        if let Some((last_start, (last_end, last))) = self.all.range(..start).next_back()
             && (*last_end, last) == (start, &region)
         {
             start = *last_start;
         }
-        self.0.insert(start, (end, region));
+        self.all.insert(start, (end, region));
     }
 
     /// Removes a range, and returns its parts.
     pub(crate) fn remove(&mut self, range: &Range<u64>) -> Vec<(Range<u64>, Region)> {
         self.split(range.start);
         self.split(range.end);
-        let removed = self.0.extract_if(range.clone(), |_, _| true);
-        removed.map(|(start, (end, region))| (start..end, region)).collect()
+        let removed = self.all.extract_if(range.clone(), |_, _| true);
+        let parts = removed.map(|(start, (end, region))| (start..end, region));
+        parts.inspect(|(part, region)| self.writable -= region.writable(part)).collect()
     }
 
     fn split(&mut self, address: u64) {
-        if let Some((_, (end, region))) = self.0.range_mut(..address).next_back()
+        if let Some((_, (end, region))) = self.all.range_mut(..address).next_back()
             && *end > address
         {
             let upper = (std::mem::replace(end, address), region.clone());
-            self.0.insert(address, upper);
+            self.all.insert(address, upper);
         }
     }
 }

@@ -1,6 +1,7 @@
 //! The end of an attempt of a call: its wait, its interruption by a signal, or a pause after it.
 
 use super::{Call, Done, Outcome, Stop, Sysno};
+use crate::limits::Resource;
 use crate::process::pace::{Activity, PAUSE, SHORTEST_WAIT};
 use crate::process::signals::{FORCED, Info};
 use crate::process::threads::Thread;
@@ -114,6 +115,9 @@ impl Call<'_> {
         }
         let now = self.kernel.time();
         if activity(name, value).is_some_and(|activity| self.caller().pace.count(activity, now)) {
+            if self.caller().pace.busy_calls() > self.kernel.limits.calls {
+                self.kernel.exceed(Resource::Calls);
+            }
             self.kernel.wait(self.thread, Wait::Sleep, Some(now + PAUSE));
         } else if name == Sysno::sched_yield || self.kernel.process().stopped.is_some() {
             self.kernel.give_way(self.thread);

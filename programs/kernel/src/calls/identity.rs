@@ -8,8 +8,8 @@ use crate::process::signals::LAST_SIGNAL;
 use crate::process::threads::name_of;
 use crate::{Errno, Kernel, ProcessId};
 
-/// The memory of a node in bytes, as programs see it.
-pub(crate) const MEMORY: u64 = 4 << 30;
+/// The least memory that programs see, in bytes.
+const MEMORY: u64 = 4 << 30;
 /// The release of Linux that programs see.
 pub(crate) const RELEASE: &str = "6.1.0";
 /// The `rusage` of all processes.
@@ -19,6 +19,11 @@ const UNLIMITED: u64 = u64::MAX;
 const RESOURCES: u32 = 16;
 
 impl Kernel {
+    /// The memory of the node in bytes, as programs see it.
+    pub(crate) fn total_memory(&self) -> u64 {
+        MEMORY.max(self.limits.memory)
+    }
+
     /// The soft and the hard limit of a resource.
     pub(crate) fn limit(&self, process: ProcessId, resource: u32) -> [u64; 2] {
         let changed = self.processes[process].inherited.limits.get(&resource);
@@ -84,7 +89,8 @@ pub(super) fn sysinfo(call: &mut Call<'_>, to: u64) -> Done {
     let [uptime, total, free, processes, unit] = [0, 4, 5, 10, 13];
     let mut fields = [0_u64; 14];
     fields[uptime] = call.kernel.uptime().as_secs();
-    (fields[total], fields[free], fields[unit]) = (MEMORY, MEMORY, 1);
+    let memory = call.kernel.total_memory();
+    (fields[total], fields[free], fields[unit]) = (memory, memory, 1);
     fields[processes] = call.kernel.processes.listed.len() as u64;
     Ok(call.memory.put(to, fields)?)
 }

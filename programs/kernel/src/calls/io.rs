@@ -4,6 +4,7 @@ use super::attempts::negated;
 use super::{Call, Done, Memory, Sysno};
 use crate::descriptors::{Object, ObjectId, Open};
 use crate::files::DIRECT_ALIGNMENT;
+use crate::limits::Resource;
 use crate::network::local::LocalKind;
 use crate::{DiskCall, Errno, Kernel, Result, ThreadId};
 
@@ -94,7 +95,7 @@ impl Call<'_> {
     ) -> T {
         let mut scratch = std::mem::take(&mut self.kernel.scratch);
         if scratch.len() < length {
-            scratch.resize(length, 0);
+            scratch = vec![0; length];
         }
         let result = work(self, &mut scratch[..length]);
         if scratch.len() <= CHUNK {
@@ -137,6 +138,11 @@ impl Call<'_> {
         write: impl FnOnce(&mut Kernel, &[u8]) -> Result<T>,
     ) -> Result<T> {
         let length = (buffers.length - skip).min(most);
+        // Only a file takes more than a chunk. The copy alone could exhaust the computer.
+        if length > CHUNK && Some(length as u64) > self.kernel.files.budget {
+            self.kernel.exceed(Resource::Disk);
+            return Err(Errno::ENOSPC);
+        }
         self.with_scratch(length, |call, bytes| {
             let copy = |memory: &mut dyn Memory, from, range| memory.read(from, &mut bytes[range]);
             buffers.pieces(call.memory, (skip, length), copy)?;

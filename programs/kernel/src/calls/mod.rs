@@ -192,6 +192,9 @@ impl Kernel {
         let Some(name) = table::name_of(number) else {
             return Outcome::Refused(number.to_string());
         };
+        if self.excess.is_some() {
+            return Outcome::Waits;
+        }
         let caller = &mut self.threads[thread];
         if let Some(value) = caller.postponed.take() {
             return Outcome::Returned(value);

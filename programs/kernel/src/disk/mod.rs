@@ -33,6 +33,7 @@ impl Kernel {
     pub fn files<T>(&mut self, call: impl FnOnce(&mut Files) -> T) -> T {
         self.files.set_time(self.wall);
         let result = call(&mut self.files);
+        self.check_files();
         if self.files.take_shortage() && self.disk_errors.is_full() {
             self.note_disk_error(Errno::ENOSPC);
         }

@@ -65,6 +65,7 @@ impl Kernel {
         let rng = Rng::new(self.rng.next_u64(), "program", 0);
         let mut next = Kernel::new(self.node(), self.nodes, rng)
             .with_files(self.files.reopened())
+            .with_limits(self.limits)
             .with_launch(crate::Launch::clone(&self.processes.first_launch))
             .with_classifiers(self.classifiers.clone())
             .with_disk_errors(self.disk_errors.allowed.clone());

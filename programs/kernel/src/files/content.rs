@@ -44,6 +44,11 @@ impl Content {
         self.pages.len() as u64 + self.reserved.total
     }
 
+    /// Number of those that have no data yet.
+    pub(super) fn reserved_pages(&self) -> u64 {
+        self.reserved.total
+    }
+
     /// Reads up to the end of the file. Returns the number of bytes.
     pub(super) fn read(&self, at: u64, into: &mut [u8]) -> usize {
         let length = self.length.saturating_sub(at).min(into.len() as u64) as usize;

@@ -72,7 +72,7 @@ use locks::Locks;
 use mapped::Mapped;
 use processes::Process;
 use real::RealDisk;
-use tree::ROOT;
+use tree::{ROOT, SHM};
 use watches::Watches;
 
 /// The user and the group of new files.
@@ -125,6 +125,9 @@ pub struct Files {
     /// Number of pages that fit on the disk.
     capacity: u64,
     has_shortage: bool,
+    /// Bytes that the node may still write, or `None` if it has tried more. Overwritten data counts, since the
+    /// disk keeps its records until a flush.
+    pub(crate) budget: Option<u64>,
     changes: Vec<Change>,
     /// Number of changes since the start.
     changed: u64,
@@ -158,6 +161,7 @@ impl Files {
             now: Time::ZERO,
             capacity: (16 << 30) / PAGE,
             has_shortage: false,
+            budget: Some(u64::MAX),
             changes: Vec::new(),
             changed: 0,
             weight: 0,
@@ -182,6 +186,23 @@ impl Files {
     /// Free space on the disk in bytes.
     pub fn free(&self) -> u64 {
         self.free_pages(ROOT) * PAGE
+    }
+
+    /// Approximate size of the data and the inodes on the disk, in bytes.
+    pub(crate) fn size_on_disk(&self) -> u64 {
+        self.tree.size(ROOT)
+    }
+
+    /// The same for the volatile files.
+    #[inline]
+    pub(crate) fn size_in_memory(&self) -> u64 {
+        self.tree.size(SHM)
+    }
+
+    /// Takes bytes from the budget. Returns false if it has fewer.
+    fn spend(&mut self, bytes: u64) -> bool {
+        self.budget = self.budget.and_then(|left| left.checked_sub(bytes));
+        self.budget.is_some()
     }
 
     /// Number of pages that fit on the device of an inode.
@@ -271,6 +292,7 @@ impl Files {
             _ => edit.inode().is_some_and(|inode| !inode.is_volatile() && self.is_named(inode)),
         };
         if is_durable {
+            self.spend(edit.weight());
             self.weight += edit.weight();
             self.changed += 1;
             self.changes.push(Change::Edit { time: self.now, edit });

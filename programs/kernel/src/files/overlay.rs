@@ -153,6 +153,9 @@ impl Files {
         if let Some(copy) = self.tree.folder(folder)?.entries.get(name) {
             return if self.is_whiteout(*copy) { Err(Errno::ENOENT) } else { Ok(*copy) };
         }
+        if !self.spend(lower.stat.length) {
+            return Err(Errno::ENOSPC);
+        }
         let (node, data) = match &lower.body {
             Body::RealFile(path) => (NewNode::File, real::load(path)?),
             Body::Text(bytes) if lower.is_writable => (NewNode::File, bytes.to_vec()),

@@ -46,12 +46,20 @@ impl Hash for Tree {
 }
 
 /// The inodes of one device.
-#[derive(Clone, PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq)]
 struct Inodes {
     all: Shared<BTreeMap<Ino, Shared<Inode>>>,
     next: Ino,
     /// Number of pages that they occupy.
     pages: u64,
+    /// Number of those that have no data yet.
+    reserved: u64,
+}
+
+impl Hash for Inodes {
+    fn hash<H: Hasher>(&self, into: &mut H) {
+        (&self.all, self.next, self.pages).hash(into);
+    }
 }
 
 impl Inodes {
@@ -59,7 +67,7 @@ impl Inodes {
     fn new(root: Ino, mode: u32) -> Inodes {
         let folder = Inode { names: 1, ..Inode::new(root, &NewNode::Folder, mode, Time::ZERO) };
         let all = Shared::new(BTreeMap::from([(root, Shared::new(folder))]));
-        Inodes { all, next: Ino(root.0 + 1), pages: 1 }
+        Inodes { all, next: Ino(root.0 + 1), pages: 1, reserved: 0 }
     }
 }
 
@@ -159,6 +167,13 @@ impl Tree {
         self.durable.pages * PAGE + (self.durable.all.len() * size_of::<Inode>()) as u64
     }
 
+    /// Approximate size of the data and the inodes on the device of an inode, in bytes.
+    #[inline]
+    pub(super) fn size(&self, inode: Ino) -> u64 {
+        let Inodes { all, pages, reserved, .. } = self.device(inode);
+        (pages - reserved) * PAGE + (all.len() * size_of::<Inode>()) as u64
+    }
+
     pub(super) fn inode(&self, inode: Ino) -> Result<&Inode> {
         self.device(inode).all.get(&inode).map(|inode| &**inode).ok_or(Errno::ENOENT)
     }
@@ -247,7 +262,7 @@ impl Tree {
     fn edit_content(&mut self, number: Ino, edit: &Edit, time: Time) {
         let Some(inode) = self.inode_mut(number) else { return };
         let Node::File(content) = &mut inode.node else { return };
-        let before = content.pages();
+        let (before, reserved_before) = (content.pages(), content.reserved_pages());
         match edit {
             Edit::Write { at, data, .. } => content.write(*at, data),
             Edit::SetLength { length, .. } => content.set_length(*length),
@@ -258,10 +273,11 @@ impl Tree {
             Edit::Punch { at, end, .. } => content.punch(*at..*end),
             _ => {}
         }
-        let after = content.pages();
+        let (after, reserved) = (content.pages(), content.reserved_pages());
         (inode.attributes.modified, inode.changed) = (time, time);
         let device = self.device_mut(number);
         device.pages = device.pages - before + after;
+        device.reserved = device.reserved - reserved_before + reserved;
     }
 
     /// Creates an inode without a name.
@@ -277,6 +293,9 @@ impl Tree {
         let device = self.device_mut(inode);
         if let Some(inode) = device.all.make_mut().remove(&inode) {
             device.pages -= inode.node.pages();
+            if let Node::File(content) = &inode.node {
+                device.reserved -= content.reserved_pages();
+            }
         }
     }
 

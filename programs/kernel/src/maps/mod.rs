@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::ops::Range;
 use std::os::fd::{AsFd, BorrowedFd};
+use std::os::unix::fs::MetadataExt as _;
 use std::sync::Arc;
 
 pub(crate) use self::memory_file::REGION;
@@ -72,6 +73,13 @@ pub(crate) struct Maps {
 }
 
 impl Maps {
+    /// Bytes of real memory that the regions occupy.
+    #[inline]
+    pub(crate) fn size(&self) -> u64 {
+        let file = self.file.as_ref().filter(|_| !self.regions.is_empty());
+        file.and_then(|file| file.metadata().ok()).map_or(0, |metadata| 512 * metadata.blocks())
+    }
+
     fn file(&mut self) -> &Arc<File> {
         self.file.get_or_insert_with(memory_file::create)
     }
@@ -133,6 +141,9 @@ impl Kernel {
 
     /// Adds a reference to the region of a file, or creates one. Without a file it has zeros.
     pub(crate) fn take_region(&mut self, inode: Option<Ino>) -> Result<usize> {
+        if self.maps.size() > self.limits.memory {
+            self.exceed_memory();
+        }
         let regions = &mut self.maps.regions;
         if let Some(region) =
             regions.iter().position(|other| inode.is_some() && other.inode == inode)

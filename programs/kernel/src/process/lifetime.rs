@@ -36,6 +36,7 @@ impl Kernel {
         let process = thread.process;
         let id = self.threads.create(thread);
         self.processes[process].threads.push(id);
+        self.check_threads();
         id
     }
 

@@ -53,6 +53,8 @@ pub(crate) struct Pace {
     has_paused: bool,
     /// Number of sleeps that were shorter than [`SHORTEST_WAIT`].
     naps: u32,
+    /// Number of calls of work that had a cost, since the last poll or period without a pause.
+    busy: u32,
 }
 
 impl Pace {
@@ -75,9 +77,14 @@ impl Pace {
     #[inline]
     fn advance(&mut self, now: Time) {
         if now >= self.until || self.has_paused {
-            let calls = if self.has_paused { FREE_CALLS } else { 0 };
-            *self = Pace { until: now + PAUSE, calls, ..Pace::default() };
+            let (calls, busy) = if self.has_paused { (FREE_CALLS, self.busy) } else { (0, 0) };
+            *self = Pace { until: now + PAUSE, calls, busy, ..Pace::default() };
         }
+    }
+
+    /// Number of calls since the thread has last waited or polled. 0 while they are free.
+    pub(crate) fn busy_calls(&self) -> u32 {
+        if self.busy == 0 { 0 } else { self.busy.saturating_add(FREE_CALLS) }
     }
 
     /// The end of a sleep that begins now.
@@ -98,6 +105,11 @@ impl Pace {
             self.calls += calls;
         } else {
             self.cost += cost;
+            match activity {
+                Activity::Work => self.busy = self.busy.saturating_add(1),
+                Activity::Reading => {}
+                Activity::Poll => self.busy = 0,
+            }
         }
         self.has_paused = u128::from(self.cost) >= PAUSE.as_micros();
         self.has_paused

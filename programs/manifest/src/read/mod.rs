@@ -2,6 +2,7 @@
 
 mod commands;
 mod faults;
+mod limits;
 mod node;
 mod placeholders;
 mod rules;
@@ -31,6 +32,7 @@ const SERVER_KEYS: &[&str] = &[
     "env",
     "files",
     "root",
+    "limits",
     "sdk_library",
     "ready",
     "restart",
@@ -51,6 +53,7 @@ const CLIENT_KEYS: &[&str] = &[
     "env",
     "files",
     "root",
+    "limits",
     "sdk_library",
     "checker",
     "level",
@@ -73,6 +76,7 @@ const CHECK_KEYS: &[&str] = &[
     "env",
     "files",
     "root",
+    "limits",
     "sdk_library",
     "allow_signals",
     "fail_on_output",

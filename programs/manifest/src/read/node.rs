@@ -32,6 +32,7 @@ impl Reader<'_> {
             files: table.read("files", |value| self.files(value))?.unwrap_or_default(),
             root: table.read("root", |value| self.path(value, Path::is_dir, "folder"))?,
             has_sdk_library: table.read("sdk_library", Value::boolean)?.unwrap_or(true),
+            limits: table.read("limits", super::limits::read)?.unwrap_or_default(),
             ready_at,
             ready_after,
             restarts: table.read("restart", Value::boolean)?.unwrap_or(false),

@@ -2,7 +2,7 @@
 
 use super::Generator;
 use crate::Kernel;
-use crate::calls::identity::{MEMORY, RELEASE};
+use crate::calls::identity::RELEASE;
 use crate::descriptors::tables::MOST;
 use crate::files::watches::MOST_EVENTS;
 
@@ -14,7 +14,7 @@ pub(super) const FILES: &[(&str, Generator)] = &[
     ("/proc/diskstats", |_| String::new()),
     ("/proc/filesystems", |_| line("\text4\nnodev\ttmpfs\nnodev\tproc\nnodev\tsysfs")),
     ("/proc/loadavg", |kernel| line(format!("0.00 0.00 0.00 1/1 {}", kernel.pid()))),
-    ("/proc/meminfo", |_| memory()),
+    ("/proc/meminfo", memory),
     ("/proc/stat", statistics),
     ("/proc/sys/fs/file-max", |_| line(i64::MAX)),
     ("/proc/sys/fs/inotify/max_queued_events", |_| line(MOST_EVENTS)),
@@ -62,8 +62,8 @@ fn processor(number: u32) -> String {
     )
 }
 
-fn memory() -> String {
-    let all = ["MemTotal", "MemFree", "MemAvailable"].map(|name| (name, MEMORY));
+fn memory(kernel: &Kernel) -> String {
+    let all = ["MemTotal", "MemFree", "MemAvailable"].map(|name| (name, kernel.total_memory()));
     let none = ["Buffers", "Cached", "SwapCached", "Active", "Inactive", "SwapTotal", "SwapFree"];
     let lines = sizes(&all) + &sizes(&none.map(|name| (name, 0)));
     // Some parsers split at spaces only.
