@@ -22,11 +22,25 @@ pub(super) struct Pending {
     pub(super) hold: Hold,
     /// It makes its file shorter.
     pub(super) shortens: bool,
+    /// Its file was synced since, so it only waits for the name of that file.
+    pub(super) is_synced: bool,
 }
 
 impl Pending {
     pub(super) fn edit(&self) -> &Edit {
         self.change.as_edit().expect("a checkpoint is never cached")
+    }
+
+    /// The creation of a file in two changes: its inode, and then its name.
+    fn split_creation(&self) -> [Pending; 2] {
+        let Change::Edit { time, edit: Edit::Create { folder, name, inode, node, mode } } =
+            self.change.clone()
+        else {
+            unreachable!("the change creates a file");
+        };
+        let unnamed = Edit::Create { folder: Ino::NONE, name: name.clone(), inode, node, mode };
+        [unnamed, Edit::Link { folder, name, inode }]
+            .map(|edit| Pending { change: Change::Edit { time, edit }, ..*self })
     }
 
     /// The change as a later one sees it. `is_in_place` says that this overwrites blocks of the disk.
@@ -80,6 +94,9 @@ impl Cache {
     }
 
     pub(super) fn add(&mut self, pending: Pending, made: usize) {
+        let is_in_order =
+            |last: &Cached| last.pending.serial <= pending.serial && last.made <= made;
+        assert!(self.entries.last().is_none_or(is_in_order), "changes keep the program's order");
         self.entries.push(Cached { pending, made, written: None });
     }
 
@@ -104,6 +121,14 @@ impl Cache {
             .any(|other| self.model.depends(edit, other.as_earlier(false), exists))
     }
 
+    /// The places of the synced changes of the file that a change creates. No power failure may leave its name
+    /// without them.
+    fn synced_changes(&self, edit: &Edit) -> Vec<usize> {
+        let Some(inode) = created(edit) else { return Vec::new() };
+        let is_meant = |it: &Pending| it.is_synced && it.edit().inode() == Some(inode);
+        (0..self.entries.len()).filter(|place| is_meant(&self.entries[*place].pending)).collect()
+    }
+
     /// Returns the changes that a sync writes: those before `end` that it covers, and those that have waited
     /// for them. `count` writes and packets of the step come before them.
     pub(super) fn sync(
@@ -123,6 +148,7 @@ impl Cache {
             let is_covered = pending.serial < end && self.model.covers(scope, pending.edit());
             if is_covered || needed.iter().any(needs) {
                 pending.hold = Hold::None;
+                pending.is_synced |= is_covered && matches!(scope, Scope::File(_));
                 needed.extend((is_name || !is_covered).then(|| pending.clone()));
             }
         }
@@ -130,10 +156,24 @@ impl Cache {
         for place in 0..self.entries.len() {
             let Cached { pending, written: None, .. } = &self.entries[place] else { continue };
             if pending.hold == Hold::None && !self.blocks_at(place, pending.edit(), exists) {
-                written.push(pending.clone());
-                self.entries[place].written = Some(count + written.len() - 1);
+                let synced = self.synced_changes(pending.edit());
+                if synced.is_empty() {
+                    written.push(pending.clone());
+                } else {
+                    let [inode, name] = pending.split_creation();
+                    let content = synced.iter().map(|place| self.entries[*place].pending.clone());
+                    written.extend([inode].into_iter().chain(content).chain([name]));
+                }
+                for place in synced.into_iter().chain([place]) {
+                    self.entries[place].written = Some(count + written.len() - 1);
+                }
             }
         }
+        let is_covered = |it: &&Pending| it.serial < end && self.model.covers(scope, it.edit());
+        assert!(
+            self.waiting().filter(is_covered).all(|pending| pending.hold == Hold::None),
+            "no fault holds a synced change"
+        );
         written
     }
 }

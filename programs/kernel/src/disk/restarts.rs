@@ -53,6 +53,7 @@ impl Kernel {
             serial: 0,
             hold: Hold::Late,
             shortens: false,
+            is_synced: false,
         }));
         (!left.is_empty()).then(|| Change::page_cache(Left(left)))
     }

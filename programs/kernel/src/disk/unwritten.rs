@@ -1,5 +1,7 @@
 //! The data of failed syncs. As on ext4, its pages stay in the page cache and count as clean.
 
+use std::collections::BTreeMap;
+
 use stormglass_machine::Time;
 
 use crate::files::{Bytes, Change, Edit, Ino};
@@ -32,7 +34,7 @@ impl Unwritten {
 
     pub(super) fn add(&mut self, change: &Change) {
         let Change::Edit { time, edit: Edit::Write { inode, at, ref data } } = *change else {
-            return;
+            unreachable!("a failed sync loses only writes");
         };
         let (mut at, mut rest) = (at, &data[..]);
         while !rest.is_empty() {
@@ -47,7 +49,7 @@ impl Unwritten {
     }
 
     /// Removes the writes in the pages that a change touches. Returns those that it does not replace: they
-    /// reach the disk with it.
+    /// reach the disk with it. So do those before them in their page, since the page never lacked them.
     pub(super) fn take_touched(&mut self, edit: &Edit) -> Vec<Change> {
         let (file, start, end) = match *edit {
             Edit::Write { inode, at, ref data } => (inode, at, at + data.len() as u64),
@@ -59,6 +61,10 @@ impl Unwritten {
         let is_touched =
             |piece: &mut Piece| piece.inode == file && pages.contains(&(piece.at / PAGE));
         let remains = |piece: &Piece| piece.at < start || piece.at + piece.data.len() as u64 > end;
-        self.0.extract_if(.., is_touched).filter(remains).map(Piece::into_change).collect()
+        let touched = Vec::from_iter(self.0.extract_if(.., is_touched).enumerate());
+        let remaining = touched.iter().filter(|(_, piece)| remains(piece));
+        let last = BTreeMap::from_iter(remaining.map(|(nth, piece)| (piece.at / PAGE, *nth)));
+        let needed = touched.into_iter().filter(|(nth, it)| last.get(&(it.at / PAGE)) >= Some(nth));
+        needed.map(|(_, piece)| piece.into_change()).collect()
     }
 }

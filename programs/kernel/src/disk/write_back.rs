@@ -71,6 +71,7 @@ impl WriteBack {
 
     /// Takes over the page cache of a killed process.
     pub(super) fn inherit(&mut self, left: &Left, files: &mut Files) {
+        assert_eq!(self.serial, 0, "inherited changes precede those of the process");
         for pending in &left.0 {
             files.restore(&pending.change);
             self.written.made(pending.edit());
@@ -109,7 +110,13 @@ impl WriteBack {
         self.count = 0;
         let (events, made) = (mem::take(&mut self.events), mem::take(actions));
         let exists = &|inode| files.is_named(inode);
+        let sends =
+            |all: &[Action]| all.iter().filter(|it| matches!(it, Action::Send { .. })).count();
+        let sent = sends(&made);
         Step { state: self, actions, fires, exists, doomed: Vec::new() }.run(made, &events);
+        assert_eq!(sends(actions), sent, "the page cache leaves packets alone");
+        let counted = actions.iter().filter(|action| **action != Action::Flush);
+        assert_eq!(counted.count(), self.count, "a kill finds its place by this number");
     }
 }
 
@@ -158,6 +165,8 @@ impl Step<'_, '_> {
                 None => {}
             }
         }
+        assert!(events.is_empty(), "the events of a step are in the order of its actions");
+        assert!(self.doomed.is_empty(), "only a failed sync takes a write out of a step");
         self.pad();
     }
 
@@ -192,6 +201,7 @@ impl Step<'_, '_> {
         }
         if change.as_edit().is_none() || self.state.cache.waiting().count() >= MOST_CACHED {
             self.write_out(Scope::All, Serial::MAX);
+            assert!(self.state.cache.waiting().next().is_none(), "no change waits for ever");
         }
         self.state.serial += 1;
         let Change::Edit { time, ref edit } = change else {
@@ -218,6 +228,10 @@ impl Step<'_, '_> {
             hold = Hold::Overtaken;
         }
         let Some(parts) = self.tear(at..end) else { return self.add(change, hold, false) };
+        let covered = parts.iter().try_fold(at, |next, (part, _)| {
+            (part.start == next && !part.is_empty()).then_some(part.end)
+        });
+        assert_eq!(covered, Some(end), "the parts make up the write");
         for (Range { start, end }, own) in parts {
             let data = data[(start - at) as usize..(end - at) as usize].into();
             let edit = Edit::Write { inode, at: start, data };
@@ -255,7 +269,8 @@ impl Step<'_, '_> {
     }
 
     fn add(&mut self, change: Change, hold: Hold, shortens: bool) {
-        let pending = Pending { change, serial: self.state.serial, hold, shortens };
+        let pending =
+            Pending { change, serial: self.state.serial, hold, shortens, is_synced: false };
         let is_in_place = self.state.written.is_in_place(pending.edit());
         if hold != Hold::None || self.state.cache.blocks(pending.edit(), is_in_place, self.exists) {
             self.state.cache.add(pending, self.state.count);

@@ -25,7 +25,7 @@ pub enum Change {
 #[expect(missing_docs, reason = "the fields are named for what they are")]
 pub enum Edit {
     /// Creates an inode with its first name. The mode has a type only for a socket, and for the mark of a
-    /// removed real file.
+    /// removed real file. In the folder 0, the inode waits for a [`Link`](Edit::Link).
     Create { folder: Ino, name: Bytes, inode: Ino, node: NewNode, mode: u32 },
     /// Gives an inode a further name.
     Link { folder: Ino, name: Bytes, inode: Ino },
@@ -58,9 +58,9 @@ pub enum NewNode {
 }
 
 impl Change {
-    /// A record without any effect, since no inode has the number 0.
+    /// A record without any effect.
     pub(crate) fn empty() -> Change {
-        Change::Edit { time: Time::ZERO, edit: Edit::SetLength { inode: Ino(0), length: 0 } }
+        Change::Edit { time: Time::ZERO, edit: Edit::SetLength { inode: Ino::NONE, length: 0 } }
     }
 
     /// The record for the page cache of a killed process. It is no checkpoint, and only has the form of one.

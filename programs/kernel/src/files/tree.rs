@@ -24,6 +24,9 @@ pub(super) const ROOT: Ino = Ino(2);
 pub(super) const SHM: Ino = Ino(1 << 48);
 
 impl Ino {
+    /// No inode has this number.
+    pub(crate) const NONE: Ino = Ino(0);
+
     /// True if the inode is only in memory, so that no change of it is recorded.
     pub(crate) fn is_volatile(self) -> bool {
         self >= SHM && !self.is_lower()
@@ -229,7 +232,7 @@ impl Tree {
         match edit {
             Edit::Create { folder, name, inode, node, mode } => {
                 self.create(*inode, node, *mode, time);
-                self.attach(*folder, name, *inode, time)
+                self.attach(*folder, name, *inode, time).filter(|_| *folder != Ino::NONE)
             }
             Edit::Link { folder, name, inode } => self.attach(*folder, name, *inode, time),
             Edit::Unlink { folder, name } => self.detach(*folder, name, time),
@@ -282,6 +285,8 @@ impl Tree {
 
     /// Creates an inode without a name.
     pub(super) fn create(&mut self, number: Ino, node: &NewNode, mode: u32, time: Time) {
+        // A kill may have come between an earlier creation and its name.
+        self.remove(number);
         let (inode, device) = (Inode::new(number, node, mode, time), self.device_mut(number));
         device.next = device.next.max(Ino(number.0 + 1));
         device.pages += inode.node.pages();

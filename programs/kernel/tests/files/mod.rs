@@ -10,6 +10,8 @@ mod names;
 mod open;
 mod operations;
 mod outside;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod power_failures;
 mod random;
 #[cfg(target_os = "linux")]
 mod real;

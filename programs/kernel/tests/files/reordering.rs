@@ -266,3 +266,38 @@ fn each_open_file_reports_a_failed_sync_once() {
     let results = [first, second, second, other].map(|file| kernel.sync_file(file));
     assert_eq!(results, [Ok(()), Err(Errno::EIO), Ok(()), Ok(())]);
 }
+
+#[test]
+fn a_late_name_never_shows_a_synced_file_without_its_data() {
+    let (mut kernel, mut disk) = (kernel(), empty());
+    let file = write(&mut kernel, "log", "text");
+    kernel.sync_file(file).unwrap();
+    end_step(&mut kernel, "a change of a folder", &mut disk);
+    sync_folder(&mut kernel);
+    kernel.reorder_writes(|_| false);
+    let changes = Vec::from_iter(kernel.actions().filter_map(change));
+    for (undone, change) in (0..changes.len()).rev().zip(&changes) {
+        disk.restore(change);
+        let after_power_failure = load(&mut disk.clone(), "log");
+        assert!(matches!(after_power_failure.as_deref(), Ok("text") | Err(&Errno::ENOENT)));
+        let mut after_kill = disk.clone();
+        kernel.cached_writes(undone).for_each(|change| after_kill.restore(&change));
+        assert!(dump(&after_kill) == kernel.files(|files| dump(files)));
+        assert_eq!(after_kill.free(), kernel.files(|files| files.free()));
+    }
+}
+
+#[test]
+fn the_writes_of_a_failed_sync_reach_their_sector_in_order() {
+    let (mut kernel, mut disk) = (boot(&empty(), CrashModel::Ext4), empty());
+    let file = write(&mut kernel, "log", "A");
+    kernel.write(file, b"B").unwrap();
+    fail_sync(&mut kernel, file);
+    kernel.file(file, |files, file| files.pwrite(file, b"C", 0)).unwrap();
+    kernel.write_back(&mut |_| None);
+    let states = kernel.actions().filter_map(change).map(|change| {
+        disk.restore(&change);
+        load(&mut disk, "log").unwrap()
+    });
+    assert_eq!(Vec::from_iter(states), ["", "A", "AB", "CB"]);
+}
