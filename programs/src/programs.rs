@@ -1,3 +1,4 @@
+use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::future::{Future, pending};
 use std::hash::Hash;
@@ -399,6 +400,13 @@ where
     #[must_use]
     pub fn classify(mut self, port: u16, classifier: Classifier) -> Self {
         self.servers.common.classifiers.push((port, classifier));
+        self
+    }
+
+    /// Adds a [failure domain](Scenario::domains) of one or more nodes, such as a rack.
+    #[must_use]
+    pub fn domain(mut self, nodes: impl IntoIterator<Item = NodeId>) -> Self {
+        self.setup.listed_domains.push(Vec::from_iter(BTreeSet::from_iter(nodes)));
         self
     }
 

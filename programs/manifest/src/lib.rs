@@ -16,6 +16,7 @@
 
 mod assertions;
 mod calls;
+mod change;
 mod checkers;
 mod error;
 mod example;

@@ -6,9 +6,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use stormglass_machine::{FaultSwitch, NodeId};
-use stormglass_process::{NodeLimits, Rules};
-use stormglass_simulator::Faults;
+use stormglass_process::{Executable, Rules};
+use stormglass_simulator::{Faults, Settings};
 
+use crate::change::Change;
+use crate::scenario::Simulated;
 use crate::workload::Workload;
 use crate::{Error, read};
 
@@ -34,9 +36,8 @@ pub struct Manifest {
     pub(crate) phases: Phases,
     pub(crate) faults: Faults,
     pub(crate) switches: Vec<FaultSwitch>,
-    /// Most servers that are faulty in a run.
-    pub(crate) faulty: u32,
-    pub(crate) seeds_per_start: u32,
+    pub(crate) options: Change<Simulated>,
+    pub(crate) settings: Change<Settings>,
 }
 
 /// Nodes that have the same job. Their hosts are `NAME-0`, `NAME-1` and so on.
@@ -57,7 +58,7 @@ pub(crate) enum Role {
     Finally,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(crate) struct Node {
     pub(crate) run: Command,
     pub(crate) upgrade: Option<Command>,
@@ -65,12 +66,7 @@ pub(crate) struct Node {
     pub(crate) env: Vec<(String, String)>,
     /// The given files, by their paths in the node.
     pub(crate) files: Vec<(String, Content)>,
-    pub(crate) root: Option<PathBuf>,
-    pub(crate) has_sdk_library: bool,
-    pub(crate) limits: NodeLimits,
-    pub(crate) ready_at: Option<u16>,
-    pub(crate) ready_after: Option<String>,
-    pub(crate) restarts: bool,
+    pub(crate) options: Change<Executable>,
     pub(crate) rules: Rules,
 }
 
@@ -180,10 +176,7 @@ impl Manifest {
 
     /// The host names of all nodes, in the order of their numbers.
     pub fn hosts(&self) -> Vec<String> {
-        let hosts = |group: &Group| -> Vec<String> {
-            (0..group.nodes.len()).map(|index| format!("{}-{index}", group.name)).collect()
-        };
-        self.groups.iter().flat_map(hosts).collect()
+        self.groups.iter().flat_map(Group::hosts).collect()
     }
 
     pub(crate) fn host(&self, node: NodeId) -> String {
@@ -197,6 +190,12 @@ impl Manifest {
     /// All nodes with their roles, in the order of their numbers.
     pub(crate) fn nodes(&self) -> impl Iterator<Item = (Role, &Node)> {
         self.groups.iter().flat_map(|group| group.nodes.iter().map(|node| (group.role, node)))
+    }
+}
+
+impl Group {
+    pub(crate) fn hosts(&self) -> impl Iterator<Item = String> {
+        (0..self.nodes.len()).map(|index| format!("{}-{index}", self.name))
     }
 }
 

@@ -18,7 +18,7 @@ use crate::requests::{Answer, Request, Text};
 use crate::{Error, Manifest};
 
 /// The working folder of each node, which shows the folder of the manifest.
-const FOLDER: &str = "/project";
+pub(crate) const FOLDER: &str = "/project";
 
 /// Follows the problem of a command that may be meant as a word of another.
 const LIST_HINT: &str = "\nNote that each item of this list is a command; write the words of a single one as [[\"…\", \"…\"]]";
@@ -96,13 +96,11 @@ impl Manifest {
         let has_clients = self.clients.is_some();
         let mut programs = programs
             .driven(Arc::new(self.clone()), self.client_nodes(), |_, answer| answer.reply())
-            .settings(self.settings())
+            .settings(self.settings.apply(self.settings()))
             .patience(if has_clients { self.phases.patience } else { self.phases.check })
             .simpler(Request::simpler)
-            .faulty(self.faulty)
             // Choices belong to the workload, so `only` keeps them.
             .switch(RANDOM_CHOICE.on())
-            .seeds_per_start(self.seeds_per_start)
             .settled(|world| world.ghost().are_done());
         if let Some(workload) = self.clients.as_ref().map(|clients| clients.workload.clone())
             && let Some(property) = workload.property()
@@ -124,7 +122,7 @@ impl Manifest {
             programs = programs
                 .sometimes(message, move |world, _| world.ghost().assertions.has_met(message));
         }
-        self.switches.iter().copied().fold(programs, Programs::switch)
+        self.switches.iter().copied().fold(self.options.apply(programs), Programs::switch)
     }
 
     fn settings(&self) -> Settings {
@@ -159,16 +157,12 @@ impl Manifest {
 
     fn executable(&self, node: &Node, command: &Command) -> Executable {
         let words = self.words(command);
-        let mut executable = Executable::new(&words[0]).args(&words[1..]).restart(node.restarts);
+        let mut executable = Executable::new(&words[0]).args(&words[1..]);
         executable = executable.rules(node.rules.clone());
-        if let Some(root) = &node.root {
-            executable = executable.root(root);
-        }
-        executable =
-            executable.mount(FOLDER, &self.folder).working_folder(FOLDER).limits(node.limits);
+        executable = executable.mount(FOLDER, &self.folder).working_folder(FOLDER);
         let ways = node.commands().flat_map(|command| self.ways(command)).flatten();
         executable = ways.fold(executable, |executable, way| way.open_for(executable));
-        executable = executable.sdk_library(node.has_sdk_library);
+        executable = executable.sdk_library(true);
         for (name, value) in VARIABLES.into_iter().chain(node.env.iter().map(|(a, b)| (&**a, &**b)))
         {
             executable = executable.env(name, value);
@@ -181,8 +175,7 @@ impl Manifest {
         }
         executable =
             node.prepare.iter().map(|it| self.words(it)).fold(executable, Executable::prepare);
-        executable = node.ready_at.into_iter().fold(executable, Executable::ready_at);
-        node.ready_after.iter().fold(executable, Executable::ready_after)
+        node.options.apply(executable)
     }
 
     /// Adds the line of the command to a problem that begins with the name of a host.

@@ -4,10 +4,12 @@
 mod ends;
 mod file_times;
 mod guide;
+mod in_step;
 mod judges;
 mod last;
 mod limits;
 mod logs;
+mod options;
 mod reading;
 mod sdks;
 mod spellings;

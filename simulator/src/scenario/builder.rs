@@ -33,6 +33,8 @@ pub struct Setup {
     pub versions: Vec<&'static str>,
     /// The failure domains of a number of nodes.
     pub domains: fn(u32) -> Vec<Vec<NodeId>>,
+    /// Further failure domains.
+    pub listed_domains: Vec<Vec<NodeId>>,
     /// Number of nodes that must be enough for liveness.
     pub core: Option<u32>,
     /// Most nodes that are faulty.
@@ -52,6 +54,7 @@ impl Setup {
             knobs: Vec::new(),
             versions: Vec::new(),
             domains: |_| Vec::new(),
+            listed_domains: Vec::new(),
             core: None,
             faulty: 0,
             ends_early: false,
@@ -302,7 +305,9 @@ macro_rules! scenario_methods {
         }
 
         fn domains(&self, count: u32) -> Vec<Vec<NodeId>> {
-            (self.setup.domains)(self.workload.servers(count))
+            let mut domains = (self.setup.domains)(self.workload.servers(count));
+            domains.extend_from_slice(&self.setup.listed_domains);
+            domains
         }
 
         fn core(&self, _: u32) -> Option<u32> {

@@ -44,6 +44,8 @@ const NAMES: &[(&str, Switches)] = &[
     ("clog", built_in(|faults, on| faults.clog = on)),
     ("throttle", built_in(|faults, on| faults.throttle = on)),
     ("slow link", built_in(|faults, on| faults.slow_link = on)),
+    ("plane", built_in(|faults, on| faults.plane = on)),
+    ("domain", built_in(|faults, on| faults.domain = on)),
     ("connection reset", of_programs!(CONNECTION_RESET)),
     ("connection forgotten", of_programs!(CONNECTION_FORGOTTEN)),
     ("split segment", of_programs!(SPLIT_SEGMENT)),

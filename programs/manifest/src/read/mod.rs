@@ -4,6 +4,7 @@ mod commands;
 mod faults;
 mod limits;
 mod node;
+mod options;
 mod placeholders;
 mod rules;
 mod values;
@@ -14,47 +15,25 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use stormglass_checkers::{Data, Level};
+use stormglass_machine::NodeId;
 use stormglass_simulator::Faults;
 
 use self::commands::Commands;
 use self::node::Reader;
+use self::options::names;
 use self::placeholders::{Cluster, Place};
 use self::values::{Table, Value};
 use crate::Error;
 use crate::manifest::{Checks, Clients, Group, Manifest, Phases, Role};
 use crate::workload::Workload;
 
-const KEYS: &[&str] = &["name", "seeds_per_start", "nodes", "clients", "checks", "faults"];
-const SERVER_KEYS: &[&str] = &[
-    "count",
-    "run",
-    "prepare",
-    "env",
-    "files",
-    "root",
-    "limits",
-    "sdk_library",
-    "ready",
-    "restart",
-    "upgrade",
-    "allow_signals",
-    "fail_on_output",
-    "fail_on_uncaught_exception",
-    "fail_on_error_exit",
-    "fail_on_crash_loop",
-    "allow_deadlock",
-    "allow_late_disk_stops",
-    "must_survive_disk_errors",
-];
+// The keys that need more than a row in `options.rs`.
+const KEYS: &[&str] = &["name", "nodes", "clients", "checks", "faults"];
+const SERVER_KEYS: &[&str] = &["count", "run", "prepare", "upgrade"];
 const CLIENT_KEYS: &[&str] = &[
     "count",
     "run",
     "prepare",
-    "env",
-    "files",
-    "root",
-    "limits",
-    "sdk_library",
     "checker",
     "level",
     "data",
@@ -63,26 +42,9 @@ const CLIENT_KEYS: &[&str] = &[
     "operations",
     "load",
     "patience",
-    "allow_signals",
-    "fail_on_output",
-    "fail_on_uncaught_exception",
 ];
-const CHECK_KEYS: &[&str] = &[
-    "finally",
-    "anytime",
-    "times",
-    "within",
-    "sometimes",
-    "env",
-    "files",
-    "root",
-    "limits",
-    "sdk_library",
-    "allow_signals",
-    "fail_on_output",
-    "fail_on_uncaught_exception",
-];
-const FAULT_KEYS: &[&str] = &["lasts", "recovery", "latency", "on", "off", "only", "faulty"];
+const CHECK_KEYS: &[&str] = &["finally", "anytime", "times", "within", "sometimes"];
+const FAULT_KEYS: &[&str] = &["lasts", "recovery", "latency", "on", "off", "only"];
 
 /// The groups of the nodes of clients and checks.
 const CLIENT: &str = "client";
@@ -94,7 +56,6 @@ const MOST_NODES: u32 = 100;
 const MOST_OPERATIONS: u32 = 10_000;
 /// Most requests per second of a steady load.
 const MOST_LOAD: u32 = 1_000;
-const MOST_SEEDS_PER_START: u32 = 1_000_000;
 const LONGEST_NAME: usize = 40;
 const TIMES: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_hours(1);
 const LATENCIES: RangeInclusive<Duration> = Duration::from_micros(1)..=Duration::from_secs(1);
@@ -110,32 +71,37 @@ struct Outline<'t, 'm> {
 
 pub(crate) fn manifest(file: &Path, text: &str, folder: PathBuf) -> Result<Manifest, Error> {
     let parsed = values::parse(file, text)?;
-    let top = Value::root(file, text, &parsed).table(KEYS)?;
+    let top = Value::root(file, text, &parsed).table(&[KEYS, &names(options::TOP)].concat())?;
     let name = top.require("name", "name = \"orders\" as the first line")?;
     let servers = servers(&top)?;
-    let clients = top.read("clients", |table| table.table(CLIENT_KEYS))?;
-    let checks = top.read("checks", |table| table.table(CHECK_KEYS))?;
-    let faults = top.read("faults", |table| table.table(FAULT_KEYS))?;
+    let clients = top.read("clients", |table| table.table(&node::keys(CLIENT_KEYS)))?;
+    let checks = top.read("checks", |table| table.table(&node::keys(CHECK_KEYS)))?;
+    let fault_keys = [FAULT_KEYS, &names(options::FAULTS), &names(options::SETTINGS)].concat();
+    let faults = top.read("faults", |table| table.table(&fault_keys))?;
     let (clients, checks, faults) = (clients.as_ref(), checks.as_ref(), faults.as_ref());
     let (allowed, switches) = faults.map_or(Ok((Faults::ALL, Vec::new())), faults::faults)?;
-    let faulty = faults.and_then(|table| table.get("faulty"));
+    let groups = groups(&outlines(&servers, clients, checks, &folder)?, &folder)?;
+    let hosts = Vec::from_iter(groups[..servers.len()].iter().flat_map(Group::hosts));
+    let hosts = &Vec::from_iter(hosts.iter().map(String::as_str).zip((0..).map(NodeId)))[..];
+    let options = [
+        options::read(Some(&top), options::TOP, hosts)?,
+        options::read(faults, options::FAULTS, hosts)?,
+    ];
     let manifest = Manifest {
         file: file.to_owned(),
         file_name: file.file_name().unwrap_or_default().display().to_string(),
         named_files: Vec::new(),
         text: text.to_owned(),
         name: check_name(name.string()?).map_err(|remedy| name.error(remedy))?.to_owned(),
-        groups: groups(&outlines(&servers, clients, checks, &folder)?, &folder)?,
+        groups,
         folder,
         clients: clients.map(self::clients).transpose()?,
         checks: checks.map(self::checks).transpose()?.unwrap_or_default(),
         phases: phases(clients, checks, faults)?,
         faults: allowed,
         switches,
-        faulty: faulty.map_or(Ok(0), |count| count.number(0..=MOST_NODES))?,
-        seeds_per_start: top
-            .get("seeds_per_start")
-            .map_or(Ok(1), |seeds| seeds.number(1..=MOST_SEEDS_PER_START))?,
+        options: options.into_iter().collect(),
+        settings: options::read(faults, options::SETTINGS, hosts)?,
     };
     Ok(Manifest { named_files: manifest.checksums(), ..manifest })
 }
@@ -155,6 +121,7 @@ pub(crate) fn check_name(name: &str) -> Result<&str, String> {
 fn servers<'m>(top: &Table<'m>) -> Result<Vec<(&'m str, Table<'m>)>, Error> {
     const EXAMPLE: &str = "a group such as [nodes.api], with its `run`";
     let nodes = top.require("nodes", EXAMPLE)?;
+    let keys = node::keys(&[SERVER_KEYS, &names(options::SERVER), rules::SERVER_KEYS].concat());
     let group = |(name, group): (&'m str, Value<'m>)| {
         if !group.is_table() {
             return Err(group.error(format!("is no group; put it into {EXAMPLE}")));
@@ -162,7 +129,7 @@ fn servers<'m>(top: &Table<'m>) -> Result<Vec<(&'m str, Table<'m>)>, Error> {
         if [CLIENT, ANYTIME, FINALLY].contains(&name) {
             return Err(group.error("the nodes of [clients] or [checks] have this name; rename it"));
         }
-        Ok((check_name(name).map_err(|remedy| group.error(remedy))?, group.table(SERVER_KEYS)?))
+        Ok((check_name(name).map_err(|remedy| group.error(remedy))?, group.table(&keys)?))
     };
     match nodes.entries()? {
         groups if groups.is_empty() => Err(nodes.error(format!("is empty; add {EXAMPLE}"))),

@@ -3,11 +3,17 @@
 use std::path::{Component, Path, PathBuf};
 
 use super::commands::Commands;
+use super::options;
 use super::placeholders::Place;
 use super::values::{Table, Value};
 use crate::Error;
 use crate::error::excerpt;
 use crate::manifest::{Content, Node};
+
+/// These keys of a table, and those of all nodes.
+pub(super) fn keys(own: &[&'static str]) -> Vec<&'static str> {
+    [own, &["env", "files"], &options::names(options::NODE), super::rules::KEYS].concat()
+}
 
 /// Reads the keys of one node.
 #[derive(Clone, Copy)]
@@ -23,38 +29,22 @@ impl Reader<'_> {
         let commands = Commands { table, folder: self.folder };
         let prepare =
             commands.of("prepare").into_iter().map(|item| commands.read(&item, self.place));
-        let (ready_at, ready_after) = table.read("ready", |it| self.ready(it))?.unwrap_or_default();
         Ok(Node {
             run: commands.read(run, self.place)?,
             upgrade: table.read("upgrade", |value| commands.read(value, self.place))?,
             prepare: prepare.collect::<Result<_, _>>()?,
             env: table.read("env", |value| self.env(value))?.unwrap_or_default(),
             files: table.read("files", |value| self.files(value))?.unwrap_or_default(),
-            root: table.read("root", |value| self.path(value, Path::is_dir, "folder"))?,
-            has_sdk_library: table.read("sdk_library", Value::boolean)?.unwrap_or(true),
-            limits: table.read("limits", super::limits::read)?.unwrap_or_default(),
-            ready_at,
-            ready_after,
-            restarts: table.read("restart", Value::boolean)?.unwrap_or(false),
+            options: options::read(Some(table), &[options::NODE, options::SERVER].concat(), &self)?,
             rules: super::rules::rules(table)?,
         })
-    }
-
-    /// The port at which a ready node listens, and the text that it has printed.
-    fn ready(self, value: &Value) -> Result<(Option<u16>, Option<String>), Error> {
-        let table = value.table(&["port", "output"])?;
-        let port = table.read("port", |port| port.number(1..=u16::MAX.into()))?;
-        match (port, table.read("output", |output| self.text(output))?) {
-            (None, None) => Err(value.error("is empty; write { port = 80 } or { output = \"…\" }")),
-            (port, output) => Ok((port.map(|port| port as u16), output)),
-        }
     }
 
     fn fill(self, text: &str, value: &Value) -> Result<String, Error> {
         self.place.fill(text).map_err(|problem| value.error(problem))
     }
 
-    fn text(self, value: &Value) -> Result<String, Error> {
+    pub(super) fn text(self, value: &Value) -> Result<String, Error> {
         self.fill(value.string()?, value)
     }
 
@@ -94,7 +84,12 @@ impl Reader<'_> {
     }
 
     /// A path of this computer, which must be of the given kind.
-    fn path(self, value: &Value, is: fn(&Path) -> bool, kind: &str) -> Result<PathBuf, Error> {
+    pub(super) fn path(
+        self,
+        value: &Value,
+        is: fn(&Path) -> bool,
+        kind: &str,
+    ) -> Result<PathBuf, Error> {
         let text = self.text(value)?;
         let path = self.folder.join(&text);
         match is(&path) {

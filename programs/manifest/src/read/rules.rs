@@ -5,6 +5,17 @@ use stormglass_process::Rules;
 use super::values::{Table, Value};
 use crate::Error;
 
+/// Those of servers, clients and checks.
+pub(super) const KEYS: &[&str] = &["allow_signals", "fail_on_output", "fail_on_uncaught_exception"];
+/// Those of servers alone.
+pub(super) const SERVER_KEYS: &[&str] = &[
+    "fail_on_error_exit",
+    "fail_on_crash_loop",
+    "allow_deadlock",
+    "allow_late_disk_stops",
+    "must_survive_disk_errors",
+];
+
 pub(super) fn rules(table: &Table) -> Result<Rules, Error> {
     let flag = |key| table.get(key).map_or(Ok(false), Value::boolean);
     let mut rules = Rules {

@@ -1,0 +1,156 @@
+//! The keys that stand for one option of `Programs`, `Settings` or `Executable`.
+//!
+//! A row has the name of a key, and a function that checks its value and returns its effect. No other file needs to
+//! know the key.
+
+use std::path::Path;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use stormglass_machine::NodeId;
+use stormglass_process::{CrashModel, Executable};
+use stormglass_simulator::{AIMED_FAULTS, Settings};
+
+use super::node::Reader;
+use super::values::{Table, Value};
+use super::{LATENCIES, MOST_NODES, TIMES, limits};
+use crate::Error;
+use crate::change::{Argument, Change};
+use crate::scenario::{FOLDER, Simulated};
+
+/// A key of the whole cluster. Its function also gets the servers by their host names.
+pub(super) type ClusterKey<T> =
+    (&'static str, fn(&Value, &[(&str, NodeId)]) -> Result<Change<T>, Error>);
+
+/// A key of a node. Its function also gets the reader that fills in the node's placeholders.
+pub(super) type NodeKey = (&'static str, fn(&Value, &Reader) -> Result<Change<Executable>, Error>);
+
+/// The keys before the first table.
+pub(super) const TOP: &[ClusterKey<Simulated>] = &[
+    ("seeds_per_start", |it, _| set(it.number(1..=1_000_000)?, Simulated::seeds_per_start)),
+    ("snapshots", |it, _| set(it.boolean()?, Simulated::snapshots)),
+    ("start_date", |it, _| set(date(it)?, Simulated::start_date)),
+    ("warm_up", |it, _| set(it.duration(TIMES)?, Simulated::warm_up)),
+];
+
+/// The keys of `[faults]`.
+pub(super) const FAULTS: &[ClusterKey<Simulated>] = &[
+    ("faulty", |it, _| set(it.number(0..=MOST_NODES)?, Simulated::faulty)),
+    ("aimed", |it, _| {
+        set(if it.boolean()? { AIMED_FAULTS.on() } else { AIMED_FAULTS.off() }, Simulated::switch)
+    }),
+    ("crash_model", |it, _| {
+        let models = [("ext4", CrashModel::Ext4), ("posix", CrashModel::Posix)];
+        set(it.one_of(&models)?, Simulated::crash_model)
+    }),
+    ("grace_period", |it, _| set(it.duration(TIMES)?, Simulated::grace_period)),
+    ("ports", |it, _| set(ports(it)?, |programs: Simulated, ports| programs.ports(&ports))),
+    ("domains", domains),
+    ("damage_files", damage_files),
+];
+
+/// The keys of `[faults]` that are fields of the settings.
+pub(super) const SETTINGS: &[ClusterKey<Settings>] = &[
+    ("sync_latency", |it, _| {
+        set(it.duration(LATENCIES)?, |rest, flush| Settings { flush, ..rest })
+    }),
+    ("max_events", |it, _| {
+        set(u64::from(it.number(1..=u32::MAX)?), |rest, max_events| Settings { max_events, ..rest })
+    }),
+];
+
+/// The keys of servers, clients and checks.
+pub(super) const NODE: &[NodeKey] = &[
+    ("root", |it, node| set(node.path(it, Path::is_dir, "folder")?, Executable::root)),
+    ("working_folder", |it, node| {
+        set(Path::new(FOLDER).join(node.text(it)?), Executable::working_folder)
+    }),
+    ("host_name", |it, node| set(node.text(it)?, Executable::host_name)),
+    ("limits", |it, _| set(limits::read(it)?, Executable::limits)),
+    ("sdk_library", |it, _| set(it.boolean()?, Executable::sdk_library)),
+];
+
+/// The keys of servers alone.
+pub(super) const SERVER: &[NodeKey] =
+    &[("ready", ready), ("restart", |it, _| set(it.boolean()?, Executable::restart))];
+
+pub(super) fn names<F>(keys: &[(&'static str, F)]) -> Vec<&'static str> {
+    keys.iter().map(|(name, _)| *name).collect()
+}
+
+/// The effect of those of the keys that a table has.
+pub(super) fn read<T: 'static, C: ?Sized, F>(
+    table: Option<&Table>,
+    keys: &[(&str, F)],
+    context: &C,
+) -> Result<Change<T>, Error>
+where
+    F: Fn(&Value, &C) -> Result<Change<T>, Error>,
+{
+    keys.iter().filter_map(|(name, read)| Some(read(table?.get(name)?, context))).collect()
+}
+
+fn set<T: 'static, V: Argument>(value: V, method: fn(T, V) -> T) -> Result<Change<T>, Error> {
+    Ok(Change::new(value, method))
+}
+
+fn ports(list: &Value) -> Result<Vec<u16>, Error> {
+    list.items().iter().map(|port| Ok(port.number(1..=u16::MAX.into())? as u16)).collect()
+}
+
+/// A day, or a time in UTC.
+fn date(value: &Value) -> Result<SystemTime, Error> {
+    /// The beginning of 2200.
+    const LATEST: Duration = Duration::from_secs(7_258_118_400);
+    let text = value.scalar().unwrap_or_default();
+    let time = if text.contains(':') { text } else { format!("{text}T00:00:00Z") };
+    // The parser would overlook some offsets.
+    let time = Some(time.trim_end_matches("+00:00")).filter(|it| it.matches(':').count() == 2);
+    let date = time.and_then(|time| humantime::parse_rfc3339_weak(time).ok());
+    date.filter(|date| *date <= UNIX_EPOCH + LATEST).ok_or_else(|| {
+        value.error(
+            "write a date from 1970 to 2199 in UTC, such as 2028-02-29 or 2038-01-19T03:14:00Z",
+        )
+    })
+}
+
+fn domains(list: &Value, servers: &[(&str, NodeId)]) -> Result<Change<Simulated>, Error> {
+    let domain = |hosts: &Value| {
+        if !hosts.is_array() || hosts.items().is_empty() {
+            return Err(
+                hosts.error(r#"a domain is a list of servers; write [["db-0", "api-0"], …]"#)
+            );
+        }
+        let nodes: Result<Vec<_>, _> =
+            hosts.items().iter().map(|host| host.one_of(servers)).collect();
+        set(nodes?, Simulated::domain)
+    };
+    list.items().iter().map(domain).collect()
+}
+
+fn damage_files(table: &Value, servers: &[(&str, NodeId)]) -> Result<Change<Simulated>, Error> {
+    if !table.is_table() {
+        return Err(table.error(r#"names no server; write { db-0 = "/data" }"#));
+    }
+    let table = table.table(&Vec::from_iter(servers.iter().map(|(host, _)| *host)))?;
+    let folders =
+        servers.iter().flat_map(|(host, node)| table.items(host).into_iter().map(|it| (*node, it)));
+    let damage = |(node, folder): (NodeId, Value)| {
+        let folder = Path::new(FOLDER).join(folder.string()?);
+        set((node, folder), |programs: Simulated, (node, folder)| {
+            programs.damage_files(node, folder)
+        })
+    };
+    folders.map(damage).collect()
+}
+
+/// The ports at which a ready node listens, and the text that it has printed.
+fn ready(value: &Value, node: &Reader) -> Result<Change<Executable>, Error> {
+    let table = value.table(&["port", "output"])?;
+    let ports = table.read("port", ports)?.unwrap_or_default();
+    let output = table.read("output", |output| node.text(output))?;
+    if ports.is_empty() && output.is_none() {
+        return Err(value.error("is empty; write { port = 80 } or { output = \"…\" }"));
+    }
+    let ports = ports.into_iter().map(|port| set(port, Executable::ready_at));
+    ports.chain(output.map(|text| set(text, Executable::ready_after))).collect()
+}
