@@ -55,7 +55,13 @@ fn serve(milliseconds: u64) {
 #[test]
 #[ignore = "slow"]
 fn a_stop_soon_after_the_error_is_shown_in_any_wording_and_under_all_faults() {
-    let stops: [fn(io::Error); 3] = [
+    let stops: [fn(io::Error); 4] = [
+        |_| {
+            sleep(1000);
+            drop(fs::remove_file("log"));
+            sleep(1000);
+            std::thread::spawn(|| panic!("giving up"));
+        },
         |_| panic!("giving up"),
         |_| {
             sleep(400);
@@ -77,7 +83,11 @@ fn a_stop_soon_after_the_error_is_shown_in_any_wording_and_under_all_faults() {
 #[test]
 #[ignore = "slow"]
 fn a_program_that_has_gone_on_has_no_excuse() {
-    let stops: [fn(io::Error); 5] = [
+    let stops: [fn(io::Error); 6] = [
+        |error| {
+            work(400);
+            std::thread::spawn(move || panic!("{error}"));
+        },
         |_| {
             serve(1000);
             exit(1)

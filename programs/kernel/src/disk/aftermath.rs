@@ -33,24 +33,26 @@ pub(crate) struct Aftermath {
 struct Work {
     /// Its amount before the current step.
     count: u64,
-    /// For each [`CLEAN_UP`], the age of the error at the first work after it.
-    resumed: [Option<Duration>; 2],
+    /// For each [`CLEAN_UP`], the ages of the error at which the first two rounds of that length have begun.
+    rounds: [[Option<Duration>; 2]; 2],
 }
 
 impl Work {
     fn note(&mut self, count: u64, age: Duration) {
-        let has_worked = std::mem::replace(&mut self.count, count) != count;
-        for (resumed, clean_up) in self.resumed.iter_mut().zip(CLEAN_UP) {
-            if has_worked && age > clean_up {
-                resumed.get_or_insert(age);
+        if std::mem::replace(&mut self.count, count) == count {
+            return;
+        }
+        for ([first, second], clean_up) in self.rounds.iter_mut().zip(CLEAN_UP) {
+            if age > clean_up && age > *first.get_or_insert(age) + clean_up {
+                second.get_or_insert(age);
             }
         }
     }
 
-    /// True if it is more than the clean-up for a stop at this age.
-    fn has_gone_on(&self, age: Duration, is_panic: bool) -> bool {
+    /// Number of its rounds, up to two, besides the clean-ups after the error and before a stop at this age.
+    fn rounds(&self, age: Duration, is_panic: bool) -> usize {
         let kind = usize::from(is_panic);
-        self.resumed[kind].is_some_and(|resumed| age > resumed + CLEAN_UP[kind])
+        self.rounds[kind].iter().flatten().filter(|begun| age > **begun + CLEAN_UP[kind]).count()
     }
 }
 
@@ -60,8 +62,8 @@ impl Kernel {
         // The reaction to it must not join a segment from before.
         self.step += 1;
         self.disk_errors.note(error);
-        let [changes, connections] =
-            [self.files.changed(), self.accepted].map(|count| Work { count, resumed: [None; 2] });
+        let [changes, connections] = [self.files.changed(), self.accepted]
+            .map(|count| Work { count, rounds: Default::default() });
         let (thread, age) = (self.processes.thread, Duration::ZERO);
         self.disk_errors.aftermath = Some(Aftermath { thread, age, changes, connections });
     }
@@ -91,10 +93,12 @@ impl Kernel {
         else {
             return false;
         };
-        // After an error in the background, a store such as RocksDB serves reads, and fails the next write.
-        let has_known = thread == self.processes.thread;
-        let is_late =
-            has_known && (is_panic && age > AT_ONCE || connections.has_gone_on(age, is_panic));
-        !is_late && !changes.has_gone_on(age, is_panic)
+        if thread != self.processes.thread {
+            // After an error in the background, a store such as RocksDB serves reads, removes its unfinished files
+            // a second later, and fails the next write.
+            return changes.rounds(age, is_panic) <= 1;
+        }
+        let rounds = changes.rounds(age, is_panic) + connections.rounds(age, is_panic);
+        rounds == 0 && (!is_panic || age <= AT_ONCE)
     }
 }
