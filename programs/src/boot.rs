@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stormglass_kernel::files::{Files, Layout};
-use stormglass_kernel::{Classifier, CrashModel, DiskCall, Kernel, Launch, NodeLimits};
+use stormglass_kernel::internal::Families;
+use stormglass_kernel::{Classifier, CrashModel, Kernel, Launch, NodeLimits};
 use stormglass_machine::{NodeId, Rng};
 
 use crate::ends::Rules;
@@ -43,9 +44,7 @@ pub(crate) struct Boot {
     pub(crate) rewritten: Given,
     /// The lines that SDKs have reported in its preparation.
     pub(crate) prepared_reports: Arc<str>,
-    pub(crate) disk_errors: Vec<DiskCall>,
-    /// The names of the allowed fault families of calls.
-    pub(crate) families: Vec<&'static str>,
+    pub(crate) families: Families,
     /// The grace period, and the true time until which a graceful stop may begin.
     pub(crate) stops: Option<(Duration, Duration)>,
     /// `None` if its threads are never preempted.
@@ -72,8 +71,7 @@ impl Boot {
             layout,
             rewritten: Given::new(),
             prepared_reports: Arc::default(),
-            disk_errors: Vec::new(),
-            families: Vec::new(),
+            families: Families::default(),
             stops: None,
             preemption: None,
             is_command: false,
@@ -86,8 +84,7 @@ impl Boot {
             .with_files(files)
             .with_limits(self.common.limits)
             .with_classifiers(self.common.classifiers.clone())
-            .with_disk_errors(self.disk_errors.clone())
-            .with_faults(self.families.clone())
+            .with_faults(self.families)
             .with_crash_model(self.common.crash_model)
             .with_names(self.names.clone())
             .with_launch(self.launch.clone())

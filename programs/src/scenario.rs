@@ -5,13 +5,10 @@ use std::hash::Hash;
 use std::rc::Rc;
 use std::time::Duration;
 
-use stormglass_kernel::faults::{
-    ABORTED_ACCEPT, FAILING_LOOKUP, FAILING_READ, FAILING_SYNC, FAILING_WRITE, FULL_DISK,
-    GIVE_WAY_IN_CODE, GRACEFUL_STOP, HOLD_AT_CALL, HOLD_IN_CODE, INTERRUPTED_WAIT, LATE_WAKE,
-    NO_DESCRIPTOR, SHORT_READ, SHORT_WRITE, SLOW_LOOKUP, SLOW_SEGMENT, SMALL_BUFFERS,
-};
+use stormglass_kernel::Launch;
+use stormglass_kernel::faults::{GIVE_WAY_IN_CODE, HOLD_IN_CODE};
 use stormglass_kernel::files::Files;
-use stormglass_kernel::{DiskCall, Launch};
+use stormglass_kernel::internal::{Families, Family, Setting};
 use stormglass_machine::{FaultFamily, FaultSwitch, Kind, Machine as _, NodeId, Rng, Time};
 use stormglass_simulator::{
     Asked, Checker, Clients, Cluster, Counters, Event, Isolation, Knob, Knobs, LastRequests,
@@ -105,6 +102,7 @@ where
         knobs: &Tunables,
     ) -> Program<Q, A> {
         let (prepared, common) = (self.prepared(), &self.servers.common);
+        let families = self.families();
         let (boot, code) = match nodes_of(&self.servers.groups).nth(id.index()) {
             Some((group, node)) => {
                 let program = group.program(node, version, knobs);
@@ -112,7 +110,10 @@ where
                     prepared.boot((node, count), &program, &group.programs(node, knobs), common);
                 // Only unusual knobs can lead here.
                 let boot = boot.unwrap_or_else(|problem| panic_at("start", &problem));
-                let (stops, preemption) = (self.graceful_stops(), Some(self.preemption(&program)));
+                let (stops, preemption) = (
+                    self.graceful_stops().filter(|_| families.has(Family::GRACEFUL_STOP)),
+                    Some(self.preemption(&program, families)),
+                );
                 (Boot { stops, preemption, ..boot }, Code::of(&program, knobs))
             }
             None => {
@@ -131,51 +132,24 @@ where
         };
         if let Some(duty) = self.driver.as_ref().and_then(|driver| driver.duty(id)) {
             // It belongs to the test, so it meets no errors of calls, no signals and no preemption.
-            let families = self.families_without_errors().collect();
+            let families = families.of_clients();
             return Program::new(Boot { stops: None, preemption: None, families, ..boot }, code)
                 .on_duty(duty);
         }
+        Program::new(Boot { families, ..boot }, code)
+    }
+
+    /// The fault families for which its nodes ask.
+    fn families(&self) -> Families {
         let faults = &self.setup.settings.faults;
-        let calls = [
-            (DiskCall::Write, faults.full_disk || self.is_on(FULL_DISK)),
-            (DiskCall::Sync, faults.failing_flush || self.is_on(FAILING_SYNC)),
-        ];
-        let disk_errors = calls.into_iter().filter_map(|(call, fails)| fails.then_some(call));
-        let families = self.families_without_errors().chain(self.errors_of_calls()).collect();
-        Program::new(Boot { disk_errors: disk_errors.collect(), families, ..boot }, code)
-    }
-
-    /// The name of a family of calls, if it may occur. Without a switch, that follows `default` and `Faults::sites`.
-    fn allowed<const N: usize>(
-        &self,
-        family: FaultFamily<N>,
-        default: bool,
-    ) -> Option<&'static str> {
-        let is_on = self.switch_of(family).unwrap_or(default && self.setup.settings.faults.sites);
-        is_on.then(|| family.name())
-    }
-
-    /// The allowed families that shorten a call or take time. A test without delays or pauses may rely on that.
-    fn families_without_errors(&self) -> impl Iterator<Item = &'static str> {
-        let faults = &self.setup.settings.faults;
-        let families = [
-            self.allowed(SHORT_READ, true),
-            self.allowed(SHORT_WRITE, true),
-            self.allowed(SMALL_BUFFERS, true),
-            self.allowed(SLOW_SEGMENT, faults.delay),
-            self.allowed(SLOW_LOOKUP, faults.delay),
-            self.allowed(LATE_WAKE, faults.pause),
-        ];
-        families.into_iter().flatten()
-    }
-
-    /// The allowed families that fail a single call.
-    fn errors_of_calls(&self) -> impl Iterator<Item = &'static str> {
-        let rare = [FAILING_LOOKUP, NO_DESCRIPTOR, ABORTED_ACCEPT, FAILING_READ, FAILING_WRITE];
-        let rare = rare.map(|family| self.allowed(family, false));
-        rare.into_iter()
-            .chain([self.allowed(INTERRUPTED_WAIT, self.setup.settings.faults.pause)])
-            .flatten()
+        Families::of(&self.setup.switches, |setting| match setting {
+            Setting::Sites => faults.sites,
+            Setting::Delay => faults.delay,
+            Setting::Pause => faults.pause,
+            Setting::Crash => faults.crash,
+            Setting::FullDisk => faults.full_disk,
+            Setting::FailingFlush => faults.failing_flush,
+        })
     }
 
     /// True if the test has switched a family on.
@@ -188,14 +162,13 @@ where
         family.switched_by(&self.setup.switches)
     }
 
-    fn preemption(&self, program: &Executable) -> Limits {
-        let Settings { faults, storm, .. } = &self.setup.settings;
+    fn preemption(&self, program: &Executable, families: Families) -> Limits {
         let is_file = matches!(program.code, Source::File(_));
         let holds = [
-            faults.pause || self.is_on(HOLD_AT_CALL),
-            faults.pause && is_file || self.is_on(HOLD_IN_CODE),
+            families.has(Family::HOLD_AT_CALL),
+            families.has(Family::HOLD_IN_CODE) && is_file || self.is_on(HOLD_IN_CODE),
         ];
-        Limits { holds, until: *storm + Scenario::warm_up(self) }
+        Limits { holds, until: self.setup.settings.storm + Scenario::warm_up(self) }
     }
 
     /// Decodes the code of functions if seeds may preempt them there. That can take longer than a step may.
@@ -218,7 +191,7 @@ where
         let slowest = 1_000_000 - faults.clock_drift_ppm;
         let longest = grace.checked_add(INTERVAL)?.checked_mul(1_000_000)? / slowest;
         let until = storm.checked_sub(longest)? + Scenario::warm_up(self);
-        (faults.crash || self.is_on(GRACEFUL_STOP)).then_some((grace, until))
+        Some((grace, until))
     }
 }
 

@@ -143,7 +143,8 @@ pub struct Point {
     pub description: &'static str,
     /// False for a point of [`Env::sometimes_here`](crate::Env::sometimes_here).
     pub is_family: bool,
-    pub(crate) is_on_by_default: bool,
+    /// False if it needs its switch.
+    pub is_on_by_default: bool,
     /// See [`FaultFamily::choice`].
     pub(crate) is_choice: bool,
     /// Highest probability to fire, in a million.
@@ -171,7 +172,8 @@ impl Point {
         }
     }
 
-    pub(crate) fn switched_by(&self, switches: &[FaultSwitch]) -> Option<bool> {
+    /// True if the last of its switches in a list is on. `None` if the list has none.
+    pub fn switched_by(&self, switches: &[FaultSwitch]) -> Option<bool> {
         switches.iter().rfind(|switch| switch.family == self.family).map(|switch| switch.is_on)
     }
 

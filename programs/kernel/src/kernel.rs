@@ -2,14 +2,15 @@ use std::net::Ipv4Addr;
 
 use stormglass_machine::{NodeId, Rng, Time};
 
-use crate::deciding::{Allowed, Subject};
 use crate::descriptors::Descriptors;
 use crate::descriptors::forbidden::Forbidden;
 use crate::descriptors::lines::Lines;
 use crate::disk::errors::DiskErrors;
 use crate::disk::syncs::Syncs;
 use crate::disk::write_back::WriteBack;
+use crate::faults::subjects::Subject;
 use crate::files::{Change, Files};
+use crate::internal::{Families, Reason};
 use crate::limits::{Excess, NodeLimits};
 use crate::network::Network;
 use crate::network::address::{address_of, node_at};
@@ -18,7 +19,7 @@ use crate::process::Processes;
 use crate::process::preemption::Preemptions;
 use crate::process::threads::Threads;
 use crate::process::timers::Timer;
-use crate::{Packet, ThreadId, Wait, Woken};
+use crate::{Packet, ThreadId, Woken};
 
 /// The operating system of a node, with all its processes, until the node stops.
 pub struct Kernel {
@@ -49,7 +50,7 @@ pub struct Kernel {
     #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
     pub(crate) maps: crate::maps::Maps,
     /// The fault families that it [may ask for](Kernel::with_faults).
-    pub(crate) families: Allowed,
+    pub(crate) families: Families,
     /// The subjects of its faults so far, each with its name.
     pub(crate) subjects: Vec<(&'static str, &'static Subject)>,
     /// The thread whose call waits for a decision on its faults.
@@ -127,7 +128,7 @@ impl Kernel {
             syncs: Syncs::default(),
             #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
             maps: crate::maps::Maps::default(),
-            families: Allowed::ALWAYS,
+            families: Families::default(),
             subjects: Vec::new(),
             #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
             asking: None,
@@ -241,7 +242,8 @@ impl Kernel {
     }
 
     /// Lets the running thread wait, for ever or until a time.
-    pub fn wait(&mut self, thread: ThreadId, on: Wait, until: Option<Time>) {
+    #[doc(hidden)]
+    pub fn wait_for(&mut self, thread: ThreadId, on: Reason, until: Option<Time>) {
         self.threads.wait(thread, on, until);
     }
 
@@ -262,7 +264,8 @@ impl Kernel {
     }
 
     /// Wakes at most so many threads that wait for this. Returns their number.
-    pub fn wake(&mut self, on: Wait, most: usize) -> usize {
+    #[doc(hidden)]
+    pub fn wake_for(&mut self, on: Reason, most: usize) -> usize {
         self.threads.wake(self.processes.running, on, most)
     }
 }

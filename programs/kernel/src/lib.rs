@@ -18,7 +18,6 @@
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub mod calls;
-mod deciding;
 mod descriptors;
 mod disk;
 mod errno;
@@ -30,6 +29,7 @@ mod limits;
 mod maps;
 mod network;
 mod process;
+mod released;
 mod shown;
 
 pub use descriptors::epoll::{Interest, Readiness, Reported};
@@ -49,5 +49,14 @@ pub use process::delivery::{AlternateStack, Delivery};
 pub use process::endings;
 #[doc(hidden)]
 pub use process::preemption;
-pub use process::threads::{ThreadId, Wait, Woken};
+pub use process::threads::{ThreadId, Woken};
 pub use process::{Launch, ProcessId};
+pub use released::Wait;
+
+/// Items that only the other crates of Stormglass use. They may change in any release.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::faults::row::{Asked, Families, Row, Setting};
+    pub use crate::faults::table::Family;
+    pub use crate::process::reasons::Reason;
+}

@@ -274,7 +274,6 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             let fires = &mut |point: &Point| env.fires(point);
             let continues = is_preempted
                 || running.decide_fault(&mut *fires)
-                || running.kernel().decide_disk_call(fires)
                 || running.kernel().decide_call(fires)
                 || running.kernel().deliver_rest()
                 || running.kernel().resume_preempted()

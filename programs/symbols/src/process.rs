@@ -6,8 +6,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr::{null, null_mut};
 use std::sync::{Mutex, PoisonError};
 
+use stormglass_kernel::Kernel;
 use stormglass_kernel::files::{Files, Layout};
-use stormglass_kernel::{Kernel, Wait};
+use stormglass_kernel::internal::Reason;
 use stormglass_machine::{FaultFamily, Point};
 
 use crate::exits::killed_by;
@@ -141,7 +142,7 @@ impl Process {
         // SAFETY: no thread of the process runs while the simulation does, and it has this reference only.
         let state = unsafe { &mut *self.0 };
         state.calls.push_back(Box::new(work));
-        state.kernel.wake(Wait::Futex(CALLS), 1);
+        state.kernel.wake_for(Reason::Request, 1);
         if !std::mem::replace(&mut state.answers_calls, true) && can_create_threads() {
             begin(state, Box::new(answer_calls));
         }
@@ -271,9 +272,6 @@ fn exit_status(status: i32) -> i32 {
     }
 }
 
-/// Any address that no program uses.
-const CALLS: usize = 1;
-
 /// Does the work that the simulation has for the process.
 fn answer_calls() {
     // The program does not know this thread, so it gets no signal.
@@ -286,7 +284,7 @@ fn answer_calls() {
         while let Some(work) = with(|state| state.calls.pop_front()).flatten() {
             work();
         }
-        ask(|kernel| kernel.wait(Fiber::thread_id(), Wait::Futex(CALLS), None));
+        ask(|kernel| kernel.wait_for(Fiber::thread_id(), Reason::Request, None));
         suspend();
     }
 }

@@ -1,11 +1,12 @@
 //! The end of an attempt of a call: its wait, its interruption by a signal, or a pause after it.
 
 use super::{Call, Done, Outcome, Stop, Sysno};
+use crate::internal::Reason;
 use crate::limits::Resource;
 use crate::process::pace::{Activity, PAUSE, SHORTEST_WAIT};
 use crate::process::signals::{FORCED, Info};
 use crate::process::threads::Thread;
-use crate::{Errno, Kernel, Result, ThreadId, Wait};
+use crate::{Errno, Kernel, Result, ThreadId};
 
 impl Kernel {
     /// True if the running thread continues at once after its call, with the same signal mask.
@@ -118,7 +119,7 @@ impl Call<'_> {
             if self.caller().pace.busy_calls() > self.kernel.limits.calls {
                 self.kernel.exceed(Resource::Calls);
             }
-            self.kernel.wait(self.thread, Wait::Sleep, Some(now + PAUSE));
+            self.kernel.wait_for(self.thread, Reason::Sleep, Some(now + PAUSE));
         } else if name == Sysno::sched_yield || self.kernel.process().stopped.is_some() {
             self.kernel.give_way(self.thread);
         } else {
@@ -146,8 +147,8 @@ impl Call<'_> {
 
     /// Lets the thread wait. Returns false if a signal interrupts the call instead.
     #[inline(never)]
-    fn waits(&mut self, name: Sysno, on: Wait) -> bool {
-        if !matches!(on, Wait::Disk(_)) && self.is_interrupted() {
+    fn waits(&mut self, name: Sysno, on: Reason) -> bool {
+        if !matches!(on, Reason::Disk(_)) && self.is_interrupted() {
             return false;
         }
         let (now, mut until) = (self.kernel.time(), self.progress.until);
@@ -158,7 +159,7 @@ impl Call<'_> {
         }
         self.progress.has_waited = true;
         self.suspend(name);
-        self.kernel.wait(self.thread, on, until);
+        self.kernel.wait_for(self.thread, on, until);
         true
     }
 

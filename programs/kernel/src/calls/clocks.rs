@@ -5,8 +5,9 @@ use std::time::Duration;
 use stormglass_machine::Time;
 
 use super::{Call, Done, refuse};
+use crate::internal::Reason;
 use crate::process::pace::Activity;
-use crate::{Errno, Kernel, Result, ThreadId, Wait};
+use crate::{Errno, Kernel, Result, ThreadId};
 
 /// The monotonic clock of programs at the start of a run. Go's runtime does not accept zero.
 const UPTIME: Duration = Duration::from_secs(1000);
@@ -169,5 +170,5 @@ pub(super) fn clock_nanosleep(
     if !is_absolute && call.is_interrupted() {
         call.memory.put_optional(left, timespec(until.since(now)))?;
     }
-    call.wait_until(Wait::Sleep, Some(until))
+    call.wait_until(Reason::Sleep, Some(until))
 }

@@ -5,57 +5,76 @@
 
 use std::time::Duration;
 
+use stormglass_machine::FaultFamily;
+
 use super::{Call, Done, Stop, Sysno};
-use crate::deciding::{Family, Subject};
-use crate::descriptors::watches::POLLED;
 use crate::descriptors::{Object, ObjectId};
+use crate::disk::syncs::Target;
 use crate::disk::write_back::Fires;
-use crate::faults::RANDOM_CHOICE;
+use crate::faults::FAILING_SYNC;
+use crate::faults::row::Effect;
+use crate::faults::subjects::Subject;
 use crate::files::{FileId, Handle, S_IFREG};
+use crate::internal::{Family, Reason};
 use crate::process::threads::{Answer, Thread};
-use crate::{Errno, Kernel, ThreadId, Wait};
+use crate::{DiskCall, Errno, Kernel, ThreadId};
 
 /// Each lookup of a host name opens this file.
 pub(super) const HOSTS: &[u8] = b"/etc/hosts";
 
-/// A call that may meet a fault.
+/// [`FAILING_SYNC`] for a write with `O_DSYNC`, which is counted apart.
+const FAILING_SYNCHRONOUS_WRITE: FaultFamily =
+    FAILING_SYNC.described_as("in a write, a sync fails");
+
+/// The families that a call may meet. If several would fail it, the first one does.
 #[derive(Clone, Copy)]
-pub(crate) enum Question {
-    Read(FileId),
-    Write(FileId),
-    /// A write to a TCP socket that does not block.
-    Send(ObjectId),
-    /// An accept of a TCP listener at which a connection waits.
-    Accept(ObjectId),
-    Lookup,
-    /// A random choice of an SDK.
-    Choice,
+pub(crate) struct Question {
+    families: &'static [Family],
+    about: About,
+}
+
+/// The subject of a question. Its name is found outside of the program's thread, since that allocates.
+#[derive(Clone, Copy)]
+pub(super) enum About {
+    Nothing,
+    File(FileId),
+    Socket(ObjectId),
+    Sync(Target),
+    SynchronousWrite,
 }
 
 impl Call<'_> {
-    /// Lets the simulation decide on the faults of this call. The call must not have had an effect yet, since it is
-    /// repeated.
-    pub(super) fn ask(&mut self, question: Question) -> Done<Answer> {
+    /// Lets the simulation decide on faults of this call, and carries out the effects that the table of faults gives
+    /// them. The call must not have had an effect yet, since it is repeated.
+    pub(super) fn ask(&mut self, families: &'static [Family], about: About) -> Done<Answer> {
         match self.progress.answer.take() {
             Some(Answer::Fails(error)) => Err(error.into()),
             Some(answer) => Ok(answer),
-            None if self.kernel.allows_some(question) => Err(Stop::Asks(question)),
+            None if self.kernel.allows_some(families) => {
+                Err(Stop::Asks(Question { families, about }))
+            }
             None => Ok(Answer::Proceeds),
         }
     }
 
-    /// Fails a read or a write with `EIO`, if that fault occurs. Only regular files on the node's disk have it.
-    pub(super) fn meet_file_fault(&mut self, descriptor: i32, is_reading: bool) -> Done {
-        let Ok(file) = self.kernel.file_of(descriptor) else { return Ok(()) };
-        let question = if is_reading { Question::Read(file) } else { Question::Write(file) };
-        if self.is_first() && self.kernel.allows_some(question) {
+    /// Asks for faults of a regular file on the node's disk, if the descriptor has this `access` to one.
+    pub(super) fn ask_about_file(
+        &mut self,
+        families: &'static [Family],
+        descriptor: i32,
+        access: i32,
+    ) -> Done {
+        if self.is_first()
+            && self.kernel.allows_some(families)
+            && let Ok(file) = self.kernel.file_of(descriptor)
+        {
             let files = &self.kernel.files;
-            let (handle, access) = (files.handle(file)?, files.flags(file)?);
-            let wrong = if is_reading { libc::O_WRONLY } else { libc::O_RDONLY };
-            let is_valid = access & libc::O_ACCMODE != wrong && access & libc::O_PATH == 0;
+            let (handle, flags) = (files.handle(file)?, files.flags(file)?);
+            let has_access =
+                [access, libc::O_RDWR].contains(&(flags & (libc::O_ACCMODE | libc::O_PATH)));
             let is_on_disk = matches!(handle, Handle::Own(inode) if !inode.is_volatile());
-            if is_valid && is_on_disk && files.file_type(handle)? == S_IFREG {
-                self.ask(question)?;
+            if has_access && is_on_disk && files.file_type(handle)? == S_IFREG {
+                self.ask(families, About::File(file))?;
             }
         }
         Ok(())
@@ -63,7 +82,7 @@ impl Call<'_> {
 
     /// The number of bytes that a descriptor takes of a write that does not block.
     pub(super) fn meet_short_write(&mut self, descriptor: i32, length: usize) -> Done<usize> {
-        if !self.kernel.allows(Family::ShortWrite) {
+        if !self.kernel.allows(Family::SHORT_WRITE) {
             return Ok(length);
         }
         let id = self.kernel.descriptors.find(descriptor)?;
@@ -71,7 +90,9 @@ impl Call<'_> {
             return Ok(length);
         };
         let Some(least) = stream.shortest_write(length) else { return Ok(length) };
-        let Answer::Short(percent) = self.ask(Question::Send(id))? else { return Ok(length) };
+        let Answer::Short(percent) = self.ask(&[Family::SHORT_WRITE], About::Socket(id))? else {
+            return Ok(length);
+        };
         // The buffer was full and has room again, which is an edge for epoll.
         self.kernel.changed(id);
         Ok(least.max(length * usize::from(100 - percent) / 100))
@@ -82,7 +103,8 @@ impl Call<'_> {
         if let Object::Listener(listener) = &self.kernel.descriptors.get(id).object
             && !listener.waiting.is_empty()
         {
-            let answer = self.ask(Question::Accept(id));
+            let answer =
+                self.ask(&[Family::NO_DESCRIPTOR, Family::ABORTED_ACCEPT], About::Socket(id));
             if let Err(Stop::Error(Errno::ECONNABORTED)) = answer {
                 self.kernel.abort_oldest(id);
             }
@@ -90,107 +112,98 @@ impl Call<'_> {
         }
         Ok(())
     }
-
-    /// Delays or fails the lookup of a name, if such a fault occurs.
-    pub(super) fn meet_lookup_fault(&mut self) -> Done {
-        self.ask(Question::Lookup).map(drop)
-    }
 }
 
 impl Kernel {
-    fn allows_some(&self, question: Question) -> bool {
-        match question {
-            Question::Choice => true,
-            Question::Read(_) => self.allows(Family::FailingRead),
-            Question::Write(_) => self.allows(Family::FailingWrite),
-            Question::Send(_) => self.allows(Family::ShortWrite),
-            Question::Accept(_) => {
-                self.allows(Family::NoDescriptor) || self.allows(Family::AbortedAccept)
-            }
-            Question::Lookup => {
-                self.allows(Family::SlowLookup) || self.allows(Family::FailingLookup)
-            }
-        }
+    #[inline]
+    fn allows_some(&self, families: &[Family]) -> bool {
+        families.iter().any(|family| self.allows(*family))
     }
 
-    /// Decides the faults of the call that has asked for them. Returns false if none has. `fires` returns the
-    /// parameters of a fault that happens.
+    /// Decides the faults of the call that has asked for them, or else of one that waits for the disk. Returns false
+    /// if there is none. `fires` returns the parameters of a fault that happens.
     #[doc(hidden)]
     #[inline]
     pub fn decide_call(&mut self, fires: &mut Fires<'_>) -> bool {
-        self.asking.take().map(|(thread, question)| self.answer(thread, question, fires)).is_some()
+        match self.asking.take() {
+            Some((thread, question)) => self.answer(thread, question, fires),
+            None => return self.decide_queued_call(|point| fires(point).is_some()),
+        }
+        true
     }
 
-    fn answer(&mut self, thread: ThreadId, question: Question, fires: &mut Fires<'_>) {
-        let mut delay = None;
-        let answer = match question {
-            Question::Choice => {
-                fires(RANDOM_CHOICE.point()).map(|[value, ..]| Answer::Chosen(value))
+    fn answer(
+        &mut self,
+        thread: ThreadId,
+        Question { families, about }: Question,
+        fires: &mut Fires<'_>,
+    ) {
+        let (subject, allowed) = (self.subject_of(about), self.families);
+        let (mut answer, mut delay, mut sync_fails) =
+            (None, None, self.disk_errors.next_sync_fails);
+        // Each is asked each time, so that their numbers do not depend on each other.
+        for &family in families.iter().filter(|family| allowed.has(**family)) {
+            let point = match (about, family) {
+                (About::SynchronousWrite, Family::FAILING_SYNC) => {
+                    FAILING_SYNCHRONOUS_WRITE.point()
+                }
+                _ => subject.map_or(family.row().point, |subject| subject.point(family)),
+            };
+            let effect = family.row().effect.expect("the row of a fault of calls has an effect");
+            let Some([value, ..]) = fires(point) else { continue };
+            match effect {
+                Effect::Fails(error) => answer = answer.or(Some(Answer::Fails(error))),
+                Effect::Shortens => answer = answer.or(Some(Answer::Short(value as u8))),
+                Effect::Chooses => answer = answer.or(Some(Answer::Chosen(value))),
+                Effect::Delays => delay = Some(Duration::from_millis(value)),
+                Effect::FailsSync => sync_fails = true,
             }
-            Question::Read(file) => self.decide_file_error(Family::FailingRead, file, fires),
-            Question::Write(file) => self.decide_file_error(Family::FailingWrite, file, fires),
-            Question::Send(id) => {
-                let subject = self.subject(self.service_of(id));
-                let short = self.ask(Family::ShortWrite, subject, fires);
-                short.map(|[percent, ..]| Answer::Short(percent as u8))
-            }
-            Question::Accept(id) => self.decide_accept(id, fires),
-            Question::Lookup => {
-                let subject = Subject::of(None);
-                delay = self.ask(Family::SlowLookup, subject, fires);
-                // The C library turns this error into `EAI_AGAIN`.
-                self.ask(Family::FailingLookup, subject, fires)
-                    .map(|_| Answer::Fails(Errno::EAGAIN))
-            }
-        };
+        }
+        self.disk_errors.next_sync_fails = sync_fails;
+        if let Some(Answer::Fails(Errno::EIO)) = answer {
+            self.note_disk_error(Errno::EIO);
+        }
         if let Some(progress) = &mut self.threads[thread].progress {
             progress.answer = Some(answer.unwrap_or(Answer::Proceeds));
         }
         self.threads.is_held = false;
-        match delay {
-            None => self.threads.continue_first(thread),
-            Some([milliseconds, ..]) => {
-                let end = self.time() + Duration::from_millis(milliseconds);
-                self.wait(thread, Wait::Sleep, Some(end));
-            }
+        let is_sync = matches!(about, About::Sync(_) | About::SynchronousWrite);
+        // A sync fails at once, or that of another thread would get its error.
+        let Some(delay) = delay.filter(|_| !(is_sync && sync_fails)) else {
+            return self.threads.continue_first(thread);
+        };
+        if let About::Sync(target) = about {
+            self.begin_slow_sync(thread, target);
         }
+        let reason = if is_sync { Reason::Disk(DiskCall::Sync) } else { Reason::Sleep };
+        self.wait_for(thread, reason, Some(self.time() + delay));
     }
 
-    fn decide_file_error(
-        &mut self,
-        family: Family,
-        file: FileId,
-        fires: &mut Fires<'_>,
-    ) -> Option<Answer> {
-        let path = self.files.handle(file).and_then(|handle| self.files.path_of(handle));
-        let subject =
-            path.map_or("a file without a name".to_owned(), |path| without_numbers(&path));
-        self.ask(family, Subject::of(Some(&subject)), fires)?;
-        self.note_disk_error(Errno::EIO);
-        Some(Answer::Fails(Errno::EIO))
-    }
-
-    fn decide_accept(&mut self, id: ObjectId, fires: &mut Fires<'_>) -> Option<Answer> {
-        let subject = self.subject(self.service_of(id));
-        // Each is asked each time, so that their numbers do not depend on each other.
-        let [is_exhausted, is_aborted] = [Family::NoDescriptor, Family::AbortedAccept]
-            .map(|family| self.ask(family, subject, fires).is_some());
-        let error =
-            is_exhausted.then_some(Errno::EMFILE).or(is_aborted.then_some(Errno::ECONNABORTED));
-        error.map(Answer::Fails)
+    /// The subject under whose name the faults of a question are counted.
+    fn subject_of(&mut self, about: About) -> Option<&'static Subject> {
+        match about {
+            About::File(file) => {
+                let path = self.files.handle(file).and_then(|handle| self.files.path_of(handle));
+                let name =
+                    path.map_or("a file without a name".to_owned(), |path| without_numbers(&path));
+                Some(Subject::of(Some(&name)))
+            }
+            About::Socket(id) => Some(self.subject(self.service_of(id))),
+            About::Nothing | About::Sync(_) | About::SynchronousWrite => None,
+        }
     }
 
     /// Asks for [`INTERRUPTED_WAIT`](crate::faults::INTERRUPTED_WAIT), if a thread is in such a wait. Returns true if threads can run again.
     #[doc(hidden)]
     #[inline]
     pub fn decide_interruption(&mut self, fires: &mut Fires<'_>) -> bool {
-        self.allows(Family::InterruptedWait) && self.interrupt_waits(fires)
+        self.allows(Family::INTERRUPTED_WAIT) && self.interrupt_waits(fires)
     }
 
     fn interrupt_waits(&mut self, fires: &mut Fires<'_>) -> bool {
         let name = self.threads.waiting().find_map(|id| fragile_call(&self.threads[id]));
         let Some(subject) = name.map(|name| self.subject(name.name())) else { return false };
-        if self.ask(Family::InterruptedWait, subject, fires).is_none() {
+        if self.ask(Family::INTERRUPTED_WAIT, subject, fires).is_none() {
             return false;
         }
         let is_fragile = |id: &ThreadId| fragile_call(&self.threads[*id]).is_some();
@@ -207,7 +220,7 @@ fn fragile_call(thread: &Thread) -> Option<Sysno> {
     let (on, until) = thread.progress.and(thread.waits)?;
     let name = Sysno::new(thread.call.0 as usize)?;
     // Of the calls that wait for one descriptor, only those of sockets have timeouts.
-    let has_timeout = matches!(on, Wait::Object(_)) && on != POLLED && until.is_some();
+    let has_timeout = matches!(on, Reason::Object(_)) && until.is_some();
     let is_listed = matches!(
         name,
         Sysno::epoll_wait | Sysno::epoll_pwait | Sysno::epoll_pwait2 | Sysno::rt_sigtimedwait

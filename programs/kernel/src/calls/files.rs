@@ -3,13 +3,14 @@
 use libc::{AT_FDCWD, O_CLOEXEC, O_CREAT, O_TRUNC, O_WRONLY};
 
 use super::descriptors::check_flags;
-use super::faults::HOSTS;
+use super::faults::{About, HOSTS};
 use super::io::{self, Buffers};
 use super::{Call, Done, refuse};
 use crate::descriptors::Object;
 use crate::descriptors::lines::Channel;
 use crate::files::watches::Inotify;
 use crate::files::{FileId, S_IFDIR};
+use crate::internal::Family;
 use crate::{DiskCall, Errno, Result};
 
 impl Call<'_> {
@@ -42,7 +43,8 @@ pub(super) fn openat(
 ) -> Done<i32> {
     let path = call.path_at(folder, path)?;
     if path.at().path == HOSTS {
-        call.meet_lookup_fault()?;
+        // The C library turns `EAGAIN` into `EAI_AGAIN`.
+        call.ask(&[Family::SLOW_LOOKUP, Family::FAILING_LOOKUP], About::Nothing)?;
     }
     let descriptor = call.kernel.open_file(path.at(), flags, mode)?;
     // A pipe that is opened again keeps its mode.
@@ -71,7 +73,7 @@ fn read_at(call: &mut Call<'_>, descriptor: i32, buffers: Buffers, offset: i64) 
     check_offset(offset)?;
     let is_file = call.seekable(descriptor)?.is_some();
     call.check_direct(descriptor, buffers)?;
-    call.meet_file_fault(descriptor, true)?;
+    call.ask_about_file(&[Family::FAILING_READ], descriptor, libc::O_RDONLY)?;
     Ok(call.scatter(buffers, 0, |kernel, into, done| match is_file {
         true => {
             kernel.file(descriptor, |files, file| files.pread(file, into, offset + done as i64))

@@ -2,13 +2,13 @@
 
 use super::clocks::Clock;
 use super::{Call, Done, refuse};
-use crate::process::threads::SHARED;
-use crate::{Errno, Result, ThreadId, Wait};
+use crate::internal::Reason;
+use crate::{Errno, Result, ThreadId};
 
 /// The bitset that matches all others.
 const ANY: u32 = u32::MAX;
-/// Marks the key of a wait with `FUTEX_PRIVATE_FLAG`. A wake without that flag misses it, and the other way round.
-const PRIVATE: usize = SHARED >> 1;
+/// No address of a program is this high.
+const BEYOND_MEMORY: u64 = 1 << 62;
 /// Most entries of a robust list that are visited. It may be circular.
 const MOST_ROBUST: usize = 2048;
 
@@ -16,7 +16,7 @@ const MOST_ROBUST: usize = 2048;
 #[derive(Clone, Copy)]
 struct Futex {
     address: u64,
-    on: Wait,
+    on: Reason,
 }
 
 impl Call<'_> {
@@ -24,15 +24,16 @@ impl Call<'_> {
         if !address.is_multiple_of(4) {
             return Err(Errno::EINVAL);
         }
-        if address as usize & (SHARED | PRIVATE) != 0 {
+        if address >= BEYOND_MEMORY {
             return Err(Errno::EFAULT);
         }
         if is_private {
-            return Ok(Futex { address, on: Wait::Futex(PRIVATE | address as usize) });
+            return Ok(Futex { address, on: Reason::PrivateFutex(address as usize) });
         }
         let offset = self.kernel.shared_offset(address);
-        let key = offset.map_or(address as usize, |offset| SHARED | offset as usize);
-        Ok(Futex { address, on: Wait::Futex(key) })
+        let on =
+            offset.map_or(Reason::Futex(address as usize), |at| Reason::SharedFutex(at as usize));
+        Ok(Futex { address, on })
     }
 
     /// Wakes threads whose bitset overlaps this one. Linux wakes one even if `most` is lower.
@@ -80,7 +81,7 @@ impl Call<'_> {
         if expected.is_some() && expected != Some(self.memory.get(from.address)?) {
             return Err(Errno::EAGAIN);
         }
-        let count = self.kernel.wake(from.on, woken);
+        let count = self.kernel.wake_for(from.on, woken);
         Ok(count + self.kernel.threads.requeue(process, [from.on, to.on], moved))
     }
 

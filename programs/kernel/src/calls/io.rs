@@ -4,6 +4,7 @@ use super::attempts::negated;
 use super::{Call, Done, Memory, Sysno};
 use crate::descriptors::{Object, ObjectId, Open};
 use crate::files::DIRECT_ALIGNMENT;
+use crate::internal::Family;
 use crate::limits::Resource;
 use crate::network::local::LocalKind;
 use crate::{DiskCall, Errno, Kernel, Result, ThreadId};
@@ -208,7 +209,7 @@ fn read_any(call: &mut Call<'_>, descriptor: i32, buffers: Buffers) -> Done<usiz
     let object = call.kernel.descriptors.object(descriptor)?;
     if let Object::File(_) = object {
         call.check_direct(descriptor, buffers)?;
-        call.meet_file_fault(descriptor, true)?;
+        call.ask_about_file(&[Family::FAILING_READ], descriptor, libc::O_RDONLY)?;
     }
     match call.scatter(buffers, 0, |kernel, into, _| kernel.read(descriptor, into, false)) {
         Err(Errno::EAGAIN) if call.is_read_shut(descriptor, 0) => Ok(0),

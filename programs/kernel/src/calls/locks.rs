@@ -2,7 +2,8 @@
 
 use super::{Call, Done};
 use crate::files::{FileId, Files, LockKind, LockOwner, SEEK_SET};
-use crate::{Errno, Result, Wait};
+use crate::internal::Reason;
+use crate::{Errno, Result};
 
 /// A `struct flock`: the kind, the origin of the start, the start, the length, and the owner.
 type Flock = (i16, i16, u32, i64, i64, i32, u32);
@@ -16,7 +17,7 @@ fn lock(
 ) -> Done {
     call.file_or(descriptor, Errno::EINVAL)?;
     match call.kernel.lock_file(descriptor, change) {
-        Err(Errno::EAGAIN) if waits => call.wait(Wait::FileLock, None),
+        Err(Errno::EAGAIN) if waits => call.wait(Reason::FileLock, None),
         result => Ok(result?),
     }
 }

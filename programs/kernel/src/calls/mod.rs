@@ -42,8 +42,9 @@ pub(crate) use self::file_calls::FileCall;
 pub use self::memory::{Map, Memory, Source, Value};
 use crate::descriptors::ObjectId;
 use crate::descriptors::tables::Entry;
+use crate::internal::Reason;
 use crate::process::threads::Progress;
-use crate::{Errno, Kernel, ThreadId, Wait, Woken};
+use crate::{Errno, Kernel, ThreadId, Woken};
 
 /// The result of one attempt of a system call.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,7 +69,7 @@ pub enum Outcome {
 pub(crate) enum Stop {
     Error(Errno),
     /// Waits for this, at most until [`Progress::until`].
-    Wait(Wait),
+    Wait(Reason),
     /// Waits for a decision on its faults.
     Asks(faults::Question),
     Other(Outcome),
@@ -123,13 +124,13 @@ impl Call<'_> {
 
     /// Waits for an event. The timeout counts from the first wait of the call.
     #[inline(always)]
-    pub(crate) fn wait<T>(&mut self, on: Wait, timeout: Option<Duration>) -> Done<T> {
+    pub(crate) fn wait<T>(&mut self, on: Reason, timeout: Option<Duration>) -> Done<T> {
         let until = self.progress.until.or_else(|| Some(self.kernel.now() + timeout?));
         self.wait_until(on, until)
     }
 
     /// Waits for an event, at most until a time of the monotonic clock.
-    pub(crate) fn wait_until<T>(&mut self, on: Wait, until: Option<Time>) -> Done<T> {
+    pub(crate) fn wait_until<T>(&mut self, on: Reason, until: Option<Time>) -> Done<T> {
         self.progress.until = until;
         Err(Stop::Wait(on))
     }
@@ -146,10 +147,10 @@ impl Call<'_> {
 
     /// Lets later attempts find the object of a descriptor, even if another thread closes that. Returns the wait for
     /// a change of the object.
-    pub(crate) fn hold(&mut self, descriptor: i32) -> Result<Wait, Errno> {
+    pub(crate) fn hold(&mut self, descriptor: i32) -> Result<Reason, Errno> {
         let object = self.kernel.descriptors.find(descriptor)?;
         self.progress.held = Some((descriptor, object));
-        Ok(Wait::Object(object))
+        Ok(Reason::Object(object))
     }
 
     /// Takes the state of an earlier attempt, and makes a further one.

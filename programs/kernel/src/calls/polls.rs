@@ -6,8 +6,8 @@ use super::descriptors::check_flags;
 use super::{Call, Done, Value};
 use crate::descriptors::Object;
 use crate::descriptors::tables::MOST;
-use crate::descriptors::watches::POLLED;
-use crate::{Errno, Interest, Readiness, Reported, Result, Wait};
+use crate::internal::Reason;
+use crate::{Errno, Interest, Readiness, Reported, Result};
 
 /// `epoll_event`: the flags and the program's data.
 type Event = (u32, u64);
@@ -22,10 +22,15 @@ fn millis(timeout: i32) -> Option<Duration> {
 impl Call<'_> {
     /// Returns the number of ready descriptors. Waits if there are none, until the timeout is over.
     #[inline(always)]
-    fn ready_or_wait(&mut self, count: usize, on: Wait, timeout: Option<Duration>) -> Done<usize> {
+    fn ready_or_wait(
+        &mut self,
+        count: usize,
+        on: Reason,
+        timeout: Option<Duration>,
+    ) -> Done<usize> {
         let is_over = self.has_timed_out() || timeout == Some(Duration::ZERO);
         // Unlike `epoll_wait`, `poll` and `select` prefer a signal to their timeout.
-        if count > 0 || is_over && on != POLLED {
+        if count > 0 || is_over && on != Reason::Polled {
             return Ok(count);
         }
         self.admit_signals();
@@ -186,7 +191,7 @@ fn wait_for_list(
         }
         ready += usize::from(returned != 0);
     }
-    call.ready_or_wait(ready, POLLED, timeout)
+    call.ready_or_wait(ready, Reason::Polled, timeout)
 }
 
 pub(super) fn select(
@@ -254,7 +259,7 @@ fn wait_for_sets(
         ready += ready_bits(call, word)?.count_ones() as usize;
     }
     // The sets are also the input of the next attempt.
-    call.ready_or_wait(ready, POLLED, timeout)?;
+    call.ready_or_wait(ready, Reason::Polled, timeout)?;
     for word in words {
         let bits = ready_bits(call, word)?;
         call.memory.put(word.0, bits)?;

@@ -5,9 +5,9 @@ use libc::{WCONTINUED, WEXITED, WNOHANG, WNOWAIT, WSTOPPED};
 use super::descriptors::check_flags;
 use super::identity::NO_USAGE;
 use super::{Call, Done, refuse};
+use crate::internal::Reason;
 use crate::process::Process;
 use crate::process::signals::{CONTINUED, Info, STOPPED};
-use crate::process::threads::CHILDREN;
 use crate::{Errno, ProcessId, Result};
 
 /// Flags that select children by their creator and their exit signal.
@@ -53,7 +53,7 @@ impl Call<'_> {
             (flags & flag != 0).then_some((id, status))
         });
         let Some((id, status)) = found else {
-            return if flags & WNOHANG == 0 { self.wait(CHILDREN, None) } else { Ok(None) };
+            return if flags & WNOHANG == 0 { self.wait(Reason::Child, None) } else { Ok(None) };
         };
         let processes = &mut self.kernel.processes;
         if flags & WNOWAIT == 0 {

@@ -1,7 +1,8 @@
 //! The calls of the native library of Antithesis' SDKs. They are options of `prctl` that Linux lacks.
 
-use super::faults::Question;
+use super::faults::About;
 use super::{Call, Done, refuse};
+use crate::internal::Family;
 use crate::process::threads::Answer;
 
 pub(super) const REPORT: i32 = 0x5347_0001;
@@ -24,7 +25,7 @@ pub(super) fn report(call: &mut Call<'_>, at: u64) -> Done {
 ///
 /// A constant in the fault-free run would repeat identifiers, and never end a loop that draws until a value fits.
 pub(super) fn choose(call: &mut Call<'_>, to: u64) -> Done {
-    let answer = call.ask(Question::Choice)?;
+    let answer = call.ask(&[Family::RANDOM_CHOICE], About::Nothing)?;
     // It is always drawn, so that the removal of a deviation changes no other number.
     let usual = call.kernel.rng.next_u64();
     Ok(call.memory.put(to, if let Answer::Chosen(value) = answer { value } else { usual })?)

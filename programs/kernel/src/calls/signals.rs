@@ -5,10 +5,10 @@ use std::time::Duration;
 use super::descriptors::check_flags;
 use super::{Call, Done, refuse};
 use crate::descriptors::Object;
+use crate::internal::Reason;
 use crate::process::signals::{FIRST_QUEUED, FORCED, Info, LAST_SIGNAL, SignalAction, bit};
-use crate::process::threads::SIGNALS;
 use crate::process::{INIT, Process};
-use crate::{AlternateStack, Errno, ProcessId, Result, ThreadId, Wait};
+use crate::{AlternateStack, Errno, ProcessId, Result, ThreadId};
 
 /// Most pending signals of a process, if it has not lowered `RLIMIT_SIGPENDING`.
 pub(super) const MOST_PENDING: u64 = 4096;
@@ -180,7 +180,7 @@ pub(super) fn sigaltstack(call: &mut Call<'_>, new: u64, old: u64) -> Done {
 }
 
 pub(super) fn pause(call: &mut Call<'_>) -> Done {
-    call.wait(Wait::Sleep, None)
+    call.wait(Reason::Sleep, None)
 }
 
 pub(super) fn rt_sigsuspend(call: &mut Call<'_>, mask: u64, size: usize) -> Done {
@@ -205,7 +205,7 @@ pub(super) fn rt_sigtimedwait(
     if call.has_timed_out() || timeout == Some(Duration::ZERO) {
         return Err(Errno::EAGAIN.into());
     }
-    call.wait(SIGNALS, timeout)
+    call.wait(Reason::Signal, timeout)
 }
 
 pub(super) fn signalfd(call: &mut Call<'_>, descriptor: i32, set: u64, size: usize) -> Done<i32> {

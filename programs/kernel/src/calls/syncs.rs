@@ -1,34 +1,41 @@
 //! Makes changes of files durable.
 
+use super::faults::About;
 use super::{Call, Done};
 use crate::disk::syncs::Target;
 use crate::files::O_DSYNC;
-use crate::{DiskCall, Errno, Wait};
+use crate::internal::{Family, Reason};
+use crate::{DiskCall, Errno};
 
 impl Call<'_> {
     /// Lets the simulation decide whether this call fails or is slow, if the descriptor is that of a file.
     pub(super) fn await_disk(&mut self, descriptor: i32, kind: DiskCall) -> Done {
         let Ok(file) = self.kernel.file_of(descriptor) else { return Ok(()) };
         self.hold(descriptor)?;
-        self.meet_file_fault(descriptor, false)?;
-        self.await_error(kind)?;
+        self.ask_about_file(&[Family::FAILING_WRITE], descriptor, libc::O_WRONLY)?;
+        self.queue_for_disk(kind)?;
         if self.kernel.files.flags(file)? & O_DSYNC != 0 {
-            self.await_sync(None)?;
+            self.ask_about_sync(
+                &[Family::FAILING_SYNC, Family::SLOW_SYNC],
+                About::SynchronousWrite,
+            )?;
         }
         Ok(())
     }
 
-    fn await_error(&mut self, kind: DiskCall) -> Done {
-        if self.is_first() && self.kernel.disk_errors.allows(kind) {
-            return self.wait(Wait::Disk(kind), None);
+    /// Lets the other threads run first, as a call does that waits for a real disk. The disk may then fail it.
+    fn queue_for_disk(&mut self, kind: DiskCall) -> Done {
+        if self.is_first() && self.kernel.allows(kind.family()) {
+            return self.wait(Reason::Disk(kind), None);
         }
         Ok(())
     }
 
-    fn await_sync(&mut self, target: Option<Target>) -> Done {
-        if self.progress.stage == 0 && self.kernel.ask_about_sync(self.thread, target) {
-            self.progress.stage = 1;
-            return self.wait(Wait::Disk(DiskCall::Sync), None);
+    /// Asks the last question of a call. Its next attempt skips all questions.
+    fn ask_about_sync(&mut self, families: &'static [Family], about: About) -> Done {
+        if self.progress.stage == 0 && self.kernel.syncs.may_be_slow {
+            (self.progress.stage, self.progress.has_waited) = (1, true);
+            self.ask(families, about)?;
         }
         Ok(())
     }
@@ -36,8 +43,8 @@ impl Call<'_> {
     /// Syncs a file or a folder. Other threads run while that takes time.
     pub(super) fn sync(&mut self, target: Target) -> Done {
         if !target.inode.is_volatile() {
-            self.await_error(DiskCall::Sync)?;
-            self.await_sync(Some(target))?;
+            self.queue_for_disk(DiskCall::Sync)?;
+            self.ask_about_sync(&[Family::SLOW_SYNC], About::Sync(target))?;
         }
         Ok(self.kernel.sync_target(target, Some(self.thread))?)
     }

@@ -1,10 +1,9 @@
 //! Describes what the threads of a node wait for.
 
 use super::Sysno;
-use crate::descriptors::watches::POLLED;
 use crate::descriptors::{Object, ObjectId};
-use crate::process::threads::{CHILDREN, SIGNALS, VFORK};
-use crate::{Kernel, ThreadId, Wait};
+use crate::internal::Reason;
+use crate::{Kernel, ThreadId};
 
 /// Most objects that are named for one wait.
 const MOST_NAMED: usize = 4;
@@ -59,17 +58,17 @@ impl Kernel {
         format!("thread {}{name} of process {} {state}", thread.tid, process.pid)
     }
 
-    /// Names an object, or the members of an epoll set. [`POLLED`] stands for all that any thread polls.
-    fn describe_awaited(&self, on: ObjectId) -> String {
+    /// Names an object, or the members of an epoll set. `None` stands for all that any thread polls.
+    fn describe_awaited(&self, on: Option<ObjectId>) -> String {
         let awaited = self.descriptors.iter().filter(|(id, open)| match on {
-            _ if Wait::Object(on) == POLLED => open.is_polled,
-            _ => *id == on || open.watchers.iter().any(|(epoll, _)| *epoll == on),
+            None => open.is_polled,
+            Some(on) => *id == on || open.watchers.iter().any(|(epoll, _)| *epoll == on),
         });
         let mut names = Vec::from_iter(awaited.filter_map(|(_, open)| describe(&open.object)));
         names.sort();
         names.dedup();
         // Runtimes wake their own threads through these.
-        let is_epoll = matches!(self.descriptors.iter().find(|it| it.0 == on), Some((_, open)) if matches!(open.object, Object::Epoll(_)));
+        let is_epoll = matches!(self.descriptors.iter().find(|it| Some(it.0) == on), Some((_, open)) if matches!(open.object, Object::Epoll(_)));
         names.retain(|name| !is_epoll || ![COUNTER, UNNAMED].contains(&&**name));
         match names.len() {
             0 => "an event of its own program".to_owned(),
@@ -83,15 +82,22 @@ impl Kernel {
         let Some((on, until)) = thread.waits else { return "can run".to_owned() };
         let call = thread.progress.and_then(|_| Sysno::new(thread.call.0 as usize));
         let mut text = match on {
-            Wait::Sleep if thread.postponed.is_some() => return "runs without waiting".to_owned(),
-            Wait::Sleep if until.is_some() => "sleeps".to_owned(),
-            Wait::Sleep | SIGNALS => "waits for a signal".to_owned(),
-            CHILDREN | VFORK => "waits for a child process".to_owned(),
-            Wait::Futex(_) => "waits for a lock or a condition".to_owned(),
-            Wait::Object(object) => format!("waits for {}", self.describe_awaited(object)),
-            Wait::FileLock => "waits for a lock on a file".to_owned(),
-            Wait::Disk(_) => "waits for the disk".to_owned(),
-            Wait::Thread(other) => format!("waits for the end of thread {}", self.tid(other)),
+            Reason::Sleep if thread.postponed.is_some() => {
+                return "runs without waiting".to_owned();
+            }
+            Reason::Sleep if until.is_some() => "sleeps".to_owned(),
+            Reason::Sleep | Reason::Signal => "waits for a signal".to_owned(),
+            Reason::Child | Reason::Vfork => "waits for a child process".to_owned(),
+            Reason::Futex(_) | Reason::PrivateFutex(_) | Reason::SharedFutex(_) => {
+                "waits for a lock or a condition".to_owned()
+            }
+            Reason::Object(object) => format!("waits for {}", self.describe_awaited(Some(object))),
+            Reason::Polled => format!("waits for {}", self.describe_awaited(None)),
+            Reason::Preempted => "is preempted".to_owned(),
+            Reason::Request => "waits for a request".to_owned(),
+            Reason::FileLock => "waits for a lock on a file".to_owned(),
+            Reason::Disk(_) => "waits for the disk".to_owned(),
+            Reason::Thread(other) => format!("waits for the end of thread {}", self.tid(other)),
         };
         text.extend(call.map(|call| format!(" in {}", call.name())));
         text.extend(

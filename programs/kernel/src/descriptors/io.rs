@@ -1,7 +1,8 @@
 //! Reads and writes objects of any kind.
 
 use super::Object;
-use crate::{Errno, Kernel, Readiness, Result, Wait};
+use crate::internal::Reason;
+use crate::{Errno, Kernel, Readiness, Result};
 
 /// Most bytes of output that are kept until the simulation takes them.
 const MOST_PRINTED: usize = 64 * 1024;
@@ -50,7 +51,7 @@ impl Kernel {
                     false => self.notify_watchers(id, Readiness::OUT),
                 }
                 // A writer of a large value may have waited for room.
-                self.wake(Wait::Object(id), usize::MAX);
+                self.wake_for(Reason::Object(id), usize::MAX);
                 Ok(count)
             }
             Object::Pipe(_) => self.read_pipe(id, into, peek),

@@ -4,8 +4,9 @@ use super::counters::Counter;
 use super::epoll::{Epoll, Key};
 use super::tables::{Entry, Table};
 use super::{Object, ObjectId};
+use crate::internal::Reason;
 use crate::process::timers::Owner;
-use crate::{Kernel, Result, Wait};
+use crate::{Kernel, Result};
 
 impl Kernel {
     /// Gives new descriptors the lowest free number, as Linux does. Otherwise their numbers are
@@ -118,7 +119,7 @@ impl Kernel {
         if let Object::File(file) = open.object {
             self.files.close(file).expect("the file is open");
             self.deliver_notices();
-            self.wake(Wait::FileLock, usize::MAX);
+            self.wake_for(Reason::FileLock, usize::MAX);
         }
         if is_last {
             self.close_object(id);

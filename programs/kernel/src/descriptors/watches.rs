@@ -3,10 +3,8 @@
 use super::epoll::{Epoll, Key};
 use super::tables::is_simulated;
 use super::{Object, ObjectId};
-use crate::{Errno, Interest, Kernel, Readiness, Reported, Result, Wait};
-
-/// The reason of the threads that wait for any of the descriptors that they [poll](Kernel::poll).
-pub(crate) const POLLED: Wait = Wait::Object(ObjectId::MAX);
+use crate::internal::Reason;
+use crate::{Errno, Interest, Kernel, Readiness, Reported, Result};
 
 impl Kernel {
     /// True if a number is one of this process, and no open descriptor has it.
@@ -21,7 +19,7 @@ impl Kernel {
         self.descriptors.find(descriptor).map_or(Readiness::default(), |id| self.ready(id))
     }
 
-    /// Returns the readiness of a descriptor. Its next change wakes the threads that wait for [`POLLED`].
+    /// Returns the readiness of a descriptor. Its next change wakes the threads that wait for [`Reason::Polled`].
     pub(crate) fn poll(&mut self, descriptor: i32) -> Result<Readiness> {
         let Some(id) = self.key_of(descriptor)?.object() else { return Ok(Readiness::default()) };
         self.descriptors.get_mut(id).is_polled = true;
@@ -168,9 +166,9 @@ impl Kernel {
         if !self.descriptors.get(id).watchers.is_empty() {
             self.notify_watchers(id, flags);
         }
-        self.wake(Wait::Object(id), usize::MAX);
+        self.wake_for(Reason::Object(id), usize::MAX);
         if std::mem::take(&mut self.descriptors.get_mut(id).is_polled) {
-            self.wake(POLLED, usize::MAX);
+            self.wake_for(Reason::Polled, usize::MAX);
         }
     }
 
@@ -189,10 +187,5 @@ impl Kernel {
         {
             self.changed(epoll);
         }
-    }
-
-    /// The reason of a thread that waits until something changes at a descriptor.
-    pub fn change_of(&self, descriptor: i32) -> Result<Wait> {
-        self.descriptors.find(descriptor).map(Wait::Object)
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use stormglass_machine::Time;
 
-use crate::process::preemption::PREEMPTED;
+use crate::internal::Reason;
 use crate::{Errno, Kernel, ThreadId};
 
 /// Time in which the thread that has got the error may panic or abort.
@@ -73,7 +73,7 @@ impl Kernel {
     pub(crate) fn advance_aftermath(&mut self, now: Time) {
         let is_delayed = self.threads.late_until.is_some()
             || self.threads.waits_for_disk()
-            || self.threads.waiting_for(PREEMPTED).next().is_some();
+            || self.threads.waiting_for(Reason::Preempted).next().is_some();
         // Only a fault lets a node miss its deadline.
         let waited = self.deadline().map_or(now, |deadline| deadline.min(now)).since(self.time());
         let Some(aftermath) = &mut self.disk_errors.aftermath else { return };

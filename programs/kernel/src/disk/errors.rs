@@ -1,15 +1,15 @@
 //! The errors of a disk that programs see: a failed sync, and a full disk.
 //!
 //! The simulation cannot decide on a fault while a program runs. So a thread waits before each call that may
-//! fail, and the simulation [lets it continue](Kernel::resume_disk_call) in the same step.
+//! fail, and the simulation [lets it continue](Kernel::decide_queued_call) in the same step.
 
 use std::time::Duration;
 
-use stormglass_machine::Time;
+use stormglass_machine::{Point, Time};
 
 use super::aftermath::Aftermath;
-use crate::faults::{FAILING_SYNC, FULL_DISK};
-use crate::{Errno, Kernel, Wait};
+use crate::internal::{Family, Reason};
+use crate::{Errno, Kernel};
 
 /// Time for which a disk stays full.
 const FULL_FOR: Duration = Duration::from_millis(500);
@@ -23,10 +23,18 @@ pub enum DiskCall {
     Sync,
 }
 
+impl DiskCall {
+    /// The fault that it may meet.
+    pub(crate) fn family(self) -> Family {
+        match self {
+            DiskCall::Write => Family::FULL_DISK,
+            DiskCall::Sync => Family::FAILING_SYNC,
+        }
+    }
+}
+
 #[derive(Default)]
 pub(crate) struct DiskErrors {
-    /// The calls that may fail.
-    pub(super) allowed: Vec<DiskCall>,
     pub(crate) next_sync_fails: bool,
     /// The time at which a full disk has space again, and its capacity then.
     full: Option<(Time, u64)>,
@@ -39,10 +47,6 @@ pub(crate) struct DiskErrors {
 }
 
 impl DiskErrors {
-    pub(crate) fn allows(&self, call: DiskCall) -> bool {
-        self.allowed.contains(&call)
-    }
-
     pub(crate) fn is_full(&self) -> bool {
         self.full.is_some()
     }
@@ -57,44 +61,34 @@ impl DiskErrors {
 }
 
 impl Kernel {
-    /// Lets these calls fail.
-    #[must_use]
-    pub fn with_disk_errors(mut self, calls: Vec<DiskCall>) -> Self {
-        if calls.contains(&DiskCall::Sync) {
-            self.write_back.written.keep_changes();
-        }
-        self.disk_errors.allowed = calls;
-        self
-    }
-
-    /// True if a thread must wait with [`Wait::Disk`] before this call.
-    pub fn may_fail(&self, descriptor: i32, call: DiskCall) -> bool {
-        self.disk_errors.allows(call) && self.file_of(descriptor).is_ok()
-    }
-
-    /// Wakes one thread that waits before a call. Returns false if there is none. `fires` gets the name of a
-    /// fault, and returns true if it happens.
-    pub fn resume_disk_call(&mut self, fires: impl FnOnce(&'static str) -> bool) -> bool {
+    /// Wakes one thread that waits before a call, and asks for its fault. Returns false if there is none.
+    #[inline]
+    pub(crate) fn decide_queued_call(&mut self, fires: impl FnOnce(&Point) -> bool) -> bool {
         if !self.threads.waits_for_disk() {
             return false;
         }
-        if self.wake_undecided(DiskCall::Write) {
-            if fires(FULL_DISK.name()) && self.disk_errors.full.is_none() {
-                let capacity = self.files.capacity();
-                self.files.set_capacity(capacity - self.files.free());
-                self.disk_errors.full = Some((self.now() + FULL_FOR, capacity));
-            }
-        } else if self.wake_undecided(DiskCall::Sync) {
-            self.disk_errors.next_sync_fails = fires(FAILING_SYNC.name());
-        } else {
-            return false;
+        let mut calls = [DiskCall::Write, DiskCall::Sync].into_iter();
+        let Some(call) = calls.find(|call| self.wake_undecided(*call)) else { return false };
+        match (call, fires(call.family().row().point)) {
+            (DiskCall::Write, true) => self.fill_disk(),
+            (DiskCall::Write, false) => {}
+            (DiskCall::Sync, fails) => self.disk_errors.next_sync_fails = fails,
         }
         true
     }
 
+    /// Leaves no free space for a while, unless the disk is full already.
+    fn fill_disk(&mut self) {
+        if self.disk_errors.full.is_none() {
+            let capacity = self.files.capacity();
+            self.files.set_capacity(capacity - self.files.free());
+            self.disk_errors.full = Some((self.now() + FULL_FOR, capacity));
+        }
+    }
+
     /// Wakes one thread that waits for a decision. A thread with a timeout is in a slow sync.
     fn wake_undecided(&mut self, call: DiskCall) -> bool {
-        let (process, on) = (self.processes.running, Wait::Disk(call));
+        let (process, on) = (self.processes.running, Reason::Disk(call));
         self.threads.wake_where(process, on, 1, |thread| thread.waits == Some((on, None))) > 0
     }
 

@@ -20,7 +20,7 @@ use crate::{Action, CrashModel, Errno, Kernel, Result};
 
 impl Kernel {
     /// Sets the guarantees of the file system. Each sync then waits for
-    /// [`decide_disk_call`](Kernel::decide_disk_call).
+    /// [`decide_call`](Kernel::decide_call).
     #[doc(hidden)]
     #[must_use]
     pub fn with_crash_model(mut self, model: CrashModel) -> Self {

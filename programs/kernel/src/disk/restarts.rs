@@ -69,8 +69,7 @@ impl Kernel {
             .with_limits(self.limits)
             .with_launch(crate::Launch::clone(&self.processes.first_launch))
             .with_classifiers(self.classifiers.clone())
-            .with_disk_errors(self.disk_errors.allowed.clone());
-        next.families = self.families;
+            .with_faults(self.families);
         next.network = self.network.restarted();
         next.begin_step(self.now(), self.wall_time());
         next.syncs.may_be_slow = self.syncs.may_be_slow;

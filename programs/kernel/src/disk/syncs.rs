@@ -1,15 +1,10 @@
 //! Syncs: what they make durable, how long they take, and who learns of their failure.
 
-use std::time::Duration;
-
-use stormglass_machine::Point;
-
 use super::order::Scope;
 use super::write_back::Event;
 use crate::descriptors::Object;
-use crate::faults::{self, FAILING_SYNC, FAILING_SYNCHRONOUS_WRITE, SLOW_SYNC};
 use crate::files::{FileId, Ino, S_IFDIR, S_IFMT, WHOLE};
-use crate::{Action, DiskCall, Errno, Kernel, Result, ThreadId, Wait};
+use crate::{Action, Errno, Kernel, Result, ThreadId};
 
 /// The file or folder of a sync.
 #[derive(Clone, Copy)]
@@ -33,9 +28,7 @@ impl Target {
 #[derive(Default)]
 pub(crate) struct Syncs {
     /// The simulation decides how long each sync takes.
-    pub(super) may_be_slow: bool,
-    /// The thread that waits for that decision, with its target. A synchronous write has none.
-    asking: Option<(ThreadId, Option<Target>)>,
+    pub(crate) may_be_slow: bool,
     /// The open files whose next sync reports that another one has failed.
     unreported: Vec<FileId>,
 }
@@ -60,7 +53,7 @@ impl Kernel {
         Ok(Target { is_folder, ..Target::whole(file, inode) })
     }
 
-    /// Ends a sync. `thread` has [asked](Kernel::ask_about_sync) about it.
+    /// Ends a sync. `thread` may have [begun](Kernel::begin_slow_sync) it earlier.
     pub(crate) fn sync_target(&mut self, target: Target, thread: Option<ThreadId>) -> Result<()> {
         let Target { file, inode, is_folder, start, end } = target;
         let fails = std::mem::take(&mut self.disk_errors.next_sync_fails);
@@ -104,47 +97,15 @@ impl Kernel {
         self.step += 1;
     }
 
-    /// True if a thread must wait with [`Wait::Disk`] before its sync. No other thread runs until the
-    /// simulation has decided, so that the question does not change their order.
-    pub(crate) fn ask_about_sync(&mut self, thread: ThreadId, target: Option<Target>) -> bool {
-        if self.syncs.may_be_slow {
-            self.syncs.asking = Some((thread, target));
-            self.threads.is_held = true;
-        }
-        self.syncs.may_be_slow
+    /// Keeps the changes since the last sync, which one that fails must take back.
+    pub(crate) fn expect_failing_syncs(&mut self) {
+        self.write_back.written.keep_changes();
     }
 
-    /// Like [`resume_disk_call`](Kernel::resume_disk_call), with all faults of a
-    /// crash model. `fires` returns the parameters of a fault that happens.
-    #[doc(hidden)]
-    #[inline]
-    pub fn decide_disk_call(&mut self, fires: &mut dyn FnMut(&Point) -> Option<[u64; 4]>) -> bool {
-        (self.syncs.asking.is_some() || self.threads.waits_for_disk())
-            && self.answer_disk_call(fires)
-    }
-
-    fn answer_disk_call(&mut self, fires: &mut dyn FnMut(&Point) -> Option<[u64; 4]>) -> bool {
-        let Some((thread, target)) = self.syncs.asking.take() else {
-            return self.resume_disk_call(|name| fires(faults::of_disk(name).point()).is_some());
-        };
-        if target.is_none() && self.disk_errors.allows(DiskCall::Sync) {
-            let family = FAILING_SYNC.described_as(FAILING_SYNCHRONOUS_WRITE);
-            self.disk_errors.next_sync_fails = fires(family.point()).is_some();
-        }
-        self.threads.is_held = false;
-        match fires(SLOW_SYNC.point()).filter(|_| !self.disk_errors.next_sync_fails) {
-            None => self.threads.resume_first(thread),
-            Some([milliseconds, ..]) => {
-                if let Some(Target { inode, start, end, .. }) = target {
-                    self.files(|files| files.collect(inode, start..end));
-                    self.write_back
-                        .events
-                        .push((self.actions.len(), Event::SyncBegins(thread, inode)));
-                }
-                let end = self.time() + Duration::from_millis(milliseconds);
-                self.wait(thread, Wait::Disk(DiskCall::Sync), Some(end));
-            }
-        }
-        true
+    /// Begins a sync that takes time. It covers only the changes so far.
+    pub(crate) fn begin_slow_sync(&mut self, thread: ThreadId, target: Target) {
+        let Target { inode, start, end, .. } = target;
+        self.files(|files| files.collect(inode, start..end));
+        self.write_back.events.push((self.actions.len(), Event::SyncBegins(thread, inode)));
     }
 }

@@ -8,7 +8,8 @@ use super::path::Follow;
 use super::*;
 use crate::descriptors::lines::{Channel, LineWriter};
 use crate::descriptors::{Object, ObjectId};
-use crate::{Errno, Kernel, Result, Wait};
+use crate::internal::Reason;
+use crate::{Errno, Kernel, Result};
 
 /// An executable file.
 #[derive(Clone, Debug)]
@@ -221,7 +222,7 @@ impl Kernel {
         call: impl FnOnce(&mut Files, FileId) -> Result<()>,
     ) -> Result<()> {
         self.file(descriptor, call)?;
-        self.wake(Wait::FileLock, usize::MAX);
+        self.wake_for(Reason::FileLock, usize::MAX);
         Ok(())
     }
 }

@@ -8,9 +8,9 @@ use std::time::Duration;
 use stormglass_machine::NodeId;
 
 use super::options::TCP_BUFFER;
-use crate::deciding::Family;
 use crate::descriptors::{Object, ObjectId};
 use crate::disk::write_back::Fires;
+use crate::internal::Family;
 use crate::{Kernel, Packet, Readiness, Segment};
 
 /// Most parts of one segment. The last one has the remaining bytes.
@@ -31,18 +31,18 @@ impl Kernel {
     pub fn deliver_with_faults(&mut self, from: NodeId, packet: Packet, fires: &mut Fires<'_>) {
         if let Segment::Connect(connection) = packet.segment {
             let subject = self.subject(packet.kind);
-            let small = self.ask(Family::SmallBuffers, subject, fires);
+            let small = self.ask(Family::SMALL_BUFFERS, subject, fires);
             let size = small.map(|[divisor, ..]| TCP_BUFFER / divisor as u32);
             return self.asked_to_connect(self.route_of(from, &packet), connection, size);
         }
         let Segment::Data { .. } = packet.segment else { return self.deliver(from, packet) };
         // Each is asked each time, so that their numbers do not depend on each other.
         let subject = self.subject(packet.kind);
-        let reset = self.ask(Family::ConnectionReset, subject, fires).is_some();
-        let forget = self.ask(Family::ConnectionForgotten, subject, fires).is_some();
-        let split = self.ask(Family::SplitSegment, subject, fires).is_some();
-        let slow = self.ask(Family::SlowSegment, subject, fires);
-        let short = self.ask(Family::ShortRead, subject, fires);
+        let reset = self.ask(Family::CONNECTION_RESET, subject, fires).is_some();
+        let forget = self.ask(Family::CONNECTION_FORGOTTEN, subject, fires).is_some();
+        let split = self.ask(Family::SPLIT_SEGMENT, subject, fires).is_some();
+        let slow = self.ask(Family::SLOW_SEGMENT, subject, fires);
+        let short = self.ask(Family::SHORT_READ, subject, fires);
         if reset {
             self.reset(from, &packet);
         } else if forget {

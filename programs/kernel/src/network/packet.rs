@@ -2,7 +2,7 @@ use std::fmt;
 
 use stormglass_machine::Kind;
 
-use crate::deciding::Subject;
+use crate::faults::subjects::Subject;
 use crate::network::kinds::StreamFaults;
 use crate::network::protocols::readable;
 use crate::network::wire::{self, Content, Notice};

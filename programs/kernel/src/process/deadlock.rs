@@ -3,9 +3,9 @@
 use libc::{SIGINT, SIGTERM};
 
 use super::signals::Effect;
-use super::threads::{CHILDREN, VFORK};
+use crate::Kernel;
 use crate::descriptors::Object;
-use crate::{Kernel, Wait};
+use crate::internal::Reason;
 
 impl Kernel {
     /// True if the node has had several threads, and none can ever run again: each waits without a timeout for a
@@ -21,8 +21,8 @@ impl Kernel {
     fn all_wait_for_each_other(&self, has_runtime: bool) -> bool {
         let processes = || self.processes.listed.iter().map(|id| &self.processes[*id]);
         let waits = processes().flat_map(|it| &it.threads).map(|id| self.threads[*id].waits);
-        let is_futex = |on| matches!(on, Wait::Futex(address) if address.is_multiple_of(4));
-        let is_internal = |(on, _)| is_futex(on) || on == CHILDREN || on == VFORK;
+        let is_internal =
+            |(on, _): (Reason, _)| on.is_futex() || matches!(on, Reason::Child | Reason::Vfork);
         if !waits.clone().all(|wait| wait.is_some_and(is_internal))
             || self.timer_deadline().is_some()
         {
@@ -31,7 +31,7 @@ impl Kernel {
         // A program with a handler may just wait for its signal, but not while it ignores its clients.
         let handles =
             |signal| processes().any(|it| it.signals.effect(signal) == Effect::RunsHandler);
-        match waits.flatten().filter(|(on, _)| is_futex(*on)).count() {
+        match waits.flatten().filter(|(on, _)| on.is_futex()).count() {
             0 => false,
             1 => !handles(SIGTERM) && !handles(SIGINT),
             _ => !handles(SIGTERM) && (has_runtime || !handles(SIGINT)) || self.ignores_clients(),

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use super::signals::{Info, SA_NOCLDSTOP, SA_NOCLDWAIT, SIGCHLD};
-use super::threads::{CHILDREN, Thread, VFORK};
+use super::threads::Thread;
 use super::timers::Owner;
 use super::{Launch, Process, ProcessId};
+use crate::internal::Reason;
 use crate::{Kernel, ThreadId};
 
 impl Kernel {
@@ -67,7 +68,7 @@ impl Kernel {
         let thread = self.fork(parent);
         let child = self.process_of(thread);
         self.processes[child].suspended_parent = Some(parent);
-        self.wait(parent, VFORK, None);
+        self.wait_for(parent, Reason::Vfork, None);
         thread
     }
 
@@ -193,7 +194,7 @@ impl Kernel {
             self.processes.reap(id);
         }
         let Some((parent, action)) = parent.zip(action) else { return };
-        self.threads.wake(parent, CHILDREN, usize::MAX);
+        self.threads.wake(parent, Reason::Child, usize::MAX);
         if !action.ignores() && (has_ended || !action.has(SA_NOCLDSTOP)) {
             self.send_signal(parent, None, Info::from_child(pid, status));
         }

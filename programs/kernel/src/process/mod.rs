@@ -6,6 +6,7 @@ pub mod endings;
 mod lifetime;
 pub(crate) mod pace;
 pub mod preemption;
+pub(crate) mod reasons;
 pub(crate) mod signals;
 pub(crate) mod threads;
 pub(crate) mod timers;

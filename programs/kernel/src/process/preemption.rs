@@ -12,11 +12,8 @@ use std::time::Duration;
 
 use stormglass_machine::Time;
 
-use super::threads::SHARED;
-use crate::{Kernel, ThreadId, Wait};
-
-/// The reason of a preempted thread. It has a timeout if it is held.
-pub(crate) const PREEMPTED: Wait = Wait::Futex(SHARED | 21);
+use crate::internal::Reason;
+use crate::{Kernel, ThreadId};
 
 /// The first byte of an instruction with a breakpoint: `PUSH ES`, which does not exist in 64-bit code.
 pub const INVALID: u8 = 0x06;
@@ -278,8 +275,8 @@ impl Kernel {
 
     /// For each preempted thread, true if it is held.
     fn preempted(&self) -> impl Iterator<Item = bool> {
-        let threads = self.threads.waiting_for(PREEMPTED);
-        threads.map(|thread| self.threads[thread].waits != Some((PREEMPTED, None)))
+        let threads = self.threads.waiting_for(Reason::Preempted);
+        threads.map(|thread| self.threads[thread].waits != Some((Reason::Preempted, None)))
     }
 
     /// Lets the running thread wait. No other one runs until the simulation has
@@ -299,7 +296,7 @@ impl Kernel {
         if hold.is_some() {
             state.yields = 0;
         }
-        self.threads.wait(preemption.thread, PREEMPTED, until);
+        self.threads.wait(preemption.thread, Reason::Preempted, until);
         self.threads.is_held = true;
     }
 
@@ -328,8 +325,8 @@ impl Kernel {
     }
 
     fn wake_preempted(&mut self, most: usize, ends_holds: bool) -> usize {
-        self.threads.wake_where(self.processes.running, PREEMPTED, most, |thread| {
-            ends_holds || thread.waits == Some((PREEMPTED, None))
+        self.threads.wake_where(self.processes.running, Reason::Preempted, most, |thread| {
+            ends_holds || thread.waits == Some((Reason::Preempted, None))
         })
     }
 
@@ -348,7 +345,7 @@ impl Kernel {
     /// True while a thread is preempted at an instruction. Others may wait for it in a loop.
     #[doc(hidden)]
     pub fn is_preempted_in_code(&self) -> bool {
-        let mut threads = self.threads.waiting_for(PREEMPTED);
+        let mut threads = self.threads.waiting_for(Reason::Preempted);
         threads.any(|thread| self.preemptions.in_code.contains(&Some(thread)))
     }
 

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use libc::{SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
 
-use super::threads::SIGNALS;
 use super::{INIT, ProcessId, USER};
 use crate::descriptors::Object;
+use crate::internal::Reason;
 use crate::{Errno, Kernel, Result, ThreadId};
 
 pub(crate) const SIGKILL: i32 = 9;
@@ -262,7 +262,7 @@ impl Kernel {
         pending.push(Pending { info, thread, taker: None });
         self.route_signals(id);
         if !self.processes[id].signals.pending.is_empty() {
-            self.threads.wake(id, SIGNALS, usize::MAX);
+            self.threads.wake(id, Reason::Signal, usize::MAX);
             self.within((id, thread), Kernel::notify_signal_descriptors);
         }
     }

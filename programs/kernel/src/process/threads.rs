@@ -7,6 +7,7 @@ use stormglass_machine::Time;
 
 use super::endings::LastOutput;
 use super::pace::Pace;
+use super::reasons::{KIND, Key, Reason, key_of};
 use super::{FIRST_PID, ProcessId};
 use crate::descriptors::ObjectId;
 use crate::kernel::earlier;
@@ -15,23 +16,6 @@ use crate::{AlternateStack, DiskCall, Errno};
 /// A thread of a node, by the order of creation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ThreadId(pub u32);
-
-/// The reason for which a thread waits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Wait {
-    /// Until its time has come.
-    Sleep,
-    /// Until another thread wakes those that wait at this address of its process.
-    Futex(usize),
-    /// Until something changes at an open object: see [`Kernel::change_of`](crate::Kernel::change_of).
-    Object(usize),
-    /// Until a lock on a file is released or changed.
-    FileLock,
-    /// Until the simulation has decided whether this call fails.
-    Disk(DiskCall),
-    /// Until another thread has finished.
-    Thread(ThreadId),
-}
 
 /// The reason for which a thread runs again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,40 +26,8 @@ pub enum Woken {
     TimedOut,
 }
 
-/// Marks a [`Wait::Futex`] as an offset in the shared memory of the node.
-pub(crate) const SHARED: usize = 1 << (usize::BITS - 1);
-// No futex has these addresses, since they are not aligned.
-/// The reason of a thread that waits until a child of its process changes its state.
-pub(crate) const CHILDREN: Wait = Wait::Futex(2);
-/// The reason of a thread that waits until its process has a further pending signal.
-pub(crate) const SIGNALS: Wait = Wait::Futex(3);
-/// The reason of a thread that waits in `vfork(2)`.
-pub(crate) const VFORK: Wait = Wait::Futex(5);
-
 /// The mask of the processors that programs see. There are several, so that they use threads.
 pub(crate) const PROCESSORS: u8 = 0b11;
-
-/// A [`Wait`] in a form that has an order, and that differs between the futexes of two processes.
-type Key = u128;
-
-/// The bits of a key from this one on have the kind of its wait.
-const KIND: u32 = 96;
-
-#[inline]
-fn key_of(process: ProcessId, on: Wait) -> Key {
-    let (kind, number): (u8, _) = match on {
-        Wait::Futex(address) if address & SHARED == 0 => {
-            return Key::from(process.0) << u64::BITS | address as Key;
-        }
-        Wait::Futex(offset) => (1, offset),
-        Wait::Object(id) => (2, id),
-        Wait::Sleep => (3, 0),
-        Wait::FileLock => (4, 0),
-        Wait::Disk(call) => (5, call as usize),
-        Wait::Thread(thread) => (6, thread.0 as usize),
-    };
-    Key::from(kind) << KIND | number as Key
-}
 
 /// The name of a thread: at most 15 bytes of a text, and zeros.
 pub(crate) fn name_of(text: &[u8]) -> [u8; 16] {
@@ -121,7 +73,7 @@ pub(crate) struct Thread {
     pub(crate) output: Option<Box<LastOutput>>,
 
     /// The reason and the end of its wait.
-    pub(crate) waits: Option<(Wait, Option<Time>)>,
+    pub(crate) waits: Option<(Reason, Option<Time>)>,
     has_timed_out: bool,
     /// A signal has ended its last wait.
     pub(crate) was_interrupted: bool,
@@ -175,7 +127,7 @@ impl Thread {
 
     /// True if it is in a wait that a signal can end.
     pub(crate) fn is_interruptible(&self) -> bool {
-        self.progress.is_some() && self.waits.is_some_and(|(on, _)| !matches!(on, Wait::Disk(_)))
+        self.progress.is_some() && self.waits.is_some_and(|(on, _)| !matches!(on, Reason::Disk(_)))
     }
 }
 
@@ -271,7 +223,7 @@ impl Threads {
         }
     }
 
-    pub(crate) fn wait(&mut self, thread: ThreadId, on: Wait, until: Option<Time>) {
+    pub(crate) fn wait(&mut self, thread: ThreadId, on: Reason, until: Option<Time>) {
         let Thread { has_ended, process, waits, .. } = self[thread];
         if has_ended {
             return;
@@ -303,11 +255,6 @@ impl Threads {
             (self[thread].has_timed_out, self[thread].was_interrupted) = (false, false);
             self.runnable.push_back(thread);
         }
-    }
-
-    /// Ends the wait of a thread, and lets it run before all others.
-    pub(crate) fn resume_first(&mut self, thread: ThreadId) {
-        self.first = self.dequeue(thread).then_some(thread);
     }
 
     /// Lets a thread that is in no queue run before all others.
@@ -348,7 +295,7 @@ impl Threads {
     }
 
     /// The threads that wait for a reason that all processes share.
-    pub(crate) fn waiting_for(&self, on: Wait) -> impl Iterator<Item = ThreadId> {
+    pub(crate) fn waiting_for(&self, on: Reason) -> impl Iterator<Item = ThreadId> {
         self.waiting.at(key_of(ProcessId::FIRST, on)).map(|(_, thread)| thread)
     }
 
@@ -358,7 +305,7 @@ impl Threads {
 
     /// Wakes at most so many threads that wait for this, the first one first. A futex is one of `process`.
     #[inline(always)]
-    pub(crate) fn wake(&mut self, process: ProcessId, on: Wait, most: usize) -> usize {
+    pub(crate) fn wake(&mut self, process: ProcessId, on: Reason, most: usize) -> usize {
         // Most changes concern no thread.
         let key = key_of(process, on);
         match self.waiting.0[..] {
@@ -378,7 +325,7 @@ impl Threads {
     pub(crate) fn wake_where(
         &mut self,
         process: ProcessId,
-        on: Wait,
+        on: Reason,
         most: usize,
         is_meant: impl Fn(&Thread) -> bool,
     ) -> usize {
@@ -395,7 +342,7 @@ impl Threads {
     pub(crate) fn requeue(
         &mut self,
         process: ProcessId,
-        [from, to]: [Wait; 2],
+        [from, to]: [Reason; 2],
         most: usize,
     ) -> usize {
         let moved: Vec<_> = self.waiting.at(key_of(process, from)).take(most).collect();
@@ -419,7 +366,7 @@ impl Threads {
     /// False if no thread waits for the disk. Each step asks.
     #[inline]
     pub(crate) fn waits_for_disk(&self) -> bool {
-        let disk = key_of(ProcessId::FIRST, Wait::Disk(DiskCall::Write)) >> KIND;
+        let disk = key_of(ProcessId::FIRST, Reason::Disk(DiskCall::Write)) >> KIND;
         let mut kinds = self.waiting.0.iter().rev().map(|(key, _)| key >> KIND);
         kinds.find(|kind| *kind <= disk) == Some(disk)
     }
@@ -471,11 +418,11 @@ mod tests {
             std::iter::from_fn(|| threads.next_runnable()).collect::<Vec<_>>(),
             [a, b, c, d]
         );
-        threads.wait(a, Wait::Futex(8), Some(time(9)));
-        threads.wait(b, Wait::Futex(8), None);
-        threads.wait(c, Wait::Sleep, Some(time(5)));
-        threads.wait(d, Wait::Futex(8), Some(time(7)));
-        assert_eq!(threads.wake(ProcessId::FIRST, Wait::Futex(8), 1), 1);
+        threads.wait(a, Reason::Futex(8), Some(time(9)));
+        threads.wait(b, Reason::Futex(8), None);
+        threads.wait(c, Reason::Sleep, Some(time(5)));
+        threads.wait(d, Reason::Futex(8), Some(time(7)));
+        assert_eq!(threads.wake(ProcessId::FIRST, Reason::Futex(8), 1), 1);
         assert_eq!((threads.next_runnable(), threads.woken(a)), (Some(a), Woken::Ready));
         assert_eq!(threads.deadline(), Some(time(5)));
         threads.expire(time(7));
@@ -483,8 +430,8 @@ mod tests {
         assert_eq!(threads.woken(d), Woken::TimedOut);
         assert_eq!(
             (
-                threads.wake(ProcessId::FIRST, Wait::Futex(16), 9),
-                threads.wake(ProcessId::FIRST, Wait::Futex(8), 9)
+                threads.wake(ProcessId::FIRST, Reason::Futex(16), 9),
+                threads.wake(ProcessId::FIRST, Reason::Futex(8), 9)
             ),
             (0, 1)
         );

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use stormglass_kernel::faults::{SHORT_READ, SLOW_SEGMENT, SMALL_BUFFERS};
+use stormglass_kernel::internal::Families;
 use stormglass_kernel::{Errno, Kernel, Packet};
 use stormglass_machine::{FaultFamily, NodeId, Rng, Time};
 
@@ -13,7 +14,7 @@ impl Network {
     fn deliver_with<const N: usize>(&mut self, family: FaultFamily<N>, values: [u64; 4]) {
         let [packet] = <[Packet; 1]>::try_from(self.sent(0)).unwrap();
         let node = std::mem::replace(&mut self.0[1], Kernel::new(NodeId(1), 2, Rng::new(0, "", 0)));
-        self.0[1] = node.with_faults(vec![family.name()]);
+        self.0[1] = node.with_faults(Families::of(&[family.on()], |_| false));
         self.0[1].deliver_with_faults(NodeId(0), packet, &mut |point| {
             point.description.ends_with(family.name()).then_some(values)
         });

@@ -163,7 +163,7 @@ impl Node {
                 self.syncs.remove(&thread);
                 self.faults.story.push(format!("the sync of {inode:?} ends: {outcome:?}"));
             }
-            if !self.kernel.decide_disk_call(&mut |point| self.faults.fires(point)) {
+            if !self.kernel.decide_call(&mut |point| self.faults.fires(point)) {
                 return;
             }
         }
