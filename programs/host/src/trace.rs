@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use stormglass_kernel::calls::{Memory, Outcome, Sysno};
+use stormglass_kernel::internal::{Argument, CallRow};
 use stormglass_kernel::{Errno, ThreadId};
 
 use crate::protocol::Trap;
@@ -20,73 +21,11 @@ pub(crate) struct Trace {
 
 struct Call {
     name: String,
-    kinds: &'static str,
+    row: &'static CallRow,
     arguments: [u64; 6],
     /// The texts of the arguments, from before the call.
     shown: Vec<String>,
     has_waited: bool,
-}
-
-/// A letter for each argument of a call.
-///
-/// `d` is an `int`, `n` a long number, `x` hexadecimal, `o` octal, `f` a folder's descriptor, `p` a path, `l` a
-/// list of texts, `k` a signal, `t` a `timespec`, `a` a socket address, `v` a list of `iovec`, `w` written data
-/// and `r` data that the call reads. The length of the last four is the next argument.
-fn kinds(name: &str) -> &'static str {
-    match name {
-        "getpid" | "getppid" | "gettid" | "getuid" | "geteuid" | "getgid" | "getegid"
-        | "getpgrp" | "setsid" | "fork" | "vfork" | "sched_yield" | "rt_sigreturn" | "pause"
-        | "sync" => "",
-        "close" | "dup" | "fsync" | "fdatasync" | "syncfs" | "fchdir" | "exit" | "exit_group"
-        | "alarm" => "d",
-        "brk" | "pipe" | "uname" | "sysinfo" | "time" | "set_tid_address" | "epoll_create1" => "x",
-        "dup2" | "listen" | "shutdown" | "flock" | "setpgid" => "dd",
-        "fstat" | "fstatfs" | "clock_gettime" | "getrusage" | "eventfd2" => "dx",
-        "pipe2" | "sigaltstack" | "arch_prctl" | "gettimeofday" => "xx",
-        "read" | "getdents64" => "drn",
-        "write" => "dwn",
-        "pread64" => "drnn",
-        "pwrite64" => "dwnn",
-        "recvfrom" => "drnx",
-        "sendto" => "dwnxad",
-        "writev" => "dvd",
-        "readv" | "sendmsg" | "recvmsg" | "accept" | "getsockname" | "getpeername" | "ioctl"
-        | "wait4" => "dxx",
-        "accept4" | "rt_sigprocmask" | "prlimit64" => "dxxx",
-        "connect" | "bind" => "dad",
-        "socket" => "dxd",
-        "setsockopt" | "getsockopt" => "dddxx",
-        "fcntl" | "dup3" | "sched_getaffinity" => "ddx",
-        "lseek" => "dnd",
-        "ftruncate" => "dn",
-        "fallocate" | "sync_file_range" | "fadvise64" => "dnnn",
-        "chdir" | "rmdir" | "unlink" => "p",
-        "mkdir" | "chmod" | "access" => "po",
-        "stat" | "lstat" | "statfs" | "truncate" => "px",
-        "open" => "pxo",
-        "readlink" => "prn",
-        "rename" | "link" | "symlink" => "pp",
-        "openat" => "fpxo",
-        "mkdirat" | "fchmodat" | "faccessat" | "faccessat2" => "fpo",
-        "unlinkat" => "fpx",
-        "newfstatat" | "statx" | "utimensat" => "fpxx",
-        "readlinkat" => "fprn",
-        "renameat" | "renameat2" | "linkat" => "fpfp",
-        "execve" => "plx",
-        "mmap" => "xnxxdx",
-        "munmap" | "set_robust_list" | "getcwd" => "xn",
-        "mprotect" | "madvise" | "getrandom" | "msync" => "xnx",
-        "kill" | "tkill" => "dk",
-        "tgkill" => "ddk",
-        "rt_sigaction" => "kxx",
-        "nanosleep" => "t",
-        "clock_nanosleep" => "dxt",
-        "futex" => "xxdx",
-        "poll" => "xdd",
-        "epoll_ctl" => "dddx",
-        "epoll_wait" | "epoll_pwait" => "dxdd",
-        _ => "xxxxxx",
-    }
 }
 
 impl Trace {
@@ -101,15 +40,15 @@ impl Trace {
         memory: &mut dyn Memory,
     ) {
         let (number, arguments) = (registers.general[RAX], registers.arguments());
-        let name = Sysno::new(number as usize)
-            .map_or_else(|| format!("syscall_{number}"), |it| it.to_string());
-        let kinds = kinds(&name);
-        let shown = kinds.chars().enumerate().map(|(index, kind)| {
+        let known = Sysno::new(number as usize);
+        let name = known.map_or_else(|| format!("syscall_{number}"), |it| it.to_string());
+        let row = known.map_or(CallRow::UNKNOWN, CallRow::of);
+        let shown = row.arguments.iter().enumerate().map(|(index, &kind)| {
             let (value, next) = (arguments[index], arguments.get(index + 1).copied().unwrap_or(0));
             show(kind, value, next, memory).unwrap_or_else(|| hexadecimal(value))
         });
         let shown = shown.collect();
-        self.calls.insert(thread, Call { name, kinds, arguments, shown, has_waited: false });
+        self.calls.insert(thread, Call { name, row, arguments, shown, has_waited: false });
     }
 
     /// Prints a call when it begins to wait, and when it is over.
@@ -127,11 +66,12 @@ impl Trace {
             Outcome::Refused(_) => "= ? (not simulated)".to_owned(),
             Outcome::Exited => "= ?".to_owned(),
             _ if (-4095..0).contains(&result) => format!("= -1 {0:?} ({0})", Errno(-result as i32)),
-            _ if matches!(&*call.name, "mmap" | "mremap" | "brk" | "shmat") => {
+            _ if call.row.returns_address => {
                 format!("= {result:#x}")
             }
             _ => {
-                if let Some(index) = call.kinds.find('r')
+                if let Some(index) =
+                    call.row.arguments.iter().position(|it| *it == Argument::Buffer)
                     && let Some(data) = data(call.arguments[index], result as u64, memory)
                 {
                     call.shown[index] = data;
@@ -162,29 +102,29 @@ fn hexadecimal(value: u64) -> String {
     if value == 0 { "0".to_owned() } else { format!("{value:#x}") }
 }
 
-fn show(kind: char, value: u64, next: u64, memory: &mut dyn Memory) -> Option<String> {
+fn show(kind: Argument, value: u64, next: u64, memory: &mut dyn Memory) -> Option<String> {
     Some(match kind {
-        'f' if value as i32 == libc::AT_FDCWD => "AT_FDCWD".to_owned(),
-        'd' | 'f' => (value as i32).to_string(),
-        'n' => (value as i64).to_string(),
-        'o' => format!("0{:o}", value as u32),
-        'k' => signal_name(value as i32),
-        'p' => quoted(&memory.text(value, libc::PATH_MAX as usize).ok()?),
-        'w' => data(value, next, memory)?,
-        'a' => socket_address(value, next as u32, memory)?,
-        't' => memory
+        Argument::At if value as i32 == libc::AT_FDCWD => "AT_FDCWD".to_owned(),
+        Argument::Int | Argument::At => (value as i32).to_string(),
+        Argument::Long => (value as i64).to_string(),
+        Argument::Mode => format!("0{:o}", value as u32),
+        Argument::Signal => signal_name(value as i32),
+        Argument::Path => quoted(&memory.text(value, libc::PATH_MAX as usize).ok()?),
+        Argument::Data => data(value, next, memory)?,
+        Argument::Address => socket_address(value, next as u32, memory)?,
+        Argument::Timespec => memory
             .get::<[u64; 2]>(value)
             .ok()
             .map(|[seconds, nanos]| format!("{seconds}.{nanos:09}"))?,
-        'l' => list((0..).map_while(|index| {
+        Argument::Strings => list((0..).map_while(|index| {
             let address = memory.get(value.wrapping_add(8 * index)).ok()?;
-            show('p', address, 0, memory)
+            show(Argument::Path, address, 0, memory)
         })),
-        'v' => list((0..next).map_while(|index| {
+        Argument::Vectors => list((0..next).map_while(|index| {
             let [address, length] = memory.get(value.wrapping_add(16 * index)).ok()?;
             data(address, length, memory)
         })),
-        _ => return None,
+        Argument::Hex | Argument::Buffer => return None,
     })
 }
 

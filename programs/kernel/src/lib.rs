@@ -56,6 +56,8 @@ pub use released::Wait;
 /// Items that only the other crates of Stormglass use. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
+    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    pub use crate::calls::row::{Argument, CallRow};
     pub use crate::faults::row::{Asked, Families, Row, Setting};
     pub use crate::faults::table::Family;
     pub use crate::process::reasons::Reason;

@@ -1,5 +1,6 @@
 //! Tests of the simulated operating system.
 
 mod files;
+mod manual;
 mod network;
 mod processes;

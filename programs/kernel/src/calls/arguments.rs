@@ -1,6 +1,7 @@
 //! Converts registers to the arguments of functions, and their results back.
 
-use super::{Call, Done};
+use super::{Call, Done, Outcome, Stop, Sysno};
+use crate::Errno;
 
 /// An integer that is passed in a register.
 pub(crate) trait Register {
@@ -32,9 +33,51 @@ impl Register for () {
     }
 }
 
-/// A function that implements a call. `A` is the list of its arguments.
-pub(super) trait Handler<A> {
-    fn handle(self, call: &mut Call<'_>) -> Done<i64>;
+/// The implementation of a call. For a function, `A` is the list of its arguments.
+pub(super) trait Handler<A>: Sized {
+    fn handle(self, call: &mut Call<'_>, name: Sysno) -> Done<i64>;
+
+    /// The error with which the call always fails.
+    fn error(self) -> Option<Errno> {
+        None
+    }
+}
+
+impl Handler<Errno> for Errno {
+    fn handle(self, _: &mut Call<'_>, _: Sysno) -> Done<i64> {
+        Err(self.into())
+    }
+
+    fn error(self) -> Option<Errno> {
+        Some(self)
+    }
+}
+
+/// A call that has no effect, and always returns this value.
+pub(super) struct Returns(pub(super) i64);
+
+impl Handler<Returns> for Returns {
+    fn handle(self, _: &mut Call<'_>, _: Sysno) -> Done<i64> {
+        Ok(self.0)
+    }
+}
+
+/// A call that the kernel [leaves to its caller](Outcome::Native).
+pub(super) struct Native;
+
+impl Handler<Native> for Native {
+    fn handle(self, _: &mut Call<'_>, name: Sysno) -> Done<i64> {
+        Err(Stop::Other(Outcome::Native(name)))
+    }
+}
+
+/// A function that implements several calls, and gets the name of each.
+pub(super) struct ByName(pub(super) fn(&mut Call<'_>, Sysno) -> Done<i64>);
+
+impl Handler<ByName> for ByName {
+    fn handle(self, call: &mut Call<'_>, name: Sysno) -> Done<i64> {
+        self.0(call, name)
+    }
 }
 
 macro_rules! handlers {
@@ -43,9 +86,9 @@ macro_rules! handlers {
         where
             H: FnOnce(&mut Call<'_>, $($type),*) -> Done<R>,
         {
-            // Keeps the table a bare jump, without the stack frame of its largest call.
+            // Keeps the stack frames of the most frequent calls out of `Kernel::call`.
             #[inline(never)]
-            fn handle(self, call: &mut Call<'_>) -> Done<i64> {
+            fn handle(self, call: &mut Call<'_>, _: Sysno) -> Done<i64> {
                 let _arguments = call.arguments;
                 self(call, $($type::from_register(_arguments[$index])),*).map(R::to_register)
             }

@@ -1,5 +1,6 @@
 //! The end of an attempt of a call: its wait, its interruption by a signal, or a pause after it.
 
+use super::row::{CallRow, Role, Sigpipe};
 use super::{Call, Done, Outcome, Stop, Sysno};
 use crate::internal::Reason;
 use crate::limits::Resource;
@@ -175,20 +176,17 @@ impl Call<'_> {
 
     /// True if `SA_RESTART` applies to this call. It does not apply to any call with a timeout.
     fn restarts(&self, name: Sysno) -> bool {
-        let awaits_signal =
-            matches!(name, Sysno::pause | Sysno::rt_sigsuspend | Sysno::rt_sigtimedwait);
-        self.progress.until.is_none() && !awaits_signal && !awaits_descriptors(name)
+        self.progress.until.is_none()
+            && !matches!(CallRow::of(name).role, Role::Poll | Role::SignalWait)
     }
 
     /// True if `SIGPIPE` accompanies an `EPIPE` of this call.
     fn signals_broken_pipe(&self, name: Sysno) -> bool {
-        let flags = match name {
-            Sysno::sendmsg => self.arguments[2],
-            Sysno::sendto | Sysno::sendmmsg => self.arguments[3],
-            Sysno::write | Sysno::writev | Sysno::pwritev2 | Sysno::sendfile | Sysno::splice => 0,
-            _ => return false,
-        };
-        flags as i32 & libc::MSG_NOSIGNAL == 0
+        match CallRow::of(name).sigpipe {
+            Sigpipe::Never => false,
+            Sigpipe::Always => true,
+            Sigpipe::ByFlags(index) => self.arguments[index] as i32 & libc::MSG_NOSIGNAL == 0,
+        }
     }
 }
 
@@ -197,27 +195,14 @@ pub(super) fn negated(error: Errno) -> i64 {
     -i64::from(error.0)
 }
 
-#[inline]
-fn awaits_descriptors(name: Sysno) -> bool {
-    use Sysno::{epoll_pwait, epoll_pwait2, epoll_wait, poll, ppoll, pselect6, select};
-    [epoll_wait, epoll_pwait, epoll_pwait2, poll, ppoll, select, pselect6].contains(&name)
-}
-
-/// The kind of a call with this result. `None` for the calls of an allocator, which functions share with the
-/// simulator: their number differs between runs.
+/// The kind of a call with this result. `None` if it must not be counted.
 #[inline]
 fn activity(name: Sysno, value: i64) -> Option<Activity> {
-    Some(match name {
-        Sysno::brk
-        | Sysno::mmap
-        | Sysno::munmap
-        | Sysno::mremap
-        | Sysno::mprotect
-        | Sysno::madvise => return None,
-        Sysno::clock_gettime | Sysno::gettimeofday | Sysno::time => Activity::Reading,
-        Sysno::sched_yield => Activity::Poll,
-        _ if value == negated(Errno::EAGAIN) => Activity::Poll,
-        _ if value == 0 && (name == Sysno::wait4 || awaits_descriptors(name)) => Activity::Poll,
+    Some(match CallRow::of(name).role {
+        Role::Allocation => return None,
+        Role::Clock => Activity::Reading,
+        _ if name == Sysno::sched_yield || value == negated(Errno::EAGAIN) => Activity::Poll,
+        role if value == 0 && (role == Role::Poll || name == Sysno::wait4) => Activity::Poll,
         _ => Activity::Work,
     })
 }

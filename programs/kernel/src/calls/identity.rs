@@ -101,9 +101,9 @@ pub(super) fn getresuid(call: &mut Call<'_>, real: u64, effective: u64, saved: u
 }
 
 /// Sets so many ids of the user or the group. Without privileges they can only stay as they are.
-pub(super) fn set_ids(call: &Call<'_>, count: usize) -> Done<i64> {
+pub(super) fn set_ids<const COUNT: usize>(call: &mut Call<'_>) -> Done<i64> {
     let stays = |id: &u64| [USER, u32::MAX].contains(&(*id as u32));
-    if call.arguments[..count].iter().all(stays) { Ok(0) } else { Err(Errno::EPERM.into()) }
+    if call.arguments[..COUNT].iter().all(stays) { Ok(0) } else { Err(Errno::EPERM.into()) }
 }
 
 pub(super) fn getgroups(call: &mut Call<'_>, room: i32, to: u64) -> Done<i32> {

@@ -23,6 +23,7 @@ mod paths;
 mod places;
 mod polls;
 mod processes;
+pub(crate) mod row;
 mod sdk;
 mod segments;
 mod signals;

@@ -102,6 +102,18 @@ pub(super) fn waitid(
     Ok(call.memory.put_optional(usage, NO_USAGE)?)
 }
 
+pub(super) fn getpid(call: &mut Call<'_>) -> Done<i32> {
+    Ok(call.kernel.pid())
+}
+
+pub(super) fn getppid(call: &mut Call<'_>) -> Done<i32> {
+    Ok(call.kernel.parent_pid())
+}
+
+pub(super) fn getpgrp(call: &mut Call<'_>) -> Done<i32> {
+    Ok(call.kernel.process().inherited.group)
+}
+
 pub(super) fn getpgid(call: &mut Call<'_>, pid: i32) -> Done<i32> {
     Ok(call.kernel.processes[call.process_or_caller(pid)?].inherited.group)
 }

@@ -1,8 +1,13 @@
 //! The table of system calls. A call that is not in it is refused by name.
+//!
+//! Traces, the places of preemptions and the lists in the manual follow from its rows.
 
-use super::arguments::Handler as _;
+use super::arguments::{ByName, Handler as _, Native, Returns};
+use super::row::Role::{Allocation, Clock, Poll, Private, SignalWait};
+use super::row::Sigpipe::{Always, ByFlags};
+use super::row::{Argument, CallRow, calls};
 use super::sockets;
-use super::{Call, Done, Outcome, Stop, Sysno, refuse};
+use super::{Call, Done, Sysno, refuse};
 use super::{attributes, copies, files, locks, paths};
 use super::{clocks, futexes, identity, processes, signals, threads, timers};
 use super::{descriptors, io, polls};
@@ -22,283 +27,308 @@ pub(super) fn name_of(number: u64) -> Option<Sysno> {
     }
 }
 
-/// Calls the function that implements a system call. Those of the most frequent calls are listed here.
+/// Calls the handler of a system call, and those of the most frequent calls directly.
 #[inline(always)]
 pub(super) fn dispatch(call: &mut Call<'_>, name: Sysno) -> Done<i64> {
     match name {
-        Sysno::recvfrom => sockets::messages::recvfrom.handle(call),
-        Sysno::sendto => sockets::messages::sendto.handle(call),
-        Sysno::writev => io::writev.handle(call),
-        Sysno::epoll_wait => polls::epoll_wait.handle(call),
-        _ => dispatch_others(call, name),
+        Sysno::recvfrom => (const { handler_of(Sysno::recvfrom) })(call, name),
+        Sysno::sendto => (const { handler_of(Sysno::sendto) })(call, name),
+        Sysno::writev => (const { handler_of(Sysno::writev) })(call, name),
+        Sysno::epoll_wait => (const { handler_of(Sysno::epoll_wait) })(call, name),
+        _ => handler_of(name)(call, name),
     }
 }
 
-fn dispatch_others(call: &mut Call<'_>, name: Sysno) -> Done<i64> {
-    match name {
-        // Descriptors of any kind.
-        Sysno::read => io::read.handle(call),
-        Sysno::readv => io::readv.handle(call),
-        Sysno::write => io::write.handle(call),
-        Sysno::getrandom => io::getrandom.handle(call),
-        Sysno::close => descriptors::close.handle(call),
-        Sysno::close_range => descriptors::close_range.handle(call),
-        Sysno::dup => descriptors::dup.handle(call),
-        Sysno::dup2 => descriptors::dup2.handle(call),
-        Sysno::dup3 => descriptors::dup3.handle(call),
-        Sysno::fcntl => descriptors::fcntl.handle(call),
-        Sysno::ioctl => descriptors::ioctl.handle(call),
-        Sysno::pipe => descriptors::pipe.handle(call),
-        Sysno::pipe2 => descriptors::pipe2.handle(call),
-        Sysno::eventfd => descriptors::eventfd.handle(call),
-        Sysno::eventfd2 => descriptors::eventfd2.handle(call),
+calls! {
+    // Descriptors of any kind.
+    read(Int, Buffer, Long) => io::read;
+    readv(Int, Hex, Hex) => io::readv;
+    write(Int, Data, Long) => io::write, sigpipe(Always);
+    writev(Int, Vectors, Int) => io::writev, sigpipe(Always);
+    getrandom(Hex, Long, Hex) => io::getrandom, role(Private);
+    close(Int) => descriptors::close;
+    close_range(Int, Int, Hex) => descriptors::close_range;
+    dup(Int) => descriptors::dup;
+    dup2(Int, Int) => descriptors::dup2;
+    dup3(Int, Int, Hex) => descriptors::dup3;
+    fcntl(Int, Int, Hex) => descriptors::fcntl,
+        refuses("`O_ASYNC`; seals, leases, owners and other rare commands");
+    ioctl(Int, Hex, Hex) => descriptors::ioctl, refuses("most requests");
+    pipe(Hex) => descriptors::pipe;
+    pipe2(Hex, Hex) => descriptors::pipe2, refuses("`O_DIRECT`");
+    eventfd(Int) => descriptors::eventfd;
+    eventfd2(Int, Hex) => descriptors::eventfd2;
 
-        // Waits for several descriptors.
-        Sysno::epoll_create => polls::epoll_create.handle(call),
-        Sysno::epoll_create1 => polls::epoll_create1.handle(call),
-        Sysno::epoll_ctl => polls::epoll_ctl.handle(call),
-        Sysno::epoll_pwait => polls::epoll_pwait.handle(call),
-        Sysno::epoll_pwait2 => polls::epoll_pwait2.handle(call),
-        Sysno::poll => polls::poll.handle(call),
-        Sysno::ppoll => polls::ppoll.handle(call),
-        Sysno::select => polls::select.handle(call),
-        Sysno::pselect6 => polls::pselect6.handle(call),
+    // Waits for several descriptors.
+    epoll_create(Int) => polls::epoll_create;
+    epoll_create1(Hex) => polls::epoll_create1;
+    epoll_ctl(Int, Int, Int, Hex) => polls::epoll_ctl;
+    epoll_wait(Int, Hex, Int, Int) => polls::epoll_wait, role(Poll);
+    epoll_pwait(Int, Hex, Int, Int) => polls::epoll_pwait, role(Poll);
+    epoll_pwait2(Int, Hex, Int, Timespec) => polls::epoll_pwait2, role(Poll);
+    poll(Hex, Int, Int) => polls::poll, role(Poll);
+    ppoll(Hex, Int, Timespec, Hex) => polls::ppoll, role(Poll);
+    select(Int, Hex, Hex, Hex, Hex) => polls::select, role(Poll);
+    pselect6(Int, Hex, Hex, Hex, Timespec) => polls::pselect6, role(Poll);
 
-        // Sockets.
-        Sysno::socket => sockets::socket.handle(call),
-        Sysno::socketpair => sockets::socketpair.handle(call),
-        Sysno::bind => sockets::bind.handle(call),
-        Sysno::listen => sockets::listen.handle(call),
-        Sysno::accept => sockets::accept.handle(call),
-        Sysno::accept4 => sockets::accept4.handle(call),
-        Sysno::connect => sockets::connect.handle(call),
-        Sysno::getsockname => sockets::getsockname.handle(call),
-        Sysno::getpeername => sockets::getpeername.handle(call),
-        Sysno::shutdown => sockets::shutdown.handle(call),
-        Sysno::getsockopt => sockets::options::getsockopt.handle(call),
-        Sysno::setsockopt => sockets::options::setsockopt.handle(call),
-        Sysno::sendmsg => sockets::messages::sendmsg.handle(call),
-        Sysno::sendmmsg => sockets::messages::sendmmsg.handle(call),
-        Sysno::recvmsg => sockets::messages::recvmsg.handle(call),
-        Sysno::recvmmsg => sockets::messages::recvmmsg.handle(call),
+    // Sockets.
+    socket(Int, Hex, Int) => sockets::socket;
+    socketpair(Int, Hex, Int, Hex) => sockets::socketpair;
+    bind(Int, Address, Int) => sockets::bind, refuses("a broadcast address");
+    listen(Int, Int) => sockets::listen;
+    accept(Int, Hex, Hex) => sockets::accept;
+    accept4(Int, Hex, Hex, Hex) => sockets::accept4;
+    connect(Int, Address, Int) => sockets::connect,
+        refuses("`AF_UNSPEC` for TCP; a broadcast address with `SO_BROADCAST`");
+    getsockname(Int, Hex, Hex) => sockets::getsockname;
+    getpeername(Int, Hex, Hex) => sockets::getpeername;
+    shutdown(Int, Int) => sockets::shutdown;
+    getsockopt(Int, Int, Int, Hex, Hex) => sockets::options::getsockopt,
+        refuses("unknown options, such as `TCP_CONGESTION` and those of multicast");
+    setsockopt(Int, Int, Int, Hex, Hex) => sockets::options::setsockopt,
+        refuses("unknown options, such as `TCP_CONGESTION` and those of multicast");
+    sendto(Int, Data, Long, Hex, Address, Int) => sockets::messages::sendto, sigpipe(ByFlags(3)),
+        refuses("`MSG_OOB`; `MSG_MORE` of UDP; a broadcast address with `SO_BROADCAST`");
+    sendmsg(Int, Hex, Hex) => sockets::messages::sendmsg, sigpipe(ByFlags(2)),
+        refuses("as `sendto`; unknown control messages");
+    sendmmsg(Int, Hex, Int, Hex) => sockets::messages::sendmmsg, sigpipe(ByFlags(3)),
+        refuses("as `sendto`; unknown control messages");
+    recvfrom(Int, Buffer, Long, Hex) => sockets::messages::recvfrom,
+        refuses("`MSG_OOB` and `MSG_TRUNC` of a stream; `MSG_ERRQUEUE` while an error is queued");
+    recvmsg(Int, Hex, Hex) => sockets::messages::recvmsg, refuses("as `recvfrom`");
+    recvmmsg(Int, Hex, Int, Hex, Timespec) => sockets::messages::recvmmsg,
+        refuses("as `recvfrom`; `MSG_WAITALL`; a timeout");
 
-        // Open files.
-        Sysno::open => files::open.handle(call),
-        Sysno::openat => files::openat.handle(call),
-        Sysno::creat => files::creat.handle(call),
-        Sysno::memfd_create => files::memfd_create.handle(call),
-        Sysno::pread64 => files::pread64.handle(call),
-        Sysno::pwrite64 => files::pwrite64.handle(call),
-        Sysno::preadv => files::preadv.handle(call),
-        Sysno::pwritev => files::pwritev.handle(call),
-        Sysno::preadv2 => files::preadv2.handle(call),
-        Sysno::pwritev2 => files::pwritev2.handle(call),
-        Sysno::lseek => files::lseek.handle(call),
-        Sysno::truncate => files::truncate.handle(call),
-        Sysno::ftruncate => files::ftruncate.handle(call),
-        Sysno::fallocate => files::fallocate.handle(call),
-        Sysno::fadvise64 => files::fadvise64.handle(call),
-        Sysno::readahead => files::readahead.handle(call),
-        Sysno::getdents64 => files::getdents64.handle(call),
-        Sysno::inotify_init => files::inotify_init.handle(call),
-        Sysno::inotify_init1 => files::inotify_init1.handle(call),
-        Sysno::inotify_add_watch => files::inotify_add_watch.handle(call),
-        Sysno::inotify_rm_watch => files::inotify_rm_watch.handle(call),
-        Sysno::sendfile => copies::sendfile.handle(call),
-        Sysno::copy_file_range => copies::copy_file_range.handle(call),
-        Sysno::splice => copies::splice.handle(call),
-        Sysno::flock => locks::flock.handle(call),
-        Sysno::openat2 => Err(Errno::ENOSYS.into()),
+    // Open files.
+    open(Path, Hex, Mode) => files::open;
+    openat(At, Path, Hex, Mode) => files::openat;
+    creat(Path, Mode) => files::creat;
+    memfd_create(Path, Hex) => files::memfd_create, refuses("`MFD_HUGETLB`");
+    pread64(Int, Buffer, Long, Long) => files::pread64;
+    pwrite64(Int, Data, Long, Long) => files::pwrite64;
+    preadv(Int, Hex, Int, Long) => files::preadv;
+    pwritev(Int, Vectors, Int, Long) => files::pwritev;
+    preadv2(Int, Hex, Int, Long, Long, Hex) => files::preadv2, refuses("rare flags");
+    pwritev2(Int, Vectors, Int, Long, Long, Hex) => files::pwritev2, sigpipe(Always),
+        refuses("most flags, such as `RWF_DSYNC` and `RWF_APPEND`");
+    lseek(Int, Long, Int) => files::lseek;
+    truncate(Path, Long) => files::truncate;
+    ftruncate(Int, Long) => files::ftruncate;
+    fallocate(Int, Long, Long, Long) => files::fallocate;
+    fadvise64(Int, Long, Long, Long) => files::fadvise64;
+    readahead(Int, Long, Long) => files::readahead;
+    getdents64(Int, Buffer, Long) => files::getdents64;
+    inotify_init() => files::inotify_init;
+    inotify_init1(Hex) => files::inotify_init1;
+    inotify_add_watch(Int, Path, Hex) => files::inotify_add_watch;
+    inotify_rm_watch(Int, Int) => files::inotify_rm_watch;
+    sendfile(Int, Int, Hex, Long) => copies::sendfile, sigpipe(Always);
+    copy_file_range(Int, Hex, Int, Hex, Long, Hex) => copies::copy_file_range;
+    splice(Int, Hex, Int, Hex, Long, Hex) => copies::splice, sigpipe(Always);
+    flock(Int, Int) => locks::flock;
+    openat2(At, Path, Hex, Long) => Errno::ENOSYS;
 
-        // Paths and attributes.
-        Sysno::mkdir => paths::mkdir.handle(call),
-        Sysno::mkdirat => paths::mkdirat.handle(call),
-        Sysno::mknod => paths::mknod.handle(call),
-        Sysno::mknodat => paths::mknodat.handle(call),
-        Sysno::rmdir => paths::rmdir.handle(call),
-        Sysno::unlink => paths::unlink.handle(call),
-        Sysno::unlinkat => paths::unlinkat.handle(call),
-        Sysno::rename => paths::rename.handle(call),
-        Sysno::renameat => paths::renameat.handle(call),
-        Sysno::renameat2 => paths::renameat2.handle(call),
-        Sysno::link => paths::link.handle(call),
-        Sysno::linkat => paths::linkat.handle(call),
-        Sysno::symlink => paths::symlink.handle(call),
-        Sysno::symlinkat => paths::symlinkat.handle(call),
-        Sysno::readlink => paths::readlink.handle(call),
-        Sysno::readlinkat => paths::readlinkat.handle(call),
-        Sysno::chdir => paths::chdir.handle(call),
-        Sysno::fchdir => paths::fchdir.handle(call),
-        Sysno::getcwd => paths::getcwd.handle(call),
-        Sysno::umask => paths::umask.handle(call),
-        Sysno::stat => attributes::stat.handle(call),
-        Sysno::lstat => attributes::lstat.handle(call),
-        Sysno::fstat => attributes::fstat.handle(call),
-        Sysno::newfstatat => attributes::newfstatat.handle(call),
-        Sysno::statx => attributes::statx.handle(call),
-        Sysno::statfs => attributes::statfs.handle(call),
-        Sysno::fstatfs => attributes::fstatfs.handle(call),
-        Sysno::access => attributes::access.handle(call),
-        Sysno::faccessat => attributes::faccessat.handle(call),
-        Sysno::faccessat2 => attributes::faccessat2.handle(call),
-        Sysno::chmod => attributes::chmod.handle(call),
-        Sysno::fchmod => attributes::fchmod.handle(call),
-        Sysno::fchmodat => attributes::fchmodat.handle(call),
-        Sysno::fchmodat2 => attributes::fchmodat2.handle(call),
-        Sysno::chown => attributes::chown.handle(call),
-        Sysno::lchown => attributes::lchown.handle(call),
-        Sysno::fchown => attributes::fchown.handle(call),
-        Sysno::fchownat => attributes::fchownat.handle(call),
-        Sysno::utime => attributes::utime.handle(call),
-        Sysno::utimes => attributes::utimes.handle(call),
-        Sysno::futimesat => attributes::futimesat.handle(call),
-        Sysno::utimensat => attributes::utimensat.handle(call),
-        Sysno::getxattr
-        | Sysno::lgetxattr
-        | Sysno::fgetxattr
-        | Sysno::setxattr
-        | Sysno::lsetxattr
-        | Sysno::fsetxattr
-        | Sysno::listxattr
-        | Sysno::llistxattr
-        | Sysno::flistxattr
-        | Sysno::removexattr
-        | Sysno::lremovexattr
-        | Sysno::fremovexattr => attributes::extended(call, name),
+    // Paths and attributes.
+    mkdir(Path, Mode) => paths::mkdir;
+    mkdirat(At, Path, Mode) => paths::mkdirat;
+    mknod(Path, Mode, Hex) => paths::mknod, refuses("named pipes, as of `mkfifo`");
+    mknodat(At, Path, Mode, Hex) => paths::mknodat, refuses("named pipes, as of `mkfifo`");
+    rmdir(Path) => paths::rmdir;
+    unlink(Path) => paths::unlink;
+    unlinkat(At, Path, Hex) => paths::unlinkat;
+    rename(Path, Path) => paths::rename;
+    renameat(At, Path, At, Path) => paths::renameat;
+    renameat2(At, Path, At, Path, Hex) => paths::renameat2, refuses("`RENAME_WHITEOUT`");
+    link(Path, Path) => paths::link;
+    linkat(At, Path, At, Path, Hex) => paths::linkat;
+    symlink(Path, Path) => paths::symlink;
+    symlinkat(Path, At, Path) => paths::symlinkat;
+    readlink(Path, Buffer, Long) => paths::readlink;
+    readlinkat(At, Path, Buffer, Long) => paths::readlinkat;
+    chdir(Path) => paths::chdir;
+    fchdir(Int) => paths::fchdir;
+    getcwd(Hex, Long) => paths::getcwd;
+    umask(Mode) => paths::umask;
+    stat(Path, Hex) => attributes::stat;
+    lstat(Path, Hex) => attributes::lstat;
+    fstat(Int, Hex) => attributes::fstat;
+    newfstatat(At, Path, Hex, Hex) => attributes::newfstatat;
+    statx(At, Path, Hex, Hex) => attributes::statx;
+    statfs(Path, Hex) => attributes::statfs;
+    fstatfs(Int, Hex) => attributes::fstatfs;
+    access(Path, Mode) => attributes::access;
+    faccessat(At, Path, Mode) => attributes::faccessat;
+    faccessat2(At, Path, Mode) => attributes::faccessat2;
+    chmod(Path, Mode) => attributes::chmod;
+    fchmod(Int, Mode) => attributes::fchmod;
+    fchmodat(At, Path, Mode) => attributes::fchmodat;
+    fchmodat2(At, Path, Mode, Hex) => attributes::fchmodat2;
+    chown(Path, Int, Int) => attributes::chown;
+    lchown(Path, Int, Int) => attributes::lchown;
+    fchown(Int, Int, Int) => attributes::fchown;
+    fchownat(At, Path, Int, Int, Hex) => attributes::fchownat;
+    utime(Path, Hex) => attributes::utime;
+    utimes(Path, Hex) => attributes::utimes;
+    futimesat(At, Path, Hex) => attributes::futimesat;
+    utimensat(At, Path, Hex, Hex) => attributes::utimensat;
+    getxattr(Path, Path, Hex, Long) => ByName(attributes::extended);
+    lgetxattr(Path, Path, Hex, Long) => ByName(attributes::extended);
+    fgetxattr(Int, Path, Hex, Long) => ByName(attributes::extended);
+    setxattr(Path, Path, Data, Long, Hex) => ByName(attributes::extended);
+    lsetxattr(Path, Path, Data, Long, Hex) => ByName(attributes::extended);
+    fsetxattr(Int, Path, Data, Long, Hex) => ByName(attributes::extended);
+    listxattr(Path, Hex, Long) => ByName(attributes::extended);
+    llistxattr(Path, Hex, Long) => ByName(attributes::extended);
+    flistxattr(Int, Hex, Long) => ByName(attributes::extended);
+    removexattr(Path, Path) => ByName(attributes::extended);
+    lremovexattr(Path, Path) => ByName(attributes::extended);
+    fremovexattr(Int, Path) => ByName(attributes::extended);
 
-        // Syncs.
-        Sysno::fsync | Sysno::fdatasync => syncs::fsync.handle(call),
-        Sysno::sync => syncs::sync.handle(call),
-        Sysno::syncfs => syncs::syncfs.handle(call),
-        Sysno::sync_file_range => syncs::sync_file_range.handle(call),
+    // Syncs.
+    fsync(Int) => syncs::fsync;
+    fdatasync(Int) => syncs::fsync;
+    sync() => syncs::sync;
+    syncfs(Int) => syncs::syncfs;
+    sync_file_range(Int, Long, Long, Long) => syncs::sync_file_range;
 
-        // Memory.
-        Sysno::mmap => maps::mmap.handle(call),
-        Sysno::munmap => maps::munmap.handle(call),
-        Sysno::mprotect => maps::mprotect.handle(call),
-        Sysno::mremap => maps::mremap.handle(call),
-        Sysno::madvise => maps::madvise.handle(call),
-        Sysno::msync => maps::msync.handle(call),
-        Sysno::brk => maps::brk.handle(call),
-        Sysno::shmget => segments::shmget.handle(call),
-        Sysno::shmat => segments::shmat.handle(call),
-        Sysno::shmdt => segments::shmdt.handle(call),
-        Sysno::shmctl => segments::shmctl.handle(call),
-        Sysno::mincore => maps::mincore.handle(call),
-        // As on a kernel without NUMA and protection keys.
-        Sysno::mbind | Sysno::get_mempolicy | Sysno::set_mempolicy | Sysno::pkey_alloc => {
-            Err(Errno::ENOSYS.into())
-        }
-        // No page is ever swapped out.
-        Sysno::mlock | Sysno::mlock2 | Sysno::mlockall | Sysno::munlock | Sysno::munlockall => {
-            Ok(0)
-        }
+    // Memory.
+    mmap(Hex, Long, Hex, Hex, Int, Hex) => maps::mmap, role(Allocation), returns_address();
+    munmap(Hex, Long) => maps::munmap, role(Allocation);
+    mprotect(Hex, Long, Hex) => maps::mprotect, role(Allocation);
+    mremap(Hex, Long, Long, Hex, Hex) => maps::mremap, role(Allocation), returns_address();
+    madvise(Hex, Long, Hex) => maps::madvise, role(Allocation);
+    msync(Hex, Long, Hex) => maps::msync, refuses("several files in one call");
+    brk(Hex) => maps::brk, role(Allocation), returns_address();
+    shmget(Hex, Long, Hex) => segments::shmget;
+    shmat(Int, Hex, Hex) => segments::shmat, returns_address();
+    shmdt(Hex) => segments::shmdt;
+    shmctl(Int, Int, Hex) => segments::shmctl, refuses("`IPC_INFO`, `SHM_INFO` and `SHM_STAT`");
+    mincore(Hex, Long, Hex) => maps::mincore;
+    // As on a kernel without NUMA and protection keys.
+    mbind(Hex, Long, Int, Hex, Long, Hex) => Errno::ENOSYS;
+    get_mempolicy(Hex, Hex, Long, Hex, Hex) => Errno::ENOSYS;
+    set_mempolicy(Int, Hex, Long) => Errno::ENOSYS;
+    pkey_alloc(Hex, Hex) => Errno::ENOSYS;
+    // No page is ever swapped out.
+    mlock(Hex, Long) => Returns(0);
+    mlock2(Hex, Long, Hex) => Returns(0);
+    mlockall(Hex) => Returns(0);
+    munlock(Hex, Long) => Returns(0);
+    munlockall() => Returns(0);
 
-        // Clocks and timers.
-        Sysno::clock_gettime => clocks::clock_gettime.handle(call),
-        Sysno::clock_getres => clocks::clock_getres.handle(call),
-        Sysno::gettimeofday => clocks::gettimeofday.handle(call),
-        Sysno::time => clocks::time.handle(call),
-        Sysno::times => clocks::times.handle(call),
-        Sysno::nanosleep => clocks::nanosleep.handle(call),
-        Sysno::clock_nanosleep => clocks::clock_nanosleep.handle(call),
-        Sysno::alarm => timers::alarm.handle(call),
-        Sysno::getitimer => timers::getitimer.handle(call),
-        Sysno::setitimer => timers::setitimer.handle(call),
-        Sysno::timer_create => timers::timer_create.handle(call),
-        Sysno::timer_settime => timers::timer_settime.handle(call),
-        Sysno::timer_gettime => timers::timer_gettime.handle(call),
-        Sysno::timer_getoverrun => timers::timer_getoverrun.handle(call),
-        Sysno::timer_delete => timers::timer_delete.handle(call),
-        Sysno::timerfd_create => timers::timerfd_create.handle(call),
-        Sysno::timerfd_settime => timers::timerfd_settime.handle(call),
-        Sysno::timerfd_gettime => timers::timerfd_gettime.handle(call),
+    // Clocks and timers.
+    clock_gettime(Int, Hex) => clocks::clock_gettime, role(Clock);
+    clock_getres(Int, Hex) => clocks::clock_getres;
+    gettimeofday(Hex, Hex) => clocks::gettimeofday, role(Clock);
+    time(Hex) => clocks::time, role(Clock);
+    times(Hex) => clocks::times;
+    nanosleep(Timespec) => clocks::nanosleep;
+    clock_nanosleep(Int, Hex, Timespec) => clocks::clock_nanosleep, refuses("clocks of processor time");
+    alarm(Int) => timers::alarm;
+    getitimer(Int, Hex) => timers::getitimer;
+    setitimer(Int, Hex, Hex) => timers::setitimer, refuses("clocks of processor time");
+    timer_create(Int, Hex, Hex) => timers::timer_create, refuses("clocks of processor time");
+    timer_settime(Int, Hex, Hex, Hex) => timers::timer_settime;
+    timer_gettime(Int, Hex) => timers::timer_gettime;
+    timer_getoverrun(Int) => timers::timer_getoverrun;
+    timer_delete(Int) => timers::timer_delete;
+    timerfd_create(Int, Hex) => timers::timerfd_create;
+    timerfd_settime(Int, Hex, Hex, Hex) => timers::timerfd_settime, refuses("`TFD_TIMER_CANCEL_ON_SET`");
+    timerfd_gettime(Int, Hex) => timers::timerfd_gettime;
 
-        // Threads.
-        Sysno::futex => futexes::futex.handle(call),
-        // The thread gives way when the call returns.
-        Sysno::sched_yield => Ok(0),
-        Sysno::gettid => threads::gettid.handle(call),
-        Sysno::set_tid_address => threads::set_tid_address.handle(call),
-        Sysno::set_robust_list => threads::set_robust_list.handle(call),
-        Sysno::get_robust_list => threads::get_robust_list.handle(call),
-        Sysno::exit => threads::exit.handle(call),
-        Sysno::exit_group => threads::exit_group.handle(call),
-        Sysno::sched_getaffinity => threads::sched_getaffinity.handle(call),
-        Sysno::sched_setaffinity => threads::sched_setaffinity.handle(call),
-        Sysno::getcpu => threads::getcpu.handle(call),
-        Sysno::sched_get_priority_min => threads::sched_get_priority_min.handle(call),
-        Sysno::sched_get_priority_max => threads::sched_get_priority_max.handle(call),
-        Sysno::sched_getscheduler => threads::sched_getscheduler.handle(call),
-        Sysno::sched_setscheduler => threads::sched_setscheduler.handle(call),
-        Sysno::sched_getparam => threads::sched_getparam.handle(call),
-        Sysno::sched_setparam => threads::sched_setparam.handle(call),
-        Sysno::sched_rr_get_interval => threads::sched_rr_get_interval.handle(call),
-        Sysno::getpriority => threads::getpriority.handle(call),
-        Sysno::setpriority => threads::setpriority.handle(call),
-        Sysno::membarrier => threads::membarrier.handle(call),
+    // Threads.
+    futex(Hex, Hex, Int, Hex) => futexes::futex, refuses("priority inheritance");
+    // The thread gives way when the call returns.
+    sched_yield() => Returns(0), role(Private);
+    gettid() => threads::gettid, role(Private);
+    set_tid_address(Hex) => threads::set_tid_address;
+    set_robust_list(Hex, Long) => threads::set_robust_list;
+    get_robust_list(Int, Hex, Hex) => threads::get_robust_list;
+    exit(Int) => threads::exit;
+    exit_group(Int) => threads::exit_group;
+    sched_getaffinity(Int, Int, Hex) => threads::sched_getaffinity, role(Private);
+    sched_setaffinity(Int, Int, Hex) => threads::sched_setaffinity;
+    getcpu(Hex, Hex) => threads::getcpu;
+    sched_get_priority_min(Int) => threads::sched_get_priority_min;
+    sched_get_priority_max(Int) => threads::sched_get_priority_max;
+    sched_getscheduler(Int) => threads::sched_getscheduler;
+    sched_setscheduler(Int, Int, Hex) => threads::sched_setscheduler;
+    sched_getparam(Int, Hex) => threads::sched_getparam;
+    sched_setparam(Int, Hex) => threads::sched_setparam;
+    sched_rr_get_interval(Int, Hex) => threads::sched_rr_get_interval;
+    getpriority(Int, Int) => threads::getpriority, refuses("a process group or a user");
+    setpriority(Int, Int, Int) => threads::setpriority, refuses("a process group or a user");
+    membarrier(Int, Hex) => threads::membarrier;
 
-        // Signals.
-        Sysno::kill => signals::kill.handle(call),
-        Sysno::tkill => signals::tkill.handle(call),
-        Sysno::tgkill => signals::tgkill.handle(call),
-        Sysno::rt_sigqueueinfo => signals::rt_sigqueueinfo.handle(call),
-        Sysno::rt_tgsigqueueinfo => signals::rt_tgsigqueueinfo.handle(call),
-        Sysno::rt_sigaction => signals::rt_sigaction.handle(call),
-        Sysno::rt_sigprocmask => signals::rt_sigprocmask.handle(call),
-        Sysno::rt_sigpending => signals::rt_sigpending.handle(call),
-        Sysno::sigaltstack => signals::sigaltstack.handle(call),
-        Sysno::pause => signals::pause.handle(call),
-        Sysno::rt_sigsuspend => signals::rt_sigsuspend.handle(call),
-        Sysno::rt_sigtimedwait => signals::rt_sigtimedwait.handle(call),
-        Sysno::signalfd => signals::signalfd.handle(call),
-        Sysno::signalfd4 => signals::signalfd4.handle(call),
+    // Signals.
+    kill(Int, Signal) => signals::kill;
+    tkill(Int, Signal) => signals::tkill;
+    tgkill(Int, Int, Signal) => signals::tgkill;
+    rt_sigqueueinfo(Int, Signal, Hex) => signals::rt_sigqueueinfo;
+    rt_tgsigqueueinfo(Int, Int, Signal, Hex) => signals::rt_tgsigqueueinfo;
+    rt_sigaction(Signal, Hex, Hex) => signals::rt_sigaction;
+    rt_sigprocmask(Int, Hex, Hex, Hex) => signals::rt_sigprocmask, role(Private);
+    rt_sigpending(Hex) => signals::rt_sigpending;
+    sigaltstack(Hex, Hex) => signals::sigaltstack, role(Private), refuses("`SS_AUTODISARM`");
+    pause() => signals::pause, role(SignalWait);
+    rt_sigsuspend(Hex) => signals::rt_sigsuspend, role(SignalWait);
+    rt_sigtimedwait(Hex, Hex, Timespec) => signals::rt_sigtimedwait, role(SignalWait);
+    signalfd(Int, Hex, Long) => signals::signalfd;
+    signalfd4(Int, Hex, Long, Hex) => signals::signalfd4;
 
-        // Processes.
-        Sysno::getpid => Ok(call.kernel.pid().into()),
-        Sysno::getppid => Ok(call.kernel.parent_pid().into()),
-        Sysno::getpgrp => Ok(call.kernel.process().inherited.group.into()),
-        Sysno::wait4 => processes::wait4.handle(call),
-        Sysno::waitid => processes::waitid.handle(call),
-        Sysno::getpgid => processes::getpgid.handle(call),
-        Sysno::setpgid => processes::setpgid.handle(call),
-        Sysno::getsid => processes::getsid.handle(call),
-        Sysno::setsid => processes::setsid.handle(call),
+    // Processes.
+    getpid() => processes::getpid, role(Private);
+    getppid() => processes::getppid;
+    getpgrp() => processes::getpgrp;
+    wait4(Int, Hex, Hex) => processes::wait4;
+    waitid(Int, Int, Hex, Hex) => processes::waitid, refuses("`P_PIDFD`");
+    getpgid(Int) => processes::getpgid;
+    setpgid(Int, Int) => processes::setpgid;
+    getsid(Int) => processes::getsid;
+    setsid() => processes::setsid;
 
-        // The identity and the limits of a process.
-        Sysno::getuid | Sysno::geteuid | Sysno::getgid | Sysno::getegid => Ok(USER.into()),
-        Sysno::setfsuid | Sysno::setfsgid => Ok(USER.into()),
-        Sysno::getresuid | Sysno::getresgid => identity::getresuid.handle(call),
-        Sysno::setuid | Sysno::setgid => identity::set_ids(call, 1),
-        Sysno::setreuid | Sysno::setregid => identity::set_ids(call, 2),
-        Sysno::setresuid | Sysno::setresgid => identity::set_ids(call, 3),
-        Sysno::getgroups => identity::getgroups.handle(call),
-        Sysno::capget => identity::capget.handle(call),
-        Sysno::getrlimit => identity::getrlimit.handle(call),
-        Sysno::setrlimit => identity::setrlimit.handle(call),
-        Sysno::prlimit64 => identity::prlimit64.handle(call),
-        Sysno::getrusage => identity::getrusage.handle(call),
-        Sysno::uname => identity::uname.handle(call),
-        Sysno::sysinfo => identity::sysinfo.handle(call),
-        Sysno::personality => identity::personality.handle(call),
-        Sysno::prctl => identity::prctl.handle(call),
-        // These need privileges.
-        Sysno::setgroups | Sysno::sethostname | Sysno::settimeofday | Sysno::clock_settime => {
-            Err(Errno::EPERM.into())
-        }
+    // The identity and the limits of a process.
+    getuid() => Returns(USER.into());
+    geteuid() => Returns(USER.into());
+    getgid() => Returns(USER.into());
+    getegid() => Returns(USER.into());
+    setfsuid(Int) => Returns(USER.into());
+    setfsgid(Int) => Returns(USER.into());
+    getresuid(Hex, Hex, Hex) => identity::getresuid;
+    getresgid(Hex, Hex, Hex) => identity::getresuid;
+    setuid(Int) => identity::set_ids::<1>;
+    setgid(Int) => identity::set_ids::<1>;
+    setreuid(Int, Int) => identity::set_ids::<2>;
+    setregid(Int, Int) => identity::set_ids::<2>;
+    setresuid(Int, Int, Int) => identity::set_ids::<3>;
+    setresgid(Int, Int, Int) => identity::set_ids::<3>;
+    getgroups(Int, Hex) => identity::getgroups;
+    capget(Hex, Hex) => identity::capget;
+    getrlimit(Int, Hex) => identity::getrlimit;
+    setrlimit(Int, Hex) => identity::setrlimit, refuses("a limit for `RLIMIT_FSIZE`");
+    prlimit64(Int, Hex, Hex, Hex) => identity::prlimit64, refuses("a limit for `RLIMIT_FSIZE`");
+    getrusage(Int, Hex) => identity::getrusage;
+    uname(Hex) => identity::uname;
+    sysinfo(Hex) => identity::sysinfo;
+    personality(Hex) => identity::personality, refuses("any change");
+    prctl(Int, Hex, Hex, Hex, Hex) => identity::prctl, role(Private), refuses("rare options");
+    // These need privileges.
+    setgroups(Int, Hex) => Errno::EPERM;
+    sethostname(Data, Long) => Errno::EPERM;
+    settimeofday(Hex, Hex) => Errno::EPERM;
+    clock_settime(Int, Timespec) => Errno::EPERM;
 
-        // Only the caller has the registers and the code of threads.
-        Sysno::clone
-        | Sysno::fork
-        | Sysno::vfork
-        | Sysno::execve
-        | Sysno::arch_prctl
-        | Sysno::rt_sigreturn => Err(Stop::Other(Outcome::Native(name))),
+    // Only the caller has the registers and the code of threads.
+    clone(Hex, Hex, Hex, Hex, Hex) => Native, refuses("namespaces; sharing only some resources");
+    fork() => Native;
+    vfork() => Native;
+    execve(Path, Strings, Hex) => Native;
+    arch_prctl(Hex, Hex) => Native;
+    rt_sigreturn() => Native, role(Private);
 
-        // Kernels may lack these, so programs have a fallback.
-        Sysno::rseq | Sysno::pidfd_open | Sysno::clone3 | Sysno::io_uring_setup => {
-            Err(Errno::ENOSYS.into())
-        }
-        _ => refuse(name.name()),
-    }
+    // Kernels may lack these, so programs have a fallback.
+    rseq(Hex, Int, Hex, Hex) => Errno::ENOSYS;
+    pidfd_open(Int, Hex) => Errno::ENOSYS;
+    clone3(Hex, Long) => Errno::ENOSYS;
+    io_uring_setup(Int, Hex) => Errno::ENOSYS;
 }
