@@ -115,8 +115,10 @@ pub(super) fn getgroups(call: &mut Call<'_>, room: i32, to: u64) -> Done<i32> {
     Ok(1)
 }
 
+/// The versions of `capget(2)`. The first has one word for each of the three sets, and the others have two.
+const VERSIONS: [u32; 3] = [0x1998_0330, 0x2007_1026, 0x2008_0522];
+
 pub(super) fn capget(call: &mut Call<'_>, header: u64, to: u64) -> Done {
-    const VERSIONS: [u32; 3] = [0x1998_0330, 0x2007_1026, 0x2008_0522];
     let version = call.memory.get::<u32>(header)?;
     if version == VERSIONS[0] {
         Ok(call.memory.put_optional(to, [0_u32; 3])?)
@@ -126,6 +128,22 @@ pub(super) fn capget(call: &mut Call<'_>, header: u64, to: u64) -> Done {
         call.memory.put(header, VERSIONS[2])?;
         if to == 0 { Ok(()) } else { Err(Errno::EINVAL.into()) }
     }
+}
+
+/// A thread has no capabilities, so it can only set its own to none.
+pub(super) fn capset(call: &mut Call<'_>, header: u64, from: u64) -> Done {
+    let (version, tid): (u32, i32) = call.memory.get(header)?;
+    if !VERSIONS.contains(&version) {
+        call.memory.put(header, VERSIONS[2])?;
+        return Err(Errno::EINVAL.into());
+    }
+    let is_own = tid == 0 || tid == call.caller().tid;
+    let is_allowed = is_own
+        && match version == VERSIONS[0] {
+            true => call.memory.get::<[u32; 3]>(from)? == [0; 3],
+            false => call.memory.get::<[u32; 6]>(from)? == [0; 6],
+        };
+    if is_allowed { Ok(()) } else { Err(Errno::EPERM.into()) }
 }
 
 pub(super) fn personality(_: &mut Call<'_>, persona: u32) -> Done {

@@ -304,6 +304,7 @@ calls! {
     setresgid(Int, Int, Int) => identity::set_ids::<3>;
     getgroups(Int, Hex) => identity::getgroups;
     capget(Hex, Hex) => identity::capget;
+    capset(Hex, Hex) => identity::capset;
     getrlimit(Int, Hex) => identity::getrlimit;
     setrlimit(Int, Hex) => identity::setrlimit, refuses("a limit for `RLIMIT_FSIZE`");
     prlimit64(Int, Hex, Hex, Hex) => identity::prlimit64, refuses("a limit for `RLIMIT_FSIZE`");

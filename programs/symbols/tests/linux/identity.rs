@@ -19,6 +19,19 @@ fn a_user_cannot_become_root() {
 }
 
 #[test]
+fn a_user_can_drop_capabilities_and_gains_none() {
+    same(|seen| {
+        for (version, tid) in [(0x1998_0330, 0), (0x2008_0522, 0), (0x2008_0522, u32::MAX), (7, 0)]
+        {
+            for sets in [[0_u32; 6], [1, 1, 0, 0, 0, 0], [0, 0, 0, 0, 0, 1]] {
+                let mut header = [version, tid];
+                see!(seen, (sys!(SYS_capset, &raw mut header, sets.as_ptr()), header));
+            }
+        }
+    });
+}
+
+#[test]
 fn the_limit_of_descriptors_holds() {
     same(|seen| {
         let (resource, mut limits) = (libc::RLIMIT_NOFILE, [0_u64; 2]);
