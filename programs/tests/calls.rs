@@ -214,6 +214,22 @@ fn an_ignored_error_of_a_file_loses_a_number() {
 
 #[test]
 #[ignore = "slow"]
+fn an_ignored_error_of_a_truncation_is_found() {
+    assert_only(FAILING_TRUNCATION, "/log: a truncation fails with EIO", |_, has_bug| {
+        repeat(async move |number| {
+            fs::write("log", [number])?;
+            let result = File::options().write(true).open("log")?.set_len(0);
+            if !has_bug {
+                result?;
+            }
+            assert!(fs::metadata("log")?.len() == 0, "the old record is still there");
+            Ok(())
+        })
+    });
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_program_may_stop_for_a_failed_read() {
     let program = || {
         let main = |_| repeat(async |_| fs::write("a", "a").map(|()| drop(fs::read("a").unwrap())));

@@ -196,6 +196,7 @@ pub(super) fn ftruncate(call: &mut Call<'_>, descriptor: i32, length: i64) -> Do
         return Ok(());
     }
     let file = call.file_or(descriptor, Errno::EINVAL)?;
+    call.ask_about_file(&[Family::FAILING_TRUNCATION], descriptor, libc::O_WRONLY)?;
     Ok(call.kernel.files(|files| files.ftruncate(file, length))?)
 }
 

@@ -134,6 +134,10 @@ row::families! {
         FaultFamily::new("a write fails with EIO", []).at_most_one_in(4).off_by_default(),
         spares_clients(), effect(Fails(Errno::EIO));
 
+    /// `ftruncate` of a file on the node's disk fails with `EIO`, and changes nothing.
+    FAILING_TRUNCATION: FaultFamily = FaultFamily::new("a truncation fails with EIO", []).off_by_default(),
+        spares_clients(), effect(Fails(Errno::EIO));
+
     // The page cache.
 
     /// A write stays in the page cache until a sync of its file, so a power failure may lose it and keep later
