@@ -25,7 +25,7 @@ pub struct Fetch {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Want {
     pub(crate) fetch: Option<Fetch>,
-    /// Number of failed requests to each holder.
+    /// The number of the last failed request to each holder. The requests to all holders count together.
     tried: BTreeMap<NodeId, u32>,
 }
 
@@ -108,7 +108,7 @@ impl Wants {
             known.has.remove(&hash);
         }
         if let Some(want) = self.wanted.get_mut(&hash) {
-            want.fail(peer);
+            want.fail(peer, &self.holders);
         }
     }
 
@@ -134,7 +134,7 @@ impl Wants {
                 if now < fetch.deadline {
                     continue;
                 }
-                want.fail(fetch.holder);
+                want.fail(fetch.holder, &self.holders);
             }
             if let Some(holder) = self.holders.best(*hash, &want.tried) {
                 want.fetch = Some(Fetch { holder, deadline: now + patience });
@@ -158,7 +158,17 @@ impl Holders {
         }
     }
 
-    /// The holder with the fewest failed requests for a blob, then the fastest, then the first.
+    /// The number of a request to a holder that has just failed.
+    fn next_failure(&self, holder: NodeId, tried: &BTreeMap<NodeId, u32>) -> u32 {
+        let counts_all = true;
+        #[cfg(feature = "first-release")]
+        let counts_all = counts_all && !self.imitates_first_release;
+        let last = if counts_all { tried.values().max() } else { tried.get(&holder) };
+        last.map_or(1, |last| last.saturating_add(1))
+    }
+
+    /// The fastest holder that has not failed yet, or else the one whose last failure is the oldest. So holders take
+    /// turns, however often each has failed before.
     #[flawed_by(StaleHave)]
     pub(crate) fn best(&self, hash: ContentHash, tried: &BTreeMap<NodeId, u32>) -> Option<NodeId> {
         let holders = self.peers.iter().filter(|(_, peer)| peer.has.contains(&hash));
@@ -172,10 +182,10 @@ impl Holders {
 
 impl Want {
     /// Counts a failed request, if it was pending.
-    fn fail(&mut self, holder: NodeId) {
+    fn fail(&mut self, holder: NodeId, holders: &Holders) {
         if self.fetch.is_some_and(|fetch| fetch.holder == holder) {
             self.fetch = None;
-            *self.tried.entry(holder).or_default() += 1;
+            self.tried.insert(holder, holders.next_failure(holder, &self.tried));
         }
     }
 }

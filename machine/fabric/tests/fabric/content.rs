@@ -9,7 +9,7 @@ use stormglass_fabric::content::{
     ContentOptions, ContentRecord, ContentRequest, ContentResponse, Wants,
 };
 use stormglass_fabric::{Bug, Planted};
-use stormglass_machine::NodeId;
+use stormglass_machine::{NodeId, Time};
 
 use super::keys::{address, member};
 use super::nodes::{Nodes, start};
@@ -316,4 +316,15 @@ fn a_lower_life_counts_from_its_fourth_advertisement_in_a_row() {
     assert!(counts(9, 6));
     let in_a_row = [4, 5, 6, 7, 8].map(|sequence| counts(2, sequence));
     assert_eq!(in_a_row, [false, false, false, true, true]);
+}
+
+#[test]
+fn holders_take_turns_however_often_one_has_failed() {
+    let (mut wants, blob) = (Wants::new(Planted::default()), name("blob"));
+    let next = |wants: &mut Wants| wants.due(Time::ZERO, Duration::ZERO)[0].0.0;
+    wants.want([blob].into_iter());
+    wants.advertise(NodeId(2), (1, 1), BTreeSet::from([blob]));
+    assert_eq!([(); 10].map(|()| next(&mut wants)), [2; 10]);
+    wants.advertise(NodeId(1), (1, 1), BTreeSet::from([blob]));
+    assert_eq!([(); 4].map(|()| next(&mut wants)), [1, 2, 1, 2]);
 }
