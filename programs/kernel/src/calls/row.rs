@@ -1,4 +1,5 @@
 //! The columns of the table of system calls.
+#![doc(hidden)]
 
 /// The kind of an argument, by which a trace shows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

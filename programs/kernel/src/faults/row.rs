@@ -1,4 +1,5 @@
 //! The columns of the table of faults.
+#![doc(hidden)]
 
 use stormglass_machine::{FaultSwitch, Point};
 
@@ -154,6 +155,7 @@ macro_rules! families {
     ($($(#[doc = $manual:literal])+ $name:ident: $type:ty = $family:expr $(, $column:ident($($value:expr)?))*;)*) => {
         $($(#[doc = $manual])+ pub const $name: $type = $family;)*
 
+        #[doc(hidden)]
         pub(crate) mod table {
             use super::*;
 
