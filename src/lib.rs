@@ -68,6 +68,7 @@
 //! |---|---|
 //! | `cli` (default) | the modules `cli` and `incident`: the command for your scenarios; tests do without it |
 //! | `process` | `Programs`, `Executable` and the module `process`: unmodified programs as nodes |
+//! | `proptest` | `checkers::strategy`: requests from the strategies of proptest |
 //! | `upgrades` | the module `upgrades`: clusters of several releases |
 //! | `nats` | campaigns over NATS |
 //!

@@ -7,7 +7,7 @@ pub enum Change {
     Nothing,
     /// A message of a new kind goes out before the others of a step.
     NewMessage,
-    /// Each step draws once more from the node's dice.
+    /// Each step draws one more random number.
     DrawMore,
     /// What is sent to several peers is sent to them in the opposite order.
     SendOrder,
@@ -34,12 +34,12 @@ impl Change {
     pub const ALL: [(Change, &str); 12] = [
         (Change::Nothing, "nothing"),
         (Change::NewMessage, "a new kind of message, sent before the others of a step"),
-        (Change::DrawMore, "each step draws once more from the node's dice"),
-        (Change::SendOrder, "what goes to several peers is sent in the opposite order"),
+        (Change::DrawMore, "each step draws one more random number"),
+        (Change::SendOrder, "messages to several peers are sent in the opposite order"),
         (Change::Jitter, "timers are set to up to 5 % more, at random"),
         (Change::TimerNames, "all timers have other names"),
         (Change::MessageNames, "all messages have other names"),
-        (Change::Heartbeat, "a heartbeat from everybody to everybody, every 30 ms"),
+        (Change::Heartbeat, "a heartbeat between all nodes, every 30 ms"),
         (Change::NewRecord, "each record is preceded by one of a new sort"),
         (Change::StartRecord, "each start is recorded, and flushed first"),
         (Change::Flush, "each step ends with a flush"),

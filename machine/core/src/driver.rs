@@ -47,7 +47,7 @@
 //! # Messages
 //!
 //! Each message has a checksum. A corrupted message closes its connection and is counted in
-//! [`Traffic::refused`]; the sender reconnects. Nodes of the first release know no checksums. A
+//! [`Traffic::refused`]; the sender reconnects. Nodes of release 0.1.0 know no checksums. A
 //! node still talks to them, so a cluster can be upgraded node by node.
 //!
 //! Each refused connection is logged as a warning, with the reason, through the crate `log`.

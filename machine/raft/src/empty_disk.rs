@@ -46,6 +46,8 @@ impl<S: StateMachine> Raft<S> {
     /// date, or until all other initial voters have said that the group is new. So a new group
     /// starts only once all of its initial voters are up. Without this check, a node takes an empty
     /// disk for its first start, and votes at once.
+    ///
+    /// The check is safe only if all nodes of the group run release 0.1.2 or later.
     #[must_use]
     pub fn with_empty_disk_check(self) -> Raft<S> {
         // Any restored vote replaces this one.

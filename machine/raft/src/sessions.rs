@@ -19,7 +19,7 @@ impl ClientId {
     /// [`registered_at(index)`](ClientId::registered_at), with the index of the response.
     ///
     /// Each copy of the request opens another session, so no delayed copy can open a closed one again. Nodes of
-    /// version 0.1.0 do not know this id: use it only after all are upgraded.
+    /// releases before 0.1.2 do not know this id: use it only after all are upgraded.
     pub const NEW: ClientId = ClientId(0xc11e << 48);
 
     /// The id that the group has chosen for the registration of [`NEW`](ClientId::NEW) at this index.

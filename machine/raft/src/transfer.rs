@@ -18,7 +18,7 @@ const FIRST_CHECK: Term = 1 << 63;
 /// and leave the group without one. It rehearses the election: within the shortest election timeout,
 /// it must flush a record and get a quorum's responses to requests for pre-votes.
 ///
-/// Nodes that hear the leader refuse pre-votes, and those of the first release know no checks. So
+/// Nodes that hear the leader refuse pre-votes, and those before release 0.1.2 know no checks. So
 /// any response counts, and a node that would refuse its vote sends none.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Takeover {

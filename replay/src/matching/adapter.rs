@@ -1,4 +1,10 @@
 //! Adapts logs to changed code by their context, and runs the results.
+//!
+//! * A removed kind corresponds to the new kind of the same sort, at the same position, with a similar frequency.
+//! * Episodes keep their distance from the nearest step. If no such run fails, the second nearest step is used for
+//!   the beginnings, the ends, and both.
+//! * If the smallest cluster has another size now, the old number of nodes is tried, and the old difference.
+//! * Finally, other seeds for the machines' own random numbers are tried.
 
 use std::collections::VecDeque;
 use std::rc::Rc;

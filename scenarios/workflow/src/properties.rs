@@ -13,7 +13,8 @@ use super::oracle::trial::{Trial, process};
 use super::print::{counted, queued};
 use super::scenario::Flow;
 
-/// The names of the properties, with their numbers in `docs/machines/workflow.md`.
+/// The names of the properties, with their numbers. F1 to F23 are checked with every step, and FL1 to FL6 are about
+/// liveness. F17 to F20 are the rules of single examples, such as that appointments do not overlap.
 pub mod name {
     /// F1
     pub const ATOMIC: &str = "a transition that fails changes nothing";

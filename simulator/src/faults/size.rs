@@ -4,8 +4,7 @@ use std::time::Duration;
 
 use super::{Fate, Shape};
 
-/// Sums of the values of deviations, the most important first. `docs/reference/shrinking.md` describes the
-/// order.
+/// Sums of the values of deviations, the most important first.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Size {

@@ -9,7 +9,7 @@ const PACKAGE: &str = env!("CARGO_MANIFEST_DIR");
 
 fn table() -> String {
     let mut table = String::from(
-        "| oracle | check | parameters | reports nothing if | bug that only it finds |\n|---|---|---|---|---|\n",
+        "| check | meaning | parameters | reports nothing if | bug that only it finds |\n|---|---|---|---|---|\n",
     );
     for oracle in ORACLES {
         let reports = oracle.reports.map(|name| format!(" (*{name}*)")).unwrap_or_default();

@@ -35,12 +35,12 @@ struct Row {
 
 const ROWS: [Row; 3] = [
     Row {
-        name: "two threads, ping-pong",
+        name: "two threads, timed ping-pong",
         seeds: 2_000,
         campaign: |options| campaign(&game(Faults::NONE), options),
     },
     Row {
-        name: "two threads, ping-pong, faults",
+        name: "two threads, timed ping-pong, faults",
         seeds: 4_000,
         campaign: |options| campaign(&game(Faults::ALL), options),
     },

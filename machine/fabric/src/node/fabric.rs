@@ -76,6 +76,7 @@ impl FabricNode {
 
     /// Sets the number of the latest blocks that a snapshot leaves in the chain: see
     /// [`Ledger::truncate`]. The default is 4,096, and `usize::MAX` keeps the whole chain.
+    /// Releases before 0.1.2 panic at a truncated chain, so keep it whole while you may downgrade.
     #[must_use]
     pub fn with_kept_blocks(self, kept_blocks: usize) -> FabricNode {
         FabricNode { kept_blocks, ..self }

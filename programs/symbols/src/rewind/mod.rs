@@ -2,6 +2,10 @@
 //!
 //! The start consists of the registers, the [memory] and the [descriptors]. A process whose run has
 //! changed more than this module can undo ends instead, and its parent starts a new one.
+//!
+//! That happens if a run leaves a thread or a child behind or changes a mapping of the test, and once all runs
+//! together have written more than 16 MiB. No process is rewound in a test with more than 1 GiB of writable
+//! mappings, or where `/proc/self/pagemap` or `process_vm_readv` is refused.
 
 mod descriptors;
 mod mappings;

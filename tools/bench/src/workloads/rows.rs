@@ -41,10 +41,12 @@ const fn row(name: &'static str, seeds: u64, counted: [u64; 2], make: Make) -> R
 /// All rows, in the order of the table; the floor is the first.
 pub const ROWS: &[Row] = &[
     row(floor::NAME, 200, [10, 60], || Box::new(Floor::new(5))),
-    row("ping-pong", 200, [2, 12], || Seeds::of(game(Faults::NONE))),
-    row("ping-pong, faults", 400, [4, 104], || Seeds::of(game(Faults::ALL))),
-    row("ping-pong, no properties", 200, [2, 12], || Seeds::unchecked(game(Faults::NONE))),
-    row("ping-pong, faults, no properties", 400, [4, 104], || Seeds::unchecked(game(Faults::ALL))),
+    row("timed ping-pong", 200, [2, 12], || Seeds::of(game(Faults::NONE))),
+    row("timed ping-pong, faults", 400, [4, 104], || Seeds::of(game(Faults::ALL))),
+    row("timed ping-pong, no properties", 200, [2, 12], || Seeds::unchecked(game(Faults::NONE))),
+    row("timed ping-pong, faults, no properties", 400, [4, 104], || {
+        Seeds::unchecked(game(Faults::ALL))
+    }),
     // About the same number of events per round. Rows with faults need several seeds, since seeds
     // differ in their faults.
     row("gossip, 5 nodes", 1_000, [10, 60], || gossip(5, Faults::NONE)),
