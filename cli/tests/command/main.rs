@@ -26,6 +26,7 @@ mod prove;
 mod readings;
 mod reference;
 mod repair;
+mod samples;
 mod shapes;
 mod story;
 mod terminal;

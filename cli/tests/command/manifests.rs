@@ -9,6 +9,7 @@ use std::process::Command;
 
 use tempfile::{TempDir, tempdir};
 
+use crate::samples::{CAMPAIGN, check_summary};
 use crate::{Ran, text};
 
 const MANIFEST: &str = "name = \"short\"\n[faults]\nonly = []\n[nodes.db]\n\
@@ -114,11 +115,12 @@ fn the_bug_of_the_example_is_found_shrunk_replayed_and_repaired() {
     let folder = tempdir().expect("a folder");
     assert_eq!(stormglass(folder.path(), "new counter --executables").code, 0);
     let here = &folder.path().join("counter");
-    let found = failure(here, "campaign stormglass.toml --seeds 20 --fail-fast --shrink-runs 100");
+    let found = failure(here, CAMPAIGN);
     assert_eq!(found["property"], "results are consistent", "{found}");
     let replay = stormglass(here, "replay log.json --json").object();
     // Two additions, and a read.
     assert_eq!((&replay["verdict"], &replay["deviations"]), (&"exact".into(), &3.into()));
+    check_summary(serde_json::from_value(found["summary"].clone()).expect("it has a summary"));
 
     let service = fs::read_to_string(here.join("service.py")).expect("it is text");
     let repaired = service.replace("# The repair is one command: ", "");

@@ -1,0 +1,60 @@
+//! The example of `new --executables`, as the README and the guide show it.
+
+#![cfg(all(feature = "scenarios", feature = "manifests"))]
+#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+
+use std::fs;
+
+use stormglass_generated::check_section;
+use stormglass_replay::Summary;
+
+/// The arguments with which the pages find the bug of the example.
+pub(crate) const CAMPAIGN: &str =
+    "campaign stormglass.toml --seeds 20 --fail-fast --shrink-runs 100";
+
+const README: &str = "../README.md";
+const PAGES: [&str; 2] = [README, "../docs/guide/executables.md"];
+
+#[test]
+fn the_readme_shows_the_manifest_of_the_example_without_its_comments() {
+    let (_, manifest) =
+        stormglass_manifest::example("counter").expect("it is a name").swap_remove(0);
+    let lines = Vec::from_iter(manifest.lines().filter(|line| !line.starts_with('#')));
+    check_section(README, "manifest", &format!("```toml\n{}\n```\n", lines.join("\n")));
+}
+
+/// Compares the pages with the summary of the failure that [`CAMPAIGN`] has found, or rewrites them.
+///
+/// Numbers and the order of lines may differ, since they can depend on the installed Python and Redis.
+pub(crate) fn check_summary(summary: Summary) {
+    let sample = format!("```text\n{}\n```\n", excerpt(summary));
+    for page in PAGES {
+        let text = fs::read_to_string(page).expect("the page exists");
+        assert!(text.contains(&format!("$ stormglass {CAMPAIGN}\n")), "{page} has another command");
+        let (_, rest) = text.split_once("<!-- lost update: begin -->").expect("it has a summary");
+        let (shown, _) = rest.split_once("<!-- lost update: end -->").expect("the summary ends");
+        if words_without_digits(shown) != words_without_digits(&sample) {
+            check_section(page, "lost update", &sample);
+        }
+    }
+}
+
+/// Keeps the answers to the clients, and the commands that Redis receives, without its calls on files.
+fn excerpt(mut summary: Summary) -> Summary {
+    let is_command = |step: &str| step.contains("receives from api-") && step.contains(" count");
+    summary.steps.retain(|step| is_command(step) || step.contains("is answered"));
+    assert!(summary.steps.iter().any(|step| is_command(step)), "Redis is missing: {summary}");
+    for step in &mut summary.steps {
+        if let Some(start) = step.find("writes ") {
+            step.replace_range(start.., "…");
+        }
+    }
+    summary
+}
+
+fn words_without_digits(text: &str) -> Vec<&str> {
+    let mut words = Vec::from_iter(text.split_whitespace());
+    words.retain(|word| !word.contains(char::is_numeric));
+    words.sort_unstable();
+    words
+}
