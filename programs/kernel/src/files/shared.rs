@@ -1,6 +1,6 @@
 //! Parts of a tree that its copies share.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::hash::{Hash, Hasher};
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
@@ -45,9 +45,9 @@ impl<T: Hash> Hash for Shared<T> {
     }
 }
 
-/// A hash that is the same in every run.
+/// A hash that is the same in every run, and with every version of Rust.
 pub(super) fn hash_of(value: impl Hash) -> u64 {
-    let mut hasher = DefaultHasher::new();
+    let mut hasher = siphasher::sip::SipHasher13::new();
     value.hash(&mut hasher);
     hasher.finish()
 }
@@ -57,6 +57,12 @@ mod tests {
     use std::cell::Cell;
 
     use super::*;
+
+    /// Stored logs depend on this value.
+    #[test]
+    fn the_hash_of_a_name_never_changes() {
+        assert_eq!(hash_of((7_u64, &b"/data/log"[..])), 0x3e288c94eafb6039);
+    }
 
     /// Counts how often it is hashed.
     #[derive(Clone)]
