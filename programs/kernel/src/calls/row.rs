@@ -111,6 +111,7 @@ macro_rules! calls {
         }
 
         impl CallRow {
+            /// The row of a call.
             #[inline]
             pub fn of(name: Sysno) -> &'static CallRow {
                 match name {
