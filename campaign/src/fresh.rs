@@ -5,7 +5,7 @@ use std::path::Path;
 
 use serde::Serialize;
 use stormglass_replay::{Log, LogError, RawLog, write_whole};
-use stormglass_simulator::{Deviation, Failure, Signature, Violation};
+use stormglass_simulator::{Counters, Deviation, Failure, Signature, UNJUDGED, Violation};
 
 use crate::limit::Limit;
 use crate::options::Options;
@@ -21,7 +21,7 @@ const ENOUGH: u64 = 1_000;
 pub struct FreshSeeds {
     /// Number of seeds that were run.
     pub run: u64,
-    /// Number of those with another failure that is no known defect.
+    /// Number of those with another failure that is no known defect. All count if a judge has seen nothing.
     pub other_failures: u64,
     /// A seed that fails like the log.
     pub failing_seed: Option<u64>,
@@ -81,12 +81,13 @@ impl FreshSeeds {
         limit: Limit,
         progress: &dyn Fn(u64),
     ) -> Option<(Signature, Hit)> {
-        let mut start = options.seeds.start;
+        let (mut start, mut counters) = (options.seeds.start, Counters::default());
         while start < options.seeds.end && !limit.is_reached() {
             let end = start.saturating_add(self.run.max(8)).min(options.seeds.end);
             let batch = Options { seeds: start..end, time_limit: limit.left(), ..options.clone() };
             let share = Part::search(scenario, &batch).share;
             self.run += share.seeds;
+            counters.merge(&share.facts);
             progress(self.run);
             for (signature, hit) in share.hits {
                 let violation = Violation::new(hit.detail.clone()).because(signature.cause.clone());
@@ -105,6 +106,11 @@ impl FreshSeeds {
                 break;
             }
             start = end;
+        }
+        let is_unjudged =
+            counters.iter().any(|(name, it)| name.starts_with(UNJUDGED) && it.runs >= self.run);
+        if self.other_failures == 0 && !options.beyond && (is_unjudged || counters.lack_success()) {
+            self.other_failures = self.run;
         }
         None
     }

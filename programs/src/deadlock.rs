@@ -5,7 +5,7 @@ use stormglass_symbols::Panic;
 use crate::running::Running;
 
 /// The place of the failure.
-pub(crate) const DEADLOCK: &str = "deadlock";
+const DEADLOCK: &str = "deadlock";
 
 /// Parts of the names of the functions in which an async runtime waits for work.
 const RUNTIMES: [&str; 3] = ["tokio::runtime::park", "futures_executor::", "futures_lite::"];

@@ -144,8 +144,12 @@ impl Judges {
             || next == Some(&Request::Check) && now < self.quiet
     }
 
-    /// Counts the checks and the listed assertions that have had no result in this run.
+    /// Counts the clients, the checks and the listed assertions that have had no result in this run.
     pub(crate) fn count_unjudged(&self, manifest: &Manifest, counters: &mut Counters) {
+        // The history also counts the end of a check as a success.
+        if !self.has_succeeded && !manifest.client_nodes().is_empty() {
+            counters.add(&format!("{UNJUDGED}no request of a client has succeeded"), 1);
+        }
         let checks = [Role::Anytime, Role::Finally].map(|role| manifest.nodes_of(role)).concat();
         for node in checks.into_iter().filter(|node| !self.ended.contains(node)) {
             let (command, host) = (manifest.node(node).1.run.text(), manifest.host(node));

@@ -51,6 +51,13 @@ fn a_key_makes_a_counted_end_a_failure() {
         ("sh", looping, "", "fail_on_crash_loop = true", "5 times"),
         ("sh", looping, "", "fail_on_output = [\"other\", \"oops\"]", "db-0 has printed \"oops\""),
         ("sh", &stopping, FULL, "must_survive_disk_errors = true", "status 1"),
+        (
+            "sh",
+            &format!("({stopping}); sleep 99"),
+            FULL,
+            "must_survive_disk_errors = true",
+            "status 1",
+        ),
         ("python3 -S", &dying, "", "fail_on_uncaught_exception = true", "ZeroDivisionError"),
     ] {
         let with = |key| server(interpreter, source, fault, &format!("restart = true\n{key}"));

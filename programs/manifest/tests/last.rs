@@ -119,6 +119,14 @@ fn a_campaign_that_has_judged_nothing_fails_with_one_seed() {
             false,
             "no request of a client has succeeded",
         ),
+        (
+            client(
+                &format!("{BUY}\n[checks]\nfinally = \"true\""),
+                &format!("{ANSWERS}; error 22"),
+            ),
+            false,
+            "no request of a client has succeeded",
+        ),
         (anytime(999), false, "`sleep 999` of anytime-0 has never ended"),
         (anytime(1), true, "passed"),
         (listed("in stok"), false, "the assertion \"in stok\": check its spelling"),

@@ -45,6 +45,7 @@ fn a_second_command_is_refused() {
         ("true\n    false", "`false` looks like"),
         ("true # First.\n    ./show", "`./show` looks like"),
         ("true\n    exit 1", "`exit` looks like"),
+        ("true\n    MODE=full ./show", "`MODE=full` looks like"),
         ("echo checking; false", "`;` would be an argument"),
         ("echo 'a;';false", "`;`"),
         ("echo a=1;false", "`;`"),
@@ -69,6 +70,12 @@ fn a_second_command_is_refused() {
         let error = project(&format!("upgrade = {list}")).open().expect_err(list);
         assert!(error.contains(problem), "{error}");
     }
+}
+
+#[test]
+fn an_argument_of_a_server_may_have_the_name_of_a_program() {
+    project("upgrade = '''./show --mode\n    sync'''").open().expect("the line continues it");
+    project("upgrade = '''./show\nsync'''").open().expect_err("the line is a second command");
 }
 
 #[test]

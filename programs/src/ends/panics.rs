@@ -64,7 +64,7 @@ impl Ends {
 
     /// True if the test allows this deadlock. Otherwise fails the run.
     pub(crate) fn tolerate_deadlock(&mut self, deadlock: Panic) -> bool {
-        if self.rules.allows(&deadlock) {
+        if self.rules.allows_deadlock || self.rules.allows(&deadlock) {
             self.count(deadlock.place, ALLOWED, gist(&deadlock.message));
         } else {
             let switch = self.rules.flag("allow_deadlock");

@@ -169,7 +169,9 @@ impl Ends {
             (None, Some(_)) if case.is_error_exit() && self.rules.fails_on_error_exit => {
                 self.forbidden_by("fail_on_error_exit")
             }
-            (None, Some(ALLOWED)) if case.is_error_exit() && is_for_disk => {
+            (None, Some(_))
+                if case.is_error_exit() && is_for_disk && self.rules.must_survive_disk_errors =>
+            {
                 self.forbidden_by("must_survive_disk_errors")
             }
             (None, Some(reason)) => return Ok(reason),

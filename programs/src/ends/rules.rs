@@ -9,7 +9,6 @@ use stormglass_machine::Kind;
 use stormglass_simulator::{Checker, LoggedRequest};
 use stormglass_symbols::Panic;
 
-use crate::deadlock::DEADLOCK;
 use crate::{Executable, Program, Programs};
 
 /// The name that stands for each program.
@@ -30,6 +29,8 @@ pub struct Rules {
     pub forbidden_output: Vec<String>,
     /// The first process may exit.
     pub restarts: bool,
+    /// See [`Programs::allow_deadlock`].
+    pub allows_deadlock: bool,
     /// See [`Programs::must_survive_disk_errors`].
     pub must_survive_disk_errors: bool,
     /// See [`Programs::allow_late_disk_stops`].
@@ -46,11 +47,6 @@ impl Rules {
     /// The names and numbers of the signals that fail a run.
     pub fn crash_signals() -> [(String, i32); CRASH_SIGNALS.len()] {
         CRASH_SIGNALS.map(|signal| (signal_name(signal), signal))
-    }
-
-    /// See [`Programs::allow_deadlock`].
-    pub fn allow_deadlock(&mut self) {
-        self.places.push(DEADLOCK.to_owned());
     }
 
     pub(super) fn allows(&self, panic: &Panic) -> bool {
@@ -141,7 +137,7 @@ where
     /// Only counts a node whose threads all wait for each other.
     #[must_use]
     pub fn allow_deadlock(self) -> Self {
-        self.with_rule(Rules::allow_deadlock)
+        self.with_rule(|rules| rules.allows_deadlock = true)
     }
 
     /// Fails the run if a program panics or exits because of `ENOSPC` or `EIO`. By default that is only counted.

@@ -45,9 +45,11 @@ impl<'m> Commands<'_, 'm> {
 
     /// Splits a command before it fills in placeholders, so that their values stay in their words.
     pub(super) fn read(self, value: &Value, place: Place<'_>) -> Result<Command, Error> {
+        let stays = matches!(value.last_key(), "run" | "upgrade");
+        let is_program = |word: &str| place.fill(word).is_ok_and(|word| self.is_program(&word));
         let words = match value.is_array() {
             true => self.listed(value)?,
-            false => words::split(value.string()?, &|word| self.is_program(word))
+            false => words::split(value.string()?, stays, &is_program)
                 .map_err(|problem| value.error(problem))?,
         };
         let Some(executable) = words.first().filter(|first| !first.is_empty()) else {

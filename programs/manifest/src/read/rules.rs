@@ -18,7 +18,7 @@ pub(super) const SERVER_KEYS: &[&str] = &[
 
 pub(super) fn rules(table: &Table) -> Result<Rules, Error> {
     let flag = |key| table.get(key).map_or(Ok(false), Value::boolean);
-    let mut rules = Rules {
+    let rules = Rules {
         table: Some(table.whole.key().to_owned()),
         signals: table.read("allow_signals", signals)?.unwrap_or_default(),
         forbidden_output: table
@@ -26,6 +26,7 @@ pub(super) fn rules(table: &Table) -> Result<Rules, Error> {
             .iter()
             .map(text)
             .collect::<Result<_, _>>()?,
+        allows_deadlock: flag("allow_deadlock")?,
         must_survive_disk_errors: flag("must_survive_disk_errors")?,
         allows_late_disk_stops: flag("allow_late_disk_stops")?,
         fails_on_error_exit: flag("fail_on_error_exit")?,
@@ -33,9 +34,6 @@ pub(super) fn rules(table: &Table) -> Result<Rules, Error> {
         fails_on_uncaught_exception: flag("fail_on_uncaught_exception")?,
         ..Rules::default()
     };
-    if flag("allow_deadlock")? {
-        rules.allow_deadlock();
-    }
     match table.get("allow_late_disk_stops") {
         Some(key) if rules.allows_late_disk_stops && rules.must_survive_disk_errors => {
             Err(key.error("contradicts `must_survive_disk_errors`; remove one of them"))

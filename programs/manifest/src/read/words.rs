@@ -21,14 +21,23 @@ struct Word {
     operators: Vec<usize>,
 }
 
-/// The words of one command. `is_program` recognises the first word of another.
-pub(super) fn split(text: &str, is_program: &dyn Fn(&str) -> bool) -> Result<Vec<String>, String> {
+/// The words of one command. `is_program` recognises the first word of another. A command that `stays` never ends,
+/// so no second one could follow it, and each line that is indented deeper continues it.
+pub(super) fn split(
+    text: &str,
+    stays: bool,
+    is_program: &dyn Fn(&str) -> bool,
+) -> Result<Vec<String>, String> {
     let words = words(text).ok_or(OPEN)?;
     for (nth, word) in words.iter().enumerate() {
         if let Some(operator) = word.operator(is_program) {
             return Err(needs_shell(operator));
         }
-        if nth > 0 && word.begins_command(&words[0], is_program) {
+        if nth > 0
+            && word.indentation.is_some()
+            && !(stays && word.indentation > words[0].indentation)
+            && is_command(&words[nth..], &words[0], is_program)
+        {
             return Err(format!(
                 "the line that begins with `{}` looks like a second command, and would become arguments of \
                  the first; write sh -ec '…', or end the line before it with \\ to continue that",
@@ -68,15 +77,18 @@ impl Word {
             (!is_in_value || is_program(next)).then_some(operator)
         })
     }
+}
 
-    /// True if it begins a line with a program, or with a name that is indented no further than the first line.
-    fn begins_command(&self, first: &Word, is_program: &dyn Fn(&str) -> bool) -> bool {
-        let is_name = self.text.starts_with(|it: char| it.is_alphabetic() || "./_$(!".contains(it));
-        self.indentation.is_some()
-            && (is_name && self.indentation <= first.indentation
-                || self.text == first.text
-                || is_program(&self.text))
-    }
+/// True if the first line of these words has a program after its variables, or begins with a name that is indented no
+/// further than the `first` word of all.
+fn is_command(words: &[Word], first: &Word, is_program: &dyn Fn(&str) -> bool) -> bool {
+    let [start, rest @ ..] = words else { return false };
+    let is_name =
+        |word: &Word| word.text.starts_with(|it: char| it.is_alphabetic() || "./_$(!".contains(it));
+    let mut line = [start].into_iter().chain(rest.iter().take_while(|it| it.indentation.is_none()));
+    let program = line.find(|word| !(is_name(word) && word.text.contains('=')));
+    is_name(start) && start.indentation <= first.indentation
+        || program.is_some_and(|word| word.text == first.text || is_program(&word.text))
 }
 
 /// `None` if a quote or an escape has no end.
