@@ -128,7 +128,8 @@ fn a_campaign_misses_the_success_of_requests_if_all_are_refused() {
         let answer = format!(r#"echo '{{"type":{answer},"in_reply_to":'$id'}}'"#);
         let project = client("requests = [{ type = \"buy\" }]", &answer);
         let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
-        let report = campaign(&scenario, &Options::new(0..1));
+        let options = Options { out: project.0.path().into(), ..Options::new(0..1) };
+        let report = campaign(&scenario, &options);
         assert_eq!(report.sometimes["a request of a client succeeds"] == 0, is_missed);
     }
 }
