@@ -5,7 +5,7 @@ use std::path::Path;
 use stormglass_campaign::Registry;
 use stormglass_replay::RawLog;
 
-/// Replays each log in the folder `logs` of the package under test.
+/// Replays each log in the folder `logs` of the package under test. `STORMGLASS_REGENERATE=1` renews the logs.
 ///
 /// # Panics
 ///
@@ -15,6 +15,7 @@ pub fn assert_all_fail(scenarios: fn(Registry) -> Registry) {
     assert!(!files.is_empty(), "the folder of logs is empty");
     for file in files {
         let path = file.expect("the folder can be read").path();
+        renew_on_request(scenarios, &path);
         assert_eq!(verdict(scenarios, &path), "exact", "{}", path.display());
     }
 }
@@ -29,18 +30,22 @@ pub fn assert_planted(scenarios: fn(Registry) -> Registry) {
     for entry in scenarios(Registry::new()).entries() {
         for bug in &entry.bugs {
             let path = format!("tests/planted/{}-{}.json", entry.name, bug.name);
-            let open = || RawLog::open(Path::new(&path)).expect("the bug has a log");
+            renew_on_request(scenarios, Path::new(&path));
+            let log = RawLog::open(Path::new(&path)).expect("the bug has a log");
             let scenario = entry.build(Some(bug.name)).expect("the bug can be planted");
-            if std::env::var_os("STORMGLASS_REGENERATE").is_some() {
-                let repair = scenario.repair(&open(), &|runs| runs < 200, Path::new(&path));
-                repair.expect("the log can be written");
-            }
-            let log = open();
             let replay = scenario.replay(&log).expect("the log fits its scenario");
             assert_eq!(replay.verdict, "exact", "{path}: {:?}", replay.first_difference);
             assert_eq!(replay.property.as_deref(), Some(bug.caught_by), "{path}");
             assert!(replay.deviations <= 5, "{path}");
         }
+    }
+}
+
+fn renew_on_request(scenarios: fn(Registry) -> Registry, path: &Path) {
+    if std::env::var_os("STORMGLASS_REGENERATE").is_some() {
+        let log = RawLog::open(path).expect("the file is a log");
+        let scenario = scenarios(Registry::new()).of(&log, false).expect("its scenario exists");
+        scenario.repair(&log, &|runs| runs < 200, path).expect("the log can be written");
     }
 }
 
