@@ -162,7 +162,9 @@ unsafe fn of_real_process(name: Sysno, arguments: [u64; 6]) -> Option<Result<u64
     };
     // Arenas grow in this way. If that changes a mapping of the start, its size shows it.
     let unprotects = name == Sysno::mprotect && advice as i32 == libc::PROT_READ | libc::PROT_WRITE;
-    if is_real && name != Sysno::futex && !unprotects {
+    if is_real && name == Sysno::mmap {
+        rewind::note_mapping(address, length, flags as i32);
+    } else if is_real && name != Sysno::futex && !unprotects {
         rewind::note_change(address, if name == Sysno::brk { 1 } else { length });
     }
     // SAFETY: the caller's.

@@ -77,7 +77,7 @@ impl Memory for Own<'_> {
     }
 
     fn map(&mut self, map: &Map<'_>) -> Result<u64> {
-        rewind::note_change(map.address, map.length);
+        rewind::note_mapping(map.address, map.length, map.flags);
         let from = |descriptor: u64| {
             let (access, flags) = (map.protection as u64, map.flags as u64);
             // SAFETY: the program has asked for this mapping.

@@ -204,6 +204,23 @@ fn a_process_ends_after_a_change_that_cannot_be_undone() {
     assert_eq!(dropped, 5);
 }
 
+/// `malloc` gives such a hint for a new arena, in one of 32 random layouts of the addresses.
+#[test]
+fn a_mere_hint_at_a_used_address_changes_no_mapping() {
+    if has_passed_with("ALONE") {
+        return;
+    }
+    fn map_at(pages: *mut u8, flags: i32) {
+        let (access, kind) =
+            (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
+        let map =
+            move || _ = unsafe { libc::mmap(pages.cast(), PAGE, access, kind | flags, -1, 0) };
+        run_all(&mut [start(map)]);
+    }
+    assert_eq!(runs_with!(|pages| map_at(pages, 0)), RUNS.into());
+    assert_eq!(runs_with!(|pages| map_at(pages, libc::MAP_FIXED)), 5);
+}
+
 #[test]
 fn a_process_ends_if_its_runs_write_too_many_pages() {
     if has_passed_with("ALONE") {

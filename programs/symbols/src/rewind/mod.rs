@@ -67,6 +67,13 @@ pub(crate) fn note_change(address: u64, length: u64) {
     }
 }
 
+/// Notes a node's `mmap`. Without `MAP_FIXED` it replaces nothing, even if its address is in use.
+pub(crate) fn note_mapping(address: u64, length: u64, flags: i32) {
+    if flags & libc::MAP_FIXED != 0 {
+        note_change(address, length);
+    }
+}
+
 /// Returns nothing if this process cannot be rewound.
 fn prepare() -> Option<*mut Start> {
     let is_fit = fork::is_child() && !fork::has_other_threads();
