@@ -5,7 +5,7 @@ import signal
 import sys
 import time
 import tomllib
-from http.client import HTTPConnection
+from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 
 NODES = [peer.split("@")[0] for peer in tomllib.loads(Path("garage.conf").read_text())["bootstrap_peers"]]
@@ -13,18 +13,25 @@ KEY = "GK" + "0" * 24
 
 
 def call(endpoint: str, **body: object) -> dict[str, object]:
-    """Repeats a call of the admin API until it succeeds."""
-    while True:
-        try:
-            connection = HTTPConnection("garage-0", 3903)
-            connection.request("POST", f"/v2/{endpoint}", json.dumps(body), {"Authorization": "Bearer test"})
-            response = connection.getresponse()
-            if response.status == 200:
-                return dict(json.load(response))
-            print(response.read())
-        except OSError as error:
-            print(error)
-        time.sleep(0.5)
+    """Calls the admin API. A conflict means that an earlier try has made the change."""
+    connection = HTTPConnection("garage-0", 3903, timeout=2)
+    method, content = ("POST", json.dumps(body)) if body else ("GET", None)
+    connection.request(method, f"/v2/{endpoint}", content, {"Authorization": "Bearer test"})
+    response = connection.getresponse()
+    if response.status not in (200, 409):
+        raise OSError(response.read())
+    return dict(json.load(response))
+
+
+def set_up() -> None:
+    """Is idempotent, since a fault may interrupt it at any call."""
+    if call("GetClusterLayout")["version"] == 0:
+        call("UpdateClusterLayout", roles=[{"id": node, "zone": node[:4], "capacity": 10**9, "tags": []} for node in NODES])
+        call("ApplyClusterLayout", version=1)
+    call("ImportKey", accessKeyId=KEY, secretAccessKey="0" * 64)
+    call("CreateBucket", globalAlias="test")
+    bucket = call("GetBucketInfo?globalAlias=test")["id"]
+    call("AllowBucketKey", bucketId=bucket, accessKeyId=KEY, permissions={"read": True, "write": True})
 
 
 if len(sys.argv) > 1:
@@ -33,12 +40,12 @@ if len(sys.argv) > 1:
     Path("/data/meta/node_key").write_bytes(bytes([index] * 32) + bytes.fromhex(NODES[index]))
     sys.exit()
 
-if not Path("/done").exists():
-    call("UpdateClusterLayout", roles=[{"id": node, "zone": node[:4], "capacity": 10**9, "tags": []} for node in NODES])
-    call("ApplyClusterLayout", version=1)
-    call("ImportKey", accessKeyId=KEY, secretAccessKey="0" * 64)
-    bucket = call("CreateBucket", globalAlias="test")["id"]
-    call("AllowBucketKey", bucketId=bucket, accessKeyId=KEY, permissions={"read": True, "write": True})
-    Path("/done").touch()
+while not Path("/done").exists():
+    try:
+        set_up()
+        Path("/done").touch()
+    except (OSError, HTTPException) as error:
+        print(error)
+        time.sleep(0.5)
 print("the bucket exists")
 signal.pause()
