@@ -1,14 +1,17 @@
-"""Shows without the simulator that Qdrant Edge cannot load a shard after a power failure in a flush. Exits with 1 if so.
+#!/usr/bin/env python3
+"""Shows without the simulator that Qdrant Edge cannot load a shard after a power failure in a flush.
 
 Needs strace, which kills a writer before it syncs an append. Zeros then replace the bytes of that append, as on a file
-system that has saved the new length before the data.
+system that has saved the new length before the data. In the control, the append is lost with its length.
 """
 
+import signal
 import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "confirm"))
+import confirm
 import qdrant_edge as edge  # type: ignore[import-not-found]
 
 
@@ -22,15 +25,26 @@ if len(sys.argv) > 1:
     insert(edge.EdgeShard.load(sys.argv[1]), 2)
     sys.exit()
 
-with tempfile.TemporaryDirectory() as folder:
+
+def trial(directory: Path, fault: bool) -> bool:
     config = edge.EdgeConfig(vectors=edge.EdgeVectorParams(size=1, distance=edge.Distance.Dot))
-    insert(edge.EdgeShard.create(folder, config), 1)
-    [mappings] = Path(folder).glob("segments/*/mutable_id_tracker.mappings")
+    insert(edge.EdgeShard.create(str(directory), config), 1)
+    [mappings] = directory.glob("segments/*/mutable_id_tracker.mappings")
     synced = mappings.read_bytes()
     strace = ["strace", "-f", "-qq", "-P", str(mappings), "-e", "trace=write,fsync", "-e", "inject=fsync:signal=KILL"]
-    assert subprocess.run([*strace, sys.executable, __file__, folder], check=False).returncode != 0
-    mappings.write_bytes(synced.ljust(mappings.stat().st_size, b"\0"))
-    # An error ends the script with the status 1.
-    shard = edge.EdgeShard.load(folder)
-    print("points:", [point.id for point in shard.retrieve([1, 2], with_payload=False, with_vector=False)])
+    writer = subprocess.run([*strace, sys.executable, __file__, directory], check=False)
+    length = mappings.stat().st_size
+    assert writer.returncode == -signal.SIGKILL and length > len(synced), "the writer was not killed after an append"
+    mappings.write_bytes(synced.ljust(length, b"\0") if fault else synced)
+    try:
+        shard = edge.EdgeShard.load(str(directory))
+    except Exception as error:  # noqa: BLE001 - the library has no type for its errors
+        print("cannot load:", error)
+        return False
+    points = [point.id for point in shard.retrieve([1, 2], with_payload=False, with_vector=False)]
     shard.close()
+    print("points:", points)
+    return 1 in points
+
+
+confirm.run(trial)
