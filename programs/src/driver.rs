@@ -13,7 +13,9 @@ use stormglass_kernel::Kernel;
 use stormglass_machine::{Kind, NodeId, RequestId, Rng, Time};
 use stormglass_simulator::internal::Pacing;
 use stormglass_simulator::internal::builder::Receivers;
-use stormglass_simulator::{Asked, Checker, Cluster, Counters, Event, LoggedRequest, Reply};
+use stormglass_simulator::{
+    Asked, Checker, Cluster, Counters, Event, Failure, LoggedRequest, Reply,
+};
 
 use crate::agent::Agent;
 use crate::output::with_output;
@@ -55,6 +57,16 @@ where
 
     /// The rules by which requests wait and faults pause.
     fn pacing(&self) -> Option<&dyn Pacing<Program<Q, A>, C>> {
+        None
+    }
+
+    /// The name of the known defect that explains the failure of a run, if there is one.
+    fn known_defect(
+        &self,
+        _ghost: &C,
+        _cluster: &Cluster<Program<Q, A>>,
+        _failure: &Failure,
+    ) -> Option<&str> {
         None
     }
 

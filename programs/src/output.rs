@@ -20,6 +20,8 @@ pub(crate) struct Output {
     step: usize,
     /// The text is that of a process that has ended, so the next output replaces it.
     pub(crate) is_stale: bool,
+    /// The current step has added to the text.
+    pub(crate) is_new: bool,
     /// The system calls of the current step, if they are shown.
     pub(crate) calls: Rc<RefCell<String>>,
     /// The lines that the current step has written to `/dev/sdk.jsonl`.
@@ -39,7 +41,7 @@ impl Output {
             let cut = self.text.ceil_char_boundary(excess);
             self.text.drain(..self.text[cut..].find('\n').map_or(cut, |end| cut + end + 1));
         }
-        self.step = self.text.len();
+        (self.step, self.is_new) = (self.text.len(), true);
         self.text.push_str(printed);
     }
 

@@ -15,7 +15,7 @@ use stormglass_simulator::internal::strategy::effort::PLACE_SEEN;
 use stormglass_simulator::internal::strategy::{Profile, Strategy};
 use stormglass_simulator::internal::{LastRequests, Names, Pacing, ProgramInfo, USUAL_STEP_LIMIT};
 use stormglass_simulator::{
-    Asked, Checker, Clients, Cluster, Counters, Event, Faults, Isolation, Knob, Knobs,
+    Asked, Checker, Clients, Cluster, Counters, Event, Failure, Faults, Isolation, Knob, Knobs,
     LoggedRequest, MachineInfo, Property, Scenario, Settings, World, panic_at,
 };
 use stormglass_symbols::internal::OWN_EXECUTABLE;
@@ -269,6 +269,15 @@ where
     #[inline]
     fn pacing(&self) -> Option<&dyn Pacing<Program<Q, A>, C>> {
         self.driver.as_ref()?.pacing()
+    }
+
+    fn known_defect(
+        &self,
+        ghost: &C,
+        cluster: &Cluster<Program<Q, A>>,
+        failure: &Failure,
+    ) -> Option<&str> {
+        self.driver.as_ref()?.known_defect(ghost, cluster, failure)
     }
 
     /// Restarts, the ends of pauses, healed links and broadcasts all wake several nodes at once. Programs that seed

@@ -1,13 +1,13 @@
 //! A `finally` command that finds the history of the clients in a file.
 
-use serde_json::{Value, json};
+use serde_json::json;
 use stormglass_history::{Call, History, Moment, Outcome};
 use stormglass_kernel::Kernel;
 use stormglass_kernel::files::{O_CREAT, O_TRUNC, O_WRONLY};
 use stormglass_machine::RequestId;
 use stormglass_process::internal::Agent;
 
-use crate::protocol::body;
+use crate::protocol::{body, result};
 use crate::requests::{Answer, Request, Text};
 
 #[derive(Default)]
@@ -40,22 +40,6 @@ fn line(call: &Call<Request, Answer>) -> Option<String> {
         "ended": ended.map(seconds),
     });
     Some(format!("{line}\n"))
-}
-
-fn result(answer: &Answer) -> Value {
-    match answer {
-        Answer::Answered(Text(json)) | Answer::Identifier(Text(json)) => {
-            serde_json::from_str(json).unwrap_or_default()
-        }
-        Answer::Value(value) => json!(value),
-        Answer::Count(count) => json!(count),
-        Answer::Elements(elements) => json!(elements),
-        Answer::Committed(reads) => json!(reads),
-        Answer::Balances(balances) => json!(balances),
-        Answer::Events(events) => json!(events),
-        Answer::Mismatch => json!(false),
-        _ => Value::Null,
-    }
 }
 
 impl Agent<Request, Answer> for Audit {

@@ -13,6 +13,7 @@ use stormglass_simulator::{
 use crate::Manifest;
 use crate::antithesis::Timeline;
 use crate::assertions::Assertions;
+use crate::known::Signs;
 use crate::manifest::Role;
 use crate::operators::Progress;
 use crate::requests::{Answer, Request, Text};
@@ -33,6 +34,7 @@ pub(crate) struct Judges {
     pub(crate) assertions: Assertions,
     pub(crate) operators: Progress,
     pub(crate) timeline: Timeline,
+    pub(crate) signs: Signs,
     /// The first violation of each property.
     violations: BTreeMap<&'static str, Violation>,
     /// The `finally` commands that run, each with the violation for the case that it does not end.

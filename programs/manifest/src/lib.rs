@@ -28,6 +28,7 @@ mod files;
 mod http;
 mod images;
 mod judges;
+mod known;
 mod last;
 mod logs;
 mod manifest;

@@ -17,6 +17,7 @@ use crate::change::Change;
 use crate::compose::{self, Compose};
 use crate::http::client::Endpoints;
 use crate::images::Images;
+use crate::known::Defect;
 use crate::operators::Operators;
 use crate::scenario::Simulated;
 use crate::settings::Setting;
@@ -52,6 +53,7 @@ pub struct Manifest {
     pub(crate) operators: Operators,
     /// The table `[settings]`.
     pub(crate) varied: Vec<Setting>,
+    pub(crate) known: Vec<Defect>,
     pub(crate) set_up: Option<SetUp>,
     pub(crate) phases: Phases,
     pub(crate) faults: Faults,

@@ -153,6 +153,29 @@ pub(crate) fn answer(request: &Request, mut body: Value) -> Result<Answer, Strin
     .map_err(str::to_owned)
 }
 
+/// The data of an answer, for the history that `finally` commands read.
+pub(crate) fn result(answer: &Answer) -> Value {
+    match answer {
+        Answer::Answered(Text(json)) | Answer::Identifier(Text(json)) => {
+            serde_json::from_str(json).unwrap_or_default()
+        }
+        Answer::Value(value) => json!(value),
+        Answer::Count(count) => json!(count),
+        Answer::Elements(elements) => json!(elements),
+        Answer::Committed(reads) => json!(reads),
+        Answer::Balances(balances) => json!(balances),
+        Answer::Events(events) => json!(events),
+        Answer::Mismatch => json!(false),
+        Answer::Done
+        | Answer::Failed(_)
+        | Answer::Unknown(_)
+        | Answer::Objection(_)
+        | Answer::Declined(_)
+        | Answer::Compacted(_)
+        | Answer::Finding(_) => Value::Null,
+    }
+}
+
 fn error(request: &Request, body: &Value) -> Result<Answer, String> {
     let code = body["code"].as_u64().ok_or(
         "an error needs a `code`: 11 if the request has had no effect, 0 if that is unknown",

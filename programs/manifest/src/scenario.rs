@@ -10,7 +10,7 @@ use stormglass_process::internal::{Agent, Driver, Duty};
 use stormglass_process::{Executable, Programs};
 use stormglass_replay::{Build, Listed};
 use stormglass_simulator::internal::Pacing;
-use stormglass_simulator::{Asked, Cluster, Counters, Event, Scenario, Settings};
+use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, Scenario, Settings};
 
 use crate::audit::Audit;
 use crate::http::client::Client;
@@ -285,7 +285,17 @@ impl Driver<Request, Answer, Judges> for Manifest {
     ) {
         judges.operators.observe(self, warm_up, cluster, event);
         judges.timeline.observe(self, warm_up, cluster, event);
+        judges.signs.observe(&self.known, cluster, event);
         judges.judge(self, warm_up, cluster, event);
+    }
+
+    fn known_defect(
+        &self,
+        judges: &Judges,
+        cluster: &Cluster<judges::Node>,
+        failure: &Failure,
+    ) -> Option<&str> {
+        Some(&judges.signs.defect(&self.known, cluster, failure)?.name)
     }
 
     fn delays(&self, judges: &Judges, now: Time, next: Option<&Request>) -> bool {

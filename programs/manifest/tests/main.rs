@@ -16,6 +16,7 @@ mod images;
 mod in_step;
 mod installed;
 mod judges;
+mod known;
 mod last;
 mod limits;
 mod linux;

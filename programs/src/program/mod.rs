@@ -159,6 +159,12 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         self.output.calls.borrow().clone()
     }
 
+    /// The output of the last step, with some lines before it. Empty if that step has printed nothing.
+    #[doc(hidden)]
+    pub fn new_output(&self) -> &str {
+        if self.output.is_new { self.output.latest() } else { "" }
+    }
+
     /// The lines that its processes have written to `/dev/sdk.jsonl` in the last step.
     #[doc(hidden)]
     pub fn reports(&self) -> &str {

@@ -104,6 +104,7 @@ where
         }
         self.output.calls.borrow_mut().clear();
         self.output.reports.clear();
+        self.output.is_new = false;
         if !self.output.edges.is_empty() {
             self.output.edges.clear();
         }

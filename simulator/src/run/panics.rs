@@ -58,7 +58,7 @@ impl<S: Scenario> Run<'_, '_, S> {
     }
 
     fn fail_by_panic(&mut self, place: &str, message: String, hint: Option<String>) {
-        self.record_points_of_unfinished_step();
+        self.points_fired();
         let mut failure = panic::failure(place, message, self.events);
         failure.violation.hint = hint.filter(|_| failure.property == NO_PANIC).map(Into::into);
         self.world.failure = Some(failure);

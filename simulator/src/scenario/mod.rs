@@ -305,6 +305,17 @@ pub trait Scenario: Sized + Sync {
         None
     }
 
+    /// The name of the [known defect](crate::Violation::known) that explains the failure of a run, if there is one.
+    #[doc(hidden)]
+    fn known_defect(
+        &self,
+        _ghost: &Self::Ghost,
+        _cluster: &Cluster<Self::Machine>,
+        _failure: &crate::Failure,
+    ) -> Option<&str> {
+        None
+    }
+
     /// The rules for its last requests, if they must succeed.
     #[doc(hidden)]
     fn last_requests(

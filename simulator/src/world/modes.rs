@@ -333,8 +333,11 @@ impl<'s, S: Scenario> World<'s, S> {
     #[inline(never)]
     pub(crate) fn outcome(&self) -> Outcome {
         let mut failure = self.failure.clone();
-        if let Some(Failure { violation, .. }) = &mut failure {
-            violation.follows_known =
+        if let Some(failure) = &mut failure {
+            if let Some(defect) = self.scenario.known_defect(&self.ghost, &self.cluster, failure) {
+                (failure.violation.cause, failure.violation.known) = (defect.to_owned(), true);
+            }
+            failure.violation.follows_known =
                 KnownFailure::met(&self.cluster.plan, &self.applied).next().is_some();
         }
         Outcome { failure, chain: self.run_hash(), events: self.events(), time: self.now() }

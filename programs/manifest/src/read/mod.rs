@@ -12,6 +12,7 @@ mod group_faults;
 mod health;
 mod http;
 mod image;
+mod known;
 pub(crate) mod limits;
 mod node;
 mod operators;
@@ -51,6 +52,7 @@ const KEYS: &[&str] = &[
     "operators",
     "settings",
     "faults",
+    "known",
     "compose",
     "profiles",
     "antithesis",
@@ -173,6 +175,7 @@ pub(crate) fn manifest(
         checks: checks.map(self::checks).transpose()?.unwrap_or_default(),
         operators: Default::default(),
         varied,
+        known: known::read(&top)?,
         set_up: None,
         phases: phases(clients, checks, faults)?,
         faults: allowed,

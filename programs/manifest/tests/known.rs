@@ -1,0 +1,56 @@
+//! Known defects.
+
+use stormglass_campaign::Runnable as _;
+
+use crate::Project;
+
+fn project(keys: &str, script: &str, signs: &str) -> Project {
+    let start = "name = 'test'\nnodes.db.run = 'sh db.sh'\nfaults.lasts = '2s'";
+    Project::new(&format!("{start}\n{keys}\n[[known]]\nname = 'old bug'\n{signs}"))
+        .with("db.sh", script)
+}
+
+#[test]
+fn a_failure_is_known_only_with_all_its_signs() {
+    let script = "printf 'bad '; sleep 0.1; echo index; sleep 0.1; seq 2000; sleep 0.1; echo ok; exec sleep 1000";
+    for (signs, is_known) in [
+        ("failure = 'checks pass'", true),
+        ("failure = ['other', '[false]']\noutput = ['bad log', 'bad index']", true),
+        ("failure = 'checks pass'\noutput = 'bad log'", false),
+        ("failure = 'assertions hold'\noutput = 'bad index'", false),
+        ("failure = 'checks pass'\noutput = 'bad index'\nfault = 'failing sync'", false),
+    ] {
+        let run = project("faults.only = []\nchecks.finally = 'false'", script, signs)
+            .failure(1)
+            .expect("it fails");
+        let expected = if is_known { "checks pass [old bug]" } else { "checks pass [false]" };
+        assert_eq!((run.known, run.signature.as_deref()), (is_known, Some(expected)), "{signs}");
+    }
+}
+
+#[test]
+fn a_crash_is_known_by_the_fault_and_the_output_of_its_own_step() {
+    let script = "for n in 1 2 3; do sleep 0.5; echo $n >/tmp/log; sync /tmp/log || break; done; echo gone; kill -SEGV $$";
+    let signs = "failure = 'SIGSEGV'\noutput = 'gone'\nfault = 'failing sync'";
+    let project = project("faults.only = ['failing sync']", script, signs);
+    let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
+    let runs = Vec::from_iter((0..12).map(|seed| scenario.run(seed, false)));
+    for run in &runs {
+        let detail = run.detail.as_deref().expect("it fails");
+        assert_eq!(run.known, detail.contains("Input/output error"), "{}: {detail}", run.seed);
+    }
+    assert!(runs.iter().any(|run| run.known));
+}
+
+#[test]
+fn a_defect_that_would_match_all_failures_or_none_is_refused() {
+    for (signs, problem) in [
+        ("output = 'x'", "failure = "),
+        ("failure = ' '", "is empty"),
+        ("failure = []", "is empty"),
+        ("failure = 'x'\nfault = 'failing synk'", "failing sync"),
+    ] {
+        let error = project("", "", signs).open().expect_err("it is invalid");
+        assert!(error.starts_with("stormglass.toml:") && error.contains(problem), "{error}");
+    }
+}
