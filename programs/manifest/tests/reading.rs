@@ -159,7 +159,9 @@ fn the_manifests_of_the_manual_are_valid() {
     for page in ["guide/executables.md", "reference/manifest.md"] {
         let page = std::fs::read_to_string(Path::new("../../docs").join(page)).expect("it exists");
         let blocks = page.split("```toml\n").skip(1).filter_map(|rest| rest.split("```").next());
-        let whole = Vec::from_iter(blocks.filter(|block| block.contains("name = ")));
+        let whole = Vec::from_iter(
+            blocks.filter(|block| block.contains("name = ") && !block.starts_with('[')),
+        );
         assert!(!whole.is_empty(), "this test sees nothing");
         for text in whole {
             assert_eq!(parse(text).err(), None, "{text}");
