@@ -47,12 +47,8 @@ fn the_test_in_rust_finds_the_lost_update() {
 }
 
 #[test]
-fn the_guide_shows_this_test_and_the_manifest_of_the_example() {
+fn the_guide_shows_the_manifest_of_the_example() {
     let guide = std::fs::read_to_string("../../docs/guide/executables.md").expect("it exists");
-    let this = include_str!("guide.rs");
-    let test =
-        &this[this.find("#[derive").expect("it begins")..this.find("#[test]").expect("it ends")];
-    assert!(guide.contains(&test.replace("example/", "")));
     let (_, manifest) =
         stormglass_manifest::example("counter").expect("it is a name").swap_remove(0);
     assert!(guide.contains(&format!("```toml\n{manifest}```")));

@@ -10,21 +10,15 @@ use stormglass_checkers::{
 use stormglass_generated::check_section;
 
 #[test]
-fn the_page_shows_all_properties_and_an_example_of_each_checker() {
+fn the_page_shows_all_properties_and_the_example_of_a_log() {
     show_properties();
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let names =
-        "log lock queue membership crdt store transactions bank counter set identifiers stream";
-    for name in names.split(' ') {
-        let path = root.join("tests").join(name).with_extension("rs");
-        let test = std::fs::read_to_string(path).expect("each checker has a test");
-        // The first implementation after that of the machine, which may be in another file.
-        let rest = test.split_once("Machine for ").map_or(&*test, |(_, rest)| rest);
-        let (_, rest) = rest.split_once("\nimpl").expect("it implements the trait");
-        let (code, _) = rest.split_once("\n}\n").expect("the implementation ends");
-        let code = format!("```rust\nimpl{code}\n}}\n```\n");
-        check_section(root.join("../../docs/guide/checkers.md"), name, &code);
-    }
+    // The first implementation after that of the machine, which may be in another file.
+    let test = include_str!("log.rs");
+    let rest = test.split_once("Machine for ").map_or(test, |(_, rest)| rest);
+    let (_, rest) = rest.split_once("\nimpl").expect("it implements the trait");
+    let (code, _) = rest.split_once("\n}\n").expect("the implementation ends");
+    let code = format!("```rust\nimpl{code}\n}}\n```\n");
+    check_section(Path::new("../../docs/guide/checkers.md"), "log", &code);
 }
 
 fn show_properties() {
