@@ -13,8 +13,29 @@ pub(crate) struct Defect {
     /// Parts of signatures.
     pub(crate) failures: Vec<String>,
     pub(crate) outputs: Vec<String>,
-    /// Descriptions of fault families.
-    pub(crate) faults: Vec<&'static str>,
+    pub(crate) faults: Vec<Fault>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Fault {
+    Crash,
+    /// A cut that has lost a packet.
+    Cut,
+    /// The family of programs with this description.
+    Family(&'static str),
+}
+
+impl Fault {
+    fn is(self, event: Event<'_, Node>) -> bool {
+        match (self, event) {
+            (Fault::Crash, Event::Crashed { .. }) | (Fault::Cut, Event::CutOff { .. }) => true,
+            // The subject of a fault, such as a file, comes before the description.
+            (Fault::Family(description), Event::Misbehaved { site, .. }) => {
+                site.ends_with(description)
+            }
+            _ => false,
+        }
+    }
 }
 
 impl Defect {
@@ -38,21 +59,13 @@ impl Signs {
         event: Event<'_, Node>,
     ) {
         for (position, defect) in defects.iter().enumerate() {
-            match event {
-                Event::Stepped { node, .. }
-                    if cluster
-                        .get(node)
-                        .is_some_and(|it| defect.is_printed_in(it.new_output())) =>
-                {
-                    self.printed.insert(position);
-                }
-                // The subject of a fault, such as a file, comes before the description of its family.
-                Event::Misbehaved { site, .. }
-                    if defect.faults.iter().any(|it| site.ends_with(it)) =>
-                {
-                    self.fired.insert(position);
-                }
-                _ => {}
+            if let Event::Stepped { node, .. } = event
+                && cluster.get(node).is_some_and(|it| defect.is_printed_in(it.new_output()))
+            {
+                self.printed.insert(position);
+            }
+            if defect.faults.iter().any(|fault| fault.is(event)) {
+                self.fired.insert(position);
             }
         }
     }

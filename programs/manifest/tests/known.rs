@@ -43,6 +43,16 @@ fn a_crash_is_known_by_the_fault_and_the_output_of_its_own_step() {
 }
 
 #[test]
+fn a_crash_of_a_node_is_a_sign() {
+    let script = "[ ! -e /tmp/lock ] || exit 3; touch /tmp/lock; exec sleep 1000";
+    for (fault, is_known) in [("crash", true), ("cut", false)] {
+        let signs = format!("failure = 'exit'\nfault = '{fault}'");
+        let run = project("faults.only = ['crash']", script, &signs).failure(12).expect("it fails");
+        assert_eq!(run.known, is_known, "{:?}", run.signature);
+    }
+}
+
+#[test]
 fn a_defect_that_would_match_all_failures_or_none_is_refused() {
     for (signs, problem) in [
         ("output = 'x'", "failure = "),

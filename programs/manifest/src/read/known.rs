@@ -4,7 +4,7 @@ use stormglass_kernel::internal::{Class, Family};
 
 use super::values::{Table, Value};
 use crate::Error;
-use crate::known::Defect;
+use crate::known::{Defect, Fault};
 
 pub(super) fn read(top: &Table) -> Result<Vec<Defect>, Error> {
     top.items("known").iter().map(defect).collect()
@@ -31,9 +31,10 @@ fn text(value: &Value) -> Result<String, Error> {
     }
 }
 
-/// The description of a family. Most runs have changes of timing, so those tell no defect from another.
-fn fault(value: &Value) -> Result<&'static str, Error> {
+/// Most runs have changes of timing, so those tell no defect from another.
+fn fault(value: &Value) -> Result<Fault, Error> {
     let rows = Family::ALL.iter().map(|it| it.row()).filter(|row| row.class != Class::Timing);
-    let named = Vec::from_iter(rows.map(|row| (row.name(), row.point.description)));
-    value.one_of(&Vec::from_iter(named.iter().map(|(name, it)| (name.as_str(), *it))))
+    let named = Vec::from_iter(rows.map(|row| (row.name(), Fault::Family(row.point.description))));
+    let named = named.iter().map(|(name, fault)| (name.as_str(), *fault));
+    value.one_of(&Vec::from_iter(named.chain([("crash", Fault::Crash), ("cut", Fault::Cut)])))
 }
