@@ -61,7 +61,7 @@ pub mod internal {
     #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
     pub use crate::disk::operations::FileOperation;
     pub use crate::edges::{Module, ReachedEdges};
-    pub use crate::faults::row::{Asked, Class, Families, Row, Setting};
+    pub use crate::faults::row::{Asked, Class, Families, Label, Row, Setting};
     pub use crate::faults::table::Family;
     pub use crate::files::installed::Installed;
     pub use crate::files::mounts::{Mounting, Origin};

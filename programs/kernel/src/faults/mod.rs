@@ -8,6 +8,7 @@ pub(crate) mod subjects;
 use stormglass_machine::FaultFamily;
 
 use self::row::Effect::{Chooses, Delays, Fails, FailsSync, Shortens};
+use self::row::Label::{Network, Pauses, Stops};
 use self::row::Setting::{Crash, Delay, FailingFlush, FullDisk, Pause, Sites};
 use crate::Errno;
 
@@ -17,10 +18,12 @@ row::families! {
     // Connections.
 
     /// Data arrives, and both sides learn that the connection is gone.
-    Error CONNECTION_RESET: FaultFamily = FaultFamily::new("connection reset", []);
+    Error CONNECTION_RESET: FaultFamily = FaultFamily::new("connection reset", []),
+        label(Network);
 
     /// The data of one side no longer reaches the other, and neither side learns it.
-    Error CONNECTION_FORGOTTEN: FaultFamily = FaultFamily::new("connection forgotten", []);
+    Error CONNECTION_FORGOTTEN: FaultFamily = FaultFamily::new("connection forgotten", []),
+        label(Network);
 
     /// The data of a segment arrives in two parts.
     Timing SPLIT_SEGMENT: FaultFamily = FaultFamily::new("arrives in two parts", []);
@@ -32,7 +35,7 @@ row::families! {
     /// The end of a segment arrives up to 500 ms after its beginning. Finds `read_exact` in `select!`.
     Timing SLOW_SEGMENT: FaultFamily<2> =
         FaultFamily::new("the last {} % arrive {} ms later", [1..=99, 1..=500]).at_most_one_in(4),
-        by_default_with(Delay);
+        by_default_with(Delay), label(Network);
 
     /// Both sides of a new connection have buffers of 4 to 32 KiB, for the first 256 KiB. A size that the program
     /// has set stays.
@@ -53,15 +56,15 @@ row::families! {
 
     /// The lookup of a host name takes up to 1 s, and only its thread waits.
     Timing SLOW_LOOKUP: FaultFamily<1> = FaultFamily::new("a name lookup takes {} ms", [1..=1000]).at_most_one_in(4),
-        by_default_with(Delay), effect(Delays);
+        by_default_with(Delay), effect(Delays), label(Network);
 
     /// The lookup of a host name fails with `EAI_AGAIN`.
     Error FAILING_LOOKUP: FaultFamily = FaultFamily::new("a name lookup fails", []).off_by_default(),
-        spares_clients(), effect(Fails(Errno::EAGAIN));
+        spares_clients(), effect(Fails(Errno::EAGAIN)), label(Network);
 
     /// A lookup returns the former address of a node that has come back with a new one.
     Error STALE_LOOKUP: FaultFamily = FaultFamily::new("a name lookup returns a former address", []).at_most_one_in(2),
-        spares_clients(), effect(Chooses);
+        spares_clients(), effect(Chooses), label(Network);
 
     /// `accept` fails once with `EMFILE`, and the connection keeps waiting.
     Error NO_DESCRIPTOR: FaultFamily = FaultFamily::new("accept fails with EMFILE", []).off_by_default(),
@@ -81,12 +84,12 @@ row::families! {
     /// again.
     Error GRACEFUL_STOP: FaultFamily<1> =
         FaultFamily::new("the node gets SIGTERM {} ms later", [0..=250]).at_most_one_in(8),
-        with_switch_or(Crash), spares_clients();
+        with_switch_or(Crash), spares_clients(), label(Stops);
 
     /// No thread of a node runs for up to 200 ms. Its kernel goes on, so the program then finds several events at
     /// once.
     Timing LATE_WAKE: FaultFamily<1> = FaultFamily::new("the program wakes {} ms late", [1..=200]).at_most_one_in(8),
-        by_default_with(Pause);
+        by_default_with(Pause), label(Pauses);
 
     /// Of two threads that can run, the second one runs first.
     Timing THREAD_ORDER: FaultFamily = FaultFamily::new("threads run in another order", []);
@@ -100,12 +103,12 @@ row::families! {
 
     /// Before or after a system call, a thread stands still for up to 1 s.
     Timing HOLD_AT_CALL: FaultFamily<1> = FaultFamily::new("a thread is held for {} ms at a call", [1..=1000]),
-        with_switch_or(Pause);
+        with_switch_or(Pause), label(Pauses);
 
     /// Between two instructions, a thread stands still for up to 1 s. Functions need the switch, since the thread
     /// may have a lock that it shares with the test.
     Timing HOLD_IN_CODE: FaultFamily<1> = FaultFamily::new("a thread is held for {} ms in its code", [1..=1000]),
-        with_switch_or(Pause);
+        with_switch_or(Pause), label(Pauses);
 
     // Errors and delays of the disk.
 

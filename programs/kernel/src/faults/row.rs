@@ -29,6 +29,14 @@ pub enum Class {
     AtCrash,
 }
 
+/// A kind of fault from which the labels of a container can exclude it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Label {
+    Network,
+    Stops,
+    Pauses,
+}
+
 /// The condition under which a node asks the simulation for a family. Replays and scripts depend on it, too.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Asked {
@@ -68,6 +76,7 @@ pub struct Row {
     pub asked: Asked,
     /// The clients and checks of a manifest belong to the test, and do not meet it.
     pub spares_clients: bool,
+    pub label: Option<Label>,
     pub point: &'static Point,
     /// `None` unless a call asks for it.
     pub(crate) effect: Option<Effect>,
@@ -84,7 +93,17 @@ impl Row {
         switches: [FaultSwitch; 2],
     ) -> Row {
         let asked = if point.is_on_by_default { Asked::Always } else { Asked::WithSwitch };
-        Row { constant, manual, class, asked, spares_clients: false, point, effect: None, switches }
+        Row {
+            constant,
+            manual,
+            class,
+            asked,
+            spares_clients: false,
+            label: None,
+            point,
+            effect: None,
+            switches,
+        }
     }
 
     pub(super) const fn by_default_with(self, setting: Setting) -> Row {
@@ -97,6 +116,10 @@ impl Row {
 
     pub(super) const fn spares_clients(self) -> Row {
         Row { spares_clients: true, ..self }
+    }
+
+    pub(super) const fn label(self, label: Label) -> Row {
+        Row { label: Some(label), ..self }
     }
 
     pub(super) const fn effect(self, effect: Effect) -> Row {

@@ -139,9 +139,9 @@ impl Kernel {
 
     #[cold]
     fn resolve_query(&mut self, route: Route, query: &Query<'_>, fires: &mut Fires<'_>) {
-        let [slow, failing, stale] = [0, 1, 2].map(|nth| {
-            let family = self.lookup_faults().get(nth).filter(|it| self.allows(**it));
-            family.and_then(|family| fires(family.row().point))
+        let [slow, failing, stale] = super::hosts::LOOKUP_FAULTS.map(|family| {
+            let is_asked = self.lookup_faults().contains(&family) && self.allows(family);
+            is_asked.then(|| fires(family.row().point)).flatten()
         });
         self.network.is_stale = stale.is_some();
         let answer = match &self.records_of(&query.name)[..] {

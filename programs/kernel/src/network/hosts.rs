@@ -25,6 +25,10 @@ pub struct Zone {
     pub extra_hosts: BTreeMap<NodeId, Vec<(String, IpAddr)>>,
 }
 
+/// The fault families of lookups. The last one needs a node whose address has changed.
+pub(super) const LOOKUP_FAULTS: [Family; 3] =
+    [Family::SLOW_LOOKUP, Family::FAILING_LOOKUP, Family::STALE_LOOKUP];
+
 impl Kernel {
     /// Adds the names of groups and services.
     #[doc(hidden)]
@@ -109,7 +113,9 @@ impl Kernel {
 
     /// The fault families that a lookup can meet.
     pub(crate) fn lookup_faults(&self) -> &'static [Family] {
-        &[Family::SLOW_LOOKUP, Family::FAILING_LOOKUP, Family::STALE_LOOKUP]
-            [..2 + usize::from(self.has_moves())]
+        match self.has_moves() {
+            true => &LOOKUP_FAULTS,
+            false => &LOOKUP_FAULTS[..LOOKUP_FAULTS.len() - 1],
+        }
     }
 }

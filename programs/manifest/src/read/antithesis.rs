@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_kernel::internal::Family;
+use stormglass_kernel::internal::{Family, Label};
 use stormglass_machine::FaultSwitch;
 use stormglass_process::Executable;
 use stormglass_simulator::Faults;
@@ -132,7 +132,6 @@ pub(super) fn exclude(
     group: &Table,
     NodeFaults { faults, spared }: &mut NodeFaults,
 ) -> Result<(), Error> {
-    use Family::*;
     group.read("labels", Value::entries)?;
     let Some(label) = exclusions(group) else { return Ok(()) };
     for word in label.string()?.split(',').map(str::trim).filter(|it| !it.is_empty()) {
@@ -151,21 +150,14 @@ pub(super) fn exclude(
             late_timer,
             ..
         } = faults;
-        let (flags, families): (Vec<&mut bool>, &[Family]) = match word {
+        let (flags, kind) = match word {
             "network" => (
                 vec![delay, drop, duplicate, corrupt, cut, clog, throttle, slow_link, plane],
-                &[
-                    CONNECTION_RESET,
-                    CONNECTION_FORGOTTEN,
-                    SLOW_SEGMENT,
-                    SLOW_LOOKUP,
-                    FAILING_LOOKUP,
-                    STALE_LOOKUP,
-                ],
+                Some(Label::Network),
             ),
-            "kill" => (vec![crash], &[]),
-            "stop" => (vec![], &[GRACEFUL_STOP]),
-            "pause" => (vec![pause, late_timer], &[LATE_WAKE, HOLD_AT_CALL, HOLD_IN_CODE]),
+            "kill" => (vec![crash], None),
+            "stop" => (vec![], Some(Label::Stops)),
+            "pause" => (vec![pause, late_timer], Some(Label::Pauses)),
             _ => {
                 return Err(label.error(format!(
                     "`{word}` is no kind of fault; list some of: network,kill,pause,stop"
@@ -173,7 +165,10 @@ pub(super) fn exclude(
             }
         };
         flags.into_iter().for_each(|flag| *flag = false);
-        spared.extend(families.iter().map(|it| it.row().switch(false)));
+        let rows = Family::ALL.iter().map(|it| it.row());
+        spared.extend(
+            rows.filter(|row| kind.is_some() && row.label == kind).map(|row| row.switch(false)),
+        );
     }
     Ok(())
 }
