@@ -188,8 +188,11 @@ impl Report {
             rounded(self.elapsed_s),
             self.chains,
         )?;
-        if self.failures.is_empty() && self.seeds_run > 0 && !self.ended_early {
-            let rarest = rarest_failure(self.seeds_run);
+        if self.failures.is_empty()
+            && self.seeds_run > 0
+            && !self.ended_early
+            && let rarest @ 2.. = rarest_failure(self.seeds_run)
+        {
             writeln!(out, "  none fails: at 95 % confidence, fewer than 1 seed in {rarest} would")?;
         }
         self.write_novelty(out)
@@ -343,7 +346,7 @@ impl Report {
     }
 
     fn write_coverage(&self, out: &mut Formatter<'_>) -> fmt::Result {
-        if !self.has_learned_plan() {
+        if !self.has_learned_plan() && self.seeds_run > 0 {
             self.write_states(out)?;
         }
         let (reached, others): (Vec<_>, Vec<_>) =

@@ -120,9 +120,9 @@ fn text(log: &Opened, replayed: &Replayed, arguments: &Replay, repair: Option<&s
     if *verdict == "absent" {
         let _ = write_line!(text, "  expected: {}", replayed.replay.expected);
     }
-    // The first step that differs is more precise than the first line of the story.
-    let line =
-        replayed.replay.first_difference.as_ref().filter(|_| replayed.replay.drift.step.is_none());
+    // The first step that differs is more precise than the story, but that of a program shows only our own timers and packets.
+    let step = replayed.replay.drift.step.as_ref().filter(|_| !log.raw.has_hosts());
+    let line = replayed.replay.first_difference.as_ref().filter(|_| step.is_none());
     if let Some((then, now)) = line {
         let _ = writeln!(text, "  the first line of the story that differs:");
         let (then, now) = (shortened(then), shortened(now));
@@ -130,7 +130,7 @@ fn text(log: &Opened, replayed: &Replayed, arguments: &Replay, repair: Option<&s
     } else if *verdict == "drifted" && replayed.replay.first_difference.is_none() {
         let _ = writeln!(text, "  the story is the same; the difference is in steps that it omits");
     }
-    write_drift(&mut text, replayed.replay);
+    write_drift(&mut text, replayed.replay, step);
     if let Some(repair) = repair.filter(|_| *verdict != "exact") {
         let purpose = match *verdict {
             "drifted" => "to write a log that is exact again",
@@ -146,8 +146,8 @@ const LISTED: usize = 8;
 
 /// Describes how the run differs from that of the log: the first step that differs, deviations that
 /// were matched by their position, and deviations without a match.
-fn write_drift(text: &mut String, replay: &campaign::Replay) {
-    let Drift { step, moved, unmatched } = &replay.drift;
+fn write_drift(text: &mut String, replay: &campaign::Replay, step: Option<&StepNow>) {
+    let Drift { moved, unmatched, .. } = &replay.drift;
     if let Some(StepNow { alike, step, input, effects }) = step {
         let inputs = counted(*alike as u64, "input");
         let _ = match (step, input) {

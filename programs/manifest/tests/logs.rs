@@ -64,6 +64,38 @@ fn a_replay_takes_the_manifest_and_the_scripts_of_today() {
 }
 
 #[test]
+fn a_log_follows_its_hosts_by_name() {
+    let manifest = |nodes: &str, checks: &str| {
+        format!("name = 'test'\nfaults.only = ['crash']\n{nodes}\n[checks]\n{checks}")
+    };
+    let idle = |name| format!("nodes.{name}.run = 'sleep 1000'\n");
+    // The second start fails, or the check does.
+    for (script, checks, needed) in [
+        ("mkdir /tmp/lock && exec sleep 1000", "", "db-0"),
+        ("exec sleep 1000", "finally = 'false'", "finally-0"),
+    ] {
+        let db = "nodes.db.run = 'sh db.sh'\n";
+        let project = Project::new(&manifest(&(idle("cache") + db), checks)).with("db.sh", script);
+        let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
+        let out = project.0.path().join("logs");
+        let options = Options { out, fail_fast: true, ..Options::new(0..20) };
+        let log = campaign(&scenario, &options).failures.remove(0).log.expect("it was written");
+        let log = RawLog::open(&log).expect("it can be read");
+        let replay = |nodes: &str, checks| {
+            let project = Project::new(&manifest(nodes, checks)).with("db.sh", script);
+            let scenario =
+                project.open().expect("it is valid").scenario().expect("its nodes start");
+            scenario.replay(&log).map(|it| it.verdict).map_err(|error| error.to_string())
+        };
+        let more = idle("api") + &idle("cache") + db + &idle("worker");
+        assert_eq!(replay(&more, checks), Ok("drifted"), "{needed}");
+        assert_eq!(replay(db, checks), Ok("drifted"), "{needed}");
+        let refusal = replay(&idle("cache"), "").expect_err("its host is gone");
+        assert!(refusal.contains(&format!("the log needs {needed}, which")), "{refusal}");
+    }
+}
+
+#[test]
 fn the_files_of_a_node_are_copied_as_they_were_at_a_step() {
     let (project, log) = failed();
     let manifest = project.open().expect("it is valid");

@@ -6,7 +6,7 @@
 
 use stormglass_machine::Time;
 use stormglass_simulator::any::AnyScenario;
-use stormglass_simulator::internal::USUAL_START_DATE;
+use stormglass_simulator::internal::{Names, USUAL_START_DATE};
 use stormglass_simulator::{Deviation, Tuned};
 
 use crate::log::context::Place;
@@ -18,13 +18,21 @@ const START_DATE: &str = "start date";
 /// The name of the number of seeds per start. Exactly the logs of learned plans have it.
 const SEEDS_PER_START: &str = "seeds per start";
 
+/// The name of the [`Names`] of the nodes, as JSON. A log has it if each node has a name.
+pub(crate) const HOSTS: &str = "host names";
+
 /// The content of [`Log::made_by`].
 pub(crate) fn made_by(scenario: &dyn AnyScenario, inputs: &[(String, String)]) -> String {
     let mut text = lines(scenario.start_date(), inputs);
     if scenario.strategy().is_some_and(|strategy| strategy.learns) {
         text += &format!("\n{SEEDS_PER_START} = {}", scenario.seeds_per_start());
     }
-    text
+    text + &line_of_hosts(&scenario.names())
+}
+
+fn line_of_hosts(names: &Names) -> String {
+    let json = names.count().and_then(|_| serde_json::to_string(names).ok());
+    json.map(|json| format!("\n{HOSTS} = {}", escaped(&json))).unwrap_or_default()
 }
 
 fn lines(date: Time, inputs: &[(String, String)]) -> String {
@@ -75,6 +83,13 @@ impl<R> Log<R> {
         {
             self.add_knob(knob);
         }
+    }
+
+    /// Notes that its deviations now have the numbers of these names.
+    pub(super) fn replace_hosts(&mut self, names: &Names) {
+        let others =
+            self.made_by.split('\n').filter(|line| !line.starts_with(&format!("{HOSTS} = ")));
+        self.made_by = Vec::from_iter(others).join("\n") + &line_of_hosts(names);
     }
 
     fn add_knob(&mut self, knob: Tuned) {

@@ -3,6 +3,7 @@
 pub(crate) mod compact;
 pub(crate) mod context;
 pub(crate) mod format;
+pub(crate) mod hosts;
 pub(crate) mod inputs;
 pub(crate) mod name;
 pub(crate) mod read;

@@ -15,7 +15,7 @@ use crate::files::limits::{LARGEST, MOST_DEVIATIONS};
 use crate::files::read::{LOG, check_kind, decode, read_bounded};
 use crate::log::compact::{self, MAGIC};
 use crate::log::format::{FORMAT, Head, Log, LogOf, Misfit};
-use crate::log::inputs::inputs_in;
+use crate::log::inputs::{HOSTS, inputs_in};
 use crate::log::requests::try_map_requests;
 use crate::text::escape::misleads;
 
@@ -136,6 +136,12 @@ impl RawLog {
         Ok(inputs_in(&made_by).find(|(other, _)| other == name).map(|(_, value)| value))
     }
 
+    /// True if its nodes are programs with host names.
+    #[doc(hidden)]
+    pub fn has_hosts(&self) -> bool {
+        self.input(HOSTS).is_ok_and(|hosts| hosts.is_some())
+    }
+
     /// Parses the whole log of this scenario and checks it.
     ///
     /// # Errors
@@ -156,7 +162,10 @@ impl RawLog {
         let keep = |request| requests.borrow_mut().push(request);
         let mut log =
             self.read_unchecked(&|text| json(text).map(keep), &|from| compact(from).map(keep))?;
-        log.check(scenario)
+        let names =
+            if log.scenario == scenario.name() { scenario.names() } else { Default::default() };
+        log.follow_hosts(&names)
+            .and_then(|()| log.check(scenario))
             .map_err(|Misfit { place, problem }| self.malformed(&place, &problem))?;
         log.keep_start_date(scenario.start_date());
         log.keep_timing(scenario);

@@ -2,6 +2,7 @@
 //! moved or had no effect.
 
 use serde::{Deserialize, Serialize};
+use stormglass_simulator::internal::Names;
 use stormglass_simulator::{Deviation, Difference, Step, ordinal};
 
 use crate::dynamic::world::AnyWorld;
@@ -125,7 +126,7 @@ impl Drift {
         }
         let unmatched = unmatched.iter().map(|position| Unmatched {
             deviation: in_words(&deviations[*position]),
-            hint: hint(&deviations[*position], &steps),
+            hint: hint(&deviations[*position], &steps, &world.scenario().names()),
         });
         let unmatched = unmatched.collect();
         Drift { step: steps.difference().map(StepNow::of), moved, unmatched }
@@ -133,7 +134,7 @@ impl Drift {
 }
 
 /// The reason why a deviation had no effect, as far as the run shows it.
-fn hint(deviation: &Deviation, steps: &Steps) -> String {
+fn hint(deviation: &Deviation, steps: &Steps, names: &Names) -> String {
     let Some((node, sort, kind, to, _)) = about(deviation) else {
         return match (deviation.at(), steps.all.last()) {
             (Some(at), Some(last)) if at > last.time.since(stormglass_machine::Time::ZERO) => {
@@ -149,7 +150,8 @@ fn hint(deviation: &Deviation, steps: &Steps) -> String {
         |done: &&StepEffect| done.name.sort == sort && done.name.to == to && done.nth.is_some();
     let steps = steps.all.iter().filter(|step| step.name.node == node);
     let done: Vec<_> = steps.flat_map(|step| &step.effects).filter(mine).collect();
-    let where_to = to.map(|to| format!(" to {to}")).unwrap_or_default();
+    let node = names.node(node);
+    let where_to = to.map(|to| format!(" to {}", names.short(to))).unwrap_or_default();
     let named = done.iter().filter(|done| kind.is_none_or(|kind| done.name.kind == kind));
     let latest = named.filter_map(|done| done.nth).max();
     let noun = match sort {
@@ -157,13 +159,13 @@ fn hint(deviation: &Deviation, steps: &Steps) -> String {
         other => other.to_string(),
     };
     if let Some(latest) = latest {
-        return format!("the last {noun} of node {node}{where_to} is the {} now", ordinal(latest));
+        return format!("the last {noun} of {node}{where_to} is the {} now", ordinal(latest));
     }
     let mut others: Vec<_> = done.iter().map(|done| done.name.kind.as_str()).collect();
     others.sort_unstable();
     others.dedup();
     match others.join(", ") {
-        none if none.is_empty() => format!("there is no {noun} of node {node}{where_to} now"),
-        others => format!("there is no {noun} of node {node}{where_to} now, but {others}"),
+        none if none.is_empty() => format!("there is no {noun} of {node}{where_to} now"),
+        others => format!("there is no {noun} of {node}{where_to} now, but {others}"),
     }
 }

@@ -11,7 +11,7 @@ use crate::faults::FIRST_LOAD_CLIENT;
 ///
 /// The clients of programs run on nodes of their own, which follow those of the servers. Such a pair has one name:
 /// `client 0`, as in the texts of checkers, or the host name of a command such as `finally-0`.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Names {
     /// The host name of each node, unless that is only its number.
     hosts: Vec<Option<String>>,
@@ -89,6 +89,46 @@ impl Names {
             client.checked_sub(self.first_operator?).filter(|_| client < FIRST_LOAD_CLIENT)?;
         let nodes = self.hosts.len() as u32;
         Some((nth.checked_div(nodes)?, nth % nodes))
+    }
+
+    /// The number of nodes, if each has a name, and the clients are among them.
+    pub fn count(&self) -> Option<u32> {
+        let (count, Range { start, end }) = (self.hosts.len() as u32, &self.clients);
+        (count > 0 && start <= end && *end <= count && self.hosts.iter().all(Option::is_some))
+            .then_some(count)
+    }
+
+    /// For each node, the one with its name among later names. A server whose name is gone becomes the next one with
+    /// a new name, since it was probably renamed.
+    pub fn nodes_in(&self, later: &Names) -> Vec<Option<NodeId>> {
+        let all = || (0..).map(NodeId).zip(&later.hosts);
+        let mut new =
+            all().filter(|(node, name)| !later.is_of_test(*node) && !self.hosts.contains(name));
+        let counterpart = |(node, name)| match all().find(|it| it.1 == name) {
+            Some((same, _)) => Some(same),
+            None if self.is_of_test(node) => None,
+            None => new.next().map(|it| it.0),
+        };
+        (0..).map(NodeId).zip(&self.hosts).map(counterpart).collect()
+    }
+
+    /// The number of a client among later names, in which it runs on this node. Both must have a [count](Names::count).
+    pub fn client_in(&self, later: &Names, client: u32, node: NodeId) -> Option<u32> {
+        if client >= FIRST_LOAD_CLIENT {
+            return Some(client);
+        }
+        if let Some((shell, _)) = self.shell_of(client) {
+            return shell.checked_mul(later.count()?)?.checked_add(later.first_operator? + node.0);
+        }
+        // Each node of the test has one client. Further rounds of them keep several requests in flight.
+        let first_further = |names: &Names| names.hosts.len() as u32 - names.clients.start;
+        let own = node.0.checked_sub(later.clients.start)?;
+        let Some(further) = client.checked_sub(first_further(self)) else { return Some(own) };
+        let round = further.checked_div(self.clients.len() as u32)?;
+        let client = round
+            .checked_mul(later.clients.len() as u32)?
+            .checked_add(first_further(later) + own)?;
+        later.shell_of(client).is_none().then_some(client)
     }
 
     /// True for the node of a client or of a command.
