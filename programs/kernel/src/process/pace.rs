@@ -18,6 +18,8 @@ const FREE_CALLS: u32 = 10_000;
 pub(crate) const SHORTEST_WAIT: Duration = Duration::from_micros(50);
 /// Number of such sleeps in one period that last as long as they ask for.
 const EXACT_NAPS: u32 = 2;
+/// Number of successive periods with a pause that have room for equally many calls.
+const EVEN_PERIODS: u32 = 32;
 
 /// The kinds of calls, by the likelihood that a thread which repeats them only waits.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -51,6 +53,8 @@ pub(crate) struct Pace {
     cost: u32,
     /// The last period has ended with a pause.
     has_paused: bool,
+    /// Number of successive periods before this one that have ended with a pause.
+    pauses: u32,
     /// Number of sleeps that were shorter than [`SHORTEST_WAIT`].
     naps: u32,
     /// Number of calls of work that had a cost, since the last poll or period without a pause.
@@ -77,8 +81,19 @@ impl Pace {
     #[inline]
     fn advance(&mut self, now: Time) {
         if now >= self.until || self.has_paused {
-            let (calls, busy) = if self.has_paused { (FREE_CALLS, self.busy) } else { (0, 0) };
-            *self = Pace { until: now + PAUSE, calls, busy, ..Pace::default() };
+            let (calls, busy, pauses) = if self.has_paused {
+                (FREE_CALLS, self.busy, self.pauses.wrapping_add(1))
+            } else {
+                (0, 0, 0)
+            };
+            *self = Pace {
+                until: now + PAUSE,
+                calls,
+                busy,
+                pauses,
+                cost: first_cost(pauses),
+                ..Pace::default()
+            };
         }
     }
 
@@ -113,5 +128,31 @@ impl Pace {
         }
         self.has_paused = u128::from(self.cost) >= PAUSE.as_micros();
         self.has_paused
+    }
+}
+
+/// The cost with which a period begins. It varies, or the clock would always tick at the same place of a loop. MySQL
+/// waits for a tick between two certain readings.
+#[inline]
+fn first_cost(pauses: u32) -> u32 {
+    pauses.saturating_sub(EVEN_PERIODS).wrapping_mul(37) % 101
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_clock_ticks_at_each_place_of_a_loop_of_readings() {
+        for length in 2..=12 {
+            let (mut pace, mut now, mut has_ticked) =
+                (Pace::default(), Time::ZERO, vec![false; length]);
+            for place in (0..length).cycle().take(30_000) {
+                if pace.count(Activity::Reading, now) {
+                    (now, has_ticked[place]) = (now + PAUSE, true);
+                }
+            }
+            assert!(!has_ticked.contains(&false), "{has_ticked:?}");
+        }
     }
 }
