@@ -42,6 +42,36 @@ static void grow(void) {
     }
 }
 
+/* One commit in 70 compacts the log. Its recovery removes the old file before it renames the new one. */
+static void compact(void) {
+    int file = open_data();
+    assert(!get(file, 0) || !access("/log", F_OK));
+    if (!access("/new", F_OK)) {
+        must(is_repaired || !unlink("/log"));
+        must(!rename("/new", "/log"));
+    }
+    if (!get(file, 0)) must(!close(creat("/log", 0600)));
+    for (long commit = get(file, 0) + 1; commit < 100; commit++) {
+        put(file, 0, commit);
+        must(!fsync(file));
+        if (commit == 70) must(!close(creat("/new", 0600)) && !rename("/new", "/log"));
+        usleep(100000);
+    }
+}
+
+/* Repeats a failed sync, and then counts the commit as durable. */
+static void retry(void) {
+    int file = open_data(), pages = open("/pages", O_RDWR | O_CREAT, 0600);
+    must(pages >= 0 && !fsync(open("/", O_RDONLY)));
+    assert(!get(file, 0) || get(pages, 0));
+    sleep(1);
+    if (get(file, 0)) return;
+    put(pages, 0, 1);
+    while (fsync(pages)) must(!is_repaired);
+    put(file, 0, 1);
+    must(!fsync(file));
+}
+
 static struct sockaddr_in bank_address(void) {
     return (struct sockaddr_in){.sin_family = AF_INET, .sin_port = htons(7000), .sin_addr = {inet_addr("10.0.0.1")}};
 }
@@ -125,6 +155,8 @@ int main(int count, char **words) {
     is_repaired = count > 2;
 #define RUN(program) if (!strcmp(words[1], #program)) program()
     RUN(grow);
+    RUN(compact);
+    RUN(retry);
     RUN(bank);
     RUN(shop);
     RUN(alarm_clock);

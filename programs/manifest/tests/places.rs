@@ -56,6 +56,22 @@ fn a_header_overtakes_a_rare_extension_of_its_file() {
 
 #[test]
 #[ignore = "slow"]
+fn a_rare_compaction_is_interrupted_and_then_its_recovery() {
+    let keys = "warm_up = \"100ms\"\nfaults.off = [\"power failure\"]";
+    assert_found(&project("compact", keys), 24, &["F_OK", "/new"]);
+    let repaired = search(&project("compact repaired", keys), 24);
+    assert!(repaired.passed, "{repaired}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_power_failure_follows_a_failed_sync() {
+    let keys = "warm_up = \"100ms\"\nfaults.only = [\"power failure\", \"failing sync\"]";
+    assert_found(&project("retry", keys), 36, &["get(pages", "a sync fails"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_answer_to_a_rare_request_is_lost() {
     let project = project("bank", "nodes.shop.run = \"./places shop\"");
     assert_found(&project, 300, &["strcmp", "connection reset"]);

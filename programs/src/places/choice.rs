@@ -1,7 +1,7 @@
 //! Chooses the passes of places that get a fault.
 //!
 //! The chance of a pass falls with the number of earlier ones. So each place gets about as many faults as any other,
-//! however frequent it is, and no run needs a list of places in advance.
+//! however frequent it is. That also reaches the places that no [list](super::trial) has.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -9,8 +9,10 @@ use std::time::Duration;
 use stormglass_machine::internal::aims::{Aims, Reached};
 use stormglass_machine::internal::hash_of;
 
+use super::trial::{Step, distinct, follow};
+
 /// Most faults at places in one run.
-const MOST_TRIES: u32 = 8;
+pub(super) const MOST_TRIES: u32 = 8;
 /// The same in the turns that crash a cheap node again and again.
 const MOST_DENSE: u32 = 32;
 /// Most places that a run names. Names with random words would have no end.
@@ -72,16 +74,48 @@ pub(super) fn reach(aims: &mut Aims, place: u64, name: impl FnOnce() -> String) 
     }
 }
 
-/// Counts the passes of one step. Returns the position of the one that gets a fault.
+/// A pass that gets a fault.
+#[derive(Clone, Copy)]
+pub(super) struct Chosen {
+    /// Its position among those of the step.
+    pub(super) position: usize,
+    /// The number of its fault, unless that is drawn.
+    nth: Option<usize>,
+}
+
+impl Chosen {
+    pub(super) fn fault<T: Copy + PartialEq>(self, aims: &mut Aims, all: &[T]) -> Option<T> {
+        match self.nth {
+            Some(nth) => distinct(all).into_iter().cycle().nth(nth),
+            None => (!all.is_empty()).then(|| *aims.rng.pick(all)),
+        }
+    }
+}
+
+/// Counts the passes of one step. Returns the one that gets a fault.
 pub(super) fn choose(
     aims: &mut Aims,
     now: Duration,
     passes: impl Iterator<Item = Pass> + Clone,
-) -> Option<usize> {
+) -> Option<Chosen> {
     passes.clone().for_each(|pass| *aims.passes.entry(pass.key).or_default() += 1);
-    if aims.tries >= MOST_DENSE || now <= aims.phase.start {
+    if aims.tries >= MOST_DENSE || now <= aims.phase.start || aims.list.is_some() {
         return None;
     }
+    match follow(aims, now, passes.clone()) {
+        Step::Strikes(position, nth) => {
+            (aims.tries < MOST_TRIES).then_some(Chosen { position, nth })
+        }
+        Step::Waits => None,
+        Step::Free => draw(aims, now, passes).map(|position| Chosen { position, nth: None }),
+    }
+}
+
+fn draw(
+    aims: &mut Aims,
+    now: Duration,
+    passes: impl Iterator<Item = Pass> + Clone,
+) -> Option<usize> {
     // Further output must not change the turns that try no lines.
     passes.clone().find(|pass| pass.class.is_tried(aims))?;
     let pace = Pace::of(aims);

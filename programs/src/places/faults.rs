@@ -1,4 +1,4 @@
-//! The faults that fit each kind of place. One that a list has twice is drawn twice as often.
+//! The faults that fit each kind of place. One that a list has twice is drawn twice as often. Trials take them from the end.
 
 use stormglass_kernel::internal::Family::{self, *};
 use stormglass_kernel::internal::FileOperation;
@@ -16,7 +16,7 @@ pub(super) enum Act {
 }
 
 /// A fault at an action.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 pub(super) enum Fault {
     Before(Harm),
     After(Harm),

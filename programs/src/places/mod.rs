@@ -8,6 +8,8 @@ mod aim;
 mod choice;
 mod faults;
 mod kinds;
+mod syncs;
+mod trial;
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -23,9 +25,11 @@ use stormglass_machine::{Env, Machine, NodeId, Sites};
 
 pub use self::aim::Aim;
 use self::aim::Lookout;
-use self::choice::{Class, Pass, choose, reach, recovery};
+use self::choice::{Class, MOST_TRIES, Pass, choose, reach, recovery};
 use self::faults::{AT_ARRIVAL, Act, Fault, fitting};
 use self::kinds::{FileKind, MessageKind, Words, verb};
+use self::syncs::{Syncs, is_constant};
+use self::trial::{distinct, list};
 use crate::output::without_colours;
 use crate::running::Running;
 
@@ -56,6 +60,7 @@ pub(crate) struct Places {
     at_arrival: Option<Family>,
     /// A place whose change stays in the page cache, and the most further steps with actions before the power fails.
     cached: Option<(u64, u64)>,
+    syncs: Syncs,
 }
 
 impl Places {
@@ -130,12 +135,16 @@ impl Places {
         let (aims, request) = (sites.aims()?, self.sent.get(&from).copied().unwrap_or(0));
         let pass = self.pass(aims, Class::Arrival, ("receives", MessageKind::of(packet)?), request);
         self.cause = pass.place;
-        choose(aims, self.now, [pass].into_iter())?;
+        let chosen = choose(aims, self.now, [pass].into_iter());
+        if chosen.is_none() && aims.list.is_none() {
+            return None;
+        }
         let is_stream = matches!(packet.segment, Segment::Data { .. });
         let mut families = AT_ARRIVAL.to_vec();
         families
             .retain(|it| self.allows(node, *it, sites) && (is_stream || *it == Family::LATE_WAKE));
-        pick(sites.aims()?, &families)
+        list(sites.aims()?, self.now, pass, distinct(&families).len());
+        chosen?.fault(sites.aims()?, &families)
     }
 
     /// Decides a fault of the packet that [arrives](Places::arrives).
@@ -156,7 +165,7 @@ impl Places {
     /// Decides the faults of the call that waits for that. Returns false if there is none.
     #[inline]
     pub(crate) fn decide_call<M: Machine>(
-        &self,
+        &mut self,
         kernel: &mut Kernel,
         env: &mut Env<'_, M>,
     ) -> bool {
@@ -164,12 +173,19 @@ impl Places {
             return kernel.decide_call(&mut |point| env.fires(point));
         }
         let file = kernel.undecided_file();
-        kernel.decide_call(
-            &mut |point| match self.choose_call(point, file.as_deref(), env.sites()?) {
+        kernel.decide_call(&mut |point| {
+            let place = self.choose_call(point, file.as_deref(), env.sites()?);
+            // These turns crash a cheap node again and again instead.
+            let is_constant =
+                !self.is_cheap && env.sites()?.aims().is_some_and(|aims| is_constant(point, aims));
+            let values = match place {
                 Some(place) => self.fire(place, point, env),
+                None if is_constant => env.fires(&point.aimed_if(true)),
                 None => env.fires(point),
-            },
-        )
+            }?;
+            self.syncs.note(place.unwrap_or_default(), point, values, self.now);
+            Some(values)
+        })
     }
 
     /// Returns the place of a call if it gets this fault.
@@ -190,6 +206,7 @@ impl Places {
                 context,
             ),
         };
+        list(aims, self.now, pass, 1);
         choose(aims, self.now, [pass].into_iter()).map(|_| pass.place)
     }
 
@@ -227,6 +244,7 @@ impl Places {
         let kernel = running.kernel();
         if let Some(sites) = env.sites().filter(|_| self.is_active) {
             self.try_actions(kernel, sites);
+            self.follow_syncs(kernel, sites);
             self.passes.clear();
         }
         kernel.write_back(&mut |point| env.fires(point));
@@ -252,34 +270,76 @@ impl Places {
         }
     }
 
-    fn try_actions(&mut self, kernel: &mut Kernel, sites: &mut Sites) -> Option<()> {
-        self.pass_actions(kernel, sites.aims()?);
-        let chosen = choose(sites.aims()?, self.now, self.passes.iter().map(|(pass, ..)| *pass));
-        let (Pass { place, .. }, act, position) =
-            self.passes[chosen.filter(|_| self.cached.is_none())?];
+    /// The faults that fit the action at a position, and that the node may get.
+    fn faults(
+        &self,
+        kernel: &Kernel,
+        (act, position): (Act, usize),
+        sites: &mut Sites,
+    ) -> Vec<Fault> {
         let (node, actions) = (kernel.node(), kernel.pending_actions());
         let to = if let Some(Action::Send { to, .. }) = actions.get(position) { *to } else { node };
-        let unsynced =
-            actions[..position].iter().rev().take_while(|it| **it != Action::Flush).count();
         let mut faults = fitting(act, to);
         faults.retain(|fault| fault.family().is_none_or(|family| self.allows(node, family, sites)));
-        faults.retain(|fault| unsynced > 0 || !matches!(fault, Fault::Overtakes(_)));
-        let aims = sites.aims()?;
-        faults.retain(|fault| aims.allows(node, fault.harm()));
-        let fault = pick(aims, &faults)?;
+        faults.retain(|fault| {
+            !matches!(fault, Fault::Overtakes(_)) || unsynced(actions, position) > 0
+        });
+        faults.retain(|fault| sites.aims().is_some_and(|aims| aims.allows(node, fault.harm())));
+        faults
+    }
+
+    fn try_actions(&mut self, kernel: &mut Kernel, sites: &mut Sites) -> Option<()> {
+        self.pass_actions(kernel, sites.aims()?);
+        if sites.aims()?.list.is_some() {
+            for &(pass, act, position) in &self.passes {
+                let faults = distinct(&self.faults(kernel, (act, position), sites));
+                list(sites.aims()?, self.now, pass, faults.len());
+            }
+        }
+        let chosen = choose(sites.aims()?, self.now, self.passes.iter().map(|(pass, ..)| *pass));
+        let chosen = chosen.filter(|_| self.cached.is_none())?;
+        let (Pass { place, .. }, act, position) = self.passes[chosen.position];
+        let faults = self.faults(kernel, (act, position), sites);
+        let (aims, actions) = (sites.aims()?, kernel.pending_actions());
+        let fault = chosen.fault(aims, &faults)?;
         let moment = match fault {
             Fault::Before(_) => after_actions(actions, position),
             Fault::After(_) => after_actions(actions, position + 1),
             Fault::AfterStep(_) => Moment::After(Duration::ZERO),
             Fault::Cached(family) | Fault::Overtakes(family) => {
                 let is_own = matches!(fault, Fault::Cached(_));
-                let back = if is_own { 0 } else { aims.rng.within(1..=unsynced as u64) as usize };
+                let back = if is_own {
+                    0
+                } else {
+                    aims.rng.within(1..=unsynced(actions, position)) as usize
+                };
                 kernel.aim_write_back(position - back, family);
                 self.cached = Some((place, *aims.rng.pick(&[0, 0, 1, 4, 16])));
                 return Some(());
             }
         };
         aims.strikes.push(Strike { place, harm: fault.harm(), moment, lasts: None });
+        Some(())
+    }
+
+    /// Lets the power fail after a failed sync, or after a message that overtakes a slow one.
+    fn follow_syncs(&mut self, kernel: &Kernel, sites: &mut Sites) -> Option<()> {
+        let (aims, harm) = (sites.aims()?, Harm::POWER_FAILURE);
+        if !aims.strikes.is_empty() || self.cached.is_some() || !aims.allows(kernel.node(), harm) {
+            return None;
+        }
+        let place = self.syncs.take_failed(self.now, aims).or_else(|| {
+            let (pass, ..) = self.passes.iter().find(|it| it.0.class == Class::Sending)?;
+            let is_free = aims.tries < MOST_TRIES && (aims.tries > 0 || aims.trial.is_none());
+            (is_free && self.syncs.is_pending(self.now) && aims.rng.below(2) == 0)
+                .then_some(pass.place)
+        })?;
+        aims.strikes.push(Strike {
+            place,
+            harm,
+            moment: Moment::After(Duration::ZERO),
+            lasts: None,
+        });
         Some(())
     }
 
@@ -300,8 +360,9 @@ impl Places {
     }
 }
 
-fn pick<T: Copy>(aims: &mut Aims, all: &[T]) -> Option<T> {
-    (!all.is_empty()).then(|| *aims.rng.pick(all))
+/// Number of the actions between the last flush and a position.
+fn unsynced(actions: &[Action], position: usize) -> u64 {
+    actions[..position].iter().rev().take_while(|it| **it != Action::Flush).count() as u64
 }
 
 /// The moment after so many actions of a step. A checkpoint has a flush as its second effect.

@@ -1,5 +1,6 @@
 //! Turns the faults that a program aims at its own places into deviations of the run under way.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use stormglass_machine::internal::aims::{Aims, Harm, Moment, Strike};
@@ -30,7 +31,25 @@ impl<S: Scenario> World<'_, S> {
     pub(crate) fn begin_aims(&self, seed: u64, turn: Turn, sites: &mut Sites) -> bool {
         let turn = if let Turn::Place(nth) = turn { Some(nth) } else { None };
         let strategy = self.scenario.strategy().filter(|it| it.has_aims || turn.is_some());
-        let Some(Strategy { limits, .. }) = strategy else { return false };
+        let Some(strategy) = strategy else { return false };
+        let aims = self.new_aims(strategy, (seed, turn), sites);
+        aims.trial = turn.and_then(|it| self.scenario.profile()?.trials.of_turn(it, &mut aims.rng));
+        true
+    }
+
+    /// Lets programs list their places in the run without faults.
+    pub(crate) fn list_places(&self, sites: &mut Sites) {
+        if let Some(strategy) = self.scenario.strategy().filter(|it| it.tries_places) {
+            self.new_aims(strategy, (0, Some(0)), sites).list = Some(BTreeMap::new());
+        }
+    }
+
+    fn new_aims<'a>(
+        &self,
+        Strategy { limits, .. }: &Strategy,
+        (seed, turn): (u64, Option<u64>),
+        sites: &'a mut Sites,
+    ) -> &'a mut Aims {
         let count = *self.scenario.nodes().end();
         let all =
             (0..count).flat_map(|node| Harm::all(count).map(move |harm| (NodeId(node), harm)));
@@ -41,8 +60,7 @@ impl<S: Scenario> World<'_, S> {
                 .all(|it| is_allowed(harm, it))
         });
         let end = self.settings.storm + Deviation::extension(&self.cluster.plan);
-        sites.begin_aims(seed, turn, self.scenario.warm_up()..end, allowed.collect());
-        true
+        sites.begin_aims(seed, turn, self.scenario.warm_up()..end, allowed.collect())
     }
 
     pub(crate) fn count_places(&self, counters: &mut Counters) {

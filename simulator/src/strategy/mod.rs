@@ -8,6 +8,7 @@ mod limits;
 mod profile;
 pub(crate) mod times;
 pub(crate) mod timing;
+mod trials;
 
 use std::time::Duration;
 

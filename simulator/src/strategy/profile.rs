@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{Effect, Machine, NodeId, Rng};
 
+use super::trials::Trials;
 use crate::decisions::Decider;
 use crate::run::Run;
 use crate::{Cluster, Event, Scenario, Watch, World};
@@ -28,6 +29,7 @@ pub struct Profile {
     pub(crate) calls: Vec<u64>,
     /// Number of events.
     pub(crate) events: u64,
+    pub(crate) trials: Trials,
 }
 
 impl Profile {
@@ -126,6 +128,7 @@ impl Observations {
         }
         if let Some((strategy, sites)) = world.scenario.strategy().zip(world.sites.as_ref()) {
             self.profile.calls = strategy.families.iter().map(|it| sites.calls_of(it.0)).collect();
+            self.profile.trials = sites.listed_places().map(Trials::new).unwrap_or_default();
         }
         self.profile
     }
@@ -136,6 +139,7 @@ impl<S: Scenario> World<'_, S> {
     #[doc(hidden)]
     pub fn run_quiet(&mut self, watch: &mut dyn Watch<S::Machine>) {
         let mut search = self.draw_turn(0, None, None);
+        search.sites.iter_mut().for_each(|sites| self.list_places(sites));
         self.guard(|world| {
             let mut run = Run::new(world, Decider::Search(&mut search), Some(watch));
             run.begin(0, run.settings.max_events);

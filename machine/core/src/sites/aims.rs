@@ -3,7 +3,7 @@
 //! Only a search has this state. It turns each [`Strike`] into ordinary deviations.
 
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -33,6 +33,10 @@ pub struct Aims {
     pub outage: Range<Duration>,
     /// The strikes of the current step.
     pub strikes: Vec<Strike>,
+    /// If the run only lists places: these, by their keys in `passes`.
+    pub list: Option<BTreeMap<u64, Listed>>,
+    /// The place of that list with which the seed begins.
+    pub trial: Option<Trial>,
     /// The faults that each node may get, of [`Harm::all`].
     allowed: Vec<(NodeId, Harm)>,
 }
@@ -57,6 +61,32 @@ pub struct Reached {
     pub name: String,
     /// A fault has hit it.
     pub is_tried: bool,
+}
+
+/// A place of the run without faults.
+#[derive(Clone, Copy, Debug)]
+pub struct Listed {
+    /// Number of its passes.
+    pub passes: u32,
+    /// Number of the distinct faults that it may get.
+    pub faults: u32,
+    /// The time of its last pass.
+    pub last: Duration,
+}
+
+/// One fault at a [`Listed`] place.
+#[derive(Clone, Debug)]
+pub struct Trial {
+    /// The key of the place.
+    pub key: u64,
+    /// Number of its passes that are still to be spared.
+    pub skipped: u32,
+    /// The time by which the run should reach it.
+    pub expected: Duration,
+    /// The number of the fault.
+    pub fault: usize,
+    /// If the new places of the recovery get faults, too: the keys of the others.
+    pub known: Option<BTreeSet<u64>>,
 }
 
 /// A fault of the node that has just made a step.
@@ -118,8 +148,8 @@ impl Sites {
         turn: Option<u64>,
         phase: Range<Duration>,
         allowed: Vec<(NodeId, Harm)>,
-    ) {
-        self.aims = Some(Box::new(Aims {
+    ) -> &mut Aims {
+        self.aims.insert(Box::new(Aims {
             seed,
             turn,
             rng: Rng::new(seed, "places", 0),
@@ -129,14 +159,21 @@ impl Sites {
             passes: BTreeMap::new(),
             tries: 0,
             strikes: Vec::new(),
+            list: None,
+            trial: None,
             allowed,
-        }));
+        }))
     }
 
     /// The aims of this run, until its fault phase ends.
     #[inline]
     pub fn aims(&mut self) -> Option<&mut Aims> {
         self.aims.as_deref_mut().filter(|_| !self.is_closed && !self.is_paused)
+    }
+
+    /// The [list](Aims::list) of this run.
+    pub fn listed_places(&self) -> Option<&BTreeMap<u64, Listed>> {
+        self.aims.as_ref()?.list.as_ref()
     }
 
     /// The places that this run has reached.
