@@ -47,6 +47,7 @@ use std::io::{BufWriter, IsTerminal, Write};
 use std::path::Path;
 use std::process::ExitCode;
 
+use stormglass_campaign::internal::cancel::unless_abandoned;
 use stormglass_campaign::{Registry, quoted};
 
 use crate::arguments::Arguments;
@@ -178,7 +179,8 @@ pub fn run_at_width(
                 limit,
             };
             let exit = scope.run(|| match problem {
-                None => commands::execute(&mut session, command),
+                None => unless_abandoned(|| commands::execute(&mut session, command))
+                    .unwrap_or(Ok(Exit::Misuse)),
                 Some(problem) => {
                     commands::calls::of_failed_start(&mut session, &command).and(Err(problem))
                 }

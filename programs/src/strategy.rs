@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use stormglass_kernel::internal::{Class, Families, Family};
 use stormglass_machine::{FaultSwitch, Kind, NodeId, Time};
+use stormglass_simulator::internal::cancel::abandon;
 use stormglass_simulator::internal::strategy::{
     Limits, NodeFaults, Observations, Profile, Strategy, Theme,
 };
@@ -15,6 +16,7 @@ use stormglass_simulator::{
     AIMED_FAULTS, Checker, Cluster, Event, LoggedRequest, Scenario, Watch, World,
 };
 
+use crate::isolation::Mix;
 use crate::preparation::{Measurements, Steps, elsewhere};
 use crate::{Program, Programs};
 
@@ -115,13 +117,16 @@ where
         if varies { SHARING_WITH_KNOBS } else { SHARING }
     }
 
-    /// Makes the run without faults. If that ends its process, the seeds know nothing, and will report the step.
+    /// Makes the run without faults. If a function always ends its process, the seeds know nothing, and will report the step.
     pub(crate) fn learn(&self) -> Profile {
         if let Some(profile) = Measurements::inherited(self.setup.name).and_then(|it| it.profile) {
             return profile;
         }
         // This process needs the preparation, too.
-        let learned = self.prepare().and_then(|()| {
+        if self.prepare().is_err() {
+            return Profile::default();
+        }
+        let run = || {
             elsewhere(self.mix(), |steps| {
                 // Never dropped, since programs may run long destructors.
                 let world = Box::leak(Box::new(World::new(self)));
@@ -131,9 +136,18 @@ where
                 stormglass_host::end_all();
                 Ok(learner.seen.finish(world))
             })
-            .inspect_err(|_| eprintln!("warning: the run without faults has not ended, so seeds draw other faults than usual"))
-        });
-        learned.unwrap_or_default()
+        };
+        match run().or_else(|first| run().map_err(|second| (first, second))) {
+            Ok(profile) => profile,
+            Err((first, second)) if first == second && self.mix() != Mix::Executables => {
+                Profile::default()
+            }
+            Err((_, error)) => abandon(&format!(
+                "{}: the run without faults, by which seeds plan theirs, has failed twice: {error}. Check the \
+                 limits of memory and processes, or set `learned_plan` to false",
+                self.setup.name
+            )),
+        }
     }
 }
 

@@ -38,11 +38,7 @@ impl Scope {
         let outer = CURRENT.replace(ManuallyDrop::new(self.clone()));
         let result = catch_unwind(AssertUnwindSafe(work));
         drop(ManuallyDrop::into_inner(CURRENT.replace(outer)));
-        match result {
-            Ok(result) => Some(result),
-            Err(payload) if payload.is::<Cancelled>() => None,
-            Err(panic) => resume_unwind(panic),
-        }
+        unless::<Cancelled, T>(result)
     }
 
     fn is_cancelled(&self) -> bool {
@@ -64,5 +60,28 @@ pub fn is_due() -> bool {
 pub fn check() {
     if is_due() {
         resume_unwind(Box::new(Cancelled));
+    }
+}
+
+/// The payload of [`abandon`].
+struct Abandoned;
+
+/// Prints an error of this computer after which no result would be valid, and ends the command or the test.
+pub fn abandon(error: &str) -> ! {
+    eprintln!("error: {error}");
+    resume_unwind(Box::new(Abandoned))
+}
+
+/// Does the work of a command. Returns nothing if that is [abandoned](abandon).
+pub fn unless_abandoned<T>(work: impl FnOnce() -> T) -> Option<T> {
+    unless::<Abandoned, T>(catch_unwind(AssertUnwindSafe(work)))
+}
+
+/// Continues to unwind, unless the payload is a `P`.
+fn unless<P: 'static, T>(result: std::thread::Result<T>) -> Option<T> {
+    match result {
+        Ok(result) => Some(result),
+        Err(payload) if payload.is::<P>() => None,
+        Err(panic) => resume_unwind(panic),
     }
 }
