@@ -22,8 +22,10 @@ import metered
 HERE = Path(__file__).resolve().parent
 SERVERS = HERE.parents[1] / "examples/servers"
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", HERE.parents[1] / "target")).resolve()
-CAMPAIGN = ["campaign", "stormglass.toml", "--jobs", "1", "--shrink-runs", "1"]
+CAMPAIGN = ["campaign", "stormglass.toml", "--jobs", "1"]
+SEARCH = [*CAMPAIGN, "--shrink-runs", "1"]
 FIRST_LOG = re.compile(r"VIOLATED in seed (?P<seed>\d+): (?P<signature>.*): (?P<log>\S+), not yet shrunk")
+SHRUNK = re.compile(r"(\d+) deviations? shrunk to (\d+)")
 # A replay that passes tries variants of its log for minutes.
 REPLAY_SECONDS = 30
 
@@ -63,6 +65,20 @@ class Hunt:
 
     def __str__(self) -> str:
         return "missed" if self.seed is None else f"{self.cpu_seconds:.1f} s, seed {self.seed}"
+
+
+@dataclass(frozen=True)
+class Shrinking:
+    """The work from the first log of a failure to its shrunk log, summary and page."""
+
+    cpu_seconds: float
+    run_seconds: float
+    """The time of the worker that has started the system and run the seed."""
+    before: int
+    after: int
+
+    def __str__(self) -> str:
+        return f"{self.before} to {self.after} deviations, {self.cpu_seconds:.1f} s"
 
 
 class Unmeasured(Exception):
@@ -119,7 +135,7 @@ class Project:
         """Searches until the first log of the bug. The time that tells it from other failures does not count."""
         spent = 0.0
         while spent < limit:
-            ran = self.run([*CAMPAIGN, "--seeds", f"{seed}.."], limit - spent, self.candidate)
+            ran = self.run([*SEARCH, "--seeds", f"{seed}.."], limit - spent, self.candidate)
             spent += ran.cpu_seconds
             if not (found := self.candidate(ran.output)):
                 if ran.status is not None:
@@ -131,6 +147,19 @@ class Project:
             # The same campaign would write no further log for this signature.
             seed = int(found["seed"]) + 1
         return Hunt(limit, None)
+
+    def shrink(self, seed: int, limit: float) -> Shrinking:
+        found = run = 0.0
+
+        def note_times(output: str) -> None:
+            nonlocal found, run
+            if not found and FIRST_LOG.search(output):
+                found, run = sum(metered.descendants().values()), metered.seconds_with("STORMGLASS_WORKER")
+
+        ran = self.run([*CAMPAIGN, "--seeds", f"{seed}..{seed + 1}"], limit, note_times)
+        if not run or not (sizes := SHRUNK.search(ran.output)):
+            raise Unmeasured(f"the shrinking of seed {seed} is too short or too long; see {self.folder.parent}")
+        return Shrinking(ran.cpu_seconds - found, run, int(sizes[1]), int(sizes[2]))
 
 
 def row(*cells: object) -> None:
@@ -158,11 +187,36 @@ def measure(commands: list[str], bugs: list[Bug], first_seed: int, limit: float)
     return sum(map(len, halves.values())) == len(bugs)
 
 
+def measure_shrinking(commands: list[str], bugs: list[Bug], first_seed: int, limit: float) -> bool:
+    """Prints how each command shrinks its first find, and the time of the first command in runs of that seed."""
+
+    def shrink(command: str, bug: Bug) -> Shrinking | None:
+        try:
+            project = Project(command, bug, bug.bad)
+            if (seed := project.hunt(first_seed, limit).seed) is None:
+                raise Unmeasured("it is missed")
+            return project.shrink(seed, limit)
+        except Unmeasured as error:
+            print(f"{bug.name}: {error}", file=sys.stderr)
+            return None
+
+    row("bug", "time in runs", *commands)
+    row("---", *["---:"] * (1 + len(commands)))
+    ratios = []
+    for bug in bugs:
+        results = [shrink(command, bug) for command in commands]
+        if first := results[0]:
+            ratios.append(first.cpu_seconds / first.run_seconds)
+        row(bug.name, f"{ratios[-1]:.0f}" if first else "", *(it or "not measured" for it in results))
+    row("median", f"{statistics.median(ratios):.0f}" if ratios else "", *[""] * len(commands))
+    return len(ratios) == len(bugs)
+
+
 def check_fixed(command: str, bug: Bug, seeds: str) -> bool:
     """Prints the verdict on the fixed release of a bug. Returns true if it passes."""
     try:
         project = Project(command, bug, bug.fixed)
-        ran = project.run([*CAMPAIGN, "--seeds", seeds], math.inf)
+        ran = project.run([*SEARCH, "--seeds", seeds], math.inf)
     except Unmeasured as error:
         print(f"{bug.name} {bug.fixed}: not run: {error}")
         return False
@@ -187,14 +241,18 @@ def main() -> bool:
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--against", type=executable, metavar="COMMAND", help="also measure this command, and compare")
     mode.add_argument("--fixed", type=int, metavar="SEEDS", help="run so many seeds of each fixed release instead")
+    parser.add_argument("--shrinking", action="store_true", help="measure the shrinking of each find instead")
     options = parser.parse_intermixed_args()
     if unknown := set(options.bugs) - {name for bug in bugs for name in (bug.name, bug.half)}:
         parser.error(f"there is no bug {min(unknown)}; see {HERE / 'bugs.toml'}")
+    if options.shrinking and options.fixed is not None:
+        parser.error("--fixed has no failures to shrink; leave out --shrinking")
     if not options.limit > 0:
         parser.error("--limit must be more than 0")
     bugs = [bug for bug in bugs if not options.bugs or {bug.name, bug.half} & set(options.bugs)]
     if options.fixed is None:
-        return measure(list(filter(None, [options.command, options.against])), bugs, options.first_seed, options.limit)
+        commands = list(filter(None, [options.command, options.against]))
+        return (measure_shrinking if options.shrinking else measure)(commands, bugs, options.first_seed, options.limit)
     seeds = f"{options.first_seed}..{options.first_seed + options.fixed}"
     if not (passed := [check_fixed(options.command, bug, seeds) for bug in bugs if bug.fixed]):
         parser.error("none of these bugs has a fixed release")

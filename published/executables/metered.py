@@ -22,8 +22,8 @@ class Ran:
     """None if the command was stopped."""
 
 
-def descendants() -> dict[int, float]:
-    """The processes below this one, each with its CPU seconds and those of its ended children."""
+def descendants(root: int | None = None) -> dict[int, float]:
+    """The processes below `root` or this one, each with its CPU seconds and those of its ended children."""
     children: dict[int, dict[int, float]] = {}
     for name in filter(str.isdigit, os.listdir("/proc")):
         with contextlib.suppress(OSError):
@@ -31,12 +31,22 @@ def descendants() -> dict[int, float]:
             seconds = sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
             children.setdefault(int(fields[1]), {})[int(name)] = seconds
     found: dict[int, float] = {}
-    parents = [os.getpid()]
+    parents = [root or os.getpid()]
     while parents:
         below = children.pop(parents.pop(), {})
         found |= below
         parents += below
     return found
+
+
+def seconds_with(variable: str) -> float:
+    """The CPU seconds of the descendants that have an environment variable, and of all below them."""
+    found: dict[int, float] = {}
+    for number, seconds in descendants().items():
+        with contextlib.suppress(OSError):
+            if number not in found and f"{variable}=".encode() in Path(f"/proc/{number}/environ").read_bytes():
+                found |= {number: seconds} | descendants(number)
+    return sum(found.values())
 
 
 def ended_seconds() -> float:
