@@ -1,5 +1,6 @@
 use std::ops::Deref;
 
+use stormglass_replay::internal::heading;
 use stormglass_replay::{AnyWorld, Log, Simulate};
 use stormglass_simulator::internal::cancel;
 use stormglass_simulator::{Deviation, FatalStep, Outcome, Signature};
@@ -37,6 +38,11 @@ impl<'s> Tested<'s> {
     /// The scenario itself, for as long as it lives.
     pub fn scenario(self) -> &'s dyn Simulate {
         self.scenario
+    }
+
+    /// The signature of a failure in the words of its users.
+    pub(crate) fn heading(self, signature: &Signature) -> String {
+        heading(&signature.to_string(), self.strategy().is_some_and(|it| it.learns))
     }
 
     /// The world for seeds within or beyond tolerance, whose runs continue after these failures.

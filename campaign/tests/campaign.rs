@@ -177,7 +177,7 @@ fn a_failure_without_time_to_shrink_keeps_its_whole_log_and_says_so() {
         assert!(report.failures[0].log.is_some());
         (report.failures[0].shrunk.expect("it has a size"), report.to_string())
     });
-    assert_has(&text, &["the time limit of 0s", "`shrink LOG` continues"]);
+    assert_has(&text, &["the time limit of 0s", "further: stormglass shrink "]);
     assert!(!whole.minimal && whole.after.deviations == whole.before.deviations, "{whole:?}");
     assert!(shrunk.minimal && shrunk.after.deviations < whole.after.deviations, "{shrunk:?}");
 }

@@ -3,9 +3,10 @@
 use std::fmt::{self, Formatter};
 
 use stormglass_machine::SiteTally;
+use stormglass_replay::internal::heading;
 use stormglass_replay::{Form, Summary, write_line};
 use stormglass_simulator::internal::last_words;
-use stormglass_simulator::{Tally, UNDECIDED};
+use stormglass_simulator::{STEP_RETURNS, Tally, UNDECIDED};
 
 use super::chance::rarest_failure;
 use super::data::{Found, Report};
@@ -93,6 +94,12 @@ impl Report {
         form: Form,
     ) -> impl fmt::Display + 'r {
         fmt::from_fn(move |out| self.write_failure(out, found, program, form))
+    }
+
+    /// The signature of a failure in the words of its users.
+    #[doc(hidden)]
+    pub fn heading(&self, found: &Found) -> String {
+        heading(&found.signature, self.has_learned_plan())
     }
 
     /// [`display`](Report::display).
@@ -267,7 +274,12 @@ impl Report {
         form: Form,
     ) -> fmt::Result {
         let Found { count, signature, seed, .. } = found;
-        write_line!(out, "  VIOLATED in {count} of {} seeds: {signature}", self.seeds_run)?;
+        write_line!(
+            out,
+            "  VIOLATED in {count} of {} seeds: {}",
+            self.seeds_run,
+            self.heading(found)
+        )?;
         let mut detail = found.detail.lines();
         write_line!(out, "    seed {seed}: {}", detail.next().unwrap_or_default())?;
         for line in detail {
@@ -280,11 +292,7 @@ impl Report {
                 counted(before.deviations as u64, "deviation"),
                 after.deviations,
                 counted(*attempts, "run"),
-                match (minimal, &found.trouble) {
-                    (true, _) => "",
-                    (false, Some(_)) => ", not yet minimal",
-                    (false, None) => ", not yet minimal; `shrink LOG` continues",
-                },
+                if *minimal { "" } else { ", not yet minimal" },
             )?;
         }
         if need_of(signature) == Some(NEED) {
@@ -306,6 +314,9 @@ impl Report {
             write_line!(out, "{}", format!("    {line}").trim_end())?;
         }
         if let Some(log) = &found.log {
+            if found.shrunk.map_or(found.property != STEP_RETURNS, |it| !it.minimal) {
+                write_line!(out, "    to shrink it further: {program} shrink {}", quoted(log))?;
+            }
             write_line!(out, "    {program} replay {}", quoted(log))?;
         }
         Ok(())

@@ -54,6 +54,9 @@ pub(crate) struct Hit {
     /// The next lowest seeds, among those that meet no known failure before.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) others: Vec<u64>,
+    /// The lowest seed that is known to have no crash.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) without_crash: Option<u64>,
 }
 
 /// Number of further seeds that are kept of a failure.
@@ -63,7 +66,17 @@ impl Hit {
     /// The failure of one seed.
     pub(crate) fn new(seed: u64, chain: u64, detail: String) -> Hit {
         let (known, follows_known) = (false, false);
-        Hit { seed, chain, count: 1, known, follows_known, detail, fatal: None, others: Vec::new() }
+        Hit {
+            seed,
+            chain,
+            count: 1,
+            known,
+            follows_known,
+            detail,
+            fatal: None,
+            others: Vec::new(),
+            without_crash: None,
+        }
     }
 
     /// True if the failure is only counted, and does not fail a campaign with these options.
@@ -82,6 +95,7 @@ impl Hit {
             std::mem::swap(self, &mut other);
         }
         self.count += other.count;
+        self.without_crash = self.without_crash.into_iter().chain(other.without_crash).min();
         self.known &= other.known;
         self.others.extend((!other.follows_known).then_some(other.seed));
         self.others.extend(other.others);

@@ -20,7 +20,7 @@ use stormglass_simulator::{Deviation, FatalStep, NOT_DETERMINISTIC, Signature};
 use super::checkpoint::{Checkpoint, ResumeError};
 use crate::clock::Stopwatch;
 use crate::explain::Reasons;
-use crate::needs::without_need;
+use crate::needs::{crashes, without_need};
 use crate::options::Options;
 use crate::progress::note;
 use crate::report::Found;
@@ -28,6 +28,7 @@ use crate::results::{Hit, Searched};
 use crate::shrink::{ShrunkLog, ShrunkSize, Size};
 use crate::tested::Tested;
 use crate::words::file_name;
+use crate::worker::Ended;
 
 /// Only so many distinct failures are shrunk, those of the lowest seeds; the others are only listed.
 /// Causes that contain times or numbers make a new failure of every seed.
@@ -57,9 +58,12 @@ struct State {
     /// The failures whose first log this process has tried to write.
     #[serde(skip)]
     tried: BTreeSet<Signature>,
-    /// The real time of one run of each of these logs.
+    /// The real time of one run of each of these logs, if a second run has confirmed it.
     #[serde(skip)]
     run_times: BTreeMap<Signature, Duration>,
+    /// Those whose first log has a crash.
+    #[serde(skip)]
+    with_crash: BTreeSet<Signature>,
 }
 
 impl State {
@@ -200,29 +204,71 @@ impl<'o> Journal<'o> {
 
     /// Writes the log of a new failure before it is shrunk, and returns a line about it, unless that is cancelled.
     pub(crate) fn found(&self, signature: &Signature, hit: &Hit) -> Option<String> {
-        if !self.state().is_new(signature) {
+        let (world, watch) = (&*self.world_for_new(signature)?, Stopwatch::start());
+        let log = cancel::catch(|| self.unshrunk(world, signature, hit))?;
+        self.state()
+            .run_times
+            .extend(log.as_ref().map(|_| (signature.clone(), watch.elapsed() / 2)));
+        Some(self.write_first(world, (signature, hit.seed), log.as_ref()))
+    }
+
+    /// The same for a seed whose search has recorded its deviations. It prints the line at once, and then makes the run
+    /// that confirms the log and adds its story.
+    pub(crate) fn found_recorded(
+        &self,
+        signature: &Signature,
+        Ended { seed, outcome, plan, .. }: Ended,
+        print: &dyn Fn(String),
+    ) -> Option<()> {
+        let world = &*self.world_for_new(signature)?;
+        let bare = self.scenario.bare_log(world, (seed, plan?.read(world)?.plan, outcome))?;
+        print(self.write_first(world, (signature, seed), Some(&bare)));
+        let watch = Stopwatch::start();
+        let log =
+            cancel::catch(|| self.scenario.log_of(world, seed, bare.deviations.clone(), None))?;
+        let is_same = |it: &Log| {
+            (it.expected.chain, it.signature()) == (bare.expected.chain, bare.signature())
+        };
+        let Some(log) = log.filter(is_same) else {
+            self.withdraw(signature);
+            print(self.write_first(world, (signature, seed), None));
             return None;
-        }
+        };
+        self.state().run_times.insert(signature.clone(), watch.elapsed());
+        self.improve(world, signature, seed, &log).ok().map(drop)
+    }
+
+    /// A world for the first log of a failure, unless that has one or may get none.
+    fn world_for_new(&self, signature: &Signature) -> Option<Box<dyn AnyWorld + 'o>> {
+        self.state().is_new(signature).then_some(())?;
         let one_less = |left: usize| left.checked_sub(1);
         self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, one_less).ok()?;
-        let (name, seed) = (self.scenario.name(), hit.seed);
-        let (world, watch) =
-            (cancel::catch(|| self.options.world(self.scenario))?, Stopwatch::start());
-        let log = match cancel::catch(|| self.unshrunk(&*world, signature, hit))? {
+        cancel::catch(|| self.options.world(self.scenario))
+    }
+
+    /// Writes the first log of a failure, and returns a line about it.
+    fn write_first(
+        &self,
+        world: &dyn AnyWorld,
+        (signature, seed): (&Signature, u64),
+        log: Option<&Log>,
+    ) -> String {
+        let result = match log.map(|log| (log, self.write_new(world, log))) {
             None => "there is no log, since the runs of this seed differ".to_owned(),
-            Some(log) => match self.write_new(&*world, &log) {
-                Err(error) => format!("the log could not be written: {error}"),
-                Ok(path) => {
-                    let line = format!("{}, not yet shrunk", path.display());
-                    let mut state = self.state();
-                    state.run_times.insert(signature.clone(), watch.elapsed() / 2);
-                    state.logs.insert(signature.clone(), Written { seed, path });
-                    self.save(&state);
-                    line
-                }
-            },
+            Some((_, Err(error))) => format!("the log could not be written: {error}"),
+            Some((log, Ok(path))) => {
+                let (line, mut state) =
+                    (format!("{}, not yet shrunk", path.display()), self.state());
+                state
+                    .with_crash
+                    .extend(log.deviations.iter().any(crashes).then(|| signature.clone()));
+                state.logs.insert(signature.clone(), Written { seed, path });
+                self.save(&state);
+                line
+            }
         };
-        Some(format!("{name}: VIOLATED in seed {seed}: {signature}: {log}"))
+        let (name, heading) = (self.scenario.name(), self.scenario.heading(signature));
+        format!("{name}: VIOLATED in seed {seed}: {heading}: {result}")
     }
 
     /// The log of a failure before it is shrunk; nothing if it is not the same run each time.
@@ -350,6 +396,19 @@ impl<'o> Journal<'o> {
             false => state.logs.remove(signature),
         };
         Ok(path)
+    }
+
+    /// Removes the log of a failure that has turned out to be another one.
+    pub(crate) fn withdraw(&self, signature: &Signature) {
+        if let Some(Written { path, .. }) = self.state().logs.remove(signature) {
+            // The user may have moved it.
+            let _ = std::fs::remove_file(path);
+        }
+    }
+
+    /// True if the first log of a failure has a crash.
+    pub(crate) fn has_crash(&self, signature: &Signature) -> bool {
+        self.state().with_crash.contains(signature)
     }
 
     /// The log of a failure, if this campaign has written one.

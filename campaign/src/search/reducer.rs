@@ -78,7 +78,7 @@ impl<'r> Reducer<'r> {
         deadline.inspect(|deadline| deadline.start());
         let progress = options.progress || deadline.is_some();
         if progress {
-            note(&format!("{}: shrinking: {signature}", scenario.name()));
+            note(&format!("{}: shrinking: {}", scenario.name(), scenario.heading(signature)));
         }
         let seed = found.seed;
         let save = |log: &Log| journal.improve(world, signature, seed, log).ok();
@@ -176,12 +176,11 @@ impl<'r> Reducer<'r> {
 
     fn out_of_time(&self, limit: Limit) -> String {
         let Campaign { options, deadline, .. } = *self.campaign;
-        // A test prints its own command.
-        let advice = if deadline.is_some() { "" } else { "; `shrink LOG` continues" };
-        let own = options.shrink_time.filter(|time| limit.time == Some(*time));
+        let own =
+            options.shrink_time.filter(|time| [Some(*time), Some(*time / 2)].contains(&limit.time));
         let time = deadline.map(|deadline| deadline.limit).or(own);
         let time = time
             .map_or("the campaign".to_owned(), |time| humantime::format_duration(time).to_string());
-        format!("{OUT_OF_TIME} of {time} was reached, so the log depends on this computer{advice}")
+        format!("{OUT_OF_TIME} of {time} was reached")
     }
 }

@@ -16,6 +16,7 @@ use super::progress::{Done, Progress};
 use super::stalls::{NONE, POLL_EVERY, Stalls};
 use crate::clock::Stopwatch;
 use crate::limit::LAST_RUN;
+use crate::needs::without_crash;
 use crate::progress::say;
 use crate::results::{End, Hit, Searched, Share};
 use crate::worker::{Ended, Runner};
@@ -40,6 +41,8 @@ pub(crate) fn search(
         return searched;
     }
     let (watch, earlier) = (Stopwatch::start(), searched.part.elapsed);
+    // Only this thread can abandon the command.
+    cancel::catch(|| scenario.profile());
     let next = AtomicU64::new(searched.next);
     let done = Done::new(scenario.name(), options, &searched);
     let mut progress = Progress::new(&done, earlier);
@@ -202,6 +205,7 @@ impl Stage<'_> {
         if self.compared.contains(&seed) {
             share.compared.push((seed, outcome.clone()));
         }
+        let recorded = ended.plan.is_some().then(|| ended.clone());
         let Some((signature, hit)) = judge(ended, again) else { return };
         if let Some(fatal) = &hit.fatal {
             done.fatal.store(true, Ordering::Relaxed);
@@ -214,21 +218,32 @@ impl Stage<'_> {
         let counts = !hit.is_known(&signature, options);
         done.failures.fetch_add(counts.into(), Ordering::Relaxed);
         if counts && !share.hits.contains_key(&signature) && done.distinct(&signature) {
-            self.announce(&signature, &hit);
+            self.announce(&signature, &hit, recorded);
+        } else if counts
+            && hit.without_crash.is_some()
+            && !options.fail_fast
+            && self.campaign.journal.has_crash(&signature)
+            && let Some(hidden) = without_crash(&signature).filter(|it| !options.known.contains(it))
+        {
+            self.announce(&hidden, &hit, recorded);
         }
         share.hit(signature, hit);
     }
 
     /// Writes the log of a new failure, and prints it.
-    fn announce(&self, signature: &Signature, hit: &Hit) {
+    fn announce(&self, signature: &Signature, hit: &Hit, recorded: Option<Ended>) {
         let deadline = self.campaign.deadline.inspect(|deadline| deadline.start());
-        let Some(line) = self.campaign.journal.found(signature, hit) else { return };
-        match deadline {
+        let print = |line: String| match deadline {
             None => self.done.say(&line),
             Some(_) => {
                 let detail = hit.detail.lines().next().unwrap_or_default();
                 say(&shown_lines(format!("{}\n  {}", shown(&line), shown(detail)).trim_end()));
             }
+        };
+        let journal = &self.campaign.journal;
+        match recorded.filter(|_| signature.property != NOT_DETERMINISTIC) {
+            Some(ended) => _ = journal.found_recorded(signature, ended, &print),
+            None => journal.found(signature, hit).into_iter().for_each(print),
         }
     }
 }
@@ -236,7 +251,7 @@ impl Stage<'_> {
 /// The failure of a seed, if there is one; `again` is the outcome of its second run.
 pub(crate) fn judge(ended: Ended, again: Option<Outcome>) -> Option<(Signature, Hit)> {
     let signature = ended.signature();
-    let Ended { seed, outcome, fatal, .. } = ended;
+    let Ended { seed, outcome, fatal, has_no_crash, .. } = ended;
     if again.is_some_and(|again| !again.is_same_run(&outcome)) {
         let property = NOT_DETERMINISTIC.to_owned();
         let detail = "two runs of this seed differ".to_owned();
@@ -246,5 +261,9 @@ pub(crate) fn judge(ended: Ended, again: Option<Outcome>) -> Option<(Signature, 
     let (signature, violation) = (signature?, outcome.failure?.violation);
     let Violation { known, follows_known, mut detail, hint, .. } = violation;
     detail.extend(hint.map(|hint| format!("\n{hint}")));
-    Some((signature, Hit { known, follows_known, fatal, ..Hit::new(seed, outcome.chain, detail) }))
+    let without_crash = has_no_crash.then_some(seed);
+    Some((
+        signature,
+        Hit { known, follows_known, fatal, without_crash, ..Hit::new(seed, outcome.chain, detail) },
+    ))
 }

@@ -64,8 +64,11 @@ pub(crate) fn triage(
             waiting = waiting.saturating_sub(1);
             let limit =
                 Limit::new(options.stop, share.into_iter().chain(options.shrink_time).min());
-            complete(campaign, signature, limit, &mut found, |found| {
-                record_and_reduce(campaign, (signature, hit), &mut reducer, limit, found);
+            let may_hide = hit.without_crash.is_some_and(|seed| seed != hit.seed);
+            let own =
+                if may_hide && !options.fail_fast { limit.map(|time| time / 2) } else { limit };
+            complete(campaign, signature, own, &mut found, |found| {
+                record_and_reduce(campaign, (signature, hit), &mut reducer, own, found);
             });
             let hidden =
                 hidden_failure(campaign, (signature, hit, &mut found), &mut reducer, limit);
@@ -96,27 +99,35 @@ fn complete(
     }
 }
 
-/// If the shrunk log of an expensive failure has a crash, shrinks a further seed that [needs none](crate::needs).
+/// If the log of an expensive failure has a crash, shrinks a further seed that [needs none](crate::needs).
 fn hidden_failure(
     campaign: &Campaign<'_>,
     (signature, hit, first): (&Signature, &Hit, &mut Found),
     reducer: &mut Reducer<'_>,
     limit: Limit,
 ) -> Option<Found> {
-    let Campaign { scenario, options, .. } = *campaign;
+    let Campaign { scenario, options, ref journal, .. } = *campaign;
     let hidden = without_crash(signature)?;
-    let is_shrunk = first.trouble.is_none()
-        && first.shrunk.is_some_and(|it| it.attempts < options.shrink_attempts);
-    if !is_shrunk
-        || options.fail_fast
-        || options.known.contains(&hidden)
-        || !scenario.is_expensive()
-    {
+    if options.fail_fast || options.known.contains(&hidden) || !scenario.is_expensive() {
         return None;
     }
     let world = &*options.world(scenario);
     let log = world.read(&RawLog::open(first.log.as_ref()?).ok()?).ok()?;
-    log.deviations.iter().find(|it| crashes(it))?;
+    if !log.deviations.iter().any(crashes) {
+        journal.withdraw(&hidden);
+        return None;
+    }
+    let is_shrunk = first.trouble.is_none()
+        && first.shrunk.is_some_and(|it| it.attempts < options.shrink_attempts);
+    let seeds = hit.without_crash.iter().chain(hit.others.iter().filter(|_| is_shrunk));
+    let logged = journal.read(world, &hidden).map(|log| {
+        let run_time = journal.run_time(&hidden).unwrap_or_default();
+        let run = FailingRun { seed: log.seed, plan: log.deviations };
+        (
+            Confirmed { run, events: log.expected.event, run_time },
+            Found::new(&hidden, log.expected.detail, log.seed, 1),
+        )
+    });
     let attempt = |&seed: &u64| {
         let mut plan = world.record(seed, None).deviations;
         plan.retain(|it| !crashes(it) && !forgets(it));
@@ -126,9 +137,12 @@ fn hidden_failure(
         let run = Confirmed { run: FailingRun { seed, plan }, events, run_time: watch.elapsed() };
         Some((run, Found::new(&hidden, detail, seed, 1)))
     };
-    let (run, mut found) = limit.scope().run(|| hit.others.iter().find_map(attempt))??;
+    let (run, mut found) = match logged {
+        Some(logged) if Some(logged.1.seed) == hit.without_crash => logged,
+        later => limit.scope().run(|| seeds.into_iter().find_map(attempt)).flatten().or(later)?,
+    };
     first.count -= 1;
-    if campaign.journal.restore(&hidden, &mut found) {
+    if journal.restore(&hidden, &mut found) {
         return Some(found);
     }
     complete(campaign, &hidden, limit, &mut found, |found| {
@@ -142,7 +156,7 @@ fn leave_unshrunk(campaign: &Campaign<'_>, signature: &Signature, found: &mut Fo
     let cause = if campaign.options.stopped() { "the interrupt" } else { "the time limit" };
     found.log = campaign.journal.log(signature);
     found.trouble = Some(match found.log {
-        Some(_) => format!("not shrunk: {cause} came first; `shrink LOG` continues"),
+        Some(_) => format!("not shrunk: {cause} came first"),
         None => {
             let (seed, end) = (found.seed, found.seed.saturating_add(1));
             format!("there is no log: {cause} came first; --seeds {seed}..{end} writes it")

@@ -17,6 +17,8 @@ mod removal;
 mod runs;
 mod shrunk;
 mod smallest;
+mod suspicion;
+mod thin;
 
 pub(crate) use exhaust::exhaust;
 pub(crate) use interim::Interim;

@@ -3,25 +3,25 @@
 //! Most runs of a whole shrinking come after its last removal, and only make times earlier and shorter. If each run
 //! takes a second, a campaign leaves those to `shrink LOG`.
 
-use std::cell::Cell;
-use std::iter::empty;
+use std::collections::BTreeMap;
+use std::iter::{empty, from_fn};
 
+use stormglass_replay::internal::Role;
 use stormglass_replay::most_events;
-use stormglass_shrinker::{Budget, Item, Verdict, shrink_with_lookahead};
-use stormglass_simulator::Deviation;
+use stormglass_shrinker::{Budget, Verdict};
+use stormglass_simulator::{Deviation, Replayed};
 
 use super::candidates::Failing;
-use super::item::DeviationItem;
 use super::observer::Observer;
-use super::runs::Runs;
+use super::runs::{Ahead, Runs};
 use super::shrunk::{ShrunkLog, ShrunkSize, Size};
+use super::suspicion::Suspicion;
 use crate::clock::Stopwatch;
 use crate::needs::Forgotten;
 use crate::tested::Tested;
 
-/// Number of runs without a removal after which it ends, for each deviation that is left. They suffice for groups,
-/// neighbours and single deviations, but not for all pairs of a long list.
-const PATIENCE: usize = 4;
+/// More requests than this are worth a run that shows their roles.
+const FEW_REQUESTS: usize = 4;
 /// Most faults that are tried at earlier calls.
 const MOST_MOVED: usize = 2;
 
@@ -34,12 +34,12 @@ pub(super) fn remove_only(
 ) -> Option<ShrunkLog> {
     let (watch, world) = (Stopwatch::start(), runs.world());
     world.scenario().prepare_shrinking(seed);
-    let original = world.replay(seed, &plan, u64::MAX).outcome;
+    let Replayed { outcome: original, mut matched } = world.replay(seed, &plan, u64::MAX);
     let (failure, events) = (original.failure?, original.events);
     let (signature, before) = (failure.signature(), Size { deviations: plan.len(), events });
     let announce = |plan: &[Deviation]| observer.attempt(seed, plan);
     if let Forgotten::Needless(rest) = Forgotten::of(world, (seed, &plan), &failure, &announce) {
-        plan = rest;
+        (matched, plan) = (vec![true; rest.len()], rest);
     }
     let keep_going = || runs.is_below(100) && budget.allows(0);
     let failing = Failing::new(runs, (seed, &plan), &signature, observer);
@@ -47,18 +47,13 @@ pub(super) fn remove_only(
         failing: &failing,
         budget: budget.keep_going(&keep_going),
         most_events: most_events(events),
-        plan: plan.clone(),
+        best: plan.iter().cloned().enumerate().collect(),
+        unused: (0..plan.len()).filter(|it| !matched[*it]).collect(),
+        passing: Vec::new(),
         attempts: 0,
     };
-    removal.remove_unused();
-    removal.keep_first_requests();
-    // A fault of the ninth call keeps the requests that cause the first eight.
-    if plan.iter().any(|it| !at_earlier_calls(it).is_empty()) {
-        removal.remove(|it| !matches!(it, Deviation::Request { .. }));
-        removal.strike_earlier_calls();
-    }
-    removal.remove(|_| true);
-    let Removal { plan, attempts, .. } = removal;
+    removal.run();
+    let (plan, attempts) = (plan_of(&removal.best), removal.attempts);
     let log = match observer.needs_story() {
         true => scenario.log_of(world, seed, plan, None),
         false => world.bare_log(seed, plan.clone(), world.replay(seed, &plan, u64::MAX).outcome),
@@ -68,85 +63,161 @@ pub(super) fn remove_only(
     Some(ShrunkLog { log, size: ShrunkSize { before, after, attempts, elapsed_s, minimal } })
 }
 
+/// Deviations by their positions in the first list.
+type List = BTreeMap<usize, Deviation>;
+
+fn plan_of(list: &List) -> Vec<Deviation> {
+    list.values().cloned().collect()
+}
+
+fn without(list: &List, positions: &[usize]) -> List {
+    let mut rest = list.clone();
+    rest.retain(|position, _| !positions.contains(position));
+    rest
+}
+
+fn is_request(deviation: &Deviation) -> bool {
+    matches!(deviation, Deviation::Request { .. })
+}
+
+/// True for a deviation without which a run cannot continue from a snapshot.
+fn is_setting(deviation: &Deviation) -> bool {
+    matches!(deviation, Deviation::Clock(_) | Deviation::Knob(_))
+}
+
 struct Removal<'r> {
     failing: &'r Failing<'r>,
     budget: Budget<'r>,
     most_events: u64,
-    /// The best list so far.
-    plan: Vec<Deviation>,
+    best: List,
+    /// Its deviations that have not taken effect, such as the requests after the violation.
+    unused: Vec<usize>,
+    /// The lists that have not failed.
+    passing: Vec<List>,
     attempts: u64,
 }
 
 impl Removal<'_> {
-    fn remove(&mut self, is_removable: fn(&Deviation) -> bool) {
-        let (failing, patience) =
-            (Failing { deviations: &self.plan, ..*self.failing }, Cell::new(1));
-        let keep_going = || patience.get() > 0 && self.budget.allows(0);
-        let budget = self.budget.less(self.attempts).keep_going(&keep_going);
-        let mut tried = |failed: Option<&[Deviation]>| {
-            self.attempts += 1;
-            let Some(list) = failed else { return patience.update(|runs| runs - 1) };
-            patience.set(PATIENCE * list.iter().filter(|it| is_removable(it)).count());
-            failing.observer.better(failing.seed, list);
-        };
-        if let Some(plan) = thin((&failing, is_removable), budget, self.most_events, &mut tried) {
-            self.plan = plan;
-        }
+    /// Faults come first, since most of them hit a certain step only after the same requests.
+    fn run(&mut self) {
+        self.loosen_crashes();
+        self.remove_faults();
+        self.loosen_crashes();
+        self.strike_earlier_calls();
+        self.remove_requests();
+        self.remove(&self.positions(|it| matches!(it, Deviation::Clock(_))));
+        // The summary needs the last round of these runs, too.
+        while self.remove_each() {}
     }
 
-    /// Moves the last faults of calls and messages to earlier ones of their kinds.
+    fn positions(&self, is_wanted: impl Fn(&Deviation) -> bool) -> Vec<usize> {
+        self.best.iter().filter(|it| is_wanted(it.1)).map(|it| *it.0).collect()
+    }
+
+    /// Lets crashes come at their times, and not within certain steps. They then need no request that causes the step.
+    fn loosen_crashes(&mut self) {
+        let mut list = self.best.clone();
+        for deviation in list.values_mut() {
+            if let Deviation::Crash(crash) = deviation {
+                crash.after_effects = None;
+            }
+        }
+        self.adopt(list, &mut empty());
+    }
+
+    /// Each kind of fault is as suspect as any other, so that hundreds of late packets count as much as one crash.
+    fn remove_faults(&mut self) {
+        let mut kinds = BTreeMap::<_, Vec<_>>::new();
+        for position in self.positions(|it| !is_request(it) && !is_setting(it)) {
+            kinds.entry(self.best[&position].variant()).or_default().push(position);
+        }
+        let mut suspicion = Suspicion::default();
+        kinds.values().for_each(|kind| suspicion.add(kind, 1.0 / kinds.len() as f64));
+        self.remove_by(suspicion);
+    }
+
+    /// Moves the last faults of calls and messages to earlier ones of their kinds. A fault of the ninth call would keep
+    /// the requests that cause the first eight.
     fn strike_earlier_calls(&mut self) {
-        let all = self.plan.iter().map(at_earlier_calls).enumerate().rev();
-        for (place, versions) in Vec::from_iter(all.filter(|it| !it.1.is_empty()).take(MOST_MOVED))
-        {
-            versions.into_iter().any(|version| {
-                let mut list = self.plan.clone();
-                list[place] = version;
-                self.adopt(list)
+        let movable = self.positions(|it| !at_earlier_calls(it).is_empty());
+        for position in movable.into_iter().rev().take(MOST_MOVED) {
+            at_earlier_calls(&self.best[&position]).into_iter().any(|version| {
+                let mut list = self.best.clone();
+                list.insert(position, version);
+                self.adopt(list, &mut empty())
             });
         }
     }
 
-    /// Keeps only the first eighth, quarter or half of the requests of the fault phase. That changes nothing before the
-    /// others, and makes all further runs cheaper.
-    fn keep_first_requests(&mut self) {
-        let end = self.failing.world.scenario().settings().storm + Deviation::extension(&self.plan);
-        let time = |it: &Deviation| {
-            it.at().filter(|at| *at <= end && matches!(it, Deviation::Request { .. }))
-        };
-        let mut times = Vec::from_iter(self.plan.iter().filter_map(time));
-        times.sort_unstable();
-        for kept in [8, 4, 2].map(|parts| times.len() / parts).into_iter().filter(|kept| *kept > 2)
+    fn remove_requests(&mut self) {
+        let (&Failing { world, seed, observer, .. }, plan) = (self.failing, plan_of(&self.best));
+        let mut requests = self.positions(is_request);
+        if requests.len() <= FEW_REQUESTS || !self.budget.allows(self.attempts) {
+            return;
+        }
+        self.attempts += 1;
+        observer.attempt(seed, &plan);
+        let roles = BTreeMap::from_iter(self.best.keys().zip(world.roles(seed, &plan)));
+        // The removal of a late request changes nothing before it.
+        requests.sort_by_key(|it| self.best[it].at());
+        let mut suspicion = Suspicion::default();
+        for (role, expected) in
+            [(Role::Bystander, 0.5), (Role::Struck, 0.5), (Role::Violating, 4.0)]
         {
-            if self.adopt(
-                self.plan.iter().filter(|it| time(it) < Some(times[kept])).cloned().collect(),
-            ) {
-                return self.remove_unused();
+            let group = Vec::from_iter(requests.iter().copied().filter(|it| roles[it] == role));
+            suspicion.add(&group, expected);
+        }
+        self.remove_by(suspicion);
+    }
+
+    fn remove_by(&mut self, mut suspicion: Suspicion) {
+        while self.budget.allows(self.attempts)
+            && let Some(removal) = suspicion.clear(&self.unused).next_removal()
+        {
+            let (best, most_events, mut otherwise) =
+                (self.best.clone(), self.most_events, suspicion.clone());
+            otherwise.passes_without(removal.clone());
+            let ahead = &mut from_fn(|| {
+                let next = otherwise.next_removal()?;
+                let plan = plan_of(&without(&best, &next));
+                otherwise.passes_without(next);
+                Some((plan, most_events))
+            });
+            match self.adopt(without(&best, &removal), ahead) {
+                true => suspicion.retain(|it| self.best.contains_key(&it)),
+                false => suspicion.passes_without(removal),
             }
         }
     }
 
-    /// Removes the deviations that have not taken effect, such as the requests after the violation.
-    fn remove_unused(&mut self) {
-        let matched =
-            self.failing.world.replay(self.failing.seed, &self.plan, self.most_events).matched;
-        let used = self.plan.iter().zip(matched).filter(|(_, is_used)| *is_used);
-        self.adopt(used.map(|(deviation, _)| deviation.clone()).collect());
+    /// Tries the list without each single deviation. Returns true if one was needless.
+    fn remove_each(&mut self) -> bool {
+        let mut all = self.positions(|_| true);
+        all.sort_by_key(|it| is_setting(&self.best[it]));
+        all.into_iter().rev().filter(|it| self.remove(&[*it])).count() > 0
+    }
+
+    fn remove(&mut self, positions: &[usize]) -> bool {
+        self.adopt(without(&self.best, positions), &mut empty())
     }
 
     /// Makes a list the best one if it fails in the same way.
-    fn adopt(&mut self, list: Vec<Deviation>) -> bool {
-        if list == self.plan || !self.budget.allows(self.attempts) {
+    fn adopt(&mut self, list: List, ahead: Ahead) -> bool {
+        if list == self.best || self.passing.contains(&list) || !self.budget.allows(self.attempts) {
             return false;
         }
         self.attempts += 1;
-        let fails =
-            !matches!(self.failing.verdict(&list, self.most_events, &mut empty()), Verdict::Passes);
-        if fails {
-            self.failing.observer.better(self.failing.seed, &list);
-            self.plan = list;
-        }
-        fails
+        let plan = plan_of(&list);
+        let verdict = self.failing.verdict(&plan, self.most_events, ahead);
+        let Verdict::FailsAt { used, .. } = verdict else {
+            self.passing.push(list);
+            return false;
+        };
+        self.failing.observer.better(self.failing.seed, &plan);
+        let unused = list.keys().enumerate().filter(|it| used.binary_search(&it.0).is_err());
+        self.unused = unused.map(|it| *it.1).collect();
+        self.best = list;
+        true
     }
 }
 
@@ -162,57 +233,4 @@ fn at_earlier_calls(fault: &Deviation) -> Vec<Deviation> {
         (earlier < std::mem::replace(nth, earlier)).then_some(moved)
     };
     (0..3).filter_map(at).collect()
-}
-
-/// Removes the removable deviations that a failure does not need. Returns nothing if no run has failed in that way.
-///
-/// Calls `tried` after each run, with its list if that has failed.
-pub(super) fn thin(
-    (failing, is_removable): (&Failing<'_>, fn(&Deviation) -> bool),
-    budget: Budget<'_>,
-    most_events: u64,
-    tried: &mut dyn FnMut(Option<&[Deviation]>),
-) -> Option<Vec<Deviation>> {
-    let Failing { world, deviations: all, .. } = *failing;
-    let item =
-        |place: usize| Removable(DeviationItem { deviation: all[place].clone(), world }, place);
-    let (removable, fixed): (Vec<_>, Vec<_>) =
-        (0..all.len()).partition(|place| is_removable(&all[*place]));
-    let places_of = |items: &[Removable<'_>]| {
-        let mut places =
-            Vec::from_iter(items.iter().map(|item| item.1).chain(fixed.iter().copied()));
-        places.sort_unstable();
-        places
-    };
-    let plan_of = |items: &[Removable<'_>]| {
-        Vec::from_iter(places_of(items).into_iter().map(|it| all[it].clone()))
-    };
-    let (items, mut has_failed) = (removable.into_iter().map(item).collect(), false);
-    let shrunk = shrink_with_lookahead(items, budget, |items, next| {
-        let (list, ahead) = (plan_of(items), &mut next.map(|items| (plan_of(&items), most_events)));
-        let Verdict::FailsAt { cost, used } = failing.verdict(&list, most_events, ahead) else {
-            tried(None);
-            return Verdict::Passes;
-        };
-        has_failed = true;
-        tried(Some(&list));
-        let places = places_of(items);
-        let item_of = |nth: usize| items.binary_search_by_key(&places[nth], |item| item.1).ok();
-        Verdict::FailsAt { cost, used: used.into_iter().filter_map(item_of).collect() }
-    });
-    Some(plan_of(&shrunk.ok().filter(|_| has_failed)?.items))
-}
-
-/// A deviation that the shrinker may remove, and not simplify, with its position in the first list.
-#[derive(Clone, Hash)]
-struct Removable<'w>(DeviationItem<'w>, usize);
-
-impl Item for Removable<'_> {
-    fn labels(&self, labels: &mut Vec<u64>) {
-        self.0.labels(labels);
-    }
-
-    fn simpler(&self) -> Vec<Self> {
-        Vec::new()
-    }
 }

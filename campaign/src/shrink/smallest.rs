@@ -14,9 +14,10 @@ use stormglass_simulator::{Deviation, Outcome, Signature};
 use super::candidates::Failing;
 use super::observer::Observer;
 use super::passes::shrink_plan;
-use super::removal::{remove_only, thin};
+use super::removal::remove_only;
 use super::runs::Runs;
 use super::shrunk::{ShrunkLog, ShrunkSize};
+use super::thin::thin;
 use crate::clock::Stopwatch;
 use crate::needs::forgets;
 use crate::tested::Tested;
@@ -169,7 +170,7 @@ impl Search<'_> {
         let Search { runs, ref signature, tally, most_events, .. } = *self;
         let failing = Failing::new(runs, (seed, &plan), signature, tally);
         let budget = self.budget.less(self.attempts).at_most(1 + REMOVALS * plan.len() as u64);
-        let plan = thin((&failing, |_| true), budget, most_events, &mut |_| self.attempts += 1)?;
+        let plan = thin(&failing, budget, most_events, &mut self.attempts)?;
         tally.better(seed, &plan);
         Some(FailingRun { seed, plan })
     }

@@ -10,7 +10,7 @@ use super::protocol::{Answer, Ended, Order, Subject};
 /// The outcome of a run that was traced in a worker.
 pub(crate) enum Examined {
     /// It comes to an end.
-    Ended(Ended),
+    Ended(Box<Ended>),
     /// It comes to a step that never returns.
     Fatal(FatalStep),
     /// There was no worker, or the campaign has ended.
@@ -53,7 +53,11 @@ fn follow(
     loop {
         match worker.poll() {
             Polled::Answer(Answer::Ended(ended)) => {
-                return ended.into_iter().next().map_or(Examined::Unknown, Examined::Ended);
+                return ended
+                    .into_iter()
+                    .next()
+                    .map(Box::new)
+                    .map_or(Examined::Unknown, Examined::Ended);
             }
             Polled::Answer(_) => return Examined::Unknown,
             Polled::Nothing if !keep_going() => return Examined::Unknown,

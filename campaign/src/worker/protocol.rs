@@ -102,11 +102,15 @@ pub(crate) struct Ended {
     pub(crate) fatal: Option<FatalStep>,
     /// Its failure [needs](crate::needs) a forgotten connection.
     pub(crate) has_need: bool,
+    /// The deviations of a failure, if the search has recorded them.
+    pub(crate) plan: Option<Encoded>,
+    /// They are recorded, and none is a crash.
+    pub(crate) has_no_crash: bool,
 }
 
 impl Ended {
     pub(crate) fn new(seed: u64, outcome: Outcome) -> Ended {
-        Ended { seed, outcome, fatal: None, has_need: false }
+        Ended { seed, outcome, fatal: None, has_need: false, plan: None, has_no_crash: false }
     }
 
     /// The signature under which its failure is counted.

@@ -225,7 +225,7 @@ impl<'s> Runner<'s> {
             let ended = match examine(launch, &self.task, subject, self.step_limit, &|| !over()) {
                 Examined::Ended(ended) => {
                     self.uncounted.push(seed..seed + 1);
-                    ended
+                    *ended
                 }
                 Examined::Fatal(step) => {
                     fatal = Some(seed);

@@ -2,11 +2,11 @@ use stormglass_replay::AnyWorld;
 use stormglass_simulator::{Failure, STEP_RETURNS, bounds_events};
 
 use super::launch::Task;
-use super::protocol::Ended;
-use crate::needs::{Forgotten, has_forgotten};
+use super::protocol::{Encoded, Ended};
+use crate::needs::{Forgotten, crashes, has_forgotten};
 use crate::tested::Tested;
 
-/// Runs a seed in a world of its task. A new failure after a forgotten connection takes two more runs, which tell
+/// Runs a seed in a world of its task. A new failure after a forgotten connection takes up to two more runs, which tell
 /// whether it needs that. Calls `before_run` before each of these.
 pub(super) fn run_seed(
     (scenario, task): (Tested<'_>, &Task),
@@ -15,6 +15,9 @@ pub(super) fn run_seed(
     before_run: &dyn Fn(),
 ) -> Ended {
     let outcome = world.search(seed);
+    let plan = world.failing_plan();
+    let has_no_crash = plan.as_ref().is_some_and(|it| !it.iter().any(crashes));
+    let plan = plan.map(|it| Encoded::new(world, seed, &it));
     let may_need = |failure: &&Failure| {
         scenario.isolation().is_some()
             && !failure.violation.known
@@ -27,8 +30,9 @@ pub(super) fn run_seed(
         // The totals of the search must not count these runs.
         let world = &*scenario.world_for_seeds(task.beyond, &task.known);
         before_run();
-        let plan = world.record(seed, None).deviations;
+        let recorded = plan.as_ref().and_then(|it| it.read(world));
+        let plan = recorded.map_or_else(|| world.record(seed, None).deviations, |it| it.plan);
         matches!(Forgotten::of(world, (seed, &plan), failure, &|_| before_run()), Forgotten::Needed)
     });
-    Ended { has_need, ..Ended::new(seed, outcome) }
+    Ended { has_need, plan, has_no_crash, ..Ended::new(seed, outcome) }
 }

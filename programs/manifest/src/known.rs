@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use stormglass_replay::internal::heading;
 use stormglass_simulator::{Cluster, Event, Failure};
 
 use crate::judges::Node;
@@ -78,11 +79,12 @@ impl Signs {
         failure: &Failure,
     ) -> Option<&'d Defect> {
         let signature = failure.signature().to_string();
+        let heading = heading(&signature, true);
         let found = defects.iter().enumerate().find(|(position, defect)| {
             // A step that ends with a crash is not observed.
             let is_printed = self.printed.contains(position)
                 || cluster.live().any(|(_, it)| defect.is_printed_in(it.new_output()));
-            defect.failures.iter().any(|part| signature.contains(part))
+            defect.failures.iter().any(|part| signature.contains(part) || heading.contains(part))
                 && (defect.outputs.is_empty() || is_printed)
                 && (defect.faults.is_empty() || self.fired.contains(position))
         });

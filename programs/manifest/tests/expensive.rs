@@ -3,6 +3,7 @@
 use std::process::Command;
 
 use stormglass_campaign::{Found, Options, Report, campaign};
+use stormglass_replay::Simulate as _;
 
 use crate::Project;
 
@@ -29,24 +30,28 @@ int main(int count, char **arguments) {
 }
 "#;
 
-fn report(command: &str, warm_up: &str) -> Report {
+fn frail(command: &str, warm_up: &str) -> Project {
     let manifest = format!(
         r#"name = "frail"
         warm_up = "{warm_up}"
         nodes.server.run = "{command}"
         faults = {{ only = ["crash", "pause"], lasts = "3s", recovery = "1s", places = false }}"#
     );
-    campaign_of(&Project::new(&manifest).with("frail.c", FRAIL), "frail", 8)
+    Project::new(&manifest).with("frail.c", FRAIL)
 }
 
-/// Compiles a program, and runs so many seeds.
-fn campaign_of(project: &Project, program: &str, seeds: u64) -> Report {
+fn report(command: &str, warm_up: &str) -> Report {
+    campaign_of(&frail(command, warm_up), "frail", Options::new(0..8))
+}
+
+/// Compiles a program, and runs a campaign.
+fn campaign_of(project: &Project, program: &str, options: Options) -> Report {
     let built = Command::new("cc")
         .args([&format!("{program}.c"), "-o", program])
         .current_dir(&project.0)
         .status();
     assert!(built.unwrap().success());
-    let options = Options { out: project.0.path().join("logs"), ..Options::new(0..seeds) };
+    let options = Options { out: project.0.path().join("logs"), ..options };
     campaign(&project.open().unwrap().scenario().unwrap(), &options)
 }
 
@@ -58,7 +63,14 @@ fn needs(found: &Found) -> String {
 fn a_campaign_only_removes_the_deviations_of_an_expensive_run() {
     let [expensive, cheap] = ["1s", "900ms"].map(|warm_up| report("./frail", warm_up));
     assert_eq!(expensive.failures.len(), 1, "{expensive}");
-    assert!(expensive.to_string().contains("`shrink LOG` continues"), "{expensive}");
+    let Found { signature, log, .. } = &expensive.failures[0];
+    let advice = format!("further: stormglass shrink {}\n", log.as_ref().unwrap().display());
+    let text = expensive.to_string();
+    assert!(
+        text.contains(&advice) && text.contains("seeds: programs keep running [exit"),
+        "{text}"
+    );
+    assert!(signature.starts_with("nothing panics [exit"));
     let [expensive, cheap] = [expensive, cheap].map(|it| it.failures[0].shrunk.unwrap());
     assert_eq!([expensive.after.deviations, cheap.after.deviations], [1, 1]);
     assert!(cheap.minimal && expensive.attempts * 2 < cheap.attempts, "{expensive:?} {cheap:?}");
@@ -73,6 +85,14 @@ fn a_failure_that_needs_a_crash_hides_none_that_needs_no_crash() {
     assert_eq!(report.cause_count(), 2);
 }
 
+#[test]
+fn a_seed_without_a_crash_gets_its_log_before_any_shrinking() {
+    let options = Options { shrink_attempts: 0, ..Options::new(0..24) };
+    let report = campaign_of(&frail("./frail timed", "1s"), "frail", options);
+    let [_, hidden] = &report.failures[..] else { panic!("{report}") };
+    assert!(hidden.signature.ends_with("needs no crash]") && hidden.log.is_some(), "{report}");
+}
+
 /// Without the move, the requests that cause the earlier calls would stay.
 #[test]
 fn a_fault_moves_to_an_earlier_call() {
@@ -82,6 +102,19 @@ fn a_fault_moves_to_an_earlier_call() {
         nodes.web.run = "./shop web"
         clients = { count = 1, run = "./shop client strict", operations = 40, requests = [{ type = "order" }] }"#;
     let project = Project::new(manifest).with("shop.c", include_str!("shop.c"));
-    let found = &campaign_of(&project, "shop", 1).failures[0];
+    let found = &campaign_of(&project, "shop", Options::new(0..1)).failures[0];
     assert!(found.deviations == Some(2) && needs(found).contains("1st call"), "{}", needs(found));
+    assert!(found.shrunk.unwrap().attempts <= 16, "{:?}", found.shrunk);
+}
+
+#[test]
+fn a_search_records_the_same_deviations_as_a_second_run() {
+    let project = frail("./frail timed", "1s");
+    campaign_of(&project, "frail", Options::new(0..1));
+    let scenario = project.open().unwrap().scenario().unwrap();
+    let world = scenario.world(false);
+    let failing = (36..42).filter(|seed| world.search(*seed).failure.is_some());
+    let same =
+        failing.map(|seed| world.failing_plan() == Some(world.record(seed, None).deviations));
+    assert_eq!(same.min(), Some(true));
 }

@@ -31,7 +31,8 @@ fn a_failure_is_known_only_with_all_its_signs() {
 #[test]
 fn a_crash_is_known_by_the_fault_and_the_output_of_its_own_step() {
     let script = "for n in 1 2 3; do sleep 0.5; echo $n >/tmp/log; sync /tmp/log || break; done; echo gone; kill -SEGV $$";
-    let signs = "failure = 'SIGSEGV'\noutput = 'gone'\nfault = 'failing sync'";
+    let signs =
+        "failure = 'programs keep running [SIGSEGV'\noutput = 'gone'\nfault = 'failing sync'";
     let project = project("faults.only = ['failing sync']", script, signs);
     let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
     let runs = Vec::from_iter((0..12).map(|seed| scenario.run(seed, false)));

@@ -77,6 +77,7 @@ struct Isolated<'s> {
     /// See [`AnyWorld::use_snapshots`].
     reuses_processes: Cell<bool>,
     has_learned: Cell<bool>,
+    failing_plan: Cell<Option<String>>,
     /// The whole runs that an expensive scenario has made from snapshots, by their seeds and plans.
     remembered: RefCell<BTreeMap<(u64, String), Replayed>>,
 }
@@ -107,6 +108,7 @@ impl<'s> Isolated<'s> {
             rewound: Rewound::new(scenario, beyond).map(RefCell::new),
             reuses_processes: false.into(),
             has_learned: false.into(),
+            failing_plan: None.into(),
             remembered: RefCell::default(),
         }
     }
@@ -159,7 +161,8 @@ impl<'s> Isolated<'s> {
         };
         let mut stack = self.stack.as_ref().filter(|_| uses_snapshots)?.borrow_mut();
         let order = order.with_plan(|plan| portable(&*self.here, plan));
-        let (replayed, totals) = stack.run(order, &self.known.borrow())?;
+        let (replayed, totals, plan) = stack.run(order, &self.known.borrow())?;
+        self.failing_plan.set(plan);
         self.totals.borrow_mut().add(totals);
         Some(replayed)
     }
@@ -261,6 +264,7 @@ impl AnyWorld for Isolated<'_> {
 
     fn search(&self, seed: u64) -> Outcome {
         self.learn();
+        self.failing_plan.take();
         if let Some(replayed) =
             self.resume(Order { seed, plan: None, most_events: u64::MAX, future: None })
         {
@@ -276,6 +280,10 @@ impl AnyWorld for Isolated<'_> {
             Some(_) => world.record(seed, fatal).outcome,
             None => world.search(seed),
         })
+    }
+
+    fn failing_plan(&self) -> Option<Vec<Deviation>> {
+        Some(numbered(&*self.here, &self.failing_plan.take()?))
     }
 
     fn record(&self, seed: u64, known: Option<&FatalStep>) -> Recorded {

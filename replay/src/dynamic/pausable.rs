@@ -36,7 +36,8 @@ pub trait Pausable {
     /// Takes an order that fits.
     fn continue_as(&mut self, order: &Order);
     /// Runs to the end of the order that it has taken. Returns nothing for a seed whose warm-up has failed.
-    fn finish(self: Box<Self>, order: &Order) -> Option<Replayed>;
+    /// The list is that of [`AnyWorld::failing_plan`](crate::AnyWorld::failing_plan).
+    fn finish(self: Box<Self>, order: &Order) -> Option<(Replayed, Option<Vec<Deviation>>)>;
     /// Calls [`ProgramInfo::freeze`](stormglass_simulator::internal::ProgramInfo::freeze) for each node.
     fn freeze(&self);
     /// Calls [`ProgramInfo::thaw`](stormglass_simulator::internal::ProgramInfo::thaw) for each node. False if that fails.
@@ -104,17 +105,17 @@ impl<S: Scenario> Pausable for TypedRun<'_, '_, S> {
         }
     }
 
-    fn finish(self: Box<Self>, order: &Order) -> Option<Replayed> {
+    fn finish(self: Box<Self>, order: &Order) -> Option<(Replayed, Option<Vec<Deviation>>)> {
         let mut world = self.world.borrow_mut();
-        let outcome = match (self.stage, order.future) {
-            (Stage::Plan(run), None) => return Some(world.finish_replay(*run)),
+        let (outcome, plan) = match (self.stage, order.future) {
+            (Stage::Plan(run), None) => return Some((world.finish_replay(*run), None)),
             (Stage::Plan(run), Some((after, other))) => {
-                world.finish_future(*run, after, other, None)
+                (world.finish_future(*run, after, other, None), None)
             }
             (Stage::Warm(start, _), _) => world.search_from(&start, order.seed),
             (Stage::Seed, _) => return None,
         };
-        Some(Replayed { outcome, matched: Vec::new() })
+        Some((Replayed { outcome, matched: Vec::new() }, plan))
     }
 
     fn freeze(&self) {

@@ -19,10 +19,13 @@ use crate::dynamic::world::{AnyWorld, Simulate};
 /// Number of orders that may fail before all runs begin at the start. A machine that ends its process makes them fail.
 const MOST_FAILURES: u32 = 3;
 
+/// A run, its totals, and its [plan](AnyWorld::failing_plan) in JSON.
+type Finished = (Replayed, Totals, Option<String>);
+
 #[derive(Serialize, Deserialize)]
 enum Reply {
     /// With the number of events that the run has skipped.
-    Done(Box<(Replayed, Totals)>, u64),
+    Done(Box<Finished>, u64),
     /// The top of the stack had another beginning.
     Declined,
     Failed,
@@ -53,11 +56,7 @@ impl<'s> Stack<'s> {
     }
 
     /// Makes a run. Returns nothing if it must be made without snapshots. Only new snapshots learn the `known` failures.
-    pub(crate) fn run(
-        &mut self,
-        order: Order<String>,
-        known: &[Signature],
-    ) -> Option<(Replayed, Totals)> {
+    pub(crate) fn run(&mut self, order: Order<String>, known: &[Signature]) -> Option<Finished> {
         if self.failures == MOST_FAILURES {
             return None;
         }
@@ -70,11 +69,7 @@ impl<'s> Stack<'s> {
         result
     }
 
-    fn exchange(
-        &mut self,
-        orders: &[Order<String>; 2],
-        known: &[Signature],
-    ) -> Option<(Replayed, Totals)> {
+    fn exchange(&mut self, orders: &[Order<String>; 2], known: &[Signature]) -> Option<Finished> {
         let Stack { scenario, snapshots, beyond, .. } = *self;
         let mut child = |link: &mut dyn Link| {
             // Never dropped: machines may run long destructors.
@@ -117,8 +112,9 @@ fn serve(world: &dyn AnyWorld, snapshots: &dyn Snapshots, link: &mut dyn Link) {
     let mut skipped = 0;
     let reply = 'run: loop {
         let Some(events) = run.run_to_pause(&order, &previous) else {
-            let Some(replayed) = run.finish(&order) else { break Reply::Failed };
-            break Reply::Done(Box::new((replayed, world.totals())), skipped);
+            let Some((replayed, plan)) = run.finish(&order) else { break Reply::Failed };
+            let plan = plan.and_then(|plan| world.to_json(&plan).ok());
+            break Reply::Done(Box::new((replayed, world.totals(), plan)), skipped);
         };
         run.freeze();
         loop {

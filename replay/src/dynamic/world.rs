@@ -116,6 +116,11 @@ pub trait AnyWorld {
         until: Until<'_>,
         digests: Option<&str>,
     ) -> Traced;
+    /// The deviations of the last [search](AnyWorld::search), if it has failed and has recorded them.
+    #[doc(hidden)]
+    fn failing_plan(&self) -> Option<Vec<Deviation>> {
+        None
+    }
     /// The [inputs](Scenario::inputs) that are known without a run.
     #[doc(hidden)]
     fn inputs(&self) -> Vec<(String, String)> {

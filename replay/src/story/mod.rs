@@ -12,6 +12,7 @@ pub(crate) mod lines;
 pub(crate) mod omitted;
 pub(crate) mod programs;
 pub(crate) mod repetition;
+pub(crate) mod roles;
 mod rounds;
 mod stop;
 pub(crate) mod summary;

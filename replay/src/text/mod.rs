@@ -2,5 +2,6 @@
 
 pub(crate) mod abridge;
 pub(crate) mod escape;
+pub(crate) mod heading;
 pub(crate) mod plural;
 pub(crate) mod wrap;

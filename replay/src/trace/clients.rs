@@ -161,7 +161,7 @@ impl Conversations {
         let mut retries = None;
         let (text, weight, cause) = match event {
             ClientEvent::Invoked { request } => {
-                trace.operations.push(Operation { client, begins: number, ends: None });
+                trace.operations.push(Operation { client, nth, begins: number, ends: None });
                 let attempt = Attempt { client, nth, attempt: 0 };
                 let node = first_node(deviations, client, nth);
                 self.asks(attempt, number, node, briefly(request, "request"));

@@ -37,7 +37,7 @@ pub(crate) struct Trace {
     pub(crate) messages: Vec<Message>,
     pub(crate) spans: Vec<Span>,
     /// The operations of clients, by their numbers in the history.
-    pub(super) operations: Vec<Operation>,
+    pub(crate) operations: Vec<Operation>,
     /// The entries in which the operations of checks begin that judge the run.
     pub(crate) judges: Vec<usize>,
     /// The final state of each node; `None` if it is down.
@@ -72,7 +72,8 @@ pub(crate) struct Violated {
 /// An operation of a client, by its entries.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Operation {
-    pub(super) client: u32,
+    pub(crate) client: u32,
+    pub(crate) nth: u32,
     pub(crate) begins: usize,
     /// `None` while the client waits.
     pub(crate) ends: Option<usize>,

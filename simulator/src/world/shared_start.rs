@@ -10,7 +10,7 @@ use stormglass_machine::internal::FiredPoint;
 use stormglass_machine::{NodeId, Sites};
 
 use crate::decisions::deviation::Deviation;
-use crate::decisions::{Decider, Decisions, FlushOutcome, Passage};
+use crate::decisions::{Decider, Decisions, FlushOutcome, Passage, Recorder};
 use crate::faults::{Fate, Onset};
 use crate::run::Run;
 use crate::world::disk::RecordOutcome;
@@ -105,8 +105,32 @@ impl<S: Scenario> World<'_, S> {
     }
 
     /// Continues a warm-up with any seed that shares it. The same run as that of [`search`](World::search).
-    pub fn search_from(&mut self, start: &SharedStart, seed: u64) -> Outcome {
-        let mut search = self.draw(seed);
+    ///
+    /// Also returns the deviations of an expensive run that fails, which saves the run of [`record_plan`](World::record_plan).
+    pub fn search_from(
+        &mut self,
+        start: &SharedStart,
+        seed: u64,
+    ) -> (Outcome, Option<Vec<Deviation>>) {
+        let (mut search, mut plan) = (self.draw(seed), None);
+        if self.scenario.is_expensive() {
+            self.cluster.requests.keep_all(&mut self.cluster.plan);
+            let mut recorder = Recorder::new(search);
+            self.finish_from(start, seed, Decider::Other(&mut recorder));
+            plan = self
+                .failure
+                .is_some()
+                .then(|| [&self.cluster.plan[..], &recorder.recorded].concat());
+            search = recorder.inner;
+        } else {
+            self.finish_from(start, seed, Decider::Search(&mut search));
+        }
+        self.sites = search.sites;
+        self.count_run();
+        (self.outcome(), plan)
+    }
+
+    fn finish_from(&mut self, start: &SharedStart, seed: u64, mut search: Decider<'_>) {
         self.seed = seed;
         self.set_phases();
         let count = self.cluster.plan.len();
@@ -126,9 +150,6 @@ impl<S: Scenario> World<'_, S> {
                 Question::Record(..) | Question::Torn => {}
             }
         }
-        self.guard(|world| Run::new(world, Decider::Search(&mut search), None).finish());
-        self.sites = search.sites;
-        self.count_run();
-        self.outcome()
+        self.guard(|world| Run::new(world, search, None).finish());
     }
 }

@@ -162,10 +162,11 @@ impl Ending<'_> {
             let failures = &self.reports[nth].failures;
             let place = failures.iter().position(|other| std::ptr::eq(other, found))?;
             let first = causes[nth][place];
-            (first != place).then(|| &failures[first].signature)
+            (first != place).then(|| self.reports[nth].heading(&failures[first]))
         };
         for failure in others.iter().take(OTHERS) {
-            let (nth, Found { count, signature, log, trouble, .. }) = *failure;
+            let (nth, found @ Found { count, log, trouble, .. }) = *failure;
+            let signature = self.reports[nth].heading(found);
             let (title, seeds) = (self.title(*failure), self.reports[nth].seeds_run);
             let _ = write_line!(text, "  in {count} of {seeds} seeds{title}: {signature}");
             if let Some(other) = same_cause(*failure) {
