@@ -113,7 +113,12 @@ impl Assertions {
         for (reports, phase) in [(prepared, " in `prepare`"), (program.reports(), "")] {
             let host = LazyCell::new(|| manifest.host(node) + phase);
             for line in reports.lines().filter(|line| !line.trim().is_empty()) {
-                verdict = verdict.and(self.read(&host, line));
+                let allowed = &manifest.checks.allowed_assertions;
+                match self.read(&host, line) {
+                    Err(it)
+                        if allowed.iter().any(|message| excerpt(message, QUOTED) == it.cause) => {}
+                    other => verdict = verdict.and(other),
+                }
             }
         }
         verdict

@@ -48,3 +48,9 @@ pub(crate) fn excerpt(text: &str, letters: usize) -> String {
         None => text.to_owned(),
     }
 }
+
+/// Shortens a text whose end matters most, such as a traceback.
+pub(crate) fn without_middle(text: &str, letters: usize) -> String {
+    let end = text.char_indices().rev().nth(letters * 3 / 4).map_or(0, |(at, _)| at);
+    excerpt(&text[..end], letters / 4) + &text[end..]
+}

@@ -172,6 +172,8 @@ pub(crate) struct Checks {
     pub(crate) times: u32,
     /// The messages of assertions that some seed must meet.
     pub(crate) sometimes: Vec<String>,
+    /// The messages of assertions that may fail.
+    pub(crate) allowed_assertions: Vec<String>,
     /// The file in which `finally` commands find the history.
     pub(crate) history: Option<String>,
 }

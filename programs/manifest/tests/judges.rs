@@ -68,6 +68,15 @@ fn a_false_assertion_fails_the_run() {
 }
 
 #[test]
+fn a_run_continues_after_an_allowed_assertion() {
+    for (allowed, signature) in [("in stock", "checks pass"), ("stock", "assertions hold")] {
+        let tables = format!("[checks]\nfinally = 'sh a.sh'\nallow_assertions = ['{allowed}']");
+        let script = format!("{}; sleep 1; exit 1", assertion("always", "false"));
+        project(&tables).with("a.sh", script).assert_fails(1, signature, "");
+    }
+}
+
+#[test]
 fn a_listed_assertion_is_a_sometimes_property() {
     for (condition, seen) in [("true", 1), ("false", 0)] {
         let tables = "[checks]\nfinally = \"sh a.sh\"\nsometimes = [\"in stock\"]";

@@ -14,7 +14,7 @@ use super::comparison::Comparison;
 use super::health::{HEALTHY, Unhealthy};
 use super::{Effect, Members, Operator};
 use crate::Manifest;
-use crate::error::excerpt;
+use crate::error::{excerpt, without_middle};
 use crate::judges::Node;
 use crate::manifest::Role;
 use crate::requests::{Answer, Request, Text};
@@ -280,7 +280,7 @@ impl Progress {
             let parts = end.split(|it: char| it.is_ascii_digit()).filter(|it| !it.is_empty());
             let (name, end) =
                 (&manifest.operators.all[*operator].name, Vec::from_iter(parts).join("#"));
-            counters.add(&format!("the operator `{name}` {}", excerpt(&end, QUOTED)), 1);
+            counters.add(&format!("the operator `{name}` {}", without_middle(&end, QUOTED)), 1);
         }
         for (group, (name, _)) in manifest.operators.compared.iter().enumerate() {
             if !self.comparisons.get(&group).is_some_and(Comparison::has_judged) {

@@ -80,7 +80,7 @@ const CLIENT_KEYS: &[&str] = &[
     "http",
 ];
 const CHECK_KEYS: &[&str] =
-    &["finally", "anytime", "times", "within", "sometimes", "work", "history"];
+    &["finally", "anytime", "times", "within", "sometimes", "allow_assertions", "work", "history"];
 const FAULT_KEYS: &[&str] =
     &["lasts", "recovery", "latency", "on", "off", "only", "at_most", "aim"];
 
@@ -305,12 +305,19 @@ fn groups(
 }
 
 fn checks(table: &Table) -> Result<Checks, Error> {
-    let messages = table.items("sometimes").into_iter().map(|it| it.string().map(str::to_owned));
-    let mut sometimes: Vec<_> = messages.collect::<Result<_, _>>()?;
+    let messages = |key| {
+        table
+            .items(key)
+            .iter()
+            .map(|it| it.string().map(str::to_owned))
+            .collect::<Result<Vec<_>, _>>()
+    };
+    let (mut sometimes, allowed_assertions) =
+        (messages("sometimes")?, messages("allow_assertions")?);
     sometimes.sort();
     sometimes.dedup();
     let times = table.read("times", |times| times.number(1..=100))?.unwrap_or(3);
-    Ok(Checks { times, sometimes, history: None })
+    Ok(Checks { times, sometimes, allowed_assertions, history: None })
 }
 
 fn phases(
