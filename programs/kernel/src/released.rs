@@ -1,9 +1,14 @@
 //! Released names that the kernel itself no longer uses. Each forwards to its successor.
 
+use std::net::SocketAddrV4;
+
 use stormglass_machine::Time;
 
+use crate::descriptors::Object;
+use crate::files::{Attributes, FileId, Files};
 use crate::internal::Reason;
-use crate::{DiskCall, Kernel, Result, ThreadId};
+use crate::network::sockets::as_v4;
+use crate::{DiskCall, Kernel, Reported, Result, ThreadId};
 
 /// The reason for which a thread waits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,5 +74,62 @@ impl Kernel {
     /// fault, and returns true if it happens.
     pub fn resume_disk_call(&mut self, fires: impl FnOnce(&'static str) -> bool) -> bool {
         self.decide_queued_call(|point| fires(point.description))
+    }
+
+    /// True if a call has failed in this step because of a fault of the disk.
+    pub fn has_disk_just_failed(&self) -> bool {
+        self.disk_errors.is_recent
+    }
+
+    /// Opens the random numbers of the node as a file.
+    pub fn random_source(&mut self) -> Result<i32> {
+        self.open(Object::Random)
+    }
+
+    /// Adds the watched descriptors that are ready to `reported`, at most so many.
+    pub fn ready_of(
+        &mut self,
+        epoll: i32,
+        most: usize,
+        reported: &mut Vec<Reported>,
+    ) -> Result<()> {
+        let (id, most) = (self.descriptors.find(epoll)?, most.saturating_sub(reported.len()));
+        let add = |_, event| {
+            reported.push(event);
+            Ok(())
+        };
+        self.report_events(id, most, add).map(drop)
+    }
+
+    /// Reads a datagram. Returns its whole length, of which the buffer has the beginning, and its
+    /// sender.
+    pub fn read_from(
+        &mut self,
+        descriptor: i32,
+        into: &mut [u8],
+        peek: bool,
+    ) -> Result<(usize, Option<SocketAddrV4>)> {
+        if !self.is_datagrams(descriptor)? {
+            return Ok((self.read(descriptor, into, peek)?, None));
+        }
+        let id = self.descriptors.find(descriptor)?;
+        let (length, envelope) = self.datagrams(id).read(into, peek)?;
+        Ok((length, as_v4(envelope.route.remote).ok()))
+    }
+
+    /// The address to which a socket is connected.
+    pub fn remote_address(&self, descriptor: i32) -> Result<SocketAddrV4> {
+        as_v4(self.remote_ip(self.descriptors.find(descriptor)?)?)
+    }
+}
+
+impl Files {
+    /// Changes attributes of an open file: `fchmod`, `fchown` and `futimens`.
+    pub fn set_file_attributes(
+        &mut self,
+        file: FileId,
+        change: impl FnOnce(&mut Attributes),
+    ) -> Result<()> {
+        self.edit_attributes(&self.file(file)?.usable()?.clone(), change)
     }
 }

@@ -3,8 +3,7 @@
 use std::fmt::{self, Write as _};
 use std::hash::{Hash, Hasher};
 
-use stormglass_kernel::internal::FileOperation;
-use stormglass_kernel::internal::without_secrets;
+use stormglass_kernel::internal::{FileOperation, is_unclassified, without_secrets};
 use stormglass_kernel::{Packet, Segment};
 
 /// Number of the first words that make the kind of a line.
@@ -106,7 +105,7 @@ impl MessageKind<'_> {
         let (name, head) = (packet.kind, &bytes[..bytes.len().min(HEAD)]);
         let is_text =
             head.iter().take(4).all(|it| it.is_ascii_graphic() || it.is_ascii_whitespace());
-        Some(match name.starts_with("to ") || name.starts_with("from ") {
+        Some(match is_unclassified(name) {
             false => MessageKind::Named(name),
             true if is_text => {
                 MessageKind::Text(name, Words(head, 1 + usize::from(head.starts_with(b"{"))))

@@ -14,10 +14,18 @@ const SHOWN: usize = 40;
 pub(crate) struct FileCall {
     /// Number of the step's actions before it.
     position: usize,
-    verb: &'static str,
+    verb: Verb,
     subject: String,
     amount: Option<Amount>,
     error: Option<Errno>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Verb {
+    Read,
+    Write,
+    /// The words for a call that transfers no data.
+    Other(&'static str),
 }
 
 enum Amount {
@@ -28,7 +36,11 @@ enum Amount {
 impl FileCall {
     fn describe(&self, shown: fn(&[u8]) -> String) -> String {
         let FileCall { verb, subject, amount, error, .. } = self;
-        let to = if *verb == "writes" { "to" } else { "from" };
+        let (verb, to) = match *verb {
+            Verb::Read => ("reads", "from"),
+            Verb::Write => ("writes", "to"),
+            Verb::Other(words) => (words, ""),
+        };
         match (error, amount) {
             (Some(error), _) => format!("{verb} {subject}, which fails with {error:?}"),
             (None, None) => format!("{verb} {subject}"),
@@ -79,7 +91,7 @@ impl Call<'_> {
             Err(_) => return,
         };
         let Some((verb, subject)) = self.describe_file_call(name, value) else { return };
-        let amount = matches!(verb, "reads" | "writes").then(|| self.amount(name, value));
+        let amount = matches!(verb, Verb::Read | Verb::Write).then(|| self.amount(name, value));
         let position = self.kernel.actions.len();
         let calls = self.kernel.file_calls.get_or_insert_default();
         let last = calls
@@ -110,13 +122,24 @@ impl Call<'_> {
         }
     }
 
-    fn describe_file_call(&mut self, name: Sysno, value: i64) -> Option<(&'static str, String)> {
+    fn describe_file_call(&mut self, name: Sysno, value: i64) -> Option<(Verb, String)> {
+        use Sysno::*;
+        let [a, _, _, d, ..] = *self.arguments;
+        Some(match name {
+            read | readv | pread64 | preadv | preadv2 => (Verb::Read, self.own_file(a)?),
+            write | writev | pwritev2 => (Verb::Write, self.own_file(a)?),
+            pwrite64 | pwritev => (Verb::Write, format!("{} at {d}", self.own_file(a)?)),
+            _ => {
+                let (words, subject) = self.describe_other_call(name, value)?;
+                (Verb::Other(words), subject)
+            }
+        })
+    }
+
+    fn describe_other_call(&mut self, name: Sysno, value: i64) -> Option<(&'static str, String)> {
         use Sysno::*;
         let [a, b, c, d, e, _] = *self.arguments;
         Some(match name {
-            read | readv | pread64 | preadv | preadv2 => ("reads", self.own_file(a)?),
-            write | writev | pwritev2 => ("writes", self.own_file(a)?),
-            pwrite64 | pwritev => ("writes", format!("{} at {d}", self.own_file(a)?)),
             sync_file_range => ("calls sync_file_range on", self.own_file(a)?),
             fallocate => ("allocates space for", self.own_file(a)?),
             fsync | fdatasync => ("syncs", self.own_file(a)?),

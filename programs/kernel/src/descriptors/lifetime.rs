@@ -28,11 +28,6 @@ impl Kernel {
         self.open(Object::Counter(Counter { value, is_semaphore: false }))
     }
 
-    /// Opens the random numbers of the node as a file.
-    pub fn random_source(&mut self) -> Result<i32> {
-        self.open(Object::Random)
-    }
-
     /// Creates a set of watched descriptors.
     pub fn epoll(&mut self) -> Result<i32> {
         self.open(Object::Epoll(Epoll::default()))

@@ -111,21 +111,6 @@ impl Kernel {
         Ok(())
     }
 
-    /// Adds the watched descriptors that are ready to `reported`, at most so many.
-    pub fn ready_of(
-        &mut self,
-        epoll: i32,
-        most: usize,
-        reported: &mut Vec<Reported>,
-    ) -> Result<()> {
-        let (id, most) = (self.descriptors.find(epoll)?, most.saturating_sub(reported.len()));
-        let add = |_, event| {
-            reported.push(event);
-            Ok(())
-        };
-        self.report_events(id, most, add).map(drop)
-    }
-
     /// Passes at most so many events of a set to a function, each with its position. Returns their number.
     #[inline(always)]
     pub(crate) fn report_events(

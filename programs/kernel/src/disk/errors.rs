@@ -104,11 +104,6 @@ impl Kernel {
         !self.disk_errors.returned.is_empty()
     }
 
-    /// True if a call has failed in this step because of a fault of the disk.
-    pub fn has_disk_just_failed(&self) -> bool {
-        self.disk_errors.is_recent
-    }
-
     /// The different errors with which calls of this process have failed because of a fault of the disk.
     pub fn disk_errors(&self) -> &[Errno] {
         &self.disk_errors.returned

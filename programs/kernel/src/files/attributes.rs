@@ -143,15 +143,6 @@ impl Files {
         self.edit_attributes(&self.resolve(path, Follow::at_end(follow))?, change)
     }
 
-    /// Changes attributes of an open file: `fchmod`, `fchown` and `futimens`.
-    pub fn set_file_attributes(
-        &mut self,
-        file: FileId,
-        change: impl FnOnce(&mut Attributes),
-    ) -> Result<()> {
-        self.edit_attributes(&self.file(file)?.usable()?.clone(), change)
-    }
-
     pub(crate) fn edit_attributes(
         &mut self,
         file: &Handle,

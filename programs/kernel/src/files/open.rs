@@ -54,7 +54,7 @@ const CHANGEABLE: i32 = O_APPEND | O_NONBLOCK | O_DIRECT | O_NOATIME;
 pub struct FileId(pub(super) u64);
 
 #[derive(Clone, Debug)]
-pub(super) struct OpenFile {
+pub(crate) struct OpenFile {
     pub(super) handle: Handle,
     pub(super) flags: i32,
     pub(super) position: u64,
@@ -76,7 +76,7 @@ impl OpenFile {
     }
 
     /// The file, unless it was opened with [`O_PATH`].
-    pub(super) fn usable(&self) -> Result<&Handle> {
+    pub(crate) fn usable(&self) -> Result<&Handle> {
         if self.flags & O_PATH == 0 { Ok(&self.handle) } else { Err(Errno::EBADF) }
     }
 }
@@ -239,7 +239,7 @@ impl Files {
         Ok(&self.file(file)?.handle)
     }
 
-    pub(super) fn file(&self, file: FileId) -> Result<&OpenFile> {
+    pub(crate) fn file(&self, file: FileId) -> Result<&OpenFile> {
         self.open.get(&file).ok_or(Errno::EBADF)
     }
 

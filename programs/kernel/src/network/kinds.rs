@@ -63,6 +63,15 @@ pub(crate) struct Direction {
     pub(crate) end: &'static str,
 }
 
+/// The words before the port in the name of data that has no other name. Logs store these names.
+const TO: &str = "to";
+const FROM: &str = "from";
+
+/// True if the name of a packet with data has only its direction and its port, as in `to 80`.
+pub fn is_unclassified(name: &str) -> bool {
+    matches!(name.split_once(' '), Some((TO | FROM, _)))
+}
+
 /// The names for the port of a service.
 pub(crate) fn names_of(port: u16) -> &'static Names {
     static KEPT: Mutex<BTreeMap<u16, &'static Names>> = Mutex::new(BTreeMap::new());
@@ -81,8 +90,8 @@ pub(crate) fn names_of(port: u16) -> &'static Names {
             confirm: name("confirm to"),
             read: name("window of"),
             reset: name("reset of"),
-            to: Direction { data: name("to"), end: name("end to") },
-            from: Direction { data: name("from"), end: name("end from") },
+            to: Direction { data: name(TO), end: name("end to") },
+            from: Direction { data: name(FROM), end: name("end from") },
             plane: name("port"),
         }))
     })

@@ -17,7 +17,7 @@ mod ports;
 mod protocols;
 mod routing;
 mod segments;
-mod sockets;
+pub(crate) mod sockets;
 pub(crate) mod streams;
 mod timers;
 mod topology;

@@ -17,7 +17,7 @@ impl Object {
 }
 
 /// An address for the functions that know only IPv4.
-pub(super) fn as_v4(address: SocketAddr) -> Result<SocketAddrV4> {
+pub(crate) fn as_v4(address: SocketAddr) -> Result<SocketAddrV4> {
     match address {
         SocketAddr::V4(address) => Ok(address),
         SocketAddr::V6(_) => Err(Errno::EAFNOSUPPORT),
@@ -116,22 +116,6 @@ impl Kernel {
         self.send_datagram(self.descriptors.find(descriptor)?, bytes, how)
     }
 
-    /// Reads a datagram. Returns its whole length, of which the buffer has the beginning, and its
-    /// sender.
-    pub fn read_from(
-        &mut self,
-        descriptor: i32,
-        into: &mut [u8],
-        peek: bool,
-    ) -> Result<(usize, Option<SocketAddrV4>)> {
-        if !self.is_datagrams(descriptor)? {
-            return Ok((self.read(descriptor, into, peek)?, None));
-        }
-        let id = self.descriptors.find(descriptor)?;
-        let (length, envelope) = self.datagrams(id).read(into, peek)?;
-        Ok((length, as_v4(envelope.route.remote).ok()))
-    }
-
     /// Ends one direction of a connection, or both.
     pub fn shut_down(&mut self, descriptor: i32, reading: bool, writing: bool) -> Result<()> {
         let id = self.descriptors.find(descriptor)?;
@@ -162,11 +146,6 @@ impl Kernel {
         let open = self.descriptors.get(id);
         let unbound = open.object.is_socket().then(|| SocketAddr::new(wildcard(open.is_v6()), 0));
         local_address(&open.object).or(unbound).ok_or(Errno::ENOTSOCK)
-    }
-
-    /// The address to which a socket is connected.
-    pub fn remote_address(&self, descriptor: i32) -> Result<SocketAddrV4> {
-        as_v4(self.remote_ip(self.descriptors.find(descriptor)?)?)
     }
 
     pub(crate) fn remote_ip(&self, id: ObjectId) -> Result<SocketAddr> {
