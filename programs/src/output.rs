@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use stormglass_kernel::internal::ReachedEdges;
+use stormglass_simulator::internal::quotes::quoted;
 use stormglass_symbols::portable_path;
 
 /// Number of bytes that are kept of the output before the last step that has any.
@@ -78,8 +79,7 @@ impl Output {
 
 /// Puts each line in brackets, so that a story does not divide it into fields.
 fn describe(printed: &str) -> String {
-    Vec::from_iter(lines_of(printed).iter().map(|line| format!("[log: {}]", line.trim_start())))
-        .join(" ")
+    Vec::from_iter(lines_of(printed).iter().map(|line| quoted(line))).join(" ")
 }
 
 /// The lines of an output that are not empty, in a form that is the same on all computers.

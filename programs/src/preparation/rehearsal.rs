@@ -15,6 +15,7 @@ use stormglass_kernel::internal::SharedVolumes;
 use stormglass_machine::{
     CaughtPanic, Effect, Env, Input, Kind as _, Machine as _, NodeId, Rng, Time,
 };
+use stormglass_simulator::internal::quotes::without_quotes;
 
 use super::encode;
 use super::trace::Trace;
@@ -134,7 +135,7 @@ impl Rehearsal {
                 _ => continue,
             };
             // Errors show the output on lines of its own.
-            let message = message.split(" [log: ").next().unwrap_or_default();
+            let message = without_quotes(&message);
             return Err((node, format!("{message} [{place}]\n{hint}").trim_end().to_owned()));
         }
         effects.into_iter().for_each(|effect| self.carry_out(node, effect));

@@ -116,7 +116,7 @@ fn verdict(layout: &Layout<'_>) -> String {
     violated(
         &layout.trace.headline().unwrap_or_default(),
         violation.detail.iter().map(String::as_str),
-    ) + &cycle(&violation.detail)
+    ) + &violation.cycle.as_ref().map_or_else(String::new, |it| cycle(it, &violation.detail))
 }
 
 /// The violated property and the lines of its description.

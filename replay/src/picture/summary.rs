@@ -3,12 +3,14 @@
 use std::f64::consts::{FRAC_PI_2, TAU};
 use std::fmt::Write as _;
 
+use stormglass_simulator::internal::TransactionCycle;
+
 use crate::story::decisive::parts_of;
 use crate::story::summary::{Need, Summary};
 use crate::text::escape::escaped;
 use crate::trace::entries::Trace;
 
-/// Most transactions of a cycle that is drawn.
+/// Most transactions of a cycle that is drawn. The description of a longer one lacks reasons.
 const LONGEST_CYCLE: usize = 12;
 
 /// The deviations that the violation takes, and the decisive steps.
@@ -48,31 +50,22 @@ fn linked(text: &str, trace: &Trace) -> String {
     format!("{link} <i>{}</i> {}", escaped(time), escaped(rest))
 }
 
-/// An edge of a cycle of transactions, from a line such as `#0 before #1: #0 read …`.
-fn edge(line: &str) -> Option<[u32; 2]> {
-    let (from, to) =
-        line.trim_start().strip_prefix('#')?.split_once(':')?.0.split_once(" before #")?;
-    Some([from.parse().ok()?, to.parse().ok()?])
-}
-
-/// Draws the first cycle of transactions in the description of a violation, if it has one. Arrows have the
-/// numbers of their reasons.
-pub(super) fn cycle(detail: &[String]) -> String {
-    let lines = detail.iter().skip_while(|line| edge(line).is_none());
-    let (edges, reasons): (Vec<_>, Vec<_>) =
-        lines.map_while(|line| Some((edge(line)?, line))).unzip();
-    let mut pairs = edges.iter().zip(edges.iter().cycle().skip(1));
-    if !(2..=LONGEST_CYCLE).contains(&edges.len()) || pairs.any(|(one, next)| one[1] != next[0]) {
+/// Draws a cycle of transactions, unless it is too long. Arrows have the numbers of their reasons, which are lines of the
+/// violation's description.
+pub(super) fn cycle(cycle: &TransactionCycle, detail: &[String]) -> String {
+    let count = cycle.transactions.len();
+    if !(2..=LONGEST_CYCLE).contains(&count) {
         return String::new();
     }
-    let (turn, radius) = (TAU / edges.len() as f64, 40.0 + 8.0 * edges.len() as f64);
+    let reasons = detail.iter().skip(cycle.first_line);
+    let (turn, radius) = (TAU / count as f64, 40.0 + 8.0 * count as f64);
     let size = 2.0 * radius + 60.0;
     let at = |angle: f64, radius: f64| {
         let (sine, cosine) = (angle - FRAC_PI_2).sin_cos();
         [cosine, sine].map(|part| (size / 2.0 + radius * part).round())
     };
     let (mut drawing, mut list) = (String::new(), String::new());
-    for (nth, ([from, _], reason)) in edges.iter().zip(reasons).enumerate() {
+    for (nth, (from, reason)) in cycle.transactions.iter().zip(reasons).enumerate() {
         let (angle, gap, number) = (turn * nth as f64, 22.0 / radius, nth + 1);
         let [[x, y], [x1, y1], [x2, y2]] =
             [angle, angle + gap, angle + turn - gap].map(|angle| at(angle, radius));
@@ -98,16 +91,17 @@ pub(super) fn cycle(detail: &[String]) -> String {
 mod tests {
     use super::*;
 
-    fn drawn(detail: &str) -> String {
-        cycle(&Vec::from_iter(detail.lines().map(str::to_owned)))
+    fn drawn(transactions: Vec<u32>) -> String {
+        let detail = ["G2-item", "  <a>", "  b", "  c"].map(str::to_owned);
+        cycle(&TransactionCycle { transactions, first_line: 1 }, &detail)
     }
 
     #[test]
-    fn only_a_closed_cycle_is_drawn() {
-        let skew = drawn("G2-item\n  #4 before #7: <a>\n  #7 before #4: b\n  #4 (client 0): c");
+    fn a_short_cycle_is_drawn_with_its_reasons() {
+        let skew = drawn(vec![4, 7]);
         assert_eq!([skew.matches("<circle").count(), skew.matches("<path").count()], [2, 2]);
-        assert!(skew.contains(">#7</text>") && skew.contains("&lt;a&gt;"), "{skew}");
-        assert_eq!(drawn("#4 before #7: a\n#7 before #8: b"), "");
-        assert_eq!(drawn("node 1 has 3"), "");
+        assert!(skew.contains(">#7</text>"), "{skew}");
+        assert!(skew.contains("<ol>\n<li>&lt;a&gt;</li>\n<li>b</li>\n</ol>"), "{skew}");
+        assert_eq!(drawn(Vec::from_iter(0..13)), "");
     }
 }

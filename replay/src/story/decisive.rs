@@ -105,11 +105,17 @@ pub(crate) fn numbered(trace: &Trace, number: usize, text: &str) -> String {
     }
 }
 
-/// The number from 1, the time and the text of a [`numbered`] step. Summaries are stored in that form.
+/// The number of a step in a summary, from 1, and the rest of its text. Summaries store their steps as text.
+pub fn split_number(step: &str) -> Option<(usize, &str)> {
+    let (number, rest) = step.split_once(' ')?;
+    Some((number.parse().ok()?, rest))
+}
+
+/// The number, the time and the text of a [`numbered`] step that has a time.
 pub(crate) fn parts_of(step: &str) -> Option<(usize, &str, &str)> {
-    let (number, rest) = step.split_once(" at ")?;
-    let (time, text) = rest.split_once(' ')?;
-    Some((number.parse().ok()?, time, text))
+    let (number, rest) = split_number(step)?;
+    let (time, text) = rest.strip_prefix("at ")?.split_once(' ')?;
+    Some((number, time, text))
 }
 
 /// A step with the change that it made, or else with its effects.

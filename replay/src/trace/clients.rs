@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use stormglass_machine::{NodeId, RequestId, Time};
+use stormglass_simulator::internal::Names;
 use stormglass_simulator::{Attempt, ClientEvent, Deviation, Fate, Way};
 
 use super::entries::{
@@ -158,46 +159,34 @@ impl Conversations {
         let latest = asking.map(|client| (client.latest, client.attempt.attempt));
         let follows = latest.map(|(number, _)| Cause { number, relation: Relation::Follows });
         let number = trace.numbers().end;
+        let (label, rest) = in_words(&trace.names, client, &event);
         let mut retries = None;
-        let (text, weight, cause) = match event {
+        let (weight, cause) = match event {
             ClientEvent::Invoked { request } => {
                 trace.operations.push(Operation { client, nth, begins: number, ends: None });
                 let attempt = Attempt { client, nth, attempt: 0 };
                 let node = first_node(deviations, client, nth);
                 self.asks(attempt, number, node, briefly(request, "request"));
-                let text = match trace.names.is_command(client) {
-                    true => "begins".to_owned(),
-                    false => format!("requests {}", in_full(request)),
-                };
-                (text, Weight::Deviates, None)
+                (Weight::Deviates, None)
             }
             ClientEvent::AskedAgain { node } => {
                 let attempt = latest.map_or(0, |(_, attempt)| attempt) + 1;
                 let attempt = Attempt { client, nth, attempt };
                 self.asks(attempt, number, Some(node), "again".to_owned());
                 retries = trace.latest_operation(client).map(|operation| operation.begins);
-                (format!("retries on {}", trace.names.node(node)), Weight::Quiet, follows)
+                (Weight::Quiet, follows)
             }
             ClientEvent::Fated { way, fate } => {
                 self.set_fate(client, way, fate, number);
-                let message = match way {
-                    Way::Request => "sends a request, which",
-                    Way::Answer => "is sent an answer, which",
-                };
-                let fault = match fate {
-                    Fate::Delayed { by } => format!("is delayed by {}", span(by)),
-                    _ => "is lost".to_owned(),
-                };
-                (format!("{message} {fault}"), Weight::Deviates, follows)
+                (Weight::Deviates, follows)
             }
-            ClientEvent::Answered { attempt, response } => {
+            ClientEvent::Answered { attempt, .. } => {
                 let attempt = Attempt { client, nth, attempt };
                 let answer = self.answered(attempt, number);
                 let relation = Relation::Answered;
                 let cause = answer.as_ref().map(|answer| Cause { number: answer.sent, relation });
                 trace.messages.extend(answer);
-                let verb = if trace.names.is_command(client) { "ends" } else { "is answered" };
-                (format!("{verb}: {}", in_full(response)), Weight::Matters, cause)
+                (Weight::Matters, cause)
             }
             ClientEvent::Completed { .. } => {
                 self.done(client);
@@ -205,23 +194,18 @@ impl Conversations {
                 if let Some((number, _)) = latest {
                     trace.ended(client, number);
                     if let Some(entry) = trace.get_mut(number) {
-                        entry.text.push_str(", and is done");
+                        entry.text.push_str(&rest);
                     }
                 }
                 return;
             }
-            ClientEvent::Failed => {
+            ClientEvent::Failed | ClientEvent::GaveUp => {
                 self.done(client);
                 trace.ended(client, number);
-                ("learns that its request has failed".to_owned(), Weight::Matters, follows)
-            }
-            ClientEvent::GaveUp => {
-                self.done(client);
-                trace.ended(client, number);
-                ("gives up, with an unknown outcome".to_owned(), Weight::Matters, follows)
+                (Weight::Matters, follows)
             }
         };
-        let label = text.split([',', ':']).next().unwrap_or_default().to_owned();
+        let text = format!("{label}{rest}");
         let entry = Entry::new(now, Actor::Client(client), EntryKind::Client, text)
             .by(trace.names.client(client));
         trace.push(Entry { label, cause, retries, weight, ..entry });
@@ -230,6 +214,42 @@ impl Conversations {
         {
             client.latest = number;
         }
+    }
+}
+
+/// The sentence for an event of a client in two parts: the label by which such events are counted, and the rest.
+fn in_words(names: &Names, client: u32, event: &ClientEvent<'_, Untyped<'_>>) -> (String, String) {
+    let is_command = names.is_command(client);
+    match *event {
+        ClientEvent::Invoked { .. } if is_command => ("begins".into(), String::new()),
+        ClientEvent::Invoked { request } => {
+            // The label has the user's value up to its first field.
+            let value = in_full(request);
+            let (head, fields) = value.split_at(value.find([',', ':']).unwrap_or(value.len()));
+            (format!("requests {head}"), fields.into())
+        }
+        ClientEvent::AskedAgain { node } => {
+            (format!("retries on {}", names.node(node)), String::new())
+        }
+        ClientEvent::Fated { way, fate } => {
+            let label = match way {
+                Way::Request => "sends a request",
+                Way::Answer => "is sent an answer",
+            };
+            let fault = match fate {
+                Fate::Delayed { by } => format!(", which is delayed by {}", span(by)),
+                _ => ", which is lost".into(),
+            };
+            (label.into(), fault)
+        }
+        ClientEvent::Answered { response, .. } => {
+            let label = if is_command { "ends" } else { "is answered" };
+            (label.into(), format!(": {}", in_full(response)))
+        }
+        // It continues the sentence of the answer.
+        ClientEvent::Completed { .. } => (String::new(), ", and is done".into()),
+        ClientEvent::Failed => ("learns that its request has failed".into(), String::new()),
+        ClientEvent::GaveUp => ("gives up".into(), ", with an unknown outcome".into()),
     }
 }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{NodeId, Time};
-use stormglass_simulator::internal::{Names, Payload};
+use stormglass_simulator::internal::{Names, Payload, TransactionCycle};
 
 use super::actions::Action;
 use super::timers::{self, TimerName};
@@ -61,6 +61,7 @@ pub(crate) struct Violated {
     /// The entries of other operations that a wrong answer contradicts: their answers, or their
     /// requests if they have no answer.
     pub(crate) contradicts: Vec<usize>,
+    pub(crate) cycle: Option<Box<TransactionCycle>>,
     /// The nodes that the first line of its description names.
     pub(crate) nodes: Vec<Actor>,
     /// True if it is a bound of events, which ends a run at any point.
@@ -87,7 +88,7 @@ pub(crate) struct Entry {
     pub(crate) kind: EntryKind,
     /// The node or client with which its sentences begin, if they do.
     pub(crate) subject: String,
-    /// The kind of its message or request, its timer, or the sort of a client's action.
+    /// The kind of its message or request, the `Debug` form of its timer, or the sort of a client's action.
     pub(crate) label: String,
     /// The name without the subject.
     pub(crate) predicate: String,

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use stormglass_simulator::internal::quotes::quoted;
+
 use super::entries::{Actor, Entry, Trace, Weight};
 use super::words::{as_it_is, clock};
 use crate::text::escape::shown_line;
@@ -32,11 +34,6 @@ fn without_colours(line: &str) -> String {
     let first = parts.next();
     let rest = parts.filter_map(|part| part.split_once(|end: char| end.is_ascii_alphabetic()));
     first.into_iter().chain(rest.map(|(_, text)| text)).collect()
-}
-
-/// A printed line within a sentence.
-pub(crate) fn quoted(line: &str) -> String {
-    format!("[log: {}]", line.trim_start())
 }
 
 impl Entry {

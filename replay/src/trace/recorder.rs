@@ -388,13 +388,8 @@ impl Observer for Recorder {
             Event::Effect { node, effect } => self.effect(moment, node, effect),
             Event::Fated { from, to, message, fate } => {
                 if let Some(fault) = self.message_fault(moment, fate) {
-                    self.note_message(
-                        now,
-                        (from, to),
-                        message,
-                        (Note::Message, Weight::Deviates),
-                        &fault,
-                    );
+                    let sort = (Note::Message, Weight::Deviates);
+                    self.note_message(now, (from, to), message, sort, &fault);
                 }
             }
             Event::CutOff { from, to, message } => {
@@ -406,15 +401,7 @@ impl Observer for Recorder {
                 let fault = format!("is held up for {}", span(by));
                 self.note_hit(now, (from, to), message, Note::Message, &fault);
             }
-            Event::Late { node, timer, by } => {
-                let timer = match self.trace.of_programs {
-                    true => "the next timer".to_owned(),
-                    false => format!("timer {}", in_full(&timer)),
-                };
-                let text =
-                    format!("{timer} of {} will be {} late", self.trace.names.node(node), span(by));
-                self.note(now, node, Weight::Deviates, text);
-            }
+            Event::Late { node, timer, by } => self.late_timer(now, node, &timer, by),
             Event::Slow { node, by } => {
                 self.note_disk(now, node, format!("takes {} longer", span(by)));
             }
@@ -430,27 +417,14 @@ impl Observer for Recorder {
                     format!("{} {}", self.trace.names.node(node), faults::gap_in_words(gap, after));
                 self.note(now, node, Weight::Matters, text);
             }
-            Event::Replaced { node, lost } => {
-                let name = self.trace.names.node(node);
-                let text = format!("{name} has an empty disk, without its {lost} records");
-                self.note(now, node, Weight::Matters, text);
-                if let Some((number, _)) = self.node(node).crash {
-                    let crash = self.flights.crashed(node, now, (moment.has_power)(node));
-                    self.node(node).crash = Some((number, crash));
-                }
-            }
+            Event::Replaced { node, lost } => self.replaced(moment, node, lost),
             Event::Struck(position) => self.begins(now, position),
             Event::Ended(position) => self.ended(now, position),
             Event::Crashed { node, lost } => self.crashed(moment, node, lost),
             Event::Client { client, nth, what } => {
                 if let Some(conversations) = &mut self.conversations {
-                    conversations.event(
-                        &mut self.trace,
-                        &self.deviations,
-                        now,
-                        (client, nth),
-                        what,
-                    );
+                    let (trace, plan) = (&mut self.trace, &self.deviations);
+                    conversations.event(trace, plan, now, (client, nth), what);
                 }
             }
             Event::Healed => self.healed(now),

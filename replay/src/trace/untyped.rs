@@ -201,68 +201,79 @@ impl<S: Scenario> Watch<S::Machine> for Observed<'_, S> {
                 Some((scenario.program_info()?.payload)(packet))
             },
         };
-        let mut observe = |event: Event<'_, Untyped<'_>>| self.observer.event(&moment, event);
-        match event {
-            Event::Started { node } => observe(Event::Started { node }),
-            Event::Input { node, input } => {
-                if let Some((info, program)) = scenario.program_info().zip(cluster.get(node)) {
-                    (info.note_activity)(program);
-                }
-                observe(Event::Input { node, input: &untyped_input(input) });
-            }
-            Event::Stepped { node, effects } => {
-                let mut untyped = Vec::with_capacity(effects.len());
-                for effect in effects {
-                    untyped.push(untyped_effect(effect));
-                }
-                observe(Event::Stepped { node, effects: &untyped });
-            }
-            Event::Effect { node, effect } => {
-                observe(Event::Effect { node, effect: &untyped_effect(effect) });
-            }
-            Event::Fated { from, to, message, fate } => {
-                let message = &Value::with_kind(message);
-                observe(Event::Fated { from, to, message, fate });
-            }
-            Event::CutOff { from, to, message } => {
-                observe(Event::CutOff { from, to, message: &Value::with_kind(message) });
-            }
-            Event::HeldUp { from, to, message, by } => {
-                observe(Event::HeldUp { from, to, message: &Value::with_kind(message), by });
-            }
-            Event::Late { node, timer, by } => {
-                observe(Event::Late { node, timer: Value::with_kind(&timer), by });
-            }
-            Event::Client { client, nth, what } => {
-                let mut observe = |what: ClientEvent<'_, Untyped<'_>>| {
-                    observe(Event::Client { client, nth, what });
-                };
-                match what {
-                    ClientEvent::Invoked { request } => {
-                        observe(ClientEvent::Invoked { request: &Value::with_kind(request) });
-                    }
-                    ClientEvent::Answered { attempt, response } => {
-                        observe(ClientEvent::Answered { attempt, response: &Value::new(response) });
-                    }
-                    ClientEvent::Completed { response } => {
-                        observe(ClientEvent::Completed { response: &Value::new(response) });
-                    }
-                    ClientEvent::AskedAgain { node } => observe(ClientEvent::AskedAgain { node }),
-                    ClientEvent::Fated { way, fate } => observe(ClientEvent::Fated { way, fate }),
-                    ClientEvent::Failed => observe(ClientEvent::Failed),
-                    ClientEvent::GaveUp => observe(ClientEvent::GaveUp),
-                }
-            }
-            Event::Slow { node, by } => observe(Event::Slow { node, by }),
-            Event::Misbehaved { node, site } => observe(Event::Misbehaved { node, site }),
-            Event::Disk { node, fault } => observe(Event::Disk { node, fault }),
-            Event::Gap { node, gap, after } => observe(Event::Gap { node, gap, after }),
-            Event::Replaced { node, lost } => observe(Event::Replaced { node, lost }),
-            Event::Struck(position) => observe(Event::Struck(position)),
-            Event::Ended(position) => observe(Event::Ended(position)),
-            Event::Crashed { node, lost } => observe(Event::Crashed { node, lost }),
-            Event::Healed => observe(Event::Healed),
+        if let Event::Input { node, .. } = event
+            && let Some((info, program)) = scenario.program_info().zip(cluster.get(node))
+        {
+            (info.note_activity)(program);
         }
+        pass_on(event, &moment, self.observer);
+    }
+}
+
+/// Hands an event to an observer, without the types of its machine.
+fn pass_on<M: Machine>(event: Event<'_, M>, moment: &Moment<'_>, observer: &mut dyn Observer) {
+    let mut observe = |event: Event<'_, Untyped<'_>>| observer.event(moment, event);
+    match event {
+        Event::Started { node } => observe(Event::Started { node }),
+        Event::Input { node, input } => {
+            observe(Event::Input { node, input: &untyped_input(input) });
+        }
+        Event::Stepped { node, effects } => {
+            let mut untyped = Vec::with_capacity(effects.len());
+            for effect in effects {
+                untyped.push(untyped_effect(effect));
+            }
+            observe(Event::Stepped { node, effects: &untyped });
+        }
+        Event::Effect { node, effect } => {
+            observe(Event::Effect { node, effect: &untyped_effect(effect) });
+        }
+        Event::Fated { from, to, message, fate } => {
+            let message = &Value::with_kind(message);
+            observe(Event::Fated { from, to, message, fate });
+        }
+        Event::CutOff { from, to, message } => {
+            observe(Event::CutOff { from, to, message: &Value::with_kind(message) });
+        }
+        Event::HeldUp { from, to, message, by } => {
+            observe(Event::HeldUp { from, to, message: &Value::with_kind(message), by });
+        }
+        Event::Late { node, timer, by } => {
+            observe(Event::Late { node, timer: Value::with_kind(&timer), by });
+        }
+        Event::Client { client, nth, what } => {
+            with_untyped_client(what, |what| observe(Event::Client { client, nth, what }));
+        }
+        Event::Slow { node, by } => observe(Event::Slow { node, by }),
+        Event::Misbehaved { node, site } => observe(Event::Misbehaved { node, site }),
+        Event::Disk { node, fault } => observe(Event::Disk { node, fault }),
+        Event::Gap { node, gap, after } => observe(Event::Gap { node, gap, after }),
+        Event::Replaced { node, lost } => observe(Event::Replaced { node, lost }),
+        Event::Struck(position) => observe(Event::Struck(position)),
+        Event::Ended(position) => observe(Event::Ended(position)),
+        Event::Crashed { node, lost } => observe(Event::Crashed { node, lost }),
+        Event::Healed => observe(Event::Healed),
+    }
+}
+
+fn with_untyped_client<M: Machine>(
+    what: ClientEvent<'_, M>,
+    observe: impl FnOnce(ClientEvent<'_, Untyped<'_>>),
+) {
+    match what {
+        ClientEvent::Invoked { request } => {
+            observe(ClientEvent::Invoked { request: &Value::with_kind(request) });
+        }
+        ClientEvent::Answered { attempt, response } => {
+            observe(ClientEvent::Answered { attempt, response: &Value::new(response) });
+        }
+        ClientEvent::Completed { response } => {
+            observe(ClientEvent::Completed { response: &Value::new(response) });
+        }
+        ClientEvent::AskedAgain { node } => observe(ClientEvent::AskedAgain { node }),
+        ClientEvent::Fated { way, fate } => observe(ClientEvent::Fated { way, fate }),
+        ClientEvent::Failed => observe(ClientEvent::Failed),
+        ClientEvent::GaveUp => observe(ClientEvent::GaveUp),
     }
 }
 

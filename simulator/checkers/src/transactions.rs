@@ -2,10 +2,10 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use stormglass_history::isolation::{Data, Level, Step, check};
+use stormglass_history::isolation::{Anomaly, Data, Level, Step, check};
 use stormglass_history::{Call, CallId, History};
 use stormglass_machine::{Machine, NodeId, Rng};
-use stormglass_simulator::internal::Judged;
+use stormglass_simulator::internal::{Judged, TransactionCycle};
 use stormglass_simulator::{
     Checker, Cluster, Event, Holds, LoggedRequest, Plain, Property, Reply, Scenario, Verdict,
     Violation,
@@ -166,7 +166,14 @@ fn has_level<Q, A>(
     let mut calls = first.transactions.clone();
     calls.sort_by_key(|&call| Reverse(history.call(call).completion().map(|(at, _)| at)));
     let texts: Vec<String> = anomalies.iter().map(ToString::to_string).collect();
-    Err(Violation::new(texts.join("\n")).because(first.name()).shown_by(calls))
+    let mut violation = Violation::new(texts.join("\n")).because(first.name()).shown_by(calls);
+    violation.cycle = anomalies.iter().position(Anomaly::is_cycle).map(|nth| {
+        Box::new(TransactionCycle {
+            transactions: anomalies[nth].transactions.iter().map(|call| call.0).collect(),
+            first_line: texts[..nth].iter().flat_map(|text| text.lines()).count() + 1,
+        })
+    });
+    Err(violation)
 }
 
 fn only_reads<M: TransactionalStore>(request: &M::Request) -> bool {

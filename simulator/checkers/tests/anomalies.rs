@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use stormglass_checkers::Level::{self, *};
 use stormglass_checkers::{Step, Transactions};
 use stormglass_machine::{NodeId, Rng};
-use stormglass_simulator::{Faults, Settings, World};
+use stormglass_simulator::{Faults, Settings, Violation, World};
 
 use crate::transactions::{Bug, Database, Transaction};
 
@@ -25,6 +25,17 @@ fn draw(shapes: &[&str], number: u64, rng: &mut Rng) -> Transaction {
     Transaction(shape.split(' ').zip(number * 10..).map(step).collect())
 }
 
+/// Asserts that the cycle of a violation is the first one in its description.
+fn assert_cycle_fits(Violation { detail, cycle, .. }: &Violation) {
+    let heading = detail.lines().position(|line| line.contains("no order of these"));
+    assert_eq!(cycle.as_ref().map(|cycle| cycle.first_line - 1), heading, "{detail}");
+    let Some(cycle) = cycle else { return };
+    let edges = cycle.transactions.iter().zip(cycle.transactions.iter().cycle().skip(1));
+    for ((from, to), line) in edges.zip(detail.lines().skip(cycle.first_line)).take(12) {
+        assert!(line.starts_with(&format!("  #{from} before #{to}:")), "{detail}");
+    }
+}
+
 /// The names of all anomalies that the first seeds report.
 fn anomalies(
     store: fn(NodeId) -> Database,
@@ -38,6 +49,7 @@ fn anomalies(
         .bursts(16);
     let (mut world, mut names) = (World::new(&scenario), BTreeSet::new());
     for failure in (0..100).filter_map(|seed| world.search(seed).failure) {
+        assert_cycle_fits(&failure.violation);
         let first_lines = failure.violation.detail.lines().filter(|line| !line.starts_with(' '));
         names.extend(first_lines.filter_map(|line| Some(line.split_once(':')?.0.to_owned())));
     }
@@ -67,6 +79,15 @@ fn each_anomaly_of_reads_finds_a_bug_that_no_other_finds() {
     assert_only!("incompatible-order": ReadCommitted, Hasty, ReadCommitted, ["ax", "rx"]);
     assert_only!("non-repeatable-read": ReadCommitted, None, SnapshotIsolation, ["wx", "rx rx"]);
     assert_only!("lost-update": ReadCommitted, None, SnapshotIsolation, ["rx wx"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_cycle_keeps_its_lines_after_another_anomaly() {
+    let store = |_| Database::new(ReadCommitted, Bug::None);
+    let mixed = |number, rng: &mut Rng| draw(&["ax ay", "rx ry", "rx rx"], number, rng);
+    let found = anomalies(store, SnapshotIsolation, Faults::NONE, mixed);
+    assert!(found.contains("non-repeatable-read") && found.contains("G-single"), "{found:?}");
 }
 
 #[test]

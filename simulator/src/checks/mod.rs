@@ -14,4 +14,5 @@ pub(crate) mod liveness;
 pub(crate) mod oracle;
 pub(crate) mod panic;
 pub(crate) mod property;
+pub(crate) mod quotes;
 pub(crate) mod twice;

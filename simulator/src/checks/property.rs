@@ -35,9 +35,22 @@ pub struct Violation {
     /// wrong result first; empty if the violation is not about a history.
     #[serde(skip)]
     pub calls: Vec<CallId>,
+    /// The first cycle of transactions that it describes. The box keeps a [`Verdict`] small.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub cycle: Option<Box<TransactionCycle>>,
     /// The violated property, if it is not the one that was checked.
     #[serde(skip)]
     pub(crate) stands_for: Option<&'static str>,
+}
+
+/// Transactions of which each must come before the next, and the last before the first.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TransactionCycle {
+    /// Their numbers in the description of the violation.
+    pub transactions: Vec<u32>,
+    /// The line of that description, from 0, with the reason for the first edge. The other reasons follow it.
+    pub first_line: usize,
 }
 
 impl Violation {
@@ -50,6 +63,7 @@ impl Violation {
             follows_known: false,
             hint: None,
             calls: Vec::new(),
+            cycle: None,
             stands_for: None,
         }
     }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use stormglass_machine::NodeId;
+use stormglass_simulator::internal::quotes::strip_quote;
 use stormglass_simulator::internal::{DEADLOCK, Payload};
 
 use super::choice::chosen;
@@ -12,7 +13,6 @@ use crate::story::decisive::numbered;
 use crate::text::escape::shown;
 use crate::text::plural::counted;
 use crate::trace::entries::{Actor, EntryKind, Trace};
-use crate::trace::printed::quoted;
 
 /// Most passages of unusual output, and the number of their lines after which no further one is shown.
 const MOST_PASSAGES: usize = 6;
@@ -30,8 +30,8 @@ pub(crate) fn violated(trace: &Trace) -> Option<String> {
     if step.lines.len() > 1 {
         let own = trace.numbers().map(|it| trace.entry(it)).filter(|it| it.actor == step.actor);
         for line in own.flat_map(|entry| &entry.lines).rev() {
-            let Some(rest) = detail.strip_suffix(&quoted(line)) else { break };
-            detail = rest.trim_end();
+            let Some(rest) = strip_quote(detail, line) else { break };
+            detail = rest;
         }
     }
     Some(format!("{}: {detail}", trace.headline()?))
@@ -164,13 +164,11 @@ pub(crate) fn repeats(trace: &Trace) -> Vec<String> {
 /// The threads of the nodes if they are stuck, first those of the nodes that the violation names.
 pub(crate) fn waiting(trace: &Trace, threads: impl FnOnce() -> Vec<Vec<String>>) -> Vec<String> {
     let violation = trace.violation.as_ref();
-    let Some(violation) =
-        violation.filter(|it| it.at.is_none() || it.panic.as_deref() == Some(DEADLOCK))
-    else {
+    if !violation.is_some_and(|it| it.at.is_none() || it.panic.as_deref() == Some(DEADLOCK)) {
         return Vec::new();
-    };
+    }
     let mut nodes = Vec::from_iter((0..).zip(threads()));
-    nodes.sort_by_key(|(node, _)| !violation.nodes.contains(&Actor::Node(*node)));
+    nodes.sort_by_key(|(node, _)| !trace.violation_names(*node));
     let [of_node, of_all] = MOST_THREADS;
     let (count, mut lines) =
         (nodes.iter().map(|(_, threads)| threads.len()).sum::<usize>(), Vec::new());

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use stormglass_simulator::internal::Payload;
+use stormglass_simulator::internal::quotes::quoted;
 
 use crate::story::hits;
 use crate::text::escape::shown;
@@ -10,7 +11,6 @@ use crate::text::plural::counted;
 use crate::text::wrap::{shortened, without_middle};
 use crate::trace::actions::{Action, Verb, in_program_order};
 use crate::trace::entries::{Actor, Delivery, Entry, EntryKind, Lasting, Note, Trace};
-use crate::trace::printed::quoted;
 
 /// Most effects that are listed at each end of a step.
 const MOST_EFFECTS: usize = 5;

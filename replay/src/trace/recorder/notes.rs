@@ -88,6 +88,26 @@ impl Recorder {
         }
     }
 
+    pub(super) fn late_timer(&mut self, now: Time, node: NodeId, timer: &Value<'_>, by: Duration) {
+        let timer = match self.trace.of_programs {
+            true => "the next timer".to_owned(),
+            false => format!("timer {}", in_full(timer)),
+        };
+        let text = format!("{timer} of {} will be {} late", self.trace.names.node(node), span(by));
+        self.note(now, node, Weight::Deviates, text);
+    }
+
+    /// Notes that a node gets an empty disk.
+    pub(super) fn replaced(&mut self, moment: &Moment<'_>, node: NodeId, lost: usize) {
+        let name = self.trace.names.node(node);
+        let text = format!("{name} has an empty disk, without its {lost} records");
+        self.note(moment.now, node, Weight::Matters, text);
+        if let Some((number, _)) = self.node(node).crash {
+            let crash = self.flights.crashed(node, moment.now, (moment.has_power)(node));
+            self.node(node).crash = Some((number, crash));
+        }
+    }
+
     pub(super) fn begins(&mut self, now: Time, position: usize) {
         let deviation = &self.deviations[position];
         let Some((text, _)) = deviation.episode_in_words(&self.trace.names) else { return };

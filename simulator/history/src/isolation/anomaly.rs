@@ -79,6 +79,7 @@ pub struct Anomaly {
     /// False if the search of a huge graph ended early, so that a shorter or more severe cycle may
     /// exist. The verdict does not depend on this.
     pub is_shortest: bool,
+    pub(super) is_cycle: bool,
     pub(super) text: String,
 }
 
@@ -86,6 +87,12 @@ impl Anomaly {
     /// The name of the phenomenon, with `-realtime` for a real-time form: `G-single-realtime`.
     pub fn name(&self) -> String {
         format!("{}{}", self.phenomenon, if self.real_time { "-realtime" } else { "" })
+    }
+
+    /// True if its transactions form a cycle. From its second line on, its text then has one line for each edge.
+    #[doc(hidden)]
+    pub fn is_cycle(&self) -> bool {
+        self.is_cycle
     }
 }
 

@@ -29,7 +29,8 @@ impl<K: Debug, V: Debug> Words<'_, K, V> {
         }
         lines.extend(abridged(&transactions, |&call| self.transaction(call)));
         let (phenomenon, text) = (evidence.phenomenon(), lines.join("\n  "));
-        Anomaly { phenomenon, real_time, transactions, is_shortest, text }
+        let is_cycle = matches!(evidence, Evidence::Cycle(_));
+        Anomaly { phenomenon, real_time, transactions, is_shortest, is_cycle, text }
     }
 
     fn transactions(&self, evidence: &Evidence) -> Vec<CallId> {
