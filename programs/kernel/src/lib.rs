@@ -65,6 +65,7 @@ pub mod internal {
     pub use crate::faults::table::Family;
     pub use crate::files::installed::Installed;
     pub use crate::files::mounts::{Mounting, Origin};
+    pub use crate::files::pool::PagePool;
     pub use crate::files::sharing::SharedVolumes;
     pub use crate::files::users::Owners;
     pub use crate::kernel::earlier;

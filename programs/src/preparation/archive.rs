@@ -1,20 +1,29 @@
 //! The files that a preparation has left, in a form that can be stored.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 use stormglass_kernel::files::{
-    FileOrder, Files, O_RDONLY, S_IFDIR, S_IFIFO, S_IFLNK, S_IFMT, S_IFREG,
+    FileOrder, Files, O_CREAT, O_RDONLY, O_TRUNC, O_WRONLY, S_IFDIR, S_IFIFO, S_IFLNK, S_IFMT,
+    S_IFREG,
 };
+use stormglass_kernel::internal::PagePool;
 use stormglass_kernel::{Errno, Result};
 use stormglass_machine::Time;
+use stormglass_machine::internal::hash_of;
 
-use crate::installed::{file_type, write_file};
+use crate::installed::file_type;
+
+const PAGE: usize = PagePool::PAGE;
 
 /// The differences between two states of a node's files. A folder comes before its entries.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Archive {
     removed: Vec<Vec<u8>>,
     entries: Vec<Entry>,
+    /// The distinct pages of all files.
+    pages: ByteBuf,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -30,7 +39,8 @@ struct Entry {
 #[derive(Serialize, Deserialize)]
 enum Content {
     Folder,
-    File(ByteBuf),
+    /// Its length, and the numbers of its pages.
+    File(u64, Vec<u32>),
     SymbolicLink(Vec<u8>),
     /// A further name of the file at this path.
     HardLink(Vec<u8>),
@@ -41,7 +51,9 @@ impl Archive {
     /// Collects the differences. Leaves out sockets, which nothing listens to any more.
     pub(super) fn of(before: &Files, after: &Files) -> Result<Archive> {
         let mut before = before.clone();
-        let mut archive = Archive { removed: Vec::new(), entries: Vec::new() };
+        let mut archive =
+            Archive { removed: Vec::new(), entries: Vec::new(), pages: ByteBuf::new() };
+        let mut numbers = BTreeMap::new();
         let all = after.all();
         for (position, (path, stat)) in all.iter().enumerate() {
             let first_name = || all[..position].iter().find(|(_, other)| other.inode == stat.inode);
@@ -58,7 +70,11 @@ impl Archive {
                 }
                 S_IFREG => match (stat.links > 1).then(first_name).flatten() {
                     Some((first, _)) => Content::HardLink(first.clone()),
-                    None => Content::File(after.load(path.into())?.into()),
+                    None => {
+                        let bytes = after.load(path.into())?;
+                        let pages = bytes.chunks(PAGE).map(|page| archive.add(page, &mut numbers));
+                        Content::File(bytes.len() as u64, pages.collect())
+                    }
                 },
                 S_IFLNK => Content::SymbolicLink(after.readlink(path.into())?.to_vec()),
                 S_IFIFO => Content::Pipe,
@@ -79,9 +95,25 @@ impl Archive {
         Ok(archive)
     }
 
+    /// Stores a page unless it is known, and returns its number. `numbers` has those of the known ones by their hashes.
+    fn add(&mut self, bytes: &[u8], numbers: &mut BTreeMap<u64, u32>) -> u32 {
+        let mut page = [0; PAGE];
+        page[..bytes.len()].copy_from_slice(bytes);
+        let hash = if page == [0; PAGE] { 0 } else { hash_of(page) };
+        let (known, _) = self.pages.as_chunks();
+        if let Some(number) = numbers.get(&hash).filter(|it| known[**it as usize] == page) {
+            return *number;
+        }
+        let number = known.len() as u32;
+        numbers.insert(hash, number);
+        self.pages.extend_from_slice(&page);
+        number
+    }
+
     /// Turns the first state into the second.
     pub(super) fn unpack(&self, files: &mut Files) -> Result<()> {
         self.removed.iter().try_for_each(|path| remove(files, path))?;
+        let pool = PagePool::new(&self.pages);
         for Entry { path, content, modified, .. } in &self.entries {
             files.set_time(Time::from_nanos(*modified));
             let exists = files.stat(path.into(), false).is_ok();
@@ -94,7 +126,11 @@ impl Archive {
                 Content::Folder => files.mkdir(path.into(), 0o755)?,
                 Content::SymbolicLink(target) => files.symlink(target, path.into())?,
                 Content::HardLink(first) => files.link(first.into(), path.into(), false)?,
-                Content::File(bytes) => write_file(files, path, bytes, 0o644)?,
+                Content::File(length, pages) => {
+                    let file = files.open(path.into(), O_WRONLY | O_CREAT | O_TRUNC, 0o644)?;
+                    pool.fill(files, file, pages, *length)?;
+                    files.close(file)?;
+                }
             }
         }
         for Entry { path, permissions, owner, modified, .. } in &self.entries {

@@ -28,6 +28,9 @@ const LIMIT: Duration = Duration::from_secs(600);
 /// Latency of the packets between the processes of a command.
 const LATENCY: Duration = Duration::from_millis(1);
 
+/// Version of the stored [`Product`]. All builds of a test share their cache.
+const FORMAT: u32 = 2;
+
 /// The result of the commands of a node.
 #[derive(Serialize, Deserialize)]
 struct Product {
@@ -109,7 +112,10 @@ impl Commands<'_> {
             &program.owners,
             program.installations().map(|it| it.stamp()),
         );
-        format!("{:?}", (node, date, limits, process, given, real, std::env::current_dir().ok()))
+        format!(
+            "{FORMAT} {:?}",
+            (node, date, limits, process, given, real, std::env::current_dir().ok())
+        )
     }
 
     /// The rules of the node that also hold for its commands.

@@ -35,6 +35,11 @@ impl Hash for Content {
 }
 
 impl Content {
+    /// Creates a file without holes.
+    pub(super) fn of(pages: Vec<Shared<Page>>, length: u64) -> Content {
+        Content { length, pages: (0..).zip(pages).collect(), reserved: Extents::default() }
+    }
+
     pub(super) fn length(&self) -> u64 {
         self.length
     }

@@ -154,7 +154,7 @@ impl Files {
         Ok((at, length))
     }
 
-    fn writable(&self, file: FileId) -> Result<&OpenFile> {
+    pub(super) fn writable(&self, file: FileId) -> Result<&OpenFile> {
         let open = self.file(file)?;
         if open.is_writable() && open.handle.body().is_none() {
             Ok(open)

@@ -32,6 +32,7 @@ mod folders;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod generated;
 pub(crate) mod installed;
+mod known;
 mod layout;
 mod listing;
 mod locks;
@@ -45,6 +46,7 @@ mod overlay;
 mod page;
 mod path;
 mod permissions;
+pub(crate) mod pool;
 mod processes;
 mod real;
 mod shared;

@@ -1,14 +1,14 @@
 //! The visible parts of the real disk. They are only read.
 
-use std::collections::BTreeMap;
 use std::fs::{self, File, Metadata};
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use super::bytecode::{self, CACHE};
 use super::content::PAGE;
 use super::installed::Installed;
+use super::known::Known;
 use super::lower::{Body, Lower, is_inside, join, split};
 use super::missed::Missed;
 use super::permissions::ANYONE;
@@ -49,8 +49,8 @@ pub(super) struct RealDisk {
     pub(super) installed: Option<Arc<Installed>>,
     pub(super) users: Option<Arc<Users>>,
     pub(super) missed: Missed,
-    /// By path in the node. Each real file is looked at once.
-    known: Mutex<BTreeMap<Bytes, Option<Arc<Lower>>>>,
+    /// Each real file is looked at once.
+    known: Mutex<Known>,
 }
 
 impl Clone for RealDisk {
@@ -82,20 +82,23 @@ impl RealDisk {
         self.known = Mutex::default();
     }
 
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// The file at an absolute path of the node. Follows no symbolic link.
     pub(super) fn find(&self, path: &[u8]) -> Option<Arc<Lower>> {
+        if let Some(found) = self.known().get(path) {
+            return found.clone();
+        }
         let is_related = |mount: &Mount| is_inside(path, &mount.at) || is_inside(&mount.at, path);
         if !self.mounts.iter().any(is_related)
             && !self.installed.iter().any(|it| it.is_related(path))
         {
             return None;
         }
-        let known = || self.known.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(found) = known().get(path) {
-            return found.clone();
-        }
         let found = self.look_at(path).or_else(|| self.way(path)).map(Arc::new);
-        known().insert(path.into(), found.clone());
+        self.known().insert(path, found.clone());
         found
     }
 
@@ -114,10 +117,15 @@ impl RealDisk {
         let Body::RealFolder(real, _) = &folder.body else { return None };
         if name == LOGS.as_bytes() && folder.is_writable
             || self.is_preparing && self.is_mounted_cache(path)
+            || self.known().lacks(&folder.path, name)
         {
             return None;
         }
-        self.describe(path, real.join(str::from_utf8(name).ok()?), folder.is_writable)
+        let found = self.describe(path, real.join(str::from_utf8(name).ok()?), folder.is_writable);
+        if found.is_none() {
+            self.known().count_miss(&folder.path, real);
+        }
+        found
     }
 
     /// Describes a real file. Mounted files come from checkouts, whose times and umasks differ. Installed ones
@@ -183,8 +191,8 @@ impl RealDisk {
 
     /// The real paths that were looked up, whether they exist or not, each with true if it was listed.
     pub(super) fn consulted(&self) -> Vec<(PathBuf, bool)> {
-        let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
-        let consulted = known.iter().filter_map(|(path, found)| {
+        let known = self.known();
+        let consulted = known.sorted().into_iter().filter_map(|(path, found)| {
             let real = self.real_path(path)?;
             let body = found.as_ref().map(|found| &found.body);
             Some((real, matches!(body, Some(Body::RealFolder(_, list)) if list.get().is_some())))

@@ -296,10 +296,7 @@ impl Tree {
     }
 
     fn edit_content(&mut self, number: Ino, edit: &Edit, time: Time) {
-        let Some(inode) = self.inode_mut(number) else { return };
-        let Node::File(content) = &mut inode.node else { return };
-        let (before, reserved_before) = (content.pages(), content.reserved_pages());
-        match edit {
+        self.change_content(number, time, |content| match edit {
             Edit::Write { at, data, .. } => content.write(*at, data),
             Edit::SetLength { length, .. } => content.set_length(*length),
             Edit::Allocate { at, end, length, .. } => {
@@ -308,7 +305,19 @@ impl Tree {
             }
             Edit::Punch { at, end, .. } => content.punch(*at..*end),
             _ => {}
-        }
+        });
+    }
+
+    pub(super) fn change_content(
+        &mut self,
+        number: Ino,
+        time: Time,
+        change: impl FnOnce(&mut Content),
+    ) {
+        let Some(inode) = self.inode_mut(number) else { return };
+        let Node::File(content) = &mut inode.node else { return };
+        let (before, reserved_before) = (content.pages(), content.reserved_pages());
+        change(content);
         let (after, reserved) = (content.pages(), content.reserved_pages());
         (inode.attributes.modified, inode.changed) = (time, time);
         let device = self.device_mut(number);

@@ -1,0 +1,68 @@
+//! Remembers the lookups of real files, since each real system call ends a visit of the simulator.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::hash::{BuildHasherDefault, DefaultHasher};
+use std::path::Path;
+use std::sync::Arc;
+
+use super::Bytes;
+use super::lower::Lower;
+
+/// Number of failed lookups in a folder after which its names are read. Runtimes search each module in many folders.
+const MISSES: u32 = 8;
+
+/// Paths have long common prefixes, which a tree would compare many times.
+#[allow(clippy::disallowed_types, reason = "the hasher is fixed, and the only iteration is sorted")]
+type ByPath<T> = std::collections::HashMap<Bytes, T, BuildHasherDefault<DefaultHasher>>;
+
+/// The results so far, by path in the node.
+#[derive(Debug, Default)]
+pub(super) struct Known {
+    files: ByPath<Option<Arc<Lower>>>,
+    folders: ByPath<Searched>,
+}
+
+/// A real folder in which a lookup has failed.
+#[derive(Debug, Default)]
+struct Searched {
+    misses: u32,
+    /// In lower case, since some file systems ignore the case.
+    names: Option<BTreeSet<Vec<u8>>>,
+}
+
+impl Known {
+    /// `None` if the path was not looked up yet.
+    pub(super) fn get(&self, path: &[u8]) -> Option<&Option<Arc<Lower>>> {
+        self.files.get(path)
+    }
+
+    pub(super) fn insert(&mut self, path: &[u8], found: Option<Arc<Lower>>) {
+        self.files.insert(path.into(), found);
+    }
+
+    pub(super) fn sorted(&self) -> Vec<(&Bytes, &Option<Arc<Lower>>)> {
+        let mut all = Vec::from_iter(&self.files);
+        all.sort_unstable_by_key(|(path, _)| *path);
+        all
+    }
+
+    /// True if a real folder certainly has no entry of this name.
+    pub(super) fn lacks(&self, folder: &[u8], name: &[u8]) -> bool {
+        let names = self.folders.get(folder).and_then(|it| it.names.as_ref());
+        name.is_ascii() && names.is_some_and(|all| !all.contains(&name.to_ascii_lowercase()))
+    }
+
+    pub(super) fn count_miss(&mut self, folder: &Bytes, real: &Path) {
+        let searched = self.folders.entry(folder.clone()).or_default();
+        searched.misses = searched.misses.saturating_add(1);
+        if searched.misses == MISSES {
+            searched.names = names_in(real);
+        }
+    }
+}
+
+fn names_in(folder: &Path) -> Option<BTreeSet<Vec<u8>>> {
+    let entries = fs::read_dir(folder).ok()?;
+    entries.map(|it| Some(it.ok()?.file_name().as_encoded_bytes().to_ascii_lowercase())).collect()
+}
