@@ -152,7 +152,7 @@ impl Processes {
                 self.kernel.open_process(self.kernel.process_of(id)).expect("a number is free");
             let _ = parent.space.borrow_mut().write(parent_tid, &descriptor.to_le_bytes());
         }
-        self.threads.insert(id, child);
+        self.threads.insert(id, child.into());
         set_result(parent, Ok(tid as u64));
         Ok(if kind == VFORK { Next::Stops } else { Next::Runs })
     }

@@ -43,7 +43,7 @@ const UNCHECKED_CALLS: u64 = 16;
 /// While any exists, the calling thread stays on one core.
 pub struct Processes {
     /// The threads that have not ended, except the running one.
-    pub(crate) threads: BTreeMap<ThreadId, Thread>,
+    pub(crate) threads: BTreeMap<ThreadId, Box<Thread>>,
     pub(crate) kernel: Kernel,
     pub(crate) channels: Rc<Channels>,
     /// An upper bound of their private memory, in bytes.
@@ -131,7 +131,7 @@ impl Processes {
         let thread = self.begin(id, program)?;
         let thread = thread
             .ok_or_else(|| Error(format!("cannot execute {name}: it does not fit into memory")))?;
-        self.threads.insert(id, thread);
+        self.threads.insert(id, thread.into());
         Ok(())
     }
 
@@ -225,7 +225,12 @@ impl Processes {
     /// Releases the robust mutexes of killed threads, while their memory still exists.
     pub(crate) fn release_killed(&mut self, running: Option<&Thread>) {
         while let Some(id) = self.kernel.next_killed() {
-            let thread = self.threads.get(&id).or(running).expect("each thread has its memory");
+            let thread = self
+                .threads
+                .get(&id)
+                .map(Box::as_ref)
+                .or(running)
+                .expect("each thread has its memory");
             let space = &mut *thread.space.borrow_mut();
             space.fetched.clear();
             self.kernel.release_mutexes(id, space);
@@ -317,12 +322,15 @@ impl Processes {
         let [monotonic, wall] = self.kernel.clocks();
         clocks.monotonic = [monotonic.as_secs(), monotonic.subsec_nanos().into()];
         clocks.wall = [wall.as_secs(), wall.subsec_nanos().into()];
-        let mut steps = if thread.spun.is_zero() { 0 } else { spins::LONGEST };
+        let mut steps = if thread.spun.is_zero() { 0 } else { thread.loop_length };
         let mut interruptions = 0_u64;
         loop {
             if steps > 0 {
                 match spins::examine(space, registers, steps)? {
-                    Finding::Spins => return Ok(None),
+                    Finding::Spins(length) => {
+                        thread.loop_length = length;
+                        return Ok(None);
+                    }
                     Finding::Trapped(trap) => return Ok(Some(trap)),
                     Finding::Works => {}
                 }

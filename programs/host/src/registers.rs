@@ -20,6 +20,13 @@ pub(crate) const SINGLE_STEP: u64 = 0x100;
 pub(crate) const DIRECTION: u64 = 0x400;
 
 impl Registers {
+    /// Copies the registers that this processor has.
+    pub(crate) fn copy_from(&mut self, other: &Registers) {
+        let used = crate::real::used_vectors();
+        self.vectors[..used].copy_from_slice(&other.vectors[..used]);
+        (self.general, self.fs) = (other.general, other.fs);
+    }
+
     /// The registers at the start of a program.
     pub(crate) fn at(entry: u64, stack: u64) -> Box<Registers> {
         let mut registers = Box::new(Registers { vectors: [0; VECTORS], general: [0; 18], fs: 0 });

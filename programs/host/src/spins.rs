@@ -19,8 +19,8 @@ pub(crate) const LONGEST: usize = 500;
 
 /// The result of single-stepping a thread.
 pub(crate) enum Finding {
-    /// It changes nothing, until another thread changes memory.
-    Spins,
+    /// It changes nothing, until another thread changes memory. Its loop has so many instructions.
+    Spins(usize),
     Works,
     /// It has met a trap of its own.
     Trapped(Trap),
@@ -80,7 +80,7 @@ fn confirm(space: &mut Space, registers: &mut Registers) -> Result<Finding, Erro
             for _ in 0..least.unwrap_or(0) {
                 step(space, registers)?;
             }
-            return Ok(Finding::Spins);
+            return Ok(Finding::Spins(first.len()));
         }
     }
     Ok(Finding::Works)

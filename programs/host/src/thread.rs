@@ -24,6 +24,8 @@ pub(crate) struct Thread {
     pub(crate) exception: [u64; 3],
     /// Time for which it has waited in a loop, since its last trap.
     pub(crate) spun: Duration,
+    /// Number of instructions of that loop.
+    pub(crate) loop_length: usize,
     /// Number of its clock readings since its last other system call.
     pub(crate) streak: u64,
     pub(crate) turns: Turns,
@@ -46,6 +48,7 @@ impl Thread {
             fetched,
             exception,
             spun,
+            loop_length: 0,
             streak: 0,
             turns: Turns::FIRST,
             breakpoint: None,

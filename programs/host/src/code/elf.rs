@@ -124,10 +124,10 @@ impl Elf {
     pub(crate) fn section(&self, ending: &[u8]) -> Option<Section> {
         let table: u64 = self.content.get(40)?;
         let [size, count, names]: [u16; 3] = self.content.get(58)?;
+        let table = Content::Bytes(self.content.read(table, u64::from(count) * u64::from(size))?);
         let header = |index: u16| {
-            let at = table.checked_add(u64::from(index) * u64::from(size))?;
             let (name, _, [_, address, offset, size]): (u32, u32, [u64; 4]) =
-                self.content.get(at)?;
+                table.get(u64::from(index) * u64::from(size))?;
             Some(Section { name, address, offset, size })
         };
         let names = self.read(&header(names)?)?;

@@ -36,6 +36,7 @@ use crate::protocol::{RAX, RIP, Registers, Trap, VDSO};
 use crate::stub::{MEMORY_FILE, Stub};
 
 pub(crate) const PAGE: u64 = 4096;
+const HUGE_PAGE: u64 = 2 << 20;
 /// The addresses of a program, except for [`RESERVED`]. Linux has the first stack of the stub above them.
 pub(crate) const USABLE: Range<u64> = 0x1_0000..0x7f00_0000_0000;
 /// The addresses of the vDSO, the stub and its channel.
@@ -90,7 +91,6 @@ fn pages(address: u64, length: u64) -> Result<Range<u64>, Errno> {
 /// True if a runtime such as Go's adds a part of a reserved range to its heap. It will fill that, so huge pages save
 /// most of its page faults.
 fn is_arena(map: &Map<'_>) -> bool {
-    const HUGE_PAGE: u64 = 2 << 20;
     map.flags & (MAP_FIXED | MAP_NORESERVE) == MAP_FIXED
         && map.protection & PROT_WRITE != 0
         && map.address.is_multiple_of(HUGE_PAGE)
@@ -155,10 +155,10 @@ impl Space {
 
     /// Runs a thread until its next trap.
     pub(crate) fn run(&mut self, registers: &mut Registers) -> Result<Trap, Error> {
-        self.stub.message().registers.clone_from(registers);
+        self.stub.message().registers.copy_from(registers);
         self.stub.resume()?;
         let message = self.stub.message();
-        registers.clone_from(&message.registers);
+        registers.copy_from(&message.registers);
         self.fetched.replace(message);
         Ok(message.trap)
     }
@@ -278,6 +278,15 @@ impl Space {
         self.regions.insert(range, region);
     }
 
+    /// True for a block that a program will probably fill, such as a pool of buffers. A huge page counts as a whole for
+    /// the limit of memory, so the node must be far below that.
+    fn is_large_block(&self, map: &Map<'_>) -> bool {
+        map.flags & (MAP_NORESERVE | libc::MAP_STACK) == 0
+            && map.protection & PROT_WRITE != 0
+            && map.length >= HUGE_PAGE
+            && self.usage.total.get() + map.length <= self.usage.limit / 4
+    }
+
     /// Only some processors can do this.
     fn trap_cpuid(&mut self, traps: bool) {
         const ARCH_SET_CPUID: u64 = 0x1012;
@@ -362,7 +371,7 @@ impl Memory for Space {
         }
         let is_shared = map.flags & MAP_SHARED != 0;
         self.map_at(range.clone(), map.protection, map.source, map.offset, is_shared);
-        if is_anonymous && !is_shared && is_arena(map) {
+        if is_anonymous && !is_shared && (is_arena(map) || self.is_large_block(map)) {
             let advice = [range.start, map.length, libc::MADV_HUGEPAGE as u64];
             // A failure only costs speed.
             let _ = self.stub.try_call(Sysno::madvise, advice);

@@ -31,13 +31,15 @@ enum Measure {
 pub(crate) struct Usage {
     bytes: u64,
     measure: Measure,
+    /// That of the node, at the last check.
+    pub(super) limit: u64,
     /// The sum for all processes of the node.
     pub(super) total: Rc<Cell<u64>>,
 }
 
 impl Usage {
     pub(super) fn new(total: Rc<Cell<u64>>) -> Usage {
-        Usage { bytes: 0, measure: Measure::Exact, total }
+        Usage { bytes: 0, measure: Measure::Exact, limit: 0, total }
     }
 
     fn set(&mut self, bytes: u64, measure: Measure) {
@@ -64,12 +66,16 @@ pub(crate) fn frees_memory(number: u64) -> bool {
 impl Processes {
     /// Fails if the node has exceeded a limit. `space` is that of the running thread.
     pub(crate) fn check_limits(&mut self, space: &mut Space) -> Result<(), End> {
-        let most =
-            match self.kernel.uses_memory_file().then(|| space.stub.shared_memory()).flatten() {
-                Some(shared) => self.kernel.memory_beside_files().saturating_sub(shared),
-                None => self.kernel.memory_for_processes(),
-            };
         space.usage.set(space.regions.writable(), Measure::Mapped);
+        let limit = self.kernel.memory_beside_files();
+        space.usage.limit = limit;
+        let most = match self.kernel.most_shared_memory() {
+            bound if bound == 0 || self.memory.get().saturating_add(bound) <= limit => limit,
+            _ => match space.stub.shared_memory() {
+                Some(shared) => limit.saturating_sub(shared),
+                None => self.kernel.memory_for_processes(),
+            },
+        };
         let mut exceeds = |measure| {
             if self.memory.get() > most {
                 space.refine(measure);

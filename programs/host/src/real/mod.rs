@@ -13,6 +13,7 @@ use std::ffi::CStr;
 use std::fs::File;
 use std::io;
 use std::os::fd::FromRawFd;
+use std::sync::atomic::Ordering::Relaxed;
 
 pub(crate) use channel::{Channel, Channels};
 pub(crate) use cores::Pin;
@@ -20,6 +21,12 @@ pub use process::end_all;
 pub(crate) use process::{RealProcess, check_processor};
 pub(crate) use visits::Visited;
 pub use visits::{allow_visits, end_visits};
+
+/// Number of bytes that the vector registers of this processor occupy. Most are those of AVX-512.
+pub(crate) fn used_vectors() -> usize {
+    const UP_TO_AVX: u64 = 7;
+    if context::PARTS.load(Relaxed) == UP_TO_AVX { 832 } else { crate::protocol::VECTORS }
+}
 
 fn memory_file(name: &CStr, flags: u32) -> io::Result<File> {
     // SAFETY: The name ends with a zero byte.

@@ -13,12 +13,13 @@ use std::sync::OnceLock;
 use super::{Channel, memory_file};
 use crate::Error;
 
-/// Checks that the processor has the instructions of the stub.
+/// Checks that the processor has the instructions of the stub, and finds its registers.
 pub(crate) fn check_processor() -> Result<(), Error> {
     const HWCAP2_FSGSBASE: u64 = 2;
     // SAFETY: The function has no preconditions.
     let has_fs = unsafe { libc::getauxval(libc::AT_HWCAP2) } & HWCAP2_FSGSBASE != 0;
     if has_fs && is_x86_feature_detected!("xsave") {
+        super::context::detect();
         return Ok(());
     }
     let needs = "Linux 5.11 or later, and a processor with FSGSBASE and XSAVE";

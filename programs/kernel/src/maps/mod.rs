@@ -58,6 +58,8 @@ struct Region {
     /// Number of its mappings and other users. It is free without any.
     references: u32,
     inode: Option<Ino>,
+    /// The highest end of its mappings so far.
+    extent: u64,
 }
 
 /// The mappings of a node.
@@ -99,10 +101,19 @@ impl Kernel {
         self.maps.file().as_fd()
     }
 
-    /// True if the [memory file](Kernel::memory_file) may have content.
+    /// An upper bound of the bytes in the [memory file](Kernel::memory_file). It needs no system call.
     #[doc(hidden)]
-    pub fn uses_memory_file(&self) -> bool {
-        !self.maps.regions.is_empty()
+    pub fn most_shared_memory(&self) -> u64 {
+        const HUGE_PAGE: u64 = 2 << 20;
+        // With more regions, the call is faster.
+        if self.maps.regions.len() > 16 {
+            return u64::MAX;
+        }
+        let most = |region: &Region| {
+            let length = region.inode.and_then(|inode| self.files.length_of(inode).ok());
+            region.extent.max(length.unwrap_or(0)).next_multiple_of(HUGE_PAGE)
+        };
+        self.maps.regions.iter().filter(|it| it.references > 0).map(most).sum()
     }
 
     /// Saves the content of the memory file. Copies of this real process share that file, and use it one after the
@@ -169,7 +180,7 @@ impl Kernel {
             return Err(Errno::ENOMEM);
         }
         regions.resize(regions.len().max(region + 1), Region::default());
-        regions[region] = Region { references: 1, inode };
+        regions[region] = Region { references: 1, inode, extent: 0 };
         if let Some(inode) = inode {
             self.files.map(inode, Arc::new(self.maps.window(region)));
         }
@@ -205,6 +216,8 @@ impl Kernel {
     /// Notes a new mapping of the running process. It replaces the others at its addresses.
     pub(crate) fn add_mapping(&mut self, start: u64, mapping: Mapping) {
         self.retain_region(mapping.region());
+        let extent = &mut self.maps.regions[mapping.region()].extent;
+        *extent = (mapping.offset % REGION + mapping.length).max(*extent);
         self.remove_mappings(start..start + mapping.length);
         self.maps.mappings.insert((self.processes.running, start), mapping);
     }

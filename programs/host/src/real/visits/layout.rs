@@ -31,6 +31,8 @@ pub(super) struct Layout {
     pub(super) territory: Vec<Range<u64>>,
     /// The stack, the thread-local storage, and the segments of loaded objects.
     fixed: Vec<Pages>,
+    /// The code and the constants of the simulator's executable, each with its position in that file.
+    pub(super) code: Vec<(Pages, u64)>,
     /// The start of the heap below the program break.
     heap: u64,
 }
@@ -39,12 +41,19 @@ impl Layout {
     /// Looks at the calling thread and its process, and keeps `malloc` from unmapping its heaps.
     pub(super) fn fix() -> Option<Layout> {
         keep_heaps()?;
-        let mut layout = Layout { territory: Vec::new(), fixed: Vec::new(), heap: END };
+        let mut layout =
+            Layout { territory: Vec::new(), fixed: Vec::new(), code: Vec::new(), heap: END };
+        let executable = fs::read_link("/proc/self/exe").ok()?;
+        let executable = format!(" {}", executable.display());
+        let mut of_executable = Vec::new();
         for line in String::from_utf8_lossy(&fs::read("/proc/self/maps").ok()?).lines() {
             let mut fields = line.split(['-', ' ']).map(|it| u64::from_str_radix(it, 16).ok());
             let (start, end) = (fields.next()??, fields.next()??);
             if line.ends_with(" [heap]") {
                 layout.heap = layout.heap.min(start);
+            }
+            if line.ends_with(&executable) {
+                of_executable.push(start..end);
             }
             let around = start.saturating_sub(GROWTH)..end.saturating_add(GROWTH).min(END);
             match layout.territory.last_mut() {
@@ -54,7 +63,8 @@ impl Layout {
             }
         }
         let (stack, thread) = (stack()?, context::fs());
-        let mut objects = Objects { segments: Vec::new(), storage: thread..thread + 64 };
+        let mut objects =
+            Objects { segments: Vec::new(), constant: Vec::new(), storage: thread..thread + 64 };
         // SAFETY: The function takes this type.
         unsafe { libc::dl_iterate_phdr(Some(add_object), (&raw mut objects).cast()) };
         // All threads but the first have their storage on their stacks.
@@ -62,6 +72,8 @@ impl Layout {
         let own = storage.into_iter().chain([stack]);
         layout.fixed.extend(own.map(|range| Pages { range, protection: WRITABLE }));
         layout.fixed.extend(objects.segments);
+        layout.code = objects.constant;
+        layout.code.retain(|(pages, _)| of_executable.contains(&pages.range));
         Some(layout)
     }
 
@@ -137,6 +149,8 @@ fn whole_pages(range: Range<u64>) -> Range<u64> {
 
 struct Objects {
     segments: Vec<Pages>,
+    /// Those that equal their file, each with its position there.
+    constant: Vec<(Pages, u64)>,
     /// The static thread-local storage, whose blocks follow each other downwards.
     storage: Range<u64>,
 }
@@ -158,6 +172,11 @@ unsafe extern "C" fn add_object(info: *mut libc::dl_phdr_info, _: usize, to: *mu
         let has = |flag| header.p_flags & flag != 0;
         let middle = if has(libc::PF_W) { constants.unwrap_or(0).clamp(start, end) } else { end };
         let protection = if has(libc::PF_X) { PROT_READ | PROT_EXEC } else { PROT_READ };
+        if !has(libc::PF_W) {
+            objects
+                .constant
+                .push((Pages { range: start..end, protection }, header.p_offset / PAGE * PAGE));
+        }
         objects.segments.push(Pages { range: start..middle, protection });
         objects.segments.push(Pages { range: middle..end, protection: protection | PROT_WRITE });
     }

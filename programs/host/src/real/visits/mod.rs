@@ -27,7 +27,7 @@ use stormglass_kernel::calls::Sysno;
 
 use self::layout::{Layout, Pages, WRITABLE};
 use self::shared::{Shared, joined};
-use super::{Channel, check_processor, context};
+use super::{Channel, check_processor};
 use crate::memory::PAGE;
 use crate::protocol::{CHANNEL, CHANNEL_SIZE, VDSO};
 use crate::stub::Stub;
@@ -77,7 +77,6 @@ pub fn allow_visits(has_other_threads: fn() -> bool) {
         // SAFETY: The function has no preconditions.
         && unsafe { libc::pthread_atfork(Some(before_fork), None, None) } == 0
     {
-        context::detect();
         let (shared, traps, version, channels) = Default::default();
         let visits = Visits { layout, has_other_threads, shared, traps, version, channels };
         VISITS.set(ManuallyDrop::new(Some(visits)));
@@ -211,7 +210,23 @@ impl Stub {
         self.visited.file = Some(file);
         // A computer that forbids executable memory files refuses this at once.
         self.try_call(Sysno::mmap, mapping(home..home + PAGE, libc::PROT_EXEC, file, 0)).ok()?;
-        self.try_call(Sysno::mmap, mapping(home..home + PAGE, WRITABLE, file, 0)).ok().map(drop)
+        self.try_call(Sysno::mmap, mapping(home..home + PAGE, WRITABLE, file, 0)).ok()?;
+        self.map_code();
+        Some(())
+    }
+
+    /// Maps the simulator's executable. If that fails, its pages are shared like all others.
+    fn map_code(&mut self) -> Option<()> {
+        let (path, code) = with(|it| {
+            Some((format!("{}/exe\0", it.shared.as_ref()?.folder), it.layout.code.clone()))
+        })?;
+        let path = self.bytes(path.as_bytes());
+        let file = self.try_call(Sysno::open, [path, libc::O_RDONLY as u64]).ok()?;
+        for (Pages { range, protection }, position) in code {
+            let _ = self.try_call(Sysno::mmap, mapping(range, protection, file, position));
+        }
+        self.call(Sysno::close, [file]);
+        Some(())
     }
 
     /// Lets the stub open a file of the simulator.
