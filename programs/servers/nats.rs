@@ -33,7 +33,6 @@ fn server(node: Node) -> Executable {
         .args(["--name", &node.name(), "--jetstream", "--store_dir", "/data"])
         .args(["--cluster_name", "main", "--cluster", &format!("nats://{}", node.port(6222))])
         .args(["--routes", &routes.join(",")])
-        .env("GOMAXPROCS", "1")
         .ready_at(4222)
 }
 

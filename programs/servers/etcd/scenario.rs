@@ -34,8 +34,6 @@ fn member(node: Node) -> Executable {
         // Otherwise each lost election of a member with an old log resets the timers of the others, and no time bounds
         // the wait for a leader. It is the default since etcd 3.5.
         .arg("--pre-vote")
-        // With two processors, Go makes half as many calls again.
-        .env("GOMAXPROCS", "1")
         // Otherwise each start collects garbage several times.
         .env("GOGC", "400")
         .ready_after("ready to serve client requests")
