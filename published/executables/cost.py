@@ -100,7 +100,10 @@ class Project:
         profile = str(self.folder.parent / f"perf-{nth}.data")
         ran = self.run([perf, "record", "-qNB", "-e", "cpu-clock:uk", "-c", "1000000", "-o", profile, command], manifest)
         samples = subprocess.check_output([perf, "script", "-G", "-F", "comm,ip,dso", "-i", profile], text=True).splitlines()
-        return Cost(len(samples) / 1000, virtual_time(ran), sum(bool(OWN_SAMPLE.match(it)) for it in samples) / 1000)
+        # The simulator's code also runs in the processes of executables.
+        simulator = f"({os.path.realpath(command)})"
+        own = [it for it in samples if OWN_SAMPLE.match(it) and simulator not in it]
+        return Cost(len(samples) / 1000, virtual_time(ran), len(own) / 1000)
 
 
 def virtual_time(ran: metered.Ran) -> float:

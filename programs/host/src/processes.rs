@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::Duration;
 
-use libc::{SIGILL, SIGSEGV, SIGSYS, SIGVTALRM};
+use libc::{SIGALRM, SIGILL, SIGSEGV, SIGSYS, SIGVTALRM};
 use stormglass_kernel::calls::{Outcome, Sysno};
 use stormglass_kernel::internal::Reason;
 use stormglass_kernel::{Kernel, Launch, ProcessId, ThreadId};
@@ -324,10 +324,16 @@ impl Processes {
         clocks.wall = [wall.as_secs(), wall.subsec_nanos().into()];
         let mut steps = if thread.spun.is_zero() { 0 } else { thread.loop_length };
         let mut interruptions = 0_u64;
+        let start = registers.general[RIP];
+        let predicted =
+            space.approaches.predict(start).inspect(|_| space.stub.set_alarm(spins::SOON));
         loop {
             if steps > 0 {
                 match spins::examine(space, registers, steps)? {
                     Finding::Spins(length) => {
+                        if thread.spun.is_zero() {
+                            space.approaches.note(start, length);
+                        }
                         thread.loop_length = length;
                         return Ok(None);
                     }
@@ -336,6 +342,10 @@ impl Processes {
                 }
             }
             let trap = space.run(registers)?;
+            if trap.signal == SIGALRM {
+                steps = predicted.unwrap_or(0);
+                continue;
+            }
             if trap.signal != SIGVTALRM {
                 return Ok(Some(trap));
             }

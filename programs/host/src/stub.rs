@@ -94,6 +94,12 @@ impl Stub {
         stub
     }
 
+    /// Interrupts the program by `SIGALRM` after so many microseconds of real time, if it runs then.
+    pub(crate) fn set_alarm(&mut self, delay: u64) {
+        let time = self.argument([0, 0, 0, delay]);
+        self.call(Sysno::setitimer, [libc::ITIMER_REAL as u64, time]);
+    }
+
     /// Id of the real process.
     pub(crate) fn id(&self) -> u32 {
         self.process.id()

@@ -42,6 +42,7 @@ const SIGTRAP: i32 = 5;
 const SIGBUS: i32 = 7;
 const SIGFPE: i32 = 8;
 const SIGSEGV: i32 = 11;
+const SIGALRM: i32 = 14;
 const SIGVTALRM: i32 = 26;
 const SIGSYS: i32 = 31;
 
@@ -147,7 +148,7 @@ fn catch_signals() {
     unsafe {
         system_call(SIGALTSTACK, [stack.as_ptr() as u64]);
         system_call(SIGPROCMASK, [set_mask, &raw const mask as u64, 0, 8]);
-        for signal in [SIGILL, SIGTRAP, SIGBUS, SIGFPE, SIGSEGV, SIGVTALRM, SIGSYS] {
+        for signal in [SIGILL, SIGTRAP, SIGBUS, SIGFPE, SIGSEGV, SIGALRM, SIGVTALRM, SIGSYS] {
             system_call(SIGACTION, [signal as u64, action.as_ptr() as u64, 0, 8]);
         }
     }
@@ -158,6 +159,12 @@ extern "C" fn handle(signal: i32, info: &Info, context: &mut Context) {
     let is_own = CODE.contains(&context.general[RIP]);
     // The first tick may come right after the last trap.
     if signal == SIGVTALRM && (is_own || visitor::is_running() || TICKS.fetch_add(1, Relaxed) == 0)
+    {
+        return;
+    }
+    // An alarm may come late, and must not end a single step before its instruction.
+    if signal == SIGALRM
+        && (is_own || visitor::is_running() || context.general[FLAGS] & SINGLE_STEP != 0)
     {
         return;
     }

@@ -33,6 +33,7 @@ use crate::Error;
 use crate::code::elf::{Content, Elf};
 use crate::code::scan;
 use crate::protocol::{RAX, RIP, Registers, Trap, VDSO};
+use crate::spins::Approaches;
 use crate::stub::{MEMORY_FILE, Stub};
 
 pub(crate) const PAGE: u64 = 4096;
@@ -72,6 +73,7 @@ pub(crate) struct Space {
     /// The address of the C library's own `pthread_mutex_unlock`, or 0.
     pub(crate) unlock: u64,
     jumps: Jumps,
+    pub(crate) approaches: Approaches,
 }
 
 /// True if a program can map all these addresses.
@@ -115,6 +117,7 @@ impl Space {
             planted,
             unlock: 0,
             jumps: Jumps::default(),
+            approaches: Approaches::default(),
         }
     }
 

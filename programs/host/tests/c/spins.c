@@ -35,6 +35,15 @@ int main(int count, char **arguments) {
     while (!flags[2]) sched_yield();
     done("yield");
 
+    // The simulator learns to expect this loop, and meets it or the work before it.
+    for (int round = 0; round < 12; round++) {
+        flags[4] = 0;
+        pthread_create(&thread, 0, release, (void *)4);
+        for (volatile int work = 0; work < round % 3 * 200000; work++) {}
+        while (!flags[4]) {}
+        done("again");
+    }
+
     signal(SIGALRM, ring);
     setitimer(ITIMER_REAL, &(struct itimerval){.it_value.tv_usec = 5000}, 0);
     while (!flags[3]) {}
