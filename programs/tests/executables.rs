@@ -72,7 +72,7 @@ fn failure(executable: Executable) -> String {
 }
 
 /// The content of a file on each node, at the end of a run.
-fn file_on_each(programs: Programs, path: &'static str) -> Vec<String> {
+pub fn file_on_each(programs: Programs, path: &'static str) -> Vec<String> {
     let programs = programs.finally("contents", move |world| {
         let load = |node| world.scenario().files_of(world, node).load(path.into()).unwrap();
         Err(String::from_utf8(Vec::from_iter(world.ids().map(load)).join(&0)).unwrap().into())
@@ -258,6 +258,20 @@ fn prepared_files_of_all_kinds_survive_the_cache() {
     assert!(folder.path().join("old").exists());
 }
 
+/// The entry that names a file that was read. It gets a new inode when it is written.
+pub fn entry_of_cache(marker: &str) -> PathBuf {
+    let cache = std::env::var_os("STORMGLASS_CACHE").map(PathBuf::from);
+    let usual =
+        || std::env::current_exe().unwrap().parent().unwrap().with_file_name("stormglass-cache");
+    let paths =
+        fs::read_dir(cache.unwrap_or_else(usual)).unwrap().map(|entry| entry.unwrap().path());
+    let is_its = |path: &PathBuf| {
+        fs::metadata(path).is_ok_and(|file| file.len() < 1 << 16)
+            && fs::read(path).is_ok_and(|bytes| String::from_utf8_lossy(&bytes).contains(marker))
+    };
+    paths.into_iter().find(is_its).expect("it is cached")
+}
+
 #[test]
 fn a_preparation_runs_again_only_if_a_file_that_it_has_read_changes() {
     let folder = tempfile::tempdir().unwrap();
@@ -265,21 +279,7 @@ fn a_preparation_runs_again_only_if_a_file_that_it_has_read_changes() {
     let executable =
         shell("sleep 99").mount("/real", folder.path()).prepare(["cp", "/real/schema", "/copy"]);
     let copy = || file_on_each(nodes(1, executable.clone()), "/copy").remove(0);
-    // An entry of the cache names the files that were read, and gets a new inode when it is written.
-    let entry = || {
-        let cache = std::env::var_os("STORMGLASS_CACHE").map(PathBuf::from);
-        let usual = || {
-            std::env::current_exe().unwrap().parent().unwrap().with_file_name("stormglass-cache")
-        };
-        let paths =
-            fs::read_dir(cache.unwrap_or_else(usual)).unwrap().map(|entry| entry.unwrap().path());
-        let is_its = |path: &PathBuf| {
-            fs::metadata(path).is_ok_and(|file| file.len() < 1 << 16)
-                && fs::read(path)
-                    .is_ok_and(|bytes| String::from_utf8_lossy(&bytes).contains(marker))
-        };
-        paths.into_iter().find(is_its).expect("it is cached")
-    };
+    let entry = || entry_of_cache(marker);
     fs::write(&schema, "first").unwrap();
     assert_eq!(copy(), "first");
     let inode = entry().metadata().unwrap().ino();

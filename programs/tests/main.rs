@@ -3,6 +3,7 @@
 
 mod bugs;
 mod builder;
+mod cache;
 mod calls;
 mod check;
 mod checkers;

@@ -1,8 +1,6 @@
 //! Runs the commands of [`Executable::prepare`], or takes their files from the cache.
 
 use std::ffi::{OsStr, OsString};
-use std::os::unix::ffi::OsStrExt as _;
-use std::path::PathBuf;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -11,12 +9,13 @@ use stormglass_machine::{Rng, Time};
 
 use super::archive::Archive;
 use super::rehearsal::{Actor, Rehearsal, elsewhere};
+use super::sources::Sources;
 use super::{decode, encode, state_of};
 use crate::boot::{Boot, Common};
-use crate::cache::{Entry, stamp};
+use crate::cache::Entry;
 use crate::ends::Rules;
 use crate::groups::Names;
-use crate::installed::{bytes, reason};
+use crate::installed::reason;
 use crate::isolation::Mix;
 use crate::program::Code;
 use crate::running::End;
@@ -34,24 +33,10 @@ const FORMAT: u32 = 2;
 /// The result of the commands of a node.
 #[derive(Serialize, Deserialize)]
 struct Product {
-    sources: Vec<Source>,
+    sources: Sources,
     files: Archive,
     /// The lines of their SDKs.
     reports: String,
-}
-
-/// A real file that the commands have looked at.
-#[derive(Serialize, Deserialize)]
-struct Source {
-    path: Vec<u8>,
-    is_listed: bool,
-    stamp: String,
-}
-
-impl Source {
-    fn is_unchanged(&self) -> bool {
-        stamp(OsStr::from_bytes(&self.path).as_ref(), self.is_listed) == self.stamp
-    }
 }
 
 /// The commands of a node. They know no other node, so that scenarios can share their result.
@@ -72,7 +57,7 @@ impl Commands<'_> {
         let entry = Entry::of("prepared", &self.description(&layout.files()));
         let (lock, given) = (entry.lock(), layout.clone().preparing());
         let cached = entry.read().and_then(|bytes| decode::<Product>(&bytes));
-        let product = match cached.filter(|it| it.sources.iter().all(Source::is_unchanged)) {
+        let product = match cached.filter(|it| it.sources.are_unchanged()) {
             Some(product) => product,
             None => {
                 let product = elsewhere(Mix::Executables, |_| self.produce(&given))?;
@@ -135,12 +120,7 @@ impl Commands<'_> {
             })?;
             layout = layout.prepared(&files);
         }
-        let source = |(path, is_listed): (PathBuf, bool)| Source {
-            stamp: stamp(&path, is_listed),
-            path: bytes(&path).to_owned(),
-            is_listed,
-        };
-        let sources = layout.consulted().into_iter().map(source).collect();
+        let sources = Sources::of(std::slice::from_ref(&layout));
         match Archive::of(&given.files(), &layout.files()) {
             Ok(files) => Ok(Product { sources, files, reports }),
             Err(error) => Err(format!("the prepared files cannot be read: {}", reason(error))),

@@ -6,6 +6,8 @@ mod commands;
 mod measurements;
 mod readiness;
 mod rehearsal;
+mod remembered;
+mod sources;
 pub(crate) mod trace;
 
 use std::collections::BTreeMap;
@@ -25,6 +27,8 @@ pub(crate) use self::measurements::Measurements;
 use self::readiness::{failed_start, time_until_ready};
 use self::rehearsal::{Actor, Rehearsal};
 pub(crate) use self::rehearsal::{Steps, elsewhere};
+use self::remembered::{Rehearsed, Remembered};
+use self::sources::Sources;
 use crate::boot::{Boot, Common};
 use crate::ends::missing_features;
 use crate::executable::Code as Source;
@@ -131,7 +135,9 @@ impl Prepared {
         {
             return Ok(Prepared { warm_up, calls, scans: Scans::from_iter(scans), ..prepared });
         }
-        prepared.rehearse(&all, stage)?;
+        if let Some(Rehearsed { warm_up, calls, scans, .. }) = prepared.rehearsed(&all, stage)? {
+            prepared = Prepared { warm_up, calls, scans, ..prepared };
+        }
         Ok(prepared)
     }
 
@@ -140,43 +146,64 @@ impl Prepared {
         Measurements { scenario, warm_up: self.warm_up, calls: self.calls, scans, profile }
     }
 
-    /// Checks that the nodes start, and measures the warm-up.
-    fn rehearse(&mut self, all: &[Versions], stage: &Stage<'_>) -> Result<(), String> {
+    /// The result of a new rehearsal, or of an earlier one. `None` if the nodes need none.
+    fn rehearsed(&self, all: &[Versions], stage: &Stage<'_>) -> Result<Option<Rehearsed>, String> {
         let is_awaited = all.iter().any(|(_, it)| it[0].is_awaited() || it[0].is_of_antithesis);
         if !is_awaited && !all.iter().any(|(_, programs)| programs[0].restarts) {
-            return Ok(());
+            return Ok(None);
         }
+        let remembered = Remembered::of(self, all, stage);
+        if let Some(rehearsed) = remembered.as_ref().and_then(Remembered::read) {
+            return Ok(Some(rehearsed));
+        }
+        let rehearsed = self.rehearse(all, stage, is_awaited)?;
+        if let (Some(remembered), Some(rehearsed)) = (remembered, &rehearsed) {
+            remembered.write(rehearsed);
+        }
+        Ok(rehearsed)
+    }
+
+    /// Checks that the nodes start, and measures the warm-up.
+    fn rehearse(
+        &self,
+        all: &[Versions],
+        stage: &Stage<'_>,
+        is_awaited: bool,
+    ) -> Result<Option<Rehearsed>, String> {
         let rehearsed = elsewhere(stage.mix, |steps| {
-            let rehearsal = &mut self.rehearsal(all, stage)?;
+            let (rehearsal, layouts) = &mut self.rehearsal(all, stage)?;
             rehearsal.back_off();
             let ready = time_until_ready(all, rehearsal, stage, steps)
                 .map_err(|problem| rehearsal.trace.append_to(problem))?;
             let ready = ((!rehearsal.has_backed_off()).then_some(ready), rehearsal.most_calls());
             let problem =
                 failed_start(all, rehearsal, stage, steps).map(|it| rehearsal.trace.append_to(it));
-            Ok((ready, problem, stormglass_host::scans()))
+            Ok((ready, problem, (stormglass_host::scans(), Sources::of(layouts))))
         });
-        let ((ready, calls), scans) = match rehearsed {
-            Ok((ready, None, scans)) => (ready, scans),
+        let ((ready, calls), (scans, mut sources)) = match rehearsed {
+            Ok((ready, None, files)) => (ready, files),
             // The seeds need no warm-up, and show the step that loops or crashes.
-            Err(_) if !is_awaited => return Ok(()),
+            Err(_) if !is_awaited => return Ok(None),
             Ok((_, Some(problem), _)) | Err(problem) => return Err(problem),
         };
-        (self.calls, self.scans) = (calls, scans);
+        let mut warm_up = Duration::ZERO;
         if is_awaited {
             let without_back_off = || {
                 elsewhere(stage.mix, |steps| {
-                    time_until_ready(all, &mut self.rehearsal(all, stage)?, stage, steps)
+                    let (rehearsal, layouts) = &mut self.rehearsal(all, stage)?;
+                    Ok((time_until_ready(all, rehearsal, stage, steps)?, Sources::of(layouts)))
                 })
             };
-            let ready = ready.map_or_else(without_back_off, Ok)?;
+            let (ready, further) =
+                ready.map_or_else(without_back_off, |it| Ok((it, Sources::default())))?;
+            sources.extend(further);
             let has_order = self.dependencies.iter().any(|it| !it.is_empty())
                 || all.iter().any(|(_, programs)| programs[0].runs_once);
             let margin = if has_order { ready.max(MARGIN_OF_ORDER) } else { ready };
             let units = (ready + margin).as_nanos() / WARM_UP_UNIT.as_nanos() + 1;
-            self.warm_up = WARM_UP_UNIT * units as u32;
+            warm_up = WARM_UP_UNIT * units as u32;
         }
-        Ok(())
+        Ok(Some(Rehearsed { warm_up, calls, scans, sources }))
     }
 
     /// The settings for a start of a node with one of its `programs`.
@@ -219,14 +246,20 @@ impl Prepared {
         Ok(Boot { rewritten, prepared_reports: base.reports.clone(), ..boot })
     }
 
-    /// Starts the first version of all nodes.
-    fn rehearsal(&self, all: &[Versions], stage: &Stage<'_>) -> Result<Rehearsal, String> {
-        let mut actors = BTreeMap::new();
+    /// Starts the first version of all nodes. Also returns their layouts.
+    fn rehearsal(
+        &self,
+        all: &[Versions],
+        stage: &Stage<'_>,
+    ) -> Result<(Rehearsal, Vec<Layout>), String> {
+        let (mut actors, mut layouts) = (BTreeMap::new(), Vec::new());
         for (node, programs) in all.iter().filter(|(_, programs)| !programs[0].is_driven) {
             let boot = self.boot((*node, stage.nodes), &programs[0], programs, stage.common)?;
+            layouts.push(boot.layout.clone());
             actors.insert(node.id, Actor::new(boot, Code::of(&programs[0], stage.knobs)));
         }
-        Ok(Rehearsal::new(actors, stage.date, stage.settings.latency, Rng::new(0, "rehearsal", 0)))
+        let rng = Rng::new(0, "rehearsal", 0);
+        Ok((Rehearsal::new(actors, stage.date, stage.settings.latency, rng), layouts))
     }
 }
 

@@ -252,6 +252,12 @@ impl Layout {
         self.real.consulted()
     }
 
+    /// A hash of the given and prepared files, and of the order of the mounted ones.
+    #[doc(hidden)]
+    pub fn fingerprint(&self) -> u64 {
+        hash_of((&self.tree, &self.real.order))
+    }
+
     /// Creates the files of a node. Copies none of them.
     pub fn files(&self) -> Files {
         Files { tree: self.tree.clone(), real: Some(self.real.clone()), ..Files::new(&[]) }

@@ -24,7 +24,7 @@ const MOST_ENTRIES: usize = 100_000;
 
 /// The distinct modification times of real files, oldest first.
 #[doc(hidden)]
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub struct FileOrder(Arc<[Time]>);
 
 impl FileOrder {
@@ -41,7 +41,13 @@ impl FileOrder {
                 && ![".git", CACHE, LOGS].iter().any(|it| path.ends_with(it))
             {
                 for entry in fs::read_dir(path).into_iter().flatten().flatten().take(left) {
-                    queue.push_back(entry.path());
+                    // Linux then need not walk the whole path of each file.
+                    match entry.file_type() {
+                        Ok(kind) if kind.is_file() => {
+                            times.extend(entry.metadata().map(|it| modified(&it)))
+                        }
+                        _ => queue.push_back(entry.path()),
+                    }
                     left -= 1;
                 }
             }

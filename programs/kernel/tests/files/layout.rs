@@ -235,3 +235,15 @@ fn a_checkpoint_does_not_hash_prepared_files_again() {
     assert_ne!(hash_after("a"), hash_after("b"));
     assert!(load(&mut layout.files(), "base").unwrap().starts_with('x'));
 }
+
+#[test]
+fn real_files_are_found_after_many_failed_lookups() {
+    let folder = tempfile::tempdir().unwrap();
+    let names = ["lower", "Upper", "Ünicode"];
+    names.iter().for_each(|name| std::fs::write(folder.path().join(name), name).unwrap());
+    let layout = Layout::new().mount("/real", folder.path());
+    let load = |name: &str| layout.files().load((&format!("/real/{name}")).into());
+    (0..20).for_each(|nth| assert!(load(&nth.to_string()).is_err()));
+    names.iter().for_each(|name| assert_eq!(load(name).unwrap(), name.as_bytes()));
+    assert!(layout.consulted().iter().any(|(path, _)| path.ends_with("19")));
+}

@@ -1,0 +1,53 @@
+//! The results that executables take from a cache.
+
+use std::fs;
+use std::os::unix::fs::MetadataExt as _;
+use std::time::Duration;
+
+use stormglass_process::{Executable, Programs};
+use stormglass_simulator::Scenario;
+
+use crate::executables::{entry_of_cache, file_on_each, nodes, shell};
+
+#[test]
+fn readiness_is_measured_again_only_after_a_change() {
+    let folder = tempfile::tempdir().unwrap();
+    let delay = folder.path().join("delay");
+    let seconds = |program: &Executable| {
+        let program = program.clone();
+        let programs = Programs::executables("remembered", 1, move |_| program.clone());
+        Duration::as_secs(&Scenario::warm_up(&programs)) / 2
+    };
+    let inode = || entry_of_cache(delay.to_str().unwrap()).metadata().unwrap().ino();
+    let program = shell("sleep 1 $MORE $(cat /real/delay /own); echo ready; sleep 99")
+        .mount("/real", folder.path())
+        .ready_after("ready");
+    assert_eq!(seconds(&program), 1);
+    let first = inode();
+    assert_eq!((seconds(&program), inode()), (1, first));
+    for added in [1, 2] {
+        fs::write(&delay, format!("{added}\n")).unwrap();
+        // Only the stamp of the file shows the second change.
+        fs::File::open(&delay).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
+        assert_eq!(seconds(&program), 1 + added);
+    }
+    assert_eq!(seconds(&program.clone().env("MORE", "1")), 4);
+    let other = tempfile::NamedTempFile::new().unwrap();
+    let program = program.mount("/other", other.path()).prepare(["cp", "/other", "/own"]);
+    for added in [2, 3] {
+        fs::write(&other, format!("{added}\n")).unwrap();
+        other.as_file().set_modified(std::time::UNIX_EPOCH).unwrap();
+        assert_eq!(seconds(&program), 3 + added);
+    }
+}
+
+#[test]
+fn equal_pages_of_prepared_files_are_stored_once_and_change_separately() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("file"), "ab".repeat(50_000)).unwrap();
+    let program = shell("printf x 1<>/a; echo >>/a; { tr -d ab </a; cmp /b /real/file && wc -c </a; } >/seen; sleep 99")
+        .mount("/real", folder.path())
+        .prepare(["sh", "-c", "cat /real/file >/a; cat /a >/b"]);
+    assert_eq!(file_on_each(nodes(1, program), "/seen"), ["x\n100001\n"]);
+    assert!(entry_of_cache(folder.path().to_str().unwrap()).metadata().unwrap().len() < 50_000);
+}
