@@ -20,6 +20,9 @@ struct Replayed<'r> {
     summary: Vec<String>,
     #[serde(flatten)]
     replay: &'r campaign::Replay,
+    /// The run ends with a known defect.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    known: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     story: Option<&'r [String]>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -57,6 +60,7 @@ pub(crate) fn replay_opened(
     let summary = summary.map(|summary| summary.lines(session.form(false)));
     let replayed = Replayed {
         replay: &replay,
+        known: replay.timeline.is_known_defect(),
         summary: summary.unwrap_or_default(),
         story: arguments.story.then_some(&replay.story),
         steps: (arguments.story && session.json).then(|| replay.timeline.steps()),

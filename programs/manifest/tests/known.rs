@@ -23,7 +23,8 @@ fn a_failure_is_known_only_with_all_its_signs() {
         let run = project("faults.only = []\nchecks.finally = 'false'", script, signs)
             .failure(1)
             .expect("it fails");
-        let expected = if is_known { "checks pass [old bug]" } else { "checks pass [false]" };
+        let expected =
+            if is_known { "checks pass [false; known as: old bug]" } else { "checks pass [false]" };
         assert_eq!((run.known, run.signature.as_deref()), (is_known, Some(expected)), "{signs}");
     }
 }

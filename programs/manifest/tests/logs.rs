@@ -64,6 +64,16 @@ fn a_replay_takes_the_manifest_and_the_scripts_of_today() {
 }
 
 #[test]
+fn a_log_still_matches_after_its_defect_is_listed() {
+    let (project, log) = failed();
+    let project = project
+        .with("stormglass.toml", format!("{MANIFEST}[[known]]\nname = 'old'\nfailure = 'exit'"));
+    let scenario = project.open().expect("it is valid").scenario().expect("its node starts");
+    let replay = scenario.replay(&log).expect("the log is valid");
+    assert_eq!((replay.verdict, replay.timeline.is_known_defect()), ("exact", true));
+}
+
+#[test]
 fn a_log_follows_its_hosts_by_name() {
     let manifest = |nodes: &str, checks: &str| {
         format!("name = 'test'\nfaults.only = ['crash']\n{nodes}\n[checks]\n{checks}")

@@ -5,6 +5,7 @@ use std::marker::PhantomData;
 use serde::de::{Error as _, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use stormglass_simulator::any::AnyScenario;
+use stormglass_simulator::internal::unlisted;
 use stormglass_simulator::{Deviation, Failure, NO_PANIC, RequestNumber, RequestOf, Signature};
 
 use crate::files::limits::MOST_DEVIATIONS;
@@ -91,7 +92,7 @@ impl Expected {
         if self.property != *property {
             return false;
         }
-        self.cause == violation.cause
+        unlisted(&self.cause) == unlisted(&violation.cause)
             || property == NO_PANIC
                 && is_same_panic((&self.cause, &self.detail), (&violation.cause, &violation.detail))
     }

@@ -107,6 +107,12 @@ impl Timeline {
         Some(violation.at.map_or(self.trace.numbers().end, |at| at + 1))
     }
 
+    /// True if the run ends with a known defect.
+    #[doc(hidden)]
+    pub fn is_known_defect(&self) -> bool {
+        self.trace.violation.as_ref().is_some_and(|violation| violation.is_known)
+    }
+
     /// The input of the step with this number in a few words, such as `receives Heartbeat`. `None` if it is no
     /// step of a machine.
     pub fn input_of(&self, number: usize) -> Option<&str> {

@@ -64,6 +64,7 @@ pub(crate) struct Violated {
     pub(crate) cycle: Option<Box<TransactionCycle>>,
     /// The nodes that the first line of its description names.
     pub(crate) nodes: Vec<Actor>,
+    pub(crate) is_known: bool,
     /// True if it is a bound of events, which ends a run at any point.
     pub(crate) cuts_short: bool,
     /// If a panic, a crash or an exit has ended a machine: the place of that.

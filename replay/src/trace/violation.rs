@@ -67,6 +67,7 @@ impl Trace {
             let calls: Vec<_> = calls.collect();
             let wrong = calls.first().copied().flatten();
             Violated {
+                is_known: failure.violation.known,
                 nodes: named_nodes(detail.first().map_or("", |line| line), self.nodes),
                 cycle: failure.violation.cycle.clone(),
                 cuts_short: bounds_events(&failure.property),

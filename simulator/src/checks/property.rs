@@ -84,6 +84,20 @@ impl Violation {
     pub fn known(self, defect: impl Into<String>) -> Self {
         Violation { cause: defect.into(), known: true, ..self }
     }
+
+    /// Marks it as a defect that its test lists. The cause stays, so that a log from before the listing still matches.
+    pub(crate) fn list_as(&mut self, defect: &str) {
+        let separator = if self.cause.is_empty() { "" } else { "; " };
+        (self.cause, self.known) = (format!("{}{separator}{LISTED}{defect}", self.cause), true);
+    }
+}
+
+/// Precedes the name of a listed defect in a cause. Logs contain it, so it is final.
+const LISTED: &str = "known as: ";
+
+/// A cause without the name of a listed defect.
+pub fn unlisted(cause: &str) -> &str {
+    cause.split_once(LISTED).map_or(cause, |(own, _)| own.strip_suffix("; ").unwrap_or(own))
 }
 
 impl From<String> for Violation {

@@ -335,7 +335,7 @@ impl<'s, S: Scenario> World<'s, S> {
         let mut failure = self.failure.clone();
         if let Some(failure) = &mut failure {
             if let Some(defect) = self.scenario.known_defect(&self.ghost, &self.cluster, failure) {
-                (failure.violation.cause, failure.violation.known) = (defect.to_owned(), true);
+                failure.violation.list_as(defect);
             }
             failure.violation.follows_known =
                 KnownFailure::met(&self.cluster.plan, &self.applied).next().is_some();
