@@ -15,7 +15,7 @@
 //!
 //! * With `--json`, standard output gets a single JSON object, or nothing if there is an error.
 //! * An error is one line on standard error that says what to do, with exit code 2, or 125 with
-//!   `--bisect`.
+//!   `--bisect`. Indented lines may follow, such as a node's last output.
 //! * Text from files cannot steer the terminal: control characters are escaped.
 //! * If the command chooses the name of a file, it replaces no other file. If the user names a
 //!   file, it replaces only a file of the same kind.

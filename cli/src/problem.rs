@@ -10,23 +10,36 @@ use stormglass_replay::internal::shown_line;
 
 /// An error of the command, printed as one line that says what to do.
 #[derive(Debug)]
-pub(crate) struct Problem(String);
+pub(crate) struct Problem {
+    line: String,
+    /// Further lines, such as a node's last output. They are indented.
+    details: String,
+}
 
 impl Problem {
     pub(crate) fn new(text: impl Into<String>) -> Problem {
-        Problem(text.into())
+        Problem::with_details(text, "")
+    }
+
+    pub(crate) fn with_details(line: impl Into<String>, details: &str) -> Problem {
+        Problem { line: line.into(), details: details.to_owned() }
     }
 
     /// An error of the file system.
     pub(crate) fn file(path: &Path, error: &std::io::Error, advice: &str) -> Problem {
-        Problem(format!("{}: {error}; {advice}", path.display()))
+        Problem::new(format!("{}: {error}; {advice}", path.display()))
     }
 }
 
 impl fmt::Display for Problem {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let words = self.0.split(['\n', '\r']).map(str::trim).filter(|line| !line.is_empty());
-        formatter.write_str(&shown_line(&words.collect::<Vec<_>>().join(" ")))
+        let words = self.line.split(['\n', '\r']).map(str::trim).filter(|line| !line.is_empty());
+        formatter.write_str(&shown_line(&words.collect::<Vec<_>>().join(" ")))?;
+        for line in self.details.lines() {
+            let indented = format!("  {}", line.replace('\t', "    "));
+            write!(formatter, "\n{}", shown_line(indented.trim_end()))?;
+        }
+        Ok(())
     }
 }
 
@@ -35,7 +48,7 @@ macro_rules! from_advice {
     ($($error:ty),*) => {$(
         impl From<$error> for Problem {
             fn from(error: $error) -> Problem {
-                Problem(error.to_string())
+                Problem::new(error.to_string())
             }
         }
     )*};
@@ -54,7 +67,7 @@ impl From<LogError> for Problem {
             LogError::Malformed { .. } => "; correct it there, or restore the log from a backup",
             _ => "",
         };
-        Problem(format!("{error}{advice}"))
+        Problem::new(format!("{error}{advice}"))
     }
 }
 
@@ -74,6 +87,6 @@ impl From<clap::Error> for Problem {
         let useful = |line: &&str| !line.is_empty() && !line.starts_with("tip: to pass ");
         let message: Vec<_> = message.filter(useful).collect();
         let message = message.join(" ").replace(" tip: ", "; ");
-        Problem(format!("{message}; --help explains the usage"))
+        Problem::new(format!("{message}; --help explains the usage"))
     }
 }

@@ -50,7 +50,7 @@ Exit codes:
   0    passed; for replay: the log still fails in the same way
   1    a property was violated, or something expected was never seen;
        for replay: the failure no longer happens
-  2    bad usage or unreadable input; one line on standard error says what to do
+  2    bad usage or unreadable input; standard error says what to do
   125  only with replay --bisect: this commit cannot be tested
   130  ended by Ctrl-C before anything failed (SIGTERM: 143, SIGHUP: 129)";
 

@@ -19,7 +19,9 @@ use crate::problem::Problem;
 /// Keeps the lines of a node's output apart.
 impl From<Error> for Problem {
     fn from(error: Error) -> Problem {
-        Problem::new(Vec::from_iter(error.to_string().lines().map(str::trim)).join(" | "))
+        let text = error.to_string();
+        let (line, details) = text.split_once('\n').unwrap_or((&text, ""));
+        Problem::with_details(line, details)
     }
 }
 
@@ -66,6 +68,8 @@ pub(crate) fn example(name: &str) -> Result<Vec<(&'static str, String)>, Problem
     Ok(stormglass_manifest::example(name)?)
 }
 
-pub(crate) fn draft(folder: &Path, servers: &[String]) -> Result<String, Problem> {
-    Ok(stormglass_manifest::internal::draft(folder, servers)?)
+/// The text of a first manifest, and notes for the user.
+pub(crate) fn draft(folder: &Path, servers: &[String]) -> Result<(String, Vec<String>), Problem> {
+    let draft = stormglass_manifest::internal::draft(folder, servers)?;
+    Ok((draft.text, draft.notes))
 }

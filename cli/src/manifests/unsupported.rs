@@ -71,7 +71,7 @@ pub(crate) fn example(name: &str) -> Result<Vec<(&'static str, String)>, Problem
     Err(unsupported(Path::new(name)))
 }
 
-pub(crate) fn draft(folder: &Path, _: &[String]) -> Result<String, Problem> {
+pub(crate) fn draft(folder: &Path, _: &[String]) -> Result<(String, Vec<String>), Problem> {
     Err(unsupported(folder))
 }
 

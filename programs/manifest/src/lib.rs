@@ -53,7 +53,7 @@ pub use manifest::Manifest;
 pub mod internal {
     pub use stormglass_process::internal::{Console, Exec};
 
-    pub use crate::draft::draft;
+    pub use crate::draft::{Draft, draft};
     pub use crate::images::{Pinned, configure_images, image_store};
     pub use crate::read::tables_of;
 }

@@ -1,6 +1,6 @@
 //! The first manifest of an existing repository.
 
-use stormglass_manifest::internal::draft;
+use stormglass_manifest::internal::{Draft, draft};
 
 use crate::Project;
 
@@ -8,7 +8,7 @@ use crate::Project;
 fn drafted(script: &str, servers: &[&str]) -> (Project, String) {
     let project = Project::new("").after(script);
     let servers = Vec::from_iter(servers.iter().map(|name| (*name).to_owned()));
-    let text = draft(project.0.path(), &servers).expect("the servers are installed");
+    let text = draft(project.0.path(), &servers).expect("the servers are installed").text;
     (project.with("stormglass.toml", &text), text)
 }
 
@@ -55,6 +55,126 @@ fn a_draft_has_the_commands_of_its_repository() {
     }
 }
 
+/// The notes and the text of a valid draft. Each file is its name, a space and its content.
+fn draft_of(files: &[&str]) -> String {
+    let project = Project::new("");
+    for (name, content) in files.iter().filter_map(|it| it.split_once(' ')) {
+        let file = project.0.path().join(name);
+        std::fs::create_dir_all(file.parent().expect("it has a folder")).expect("it is writable");
+        std::fs::write(file, content).expect("it is writable");
+    }
+    let Draft { text, notes } = draft(project.0.path(), &[]).expect("it has no servers to find");
+    project.with("stormglass.toml", &text).open().expect(&text);
+    format!("{}\n{text}", notes.join("\n"))
+}
+
+#[test]
+fn each_process_is_found_once() {
+    const WEB: &str = "Procfile web: npm start";
+    const CELERY: &str = "t.py app = Celery('x')";
+    const SCRIPT: &str =
+        r#"package.json {"scripts": {"worker:email": "node w.js", "build:worker": "tsc"}}"#;
+    const DJANGO: &str = "backend/manage.py django";
+    const FACTORY: &str = "a/__init__.py def create_app():\n  app = Flask(__name__)";
+    const QUEUES: &str =
+        "backend/s.py A = ['django_rq']\nRQ_QUEUES = {'a': {'DB': 0, 'URL': u}, 'b': c}";
+    for (files, nodes, part) in [
+        (&[WEB, CELERY][..], "web worker", "found worker in t.py: celery -A t:app worker"),
+        (&[WEB, SCRIPT], "web worker-email", "node w.js"),
+        (&["Procfile a: npm run worker:email\nworker.high : b"], "a worker-high", "\"b\""),
+        (&["Procfile worker: npm run worker:email", SCRIPT], "worker", "npm run"),
+        (&["Procfile jobs: celery -A t worker", CELERY], "jobs", "found jobs"),
+        (&["Procfile beat: celery -A t beat", CELERY], "worker beat", "t:app worker"),
+        (&["Procfile api: gunicorn a --workers 2", FACTORY], "api", "http://api:8000"),
+        (&["w.py import rq\nif __name__:\n  rq.Worker(q).work()"], "worker", "python3 -m w"),
+        (
+            &["a.py import rq\nB = 'b'\nrq.Queue('a')\nrq.Queue(name=B)"],
+            "worker",
+            "worker a b default -",
+        ),
+        (
+            &[DJANGO, QUEUES, "backend/t.py import django_rq"],
+            "migrate web worker",
+            "rqworker a b -",
+        ),
+        (
+            &[DJANGO, "backend/wsgi.py a = get_wsgi_application()"],
+            "migrate web",
+            "/project/backend",
+        ),
+        (&["a.py def make(app):\n  return Celery()", "b.py c = make(app)"], "worker", "-A b:c"),
+        (
+            &["a.py c = app.extensions['celery']\nc.conf.beat_schedule = s"],
+            "worker beat",
+            "a:c beat",
+        ),
+        (&[FACTORY], "web", "--app a:create_app run"),
+        (&[FACTORY, "wsgi.py app = create_app()"], "web", "--app wsgi:app run"),
+        (&["src/a/b/c/d.py def e():\n  return FastAPI()"], "web", "a.b.c.d:e --factory"),
+        (&["a.py @dramatiq.actor", "b.py @dramatiq.actor"], "worker", "dramatiq a b "),
+        (
+            &[r#"apps/my-worker/package.json {"scripts": {"start": "bin/w"}}"#],
+            "worker",
+            "apps/my-worker/bin/w",
+        ),
+    ] {
+        let text = draft_of(files);
+        let names = text.lines().filter_map(|it| it.strip_prefix("[nodes.")?.strip_suffix(']'));
+        assert_eq!(Vec::from_iter(names).join(" "), nodes, "{text}");
+        assert!(text.contains(part) && !text.contains("left out"), "{part}: {text}");
+    }
+}
+
+#[test]
+fn a_missing_or_doubtful_process_gets_a_note_and_a_comment() {
+    for (files, note, node) in [
+        (&["a.py app = Flask()"][..], "found no worker", "worker"),
+        (&["a.py app = Celery()"], "found no web server", "web"),
+        (&["a.py app = Flask()", "b.py app = FastAPI()"], "left out `uvicorn b:app", "web2"),
+        (&["Procfile worker: sh w", "a.py app = Celery()"], "left out `celery", "worker2"),
+    ] {
+        let text = draft_of(files);
+        assert!(
+            text.contains(note) && text.contains(&format!("\n# [nodes.{node}]\n# run")),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn clients_reach_the_web_server_at_its_port() {
+    for (line, command, port) in [
+        ("npm start", "npm start", 4000),
+        ("node fixed.js", "node fixed.js", 4001),
+        ("gunicorn a -b 127.0.0.1:5000", "gunicorn a -b 0.0.0.0:5000", 5000),
+        ("gunicorn --bind='localhost:81' a", "gunicorn --bind='0.0.0.0:81' a", 81),
+        ("gunicorn -b unix:/run/a a", "gunicorn -b 0.0.0.0:8000 a", 8000),
+        ("uvicorn a:b --port=82", "uvicorn a:b --port=82 --host 0.0.0.0", 82),
+        ("flask run # the site", "flask run --host 0.0.0.0 --port 8000", 8000),
+        ("./manage.py runserver 83", "./manage.py runserver 0.0.0.0:83", 83),
+        ("psql -h localhost -p 5432 && a", "sh -c 'psql -h localhost -p 5432 && a'", 8000),
+    ] {
+        let package = r#"package.json {"scripts": {"start": "PORT=4000 node server.js"}}"#;
+        let text =
+            draft_of(&[&format!("Procfile web: {line}"), package, "fixed.js app.listen(4001)"]);
+        for part in
+            [format!("run = \"{command}\"\nready = {{ port = {port} }}"), format!("//web:{port}\"")]
+        {
+            assert!(text.contains(&part), "{part}: {text}");
+        }
+    }
+}
+
+#[test]
+fn a_process_runs_in_its_folder_with_the_environment_of_the_repository() {
+    for line in ["own Procfile", "true && own Procfile"] {
+        let script = format!(
+            "mkdir -p .venv/bin api; cp /bin/cat .venv/bin/own; echo 'release: {line}' >api/Procfile"
+        );
+        drafted(&script, &[]).0.assert_passes(1);
+    }
+}
+
 #[test]
 fn a_line_of_a_procfile_means_the_same_as_in_a_shell() {
     let line = r#"release: A='a b'; test "$A" = 'a b' && own \\"#;
@@ -66,10 +186,13 @@ fn a_line_of_a_procfile_means_the_same_as_in_a_shell() {
 
 #[test]
 fn the_examples_in_the_comments_are_valid() {
-    let (project, text) = drafted("touch server.js", &[]);
-    let is_example = |line: &&str| line.starts_with('[') || line.contains(" = ");
-    let lines = text.lines().map(|line| line.strip_prefix("# ").filter(is_example).unwrap_or(line));
-    project.with("stormglass.toml", Vec::from_iter(lines).join("\n")).open().expect("it is valid");
+    for script in ["", "touch server.js", "echo 'app = Flask()' | tee a.py >b.py"] {
+        let (project, text) = drafted(script, &[]);
+        let is_example = |line: &&str| line.starts_with('[') || line.contains(" = ");
+        let lines =
+            text.lines().map(|line| line.strip_prefix("# ").filter(is_example).unwrap_or(line));
+        project.with("stormglass.toml", Vec::from_iter(lines).join("\n")).open().expect(&text);
+    }
 }
 
 #[test]

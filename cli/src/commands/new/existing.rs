@@ -4,15 +4,25 @@ use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::Path;
 
+use serde::Serialize;
+
 use super::Created;
 use crate::exit::Exit;
 use crate::manifests;
 use crate::problem::Problem;
+use crate::screen::lines;
 use crate::session::Session;
 
 const MANIFEST: &str = "stormglass.toml";
 const IGNORED: &str = ".gitignore";
 const LOGS: &str = "stormglass-logs";
+
+#[derive(Serialize)]
+struct Drafted<'d> {
+    #[serde(flatten)]
+    created: Created<'d>,
+    notes: &'d [String],
+}
 
 /// Writes a manifest into the current folder, with the nodes of these servers.
 pub(super) fn new(session: &mut Session, servers: &[String]) -> Result<Exit, Problem> {
@@ -26,25 +36,20 @@ pub(super) fn new(session: &mut Session, servers: &[String]) -> Result<Exit, Pro
             "run the command in a folder that can be written to",
         ),
     };
-    let text = manifests::draft(&std::env::current_dir().map_err(|it| failed(".", it))?, servers)?;
+    let (text, notes) =
+        manifests::draft(&std::env::current_dir().map_err(|it| failed(".", it))?, servers)?;
     let written = File::create_new(MANIFEST).and_then(|mut file| file.write_all(text.as_bytes()));
     written.map_err(|error| failed(MANIFEST, error))?;
     let is_ignored_now = ignore_logs().map_err(|error| failed(IGNORED, error))?;
 
     let files = [MANIFEST].into_iter().chain(is_ignored_now.then_some(IGNORED)).collect();
     let program = session.program.clone();
-    session.print(&Created { folder: ".", files }, || {
-        let tables =
-            text.lines().filter_map(|line| line.strip_prefix("[nodes.")?.strip_suffix(']'));
-        let nodes = Vec::from_iter(tables.filter(|name| !name.contains('.'))).join(", ");
-        let services =
-            text.contains("\ncompose = ").then(|| "the services of your Compose file".to_owned());
-        let nodes = (!nodes.is_empty()).then(|| format!("the nodes {nodes}"));
-        let content = Vec::from_iter(services.into_iter().chain(nodes)).join(" and ");
+    session.print(&Drafted { created: Created { folder: ".", files }, notes: &notes }, || {
+        let notes = lines(&Vec::from_iter(notes.iter().map(|note| format!("  {note}"))));
         let ignored =
             if is_ignored_now { format!("{IGNORED}: added {LOGS}\n") } else { String::new() };
         format!(
-            "{MANIFEST}: created, with {content}\n{ignored}\
+            "{MANIFEST}: created\n{notes}{ignored}\
              check its commands and variables, and add your requests; next:\n  \
              {program} campaign {MANIFEST} --seeds 50 --fail-fast\n"
         )

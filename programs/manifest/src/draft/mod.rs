@@ -1,36 +1,49 @@
 //! Writes the first manifest of an existing repository.
 
+mod address;
 mod application;
 mod compose;
+mod process;
+mod python;
+mod repository;
+mod scripts;
 mod servers;
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use serde_json::json;
-
-use self::application::{Application, MIGRATE, Process, WEB};
+use self::application::Application;
+use self::repository::Repository;
 use self::servers::{SERVERS, Server};
 use crate::error::{excerpt, remedy};
 use crate::{Error, read};
 
 /// Stands for an application whose commands were not found.
 const PLACEHOLDER: &str = "
-# No command of your application was found. Replace this one, and add a table for each further process.
+# A manifest needs a node. Remove this one when you have added yours.
 [nodes.app]
 run = \"sleep infinity\"
-# ready = { port = 8000 }
 ";
 
-/// The text of a manifest for the application in an absolute folder, with the nodes of these servers. Without any, a
+/// The first manifest of a repository.
+#[derive(Debug)]
+pub struct Draft {
+    /// The content of the file.
+    pub text: String,
+    /// Lines for the user: the processes that were found, and those that may be missing.
+    pub notes: Vec<String>,
+}
+
+/// Drafts a manifest for the application in an absolute folder, with the nodes of these servers. Without any, a
 /// Compose file brings the nodes.
 ///
 /// # Errors
 ///
 /// If a server is unknown or not installed.
-pub fn draft(folder: &Path, servers: &[String]) -> Result<String, Error> {
-    if let Some(text) = servers.is_empty().then(|| compose::draft(folder)).flatten() {
-        return Ok(text);
+pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
+    let repository = Repository::at(folder);
+    if let Some(draft) = servers.is_empty().then(|| compose::draft(&repository)).flatten() {
+        return Ok(draft);
     }
     let refused = |problem| Error::new(Path::new("--with"), None, problem);
     let known = SERVERS.each_ref().map(|server| server.name);
@@ -43,8 +56,8 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<String, Error> {
     }
     let servers =
         Vec::from_iter(SERVERS.iter().filter(|it| servers.iter().any(|name| name == it.name)));
-    let mut application = Application::of(folder);
-    application.processes.retain(|process| servers.iter().all(|it| it.name != process.name));
+    let names = Vec::from_iter(servers.iter().map(|server| server.name));
+    let application = Application::of(&repository, &names);
 
     let mut text = format!(
         "# A simulation of this project under faults. Each table of `nodes` is a host with that name.\nname = \"{}\"\n",
@@ -60,22 +73,27 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<String, Error> {
     for server in &servers {
         text += &format!("\n{}", server.table().map_err(refused)?);
     }
-    let names = Vec::from_iter(servers.iter().map(|server| server.name));
-    text.extend(application.processes.iter().map(|it| table(it, &application, &names)));
     if application.processes.is_empty() {
         text += PLACEHOLDER;
     }
-    Ok(text + &requests(&format!("{WEB}:{}", application.port), application.has(WEB)))
+    let notes = Vec::from_iter(names.iter().map(|name| format!("added {name}")));
+    let mut draft = Draft { text, notes };
+    application.write(&mut draft);
+    application.write_missing(&mut draft);
+    draft.text += &requests(application.address());
+    Ok(draft)
 }
 
-/// The table of clients for a host and its port. Unless it is active, it is a comment.
-fn requests(server: &str, is_active: bool) -> String {
-    let mut text = "\n".to_owned();
-    for line in include_str!("requests.toml").replace("<server>", server).lines() {
-        let is_kept = is_active || line.is_empty() || line.starts_with('#');
-        text += &format!("{}{line}\n", if is_kept { "" } else { "# " });
-    }
-    text
+/// The table of clients for a host and its port. Without these, it is a comment.
+fn requests(server: Option<String>) -> String {
+    let table =
+        include_str!("requests.toml").replace("<server>", server.as_deref().unwrap_or("web:8000"));
+    format!("\n{}", if server.is_some() { table } else { commented(&table) })
+}
+
+fn commented(table: &str) -> String {
+    let sign = |line: &str| if line.is_empty() || line.starts_with('#') { "" } else { "# " };
+    String::from_iter(table.lines().map(|line| format!("{}{line}\n", sign(line))))
 }
 
 fn name_of(folder: &Path) -> String {
@@ -89,31 +107,10 @@ fn variables(application: &Application, servers: &[&Server]) -> BTreeMap<String,
         let own = all.contains_key(*variable).then(|| format!("{}_URL", name.to_uppercase()));
         all.insert(own.unwrap_or((*variable).to_owned()), (*url).to_owned());
     }
-    if application.processes.iter().any(|it| it.command.contains("celery "))
+    if application.processes.iter().any(|it| it.line.contains("celery "))
         && let Some(broker) = all.get("AMQP_URL").or(all.get("REDIS_URL"))
     {
         all.insert("CELERY_BROKER_URL".to_owned(), broker.clone());
     }
     all
-}
-
-fn table(process: &Process, application: &Application, servers: &[&str]) -> String {
-    let Process { name, command, source } = process;
-    let mut text = format!("\n# From {source}.\n[nodes.{name}]\nrun = {}\n", json!(command));
-    let earlier = match name != MIGRATE && application.has(MIGRATE) {
-        true => vec![MIGRATE],
-        false => servers.to_vec(),
-    };
-    if !earlier.is_empty() {
-        text += &format!("depends_on = {earlier:?}\n");
-    }
-    if name == WEB {
-        text += &format!("ready = {{ port = {} }}\n", application.port);
-    }
-    text + match &**name {
-        MIGRATE => "once = true\n",
-        _ => {
-            "# As under a supervisor. Without this line, an exit fails the test.\nrestart = true\n"
-        }
-    }
 }

@@ -211,7 +211,7 @@ fn no_value_of_a_wrong_type_causes_a_panic() {
 #[test]
 fn a_draft_names_the_files_and_asks_the_application() {
     let drafted = |project: Project| {
-        let text = draft(project.0.path(), &[]).expect("it has no servers to find");
+        let text = draft(project.0.path(), &[]).expect("it has no servers to find").text;
         tables_of(&project.with("stormglass.toml", text).0.path().join("stormglass.toml"))
             .expect("it is valid")
     };

@@ -1,0 +1,70 @@
+//! The files of a repository that may belong to its application.
+
+use std::collections::VecDeque;
+use std::fs;
+use std::path::Path;
+
+use super::process::has_word;
+
+/// Most folders that are searched.
+const FOLDERS: usize = 5_000;
+
+const UNRELATED: [&str; 7] = ["test", "tests", "conftest", "example", "examples", "docs", "vendor"];
+
+pub(super) struct Repository<'r> {
+    pub(super) folder: &'r Path,
+    /// Relative paths, which need no quotes in a shell. Those nearer to the top come first.
+    pub(super) files: Vec<String>,
+}
+
+impl Repository<'_> {
+    pub(super) fn at(folder: &Path) -> Repository<'_> {
+        let (mut files, mut folders) = (Vec::new(), VecDeque::from([String::new()]));
+        for _ in 0..FOLDERS {
+            let Some(parent) = folders.pop_front() else { break };
+            let entries = fs::read_dir(folder.join(&parent)).into_iter().flatten().flatten();
+            let mut entries = Vec::from_iter(entries.filter_map(|it| {
+                Some((it.file_name().into_string().ok()?, it.file_type().ok()?.is_dir()))
+            }));
+            let is_installed = |name: &str| {
+                ["pyvenv.cfg", "conda-meta"].contains(&name) || name.ends_with(".dist-info")
+            };
+            if !parent.is_empty() && entries.iter().any(|(name, _)| is_installed(name)) {
+                continue;
+            }
+            entries.sort();
+            for (name, is_folder) in entries.into_iter().filter(|(name, _)| is_own(name)) {
+                match is_folder {
+                    true => folders.push_back(format!("{parent}{name}/")),
+                    false => files.push(format!("{parent}{name}")),
+                }
+            }
+        }
+        Repository { folder, files }
+    }
+
+    pub(super) fn has(&self, file: &str) -> bool {
+        self.folder.join(file).is_file()
+    }
+
+    /// The text of a file, which is empty if it cannot be read.
+    pub(super) fn read(&self, file: &str) -> String {
+        let bytes = self.has(file).then(|| fs::read(self.folder.join(file)).ok()).flatten();
+        String::from_utf8_lossy(&bytes.unwrap_or_default())
+            .trim_start_matches('\u{feff}')
+            .to_owned()
+    }
+
+    /// The folders with a file of this name. Each is empty, or ends with a slash.
+    pub(super) fn folders_with(&self, name: &str) -> impl Iterator<Item = &str> {
+        let folders = self.files.iter().filter_map(move |file| file.strip_suffix(name));
+        folders.filter(|folder| folder.is_empty() || folder.ends_with('/'))
+    }
+}
+
+fn is_own(name: &str) -> bool {
+    name.chars().all(|letter| letter.is_alphanumeric() || "_-.".contains(letter))
+        && !name.starts_with(['.', '-'])
+        && !["node_modules", "__pycache__", "build", "dist", "target"].contains(&name)
+        && !has_word(name, &UNRELATED)
+}
