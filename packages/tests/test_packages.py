@@ -28,11 +28,12 @@ RUNNERS = {
 
 CLIENTS = {
     "python": """
+from pathlib import Path
 from stormglass import Failed, serve
 async def generate(): print("noise"); return 7
 def transfer(from_): raise Failed(f"{from_} is empty", 22)
 async def watch(): yield []; yield [[0, 5]]
-serve(generate, transfer, watch, read=lambda: {1}, order=lambda: {"id": 3}, write=lambda: None, add=lambda: 1 / 0)
+serve(generate, transfer, watch, read=lambda: {1}, order=lambda: {"id": Path("a")}, write=lambda: None, add=lambda: 1 / 0)
 [it.join() for it in __import__("threading").enumerate() if it.name == "watch"]
 """,
     "node": """
@@ -41,8 +42,22 @@ serve({
   async generate() { console.log("noise"); return 7n; },
   transfer({ from }) { throw new Failed(`${from} is empty`, 22); },
   async *watch() { yield []; yield [[0, 5]]; },
-  read: () => new Set([1]), order: () => ({ id: 3 }), write() {}, add: () => Promise.reject("ZeroDivisionError: division by zero"),
+  read: () => new Set([1]), order: () => ({ id: "a" }), write() {}, add: () => Promise.reject("ZeroDivisionError: division by zero"),
 });
+""",
+}
+
+# Clients whose results are the expressions in their requests.
+EVALUATORS = {
+    "python": """
+from decimal import Decimal
+from stormglass import serve
+def charge(text): raise ValueError(text) from OSError("the cause")
+serve(read=lambda code: eval(code), write=lambda code: eval(code))
+""",
+    "node": """
+function charge(text) { throw new Error(text, { cause: new Error("the cause") }); }
+require("stormglass").serve({ read: ({ code }) => eval(code), write: ({ code }) => eval(code) });
 """,
 }
 
@@ -70,6 +85,7 @@ def test_a_kept_log_fails_until_the_repair(installed: Shell, runner: str) -> Non
     installed.write("my app/check", "echo the books differ; false")
     output = installed.run(runner, status=1)
     assert "the books differ" in output
+    assert len(re.findall(r"replay .*\.json", output)) == 1
     replay, keep = re.findall(r"to (?:replay it|keep it as a test): (.*json.*)", output)[:2]
     assert "exact: " in installed.run(f"{replay.replace('pytest', 'python -m pytest')} || true")
     installed.run(keep)
@@ -81,6 +97,25 @@ def test_a_kept_log_fails_until_the_repair(installed: Shell, runner: str) -> Non
     assert "damaged.json: " in installed.run(runner, status=1)
     installed.write("my app/stormglass.toml", MANIFEST.replace("run", "rnu"))
     assert "stormglass.toml:3: nodes.idle.rnu" in installed.run(f"rm -r 'my app/tests'; {runner}", status=1)
+
+
+def test_a_compact_log_finds_its_manifest(installed: Shell) -> None:
+    installed.write(".two/my own.toml", MANIFEST)
+    installed.write(".two/check", "false")
+    installed.write(".two/stormglass.toml", MANIFEST.replace("sh check", "true"))
+    installed.run("(cd .two; stormglass campaign 'my own.toml' --seeds 1 --out logs)", status=1)
+    installed.run("(cd .two; mkdir -p test/stormglass; stormglass convert logs/*.json a.bin; cp a.bin test/stormglass)")
+    assert "exact: " in installed.run("python -m pytest .two/a.bin", status=1)
+    installed.run(RUNNERS["node"].replace("my app", ".two"))
+
+
+@pytest.mark.parametrize("runner", [*RUNNERS.values(), "stormglass campaign */stormglass.toml || false"], ids=[*RUNNERS, "command"])
+def test_the_output_of_a_failed_start_keeps_its_lines(installed: Shell, runner: str) -> None:
+    installed.run("rm -rf 'my app'")
+    installed.write("my app/stormglass.toml", MANIFEST.replace('"sleep 1000"', '"sh start"\nready.port = 1'))
+    installed.write("my app/start", r"printf 'int | None\n  frame\n::error::a\a\n'; false")
+    output = installed.run(runner, status=1)
+    assert re.search(r"\n( +)int \| None\n\1  frame\n\1\\::error::a", output) and "\a" not in output, output
 
 
 def test_pytest_collects_a_compose_file_with_our_keys_once(installed: Shell) -> None:
@@ -106,7 +141,7 @@ def test_functions_become_a_client(installed: Shell, language: str) -> None:
         {"type": "generate_ok", "id": 7},
         {"type": "error", "code": 22, "text": "2 is empty"},
         {"type": "read_ok", "value": [1]},
-        {"type": "order_ok", "id": 3},
+        {"type": "order_ok", "id": "a"},
         {"type": "write_ok", "value": None},
         {"type": "error", "code": 0, "text": "ZeroDivisionError: division by zero"},
         {"type": "watch_ok", "events": []},
@@ -114,6 +149,43 @@ def test_functions_become_a_client(installed: Shell, language: str) -> None:
     ]
     missing = installed.run(f"""echo '{{"type": "cas", "msg_id": 1}}' | {language} client""", status=1)
     assert "no function for the request `cas`" in missing
+
+
+def evaluate(shell: Shell, language: str, kind: str, expressions: list[str], status: int = 0) -> tuple[list[object], str]:
+    """The values that a client answers for these results, and its standard error."""
+    shell.write("client", EVALUATORS[language])
+    shell.write("requests", "".join(json.dumps({"type": kind, "msg_id": 0, "code": it}) + "\n" for it in expressions))
+    answers = shell.run(f"{language} client <requests 2>errors", status).splitlines()
+    return [json.loads(it).get("value") for it in answers], shell.run("cat errors")
+
+
+@pytest.mark.parametrize("language", CLIENTS)
+def test_a_client_prints_each_error_once(installed: Shell, language: str) -> None:
+    _, errors = evaluate(installed, language, "read", ["charge('first')", "charge('first')", "charge('second')"])
+    assert [errors.count(f"Error: {it}") for it in ("first", "second", "the cause")] == [1, 1, 2], errors
+    assert re.search("(in|at) charge", errors)
+
+
+@pytest.mark.parametrize(
+    ("language", "results", "unfit"),
+    [
+        (
+            "python",
+            ["{0: 5}.values()", "range(2)", "[Decimal(5), Decimal('0.1')]", "[{b'a': 1}]", r"['é'.encode(), bytearray(b'\xff')]"],
+            ["float('nan')", "[object()]"],
+        ),
+        (
+            "node",
+            ["new Map([[0, 5]]).values()", "Int32Array.of(0, 1)", "[5n, 0.1]", "[new Map([['a', 1]])]", "[Buffer.from('é'), Buffer.of(255)]"],
+            ["NaN", "[Promise.resolve(1)]"],
+        ),
+    ],
+)
+def test_a_result_keeps_its_meaning_or_is_refused(installed: Shell, language: str, results: list[str], unfit: list[str]) -> None:
+    assert evaluate(installed, language, "read", results) == ([[5], [0, 1], [5, 0.1], [{"a": 1}], ["é", r"\xff"]], "")
+    assert "`read` does not fit JSON" in evaluate(installed, language, "read", unfit, status=1)[1]
+    values, errors = evaluate(installed, language, "write", unfit)
+    assert (values, errors.count("`write` does not fit JSON")) == ([None, None], 2)
 
 
 def test_other_platforms_get_their_choices(installed: Shell, shell: Shell) -> None:
@@ -138,6 +210,7 @@ def test_the_command_of_the_archive_writes_a_manifest_once(shell: Shell) -> None
     shell.run("tar -xzf ~/stormglass/target/dist/*.tar.gz --strip-components 1; printf build >.gitignore")
     assert "did you mean `redis`" in shell.run("./stormglass new --with reddis", status=2)
     assert "commas between" in shell.run("./stormglass new --with redis postgres", status=2)
-    shell.run("./stormglass new; ./stormglass run stormglass.toml --seed 0")
+    assert "found no worker" in shell.run("./stormglass new")
+    shell.run("./stormglass run stormglass.toml --seed 0")
     assert "exists already" in shell.run("./stormglass new .", status=2)
     assert shell.run("cat .gitignore") == "build\nstormglass-logs/\n"

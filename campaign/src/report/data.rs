@@ -123,6 +123,12 @@ pub struct Found {
 }
 
 impl Found {
+    /// True if the command `shrink` may make its log smaller.
+    #[doc(hidden)]
+    pub fn is_shrinkable(&self) -> bool {
+        self.shrunk.map_or(self.property != stormglass_simulator::STEP_RETURNS, |it| !it.minimal)
+    }
+
     pub(crate) fn new(signature: &Signature, detail: String, seed: u64, count: u64) -> Self {
         Found {
             signature: signature.to_string(),

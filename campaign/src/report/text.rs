@@ -6,7 +6,7 @@ use stormglass_machine::SiteTally;
 use stormglass_replay::internal::heading;
 use stormglass_replay::{Form, Summary, write_line};
 use stormglass_simulator::internal::last_words;
-use stormglass_simulator::{STEP_RETURNS, Tally, UNDECIDED};
+use stormglass_simulator::{Tally, UNDECIDED};
 
 use super::chance::rarest_failure;
 use super::data::{Found, Report};
@@ -314,7 +314,7 @@ impl Report {
             write_line!(out, "{}", format!("    {line}").trim_end())?;
         }
         if let Some(log) = &found.log {
-            if found.shrunk.map_or(found.property != STEP_RETURNS, |it| !it.minimal) {
+            if found.is_shrinkable() {
                 write_line!(out, "    to shrink it further: {program} shrink {}", quoted(log))?;
             }
             write_line!(out, "    {program} replay {}", quoted(log))?;

@@ -20,6 +20,12 @@ export interface Options {
   signal?: AbortSignal;
 }
 
+/** The key `text` of `campaign --json`. */
+interface Report {
+  verdict: string;
+  failures: { summary: string; log: string | null; shrinkable: boolean }[];
+}
+
 /**
  * Replays the committed logs of a manifest or a Compose file, and then runs its seeds.
  * Rejects with the summary of the first failure, and with the line that replays it.
@@ -32,27 +38,30 @@ export async function check(manifest: string | URL = "stormglass.toml", options:
   const kept = (TEST_FOLDERS.includes(basename(folder)) ? ["."] : TEST_FOLDERS).map((it) => join(it, "stormglass"));
   const stormglass = (...args: string[]) => run(args, folder, options.signal);
   const shown = (path: string) => quoted(relative(".", resolve(folder, path)));
-  const replayLine = (log: string) =>
-    `to replay it: ${quoted(nameIn("."))} replay ${shown(log)} --manifest ${shown(name)}\n`;
+  const line = (command: string, log: string) =>
+    `${quoted(nameIn("."))} ${command} ${shown(log)} --manifest ${shown(name)}\n`;
 
   for (const log of kept.flatMap((it) => logsOf(file, it))) {
     const replay = JSON.parse((await stormglass("replay", log, "--as-written", "--json")).output);
     if (replay.signature !== null || replay.not_deterministic) {
-      throw new Error(`${(await stormglass("replay", log)).output}\n${replayLine(log)}`);
+      throw new Error(`${(await stormglass("replay", log)).output}\nto replay it: ${line("replay", log)}`);
     }
   }
 
   const seeds = process.env.STORMGLASS_SEEDS || String(options.seeds ?? 50);
   const shrinkFor = process.env.STORMGLASS_SHRINK_FOR || (options.shrinkFor ?? "3min");
   const limits = ["--fail-fast", "--seeds", seeds, "--shrink-for", shrinkFor];
-  const { status, output } = await stormglass("campaign", name, ...limits, ...(options.args ?? []));
+  const { status, output } = await stormglass("campaign", name, "--json", ...limits, ...(options.args ?? []));
   if (status === 0) return;
-  let summary = output.replace(/^[^]*?^\S+: FAILED\n/m, `${name} has failed:\n`);
+  const { verdict, failures }: Report = JSON.parse(output).text;
   const into = shown(kept.find((it) => existsSync(join(folder, dirname(it)))) ?? kept[0]);
-  for (const [, log] of summary.matchAll(/stormglass'? replay (\S+\.json)/g)) {
-    summary += `\n${replayLine(log)}to keep it as a test: mkdir -p ${into} && cp ${shown(log)} ${into}\n`;
-  }
-  throw new Error(summary);
+  const described = failures.map(({ summary, log, shrinkable }) => {
+    if (log === null) return summary;
+    const keep = `to keep it as a test: mkdir -p ${into} && cp ${shown(log)} ${into}\n`;
+    const shrink = shrinkable ? `to shrink it further: ${line("shrink", log)}` : "";
+    return `${summary}\nto replay it: ${line("replay", log)}${keep}${shrink}`;
+  });
+  throw new Error(verdict + described.join("\n"));
 }
 
 /** The logs in a folder beside a manifest, except for those that name another manifest there. */
@@ -61,7 +70,8 @@ function logsOf(manifest: string, logs: string): string[] {
   const names = existsSync(beside(logs)) ? readdirSync(beside(logs)).sort() : [];
   const paths = names.filter((name) => /\.(json|bin)$/.test(name)).map((name) => join(logs, name));
   return paths.filter((log) => {
-    const named = /\\nmanifest file = (.*?)\\n/.exec(readFileSync(beside(log), "utf8"))?.[1];
+    // An input of the log. The compact form has plain line breaks, and JSON escaped ones.
+    const named = /(\n|\\n)manifest file = (.*?)\1/.exec(readFileSync(beside(log), "utf8"))?.[2].replaceAll("%25", "%");
     return !named || beside(named) === manifest || !existsSync(beside(named));
   });
 }
@@ -77,8 +87,7 @@ async function run(args: string[], cwd: string, signal?: AbortSignal): Promise<{
   });
   const [output, [status, killer]] = await Promise.all([text(child.stdout), once(child, "close")]);
   if (status === 0 || status === 1) return { status, output };
-  // The command joins the lines of an error.
-  throw new Error(`${output}${errors.replaceAll(" | ", "\n    ")}stormglass has ended with status ${status ?? killer}`);
+  throw new Error(`${output}${errors}stormglass has ended with status ${status ?? killer}`);
 }
 
 function quoted(word: string): string {

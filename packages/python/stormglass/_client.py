@@ -11,13 +11,15 @@ from functools import cache
 from keyword import iskeyword
 from typing import TYPE_CHECKING, Any
 
+from ._results import NotJson, plain
+
 if TYPE_CHECKING:
     from asyncio import AbstractEventLoop
 
 Body = dict[str, Any]
 
-# The field of an answer that has the result, if that is not `value`.
-RESULTS = {"generate": "id", "txn": "txn", "watch": "events"}
+# The requests whose results checkers judge, each with the field of its answer.
+RESULTS = {"read": "value", "generate": "id", "txn": "txn", "watch": "events"}
 
 LOOP_LOCK = threading.Lock()
 
@@ -45,7 +47,7 @@ def serve(*functions: Callable[..., object], **named: Callable[..., object]) -> 
     def answer(number: int, bodies: Iterator[Body]) -> None:
         for body in bodies:
             with lock:
-                print(json.dumps(body | {"in_reply_to": number}, default=plain), file=output, flush=True)
+                print(json.dumps(body | {"in_reply_to": number}), file=output, flush=True)
 
     for line in sys.stdin:
         fields = json.loads(line)
@@ -65,11 +67,25 @@ def answers(kind: str, function: Callable[..., object], fields: Body) -> Iterato
         returned = awaited(function(**arguments))
         for result in items(returned) if kind == "watch" else [returned]:
             body = result if isinstance(result, dict) else {RESULTS.get(kind, "value"): result}
-            yield body | {"type": f"{kind}_ok"}
+            yield plain(body) | {"type": f"{kind}_ok"}
     except Failed as error:
         yield {"type": "error", "code": error.code, "text": str(error)}
+    except NotJson as error:
+        print_once(f"the result of `{kind}` does not fit JSON ({error}); return numbers, strings, lists or dicts")
+        if kind in RESULTS:
+            # `sys.exit` would end only the thread of a watch.
+            os._exit(1)
+        yield {"type": f"{kind}_ok"}
     except Exception as error:  # noqa: BLE001
+        import traceback
+
+        print_once(traceback.format_exc().rstrip())
         yield {"type": "error", "code": 0, "text": f"{type(error).__name__}: {error}"}
+
+
+@cache
+def print_once(text: str) -> None:
+    print(text + "\n", end="", file=sys.stderr, flush=True)
 
 
 def items(result: object) -> Iterator[object]:
@@ -105,10 +121,3 @@ def event_loop() -> AbstractEventLoop:
     loop = asyncio.new_event_loop()
     threading.Thread(target=loop.run_forever, daemon=True).start()
     return loop
-
-
-def plain(value: object) -> object:
-    """Converts the results that JSON lacks, such as sets and UUIDs."""
-    if isinstance(value, (set, frozenset, Iterator)):
-        return list(value)
-    return value.decode(errors="backslashreplace") if isinstance(value, bytes) else str(value)

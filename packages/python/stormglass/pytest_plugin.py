@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import glob
 import json
 import os
 import re
@@ -11,8 +12,10 @@ import sys
 import tempfile
 from collections.abc import Iterator
 from contextlib import nullcontext
+from functools import cached_property
 from pathlib import Path
-from typing import NoReturn
+from typing import Any, NoReturn
+from urllib.parse import unquote
 
 import pytest
 
@@ -68,7 +71,13 @@ def is_log(path: Path, is_named: bool) -> bool:
         return False
     if path.parent.name == NAME and path.parent.parent.name in TEST_FOLDERS:
         return True
-    return is_named and b"\\nmanifest file = " in path.read_bytes()
+    return is_named and manifest_of(path) is not None
+
+
+def manifest_of(log: Path) -> str | None:
+    """The input `manifest file` of a log. The compact form has plain line breaks, and JSON escaped ones."""
+    found = re.search(rb"(\n|\\n)manifest file = (.*?)\1", log.read_bytes())
+    return unquote(found[2]) if found else None
 
 
 class SimulationFile(pytest.File):
@@ -87,6 +96,7 @@ class Simulation(pytest.Item):
     def reportinfo(self) -> tuple[Path, int, str]:
         return self.path, 0, self.nodeid
 
+    @cached_property
     def folder(self) -> Path:
         return self.path.parent
 
@@ -99,7 +109,7 @@ class Simulation(pytest.Item):
             variables["PATH"] = os.pathsep.join([own, *path])
         with tempfile.TemporaryFile() as file:
             with subprocess.Popen(
-                [NAME, *arguments], executable=executable(), cwd=self.folder(), env=variables, stdout=file, stderr=subprocess.PIPE
+                [NAME, *arguments], executable=executable(), cwd=self.folder, env=variables, stdout=file, stderr=subprocess.PIPE
             ) as child:
                 try:
                     errors = "".join(map(self.show_progress, child.stderr or []))
@@ -109,8 +119,7 @@ class Simulation(pytest.Item):
             file.seek(0)
             output = file.read().decode(errors="replace")
         if status not in (0, 1):
-            # The command joins the lines of an error.
-            fail(output + errors.replace(" | ", "\n    ") + f"{NAME} has ended with status {status}")
+            fail(f"{output}{errors}{NAME} has ended with status {status}")
         return status == 0, output
 
     def show_progress(self, printed: bytes) -> str:
@@ -137,30 +146,36 @@ class Seeds(Simulation):
 
     def runtest(self) -> None:
         limits = ["--fail-fast", "--seeds", self.setting("seeds"), "--shrink-for", self.setting("shrink_for")]
-        has_passed, report = self.run("campaign", self.path.name, *limits, *shlex.split(self.setting("args")))
-        if has_passed:
-            self.add_report_section("call", "report", report)
-            return
-        summary = re.split(r"^\S+: FAILED\n", report, maxsplit=1, flags=re.MULTILINE)[-1]
-        folder = self.folder()
-        kept = self.shown(folder / NAME if folder.name in TEST_FOLDERS else folder / "tests" / NAME)
-        for name in dict.fromkeys(re.findall(rf"^ +{NAME} replay (\S+\.json)", summary, re.MULTILINE)):
-            log = self.shown(folder / name)
-            summary += f"\nto replay it: pytest {log}\nto keep it as a test: mkdir -p {kept} && cp {log} {kept}\n"
-        fail(summary)
+        has_passed, report = self.run("campaign", self.path.name, "--json", *limits, *shlex.split(self.setting("args")))
+        text = json.loads(report)["text"]
+        self.add_report_section("call", "report", text["figures"] + text["verdict"])
+        if not has_passed:
+            fail(text["verdict"] + "\n".join(map(self.describe, text["failures"])))
+
+    def describe(self, failure: dict[str, Any]) -> str:
+        """The summary of a failure, and the lines to paste."""
+        lines, folder = [failure["summary"]], self.folder
+        if failure["log"]:
+            log = self.shown(folder / failure["log"])
+            kept = self.shown(folder / NAME if folder.name in TEST_FOLDERS else folder / "tests" / NAME)
+            lines += [f"to replay it: pytest {log}", f"to keep it as a test: mkdir -p {kept} && cp {log} {kept}"]
+            if failure["shrinkable"]:
+                lines.append(f"to shrink it further: {NAME} shrink {log} --manifest {self.shown(self.path)}")
+        return "\n".join(lines) + "\n"
 
 
 class Replay(Simulation):
     """Replays a log, which must violate no property."""
 
+    @cached_property
     def folder(self) -> Path:
-        named = re.findall(r"\\nmanifest file = ([\w.-]+)\\n", self.path.read_text("utf-8", "replace"))
-        choices = (named, MANIFESTS, COMPOSE_FILES)
+        named = Path(manifest_of(self.path) or "").name
+        choices = ([glob.escape(named)] if named else [], MANIFESTS, COMPOSE_FILES)
         found = (it for names in choices for it in self.path.parents if any(any(it.glob(name)) for name in names))
         return next(found, self.config.invocation_params.dir)
 
     def runtest(self) -> None:
-        log = os.path.relpath(self.path, self.folder())
+        log = os.path.relpath(self.path, self.folder)
         replay = json.loads(self.run("replay", log, "--as-written", "--json")[1])
         if replay["signature"] is not None or replay.get("not_deterministic"):
             fail(f"{self.run('replay', log)[1]}\nto replay it: pytest {self.shown(self.path)}")

@@ -3,7 +3,7 @@
 use serde::Serialize;
 use stormglass_campaign::{Changes, EarlierReports, Job, Options, Report, Trend, say};
 use stormglass_nightly::{Ledger, Night};
-use stormglass_replay::internal::shown_line;
+use stormglass_replay::internal::{shown_line, shown_lines};
 use stormglass_replay::write_whole;
 
 use super::search::Results;
@@ -12,6 +12,7 @@ use crate::arguments::Reporting;
 use crate::exit::Exit;
 use crate::problem::Problem;
 use crate::replaced::{self, Kind};
+use crate::screen::lines;
 use crate::session::Session;
 
 /// JSON of a command with several campaigns.
@@ -25,6 +26,8 @@ struct Reports<'r> {
     warnings: &'r [String],
     #[serde(skip_serializing_if = "Option::is_none")]
     comparisons: Option<&'r [Changes]>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    text: Option<text::Parts<'r>>,
 }
 
 /// JSON of a single campaign.
@@ -36,6 +39,8 @@ struct Single<'r> {
     warnings: &'r [String],
     #[serde(skip_serializing_if = "Option::is_none")]
     comparison: Option<&'r Changes>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    text: Option<text::Parts<'r>>,
 }
 
 /// The reports that the user has asked for.
@@ -120,13 +125,29 @@ impl<'o> Output<'o> {
         let written = arguments.junit.as_ref().map_or(Ok(()), |path| {
             write_whole(path, junit::report(reports, unbegun, &session.program).as_bytes())
         });
+        let (program, form) = (&session.program, session.form(false));
+        let ending = text::Ending { reports, single, program, form };
         if session.json {
             written?;
+            let text = session.manifests.map(|_| {
+                let mut parts = ending.parts();
+                parts.figures.extend(
+                    reports
+                        .iter()
+                        .filter(|_| arguments.coverage)
+                        .map(|it| it.details().to_string()),
+                );
+                parts.figures += &lines(warnings);
+                parts
+                    .verdict
+                    .extend(comparisons.iter().flatten().map(|it| shown_lines(&it.to_string())));
+                parts
+            });
             let comparisons = comparisons.as_deref();
             match (single, &reports[..]) {
                 (true, [report]) => {
                     let comparison = comparisons.and_then(|all| all.first());
-                    session.screen.json(&Single { report, warnings, comparison });
+                    session.screen.json(&Single { report, warnings, comparison, text });
                 }
                 (_, scenarios) => {
                     let unbegun = unbegun.len();
@@ -136,6 +157,7 @@ impl<'o> Output<'o> {
                         scenarios,
                         warnings,
                         comparisons,
+                        text,
                     });
                 }
             }
@@ -144,9 +166,7 @@ impl<'o> Output<'o> {
             if !single {
                 session.screen.text(text::summary(reports, unbegun.len(), fail_fast));
             }
-            let (program, form) = (&session.program, session.form(false));
-            let ending = text::Ending { reports, single, program, form }.text();
-            session.screen.text(ending);
+            session.screen.text(ending.text());
             comparisons.iter().flatten().for_each(|changes| session.screen.text(changes));
             written?;
         }

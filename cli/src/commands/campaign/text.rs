@@ -2,7 +2,9 @@
 
 use std::cmp::Reverse;
 use std::fmt::Write as _;
+use std::path::Path;
 
+use serde::Serialize;
 use stormglass_campaign::{Found, Report, counted, title};
 use stormglass_replay::{Form, write_line};
 
@@ -77,6 +79,21 @@ pub(super) struct Ending<'r> {
     pub(super) form: Form,
 }
 
+/// The text of a report for test runners, which add their own lines to paste.
+#[derive(Serialize)]
+pub(super) struct Parts<'r> {
+    pub(super) figures: String,
+    pub(super) verdict: String,
+    failures: Vec<FailurePart<'r>>,
+}
+
+#[derive(Serialize)]
+struct FailurePart<'r> {
+    summary: String,
+    log: Option<&'r Path>,
+    shrinkable: bool,
+}
+
 /// A failure in the campaign with this position.
 type Failure<'r> = (usize, &'r Found);
 
@@ -99,6 +116,19 @@ impl Ending<'_> {
         let verdicts: String = others.map(|report| report.verdict().to_string()).collect();
         let gap = if verdicts.is_empty() { "" } else { "\n" };
         format!("{}{gap}{verdicts}", self.violations())
+    }
+
+    pub(super) fn parts(&self) -> Parts<'_> {
+        let failures = self.failures().into_iter().map(|(nth, found)| {
+            let mut summary = String::new();
+            self.explain(&mut summary, (nth, &Found { log: None, ..found.clone() }));
+            FailurePart { summary, log: found.log.as_deref(), shrinkable: found.is_shrinkable() }
+        });
+        Parts {
+            figures: self.reports.iter().map(figures).collect(),
+            verdict: self.reports.iter().map(|report| report.verdict().to_string()).collect(),
+            failures: failures.collect(),
+        }
     }
 
     /// The most frequent failure, and the one with the fewest deviations if that is another, with their
