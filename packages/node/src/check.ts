@@ -43,7 +43,7 @@ export async function check(manifest: string | URL = "stormglass.toml", options:
 
   for (const log of kept.flatMap((it) => logsOf(file, it))) {
     const replay = JSON.parse((await stormglass("replay", log, "--as-written", "--json")).output);
-    if (replay.signature !== null || replay.not_deterministic) {
+    if ((replay.signature !== null && !replay.known) || replay.not_deterministic) {
       throw new Error(`${(await stormglass("replay", log)).output}\nto replay it: ${line("replay", log)}`);
     }
   }

@@ -177,7 +177,7 @@ class Replay(Simulation):
     def runtest(self) -> None:
         log = os.path.relpath(self.path, self.folder)
         replay = json.loads(self.run("replay", log, "--as-written", "--json")[1])
-        if replay["signature"] is not None or replay.get("not_deterministic"):
+        if (replay["signature"] is not None and not replay.get("known")) or replay.get("not_deterministic"):
             fail(f"{self.run('replay', log)[1]}\nto replay it: pytest {self.shown(self.path)}")
 
 
