@@ -173,6 +173,7 @@ pub enum Command {
     Resume,
 }
 
-/// Number of readings in a streak that take no time, and the nanoseconds that each further one takes.
+/// Number of readings in a streak that take no time.
 pub const FREE_READINGS: u64 = 16;
-pub const READING: u64 = 2000;
+/// Nanoseconds that each further one takes. It is prime, or each millisecond would begin at the same place of a loop.
+pub const READING: u64 = 2003;

@@ -27,6 +27,16 @@ static int calibrate(clockid_t clock) {
     return 0;
 }
 
+// True if a millisecond begins before each reading of a loop that has two. MySQL waits for that at its start.
+static int ticks_at_both_readings(void) {
+    int places = 0;
+    for (long first = now(CLOCK_MONOTONIC) / 1000000, last = first, nth = 0; places != 3 && last < first + 2000; nth++) {
+        long next = now(CLOCK_MONOTONIC) / 1000000;
+        places |= (next != last) << nth % 2, last = next;
+    }
+    return places == 3;
+}
+
 // Returns the signal that ends it, or 0 if the clock goes back.
 static int compute(void) {
     for (long last = 0, next; !got; last = next)
@@ -36,6 +46,7 @@ static int compute(void) {
 
 int main(int count, char **arguments) {
     for (clockid_t clock = CLOCK_REALTIME; clock <= CLOCK_THREAD_CPUTIME_ID; clock++) SEE(calibrate(clock));
+    SEE(ticks_at_both_readings());
     pthread_create(&(pthread_t){0}, 0, wake, 0);
     SEE(compute());
 
