@@ -28,6 +28,7 @@ mod snapshots;
 mod summaries;
 mod temporary;
 mod threads;
+mod ticks;
 mod transactions;
 mod volumes;
 mod workloads;

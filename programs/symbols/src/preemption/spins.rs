@@ -66,6 +66,7 @@ pub(crate) fn stop_watching() {
     };
 }
 
+/// Before its guard, it must call no function that can have a [breakpoint](crate::memory::breakpoints).
 extern "C-unwind" fn on_tick(_: c_int, _: *mut siginfo_t, context: *mut c_void) {
     let Some(entries) = Guard::entries().filter(|_| is_simulated()) else { return };
     // SAFETY: Linux passes the registers of the interrupted thread. The page of its instruction is readable.

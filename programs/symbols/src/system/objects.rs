@@ -2,7 +2,8 @@
 
 use std::ffi::CStr;
 use std::ops::Range;
-use std::sync::OnceLock;
+use std::ptr::null_mut;
+use std::sync::atomic::{AtomicPtr, Ordering};
 
 use libc::{c_int, c_void, dl_phdr_info};
 
@@ -36,14 +37,15 @@ pub(crate) struct Object {
     pub(crate) statics: Range<usize>,
 }
 
-static OBJECTS: OnceLock<Vec<Object>> = OnceLock::new();
+/// The handler of the timer of spins reads it. A `OnceLock` has breakpoints, whose passes would then depend on real time.
+static OBJECTS: AtomicPtr<Vec<Object>> = AtomicPtr::new(null_mut());
 
 /// Lists the objects, before `main` begins.
 pub(crate) fn find() {
     let mut objects = Vec::new();
     // SAFETY: the function gets the address of such a list, as it expects.
     unsafe { libc::dl_iterate_phdr(Some(add), (&raw mut objects).cast()) };
-    let _ = OBJECTS.set(objects);
+    OBJECTS.store(Box::into_raw(Box::new(objects)), Ordering::Release);
 }
 
 /// # Safety
@@ -80,7 +82,8 @@ unsafe extern "C" fn add(info: *mut dl_phdr_info, _: usize, objects: *mut c_void
 }
 
 fn all() -> &'static [Object] {
-    OBJECTS.get().map_or(&[], Vec::as_slice)
+    // SAFETY: the list is never changed or freed.
+    unsafe { OBJECTS.load(Ordering::Acquire).as_ref() }.map_or(&[], Vec::as_slice)
 }
 
 /// The objects whose statics each node has for itself. The executable is the first.
