@@ -40,8 +40,8 @@ impl Entry {
     /// The result, unless it is missing or damaged.
     pub(crate) fn read(&self) -> Option<Vec<u8>> {
         let mut bytes = fs::read(self.0.as_ref()?).ok()?;
-        let hash = bytes.split_off(bytes.len().checked_sub(blake3::OUT_LEN)?);
-        (blake3::hash(&bytes) == *hash).then_some(bytes)
+        let checksum = bytes.split_off(bytes.len().checked_sub(size_of::<u32>())?);
+        (checksum == crc32fast::hash(&bytes).to_le_bytes()).then_some(bytes)
     }
 
     /// Replaces the result atomically.
@@ -50,7 +50,7 @@ impl Entry {
         let partial = path.with_extension(format!("{}.partial", std::process::id()));
         let written = File::create(&partial).and_then(|mut file| {
             file.write_all(bytes)?;
-            file.write_all(blake3::hash(bytes).as_bytes())?;
+            file.write_all(&crc32fast::hash(bytes).to_le_bytes())?;
             fs::rename(&partial, path)
         });
         if written.is_err() {

@@ -60,6 +60,8 @@ extern crate alloc;
 #[cfg(any(test, feature = "driver"))]
 extern crate std;
 
+#[cfg(debug_assertions)]
+mod chacha;
 mod disk;
 #[cfg(feature = "driver")]
 pub mod driver;

@@ -1,8 +1,15 @@
 use core::convert::Infallible;
 use core::ops::RangeInclusive;
 
-use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::{Rng as _, SeedableRng, TryRng};
+use rand_chacha::rand_core::TryRng;
+#[cfg(not(debug_assertions))]
+use rand_chacha::{
+    ChaCha8Rng,
+    rand_core::{Rng as _, SeedableRng as _},
+};
+
+#[cfg(debug_assertions)]
+use crate::chacha::ChaCha8Rng;
 
 /// A seeded random number generator: one ChaCha8 stream.
 ///

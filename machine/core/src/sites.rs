@@ -143,7 +143,7 @@ impl Sites {
     #[doc(hidden)]
     pub fn switched(self, others: bool, switches: Vec<FaultSwitch>) -> Option<Sites> {
         let allows_some = others || switches.iter().any(|switch| switch.is_on);
-        allows_some.then(|| Sites { switches: Some((others, switches)), ..self })
+        allows_some.then_some(Sites { switches: Some((others, switches)), ..self })
     }
 
     /// True if the switches allow a point.

@@ -180,7 +180,9 @@ impl Preemptor {
         let (random, tables) = (rng.next_u64(), self.tables.clone());
         Box::new(move |path| {
             let sites = tables.of(path);
-            sites.sample(random, one_in).into_iter().chain(sites.pauses()).collect()
+            let mut sample = sites.sample(random, one_in);
+            sample.extend(sites.pauses());
+            sample
         })
     }
 }

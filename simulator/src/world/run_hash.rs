@@ -24,14 +24,14 @@ impl Default for Chain {
     }
 }
 
-#[inline]
+#[inline(always)]
 fn mix(one: u64, other: u64) -> u64 {
-    let product = u128::from(one) * u128::from(other);
+    let product = u128::from(one).wrapping_mul(u128::from(other));
     (product as u64) ^ ((product >> 64) as u64)
 }
 
 impl Chain {
-    #[inline]
+    #[inline(always)]
     fn fold(&mut self, number: u64) {
         *self = Chain { next: self.other, other: mix(self.next ^ number, FACTOR) };
     }

@@ -42,6 +42,12 @@ impl Content {
         }
     }
 
+    /// The name of the symbol with an [offset](Symbols::offset_of).
+    pub(crate) fn symbol_name(&self, offset: u64) -> Option<String> {
+        let length = self.length().checked_sub(offset)?.min(LONGEST_SYMBOL as u64);
+        Some(text_of(&self.read(offset, length)?).into_owned())
+    }
+
     pub(crate) fn get<T: Value>(&self, offset: u64) -> Option<T> {
         Some(T::decode(&self.read(offset, T::SIZE as u64)?))
     }
@@ -151,14 +157,8 @@ impl Elf {
     /// The full symbol table, unless the file is stripped.
     pub(crate) fn symbols(&self) -> Option<Symbols> {
         let table = self.read(&self.section(b".symtab")?)?;
-        Some(Symbols { table, names: self.read(&self.section(b".strtab")?)? })
-    }
-
-    /// Like [`Symbols::name`], without reading the whole table.
-    pub(crate) fn symbol_name(&self, symbol: u32) -> Option<String> {
-        let (names, start) = (self.section(b".strtab")?, u64::from(symbol));
-        let length = names.size.checked_sub(start)?.min(LONGEST_SYMBOL as u64);
-        Some(text_of(&self.content.read(names.offset.checked_add(start)?, length)?).into_owned())
+        let names = self.section(b".strtab")?;
+        Some(Symbols { table, names: self.read(&names)?, offset: names.offset })
     }
 
     /// Finds an exported symbol by GNU's hash table. Returns the address of its value in the symbol table, and that value.
@@ -211,6 +211,8 @@ const LONGEST_SYMBOL: usize = 16 << 10;
 pub(crate) struct Symbols {
     table: Vec<u8>,
     names: Vec<u8>,
+    /// Position of the names in the file.
+    offset: u64,
 }
 
 impl Symbols {
@@ -231,6 +233,11 @@ impl Symbols {
         // Linkers leave long runs in order, which this sort uses.
         functions.sort_by_key(|(addresses, _)| addresses.start);
         functions
+    }
+
+    /// Position of the name of a symbol in the file.
+    pub(crate) fn offset_of(&self, symbol: u32) -> u64 {
+        self.offset + u64::from(symbol)
     }
 
     /// Bytes that begin with the name of a symbol.

@@ -134,6 +134,30 @@ pub(crate) fn name_of(symbol: &str, is_shared: bool) -> (String, Origin) {
     (printable.replace("{{closure}}", "[closure]").replace('{', "[").replace('}', "]"), origin)
 }
 
+/// The last result of [`name_of`]. The instances of a generic function lie together, and differ only in their hashes.
+#[derive(Default)]
+pub(crate) struct LastName(Option<(String, (String, Origin))>);
+
+impl LastName {
+    pub(crate) fn of(&mut self, symbol: &str, is_shared: bool) -> (String, Origin) {
+        let path = without_hash(symbol);
+        self.0.take_if(|(last, _)| last != path);
+        self.0.get_or_insert_with(|| (path.to_owned(), name_of(symbol, is_shared))).1.clone()
+    }
+}
+
+fn without_hash(symbol: &str) -> &str {
+    let start = symbol.len().saturating_sub("17h0123456789abcdefE".len());
+    match symbol.as_bytes().split_at(start) {
+        ([b'_', b'Z', b'N', ..], [b'1', b'7', b'h', hash @ .., b'E'])
+            if hash.iter().all(u8::is_ascii_hexdigit) =>
+        {
+            &symbol[..start]
+        }
+        _ => symbol,
+    }
+}
+
 fn is_special(byte: u8) -> bool {
     byte == b'{' || byte == b'}' || byte.is_ascii_control()
 }
@@ -185,9 +209,11 @@ mod tests {
             ("31_$LT$u8$u20$as$u20$core..Eq$GT$2eq", "<u8 as core::Eq>::eq", Excluded),
             ("3std6thread5local3get", "std::thread::local::get", Excluded),
         ];
+        let mut last = LastName::default();
         for (path, name, origin) in rust {
             let symbol = format!("_ZN{path}{hash}");
-            assert_eq!(name_of(&symbol, true), (name.to_owned(), origin));
+            assert_eq!(without_hash(&symbol), format!("_ZN{path}"));
+            assert_eq!(last.of(&symbol, true), (name.to_owned(), origin));
             assert!(origin == Excluded || !is_surely_excluded(symbol.as_bytes()), "{name}");
         }
         let others = [

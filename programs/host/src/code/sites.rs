@@ -8,24 +8,42 @@ use std::ops::Range;
 use std::path::Path;
 
 use iced_x86::{Decoder, DecoderOptions, Instruction, Mnemonic, OpKind, Register};
-use stormglass_kernel::calls::Value;
 use stormglass_kernel::internal::preemption::{Breakpoint, Place};
 use stormglass_machine::internal::{hash_of_name, mix};
 
 use super::elf::{Content, Elf, Symbols};
-use super::names::{Origin, is_surely_excluded, name_of, synchronizes};
+use super::names::{LastName, Origin, is_surely_excluded, name_of, synchronizes};
 
-/// The key of its place, its address, its symbol, its position, the number of sites, its length, and its class.
-type Site = (u64, u64, u32, u16, u16, u16, u16);
-/// Number of bytes of a site.
-const SIZE: usize = 28;
+/// An encoded site: the key of its place, its address, the offset of its symbol, and its [`Numbers`]. A seed reads
+/// thousands, often without optimisation, so it decodes only the words that it needs.
+type Site = [[u8; 8]; 4];
+
+/// The position of a site, the number of sites in its function, its length and its class.
+struct Numbers {
+    position: u16,
+    count: u16,
+    length: u8,
+    class: u8,
+}
+
+impl Numbers {
+    fn encode(self) -> [u8; 8] {
+        let ([a, b], [c, d]) = (self.position.to_le_bytes(), self.count.to_le_bytes());
+        [a, b, c, d, self.length, self.class, 0, 0]
+    }
+
+    fn of(&[.., [a, b, c, d, length, class, ..]]: &Site) -> Numbers {
+        let (position, count) = (a as u16 | (b as u16) << 8, c as u16 | (d as u16) << 8);
+        Numbers { position, count, length, class }
+    }
+}
 
 /// The classes of sites: in the program, in a runtime, and atomic operations.
-const PROGRAM: u16 = 0;
-const RUNTIME: u16 = 1;
-const ATOMIC: u16 = 2;
+const PROGRAM: u8 = 0;
+const RUNTIME: u8 = 1;
+const ATOMIC: u8 = 2;
 /// The class of `PAUSE`, which is no site.
-const PAUSE: u16 = 3;
+const PAUSE: u8 = 3;
 
 /// A sample has at least so many sites of a class, or half of them.
 const FEW: u64 = 16;
@@ -42,33 +60,23 @@ impl Sites {
     /// Decodes the functions in the symbol table of a file. `is_shared` is true if it also has the simulator.
     pub fn find(path: &Path, is_shared: bool) -> Sites {
         let elf = Content::open(path).and_then(Elf::parse);
-        let mut sites = elf.and_then(|elf| find(&elf, is_shared)).unwrap_or_default();
-        sites.sort_unstable_by_key(|site| (u128::from(site.6) << 64) | u128::from(site.0));
-        let mut bytes = Vec::with_capacity(sites.len() * SIZE);
-        for (key, address, symbol, position, count, length, class) in sites {
-            bytes.extend_from_slice(&key.to_le_bytes());
-            bytes.extend_from_slice(&address.to_le_bytes());
-            bytes.extend_from_slice(&symbol.to_le_bytes());
-            bytes.extend_from_slice(
-                [position, count, length, class].map(u16::to_le_bytes).as_flattened(),
-            );
-        }
-        Sites(bytes)
+        let sites = elf.and_then(|elf| find(&elf, is_shared)).unwrap_or_default();
+        // Without optimisation, plain numbers sort fastest.
+        let mut order =
+            Vec::from_iter(sites.iter().zip(0..).map(|(site, nth)| rank_of(site) << 32 | nth));
+        order.sort_unstable();
+        let sorted = Vec::from_iter(order.into_iter().map(|it| sites[it as u32 as usize]));
+        Sites(sorted.into_flattened().into_flattened())
     }
 
     /// The sites of a class whose keys lie in a range.
-    fn range(&self, class: u16, keys: Range<u64>) -> impl ExactSizeIterator<Item = Site> {
-        let (all, _) = self.0.as_chunks::<SIZE>();
-        let first = |key| {
-            all.partition_point(|bytes| {
-                let site = Site::decode(bytes);
-                (site.6, site.0) < (class, key)
-            })
-        };
-        all[first(keys.start)..first(keys.end)].iter().map(|bytes| Site::decode(bytes))
+    fn range(&self, class: u8, keys: Range<u64>) -> &[Site] {
+        let (all, _) = self.0.as_chunks().0.as_chunks();
+        let first = |key| all.partition_point(|site| rank_of(site) < rank(class, key));
+        &all[first(keys.start)..first(keys.end)]
     }
 
-    fn of_place(&self, place: Place) -> impl Iterator<Item = Site> {
+    fn of_place(&self, place: Place) -> impl Iterator<Item = &Site> {
         let keys = place.key()..place.key().saturating_add(1);
         (PROGRAM..=ATOMIC).flat_map(move |class| self.range(class, keys.clone()))
     }
@@ -76,20 +84,23 @@ impl Sites {
     /// A random sample: one in so many sites of the program, of runtimes, and of atomic instructions.
     pub fn sample(&self, random: u64, one_in: [Option<u64>; 3]) -> Vec<Breakpoint> {
         let classes = (PROGRAM..=ATOMIC).zip(one_in).filter_map(|(class, it)| Some((class, it?)));
-        let sites = classes.flat_map(|(class, one_in)| {
+        let mut sample = Vec::new();
+        for (class, one_in) in classes {
             let all = self.range(class, 0..u64::MAX).len() as u64;
             let one_in = one_in.min((all / FEW).max(2)).max(all / MANY);
             // Keys are hashes, so any range of them is a random sample.
             let (end, wraps) = random.overflowing_add(u64::MAX / one_in);
             let ranges = if wraps { [random..u64::MAX, 0..end] } else { [random..end, 0..0] };
-            ranges.into_iter().flat_map(move |keys| self.range(class, keys))
-        });
-        sites.map(breakpoint).collect()
+            for keys in ranges {
+                sample.extend(self.range(class, keys).iter().map(breakpoint));
+            }
+        }
+        sample
     }
 
     /// The breakpoints of [`Place::PAUSE`].
     pub fn pauses(&self) -> impl Iterator<Item = Breakpoint> {
-        self.range(PAUSE, 0..u64::MAX).map(breakpoint)
+        self.range(PAUSE, 0..u64::MAX).iter().map(breakpoint)
     }
 
     /// The breakpoints of a place.
@@ -99,8 +110,10 @@ impl Sites {
 
     /// Describes a place in this file for logs: `at instruction 3 of 17 in bank::pay`.
     pub fn describe(&self, path: &Path, place: Place) -> Option<String> {
-        let (_, _, symbol, position, count, _, class) = self.of_place(place).next()?;
-        let (name, _) = name_of(&Elf::parse(Content::open(path)?)?.symbol_name(symbol)?, false);
+        let site @ [_, _, symbol, _] = self.of_place(place).next()?;
+        let Numbers { position, count, class, .. } = Numbers::of(site);
+        let (name, _) =
+            name_of(&Content::open(path)?.symbol_name(u64::from_le_bytes(*symbol))?, false);
         Some(format!(
             "{}{position} of {count} in {name}",
             INSTRUCTION[usize::from(class == ATOMIC)]
@@ -117,8 +130,18 @@ impl Sites {
     }
 }
 
-fn breakpoint((key, address, _, _, _, length, _): Site) -> Breakpoint {
-    Breakpoint { address, length: length as u8, place: Place::instruction(key) }
+/// A number that has the order of [`Sites`].
+fn rank(class: u8, key: u64) -> u128 {
+    u128::from(class) << 64 | u128::from(key)
+}
+
+fn rank_of(site @ [key, ..]: &Site) -> u128 {
+    rank(Numbers::of(site).class, u64::from_le_bytes(*key))
+}
+
+fn breakpoint(site @ [key, address, ..]: &Site) -> Breakpoint {
+    let place = Place::instruction(u64::from_le_bytes(*key));
+    Breakpoint { address: u64::from_le_bytes(*address), length: Numbers::of(site).length, place }
 }
 
 fn place(function: u64, is_atomic: bool, position: u16, count: u16) -> Place {
@@ -129,7 +152,8 @@ fn place(function: u64, is_atomic: bool, position: u16, count: u16) -> Place {
 /// A function that may have sites.
 struct Function {
     addresses: Range<u64>,
-    symbol: u32,
+    /// The offset of its name in the file.
+    symbol: u64,
     /// The hash of its name.
     hash: u64,
     origin: Origin,
@@ -139,6 +163,7 @@ struct Function {
 fn functions(symbols: &Symbols, is_shared: bool) -> (Vec<Function>, Vec<u64>) {
     let all = symbols.functions();
     let (mut functions, mut synchronizing, mut end) = (Vec::new(), Vec::new(), 0);
+    let mut names = LastName::default();
     // Equal functions may share their code, so all their names count.
     for aliases in all.chunk_by(|one, other| one.0.start == other.0.start) {
         let addresses = aliases[0].0.clone();
@@ -148,8 +173,8 @@ fn functions(symbols: &Symbols, is_shared: bool) -> (Vec<Function>, Vec<u64>) {
             continue;
         }
         let named = aliases.iter().map(|(_, symbol)| {
-            let (name, origin) = name_of(&symbols.name(*symbol), is_shared);
-            (origin, name, *symbol)
+            let (name, origin) = names.of(&symbols.name(*symbol), is_shared);
+            (origin, name, symbols.offset_of(*symbol))
         });
         let (origin, name, symbol) = named.max().expect("a function has a symbol");
         synchronizing.extend(synchronizes(&name).then_some(addresses.start));
@@ -175,15 +200,20 @@ fn find(elf: &Elf, is_shared: bool) -> Option<Vec<Site>> {
             _ => (RUNTIME, &[][..]),
         };
         let [pauses, found @ ..] = sites_in(&code.unwrap_or_default(), start, statics, callees);
-        let key = Place::PAUSE.key();
-        sites.extend(pauses.into_iter().map(|(at, length)| (key, at, symbol, 0, 0, length, PAUSE)));
+        let mut add = |place: Place, address: u64, numbers: Numbers| {
+            let key = place.key().to_le_bytes();
+            sites.push([key, address.to_le_bytes(), symbol.to_le_bytes(), numbers.encode()]);
+        };
+        for (address, length) in pauses {
+            add(Place::PAUSE, address, Numbers { position: 0, count: 0, length, class: PAUSE });
+        }
         for (class, found) in
             [plain, ATOMIC].into_iter().zip(found).filter(|_| origin != Origin::Excluded)
         {
             let Ok(count) = u16::try_from(found.len()) else { continue };
             for (position, (address, length)) in (1..=count).zip(found) {
-                let key = place(hash, class == ATOMIC, position, count).key();
-                sites.push((key, address, symbol, position, count, length, class));
+                let place = place(hash, class == ATOMIC, position, count);
+                add(place, address, Numbers { position, count, length, class });
             }
         }
     }
@@ -192,13 +222,13 @@ fn find(elf: &Elf, is_shared: bool) -> Option<Vec<Site>> {
 
 /// The addresses and lengths of the pauses, plain sites and atomic sites of a function. None if it contains data. A call
 /// of a `synchronizing` function counts as atomic.
-fn sites_in(code: &[u8], start: u64, statics: u64, synchronizing: &[u64]) -> [Vec<(u64, u16)>; 3] {
+fn sites_in(code: &[u8], start: u64, statics: u64, synchronizing: &[u64]) -> [Vec<(u64, u8)>; 3] {
     let mut decoder = Decoder::with_ip(64, code, start, DecoderOptions::NONE);
     let (mut instruction, mut before_call) = (Instruction::default(), None);
     let [mut pauses, mut plain, mut atomic] = [Vec::new(), Vec::new(), Vec::new()];
     while decoder.can_decode() {
         decoder.decode_out(&mut instruction);
-        let site = (instruction.ip(), instruction.len() as u16);
+        let site = (instruction.ip(), instruction.len() as u8);
         match instruction.mnemonic() {
             Mnemonic::INVALID => return Default::default(),
             Mnemonic::Call => {

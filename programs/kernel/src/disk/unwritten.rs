@@ -52,6 +52,7 @@ impl Unwritten {
     /// reach the disk with it. So do those before them in their page, since the page never lacked them.
     pub(super) fn take_touched(&mut self, edit: &Edit) -> Vec<Change> {
         let (file, start, end) = match *edit {
+            _ if self.0.is_empty() => return Vec::new(),
             Edit::Write { inode, at, ref data } => (inode, at, at + data.len() as u64),
             Edit::Punch { inode, at, end } => (inode, at, end),
             Edit::SetLength { inode, length } => (inode, length, u64::MAX),

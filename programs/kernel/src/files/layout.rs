@@ -260,7 +260,7 @@ impl Layout {
 
     /// Creates the files of a node. Copies none of them.
     pub fn files(&self) -> Files {
-        Files { tree: self.tree.clone(), real: Some(self.real.clone()), ..Files::new(&[]) }
+        Files { real: Some(self.real.clone()), ..Files::with_tree(self.tree.clone(), &[]) }
     }
 }
 

@@ -157,8 +157,12 @@ impl Files {
     /// Calls that lead into the folders `outside` fail with [`EROFS`](Errno::EROFS), and
     /// [`real_path`](Files::real_path) returns the path to which they lead.
     pub fn new(outside: &[&str]) -> Files {
+        Files::with_tree(Tree::new(), outside)
+    }
+
+    fn with_tree(tree: Tree, outside: &[&str]) -> Files {
         Files {
-            tree: Tree::new(),
+            tree,
             real: None,
             is_given: false,
             ignores_read_only: false,

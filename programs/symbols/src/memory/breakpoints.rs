@@ -12,8 +12,10 @@
 //! program. So the handler finds and lifts breakpoints without a lock: it reads samples that never change, and sets
 //! atomic flags. It may call `core`, collections and thread-local keys, which have no breakpoints.
 
+use std::arch::asm;
 use std::ffi::c_int;
 use std::iter::successors;
+use std::ops::Range;
 use std::ptr::null_mut;
 use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use std::sync::atomic::{AtomicPtr, AtomicU8, AtomicU64, AtomicUsize};
@@ -27,6 +29,9 @@ use crate::system::linux::{Handler, PAGE, die_of, on_linux, set_action, unblock}
 use crate::system::objects;
 
 pub(crate) const INT3: u8 = 0xcc;
+
+/// An unused slot of [`Sample::positions`].
+const FREE: usize = 0;
 
 /// An instruction with a breakpoint.
 #[derive(Clone, Copy)]
@@ -42,8 +47,12 @@ pub(crate) struct Sample {
     chosen: Vec<Breakpoint>,
     /// [`INT3`] or [`INVALID`].
     trap: u8,
-    /// In the order of their addresses.
     sites: Vec<Site>,
+    /// A hash table of the sites by their addresses: their positions plus one. Sorting them takes longer
+    /// than a short run.
+    positions: Box<[usize]>,
+    /// The addresses from the first site to the end of the last.
+    span: Range<usize>,
     /// One bit for each site, which is set if it is a `PAUSE`.
     pauses: Vec<u64>,
     /// The same for the lifted sites.
@@ -99,21 +108,36 @@ fn sites_at(address: usize) -> impl Iterator<Item = (&'static Sample, usize)> {
 }
 
 fn byte_at(address: usize) -> u8 {
-    // SAFETY: callers pass the start of an instruction.
-    unsafe { (address as *const u8).read_volatile() }
+    let byte;
+    // SAFETY: callers pass the start of an instruction. `read_volatile` is slow with debug assertions.
+    unsafe {
+        asm!("mov {}, [{}]", out(reg_byte) byte, in(reg) address, options(nostack, preserves_flags))
+    };
+    byte
 }
 
 /// Replaces a byte of code, unless it has this value: each write empties the processor's pipeline.
 fn set_byte(address: usize, byte: u8) {
     if byte_at(address) != byte {
         // SAFETY: callers pass the start of an instruction at or after a site, whose page is writable.
-        unsafe { (address as *mut u8).write_volatile(byte) };
+        unsafe {
+            asm!("mov [{}], {}", in(reg) address, in(reg_byte) byte, options(nostack, preserves_flags))
+        };
     }
 }
 
 /// The word and the bit of the site at a position.
 fn bit_of(position: usize) -> (usize, u64) {
     (position / 64, 1 << (position % 64))
+}
+
+/// The slot of [`Sample::positions`] that has an address, or the free one where it belongs.
+fn slot_of(address: usize, positions: &[usize], sites: &[Site]) -> usize {
+    let mut slot = address % positions.len();
+    while positions[slot] != FREE && sites[positions[slot] - 1].address != address {
+        slot = (slot + 1) % positions.len();
+    }
+    slot
 }
 
 impl Sample {
@@ -137,7 +161,10 @@ impl Sample {
         let sample = &*Box::leak(Box::new(sample));
         shared().latest.store(std::ptr::from_ref(sample).cast_mut(), Release);
         for (position, site) in sample.sites.iter().enumerate() {
-            if sites_at(site.address).any(|(sample, position)| sample.is_lifted(position)) {
+            let is_lifted = |(sample, position): (&Sample, usize)| sample.is_lifted(position);
+            if sample.is_lifted(position)
+                || sample.earlier.is_some() && sites_at(site.address).any(is_lifted)
+            {
                 sample.mark_as_lifted(position);
             } else {
                 set_byte(site.address, trap);
@@ -147,38 +174,41 @@ impl Sample {
     }
 
     fn new(chosen: Vec<Breakpoint>, trap: u8) -> Sample {
-        let mut sites =
-            Vec::from_iter(chosen.iter().map(|&Breakpoint { address, length, place }| {
-                let address = objects::in_memory(address);
-                let known =
-                    sites_at(address).next().map(|(sample, at)| sample.sites[at].first_byte);
-                Site {
-                    address,
-                    place,
-                    length,
-                    first_byte: known.unwrap_or_else(|| byte_at(address)),
-                }
-            }));
-        sites.sort_unstable_by_key(|site| site.address);
+        let (earlier, base) = (samples().next(), objects::in_memory(0));
+        let mut sites = Vec::with_capacity(chosen.len());
+        let mut positions = vec![FREE; 2 * chosen.len() + 1].into_boxed_slice();
+        let (mut start, mut end) = (usize::MAX, 0);
+        for &Breakpoint { address, length, place } in &chosen {
+            let address = base + address as usize;
+            let first_byte = match earlier.and_then(|_| sites_at(address).next()) {
+                Some((sample, position)) => sample.sites[position].first_byte,
+                None => byte_at(address),
+            };
+            sites.push(Site { address, place, length, first_byte });
+            positions[slot_of(address, &positions, &sites)] = sites.len();
+            (start, end) = (start.min(address), end.max(address + usize::from(length)));
+        }
         let pauses = Vec::from_iter(sites.chunks(64).map(|sites| {
             sites.iter().rfold(0, |bits, site| bits << 1 | u64::from(site.place == Place::PAUSE))
         }));
         // Always trapping, pauses would make channels ten times as slow.
         let lifted = pauses.iter().copied().map(AtomicU64::new).collect();
-        Sample { chosen, trap, sites, pauses, lifted, earlier: samples().next() }
+        Sample { chosen, trap, sites, positions, span: start..end, pauses, lifted, earlier }
     }
 
     /// Sets the permissions of the pages with its sites, which stay executable.
     fn protect(&self, access: c_int) -> Result<(), Errno> {
-        let Some((first, last)) = self.sites.first().zip(self.sites.last()) else { return Ok(()) };
-        let (start, end) = (first.address / PAGE * PAGE, last.address + usize::from(last.length));
+        if self.sites.is_empty() {
+            return Ok(());
+        }
+        let (start, end) = (self.span.start / PAGE * PAGE, self.span.end);
         let arguments = [start as u64, (end + 1 - start) as u64, (access | PROT_EXEC) as u64];
         // SAFETY: the pages have code.
         unsafe { on_linux(Sysno::mprotect, arguments) }.map(drop)
     }
 
     fn position(&self, address: usize) -> Option<usize> {
-        self.sites.binary_search_by_key(&address, |site| site.address).ok()
+        self.positions[slot_of(address, &self.positions, &self.sites)].checked_sub(1)
     }
 
     fn is_lifted(&self, position: usize) -> bool {
@@ -218,14 +248,16 @@ impl Wanted {
 
     /// Sets the first byte of each lifted site that the node wants.
     fn set_lifted(&self, byte: impl Fn(&Site) -> u8) {
-        let Sample { sites, lifted, .. } = self.sample;
-        for ((sites, lifted), wanted) in sites.chunks(64).zip(lifted).zip(&self.bits) {
-            let mut bits = lifted.load(Relaxed) & wanted;
+        let (sites, lifted) = (self.sample.sites.as_slice(), self.sample.lifted.as_slice());
+        let (wanted, mut word) = (self.bits.as_slice(), 0);
+        while word < wanted.len() {
+            let mut bits = lifted[word].load(Relaxed) & wanted[word];
             while bits != 0 {
-                let site = &sites[bits.trailing_zeros() as usize];
+                let site = &sites[64 * word + bits.trailing_zeros() as usize];
                 set_byte(site.address, byte(site));
                 bits &= bits - 1;
             }
+            word += 1;
         }
     }
 
@@ -261,8 +293,8 @@ pub(crate) fn remove_all() {
     if next.load(Relaxed) != 0 {
         set_byte(next.load(Relaxed), next_byte.load(Relaxed));
     }
-    for site in samples().flat_map(|sample| &sample.sites) {
-        set_byte(site.address, site.first_byte);
+    for sample in samples() {
+        sample.sites.iter().for_each(|site| set_byte(site.address, site.first_byte));
     }
     for sample in samples() {
         let _ = sample.protect(PROT_READ);

@@ -71,9 +71,12 @@ impl Segment {
     /// # Safety
     ///
     /// No other thread exists.
+    #[inline(always)]
     unsafe fn has_changed(&self) -> bool {
-        // SAFETY: the caller's. Blocks consist of words.
-        unsafe { self.present().align_to::<u64>().1 != self.new.align_to::<u64>().1 }
+        // SAFETY: the caller's, and the statics are readable.
+        unsafe {
+            libc::memcmp(self.start as _, &raw const *self.new as _, self.new.len() * BLOCK) != 0
+        }
     }
 }
 
@@ -270,7 +273,9 @@ impl Statics {
         unsafe {
             let edges = Edges::save();
             (self.exchange)(self);
-            edges.inspect(|edges| edges.restore());
+            if let Some(edges) = &edges {
+                edges.restore();
+            }
             self.streams.exchange();
         }
         if let Some(mirror) = going {
@@ -282,8 +287,16 @@ impl Statics {
     ///
     /// As for [`change_sides`](Statics::change_sides).
     unsafe fn exchange_plainly(&mut self) {
+        let mut parts = self.unchanged.as_slice();
         // SAFETY: the caller's.
-        unsafe { self.exchange_blocks(self.unchanged.iter().any(|part| part.has_changed())) };
+        unsafe {
+            while let [part, rest @ ..] = parts
+                && !part.has_changed()
+            {
+                parts = rest;
+            }
+            self.exchange_blocks(!parts.is_empty());
+        }
     }
 
     /// # Safety
@@ -358,9 +371,12 @@ impl Statics {
             if have_more_changed {
                 self.learn(|address, new| (*(address as *const Block)).0 != new.0);
             }
-            for (present, saved) in self.changed.iter().zip(&mut self.saved) {
+            // Without optimisation, patterns are several times as fast as iterators.
+            let (mut addresses, mut values) = (self.changed.as_slice(), self.saved.as_mut_slice());
+            while let ([present, further @ ..], [saved, rest @ ..]) = (addresses, values) {
+                (addresses, values) = (further, rest);
                 // The compiler splits this type into the largest registers, and a block into words.
-                let [present, saved] = [*present, saved].map(<*mut Block>::cast::<__m512i>);
+                let (present, saved) = (*present as *mut __m512i, &raw mut *saved as *mut __m512i);
                 (*present, *saved) = (*saved, *present);
             }
         }
@@ -378,7 +394,10 @@ struct Edges([(Range<usize>, [u8; BLOCK]); 2]);
 
 impl Edges {
     fn save() -> Option<Edges> {
-        let Range { start, end } = Some(coverage::counters()).filter(|all| !all.is_empty())?;
+        let Range { start, end } = coverage::counters();
+        if start == end {
+            return None;
+        }
         let edges =
             [start..start.next_multiple_of(BLOCK).min(end), (end - end % BLOCK).max(start)..end];
         Some(Edges(edges.map(|edge| {

@@ -18,13 +18,19 @@ const ENTRY: u64 = 1 << u32::BITS;
 pub(crate) struct Guard {
     /// The thread has come from the code of the program.
     pub(crate) is_outermost: bool,
+    /// The address of [`GUARDS`], which is slow to find without optimisation.
+    count: *mut u64,
 }
 
 impl Guard {
     #[inline]
     pub(crate) fn enter() -> Guard {
-        let earlier = GUARDS.replace(GUARDS.get().wrapping_add(ENTRY + 1));
-        Guard { is_outermost: earlier.is_multiple_of(ENTRY) }
+        let count = GUARDS.with(Cell::as_ptr);
+        // SAFETY: the variable belongs to this thread.
+        unsafe {
+            *count = (*count).wrapping_add(ENTRY + 1);
+            Guard { is_outermost: *count as u32 == 1, count }
+        }
     }
 
     /// A number that changes whenever the calling thread enters the simulator. `None` while it is there.
@@ -39,7 +45,8 @@ impl Drop for Guard {
         if self.is_outermost {
             update_breakpoints();
         }
-        GUARDS.set(GUARDS.get().wrapping_sub(1));
+        // SAFETY: a guard stays on its thread.
+        unsafe { *self.count = (*self.count).wrapping_sub(1) };
     }
 }
 

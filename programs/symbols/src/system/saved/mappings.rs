@@ -37,6 +37,8 @@ pub(super) fn mappings() -> io::Result<Vec<Mapping>> {
 pub(super) fn make_room_for_malloc() -> io::Result<()> {
     // SAFETY: the function has no preconditions.
     unsafe {
+        // Each run would map a further arena for each fiber.
+        libc::mallopt(libc::M_ARENA_MAX, 1);
         libc::mallopt(libc::M_TRIM_THRESHOLD, i32::MAX);
         libc::mallopt(libc::M_MMAP_THRESHOLD, 2 * ROOM as i32);
     }

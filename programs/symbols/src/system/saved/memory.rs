@@ -45,9 +45,8 @@ impl Pages {
         self.places[..self.count].binary_search_by_key(&page, |(address, _)| *address)
     }
 
-    /// Reads a page from the keeper, unless it is known.
-    fn add(&mut self, page: usize, keeper: u64) -> Option<()> {
-        let Err(position) = self.position(page) else { return Some(()) };
+    /// Reads a new page from the keeper.
+    fn insert(&mut self, position: usize, page: usize, keeper: u64) -> Option<()> {
         let content = self.contents.get_mut(self.count)?;
         let (to, from) = ([content.as_mut_ptr() as usize, PAGE], [page, PAGE]);
         let arguments = [keeper, &raw const to as u64, 1, &raw const from as u64, 1];
@@ -206,21 +205,37 @@ impl Memory {
 
     fn find_written(&self, pages: &mut Pages) -> Option<()> {
         const CHUNK: usize = 4096;
+        const GROUP: usize = 128;
         let mut entries = [0_u64; CHUNK];
         for range in &self.writable {
             for first in range.clone().step_by(CHUNK * PAGE) {
                 let entries = &mut entries[..CHUNK.min((range.end - first) / PAGE)];
                 let length = read_at(&self.pagemap, entries, first / PAGE * size_of::<u64>())?;
                 (length == size_of_val(entries)).then_some(())?;
-                for (nth, entry) in entries.iter().enumerate().filter(|(_, entry)| **entry != 0) {
-                    let is_written = entry & (PRESENT | OF_FILE | EXCLUSIVE) == PRESENT | EXCLUSIVE
-                        || entry & (SWAPPED | GUARD) == SWAPPED;
-                    let page = first + nth * PAGE;
-                    if is_written && !self.own.contains(&page) {
-                        pages.add(page, self.keeper)?;
+                // Most pages of stacks and heaps are never touched.
+                for (nth, group) in entries.chunks(GROUP).enumerate() {
+                    if *group != [0; GROUP] {
+                        self.add_written(pages, first + nth * GROUP * PAGE, group)?;
                     }
                 }
             }
+        }
+        Some(())
+    }
+
+    /// Adds the written ones of successive pages, by their entries of `pagemap`.
+    fn add_written(&self, pages: &mut Pages, mut page: usize, mut entries: &[u64]) -> Option<()> {
+        let mut position = pages.position(page).unwrap_or_else(|next| next);
+        while let &[entry, ref rest @ ..] = entries {
+            let is_written = entry & (PRESENT | OF_FILE | EXCLUSIVE) == PRESENT | EXCLUSIVE
+                || entry & (SWAPPED | GUARD) == SWAPPED;
+            if position < pages.count && pages.places[position].0 == page {
+                position += 1;
+            } else if is_written && !self.own.contains(&page) {
+                pages.insert(position, page, self.keeper)?;
+                position += 1;
+            }
+            (page, entries) = (page + PAGE, rest);
         }
         Some(())
     }
