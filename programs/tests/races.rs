@@ -103,6 +103,19 @@ fn a_thread_gives_way_at_a_call() {
 
 #[test]
 #[ignore = "slow"]
+fn a_learned_plan_often_preempts_a_program_that_neither_talks_nor_writes() {
+    let programs = repeating(1, update_around_a_call, &[GIVE_WAY_IN_CODE.off()]);
+    let programs = programs.settings(with(Faults::ALL)).learned_plan(true);
+    let gives_way = each_seed(&programs, 36, |world, seed| {
+        world.search(seed);
+        world.sites().get(GIVE_WAY_AT_CALL.name()).is_some_and(|it| it.fired > 0)
+    });
+    let count = gives_way.filter(|it| *it).count();
+    assert!(count >= 5, "{count}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_held_thread_misses_a_timeout_only_in_the_fault_phase() {
     fn ask() {
         let (sender, receiver) = mpsc::channel();

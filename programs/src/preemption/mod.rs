@@ -66,8 +66,12 @@ impl Preemptor {
         let turn = sites.aims().and_then(|aims| Some((aims.seed, aims.turn?)));
         let seed = sites.seed().or(turn.map(|(seed, _)| seed));
         if self.planned.as_ref().is_none_or(|(planned, _)| *planned != seed) {
-            let plan = match (turn, seed) {
-                (Some((seed, turn)), _) => self.aimed(seed, turn, sites),
+            let plan = match (turn, sites.seed()) {
+                (Some((seed, turn)), None) => self.aimed(seed, turn, sites),
+                (Some((_, turn)), Some(seed)) => {
+                    let Plan { by_caller, .. } = self.aimed(seed, turn, sites);
+                    Plan { by_caller, at_calls: None, ..self.drawn(seed, sites) }
+                }
                 (None, Some(seed)) => self.drawn(seed, sites),
                 (None, None) => self.listed(sites),
             };

@@ -114,6 +114,13 @@ impl Strategy {
         })
     }
 
+    /// The families that all seeds have besides their own faults. If no node talks or writes, outages show little,
+    /// and most bugs are races of threads.
+    pub(crate) fn background(&self, profile: &Profile) -> impl Iterator<Item = FaultSwitch> {
+        let only_computes = profile.pairs.is_empty() && profile.writers.is_empty();
+        self.families.iter().filter(move |it| only_computes && it.1 == Theme::Order).map(|it| it.0)
+    }
+
     /// The longest outage from `at` on, if the faults end at `end`. An exponential back-off, like that of TCP, may wait
     /// as long again as the outage has lasted.
     pub fn room(&self, at: Duration, end: Duration) -> Duration {

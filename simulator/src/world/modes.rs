@@ -288,12 +288,16 @@ impl<'s, S: Scenario> World<'s, S> {
         let mut search =
             Search::new(seed, odds, DiskChances::new(seed, faults), links, self.sites.take());
         search.limits = strategy.map(|it| &it.limits).filter(|it| !it.nodes.is_empty()).cloned();
-        let focus = std::mem::take(&mut self.planner.focus);
+        let mut focus = std::mem::take(&mut self.planner.focus);
+        let learned = strategy.zip(turn.and_then(|_| scenario.profile()));
+        if let Some((strategy, profile)) = learned {
+            focus.extend(strategy.background(profile).map(|family| (family, None)));
+        }
         if let Some(sites) = &mut search.sites {
             if !is_random(turn) {
                 sites.draw_only(seed, focus);
             }
-            if let Some((strategy, profile)) = strategy.zip(turn.and_then(|_| scenario.profile())) {
+            if let Some((strategy, profile)) = learned {
                 sites.limit(strategy.ceilings(seed, profile));
             }
         }
