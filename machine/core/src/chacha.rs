@@ -5,7 +5,7 @@
 /// Number of words of a block.
 const WORDS: usize = 16;
 
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct ChaCha8Rng {
     seed: [u8; 32],
     /// Number of the words that were drawn.

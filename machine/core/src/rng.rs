@@ -1,4 +1,5 @@
 use core::convert::Infallible;
+use core::fmt;
 use core::ops::RangeInclusive;
 
 use rand_chacha::rand_core::TryRng;
@@ -18,7 +19,7 @@ use crate::chacha::ChaCha8Rng;
 ///
 /// All methods use integers only. `Rng` also implements the generator traits of `rand`, so that it
 /// works with the distributions of that crate.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 #[cfg_attr(
     feature = "serde",
     derive(serde::Serialize, serde::Deserialize),
@@ -164,6 +165,13 @@ impl Rng {
         for last in (1..items.len()).rev() {
             items.swap(last, self.below(last as u64 + 1) as usize);
         }
+    }
+}
+
+/// Stories show the states of machines, so this is the same in all builds.
+impl fmt::Debug for Rng {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.debug_struct("Rng").field("position", &self.position()).finish_non_exhaustive()
     }
 }
 
