@@ -15,6 +15,7 @@ mod executables;
 mod files;
 mod journal;
 mod last;
+mod learning;
 mod limits;
 mod lockstep;
 mod needs;
