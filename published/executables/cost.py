@@ -98,7 +98,9 @@ class Project:
             return Cost(ran.cpu_seconds, virtual_time(ran), 0)
         # One sample is one millisecond. So the time of perf itself does not count.
         profile = str(self.folder.parent / f"perf-{nth}.data")
-        ran = self.run([perf, "record", "-qNB", "-e", "cpu-clock:uk", "-c", "1000000", "-o", profile, command], manifest)
+        record = [perf, "record", "-qNB", "-e", "cpu-clock:uk", "-c", "1000000", "-o", profile]
+        # perf puts its own folders in front of the PATH.
+        ran = self.run([*record, "env", f"PATH={self.path}", command], manifest)
         samples = subprocess.check_output([perf, "script", "-G", "-F", "comm,ip,dso", "-i", profile], text=True).splitlines()
         # The simulator's code also runs in the processes of executables.
         simulator = f"({os.path.realpath(command)})"
