@@ -37,6 +37,7 @@ int main(int count, char **words) {
         KIND("allocates") memset(malloc(MIB), 1, MIB);
         KIND("touches") memset(reserved + round * MIB, 1, MIB);
         KIND("leaks") { memset(reserved, 1, round ? 0 : 15 * MIB); reserved[15 * MIB + round * 4096] = 1; usleep(100); }
+        KIND("touches blocks sparsely") map(4 * MIB, MAP_PRIVATE)[2 * MIB] = 1;
         KIND("frees") munmap(memset(map(8 * MIB, MAP_PRIVATE), 1, 8 * MIB), 8 * MIB);
         KIND("peaks") munmap(memset(map(17 * MIB, MAP_PRIVATE), 1, 17 * MIB), 17 * MIB);
         KIND("shares") memset(map(MIB, MAP_SHARED), 1, MIB);
@@ -100,6 +101,14 @@ fn an_executable_is_held_to_each_limit() {
     ] {
         assert_verdict(kind, Executable::new(&hog).args([kind, &rounds.to_string()]), limit);
     }
+}
+
+#[test]
+fn huge_pages_do_not_push_sparse_blocks_over_the_limit() {
+    let folder = tempfile::tempdir().unwrap();
+    let hog = Executable::new(compile(folder.path(), HOG, &["-w", "-pthread"]));
+    let hog = hog.args(["touches blocks sparsely", "60"]).limits(small().memory(64 << 20));
+    assert_verdict("sparse", hog, None);
 }
 
 #[test]

@@ -1,6 +1,5 @@
 //! Runs the threads of a node, and passes their traps to its kernel.
 
-use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::{swap, take};
 use std::path::{Path, PathBuf};
@@ -16,7 +15,7 @@ use crate::code::instructions::{self, Counter};
 use crate::code::loader::Program;
 use crate::forks::Forks;
 use crate::inspection::Pause;
-use crate::memory::{Space, frees_memory};
+use crate::memory::{NodeMemory, Space, frees_memory};
 use crate::preemption::Stop;
 use crate::protocol::{ARCHITECTURE, END_OF_TURN, Trap};
 use crate::real::{Channels, Pin, check_processor};
@@ -46,8 +45,7 @@ pub struct Processes {
     pub(crate) threads: BTreeMap<ThreadId, Box<Thread>>,
     pub(crate) kernel: Kernel,
     pub(crate) channels: Rc<Channels>,
-    /// An upper bound of their private memory, in bytes.
-    pub(crate) memory: Rc<Cell<u64>>,
+    pub(crate) memory: Rc<NodeMemory>,
     /// Number of their system calls.
     calls: u64,
     /// In ascending order.
@@ -90,10 +88,10 @@ impl Processes {
         let channels = Channels::new();
         Ok(Processes {
             threads: BTreeMap::new(),
+            memory: NodeMemory::new(kernel.memory_beside_files()),
             kernel,
             channels: channels
                 .map_err(|error| Error(format!("cannot create a memory file: {error}")))?,
-            memory: Rc::default(),
             calls: 0,
             loaded: Vec::new(),
             counter: Counter::default(),

@@ -11,7 +11,6 @@ mod regions;
 mod unlock;
 mod usage;
 
-use std::cell::Cell;
 use std::ffi::OsStr;
 use std::ops::Range;
 use std::os::unix::ffi::OsStrExt;
@@ -28,7 +27,7 @@ pub(crate) use self::fetched::Fetched;
 use self::jumps::Jumps;
 use self::regions::{Region, Regions};
 use self::usage::Usage;
-pub(crate) use self::usage::frees_memory;
+pub(crate) use self::usage::{NodeMemory, frees_memory};
 use crate::Error;
 use crate::code::elf::{Content, Elf};
 use crate::code::scan;
@@ -99,15 +98,22 @@ fn is_arena(map: &Map<'_>) -> bool {
         && map.length >= 2 * HUGE_PAGE
 }
 
+/// True for a block that a program will probably fill, such as a pool of buffers.
+fn is_large_block(map: &Map<'_>) -> bool {
+    map.flags & (MAP_NORESERVE | libc::MAP_STACK) == 0
+        && map.protection & PROT_WRITE != 0
+        && map.length >= HUGE_PAGE
+}
+
 impl Space {
-    /// Creates an empty space, which adds its usage to `total`.
-    pub(crate) fn new(stub: Stub, total: Rc<Cell<u64>>) -> Space {
+    /// Creates an empty space, which adds its usage to that of its node.
+    pub(crate) fn new(stub: Stub, node: Rc<NodeMemory>) -> Space {
         let (fetched, regions, loaded, watched_calls, planted) = Default::default();
         Space {
             stub,
             fetched,
             regions,
-            usage: Usage::new(total),
+            usage: Usage::new(node),
             heap: 0..0,
             top: TOP,
             stack_start: 0,
@@ -152,7 +158,7 @@ impl Space {
             planted: self.planted.clone(),
             unlock: self.unlock,
             jumps: self.jumps.clone(),
-            ..Space::new(stub, self.usage.total.clone())
+            ..Space::new(stub, self.usage.node.clone())
         })
     }
 
@@ -281,15 +287,6 @@ impl Space {
         self.regions.insert(range, region);
     }
 
-    /// True for a block that a program will probably fill, such as a pool of buffers. A huge page counts as a whole for
-    /// the limit of memory, so the node must be far below that.
-    fn is_large_block(&self, map: &Map<'_>) -> bool {
-        map.flags & (MAP_NORESERVE | libc::MAP_STACK) == 0
-            && map.protection & PROT_WRITE != 0
-            && map.length >= HUGE_PAGE
-            && self.usage.total.get() + map.length <= self.usage.limit / 4
-    }
-
     /// Only some processors can do this.
     fn trap_cpuid(&mut self, traps: bool) {
         const ARCH_SET_CPUID: u64 = 0x1012;
@@ -374,7 +371,11 @@ impl Memory for Space {
         }
         let is_shared = map.flags & MAP_SHARED != 0;
         self.map_at(range.clone(), map.protection, map.source, map.offset, is_shared);
-        if is_anonymous && !is_shared && (is_arena(map) || self.is_large_block(map)) {
+        if is_anonymous
+            && !is_shared
+            && (is_arena(map)
+                || is_large_block(map) && self.usage.node.grant_huge_pages(map.length))
+        {
             let advice = [range.start, map.length, libc::MADV_HUGEPAGE as u64];
             // A failure only costs speed.
             let _ = self.stub.try_call(Sysno::madvise, advice);

@@ -27,23 +27,39 @@ enum Measure {
     Exact,
 }
 
+/// The private memory of all processes of a node.
+pub(crate) struct NodeMemory {
+    /// The sum of their usages.
+    total: Cell<u64>,
+    /// Bytes of further blocks that may get huge pages. Those count as a whole, so they are a small part of the limit.
+    huge: Cell<u64>,
+}
+
+impl NodeMemory {
+    pub(crate) fn new(limit: u64) -> Rc<NodeMemory> {
+        Rc::new(NodeMemory { total: Cell::new(0), huge: Cell::new(limit / 8) })
+    }
+
+    /// Counts a block that gets huge pages. False if that would be too many.
+    pub(super) fn grant_huge_pages(&self, length: u64) -> bool {
+        self.huge.get().checked_sub(length).map(|left| self.huge.set(left)).is_some()
+    }
+}
+
 /// An upper bound of the bytes that a process has touched.
 pub(crate) struct Usage {
     bytes: u64,
     measure: Measure,
-    /// That of the node, at the last check.
-    pub(super) limit: u64,
-    /// The sum for all processes of the node.
-    pub(super) total: Rc<Cell<u64>>,
+    pub(super) node: Rc<NodeMemory>,
 }
 
 impl Usage {
-    pub(super) fn new(total: Rc<Cell<u64>>) -> Usage {
-        Usage { bytes: 0, measure: Measure::Exact, limit: 0, total }
+    pub(super) fn new(node: Rc<NodeMemory>) -> Usage {
+        Usage { bytes: 0, measure: Measure::Exact, node }
     }
 
     fn set(&mut self, bytes: u64, measure: Measure) {
-        self.total.update(|total| total - self.bytes + bytes);
+        self.node.total.update(|total| total - self.bytes + bytes);
         (self.bytes, self.measure) = (bytes, measure);
     }
 }
@@ -68,23 +84,22 @@ impl Processes {
     pub(crate) fn check_limits(&mut self, space: &mut Space) -> Result<(), End> {
         space.usage.set(space.regions.writable(), Measure::Mapped);
         let limit = self.kernel.memory_beside_files();
-        space.usage.limit = limit;
         let most = match self.kernel.most_shared_memory() {
-            bound if bound == 0 || self.memory.get().saturating_add(bound) <= limit => limit,
+            bound if bound == 0 || self.memory.total.get().saturating_add(bound) <= limit => limit,
             _ => match space.stub.shared_memory() {
                 Some(shared) => limit.saturating_sub(shared),
                 None => self.kernel.memory_for_processes(),
             },
         };
         let mut exceeds = |measure| {
-            if self.memory.get() > most {
+            if self.memory.total.get() > most {
                 space.refine(measure);
             }
-            let threads = self.threads.values().take_while(|_| self.memory.get() > most);
+            let threads = self.threads.values().take_while(|_| self.memory.total.get() > most);
             // The caller has borrowed the running one.
             let others = threads.filter_map(|thread| thread.space.try_borrow_mut().ok());
             others.for_each(|mut other| other.refine(measure));
-            self.memory.get() > most
+            self.memory.total.get() > most
         };
         if exceeds(Measure::Peak) && exceeds(Measure::Estimated) && exceeds(Measure::Exact) {
             self.kernel.exceed_memory();
