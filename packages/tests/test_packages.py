@@ -32,7 +32,7 @@ from pathlib import Path
 from stormglass import Failed, serve
 async def generate(): print("noise"); return 7
 def transfer(from_): raise Failed(f"{from_} is empty", 22)
-async def watch(): yield []; yield [[0, 5]]
+async def watch(): yield []; yield [[0, 5]]; raise Failed("compacted", 20, 3)
 serve(generate, transfer, watch, read=lambda: {1}, order=lambda: {"id": Path("a")}, write=lambda: None, add=lambda: 1 / 0)
 [it.join() for it in __import__("threading").enumerate() if it.name == "watch"]
 """,
@@ -41,7 +41,7 @@ const { Failed, serve } = require("stormglass");
 serve({
   async generate() { console.log("noise"); return 7n; },
   transfer({ from }) { throw new Failed(`${from} is empty`, 22); },
-  async *watch() { yield []; yield [[0, 5]]; },
+  async *watch() { yield []; yield [[0, 5]]; throw new Failed("compacted", 20, 3); },
   read: () => new Set([1]), order: () => ({ id: "a" }), write() {}, add: () => Promise.reject("ZeroDivisionError: division by zero"),
 });
 """,
@@ -146,6 +146,7 @@ def test_functions_become_a_client(installed: Shell, language: str) -> None:
         {"type": "error", "code": 0, "text": "ZeroDivisionError: division by zero"},
         {"type": "watch_ok", "events": []},
         {"type": "watch_ok", "events": [[0, 5]]},
+        {"type": "error", "code": 20, "text": "compacted", "first": 3},
     ]
     missing = installed.run(f"""echo '{{"type": "cas", "msg_id": 1}}' | {language} client""", status=1)
     assert "no function for the request `cas`" in missing

@@ -13,6 +13,8 @@ export class Failed extends Error {
   constructor(
     message = "",
     readonly code = 11,
+    /** With the code 20 of `watch`: the first position that is not compacted. */
+    readonly first?: number,
   ) {
     super(message);
   }
@@ -43,7 +45,7 @@ export function serve(functions: Record<string, Handler>): void {
     } catch (error) {
       if (!(error instanceof Failed)) printOnce(inspect(error));
       const [code, text] = error instanceof Failed ? [error.code, error.message] : [0, String(error)];
-      answer({ type: "error", code, text });
+      answer({ type: "error", code, text, first: error instanceof Failed ? error.first : undefined });
     }
   });
 }

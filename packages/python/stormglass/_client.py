@@ -25,11 +25,15 @@ LOOP_LOCK = threading.Lock()
 
 
 class Failed(Exception):
-    """The request has had no effect, and never will. The code 22 says that the data do not allow it."""
+    """The request has had no effect, and never will. The code 22 says that the data do not allow it.
 
-    def __init__(self, text: str = "", code: int = 11) -> None:
+    With the code 20 of `watch`, `first` is the first position that is not compacted.
+    """
+
+    def __init__(self, text: str = "", code: int = 11, first: int | None = None) -> None:
         super().__init__(text)
         self.code = code
+        self.first = first
 
 
 def serve(*functions: Callable[..., object], **named: Callable[..., object]) -> None:
@@ -69,7 +73,8 @@ def answers(kind: str, function: Callable[..., object], fields: Body) -> Iterato
             body = result if isinstance(result, dict) else {RESULTS.get(kind, "value"): result}
             yield plain(body) | {"type": f"{kind}_ok"}
     except Failed as error:
-        yield {"type": "error", "code": error.code, "text": str(error)}
+        position = {} if error.first is None else {"first": error.first}
+        yield {"type": "error", "code": error.code, "text": str(error), **position}
     except NotJson as error:
         print_once(f"the result of `{kind}` does not fit JSON ({error}); return numbers, strings, lists or dicts")
         if kind in RESULTS:
