@@ -36,22 +36,23 @@ def ask(request: dict[str, Any]) -> dict[str, Any]:
     return {"type": "read_ok", "value": [int(subject.split(".")[1]) for subject in state.get("subjects", [])]}
 
 
-while "create" in sys.argv:
-    try:
-        call("$JS.API.STREAM.CREATE.ALL", name="ALL", subjects=["numbers.*", "mark"], num_replicas=3)
-        print("the stream exists")
-        signal.pause()
-    except OSError:
-        time.sleep(0.1)
-
-for line in sys.stdin:
-    request = json.loads(line)
-    # Only a read may be repeated.
-    for _ in range(4 if request["type"] == "read" else 1):
+if __name__ == "__main__":
+    while "create" in sys.argv:
         try:
-            answer = ask(request)
-            break
-        except OSError as error:
-            answer = {"type": "error", "code": 0, "text": str(error)}
+            call("$JS.API.STREAM.CREATE.ALL", name="ALL", subjects=["numbers.*", "mark"], num_replicas=3)
+            print("the stream exists")
+            signal.pause()
+        except OSError:
             time.sleep(0.1)
-    print(json.dumps({**answer, "in_reply_to": request["msg_id"]}), flush=True)
+
+    for line in sys.stdin:
+        request = json.loads(line)
+        # Only a read may be repeated.
+        for _ in range(4 if request["type"] == "read" else 1):
+            try:
+                answer = ask(request)
+                break
+            except OSError as error:
+                answer = {"type": "error", "code": 0, "text": str(error)}
+                time.sleep(0.1)
+        print(json.dumps({**answer, "in_reply_to": request["msg_id"]}), flush=True)

@@ -16,8 +16,8 @@ class RolledBack(Exception):
 
 
 class Connection:
-    def __init__(self) -> None:
-        self.socket = socket.create_connection((sys.argv[1], 5432), timeout=1)
+    def __init__(self, host: str) -> None:
+        self.socket = socket.create_connection((host, 5432), timeout=1)
         self.input = self.socket.makefile("rb")
         self.exchange(b"", b"\0\3\0\0user\0postgres\0\0")
 
@@ -68,19 +68,20 @@ class Connection:
         return {"type": "txn_ok", "txn": results}
 
 
-connection = None
-for line in sys.stdin:
-    request = json.loads(line)
-    only_reads = all(kind == "r" for kind, _, _ in request["txn"])
-    # Only a transaction without changes may be repeated.
-    for _ in range(10 if only_reads else 1):
-        try:
-            connection = connection or Connection()
-            answer = connection.transact(request["txn"])
-        except OSError as error:
-            connection = None
-            answer = {"type": "error", "code": 0, "text": str(error)}
-            time.sleep(0.1)
-        if answer["type"] != "error":
-            break
-    print(json.dumps({**answer, "in_reply_to": request["msg_id"]}), flush=True)
+if __name__ == "__main__":
+    connection = None
+    for line in sys.stdin:
+        request = json.loads(line)
+        only_reads = all(kind == "r" for kind, _, _ in request["txn"])
+        # Only a transaction without changes may be repeated.
+        for _ in range(10 if only_reads else 1):
+            try:
+                connection = connection or Connection(sys.argv[1])
+                answer = connection.transact(request["txn"])
+            except OSError as error:
+                connection = None
+                answer = {"type": "error", "code": 0, "text": str(error)}
+                time.sleep(0.1)
+            if answer["type"] != "error":
+                break
+        print(json.dumps({**answer, "in_reply_to": request["msg_id"]}), flush=True)

@@ -1,0 +1,83 @@
+"""A real cluster on loopback, for the scripts that show bugs. Relays between the nodes can delay their messages."""
+
+import socket
+import subprocess
+import threading
+import time
+from collections.abc import Callable
+from contextlib import ExitStack, suppress
+from pathlib import Path
+from typing import TypeVar
+
+from dqlite_protocol import ADD, ASSIGN, OPEN, VOTER, Connection
+
+T = TypeVar("T")
+ELECTION_TIMEOUT = 0.9
+
+
+def within(seconds: float, action: Callable[[], T]) -> T:
+    """Repeats the action until it succeeds."""
+    deadline = time.monotonic() + seconds
+    while time.monotonic() < deadline:
+        with suppress(OSError):
+            return action()
+        time.sleep(0.05)
+    return action()
+
+
+class Cluster(ExitStack):
+    def __init__(self, directory: Path) -> None:
+        super().__init__()
+        self.directory = directory
+        self.ports: dict[int, int] = {}
+        self.relays: dict[int, str] = {}
+        self.processes: dict[int, subprocess.Popen[bytes]] = {}
+        # The messages of these senders and receivers wait.
+        self.held: set[tuple[int, int]] = set()
+
+    def create(self, count: int) -> Connection:
+        """Starts the nodes from 1 on, of which three vote. Returns a connection to node 1, which leads."""
+        for node in range(1, count + 1):
+            listener = self.enter_context(socket.create_server(("127.0.0.1", 0)))
+            self.relays[node] = f"127.0.0.1:{listener.getsockname()[1]}"
+            threading.Thread(target=self.accept, args=(listener, node), daemon=True).start()
+            with socket.create_server(("127.0.0.1", 0)) as free:
+                self.ports[node] = free.getsockname()[1]
+            (self.directory / str(node)).mkdir()
+            self.start(node)
+        within(10, lambda: [Connection(f"127.0.0.1:{port}") for port in self.ports.values()])
+        leader = self.open(1)
+        for node in range(2, count + 1):
+            leader.call(ADD, node, self.relays[node])
+            if node <= 3:
+                leader.call(ASSIGN, node, VOTER)
+        leader.execute("create table notes (note)")
+        return leader
+
+    def start(self, node: int) -> None:
+        program = Path(__file__).with_name("dqlite_node.py")
+        arguments = [node - 1, self.directory / str(node), 1024, self.relays[node], f"127.0.0.1:{self.ports[node]}"]
+        self.processes[node] = self.enter_context(subprocess.Popen(["python3", program, *map(str, arguments)]))
+        self.callback(self.processes[node].kill)
+
+    def open(self, node: int) -> Connection:
+        connection = Connection(f"127.0.0.1:{self.ports[node]}")
+        connection.socket.settimeout(5)
+        connection.call(OPEN, "test", 0, "")
+        return connection
+
+    def accept(self, listener: socket.socket, receiver: int) -> None:
+        with suppress(OSError):
+            while True:
+                threading.Thread(target=self.relay, args=(listener.accept()[0], receiver), daemon=True).start()
+
+    def relay(self, source: socket.socket, receiver: int) -> None:
+        """Forwards a connection of Raft. It has only one direction, and its third word is the id of the sender."""
+        with suppress(OSError, IndexError), source, socket.create_connection(("127.0.0.1", self.ports[receiver])) as target:
+            data = source.recv(24, socket.MSG_WAITALL)
+            link = data[16], receiver
+            while data:
+                while link in self.held:
+                    time.sleep(0.005)
+                target.sendall(data)
+                data = source.recv(65536)

@@ -1,0 +1,70 @@
+"""The wire protocol of dqlite: https://canonical.com/dqlite/docs/reference/wire-protocol"""
+
+import random
+import socket
+import struct
+
+LEADER, OPEN, EXECUTE, QUERY, ADD, ASSIGN, REMOVE, CLUSTER, TRANSFER = 0, 3, 8, 9, 12, 13, 14, 16, 17
+VOTER, STANDBY, SPARE = range(3)
+
+
+def encode(field: int | str) -> bytes:
+    return struct.pack("<Q", field) if isinstance(field, int) else field.encode() + bytes(8 - len(field) % 8)
+
+
+def text(data: bytes) -> str:
+    return data.partition(b"\0")[0].decode()
+
+
+class Refused(OSError):
+    """The node has answered with an error, whose code of SQLite is in `errno`."""
+
+
+class Connection:
+    def __init__(self, address: str) -> None:
+        host, port = address.split(":")
+        self.socket = socket.create_connection((host, int(port)), timeout=1)
+        self.input = self.socket.makefile("rb")
+        self.socket.sendall(encode(1))
+
+    def read(self, length: int) -> bytes:
+        data = self.input.read(length)
+        if len(data) < length:
+            raise OSError("the node has closed the connection")
+        return data
+
+    def call(self, kind: int, *fields: int | str) -> bytes:
+        body = b"".join(map(encode, fields))
+        self.socket.sendall(struct.pack("<IB3x", len(body) // 8, kind) + body)
+        words, kind = struct.unpack("<IB3x", self.read(8))
+        body = self.read(8 * words)
+        if kind == 0:
+            raise Refused(body[0], text(body[8:]))
+        return body
+
+    def execute(self, statement: str) -> None:
+        self.call(EXECUTE, 0, statement)
+
+    def query(self, statement: str) -> str:
+        """Returns the only value of the result as text."""
+        return text(self.call(QUERY, 0, f"select '' || ({statement}) as value")[24:])
+
+    def roles(self) -> dict[int, int]:
+        """Returns the role of each member, by its id."""
+        roles, rest = {}, self.call(CLUSTER, 1)[8:]
+        while rest:
+            role_at = 8 + len(encode(text(rest[8:])))
+            roles[rest[0]], rest = rest[role_at], rest[role_at + 8 :]
+        return roles
+
+
+def connect_to_leader(addresses: list[str]) -> Connection:
+    for address in random.sample(addresses, len(addresses)):
+        try:
+            if leader := text(Connection(address).call(LEADER, 0)[8:]):
+                connection = Connection(leader)
+                connection.call(OPEN, "test", 0, "")
+                return connection
+        except OSError:
+            continue
+    raise OSError("no node knows a leader")
