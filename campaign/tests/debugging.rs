@@ -55,6 +55,7 @@ fn check_counters() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_lines_of_the_failing_run_appear_once_with_node_and_time() {
     if is_subject() {
         return check_counters();

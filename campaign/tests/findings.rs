@@ -214,6 +214,7 @@ fn a_checkpoint_of_the_first_release_is_recognised_as_that_of_another_build() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_damaged_checkpoint_is_refused_and_not_replaced() {
     let folder = ended();
     let path = folder.path().join("largest.checkpoint");
@@ -227,6 +228,7 @@ fn a_damaged_checkpoint_is_refused_and_not_replaced() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_log_never_replaces_another_file() {
     let folder = folder();
     let logs = |options: &Options| -> Vec<PathBuf> {

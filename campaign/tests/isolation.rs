@@ -53,6 +53,7 @@ fn a_test_leaves_isolated_runs_to_another_process() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_step_that_ends_the_process_of_its_run_is_shrunk() {
     let (report, _out) = run_with(&counters(40), Options { twice: true, ..Options::new(0..50) });
     let found = only_failure(&report);

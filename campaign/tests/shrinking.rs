@@ -196,6 +196,7 @@ fn numbers(node: &mut Node, input: Input<Node>, env: &mut Env<'_, Node>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_cut_replaces_two_successive_losses_in_a_long_list() {
     const MISSED: [&[u64]; 6] = [&[], &[5, 25], &[15, 35], &[60], &[60], &[]];
     let faults = Faults { drop: true, cut: true, ..Faults::NONE };

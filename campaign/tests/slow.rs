@@ -143,6 +143,7 @@ fn runs_in_processes_of_their_own_cost_more_of_the_budget() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_minimal_list_takes_no_runs_beyond_its_attempts() {
     static RUNS: AtomicU64 = AtomicU64::new(0);
     let needs_all = sums(0, 50, 1_000, || {

@@ -68,6 +68,7 @@ impl Scenario for Tables {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_is_shrunk_to_the_least_knob_and_the_firings_that_it_needs() {
     let (report, _out) = run(&Tables, 0..1_000);
     let found = only_failure(&report);

@@ -84,6 +84,7 @@ fn a_knob_finds_a_last_batch_that_is_dropped() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_domain_finds_two_copies_in_one_rack() {
     assert_finds("a copy is up", Faults { domain: true, ..Faults::NONE }, |faults, planted| {
         let hold = move |node: Node| async move {

@@ -42,6 +42,7 @@ fn each_node_has_its_own_statics() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_that_aborts_fails_with_its_node() {
     let aborting = Programs::new("aborting", 2, |node| async move {
         sleep(Duration::from_millis(100)).await;

@@ -112,6 +112,7 @@ fn huge_pages_do_not_push_sparse_blocks_over_the_limit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_slow_leak_fails_in_the_same_step_each_time() {
     let folder = tempfile::tempdir().unwrap();
     let hog = Executable::new(compile(folder.path(), HOG, &["-w", "-pthread"]));

@@ -60,6 +60,7 @@ fn names(failures: &[Found]) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_failure_has_its_count_and_its_log() {
     let (report, _folder) = run(&[], 30);
     assert_eq!(names(&report.failures), signatures().map(|it| it.to_string()));

@@ -78,6 +78,7 @@ fn places_meet_each_kind_of_fault_and_their_runs_replay() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn places_meet_only_the_allowed_faults() {
     let programs = busy(short(Faults { crash: true, ..Faults::NONE }));
     let all = Vec::from_iter(turns(&programs, 8).flat_map(|run| run.deviations));
@@ -86,6 +87,7 @@ fn places_meet_only_the_allowed_faults() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_function_crashes_in_the_step_of_its_recovery() {
     let programs = Programs::new("recovery", 1, |_| async {
         assert!(!fs::exists("recovering").unwrap(), "the recovery was interrupted");

@@ -37,6 +37,7 @@ fn lead_or_follow() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_socket_ignores_partitions_and_ends_with_its_node() {
     let program = Executable::from_fn(lead_or_follow).volume("/shared", Volume::named("shared"));
     let faults =

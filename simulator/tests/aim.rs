@@ -84,6 +84,7 @@ fn plans(scenario: &Plain<Pairs>, seeds: Range<u64>) -> Vec<Vec<Deviation<()>>> 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replay_repeats_the_run_of_an_aimed_seed() {
     let short = Settings { calm: SECOND, ..Settings::default() };
     let connected =

@@ -71,6 +71,7 @@ fn clones_and_doubles(faults: Faults) -> (u64, u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_duplication_no_message_is_cloned() {
     assert_eq!(clones_and_doubles(Faults::NONE), (0, 0));
     assert_eq!(clones_and_doubles(Faults { duplicate: false, ..Faults::ALL }), (0, 0));

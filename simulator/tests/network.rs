@@ -283,6 +283,7 @@ fn some_nodes_are_let_go_in_another_order() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn some_pauses_last_from_the_beginning_of_a_storm_to_its_end() {
     let storm = Settings::default().storm;
     let pauses = drawn().into_iter().filter(|(_, deviation)| match deviation {

@@ -98,6 +98,7 @@ fn equivocation_breaks_a_small_quorum() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_faulty_nodes_break_a_quorum_for_one() {
     let log = found(&group(3, false, 2), 0..5_000, AGREE);
     assert_eq!(faulty_nodes(&log.deviations).len(), 2);

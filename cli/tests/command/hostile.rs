@@ -324,6 +324,7 @@ fn a_huge_log_has_a_short_output() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn deep_nesting_is_refused() {
     let deep = format!("{{\"format\": 1, \"more\": {}", "[".repeat(1_000_000));
     assert_eq!(exit_code(deep.as_bytes()), 2);

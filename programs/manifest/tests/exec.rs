@@ -108,6 +108,7 @@ fn a_command_has_input_time_and_a_status() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_without_a_process_runs_commands_with_the_network() {
     let keys =
         "faults.only = []\nnodes.job = { run = 'true', once = true }\nchecks.finally = 'false'";

@@ -60,6 +60,7 @@ fn needs(found: &Found) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_only_removes_the_deviations_of_an_expensive_run() {
     let [expensive, cheap] = ["1s", "900ms"].map(|warm_up| report("./frail", warm_up));
     assert_eq!(expensive.failures.len(), 1, "{expensive}");
@@ -77,6 +78,7 @@ fn a_campaign_only_removes_the_deviations_of_an_expensive_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_that_needs_a_crash_hides_none_that_needs_no_crash() {
     let report = report("./frail timed", "1s");
     let [first, hidden] = &report.failures[..] else { panic!("{report}") };

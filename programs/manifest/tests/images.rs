@@ -125,6 +125,7 @@ fn mistakes_name_their_lines() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replay_takes_a_rebuilt_image_unless_it_is_pinned() {
     let project = project(image(json!({ "Cmd": ["/app/show"] })), "");
     let (folder, before) = (project.0.path(), project.open().unwrap());

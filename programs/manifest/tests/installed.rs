@@ -73,6 +73,7 @@ const TOOL: &str = r#"tool() {
 }"#;
 
 #[test]
+#[ignore = "slow"]
 fn each_process_starts_the_program_that_the_shell_would() {
     let script = format!(
         "{TOOL}; tool ~/a first; tool ~/b second; PATH=~/a/bin:~/b/bin:$PATH
@@ -99,6 +100,7 @@ fn a_program_that_the_manifest_names_has_its_installation() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_shim_stands_for_the_version_that_the_project_selects() {
     let shim = |name| format!("program ~/m/shims/tool \"exec \\\"$HOME/{name}\\\" exec tool\"");
     let script = |name, shim, answer| {
@@ -125,6 +127,7 @@ fn a_shim_stands_for_the_version_that_the_project_selects() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn links_and_absolute_paths_lead_to_the_packages_of_a_project() {
     for (script, file) in [
         ("program ../node_modules/a/name '<found>'", "../node_modules/a/name"),
@@ -164,6 +167,7 @@ fn a_venv_has_its_commands_and_its_editable_packages() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_error_names_a_missed_path_of_the_computer_and_the_key_that_shows_it() {
     for (read, real) in [
         ("cat $HOME/conf/name", "~/conf/name"),

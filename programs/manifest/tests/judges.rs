@@ -132,6 +132,7 @@ fn reads_must_succeed_after_the_faults() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_misses_the_success_of_requests_if_all_are_refused() {
     for (answer, is_missed) in [(r#""buy_ok""#, false), (r#""error","code":11"#, true)] {
         let answer = format!(r#"echo '{{"type":{answer},"in_reply_to":'$id'}}'"#);

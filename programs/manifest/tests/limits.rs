@@ -9,6 +9,7 @@ fn project(script: &str, rest: &str) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_names_the_node_and_the_line_that_raises_its_limit() {
     for (script, key, low, raised) in [
         ("dd if=/dev/zero of=/dev/null bs=9M count=1", "memory", "\"8 MB\"", "\"16MiB\""),

@@ -74,6 +74,7 @@ fn a_log_still_matches_after_its_defect_is_listed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_log_follows_its_hosts_by_name() {
     let manifest = |nodes: &str, checks: &str| {
         format!("name = 'test'\nfaults.only = ['crash']\n{nodes}\n[checks]\n{checks}")

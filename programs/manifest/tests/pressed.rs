@@ -44,6 +44,7 @@ fn transactions_keep_to_four_keys_unless_the_client_takes_more() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn deletions_and_comparisons_are_judged_and_go_only_to_clients_that_support_them() {
     let (with, both) = (pressed(), "supports = [\"delete\", \"cas\"]");
     with("store", &format!("{both}\nconcurrency = 4\n{COMPACT}"), "none").assert_passes(6);

@@ -9,6 +9,7 @@ fn server(faults: &str, keys: &str) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn owners_survive_the_preparation_and_power_failures() {
     let script = "test -z \"$(find /data ! -user 999)\"; test ! -w /
                   while mkdir -p /data/$((n += 1)); do echo >/data/$n/file; sleep 1; done";

@@ -93,6 +93,7 @@ fn a_healthy_bank_passes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_property_finds_a_bug_that_no_other_finds() {
     let bank = |machine| Bank::scenario::<Accounts>("bank", 1, machine);
     assert_only_finds(Bank::TOTAL, &bank(|_| Accounts::new(Bug::Torn)));

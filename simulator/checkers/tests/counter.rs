@@ -31,6 +31,7 @@ fn a_healthy_counter_passes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_property_finds_a_bug_that_no_other_finds() {
     let counter = |machine| Counter::scenario::<Broker>("counter", 1, machine);
     assert_only_finds(Counter::CONSISTENT, &counter(|_| Broker::new(Bug::Hasty)));

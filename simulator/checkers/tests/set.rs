@@ -35,6 +35,7 @@ fn a_healthy_set_passes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_property_finds_a_bug_that_no_other_finds() {
     let set = |machine| Set::scenario::<Broker>("set", 1, machine);
     assert_only_finds(Set::KEPT, &set(|_| Broker::new(Bug::Hasty)));

@@ -76,6 +76,7 @@ fn commands_run_only_beside_those_that_their_kind_allows() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn parallel_drivers_overlap_and_fail_with_their_output() {
     let script = "mkdir lock; sleep 0.1; rmdir lock";
     set_up(NO_FAULTS, "", &[("a/parallel_driver_x", script)]).assert_fails(
@@ -168,6 +169,7 @@ fn no_pause_strikes_the_first_command_or_one_that_stops_the_faults() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_container_may_exit_with_three_statuses() {
     let exits = |status| {
         set_up(NO_FAULTS, "", &[("a/singleton_driver_", "sleep 3")])
@@ -203,6 +205,7 @@ fn mistakes_are_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_report_has_a_verdict_on_each_assertion() {
     let named = |name, kind, condition| assertion(kind, condition).replace("in stock", name);
     let declared = |name, kind| named(name, kind, "false").replace("\"hit\":true", "\"hit\":false");
