@@ -46,7 +46,8 @@ match sys.argv[2]:
     case "step-down":
         call("$JS.API.STREAM.LEADER.STEPDOWN.ALL")
     case "move":
-        call(f"$JS.API.STREAM.PEER.{random.choice(['REMOVE', 'EVACUATE'])}.ALL", peer=random.choice(peers()))
+        # Unlike PEER.REMOVE, this copies the messages first, so it is also safe for the only replica.
+        call("$JS.API.STREAM.PEER.EVACUATE.ALL", peer=random.choice(peers()))
     case "scale":
         config = call("$JS.API.STREAM.INFO.ALL")["config"]
         config["num_replicas"] = random.choice([1, 2, 4]) if config["num_replicas"] == 3 else 3
