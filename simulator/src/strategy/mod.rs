@@ -114,7 +114,7 @@ impl Strategy {
         })
     }
 
-    /// The families that all seeds have besides their own faults. If no node talks or writes, outages show little,
+    /// Further families for the seeds that are no storms. If no node talks or writes, outages show little,
     /// and most bugs are races of threads.
     pub(crate) fn background(&self, profile: &Profile) -> impl Iterator<Item = FaultSwitch> {
         let only_computes = profile.pairs.is_empty() && profile.writers.is_empty();
