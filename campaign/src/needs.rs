@@ -5,7 +5,7 @@
 //! Runs and logs keep the signature of the violation, since it takes a second run to tell the need.
 //!
 //! Likewise, many applications lose work in a crash, and one check sees that and all their other bugs. So a seed that
-//! fails without a crash gets a longer signature, if the first one needs a crash.
+//! fails without a crash gets a longer signature, if the first one needs a crash. The same holds for reset connections.
 
 use stormglass_replay::{AnyWorld, most_events};
 use stormglass_simulator::{Deviation, Failure, Signature};
@@ -14,18 +14,48 @@ use stormglass_simulator::{Deviation, Failure, Signature};
 pub(crate) const FAMILY: &str = "connection forgotten";
 /// The beginning of the description of a graceful stop, which is final, too.
 const STOP: &str = "the node gets SIGTERM";
+/// The description of a reset, likewise.
+const RESET: &str = "connection reset";
 /// The ends of the causes.
 pub(crate) const NEED: &str = "needs a forgotten connection";
 const NO_CRASH: &str = "needs no crash";
+const NO_RESET: &str = "needs no crash or reset";
 
 /// The signature for the seeds of a failure that need a forgotten connection.
 pub(crate) fn with_need(signature: &Signature) -> Signature {
     extended(signature, NEED)
 }
 
-/// The signature for a seed that needs no crash. `None` if the failure names a need already.
-pub(crate) fn without_crash(signature: &Signature) -> Option<Signature> {
-    (without_need(signature) == *signature).then(|| extended(signature, NO_CRASH))
+/// Faults in which many applications lose work.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Harsh {
+    Crashes,
+    CrashesAndResets,
+}
+
+impl Harsh {
+    /// Each includes the one before it.
+    pub(crate) const ALL: [Harsh; 2] = [Harsh::Crashes, Harsh::CrashesAndResets];
+
+    pub(crate) fn includes(self, deviation: &Deviation) -> bool {
+        match deviation {
+            Deviation::Site(fault) => {
+                fault.site.contains(STOP)
+                    || self == Harsh::CrashesAndResets && fault.site.ends_with(RESET)
+            }
+            other => matches!(other, Deviation::Crash(_) | Deviation::Upgrade(_)),
+        }
+    }
+
+    pub(crate) fn is_in(self, plan: &[Deviation]) -> bool {
+        plan.iter().any(|deviation| self.includes(deviation))
+    }
+
+    /// The signature for a seed that needs none of them. `None` if the failure names a need already.
+    pub(crate) fn absent_from(self, signature: &Signature) -> Option<Signature> {
+        (without_need(signature) == *signature)
+            .then(|| extended(signature, [NO_CRASH, NO_RESET][self as usize]))
+    }
 }
 
 /// A signature with the need that an earlier one names.
@@ -44,25 +74,19 @@ fn extended(signature: &Signature, need: &str) -> Signature {
 
 /// The signature of the violation itself.
 pub(crate) fn without_need(signature: &Signature) -> Signature {
-    let cause = match [NEED, NO_CRASH].iter().find_map(|need| signature.cause.strip_suffix(need)) {
-        Some(rest) => rest.strip_suffix("; ").unwrap_or(rest),
-        None => &signature.cause,
-    };
+    let cause =
+        match [NEED, NO_CRASH, NO_RESET].iter().find_map(|need| signature.cause.strip_suffix(need))
+        {
+            Some(rest) => rest.strip_suffix("; ").unwrap_or(rest),
+            None => &signature.cause,
+        };
     Signature { property: signature.property.clone(), cause: cause.to_owned() }
 }
 
 /// The need that a printed signature names.
 pub(crate) fn need_of(signature: &str) -> Option<&'static str> {
     let rest = signature.strip_suffix(']')?;
-    [NEED, NO_CRASH].into_iter().find(|need| rest.ends_with(need))
-}
-
-/// True if a deviation ends the processes of a node.
-pub(crate) fn crashes(deviation: &Deviation) -> bool {
-    match deviation {
-        Deviation::Site(fault) => fault.site.contains(STOP),
-        other => matches!(other, Deviation::Crash(_) | Deviation::Upgrade(_)),
-    }
+    [NEED, NO_CRASH, NO_RESET].into_iter().find(|need| rest.ends_with(need))
 }
 
 /// A printed signature without its need. `None` if it names no need.

@@ -8,7 +8,7 @@ use stormglass_simulator::{Distribution, Facts, FatalStep, Outcome, Seeds, Signa
 
 use super::coverage::Coverage;
 use super::seed_set::SeedSet;
-use crate::needs::without_need;
+use crate::needs::{Harsh, without_need};
 use crate::options::Options;
 
 /// The results of a search: of one thread, or of several together.
@@ -57,6 +57,9 @@ pub(crate) struct Hit {
     /// The lowest seed that is known to have no crash.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) without_crash: Option<u64>,
+    /// The lowest one that has no reset connection either.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) without_reset: Option<u64>,
 }
 
 /// Number of further seeds that are kept of a failure.
@@ -76,6 +79,15 @@ impl Hit {
             fatal: None,
             others: Vec::new(),
             without_crash: None,
+            without_reset: None,
+        }
+    }
+
+    /// The lowest seed that is known to have none of these faults.
+    pub(crate) fn without(&self, faults: Harsh) -> Option<u64> {
+        match faults {
+            Harsh::Crashes => self.without_crash,
+            Harsh::CrashesAndResets => self.without_reset,
         }
     }
 
@@ -96,6 +108,7 @@ impl Hit {
         }
         self.count += other.count;
         self.without_crash = self.without_crash.into_iter().chain(other.without_crash).min();
+        self.without_reset = self.without_reset.into_iter().chain(other.without_reset).min();
         self.known &= other.known;
         self.others.extend((!other.follows_known).then_some(other.seed));
         self.others.extend(other.others);

@@ -20,7 +20,7 @@ use stormglass_simulator::{Deviation, FatalStep, NOT_DETERMINISTIC, Signature};
 use super::checkpoint::{Checkpoint, ResumeError};
 use crate::clock::Stopwatch;
 use crate::explain::Reasons;
-use crate::needs::{crashes, without_need};
+use crate::needs::{Harsh, without_need};
 use crate::options::Options;
 use crate::progress::note;
 use crate::report::Found;
@@ -61,9 +61,9 @@ struct State {
     /// The real time of one run of each of these logs, if a second run has confirmed it.
     #[serde(skip)]
     run_times: BTreeMap<Signature, Duration>,
-    /// Those whose first log has a crash.
+    /// The harsh faults of their first logs.
     #[serde(skip)]
-    with_crash: BTreeSet<Signature>,
+    harsh: BTreeSet<(Signature, Harsh)>,
 }
 
 impl State {
@@ -259,9 +259,8 @@ impl<'o> Journal<'o> {
             Some((log, Ok(path))) => {
                 let (line, mut state) =
                     (format!("{}, not yet shrunk", path.display()), self.state());
-                state
-                    .with_crash
-                    .extend(log.deviations.iter().any(crashes).then(|| signature.clone()));
+                let harsh = Harsh::ALL.into_iter().filter(|it| it.is_in(&log.deviations));
+                state.harsh.extend(harsh.map(|it| (signature.clone(), it)));
                 state.logs.insert(signature.clone(), Written { seed, path });
                 self.save(&state);
                 line
@@ -400,15 +399,17 @@ impl<'o> Journal<'o> {
 
     /// Removes the log of a failure that has turned out to be another one.
     pub(crate) fn withdraw(&self, signature: &Signature) {
-        if let Some(Written { path, .. }) = self.state().logs.remove(signature) {
+        let mut state = self.state();
+        if let Some(Written { path, .. }) = state.logs.remove(signature) {
+            self.save(&state);
             // The user may have moved it.
             let _ = std::fs::remove_file(path);
         }
     }
 
-    /// True if the first log of a failure has a crash.
-    pub(crate) fn has_crash(&self, signature: &Signature) -> bool {
-        self.state().with_crash.contains(signature)
+    /// True if the first log of a failure has one of these faults.
+    pub(crate) fn has(&self, signature: &Signature, faults: Harsh) -> bool {
+        self.state().harsh.contains(&(signature.clone(), faults))
     }
 
     /// The log of a failure, if this campaign has written one.

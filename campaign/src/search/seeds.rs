@@ -16,7 +16,7 @@ use super::progress::{Done, Progress};
 use super::stalls::{NONE, POLL_EVERY, Stalls};
 use crate::clock::Stopwatch;
 use crate::limit::LAST_RUN;
-use crate::needs::without_crash;
+use crate::needs::Harsh;
 use crate::progress::say;
 use crate::results::{End, Hit, Searched, Share};
 use crate::worker::{Ended, Runner};
@@ -219,15 +219,26 @@ impl Stage<'_> {
         done.failures.fetch_add(counts.into(), Ordering::Relaxed);
         if counts && !share.hits.contains_key(&signature) && done.distinct(&signature) {
             self.announce(&signature, &hit, recorded);
-        } else if counts
-            && hit.without_crash.is_some()
-            && !options.fail_fast
-            && self.campaign.journal.has_crash(&signature)
-            && let Some(hidden) = without_crash(&signature).filter(|it| !options.known.contains(it))
-        {
-            self.announce(&hidden, &hit, recorded);
+        } else if counts && !options.fail_fast {
+            self.announce_milder(&signature, &hit, recorded);
         }
         share.hit(signature, hit);
+    }
+
+    /// Announces a further seed of a failure, if it lacks harsh faults that all logs of that failure have.
+    fn announce_milder(&self, signature: &Signature, hit: &Hit, recorded: Option<Ended>) {
+        let mut mildest = None;
+        for faults in Harsh::ALL {
+            if hit.without(faults).is_some()
+                && self.campaign.journal.has(mildest.as_ref().unwrap_or(signature), faults)
+                && let Some(hidden) = faults.absent_from(signature)
+            {
+                if !self.campaign.options.known.contains(&hidden) {
+                    self.announce(&hidden, hit, recorded.clone());
+                }
+                mildest = Some(hidden);
+            }
+        }
     }
 
     /// Writes the log of a new failure, and prints it.
@@ -251,7 +262,7 @@ impl Stage<'_> {
 /// The failure of a seed, if there is one; `again` is the outcome of its second run.
 pub(crate) fn judge(ended: Ended, again: Option<Outcome>) -> Option<(Signature, Hit)> {
     let signature = ended.signature();
-    let Ended { seed, outcome, fatal, has_no_crash, .. } = ended;
+    let Ended { seed, outcome, fatal, lacks, .. } = ended;
     if again.is_some_and(|again| !again.is_same_run(&outcome)) {
         let property = NOT_DETERMINISTIC.to_owned();
         let detail = "two runs of this seed differ".to_owned();
@@ -261,9 +272,16 @@ pub(crate) fn judge(ended: Ended, again: Option<Outcome>) -> Option<(Signature, 
     let (signature, violation) = (signature?, outcome.failure?.violation);
     let Violation { known, follows_known, mut detail, hint, .. } = violation;
     detail.extend(hint.map(|hint| format!("\n{hint}")));
-    let without_crash = has_no_crash.then_some(seed);
+    let [without_crash, without_reset] = lacks.map(|it| it.then_some(seed));
     Some((
         signature,
-        Hit { known, follows_known, fatal, without_crash, ..Hit::new(seed, outcome.chain, detail) },
+        Hit {
+            known,
+            follows_known,
+            fatal,
+            without_crash,
+            without_reset,
+            ..Hit::new(seed, outcome.chain, detail)
+        },
     ))
 }

@@ -12,7 +12,7 @@ use super::journal::MOST_SHRUNK;
 use super::reducer::{Confirmed, Reducer};
 use crate::clock::Stopwatch;
 use crate::limit::Limit;
-use crate::needs::{crashes, forgets, strip_need, without_crash, without_need};
+use crate::needs::{Harsh, forgets, strip_need, without_need};
 use crate::options::Options;
 use crate::progress::note;
 use crate::report::Found;
@@ -52,7 +52,7 @@ pub(crate) fn triage(
                 campaign.limit.left().into_iter().chain(options.shrink_time).min(),
             );
             let hidden =
-                hidden_failure(campaign, (signature, hit, &mut found), &mut reducer, limit);
+                hidden_failures(campaign, (signature, hit, &mut found), &mut reducer, limit);
             add(&mut failures, confirm_need(campaign.scenario, found));
             failures.extend(hidden);
         } else if !failures.is_empty() && deadline.is_some_and(Deadline::ends_shrinking) {
@@ -64,14 +64,18 @@ pub(crate) fn triage(
             waiting = waiting.saturating_sub(1);
             let limit =
                 Limit::new(options.stop, share.into_iter().chain(options.shrink_time).min());
-            let may_hide = hit.without_crash.is_some_and(|seed| seed != hit.seed);
+            let may_hide =
+                Harsh::ALL.iter().any(|it| hit.without(*it).is_some_and(|seed| seed != hit.seed));
+            // On several threads, this seed may have been announced as the milder one of a later seed.
+            let lacked = Harsh::ALL.into_iter().filter(|it| hit.without(*it) == Some(hit.seed));
+            lacked.filter_map(|it| it.absent_from(signature)).for_each(|it| journal.withdraw(&it));
             let own =
                 if may_hide && !options.fail_fast { limit.map(|time| time / 2) } else { limit };
             complete(campaign, signature, own, &mut found, |found| {
                 record_and_reduce(campaign, (signature, hit), &mut reducer, own, found);
             });
             let hidden =
-                hidden_failure(campaign, (signature, hit, &mut found), &mut reducer, limit);
+                hidden_failures(campaign, (signature, hit, &mut found), &mut reducer, limit);
             add(&mut failures, confirm_need(campaign.scenario, found));
             failures.extend(hidden);
         }
@@ -99,27 +103,52 @@ fn complete(
     }
 }
 
-/// If the log of an expensive failure has a crash, shrinks a further seed that [needs none](crate::needs).
-fn hidden_failure(
+/// The further seeds of a failure that need ever milder faults. They no longer count for the first one.
+fn hidden_failures(
     campaign: &Campaign<'_>,
     (signature, hit, first): (&Signature, &Hit, &mut Found),
     reducer: &mut Reducer<'_>,
     limit: Limit,
+) -> Vec<Found> {
+    let mut hidden = Vec::new();
+    for faults in Harsh::ALL {
+        let mildest = hidden.last().unwrap_or(&*first);
+        hidden.extend(hidden_failure(
+            campaign,
+            (signature, hit),
+            (mildest, faults),
+            reducer,
+            limit,
+        ));
+    }
+    first.count -= hidden.len() as u64;
+    hidden
+}
+
+/// If the mildest log of an expensive failure has one of these faults, shrinks a further seed that [needs none](crate::needs).
+fn hidden_failure(
+    campaign: &Campaign<'_>,
+    (signature, hit): (&Signature, &Hit),
+    (mildest, faults): (&Found, Harsh),
+    reducer: &mut Reducer<'_>,
+    limit: Limit,
 ) -> Option<Found> {
     let Campaign { scenario, options, ref journal, .. } = *campaign;
-    let hidden = without_crash(signature)?;
+    let hidden = faults.absent_from(signature)?;
     if options.fail_fast || options.known.contains(&hidden) || !scenario.is_expensive() {
         return None;
     }
     let world = &*options.world(scenario);
-    let log = world.read(&RawLog::open(first.log.as_ref()?).ok()?).ok()?;
-    if !log.deviations.iter().any(crashes) {
+    let log = world.read(&RawLog::open(mildest.log.as_ref()?).ok()?).ok()?;
+    if Harsh::ALL.into_iter().find(|it| it.is_in(&log.deviations)) != Some(faults) {
         journal.withdraw(&hidden);
         return None;
     }
-    let is_shrunk = first.trouble.is_none()
-        && first.shrunk.is_some_and(|it| it.attempts < options.shrink_attempts);
-    let seeds = hit.without_crash.iter().chain(hit.others.iter().filter(|_| is_shrunk));
+    let is_shrunk = mildest.trouble.is_none()
+        && mildest.shrunk.is_some_and(|it| it.attempts < options.shrink_attempts);
+    let seeds =
+        hit.without(faults).into_iter().chain(hit.others.iter().copied().filter(|_| is_shrunk));
+    let seeds = seeds.filter(|seed| ![hit.seed, mildest.seed].contains(seed));
     let logged = journal.read(world, &hidden).map(|log| {
         let run_time = journal.run_time(&hidden).unwrap_or_default();
         let run = FailingRun { seed: log.seed, plan: log.deviations };
@@ -128,9 +157,9 @@ fn hidden_failure(
             Found::new(&hidden, log.expected.detail, log.seed, 1),
         )
     });
-    let attempt = |&seed: &u64| {
+    let attempt = |seed: u64| {
         let mut plan = world.record(seed, None).deviations;
-        plan.retain(|it| !crashes(it) && !forgets(it));
+        plan.retain(|it| !faults.includes(it) && !forgets(it));
         let watch = Stopwatch::start();
         let Outcome { failure, events, .. } = world.replay(seed, &plan, u64::MAX).outcome;
         let detail = failure.filter(|it| it.signature() == *signature)?.violation.detail;
@@ -138,10 +167,9 @@ fn hidden_failure(
         Some((run, Found::new(&hidden, detail, seed, 1)))
     };
     let (run, mut found) = match logged {
-        Some(logged) if Some(logged.1.seed) == hit.without_crash => logged,
+        Some(logged) if Some(logged.1.seed) == hit.without(faults) => logged,
         later => limit.scope().run(|| seeds.into_iter().find_map(attempt)).flatten().or(later)?,
     };
-    first.count -= 1;
     if journal.restore(&hidden, &mut found) {
         return Some(found);
     }

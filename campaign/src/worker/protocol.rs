@@ -104,13 +104,13 @@ pub(crate) struct Ended {
     pub(crate) has_need: bool,
     /// The deviations of a failure, if the search has recorded them.
     pub(crate) plan: Option<Encoded>,
-    /// They are recorded, and none is a crash.
-    pub(crate) has_no_crash: bool,
+    /// For each kind of [harsh faults](crate::needs::Harsh), true if that plan has none.
+    pub(crate) lacks: [bool; 2],
 }
 
 impl Ended {
     pub(crate) fn new(seed: u64, outcome: Outcome) -> Ended {
-        Ended { seed, outcome, fatal: None, has_need: false, plan: None, has_no_crash: false }
+        Ended { seed, outcome, fatal: None, has_need: false, plan: None, lacks: [false; 2] }
     }
 
     /// The signature under which its failure is counted.

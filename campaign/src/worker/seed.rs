@@ -3,7 +3,7 @@ use stormglass_simulator::{Failure, STEP_RETURNS, bounds_events};
 
 use super::launch::Task;
 use super::protocol::{Encoded, Ended};
-use crate::needs::{Forgotten, crashes, has_forgotten};
+use crate::needs::{Forgotten, Harsh, has_forgotten};
 use crate::tested::Tested;
 
 /// Runs a seed in a world of its task. A new failure after a forgotten connection takes up to two more runs, which tell
@@ -16,7 +16,7 @@ pub(super) fn run_seed(
 ) -> Ended {
     let outcome = world.search(seed);
     let plan = world.failing_plan();
-    let has_no_crash = plan.as_ref().is_some_and(|it| !it.iter().any(crashes));
+    let lacks = Harsh::ALL.map(|faults| plan.as_ref().is_some_and(|it| !faults.is_in(it)));
     let plan = plan.map(|it| Encoded::new(world, seed, &it));
     let may_need = |failure: &&Failure| {
         scenario.isolation().is_some()
@@ -34,5 +34,5 @@ pub(super) fn run_seed(
         let plan = recorded.map_or_else(|| world.record(seed, None).deviations, |it| it.plan);
         matches!(Forgotten::of(world, (seed, &plan), failure, &|_| before_run()), Forgotten::Needed)
     });
-    Ended { has_need, plan, has_no_crash, ..Ended::new(seed, outcome) }
+    Ended { has_need, plan, lacks, ..Ended::new(seed, outcome) }
 }

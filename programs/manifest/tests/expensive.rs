@@ -95,6 +95,34 @@ fn a_seed_without_a_crash_gets_its_log_before_any_shrinking() {
     assert!(hidden.signature.ends_with("needs no crash]") && hidden.log.is_some(), "{report}");
 }
 
+#[test]
+#[ignore = "slow"]
+fn a_failure_that_needs_a_reset_hides_none_that_needs_only_a_pause() {
+    let manifest = r#"name = "shop"
+        warm_up = "1s"
+        faults = { only = ["connection reset", "pause"], lasts = "3s", recovery = "1s", places = false }
+        nodes.web.run = "./shop web"
+        nodes.poll = { run = "bash poll.sh", faults.off = ["pause"] }"#;
+    let script = r#"trap '' PIPE
+        while sleep 0.1; do
+            began=${EPOCHREALTIME/./}
+            exec 3<>/dev/tcp/web/80 && printf 'GET / HTTP/1.1\r\n\r\n' >&3 && read <&3 || exit 3
+            (( ${EPOCHREALTIME/./} - began < 80000 )) || exit 3
+        done"#;
+    let project =
+        Project::new(manifest).with("shop.c", include_str!("shop.c")).with("poll.sh", script);
+    let report = campaign_of(&project, "shop", Options::new(0..24));
+    let [first, hidden] = &report.failures[..] else { panic!("{report}") };
+    assert!(
+        needs(first).contains("connection reset") && !needs(hidden).contains("reset"),
+        "{report}"
+    );
+    assert!(
+        hidden.signature.ends_with("needs no crash or reset]") && hidden.log != first.log,
+        "{report}"
+    );
+}
+
 /// Without the move, the requests that cause the earlier calls would stay.
 #[test]
 fn a_fault_moves_to_an_earlier_call() {
