@@ -22,7 +22,7 @@ macro_rules! functions {
 
         global_asm!(
             ".pushsection .text.stormglass_malloc, \"ax\", @progbits",
-            ".globl stormglass_malloc",
+            ".weak stormglass_malloc",
             "stormglass_malloc:",
             $(
                 concat!(".weak ", stringify!($name)),
