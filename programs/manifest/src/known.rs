@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use stormglass_kernel::internal::Family;
 use stormglass_replay::internal::heading;
 use stormglass_simulator::{Cluster, Event, Failure};
 
@@ -24,17 +25,25 @@ pub(crate) enum Fault {
     Crash,
     /// A cut that has lost a packet.
     Cut,
-    /// The family of programs with this description.
-    Family(&'static str),
+    Family(Family),
 }
 
 impl Fault {
+    /// True if its subject can be a port.
+    pub(crate) fn has_port(self) -> bool {
+        use Family::{ABORTED_ACCEPT, CONNECTION_FORGOTTEN, CONNECTION_RESET, NO_DESCRIPTOR};
+        matches!(
+            self,
+            Fault::Family(CONNECTION_RESET | CONNECTION_FORGOTTEN | NO_DESCRIPTOR | ABORTED_ACCEPT)
+        )
+    }
+
     fn is(self, port: Option<u32>, event: Event<'_, Node>) -> bool {
         match (self, event) {
             (Fault::Crash, Event::Crashed { .. }) | (Fault::Cut, Event::CutOff { .. }) => true,
             // The subject of a fault, such as a file, comes before the description.
-            (Fault::Family(description), Event::Misbehaved { site, .. }) => {
-                site.strip_suffix(description).is_some_and(|subject| {
+            (Fault::Family(family), Event::Misbehaved { site, .. }) => {
+                site.strip_suffix(family.row().point.description).is_some_and(|subject| {
                     let last = subject.trim_end_matches([':', ' ']).rsplit(' ').next();
                     port.is_none() || port == last.and_then(|word| word.parse().ok())
                 })

@@ -80,6 +80,7 @@ fn a_defect_that_would_match_all_failures_or_none_is_refused() {
         ("output = 'x'", "failure = "),
         ("failure = ' '", "is empty"),
         ("failure = 'x'\nfault = 'cut'\nport = 80", "needs a fault of connections"),
+        ("failure = 'x'\nfault = 'full disk'\nport = 80", "needs a fault of connections"),
         ("failure = []", "is empty"),
         ("failure = 'x'\nfault = 'failing synk'", "failing sync"),
     ] {

@@ -21,7 +21,7 @@ fn defect(value: &Value) -> Result<Defect, Error> {
     let texts = |key| table.items(key).iter().map(text).collect::<Result<_, _>>();
     let faults: Vec<_> = table.items("fault").iter().map(fault).collect::<Result<_, _>>()?;
     if let Some(port) = table.get("port")
-        && (faults.is_empty() || faults.iter().any(|it| !matches!(it, Fault::Family(_))))
+        && (faults.is_empty() || !faults.iter().all(|it| it.has_port()))
     {
         return Err(
             port.error(r#"needs a fault of connections, such as `fault = "connection forgotten"`"#)
@@ -42,8 +42,8 @@ fn text(value: &Value) -> Result<String, Error> {
 
 /// Most runs have changes of timing, so those tell no defect from another.
 fn fault(value: &Value) -> Result<Fault, Error> {
-    let rows = Family::ALL.iter().map(|it| it.row()).filter(|row| row.class != Class::Timing);
-    let named = Vec::from_iter(rows.map(|row| (row.name(), Fault::Family(row.point.description))));
+    let families = Family::ALL.iter().filter(|it| it.row().class != Class::Timing);
+    let named = Vec::from_iter(families.map(|it| (it.row().name(), Fault::Family(*it))));
     let named = named.iter().map(|(name, fault)| (name.as_str(), *fault));
     value.one_of(&Vec::from_iter(named.chain([("crash", Fault::Crash), ("cut", Fault::Cut)])))
 }
