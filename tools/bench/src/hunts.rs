@@ -86,24 +86,26 @@ fn hunt(entry: &Entry, bug: Planted, hunts: u64) -> Row {
     Row { scenario: entry.name, bug: bug.name, found, seeds, events, processor_s }
 }
 
-/// The means of each bug's hunts, and their sums.
+/// The means of each bug's hunts, and their sums. A bug without a find has the figures of its whole search.
 fn markdown(Table { bugs }: &Table) -> String {
     let means = |row: &Row| {
         let sums = [row.seeds as f64, row.events as f64, row.processor_s];
         sums.map(|sum| sum / row.found.max(1) as f64)
     };
-    let cells = |scenario: &str, bug: &str, [seeds, events, seconds]: [f64; 3]| {
+    let cells = |scenario: &str, bug: &str, found: u64, [seeds, events, seconds]: [f64; 3]| {
         [
             ("scenario", scenario.to_owned()),
             ("bug", bug.to_owned()),
+            ("finds", found.to_string()),
             ("seeds", whole(seeds)),
             ("events", whole(events)),
             ("CPU time", format!("{} ms", whole(seconds * 1e3))),
         ]
     };
     let total = std::array::from_fn(|column| bugs.iter().map(|row| means(row)[column]).sum());
-    let rows = bugs.iter().map(|row| cells(row.scenario, row.bug, means(row)));
-    table(rows.chain([cells(&format!("all {}", bugs.len()), "", total)]))
+    let rows = bugs.iter().map(|row| cells(row.scenario, row.bug, row.found, means(row)));
+    let found = bugs.iter().map(|row| row.found).sum();
+    table(rows.chain([cells(&format!("all {}", bugs.len()), "", found, total)]))
 }
 
 #[cfg(test)]
