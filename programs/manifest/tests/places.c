@@ -72,6 +72,22 @@ static void retry(void) {
     must(!fsync(file));
 }
 
+/* A checkpoint syncs three files, and is repeated if one fails. The next commit writes their pages again. */
+static void checkpoint(void) {
+    int file = open_data(), parts[3];
+    const char *names[] = {"/status", "/table", "/index"};
+    for (int nth = 0; nth < 3; nth++) must((parts[nth] = open(names[nth], O_RDWR | O_CREAT, 0600)) >= 0);
+    must(!fsync(open("/", O_RDONLY)));
+    assert(get(parts[1], 0) >= get(file, 0));
+    for (long commit = get(file, 0) + 1;; commit++) {
+        for (int nth = 0; nth < 3; nth++) put(parts[nth], 0, commit);
+        while (fsync(parts[0]) || fsync(parts[1]) || fsync(parts[2])) must(!is_repaired && !usleep(300000));
+        put(file, 0, commit);
+        must(!fsync(file));
+        sleep(1);
+    }
+}
+
 static struct sockaddr_in bank_address(void) {
     return (struct sockaddr_in){.sin_family = AF_INET, .sin_port = htons(7000), .sin_addr = {inet_addr("10.0.0.1")}};
 }
@@ -157,6 +173,7 @@ int main(int count, char **words) {
     RUN(grow);
     RUN(compact);
     RUN(retry);
+    RUN(checkpoint);
     RUN(bank);
     RUN(shop);
     RUN(alarm_clock);

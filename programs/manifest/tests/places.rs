@@ -72,6 +72,15 @@ fn a_power_failure_follows_a_failed_sync() {
 
 #[test]
 #[ignore = "slow"]
+fn the_power_fails_between_the_retry_of_a_sync_and_the_next_write() {
+    let keys = "warm_up = \"100ms\"\nfaults.only = [\"power failure\", \"failing sync\"]";
+    assert_found(&project("checkpoint", keys), 80, &["get(parts", "a sync fails"]);
+    let repaired = search(&project("checkpoint repaired", keys), 80);
+    assert!(repaired.passed, "{repaired}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_answer_to_a_rare_request_is_lost() {
     let project = project("bank", "nodes.shop.run = \"./places shop\"");
     assert_found(&project, 300, &["strcmp", "connection reset"]);

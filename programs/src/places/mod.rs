@@ -25,10 +25,10 @@ use stormglass_machine::{Env, Machine, NodeId, Sites};
 
 pub use self::aim::Aim;
 use self::aim::Lookout;
-use self::choice::{Class, MOST_TRIES, Pass, choose, reach, recovery};
+use self::choice::{Chosen, Class, MOST_TRIES, Pass, choose, reach, recovery};
 use self::faults::{AT_ARRIVAL, Act, Fault, fitting};
 use self::kinds::{FileKind, MessageKind, Words, verb};
-use self::syncs::{Syncs, is_constant};
+use self::syncs::{Call, Syncs, is_constant};
 use self::trial::{distinct, list};
 use crate::output::without_colours;
 use crate::running::Running;
@@ -108,6 +108,14 @@ impl Places {
         }
     }
 
+    fn choose(
+        &self,
+        aims: &mut Aims,
+        passes: impl Iterator<Item = Pass> + Clone,
+    ) -> Option<Chosen> {
+        choose(aims, self.now, passes).filter(|_| !self.syncs.awaits_retry())
+    }
+
     fn allows(&self, node: NodeId, family: Family, sites: &Sites) -> bool {
         self.families.has(family) && sites.allows_on(node, family.row().point)
     }
@@ -135,7 +143,7 @@ impl Places {
         let (aims, request) = (sites.aims()?, self.sent.get(&from).copied().unwrap_or(0));
         let pass = self.pass(aims, Class::Arrival, ("receives", MessageKind::of(packet)?), request);
         self.cause = pass.place;
-        let chosen = choose(aims, self.now, [pass].into_iter());
+        let chosen = self.choose(aims, [pass].into_iter());
         if chosen.is_none() && aims.list.is_none() {
             return None;
         }
@@ -182,9 +190,15 @@ impl Places {
                 Some(place) => self.fire(place, point, env),
                 None if is_constant => env.fires(&point.aimed_if(true)),
                 None => env.fires(point),
-            }?;
-            self.syncs.note(place.unwrap_or_default(), point, values, self.now);
-            Some(values)
+            };
+            let call = Call { node: env.node(), now: self.now, point, file: file.as_deref() };
+            match values.zip(env.sites().and_then(Sites::aims)) {
+                Some((values, aims)) => {
+                    self.syncs.note_fault(place.unwrap_or_default(), call, values, aims)
+                }
+                None => self.syncs.note_success(call),
+            }
+            values
         })
     }
 
@@ -207,7 +221,7 @@ impl Places {
             ),
         };
         list(aims, self.now, pass, 1);
-        choose(aims, self.now, [pass].into_iter()).map(|_| pass.place)
+        self.choose(aims, [pass].into_iter()).map(|_| pass.place)
     }
 
     fn fire<M: Machine>(
@@ -296,7 +310,7 @@ impl Places {
                 list(sites.aims()?, self.now, pass, faults.len());
             }
         }
-        let chosen = choose(sites.aims()?, self.now, self.passes.iter().map(|(pass, ..)| *pass));
+        let chosen = self.choose(sites.aims()?, self.passes.iter().map(|(pass, ..)| *pass));
         let chosen = chosen.filter(|_| self.cached.is_none())?;
         let (Pass { place, .. }, act, position) = self.passes[chosen.position];
         let faults = self.faults(kernel, (act, position), sites);
@@ -328,18 +342,15 @@ impl Places {
         if !aims.strikes.is_empty() || self.cached.is_some() || !aims.allows(kernel.node(), harm) {
             return None;
         }
-        let place = self.syncs.take_failed(self.now, aims).or_else(|| {
+        let (place, delay) = self.syncs.take_failed(self.now, aims).or_else(|| {
             let (pass, ..) = self.passes.iter().find(|it| it.0.class == Class::Sending)?;
-            let is_free = aims.tries < MOST_TRIES && (aims.tries > 0 || aims.trial.is_none());
+            let is_free = aims.tries < MOST_TRIES
+                && (aims.tries > 0 || aims.trial.is_none())
+                && !self.syncs.awaits_retry();
             (is_free && self.syncs.is_pending(self.now) && aims.rng.below(2) == 0)
-                .then_some(pass.place)
+                .then_some((pass.place, Duration::ZERO))
         })?;
-        aims.strikes.push(Strike {
-            place,
-            harm,
-            moment: Moment::After(Duration::ZERO),
-            lasts: None,
-        });
+        aims.strikes.push(Strike { place, harm, moment: Moment::After(delay), lasts: None });
         Some(())
     }
 

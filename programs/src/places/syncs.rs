@@ -3,17 +3,46 @@
 use std::time::Duration;
 
 use stormglass_kernel::internal::Family;
-use stormglass_machine::internal::Point;
-use stormglass_machine::internal::aims::Aims;
+use stormglass_machine::NodeId;
+use stormglass_machine::internal::aims::{Aims, Harm};
+use stormglass_machine::internal::{Point, hash_of};
 
 use super::choice::recovery;
+use super::kinds::FileKind;
 
 /// The slow and failed syncs of a node since its start.
 #[derive(Default)]
 pub(super) struct Syncs {
     slow_until: Duration,
-    /// The place of a failed one.
-    failed: Option<u64>,
+    failed: Option<Failed>,
+}
+
+/// A failed sync that no power failure has followed yet.
+struct Failed {
+    place: u64,
+    /// The hash of the kind of its file.
+    file: u64,
+    /// The power fails soon after its retry, and not near the end of the fault phase.
+    awaits_retry: bool,
+    /// Such a file has been synced since.
+    is_retried: bool,
+}
+
+/// A call that asks for a fault.
+#[derive(Clone, Copy)]
+pub(super) struct Call<'a> {
+    pub(super) node: NodeId,
+    pub(super) now: Duration,
+    pub(super) point: &'a Point,
+    pub(super) file: Option<&'a [u8]>,
+}
+
+impl Call<'_> {
+    /// The hash of the kind of its file, if it asks whether a sync fails.
+    fn synced_file(self) -> Option<u64> {
+        let is_sync = Family::FAILING_SYNC.row().point.shares_family(self.point);
+        is_sync.then(|| hash_of(self.file.map(FileKind)))
+    }
 }
 
 /// True if a fault occurs at each call: one turn in three makes all syncs slow. That costs no processor time, and lets
@@ -25,12 +54,26 @@ pub(super) fn is_constant(point: &Point, aims: &Aims) -> bool {
 
 impl Syncs {
     /// Notes a fault of a call.
-    pub(super) fn note(&mut self, place: u64, point: &Point, values: [u64; 4], now: Duration) {
-        if Family::SLOW_SYNC.row().point.shares_family(point) {
-            self.slow_until = self.slow_until.max(now + Duration::from_millis(values[0]));
-        } else if Family::FAILING_SYNC.row().point.shares_family(point) {
-            self.failed = Some(place);
+    pub(super) fn note_fault(&mut self, place: u64, call: Call<'_>, values: [u64; 4], aims: &Aims) {
+        if Family::SLOW_SYNC.row().point.shares_family(call.point) {
+            self.slow_until = self.slow_until.max(call.now + Duration::from_millis(values[0]));
+        } else if let Some(file) = call.synced_file() {
+            let awaits_retry = aims.allows(call.node, Harm::POWER_FAILURE)
+                && !hash_of((aims.seed, aims.tries, file)).is_multiple_of(4);
+            self.failed = Some(Failed { place, file, awaits_retry, is_retried: false });
         }
+    }
+
+    /// Notes that a call does not get a fault.
+    pub(super) fn note_success(&mut self, call: Call<'_>) {
+        if let Some(failed) = &mut self.failed {
+            failed.is_retried |= call.synced_file() == Some(failed.file);
+        }
+    }
+
+    /// True while the node must get no other fault. A recovery from its log would write the lost data again.
+    pub(super) fn awaits_retry(&self) -> bool {
+        self.failed.as_ref().is_some_and(|it| it.awaits_retry)
     }
 
     /// True while a sync is slow. A message of that time may confirm data that is not durable yet.
@@ -38,8 +81,18 @@ impl Syncs {
         now < self.slow_until
     }
 
-    /// The place of a failed sync, once near the end of the fault phase. By then the program may have dropped its own copy.
-    pub(super) fn take_failed(&mut self, now: Duration, aims: &Aims) -> Option<u64> {
-        self.failed.take_if(|_| now + 2 * recovery(aims) >= aims.phase.end)
+    /// The place of a failed sync and the delay of its power failure, once that is due.
+    ///
+    /// An early one precedes the next write to the lost page. By a late one, the program may have dropped its own copy.
+    pub(super) fn take_failed(
+        &mut self,
+        now: Duration,
+        aims: &mut Aims,
+    ) -> Option<(u64, Duration)> {
+        let is_late = now + 2 * recovery(aims) >= aims.phase.end;
+        let failed = self.failed.take_if(|it| is_late || (it.awaits_retry && it.is_retried))?;
+        let delay =
+            if is_late { Duration::ZERO } else { recovery(aims) / *aims.rng.pick(&[1, 4, 16]) };
+        Some((failed.place, delay))
     }
 }
