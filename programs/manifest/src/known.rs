@@ -31,11 +31,7 @@ pub(crate) enum Fault {
 impl Fault {
     /// True if its subject can be a port.
     pub(crate) fn has_port(self) -> bool {
-        use Family::{ABORTED_ACCEPT, CONNECTION_FORGOTTEN, CONNECTION_RESET, NO_DESCRIPTOR};
-        matches!(
-            self,
-            Fault::Family(CONNECTION_RESET | CONNECTION_FORGOTTEN | NO_DESCRIPTOR | ABORTED_ACCEPT)
-        )
+        matches!(self, Fault::Family(family) if family.row().has_port)
     }
 
     fn is(self, port: Option<u32>, event: Event<'_, Node>) -> bool {

@@ -19,11 +19,11 @@ row::families! {
 
     /// Data arrives, and both sides learn that the connection is gone.
     Error CONNECTION_RESET: FaultFamily = FaultFamily::new("connection reset", []),
-        label(Network);
+        port(), label(Network);
 
     /// No data passes in either direction any more, and neither side learns it.
     Error CONNECTION_FORGOTTEN: FaultFamily = FaultFamily::new("connection forgotten", []),
-        label(Network);
+        port(), label(Network);
 
     /// The data of a segment arrives in two parts.
     Timing SPLIT_SEGMENT: FaultFamily = FaultFamily::new("arrives in two parts", []);
@@ -68,11 +68,11 @@ row::families! {
 
     /// `accept` fails once with `EMFILE`, and the connection keeps waiting.
     Error NO_DESCRIPTOR: FaultFamily = FaultFamily::new("accept fails with EMFILE", []).off_by_default(),
-        spares_clients(), effect(Fails(Errno::EMFILE));
+        port(), spares_clients(), effect(Fails(Errno::EMFILE));
 
     /// `accept` fails with `ECONNABORTED`, and the connection is reset.
     Error ABORTED_ACCEPT: FaultFamily = FaultFamily::new("accept fails with ECONNABORTED", []).off_by_default(),
-        spares_clients(), effect(Fails(Errno::ECONNABORTED));
+        port(), spares_clients(), effect(Fails(Errno::ECONNABORTED));
 
     /// An SDK of Antithesis draws a random number. Only the nodes of manifests have its native library.
     Error RANDOM_CHOICE: FaultFamily<1> = FaultFamily::new("a random choice is {}", [0..=u64::MAX]).choice(),

@@ -76,6 +76,8 @@ pub struct Row {
     pub asked: Asked,
     /// The clients and checks of a manifest belong to the test, and do not meet it.
     pub spares_clients: bool,
+    /// Its subject in logs can be the port of a connection.
+    pub has_port: bool,
     pub label: Option<Label>,
     pub point: &'static Point,
     /// `None` unless a call asks for it.
@@ -99,6 +101,7 @@ impl Row {
             class,
             asked,
             spares_clients: false,
+            has_port: false,
             label: None,
             point,
             effect: None,
@@ -116,6 +119,10 @@ impl Row {
 
     pub(super) const fn spares_clients(self) -> Row {
         Row { spares_clients: true, ..self }
+    }
+
+    pub(super) const fn port(self) -> Row {
+        Row { has_port: true, ..self }
     }
 
     pub(super) const fn label(self, label: Label) -> Row {
