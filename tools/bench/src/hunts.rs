@@ -128,6 +128,28 @@ mod tests {
     }
 
     #[test]
+    fn the_table_tells_a_miss_from_a_costly_find() {
+        let row = |bug, found| Row {
+            scenario: "test",
+            bug,
+            found,
+            seeds: 80,
+            events: 400,
+            processor_s: 0.2,
+        };
+        let text =
+            markdown(&Table { bugs: vec![row("found", 4), row("missed", 0)] }).replace(' ', "");
+        assert_eq!(
+            Vec::from_iter(text.lines().skip(2)),
+            [
+                "|test|found|4|20|100|50ms|",
+                "|test|missed|0|80|400|200ms|",
+                "|all2||4|100|500|250ms|"
+            ]
+        );
+    }
+
+    #[test]
     fn each_hunt_ends_with_a_find_and_common_bugs_are_left_out() {
         let measure = |line: &[&str]| {
             let line = ["stormglass-bench", "hunts", "counter", "--hunts", "3"].iter().chain(line);
