@@ -92,16 +92,27 @@ fn every_log_reproduces_its_bug_with_a_whole_summary_and_a_story_of_40_lines() {
     );
 }
 
+fn passes_without_its_bug(registry: &Registry, log: &RawLog) -> Checked {
+    match registry.of(log, true)?.replay(log)?.verdict {
+        "absent" => Ok(()),
+        other => Err(format!("{other} though nothing is planted").into()),
+    }
+}
+
 #[test]
 #[ignore = "slow"]
 fn without_its_bug_no_log_fails() {
     check_logs(&logs(), |registry, log| {
-        let scenario = registry.of(log, true)?;
-        match scenario.replay(log)?.verdict {
-            "absent" => Ok(()),
-            other => Err(format!("{other} though nothing is planted").into()),
-        }
+        let mut as_written = log.clone();
+        as_written.ignore_context();
+        passes_without_its_bug(registry, &as_written)
     });
+}
+
+#[test]
+#[ignore = "slow"]
+fn without_its_bug_no_adapted_log_fails() {
+    check_logs(&logs(), passes_without_its_bug);
 }
 
 #[test]
