@@ -113,7 +113,7 @@ impl Places {
         aims: &mut Aims,
         passes: impl Iterator<Item = Pass> + Clone,
     ) -> Option<Chosen> {
-        choose(aims, self.now, passes).filter(|_| !self.syncs.is_spared(self.now))
+        choose(aims, self.now, passes).filter(|_| !self.syncs.awaits_retry())
     }
 
     fn allows(&self, node: NodeId, family: Family, sites: &Sites) -> bool {
@@ -346,7 +346,7 @@ impl Places {
             let (pass, ..) = self.passes.iter().find(|it| it.0.class == Class::Sending)?;
             let is_free = aims.tries < MOST_TRIES
                 && (aims.tries > 0 || aims.trial.is_none())
-                && !self.syncs.is_spared(self.now);
+                && !self.syncs.awaits_retry();
             (is_free && self.syncs.is_pending(self.now) && aims.rng.below(2) == 0)
                 .then_some((pass.place, Duration::ZERO))
         })?;

@@ -10,14 +10,10 @@ use stormglass_machine::internal::{Point, hash_of};
 use super::choice::recovery;
 use super::kinds::FileKind;
 
-/// The longest time for which a node is spared while it may retry a sync, in [recoveries](recovery).
-const RETRY_WAIT: u32 = 4;
-
 /// The slow and failed syncs of a node since its start.
 #[derive(Default)]
 pub(super) struct Syncs {
     slow_until: Duration,
-    spared_until: Duration,
     failed: Option<Failed>,
 }
 
@@ -64,9 +60,6 @@ impl Syncs {
         } else if let Some(file) = call.synced_file() {
             let awaits_retry = aims.allows(call.node, Harm::POWER_FAILURE)
                 && !hash_of((aims.seed, aims.tries, file)).is_multiple_of(4);
-            if awaits_retry {
-                self.spared_until = call.now + RETRY_WAIT * recovery(aims);
-            }
             self.failed = Some(Failed { place, file, awaits_retry, is_retried: false });
         }
     }
@@ -78,9 +71,9 @@ impl Syncs {
         }
     }
 
-    /// True while the places of the node get no new fault. A recovery from its log would write the lost data again.
-    pub(super) fn is_spared(&self, now: Duration) -> bool {
-        now < self.spared_until
+    /// True while the node must get no other fault. A recovery from its log would write the lost data again.
+    pub(super) fn awaits_retry(&self) -> bool {
+        self.failed.as_ref().is_some_and(|it| it.awaits_retry)
     }
 
     /// True while a sync is slow. A message of that time may confirm data that is not durable yet.
@@ -90,8 +83,7 @@ impl Syncs {
 
     /// The place of a failed sync and the delay of its power failure, once that is due.
     ///
-    /// The delay varies: the power must fail after the program drops its copy of the lost page, and before it writes
-    /// that page again.
+    /// An early one precedes the next write to the lost page. By a late one, the program may have dropped its own copy.
     pub(super) fn take_failed(
         &mut self,
         now: Duration,
@@ -99,11 +91,8 @@ impl Syncs {
     ) -> Option<(u64, Duration)> {
         let is_late = now + 2 * recovery(aims) >= aims.phase.end;
         let failed = self.failed.take_if(|it| is_late || (it.awaits_retry && it.is_retried))?;
-        if is_late {
-            return Some((failed.place, Duration::ZERO));
-        }
-        let retry_ends = self.slow_until.max(now);
-        self.spared_until = retry_ends + recovery(aims) / *aims.rng.pick(&[1, 4, 16]);
-        Some((failed.place, self.spared_until - now))
+        let delay =
+            if is_late { Duration::ZERO } else { recovery(aims) / *aims.rng.pick(&[1, 4, 16]) };
+        Some((failed.place, delay))
     }
 }
