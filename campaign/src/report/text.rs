@@ -234,14 +234,21 @@ impl Report {
         if self.seeds_run == 0 {
             return "FAILED: no seed was run".to_owned();
         }
+        let found = match self.known.is_empty() {
+            true => "nothing is violated",
+            false => "only known defects occur",
+        };
         if self.unjudged().next().is_some() {
             let (seeds, reasons) = (counted(self.seeds_run, "seed"), listed(self.unjudged()));
-            return format!("FAILED: nothing is violated, but in {seeds} {reasons}");
+            let advice = match self.known.iter().map(|it| it.count).sum::<u64>() == self.seeds_run {
+                true => "; a known defect has ended each run, so try more seeds",
+                false => "",
+            };
+            return format!("FAILED: {found}, but in {seeds} {reasons}{advice}");
         }
         if let (Some(undecided), 0, 0) = (self.mostly_undecided(), self.failures.len(), unseen) {
             return format!(
-                "FAILED: nothing is violated, but in {} the history of the clients could not be \
-                 judged",
+                "FAILED: {found}, but in {} the history of the clients could not be judged",
                 counted(undecided, "seed")
             );
         }
@@ -254,7 +261,7 @@ impl Report {
                 ),
             },
             (false, 0, 1..) => format!(
-                "FAILED: nothing is violated, but never seen in {} seeds: {}",
+                "FAILED: {found}, but never seen in {} seeds: {}",
                 self.seeds_run,
                 listed(self.missed())
             ),

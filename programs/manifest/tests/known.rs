@@ -1,6 +1,6 @@
 //! Known defects.
 
-use stormglass_campaign::Runnable as _;
+use stormglass_campaign::{Options, Runnable as _, campaign};
 
 use crate::Project;
 use crate::summaries::shop;
@@ -46,6 +46,17 @@ fn a_crash_is_known_by_the_fault_and_the_output_of_its_own_step() {
         assert_eq!(run.known, detail.contains("Input/output error"), "{}: {detail}", run.seed);
     }
     assert!(runs.iter().any(|run| run.known));
+}
+
+#[test]
+fn a_verdict_says_that_known_defects_have_prevented_a_check() {
+    let keys = "faults.only = []\nchecks.finally = 'true'";
+    let project = project(keys, "sleep 1; exit 3", "failure = 'exit'");
+    let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
+    let report = campaign(&scenario, &Options::new(0..2));
+    let expected = "FAILED: only known defects occur, but in 2 seeds the check `true` of finally-0 \
+                    has never ended; a known defect has ended each run, so try more seeds";
+    assert!(!report.passed && report.verdict().to_string().contains(expected), "{report}");
 }
 
 #[test]
