@@ -1,0 +1,56 @@
+#!/usr/bin/env python3
+"""Shows that dqlite undoes a committed update after one failed sync and a restart of a follower.
+
+strace fails the sync with which node 3 closes a segment of its log. A row of that segment is updated later. Then the
+leader dies, and node 3 restarts. In the control, no sync fails.
+"""
+
+import sys
+import time
+from itertools import cycle
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "confirm"))
+import confirm
+from dqlite_cluster import Cluster, within
+from dqlite_protocol import TRANSFER, Connection
+
+
+def close_segment(cluster: Cluster, leader: Connection) -> None:
+    """Causes a snapshot, for which each node closes its current segment."""
+    for _ in range(cluster.entries_per_snapshot):
+        leader.execute("update filler set number = number + 1")
+    time.sleep(2)
+
+
+def read_note(cluster: Cluster, node: int) -> tuple[int, str]:
+    note = cluster.open(node).query("select note from notes")
+    print(f"the note with node {node} as the leader: {note}", flush=True)
+    return node, note
+
+
+def trial(directory: Path, fault: bool) -> bool:
+    with Cluster(directory) as cluster:
+        leader = cluster.create(3)
+        leader.execute("create table filler as select 0 as number")
+        close_segment(cluster, leader)
+        leader.execute("insert into notes values ('old')")
+        if fault:
+            cluster.inject(3, ["open-2"], "fsync", "error=EIO")
+        close_segment(cluster, leader)
+        leader.execute("update notes set note = 'new'")
+        close_segment(cluster, leader)
+        assert read_note(cluster, 1) == (1, "new")
+
+        cluster.kill(1)
+        cluster.kill(3)
+        cluster.start(3)
+        survivors = cycle([2, 3])
+        elected, first = within(20, lambda: read_note(cluster, next(survivors)))
+        other = next(survivors)
+        cluster.open(elected).call(TRANSFER, other)
+        _, second = within(20, lambda: read_note(cluster, other))
+        return first == second == "new"
+
+
+confirm.run(trial)
