@@ -17,18 +17,19 @@ def call(function: str, *arguments: object) -> None:
 
 
 index, directory, entries, address = sys.argv[1:5]
-signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+signals = [signal.SIGTERM, signal.SIGALRM]
+signal.pthread_sigmask(signal.SIG_BLOCK, signals)
 # The node with the id 1 founds the cluster.
 call("create", ctypes.c_uint64(int(index) + 1), address.encode(), directory.encode(), ctypes.byref(node))
 call("set_bind_address", node, sys.argv[-1].encode())
 call("set_network_latency_ms", node, 60)
 call("set_snapshot_params", node, int(entries), int(entries))
 call("start", node)
-seconds = 0
-while not signal.sigtimedwait([signal.SIGTERM], 1):
-    seconds += 1
+# `sigtimedwait` would be simpler, but has a bug: see python-invents-a-signal.
+signal.setitimer(signal.ITIMER_REAL, 30, 30)
+while signal.sigwait(signals) == signal.SIGALRM:
     # The library does not report that its Raft has stopped.
     with suppress(OSError):
-        if seconds % 30 == 0 and not raft_runs(sys.argv[-1]):
+        if not raft_runs(sys.argv[-1]):
             print("Raft has stopped")
 call("stop", node)
