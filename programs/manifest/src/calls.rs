@@ -1,5 +1,6 @@
 //! Lists the system calls of a run.
 
+use stormglass_machine::NodeId;
 use stormglass_process::internal::CALLS_HEADING;
 use stormglass_replay::RawLog;
 use stormglass_simulator::{Cluster, Event, Scenario as _, Watch, World};
@@ -15,14 +16,31 @@ type Each<'e> = &'e mut dyn FnMut(&str);
 struct Tracer<'e> {
     hosts: Vec<String>,
     each: Each<'e>,
+    /// The node of the current step. If that step fails, the run ends without [`Event::Stepped`].
+    stepping: Option<NodeId>,
+}
+
+impl<'e> Tracer<'e> {
+    fn new(manifest: &Manifest, each: Each<'e>) -> Self {
+        Tracer { hosts: manifest.hosts(), each, stepping: None }
+    }
+
+    /// Lists the calls of the current step, if there is one.
+    fn end_step(&mut self, cluster: &Cluster<Node>) {
+        let Some(node) = self.stepping.take() else { return };
+        for call in cluster.get(node).map(Node::calls).unwrap_or_default().lines() {
+            let seconds = cluster.now().as_nanos() as f64 / 1e9;
+            (self.each)(&format!("{seconds:.6} {} {call}", self.hosts[node.index()]));
+        }
+    }
 }
 
 impl Watch<Node> for Tracer<'_> {
     fn event(&mut self, cluster: &Cluster<Node>, event: Event<'_, Node>) {
-        let Event::Stepped { node, .. } = event else { return };
-        for call in cluster.get(node).map(Node::calls).unwrap_or_default().lines() {
-            let seconds = cluster.now().as_nanos() as f64 / 1e9;
-            (self.each)(&format!("{seconds:.6} {} {call}", self.hosts[node.index()]));
+        match event {
+            Event::Input { node, .. } => self.stepping = Some(node),
+            Event::Stepped { .. } => self.end_step(cluster),
+            _ => {}
         }
     }
 }
@@ -45,7 +63,9 @@ impl Manifest {
     /// Those of [`scenario`](Manifest::scenario). The function then gets the calls of the preparation or the start that has failed.
     pub fn calls_of_seed(&self, seed: u64, each: Each<'_>) -> Result<(), Error> {
         let scenario = self.traced(each)?;
-        World::new(&scenario).watch(seed, &mut Tracer { hosts: self.hosts(), each });
+        let (mut world, mut tracer) = (World::new(&scenario), Tracer::new(self, each));
+        world.watch(seed, &mut tracer);
+        tracer.end_step(&world);
         Ok(())
     }
 
@@ -56,8 +76,9 @@ impl Manifest {
     /// Also if the log is invalid.
     pub fn calls_of_log(&self, log: &RawLog, each: Each<'_>) -> Result<(), Error> {
         let scenario = self.traced(each)?;
-        let mut replay = Replay::new(&scenario, log)?;
-        replay.run(&mut Tracer { hosts: self.hosts(), each });
+        let (mut replay, mut tracer) = (Replay::new(&scenario, log)?, Tracer::new(self, each));
+        let cluster = replay.run(&mut tracer);
+        tracer.end_step(cluster);
         Ok(())
     }
 }

@@ -134,5 +134,8 @@ fn the_calls_of_a_seed_and_of_its_log_are_listed() {
     for calls in calls {
         let opens = |line: &&String| line.contains(" db-0 ") && line.contains("\"/tmp/data\"");
         assert_eq!(calls.iter().filter(opens).count(), 2, "{calls:#?}");
+        // This call is in the step that fails.
+        let exits = calls.iter().filter(|line| line.contains(" db-0 [100] exit_group(1)"));
+        assert_eq!(exits.count(), 1, "{calls:#?}");
     }
 }
