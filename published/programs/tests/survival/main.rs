@@ -41,6 +41,7 @@ fn the_table_of_survival_is_up_to_date() {
     let mut table =
         "| change | exact | drifted | absent | reproduced | after repair |\n".to_owned();
     table += "|---|---|---|---|---|---|\n";
+    let mut lowest = 100;
     for (change, name) in CHANGES {
         let [mut exact, mut drifted, mut absent, mut repaired] = [0; 4];
         for (bug, log) in &logs {
@@ -57,7 +58,8 @@ fn the_table_of_survival_is_up_to_date() {
         }
         let [before, after] = [0, repaired].map(|more| 100 * (exact + drifted + more) / logs.len());
         table += &format!("| {name} | {exact} | {drifted} | {absent} | {before} % | {after} % |\n");
-        assert!(before >= 90, "\n{table}");
+        lowest = lowest.min(before);
     }
     stormglass_generated::check_section("../../docs/results/libraries.md", "survival", &table);
+    assert!(lowest >= 90, "\n{table}");
 }
