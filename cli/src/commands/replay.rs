@@ -181,16 +181,14 @@ fn write_drift(text: &mut String, replay: &campaign::Replay, step: Option<&StepN
     let moved: Vec<_> = moved.iter().filter(|moved| moved.input().is_none()).collect();
     for Moved { then, now } in moved.iter().take(LISTED) {
         let (then, now) = (shown(then), shown(now));
-        let _ =
-            writeln!(text, "  matched by its position in the run: {then}\n    which is now: {now}");
+        let _ = writeln!(text, "  adapted to this run: {then}\n    which is now: {now}");
     }
     // In an exact replay, they had no effect in the log's own run either.
     let unmatched = if replay.verdict == "exact" { &[] } else { &unmatched[..] };
     for Unmatched { deviation, hint } in unmatched.iter().take(LISTED) {
         let _ = writeln!(text, "  no match: {}\n    {}", shortened(deviation), shortened(hint));
     }
-    for (all, what) in [(moved.len(), "matched by position"), (unmatched.len(), "without a match")]
-    {
+    for (all, what) in [(moved.len(), "adapted"), (unmatched.len(), "without a match")] {
         if let Some(more @ 1..) = all.checked_sub(LISTED) {
             let _ = writeln!(text, "  and {more} more {what}");
         }

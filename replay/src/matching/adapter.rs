@@ -4,11 +4,13 @@
 //! * Episodes keep their distance from the nearest step. If no such run fails, the second nearest step is used for
 //!   the beginnings, the ends, and both.
 //! * If the smallest cluster has another size now, the old number of nodes is tried, and the old difference.
-//! * Finally, other seeds for the machines' own random numbers are tried.
+//! * Other seeds for the machines' own random numbers are tried.
+//! * Finally, the faults get [margins].
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
 
+use stormglass_machine::internal::hash_of;
 use stormglass_simulator::Deviation;
 
 use crate::dynamic::runs::{Until, most_events};
@@ -16,6 +18,7 @@ use crate::dynamic::world::AnyWorld;
 use crate::log::context::Context;
 use crate::log::format::{Log, resized};
 use crate::matching::align::{self, Adaptation, Seeker, renamed};
+use crate::matching::margins;
 use crate::matching::verdict::{Verdict, verdict};
 use crate::trace::steps::Steps;
 
@@ -55,16 +58,7 @@ pub(crate) fn adapt(
         .min(MOST_COST / world.cost(events))
         .clamp(LEAST_RUNS, MOST_RUNS);
     let mut adapter = Adapter::new(world, log, context, keep_going);
-    for adaptation in align::adaptations(context, *world.scenario().nodes().start()) {
-        let adapted = adapter.apply(adaptation);
-        if adapted.fails {
-            return (Some((adapted.seed, adapted.deviations)), adapter.runs);
-        }
-        if adapter.runs > most_runs || !keep_going(adapter.runs) {
-            break;
-        }
-    }
-    (None, adapter.runs)
+    (adapter.search(most_runs), adapter.runs)
 }
 
 /// Adapts a log in several ways.
@@ -103,6 +97,31 @@ impl<'r> Adapter<'r> {
         keep_going: &'r dyn Fn(u64) -> bool,
     ) -> Self {
         Adapter { world, log, context, remembered: VecDeque::new(), runs: 0, keep_going }
+    }
+
+    /// Tries all adaptations. Then it adds margins to the first one, and to the log as it is written.
+    fn search(&mut self, most_runs: u64) -> Reproduction {
+        let (scenario, seed, keep_going) = (self.world.scenario(), self.log.seed, self.keep_going);
+        let may_go_on = |runs| (runs <= most_runs && keep_going(runs)).then_some(());
+        let mut first = None;
+        for adaptation in align::adaptations(self.context, *scenario.nodes().start()) {
+            let adapted = self.apply(adaptation);
+            if adapted.fails {
+                return Some((adapted.seed, adapted.deviations));
+            }
+            first.get_or_insert(adapted.deviations);
+            may_go_on(self.runs)?;
+        }
+        let lists = [first?, self.log.plan_for(scenario)];
+        let mut tried = BTreeSet::from_iter(lists.iter().map(hash_of));
+        let variants = lists.iter().flat_map(|list| margins::variants(list, scenario));
+        for variant in variants.filter(|variant| tried.insert(hash_of(variant))) {
+            if self.run(seed, &variant).is_none() {
+                return Some((seed, variant));
+            }
+            may_go_on(self.runs)?;
+        }
+        None
     }
 
     /// Moves the deviations to their places and runs them, until they no longer move. Ends early if

@@ -9,6 +9,7 @@ use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
 use crate::log::inputs::inputs_in;
 use crate::log::name::Sort;
+use crate::matching::margins::shifted;
 use crate::matching::places::about;
 use crate::story::deviations::in_words;
 use crate::trace::steps::{StepEffect, Steps};
@@ -19,7 +20,7 @@ pub struct Drift {
     /// The first step that differs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub step: Option<StepNow>,
-    /// Deviations that were moved to their places in the current run, and [inputs](Moved::input) that have changed.
+    /// Deviations that were adapted to the current run, and [inputs](Moved::input) that have changed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub moved: Vec<Moved>,
     /// Deviations that had no effect.
@@ -107,11 +108,16 @@ impl Drift {
         let in_words = |deviation: &Deviation| in_words(deviation, world);
         let is_size = |one: &&Deviation| matches!(one, Deviation::Nodes { .. });
         let then = log.deviations.iter().filter(|one| !is_size(one));
-        let pairs = then.zip(deviations.iter().filter(|one| !is_size(one)));
-        let mut moved: Vec<_> = pairs
+        let mut now = deviations.iter().filter(|one| !is_size(one));
+        let mut moved: Vec<_> = then
+            .zip(&mut now)
             .filter(|(then, now)| then != now)
             .map(|(then, now)| Moved { then: in_words(then), now: in_words(now) })
             .collect();
+        moved.extend(now.filter_map(|repeated| {
+            let then = in_words(&shifted(repeated, -1)?);
+            Some(Moved { then, now: format!("the same, and {}", in_words(repeated)) })
+        }));
         let sizes = [&log.deviations[..], deviations].map(Deviation::cluster_size);
         if sizes[0] != sizes[1] {
             let size = |size: Option<u32>| match size {

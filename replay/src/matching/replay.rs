@@ -42,7 +42,7 @@ impl dyn AnyWorld + '_ {
     /// Replays a log and compares the run.
     ///
     /// If the log does not reproduce its violation as written, its deviations are moved to the
-    /// steps and effects that they originally affected. Then the verdict is at best *drifted*.
+    /// steps and effects that they originally affected, or get a margin. Then the verdict is at best *drifted*.
     pub fn replay_log(&self, log: &Log) -> Comparison {
         self.adapt_if_absent(log, self.replay_as_written(log))
     }

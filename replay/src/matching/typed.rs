@@ -25,7 +25,7 @@ pub struct Repaired<S: Scenario> {
 /// Replays a log and compares the run.
 ///
 /// If the log does not reproduce its violation as written, its deviations are moved to the steps
-/// and effects that they originally affected. Then the verdict is at best
+/// and effects that they originally affected, or get a margin. Then the verdict is at best
 /// [drifted](Verdict::Drifted).
 pub fn replay<S: Scenario>(scenario: &S, log: &LogOf<S>) -> Comparison<RequestOf<S>> {
     let world = Rc::new(TypedWorld::new(scenario));

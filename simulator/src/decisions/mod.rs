@@ -5,6 +5,7 @@ pub(crate) mod candidates;
 mod clients;
 pub(crate) mod deviation;
 mod disk;
+pub(crate) mod margin;
 mod renumber;
 mod replay;
 pub(crate) mod requests;

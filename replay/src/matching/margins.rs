@@ -1,0 +1,102 @@
+//! Variants of a list whose faults have a margin.
+//!
+//! The shrinker leaves each fault just long enough, and at just one event. A millisecond more in a handler, or one
+//! more connection, then lets the run pass.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::time::Duration;
+
+use stormglass_machine::internal::hash_of;
+use stormglass_simulator::Deviation;
+use stormglass_simulator::any::AnyScenario;
+use stormglass_simulator::internal::Margin;
+
+/// A change of some faults of a list.
+#[derive(Clone, Copy, Debug)]
+enum Variation {
+    /// Episodes and delays end so many latencies later.
+    Longer(u32),
+    /// The same, and episodes also begin so much earlier.
+    Wider(u32),
+    /// Faults of messages and calls move by so many events of their kind.
+    Shifted(i32),
+    /// They also hit the next event of their kind.
+    Repeated,
+}
+
+/// The mildest first.
+const VARIATIONS: [Variation; 10] = {
+    use Variation::{Longer, Repeated, Shifted, Wider};
+    [
+        Longer(1),
+        Shifted(1),
+        Wider(1),
+        Longer(4),
+        Wider(4),
+        Repeated,
+        Shifted(-1),
+        Shifted(2),
+        Longer(16),
+        Wider(16),
+    ]
+};
+
+/// In longer lists, faults are varied only all together.
+const MOST_SINGLES: usize = 16;
+
+/// Variants of a list: first of all its faults together, then of each alone. Deviations keep their positions, and
+/// new ones follow them.
+pub(crate) fn variants<'a>(
+    all: &'a [Deviation],
+    scenario: &'a dyn AnyScenario,
+) -> impl Iterator<Item = Vec<Deviation>> {
+    let singles = (0..all.len()).filter(|_| all.len() <= MOST_SINGLES).map(|one| one..one + 1);
+    std::iter::once(0..all.len()).chain(singles).flat_map(move |positions| {
+        VARIATIONS.into_iter().map(move |it| it.apply(all.to_vec(), positions.clone(), scenario))
+    })
+}
+
+impl Variation {
+    fn apply(
+        self,
+        mut all: Vec<Deviation>,
+        positions: Range<usize>,
+        scenario: &dyn AnyScenario,
+    ) -> Vec<Deviation> {
+        let latency = scenario.settings().latency;
+        match self {
+            Variation::Longer(by) => {
+                let margin = Margin { before: Duration::ZERO, after: latency * by };
+                margin.add_to(&mut all, positions, scenario);
+            }
+            Variation::Wider(by) => {
+                let margin = Margin { before: latency * by, after: latency * by };
+                margin.add_to(&mut all, positions, scenario);
+            }
+            Variation::Shifted(by) => {
+                for fault in &mut all[positions] {
+                    if let Some(shifted) = shifted(fault, by) {
+                        *fault = shifted;
+                    }
+                }
+            }
+            Variation::Repeated => {
+                let known = BTreeSet::from_iter(all.iter().map(hash_of));
+                let next = all[positions].iter().filter_map(|fault| shifted(fault, 1));
+                let new = Vec::from_iter(next.filter(|fault| !known.contains(&hash_of(fault))));
+                all.extend(new);
+            }
+        }
+        all
+    }
+}
+
+/// The same fault of a message or a call, at another event of its kind.
+pub(crate) fn shifted(fault: &Deviation, by: i32) -> Option<Deviation> {
+    let is_numbered = matches!(fault, Deviation::Message(_) | Deviation::Site(_));
+    let mut fault = is_numbered.then(|| fault.clone())?;
+    let nth = fault.nth_mut()?;
+    *nth = nth.checked_add_signed(by)?;
+    Some(fault)
+}
