@@ -119,6 +119,9 @@ pub struct Hunts {
     /// Leave out bugs that take fewer seeds on average
     #[arg(long, value_name = "SEEDS", default_value_t = 16)]
     pub rare: u64,
+    /// Turn off the aimed faults of the scenarios `protocol-*`, to measure their gain
+    #[arg(long)]
+    pub unaimed: bool,
     /// Print one JSON object instead of the table
     #[arg(long)]
     pub json: bool,

@@ -2,8 +2,7 @@
 
 use serde::Serialize;
 use stormglass_campaign::{Entry, Planted, Registry};
-use stormglass_protocols::{Bug, Protocol, Visitor};
-use stormglass_simulator::Scenario;
+use stormglass_protocols::{Aimed, Bug, Protocol, Visitor};
 
 use crate::arguments::Hunts;
 use crate::table::{table, whole};
@@ -32,27 +31,31 @@ struct Row {
 
 /// Hunts the chosen bugs, and prints a table of the rare ones.
 pub fn run(arguments: &Hunts) -> Result<(), String> {
-    let table = measure(&registry(), arguments)?;
+    let table = measure(&registry(arguments.unaimed), arguments)?;
     crate::print(&table, &markdown(&table), arguments.json)
 }
 
 /// The scenarios of this project, and those with published bugs of protocols.
-fn registry() -> Registry {
-    let mut registering = Registering(stormglass_scenarios::registry());
+fn registry(unaimed: bool) -> Registry {
+    let mut registering = Registering { registry: stormglass_scenarios::registry(), unaimed };
     stormglass_protocols::visit_all(&mut registering);
-    registering.0
+    registering.registry
 }
 
 /// Adds each protocol to a registry.
-struct Registering(Registry);
+struct Registering {
+    registry: Registry,
+    unaimed: bool,
+}
 
 impl Visitor for Registering {
-    fn visit<S: Scenario + 'static>(&mut self, protocol: Protocol<S>) {
+    fn visit<S: Aimed + 'static>(&mut self, protocol: Protocol<S>) {
         let planted = |&Bug { name, about, caught_by, .. }| Planted { name, about, caught_by };
         let bugs = protocol.bugs.iter().map(planted).collect();
         let Protocol { name, about, .. } = protocol;
-        let build = move |bug: Option<&str>| protocol.scenario(bug);
-        self.0 = std::mem::take(&mut self.0).with_planted(name, about, bugs, build);
+        let switch = if self.unaimed { S::unaimed } else { std::convert::identity };
+        let build = move |bug: Option<&str>| switch(protocol.scenario(bug));
+        self.registry = std::mem::take(&mut self.registry).with_planted(name, about, bugs, build);
     }
 }
 
@@ -118,13 +121,28 @@ mod tests {
 
     #[test]
     fn a_prefix_chooses_the_ten_bugs_of_protocols() {
-        let registry = registry();
+        let registry = registry(false);
         let count = |name: &str| {
             let bugs = Bugs { scenarios: vec![name.to_owned()], only: None, jobs: None };
             bugs::choose(&registry, &bugs).map(|chosen| chosen.len())
         };
         assert_eq!(count("protocol-*"), Ok(10));
         assert!(count("protocols-*").is_err_and(|error| error.contains("there is no scenario")));
+    }
+
+    #[test]
+    fn unaimed_seeds_differ_only_where_faults_are_aimed() {
+        let bugs = Bugs { scenarios: vec!["protocol-*".to_owned()], only: None, jobs: None };
+        let [aimed, unaimed] = [false, true].map(|unaimed| {
+            let registry = registry(unaimed);
+            let (entry, _) = bugs::choose(&registry, &bugs).expect("there are protocols")[0];
+            let scenario = entry.build(None).expect("it needs no bug");
+            let tested = scenario.tested();
+            let world = tested.world(false);
+            [94..100, 100..106].map(|seeds| Vec::from_iter(seeds.map(|it| world.search(it).chain)))
+        });
+        assert_eq!(aimed[0], unaimed[0]);
+        assert_ne!(aimed[1], unaimed[1]);
     }
 
     #[test]

@@ -21,7 +21,7 @@ mod zab;
 use std::time::Duration;
 
 use stormglass_machine::{Dice, Env, Machine, NodeId};
-use stormglass_simulator::{Plain, Scenario};
+use stormglass_simulator::{AIMED_FAULTS, Checker, LoggedRequest, Plain, Scenario};
 
 use crate::agreement::{Agreement, Replica};
 
@@ -65,10 +65,23 @@ impl<S: Scenario> Protocol<S> {
     }
 }
 
+/// The scenario of a protocol.
+pub trait Aimed: Scenario {
+    /// Turns its aimed faults off.
+    #[must_use]
+    fn unaimed(self) -> Self;
+}
+
+impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Aimed for Plain<M, C> {
+    fn unaimed(self) -> Self {
+        self.switch(AIMED_FAULTS.off())
+    }
+}
+
 /// Receives the protocols, whose scenarios have different types.
 pub trait Visitor {
     /// Called once for each protocol.
-    fn visit<S: Scenario>(&mut self, protocol: Protocol<S>);
+    fn visit<S: Aimed>(&mut self, protocol: Protocol<S>);
 }
 
 /// Passes each protocol to the visitor.
