@@ -188,6 +188,15 @@ fn a_downtime_grows_only_if_the_scenario_allows_crashes() {
 }
 
 #[test]
+fn a_fault_whose_family_is_off_gets_no_margin() {
+    let retrying = Race { attempts: &[100, 105], ..RACE };
+    for fault in [cut(0, 101), packet(0, Fate::Dropped)].map(|it| [it]) {
+        assert!(adapted(&fault, &retrying).is_some());
+        assert_eq!(adapted(&fault, &Race { faults: Faults::NONE, ..retrying.clone() }), None);
+    }
+}
+
+#[test]
 fn a_fault_moves_to_the_next_message_while_another_stays() {
     let drops = |numbers: [u32; 2]| numbers.map(|nth| packet(nth, Fate::Dropped)).to_vec();
     let changed = Race { packets: &[true, false, false, true], ..RACE };

@@ -28,7 +28,7 @@ const ROUNDS: usize = 40;
 /// Number of latest runs that are remembered. Most adaptations begin with the same run.
 const REMEMBERED: usize = 8;
 
-/// Maximum number of runs after which no further adaptation of a log is tried.
+/// Maximum number of runs after which no further adaptation of a log is tried. Margins get half as many again.
 const MOST_RUNS: u64 = 1_000;
 /// Maximum total number of deviations in these runs. Limits the runs of long lists.
 const MOST_WORK: u64 = 1_000_000;
@@ -102,7 +102,6 @@ impl<'r> Adapter<'r> {
     /// Tries all adaptations. Then it adds margins to the first one, and to the log as it is written.
     fn search(&mut self, most_runs: u64) -> Reproduction {
         let (scenario, seed, keep_going) = (self.world.scenario(), self.log.seed, self.keep_going);
-        let may_go_on = |runs| (runs <= most_runs && keep_going(runs)).then_some(());
         let mut first = None;
         for adaptation in align::adaptations(self.context, *scenario.nodes().start()) {
             let adapted = self.apply(adaptation);
@@ -110,16 +109,19 @@ impl<'r> Adapter<'r> {
                 return Some((adapted.seed, adapted.deviations));
             }
             first.get_or_insert(adapted.deviations);
-            may_go_on(self.runs)?;
+            if self.runs > most_runs || !keep_going(self.runs) {
+                break;
+            }
         }
         let lists = [first?, self.log.plan_for(scenario)];
         let mut tried = BTreeSet::from_iter(lists.iter().map(hash_of));
         let variants = lists.iter().flat_map(|list| margins::variants(list, scenario));
-        for variant in variants.filter(|variant| tried.insert(hash_of(variant))) {
+        for variant in variants.filter(|it| tried.insert(hash_of(it))).take(most_runs as usize / 2)
+        {
+            keep_going(self.runs).then_some(())?;
             if self.run(seed, &variant).is_none() {
                 return Some((seed, variant));
             }
-            may_go_on(self.runs)?;
         }
         None
     }

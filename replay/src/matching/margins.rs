@@ -5,7 +5,6 @@
 
 use std::collections::BTreeSet;
 use std::ops::Range;
-use std::time::Duration;
 
 use stormglass_machine::internal::hash_of;
 use stormglass_simulator::Deviation;
@@ -17,15 +16,15 @@ use stormglass_simulator::internal::Margin;
 enum Variation {
     /// Episodes and delays end so many latencies later.
     Longer(u32),
-    /// The same, and episodes also begin so much earlier.
+    /// Episodes begin so many latencies earlier. They and delays end as much later.
     Wider(u32),
     /// Faults of messages and calls move by so many events of their kind.
     Shifted(i32),
-    /// They also hit the next event of their kind.
+    /// Faults of messages also hit the next message of their kind.
     Repeated,
 }
 
-/// The mildest first.
+/// The variations that a replay tries, from mild to strong.
 const VARIATIONS: [Variation; 10] = {
     use Variation::{Longer, Repeated, Shifted, Wider};
     [
@@ -45,7 +44,7 @@ const VARIATIONS: [Variation; 10] = {
 /// In longer lists, faults are varied only all together.
 const MOST_SINGLES: usize = 16;
 
-/// Variants of a list: first of all its faults together, then of each alone. Deviations keep their positions, and
+/// Varies all faults of a list together, and then each alone. Deviations keep their positions, and
 /// new ones follow them.
 pub(crate) fn variants<'a>(
     all: &'a [Deviation],
@@ -53,42 +52,41 @@ pub(crate) fn variants<'a>(
 ) -> impl Iterator<Item = Vec<Deviation>> {
     let singles = (0..all.len()).filter(|_| all.len() <= MOST_SINGLES).map(|one| one..one + 1);
     std::iter::once(0..all.len()).chain(singles).flat_map(move |positions| {
-        VARIATIONS.into_iter().map(move |it| it.apply(all.to_vec(), positions.clone(), scenario))
+        VARIATIONS.into_iter().filter_map(move |it| it.apply(all, positions.clone(), scenario))
     })
 }
 
 impl Variation {
     fn apply(
         self,
-        mut all: Vec<Deviation>,
+        all: &[Deviation],
         positions: Range<usize>,
         scenario: &dyn AnyScenario,
-    ) -> Vec<Deviation> {
+    ) -> Option<Vec<Deviation>> {
         let latency = scenario.settings().latency;
+        let margin = |before, after| Margin { before: latency * before, after: latency * after };
         match self {
-            Variation::Longer(by) => {
-                let margin = Margin { before: Duration::ZERO, after: latency * by };
-                margin.add_to(&mut all, positions, scenario);
-            }
-            Variation::Wider(by) => {
-                let margin = Margin { before: latency * by, after: latency * by };
-                margin.add_to(&mut all, positions, scenario);
-            }
+            Variation::Longer(by) => margin(0, by).added_to(all, positions, scenario),
+            Variation::Wider(by) => margin(by, by).added_to(all, positions, scenario),
             Variation::Shifted(by) => {
+                let mut all = all.to_vec();
                 for fault in &mut all[positions] {
                     if let Some(shifted) = shifted(fault, by) {
                         *fault = shifted;
                     }
                 }
+                Some(all)
             }
             Variation::Repeated => {
                 let known = BTreeSet::from_iter(all.iter().map(hash_of));
-                let next = all[positions].iter().filter_map(|fault| shifted(fault, 1));
-                let new = Vec::from_iter(next.filter(|fault| !known.contains(&hash_of(fault))));
-                all.extend(new);
+                let repeats = all[positions]
+                    .iter()
+                    .filter(|it| matches!(it, Deviation::Message(_)) && it.is_switched_on(scenario))
+                    .filter_map(|it| shifted(it, 1))
+                    .filter(|it| !known.contains(&hash_of(it)));
+                Some(all.iter().cloned().chain(repeats).collect())
             }
         }
-        all
     }
 }
 

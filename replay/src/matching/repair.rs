@@ -7,6 +7,7 @@
 
 use stormglass_simulator::Deviation;
 use stormglass_simulator::internal::cancel;
+use stormglass_simulator::internal::strategy::leaves_room;
 
 use crate::dynamic::runs::{Until, most_events};
 use crate::dynamic::world::AnyWorld;
@@ -187,6 +188,9 @@ impl Search<'_> {
                 Change::Seed(other) => seed = *other,
                 change => change.make(&mut list[*position]),
             }
+        }
+        if !leaves_room(&base.deviations, &list, self.world.scenario()) {
+            return Ok(None);
         }
         Ok((self.run(seed, &list)? != Verdict::Absent).then_some((seed, list)))
     }

@@ -144,18 +144,15 @@ impl<'t> Surroundings<'t> {
         near
     }
 
-    /// True if a search could have the changed deviation. Any other would blame code that is correct.
+    /// False if the scenario excludes a change. It could make correct code fail.
     fn allows(&self, change: &Change, changed: &Deviation) -> bool {
-        let scenario = self.scenario;
         match (change, changed) {
             (Change::Node(_), Deviation::Request { client, .. }) => {
-                scenario.names().node_of(*client).is_none()
+                self.scenario.names().node_of(*client).is_none()
             }
-            (Change::Loses(1..), _) if !scenario.settings().faults.lose_unflushed => false,
-            (Change::Node(_) | Change::Loses(_), _) => {
-                scenario.strategy().is_none_or(|it| it.limits.allows(changed))
-            }
-            _ => true,
+            // These keep its nodes and its length.
+            (Change::Nth(_) | Change::Begins(_), _) => true,
+            _ => changed.is_switched_on(self.scenario),
         }
     }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::Deviation;
 use crate::any::AnyScenario;
 use crate::faults::{Fate, LONGEST_DELAY, LateTimer, MessageFault, SlowFlush, parameters};
-use crate::strategy::times::fit_outages;
+use crate::strategy::leaves_room;
 
 /// Additional time for a fault.
 #[derive(Clone, Copy, Debug)]
@@ -18,17 +18,21 @@ pub struct Margin {
 }
 
 impl Margin {
-    /// Lengthens the faults at these positions of a list.
-    pub fn add_to(
+    /// Lengthens the faults at these positions of a list. `None` if its outages then leave too little time to recover.
+    pub fn added_to(
         self,
-        all: &mut [Deviation],
+        all: &[Deviation],
         positions: Range<usize>,
         scenario: &dyn AnyScenario,
-    ) {
+    ) -> Option<Vec<Deviation>> {
         let settings = scenario.settings();
         let phase = scenario.warm_up()..settings.storm + Deviation::extension(all);
-        for deviation in &mut all[positions] {
+        let (mut longer, is_alone) = (all.to_vec(), positions.len() == 1);
+        for deviation in &mut longer[positions] {
             match deviation {
+                // Only one at a time, since a search limits the total time for which threads are held.
+                Deviation::Site(fault) if is_alone => self.add_to_parameter(&mut fault.site),
+                _ if !deviation.is_switched_on(scenario) => {}
                 Deviation::Message(MessageFault {
                     fate: Fate::Delayed { by } | Fate::Duplicated { by },
                     ..
@@ -37,19 +41,16 @@ impl Margin {
                 | Deviation::Flush(SlowFlush { slow: by, .. }) => {
                     *by = self.lengthened(*by, settings.latency * LONGEST_DELAY);
                 }
-                Deviation::Site(fault) => self.add_to_parameter(&mut fault.site),
                 // The time of a crash decides which data it loses.
-                Deviation::Crash(crash) if settings.faults.crash => {
+                Deviation::Crash(crash) => {
                     crash.down = self.lengthened(crash.down, phase.end.saturating_sub(crash.at));
                 }
-                // A scenario may rely on the order of upgrades and of its own restarts.
+                // A scenario may rely on the gaps between upgrades, or between replaced disks.
                 other if other.ends_with_starts() => {}
                 other => self.add_to_episode(other, &phase),
             }
         }
-        if let Some(strategy) = scenario.strategy().filter(|it| it.learns) {
-            fit_outages(all, strategy, phase.end);
-        }
+        leaves_room(all, &longer, scenario).then_some(longer)
     }
 
     fn lengthened(self, span: Duration, longest: Duration) -> Duration {

@@ -8,6 +8,7 @@ use std::time::Duration;
 use stormglass_machine::{FaultSwitch, Machine, NodeId, Sites, Time};
 
 use super::Strategy;
+use crate::any::AnyScenario;
 use crate::faults::{Fate, Fields, Shape};
 use crate::{Cluster, Deviation, Faults};
 
@@ -103,7 +104,7 @@ impl Limits {
 
     /// Removes the nodes and links that a deviation must spare. False if nothing is left.
     pub(crate) fn narrow(&self, deviation: &mut Deviation) -> bool {
-        let family: fn(&Faults) -> bool = match deviation {
+        match deviation {
             Deviation::Crash(crash) => {
                 crash.nodes.retain(|node| self.of(*node).crash);
                 if crash.nodes.iter().any(|node| !self.of(*node).lose_unflushed) {
@@ -128,21 +129,9 @@ impl Limits {
             Deviation::Site(it) => {
                 return self.nodes.get(it.node.index()).is_none_or(|node| node.spared.is_empty());
             }
-            Deviation::Timer(_) => |it| it.late_timer,
-            Deviation::Flush(_) => |it| it.slow_flush,
-            Deviation::Cut(_) => |it| it.cut,
-            Deviation::Pause(_) => |it| it.pause,
-            Deviation::Clog(_) => |it| it.clog,
-            Deviation::Throttle(_) => |it| it.throttle,
-            Deviation::Plane(_) => |it| it.plane,
-            Deviation::SlowLink(_) => |it| it.slow_link,
-            Deviation::ClockStep(_) => |it| !it.clock_step.is_zero(),
-            Deviation::FailingFlush(_) | Deviation::FailedWriteBack(_) => |it| it.failing_flush,
-            Deviation::FullDisk(_) => |it| it.full_disk,
-            Deviation::SlowDisk(_) => |it| it.slow_disk,
-            Deviation::Upgrade(_) => |it| it.upgrade,
-            _ => return true,
-        };
+            _ => {}
+        }
+        let Some(family) = switch_of(deviation) else { return true };
         let Fields { node, shape, .. } = deviation.fields();
         node.is_none_or(|node| family(self.of(*node)))
             && shape.is_none_or(|shape| self.narrow_links(shape, family))
@@ -165,13 +154,7 @@ impl Limits {
     }
 
     pub(crate) fn allows_fate(&self, from: NodeId, to: NodeId, fate: Fate) -> bool {
-        [self.of(from), self.of(to)].iter().all(|faults| match fate {
-            Fate::Dull => true,
-            Fate::Delayed { .. } => faults.delay,
-            Fate::Dropped => faults.drop,
-            Fate::Duplicated { .. } => faults.duplicate,
-            Fate::Corrupted { .. } => faults.corrupt,
-        })
+        [self.of(from), self.of(to)].into_iter().all(|faults| has_fate(faults, fate))
     }
 
     /// True if a crash may tear a record. That is a power failure for the files, so a bound must have counted it as one.
@@ -194,6 +177,51 @@ impl Limits {
             let others = bound.nodes.clone().map(NodeId).filter(|other| *other != node);
             others.filter(is_out).count() < bound.most as usize
         })
+    }
+}
+
+/// The switch of a deviation's family, if the values of the deviation do not matter for it.
+fn switch_of(deviation: &Deviation) -> Option<fn(&Faults) -> bool> {
+    Some(match deviation {
+        Deviation::Timer(_) => |it| it.late_timer,
+        Deviation::Flush(_) => |it| it.slow_flush,
+        Deviation::Cut(_) => |it| it.cut,
+        Deviation::Pause(_) => |it| it.pause,
+        Deviation::Clog(_) => |it| it.clog,
+        Deviation::Throttle(_) => |it| it.throttle,
+        Deviation::Plane(_) => |it| it.plane,
+        Deviation::SlowLink(_) => |it| it.slow_link,
+        Deviation::ClockStep(_) => |it| !it.clock_step.is_zero(),
+        Deviation::FailingFlush(_) | Deviation::FailedWriteBack(_) => |it| it.failing_flush,
+        Deviation::FullDisk(_) => |it| it.full_disk,
+        Deviation::SlowDisk(_) => |it| it.slow_disk,
+        Deviation::Upgrade(_) => |it| it.upgrade,
+        _ => return None,
+    })
+}
+
+fn has_fate(faults: &Faults, fate: Fate) -> bool {
+    match fate {
+        Fate::Dull => true,
+        Fate::Delayed { .. } => faults.delay,
+        Fate::Dropped => faults.drop,
+        Fate::Duplicated { .. } => faults.duplicate,
+        Fate::Corrupted { .. } => faults.corrupt,
+    }
+}
+
+impl Deviation {
+    /// True if its family is switched on, also for its nodes. Otherwise only an aim or a restart of the scenario may
+    /// have it, with a length and nodes on which the code can rely.
+    #[doc(hidden)]
+    pub fn is_switched_on(&self, scenario: &dyn AnyScenario) -> bool {
+        let faults = scenario.settings().faults;
+        let is_on = match self {
+            Deviation::Crash(crash) => faults.crash && (crash.lose == 0 || faults.lose_unflushed),
+            Deviation::Message(message) => has_fate(&faults, message.fate),
+            _ => switch_of(self).is_none_or(|is_on| is_on(&faults)),
+        };
+        is_on && scenario.strategy().is_none_or(|it| it.limits.allows(self))
     }
 }
 

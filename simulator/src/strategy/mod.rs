@@ -16,6 +16,7 @@ use stormglass_machine::{FaultSwitch, Rng};
 
 pub use self::limits::{Bound, Limits, NodeFaults, Outage};
 pub use self::profile::{Observations, Profile};
+pub use self::times::leaves_room;
 
 /// Number of the first seeds, which have no storm. A multiple of [`CYCLE`].
 const OPENING: u64 = 36;

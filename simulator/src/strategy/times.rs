@@ -7,6 +7,7 @@ use stormglass_machine::Rng;
 
 use super::Strategy;
 use crate::Deviation;
+use crate::any::AnyScenario;
 
 const MILLISECOND: Duration = Duration::from_millis(1);
 
@@ -48,6 +49,25 @@ pub(crate) fn fit_outages(plan: &mut [Deviation], strategy: &Strategy, end: Dura
         needed = needed.max(ends).max(retried.saturating_sub(strategy.slack));
     }
     needed.min(end)
+}
+
+/// True unless the outages of a changed list exceed their [room](Strategy::room) by more than those of the original.
+pub fn leaves_room(
+    original: &[Deviation],
+    changed: &[Deviation],
+    scenario: &dyn AnyScenario,
+) -> bool {
+    let Some(strategy) = scenario.strategy().filter(|it| it.learns) else { return true };
+    let total = |all: &mut [Deviation]| -> Duration {
+        all.iter_mut().filter_map(outage).map(|span| whole_millis(span.end - span.start)).sum()
+    };
+    let excess = |all: &[Deviation]| {
+        let mut fitted = all.to_vec();
+        let before = total(&mut fitted);
+        fit_outages(&mut fitted, strategy, scenario.settings().storm + Deviation::extension(all));
+        before - total(&mut fitted)
+    };
+    excess(changed) <= excess(original)
 }
 
 /// Rounds down, so that logs are easy to read.
