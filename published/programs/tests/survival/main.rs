@@ -20,7 +20,7 @@ const CHANGES: [(Change, &str); 7] = [
     (Change::Await, "one more `await`, of 1 ms"),
 ];
 
-/// The shrunk logs of the first ten seeds that fail.
+/// The shrunk logs of the first 30 seeds that fail.
 fn logs(bug: Bug) -> Vec<(Bug, LogOf<Shop>)> {
     let shop = shop(bug, Change::Nothing);
     let world = Rc::new(TypedWorld::new(&shop));
@@ -30,14 +30,14 @@ fn logs(bug: Bug) -> Vec<(Bug, LogOf<Shop>)> {
         let shrunk = shrink(&shop, seed, world.deviations(recorded.deviations), Budget::new(200));
         Some((bug, shrunk.expect("the recording fails, too").log))
     });
-    logs.take(10).collect()
+    logs.take(30).collect()
 }
 
 #[test]
 fn the_table_of_survival_is_up_to_date() {
     let logs: Vec<_> =
         [Bug::Repeated, Bug::Lost, Bug::Overtaken].into_iter().flat_map(logs).collect();
-    assert_eq!(logs.len(), 30);
+    assert_eq!(logs.len(), 90);
     let mut table =
         "| change | exact | drifted | absent | reproduced | after repair |\n".to_owned();
     table += "|---|---|---|---|---|---|\n";
