@@ -17,9 +17,18 @@ from dqlite_protocol import TRANSFER, Connection
 
 
 def close_segment(cluster: Cluster, leader: Connection) -> None:
-    """Causes a snapshot, for which each node closes its current segment."""
+    """Causes a snapshot, for which each node closes its current segment. Waits for node 3, which strace slows down."""
+    folder = cluster.directory / "3"
+    earlier = set(folder.glob("snapshot-*.meta"))
+
+    def check_snapshot() -> None:
+        if set(folder.glob("snapshot-*.meta")) <= earlier:
+            raise FileNotFoundError("node 3 has no new snapshot")
+
     for _ in range(cluster.entries_per_snapshot):
         leader.execute("update filler set number = number + 1")
+    within(60, check_snapshot)
+    # The node then removes older segments.
     time.sleep(2)
 
 
@@ -47,10 +56,12 @@ def trial(directory: Path, fault: bool) -> bool:
         cluster.start(3)
         survivors = cycle([2, 3])
         elected, first = within(20, lambda: read_note(cluster, next(survivors)))
+        if first != "new":
+            return False
         other = next(survivors)
         cluster.open(elected).call(TRANSFER, other)
         _, second = within(20, lambda: read_note(cluster, other))
-        return first == second == "new"
+        return second == "new"
 
 
 confirm.run(trial)
