@@ -53,7 +53,7 @@ pub(crate) fn shortened(deviation: &Deviation) -> Vec<Deviation> {
         let at = deviation.at().filter(|_| !shorter.is_zero())? + (length - shorter);
         Some(with(deviation, Some(at), Some(shorter)))
     });
-    ends_sooner.chain(begins_later).collect()
+    ends_sooner.chain(begins_later).filter(has_duration).collect()
 }
 
 /// Versions whose times are rounded up or down. None ends later than both the deviation and the fault phase.
@@ -68,7 +68,13 @@ pub(crate) fn rounded(deviation: &Deviation, fault_phase: Duration) -> Vec<Devia
             }
         }
     }
+    versions.retain(has_duration);
     versions
+}
+
+/// False for a slow link that lasts 0 s. Unlike a longer one, it delays a message beyond its end, where others overtake it.
+fn has_duration(deviation: &Deviation) -> bool {
+    !matches!(deviation, Deviation::SlowLink(link) if link.lasts.is_zero())
 }
 
 /// A copy with other values for the fields that it has.
@@ -107,4 +113,24 @@ fn floor(time: Duration) -> Duration {
 
 fn ceil(time: Duration) -> Duration {
     if floor(time) == time { time } else { floor(time) + ROUND }
+}
+
+#[cfg(test)]
+mod tests {
+    use stormglass_machine::NodeId;
+    use stormglass_simulator::{Shape, SlowLink};
+
+    use super::*;
+
+    #[test]
+    fn a_slow_link_keeps_a_duration() {
+        let shape = Shape::Links(vec![(NodeId(0), NodeId(1))]);
+        let slow = Deviation::SlowLink(SlowLink { shape, at: ROUND, lasts: ROUND / 2, by: ROUND });
+        for versions in [shortened(&slow), rounded(&slow, ROUND * 10)] {
+            assert!(
+                versions.iter().filter_map(length).min() > Some(Duration::ZERO),
+                "{versions:?}"
+            );
+        }
+    }
 }
