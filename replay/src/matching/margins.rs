@@ -25,7 +25,7 @@ enum Variation {
 }
 
 /// The variations that a replay tries, from mild to strong.
-const VARIATIONS: [Variation; 10] = {
+const VARIATIONS: [Variation; 12] = {
     use Variation::{Longer, Repeated, Shifted, Wider};
     [
         Longer(1),
@@ -38,6 +38,8 @@ const VARIATIONS: [Variation; 10] = {
         Shifted(2),
         Longer(16),
         Wider(16),
+        Longer(64),
+        Wider(64),
     ]
 };
 
