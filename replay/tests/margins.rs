@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use stormglass_machine::{Env, FaultFamily, Input, Kind, Machine, NodeId, Time};
-use stormglass_replay::{Comparison, Verdict, log_of, replay};
+use stormglass_replay::{Comparison, Verdict, log_of, repair, replay};
 use stormglass_simulator::internal::strategy::Strategy;
 use stormglass_simulator::{
     Crash, Cut, Deviation, Fate, Faults, MessageFault, Property, Scenario, Settings, Shape,
@@ -173,7 +173,10 @@ fn an_outage_of_a_learned_plan_leaves_time_for_a_back_off() {
     let retrying = Race { attempts: &[100, 5_005], deadline: 6_000, ..RACE };
     assert_eq!(adapted(&[cut(0, 5_000)], &retrying), Some(vec![cut(0, 5_010)]));
     let strategy = Some(Strategy { learns: true, ..Strategy::default() });
-    assert_eq!(adapted(&[cut(0, 5_000)], &Race { strategy, ..retrying }), None);
+    let log = log_of(&RACE, 0, vec![cut(0, 5_000)]).expect("the order is lost");
+    // A repair tries the margins, and then other times.
+    let repaired = repair(&Race { strategy, ..retrying }, &log, &|_| true);
+    assert_eq!(repaired.log.map(|log| log.deviations), None);
 }
 
 #[test]
