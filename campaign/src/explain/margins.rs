@@ -136,7 +136,7 @@ impl Search<'_> {
     fn margin(&mut self, place: usize, field: Field, words: &str) -> Option<Margin> {
         let plan = &self.failing.log.deviations;
         let value = *field.of(&mut plan[place].clone())?;
-        let longest = self.failing.world.scenario().settings().storm + Deviation::extension(plan);
+        let longest = Deviation::end_of_faults(plan, &self.failing.world.scenario().settings());
         let lowest = self.end(place, field, value, Duration::ZERO)?;
         let highest = self.end(place, field, value, longest.max(value))?;
         let passing = [lowest.1, highest.1].into_iter().flatten();

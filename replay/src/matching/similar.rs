@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use stormglass_machine::{NodeId, Time};
 use stormglass_simulator::any::AnyScenario;
+use stormglass_simulator::internal::Names;
 use stormglass_simulator::{Crash, Deviation, LONGEST_SPAN};
 
 use crate::matching::places::kind_mut;
@@ -100,6 +101,7 @@ fn node_mut(deviation: &mut Deviation) -> Option<&mut NodeId> {
 /// The run around a deviation.
 pub(super) struct Surroundings<'t> {
     scenario: &'t dyn AnyScenario,
+    names: Names,
     steps: &'t Steps,
     /// The times of all steps, without duplicates.
     times: Vec<Duration>,
@@ -119,7 +121,8 @@ impl<'t> Surroundings<'t> {
         times.sort_unstable();
         times.dedup();
         let most_effects = steps.all.iter().map(|step| step.effects.len()).max().unwrap_or(0);
-        Surroundings { scenario, steps, times, most_effects: most_effects as u32, count }
+        let names = scenario.names();
+        Surroundings { scenario, names, steps, times, most_effects: most_effects as u32, count }
     }
 
     /// Small changes of a deviation.
@@ -148,7 +151,7 @@ impl<'t> Surroundings<'t> {
     fn allows(&self, change: &Change, changed: &Deviation) -> bool {
         match (change, changed) {
             (Change::Node(_), Deviation::Request { client, .. }) => {
-                self.scenario.names().node_of(*client).is_none()
+                self.names.node_of(*client).is_none()
             }
             // These keep its nodes and its length.
             (Change::Nth(_) | Change::Begins(_), _) => true,

@@ -86,7 +86,7 @@ impl<'w> Judge<'w> {
         let (scenario, mut plan) = (self.world.scenario(), self.log.deviations.clone());
         let strategy = scenario.strategy()?;
         let may_recover = strategy.properties_of_recovery.contains(&&*self.signature.property);
-        let end = scenario.settings().storm + Deviation::extension(&plan);
+        let end = Deviation::end_of_faults(&plan, &scenario.settings());
         let is_last = |it: &Deviation| matches!(it, Deviation::Request { at, .. } if *at > end);
         if !(may_recover && plan.iter().any(is_last) && (self.keep_going)()) {
             return None;
@@ -133,7 +133,7 @@ impl<'w> Judge<'w> {
         let Actor::Node(node) = entry.actor else { return None };
         let TimerName { kind, nth } = entry.timer.clone()?;
         let late =
-            self.world.scenario().settings().storm + Deviation::extension(&self.log.deviations);
+            Deviation::end_of_faults(&self.log.deviations, &self.world.scenario().settings());
         Some(Deviation::Timer(LateTimer { node: NodeId(node), kind, nth, late }))
     }
 

@@ -111,7 +111,7 @@ impl Recorder {
         has_clients: bool,
     ) -> Recorder {
         Recorder {
-            heal: Time::ZERO + settings.storm + Deviation::extension(&deviations),
+            heal: Time::ZERO + Deviation::end_of_faults(&deviations, settings),
             deviations,
             late,
             trace: Trace::new(settings.latency),

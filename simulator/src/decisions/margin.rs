@@ -26,7 +26,7 @@ impl Margin {
         scenario: &dyn AnyScenario,
     ) -> Option<Vec<Deviation>> {
         let settings = scenario.settings();
-        let phase = scenario.warm_up()..settings.storm + Deviation::extension(all);
+        let phase = scenario.warm_up()..Deviation::end_of_faults(all, &settings);
         let (mut longer, is_alone) = (all.to_vec(), positions.len() == 1);
         for deviation in &mut longer[positions] {
             match deviation {

@@ -18,7 +18,7 @@ const ARMING: Duration = Duration::from_nanos(1);
 
 fn is_allowed(harm: Harm, faults: &Faults) -> bool {
     match harm {
-        Harm::Crash(lose) => faults.crash && (lose == 0 || faults.lose_unflushed),
+        Harm::Crash(lose) => faults.has_crash(lose),
         Harm::Isolation => faults.cut || faults.clog,
         Harm::Pause => faults.pause,
         Harm::Delay(_) => faults.delay,
@@ -59,7 +59,7 @@ impl<S: Scenario> World<'_, S> {
                 .iter()
                 .all(|it| is_allowed(harm, it))
         });
-        let end = self.settings.storm + Deviation::extension(&self.cluster.plan);
+        let end = Deviation::end_of_faults(&self.cluster.plan, &self.settings);
         sites.begin_aims(seed, turn, self.scenario.warm_up()..end, allowed.collect())
     }
 

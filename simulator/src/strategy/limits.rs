@@ -154,7 +154,7 @@ impl Limits {
     }
 
     pub(crate) fn allows_fate(&self, from: NodeId, to: NodeId, fate: Fate) -> bool {
-        [self.of(from), self.of(to)].into_iter().all(|faults| has_fate(faults, fate))
+        [self.of(from), self.of(to)].into_iter().all(|faults| faults.has_fate(fate))
     }
 
     /// True if a crash may tear a record. That is a power failure for the files, so a bound must have counted it as one.
@@ -200,13 +200,20 @@ fn switch_of(deviation: &Deviation) -> Option<fn(&Faults) -> bool> {
     })
 }
 
-fn has_fate(faults: &Faults, fate: Fate) -> bool {
-    match fate {
-        Fate::Dull => true,
-        Fate::Delayed { .. } => faults.delay,
-        Fate::Dropped => faults.drop,
-        Fate::Duplicated { .. } => faults.duplicate,
-        Fate::Corrupted { .. } => faults.corrupt,
+impl Faults {
+    /// True if they allow a crash that loses so many records.
+    pub(crate) fn has_crash(&self, lose: u32) -> bool {
+        self.crash && (lose == 0 || self.lose_unflushed)
+    }
+
+    fn has_fate(&self, fate: Fate) -> bool {
+        match fate {
+            Fate::Dull => true,
+            Fate::Delayed { .. } => self.delay,
+            Fate::Dropped => self.drop,
+            Fate::Duplicated { .. } => self.duplicate,
+            Fate::Corrupted { .. } => self.corrupt,
+        }
     }
 }
 
@@ -217,8 +224,8 @@ impl Deviation {
     pub fn is_switched_on(&self, scenario: &dyn AnyScenario) -> bool {
         let faults = scenario.settings().faults;
         let is_on = match self {
-            Deviation::Crash(crash) => faults.crash && (crash.lose == 0 || faults.lose_unflushed),
-            Deviation::Message(message) => has_fate(&faults, message.fate),
+            Deviation::Crash(crash) => faults.has_crash(crash.lose),
+            Deviation::Message(message) => faults.has_fate(message.fate),
             _ => switch_of(self).is_none_or(|is_on| is_on(&faults)),
         };
         is_on && scenario.strategy().is_none_or(|it| it.limits.allows(self))

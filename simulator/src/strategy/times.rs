@@ -64,7 +64,7 @@ pub fn leaves_room(
     let excess = |all: &[Deviation]| {
         let mut fitted = all.to_vec();
         let before = total(&mut fitted);
-        fit_outages(&mut fitted, strategy, scenario.settings().storm + Deviation::extension(all));
+        fit_outages(&mut fitted, strategy, Deviation::end_of_faults(all, &scenario.settings()));
         before - total(&mut fitted)
     };
     excess(changed) <= excess(original)

@@ -8,7 +8,7 @@ use super::Strategy;
 use super::times::times_of_requests;
 use crate::decisions::span::LONGEST;
 use crate::faults::span_in_words;
-use crate::{Cluster, Deviation, Scenario, Tuned, World};
+use crate::{Cluster, Deviation, Scenario, Settings, Tuned, World};
 
 /// Further milliseconds of the fault phase.
 const EXTENSION: &str = "extension of the fault phase";
@@ -58,6 +58,12 @@ impl<R> Deviation<R> {
     #[doc(hidden)]
     pub fn extension(all: &[Self]) -> Duration {
         Duration::from_millis(value_of(EXTENSION, all).unwrap_or(0)).min(LONGEST_EXTENSION)
+    }
+
+    /// The end of the fault phase in the run of a list.
+    #[doc(hidden)]
+    pub fn end_of_faults(all: &[Self], settings: &Settings) -> Duration {
+        settings.storm + Deviation::extension(all)
     }
 }
 
