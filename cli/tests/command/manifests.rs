@@ -1,6 +1,6 @@
 //! Executables, described by manifests.
 
-#![cfg(all(feature = "scenarios", feature = "manifests"))]
+#![cfg(feature = "manifests")]
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 
 use std::fs;

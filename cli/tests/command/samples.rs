@@ -1,6 +1,6 @@
 //! The example of `new --executables`, as the README and the guide show it.
 
-#![cfg(all(feature = "scenarios", feature = "manifests"))]
+#![cfg(feature = "manifests")]
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 
 use std::fs;
