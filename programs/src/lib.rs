@@ -89,7 +89,7 @@ pub mod internal {
     pub use crate::driver::{Driver, Duty, Protocol};
     pub use crate::ends::Rules;
     pub use crate::groups::check_host_name;
-    pub use crate::http::{Exchange, Failure, HttpRequest, Response, Url};
+    pub use crate::http::{Exchange, Failure, HttpRequest, Response, ResponseReader, Url};
     pub use crate::installations::Installations;
     pub use crate::last::{Last, LastWorkload, Tries};
     pub use crate::preparation::trace::CALLS_HEADING;

@@ -7,6 +7,7 @@ use stormglass_kernel::files::{O_CREAT, O_TRUNC, O_WRONLY};
 use stormglass_machine::RequestId;
 use stormglass_process::internal::Agent;
 
+use crate::json::write;
 use crate::protocol::{body, result};
 use crate::requests::{Answer, Request, Text};
 
@@ -39,7 +40,7 @@ fn line(call: &Call<Request, Answer>) -> Option<String> {
         "began": seconds(call.invoked),
         "ended": ended.map(seconds),
     });
-    Some(format!("{line}\n"))
+    Some(write(&line) + "\n")
 }
 
 impl Agent<Request, Answer> for Audit {

@@ -30,6 +30,12 @@ impl Manifest {
     }
 }
 
+impl Clients {
+    fn must_succeed_again(&self, kind: &str) -> bool {
+        self.without_declined.iter().any(|it| it == kind)
+    }
+}
+
 impl LastWorkload<Request, Answer> for Clients {
     fn reads(&self) -> Vec<Request> {
         self.workload.checker.iter().flat_map(|it| it.reads()).collect()
@@ -77,8 +83,9 @@ impl LastWorkload<Request, Answer> for Clients {
         self.workload.checker.as_deref().map_or(Ok(()), |checker| tries.show_changes(checker))
     }
 
-    fn is_declined(&self, answer: &Answer) -> bool {
-        matches!(answer, Answer::Declined(_))
+    fn is_declined(&self, kind: &str, answer: &Answer, has_succeeded: bool) -> bool {
+        // A stale lock has the same status as an item that is sold out. Only the manifest can tell them apart.
+        matches!(answer, Answer::Declined(_)) && !(has_succeeded && self.must_succeed_again(kind))
     }
 
     fn further_tries(&self) -> usize {
@@ -86,13 +93,16 @@ impl LastWorkload<Request, Answer> for Clients {
         checker.as_ref().map_or(0, |it| it.further_tries()).max(2 * listed.len())
     }
 
-    fn remedy(&self, change: &Request) -> &'static str {
-        match change {
-            Request::Listed(_) => {
-                ". If a working system may decline it, answer with the code 22 (in HTTP, 409), or add its type to \
-                 `clients.may_fail`"
+    fn remedy(&self, change: &Request) -> String {
+        let (Request::Listed(_), Some(body)) = (change, body(change)) else { return String::new() };
+        let how = match type_of(&body) {
+            kind if self.must_succeed_again(kind) => {
+                format!("list that status in `clients.http.{kind}.declined`")
             }
-            _ => "",
-        }
+            _ => "answer with the code 22 (in HTTP, with a status of `declined`)".to_owned(),
+        };
+        format!(
+            ". If a working system may decline it, {how}, or add its type to `clients.may_fail`"
+        )
     }
 }

@@ -27,6 +27,7 @@ mod exec;
 mod files;
 mod http;
 mod images;
+mod json;
 mod judges;
 mod known;
 mod last;

@@ -164,6 +164,8 @@ pub(crate) struct Clients {
     pub(crate) load: Option<u32>,
     /// The types of listed requests that need not succeed after the faults.
     pub(crate) may_fail: Vec<String>,
+    /// The types of HTTP requests that lack the key `declined`.
+    pub(crate) without_declined: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default)]

@@ -8,6 +8,7 @@ use stormglass_machine::RequestId;
 use stormglass_process::internal::Protocol;
 
 use crate::error::excerpt;
+use crate::json::{make_integers, parse, write};
 use crate::requests::{Answer, Request, Text};
 
 /// The error code of a read whose key has no value.
@@ -38,12 +39,10 @@ impl Protocol<Request, Answer> for Session {
 
     fn answer(&mut self, line: &str) -> Result<(RequestId, Answer), String> {
         let wrong = |problem: &str| format!("{problem}; the line is: {}", excerpt(line, QUOTED));
-        let Ok(written @ Value::Object(_)) =
-            serde_json::from_str(line.trim_start_matches('\u{feff}'))
-        else {
+        let Ok(mut body @ Value::Object(_)) = parse(line.trim_start_matches('\u{feff}')) else {
             return Err(wrong("the output is no JSON object: print other text to standard error"));
         };
-        let body = with_integers(&written);
+        make_integers(&mut body["in_reply_to"], false);
         let position = body["in_reply_to"].as_u64().and_then(|id| id.checked_sub(1));
         let open =
             position.and_then(|position| match self.requests.get_mut(position as usize)? {
@@ -53,25 +52,10 @@ impl Protocol<Request, Answer> for Session {
         let (id, request) = open
             .ok_or_else(|| wrong("`in_reply_to` must be the `msg_id` of an unanswered request"))?;
         // No checker reads the answer to a listed request.
-        let is_verbatim = matches!(request, Request::Listed(_)) && body["type"] != "error";
-        let body = if is_verbatim { written } else { body };
+        if !matches!(request, Request::Listed(_)) || body["type"] == "error" {
+            make_integers(&mut body, false);
+        }
         Ok((id, answer(&request, body).map_err(|problem| wrong(&problem))?))
-    }
-}
-
-/// Writes each whole number as an integer, since some languages print `1` as `1.0`.
-pub(crate) fn with_integers(value: &Value) -> Value {
-    /// From here on, a float may be a rounded integer.
-    const EXACT: f64 = (1_u64 << f64::MANTISSA_DIGITS) as f64;
-    match (value, value.as_f64()) {
-        (_, Some(number)) if number.fract() == 0.0 && number.abs() < EXACT => {
-            (number as i64).into()
-        }
-        (Value::Array(items), _) => items.iter().map(with_integers).collect(),
-        (Value::Object(fields), _) => {
-            fields.iter().map(|(name, it)| (name, with_integers(it))).collect()
-        }
-        _ => value.clone(),
     }
 }
 
@@ -135,7 +119,7 @@ pub(crate) fn answer(request: &Request, mut body: Value) -> Result<Answer, Strin
             value.and_then(list).map(Answer::Elements).ok_or("`value` must list the elements")
         }
         Request::Generate => (body.get("id").filter(|id| !id.is_null()))
-            .map(|id| Answer::Identifier(Text(id.to_string())))
+            .map(|id| Answer::Identifier(Text(write(id))))
             .ok_or("`id` must be the identifier"),
         Request::Transaction { steps } => (reads(steps, &body["txn"]).map(Answer::Committed))
             .ok_or("`txn` must repeat the steps of the request, with the result of each read"),
@@ -146,7 +130,7 @@ pub(crate) fn answer(request: &Request, mut body: Value) -> Result<Answer, Strin
             .ok_or("`events` must list each event as [position, value]"),
         Request::Listed(_) => {
             body.as_object_mut().expect("it is an object").remove("in_reply_to");
-            Ok(Answer::Answered(Text(body.to_string())))
+            Ok(Answer::Answered(Text(write(&body))))
         }
         _ => Ok(Answer::Done),
     }
@@ -157,7 +141,7 @@ pub(crate) fn answer(request: &Request, mut body: Value) -> Result<Answer, Strin
 pub(crate) fn result(answer: &Answer) -> Value {
     match answer {
         Answer::Answered(Text(json)) | Answer::Identifier(Text(json)) => {
-            serde_json::from_str(json).unwrap_or_default()
+            parse(json).unwrap_or_default()
         }
         Answer::Value(value) => json!(value),
         Answer::Count(count) => json!(count),

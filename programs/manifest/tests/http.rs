@@ -1,9 +1,12 @@
 //! Clients that speak HTTP, against `web.c`.
 
+use std::io::Write as _;
 use std::process::Command;
 use std::sync::LazyLock;
 
-use stormglass_process::internal::Response;
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use stormglass_process::internal::ResponseReader;
 use tempfile::TempDir;
 
 use crate::Project;
@@ -98,6 +101,59 @@ fn a_check_reads_the_outcome_of_each_status_in_the_history() {
 }
 
 #[test]
+fn a_request_that_has_succeeded_must_succeed_again_unless_its_refusal_is_listed() {
+    let sold_out = |keys| clients("", &format!("http.buy = {{ request = 'POST /stock', {keys} }}"));
+    sold_out("").assert_fails(1, CHANGES, "list that status in `clients.http.buy.declined`");
+    sold_out("declined = 409").assert_passes(1);
+    sold_out("declined = 422").assert_fails(1, CHANGES, "HTTP 409");
+    clients("", "http.buy = { request = 'POST /status/402', declined = 402 }").assert_passes(1);
+}
+
+#[test]
+fn the_header_host_names_the_group() {
+    let keys = format!("count = 2\n{CLIENTS}http.a = {{ request = 'POST /echo', failed = 200 }}");
+    web("", "", &keys).assert_fails(1, CHANGES, "Host: web ");
+}
+
+/// A project whose server answers each request for `/canned` with these headers and this body.
+pub fn canned(headers: &str, body: impl AsRef<[u8]>, keys: &str) -> Project {
+    let head =
+        format!("HTTP/1.1 200 OK\r\n{headers}Content-Length: {}\r\n\r\n", body.as_ref().len());
+    clients("", keys).with("canned", [head.as_bytes(), body.as_ref()].concat())
+}
+
+#[test]
+fn answers_reach_the_history_as_they_were_sent() {
+    let keys =
+        "http.a = 'GET /canned'\n[checks]\nhistory = '/h'\nfinally = 'grep -qFf expected /h'";
+    let mut gzip = GzEncoder::new(Vec::new(), Compression::fast());
+    gzip.write_all(b"[1]").expect("it writes to memory");
+    let (gzip, long) = (gzip.finish().expect("it writes to memory"), "h".repeat(300));
+    let numbers = r#"[1267650600228229401496703205377,"1267650600228229401496703205377",0.12345678901234567890]"#;
+    for (headers, body, expected) in [
+        ("Content-Encoding: gzip\r\n", &*gzip, "[1]"),
+        ("", b"10e3", r#""10e3""#),
+        ("", numbers.as_bytes(), numbers),
+        ("", long.as_bytes(), &format!("{long:?}")),
+        ("", "\u{feff}[\"\\ud83d\",\"\\ud83d\\ude00\"]".as_bytes(), r#"["\\ud83d","😀"]"#),
+        ("", b"caf\xe9", r#""café""#),
+    ] {
+        println!("{expected}");
+        canned(headers, body, keys)
+            .with("expected", format!("\"answer\":{expected},"))
+            .assert_passes(1);
+    }
+    canned("Content-Encoding: br\r\n", "?", &format!("headers.Accept-Encoding = 'br'\n{keys}"))
+        .assert_fails(1, "clients follow the protocol", "add Accept-Encoding = \"identity\"");
+}
+
+#[test]
+fn long_identifiers_of_a_client_program_stay_different() {
+    let answer = r#"echo '{"type":"generate_ok","id":1267650600228229401496703205'$id',"in_reply_to":'$id'}'"#;
+    crate::judges::client("count = 1\nchecker = 'identifiers'", answer).assert_passes(1);
+}
+
+#[test]
 fn only_a_conflict_may_last_after_the_faults() {
     clients("", "http.buy = 'POST /status/409'").assert_passes(1);
     clients("", "http.buy = 'POST /status/403'").assert_fails(
@@ -138,13 +194,21 @@ fn a_response_is_complete_with_its_last_byte() {
     for (text, body) in [
         ("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nab", "ab"),
         ("HTTP/1.1 200\r\nTransfer-Encoding: chunked\r\n\r\n1;x\r\na\r\n2\r\nbc\r\n0\r\n", "abc"),
+        ("HTTP/1.1 200 OK\r\nFolded: a\r\n b\r\nContent-Length: 1, 1\r\n\r\na", "a"),
         ("HTTP/1.1 204 No Content\r\n\r\n", ""),
     ] {
-        let parse = |end| Response::parse(&text.as_bytes()[..end], false, true).expect(text);
-        assert!((0..text.len()).all(|end| parse(end).is_none()), "{text}");
-        assert_eq!(parse(text.len()).expect(text).body, body);
+        let mut reader = ResponseReader::default();
+        let mut read = |end| reader.read(&text.as_bytes()[..end], false, true).expect(text);
+        assert!((0..text.len()).all(|end| read(end).is_none()), "{text}");
+        assert_eq!(read(text.len()).expect(text).body, body.as_bytes());
     }
-    assert!(Response::parse(b"-ERR unknown command\r\n", false, false).is_err());
+    for text in [
+        "-ERR unknown command\r\n",
+        "HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nab",
+        "HTTP/1.1 200 OK\r\nContent-Length: +2\r\n\r\nab",
+    ] {
+        assert!(ResponseReader::default().read(text.as_bytes(), false, false).is_err(), "{text}");
+    }
 }
 
 #[test]

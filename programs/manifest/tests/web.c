@@ -38,6 +38,7 @@ static int handle(char *body) {
     int a, b, c, keeps = !HAS("ignores");
     if (IS("GET /health")) return SAY("warming up"), time(0) < start + 3 || HAS("ill") ? 503 : 200;
     if (sscanf(in, "POST /status/%d", &a)) return a;
+    if (IS("POST /stock")) return ++count > 2 ? 409 : 201;
     if (IS("POST /echo")) return SAY("%s", in + 5), 200;
     if (sscanf(in, "PUT /values/%d", &a)) return values[a] = keeps * atoi(body), 204;
     if (sscanf(in, "DELETE /values/%d", &a)) return b = values[a], values[a] = 0, b ? 204 : 404;
@@ -81,6 +82,12 @@ int main(int argc, char **argv) {
         memset(in, 0, sizeof in);
         char *end = read(peer, in, sizeof in - 1) > 0 ? strstr(in, "\r\n\r\n") : 0, answer[70000];
         if (!end) continue;
+        FILE *canned = IS("GET /canned") ? fopen("canned", "r") : 0;
+        if (canned) {
+            send(peer, answer, fread(answer, 1, sizeof answer, canned), MSG_NOSIGNAL);
+            fclose(canned);
+            continue;
+        }
         *out = size = 0;
         int status = handle(end + 4), length = sprintf(answer, "HTTP/1.1 %d X\r\n", status);
         // A crash after the head of an answer without a length.

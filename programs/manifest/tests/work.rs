@@ -3,7 +3,7 @@
 use stormglass_campaign::Runnable as _;
 
 use crate::Project;
-use crate::http::{CLIENTS, NETWORK, assert_refused, clients, web};
+use crate::http::{CLIENTS, NETWORK, assert_refused, canned, clients, web};
 
 const DONE: &str = "accepted work is done [job]";
 const ONCE: &str = "work is done once [job]";
@@ -94,6 +94,38 @@ fn a_command_can_list_the_effects() {
     with("loses", script).assert_fails(1, DONE, "");
     with("", "echo no such table >&2; exit 1").assert_fails(1, READABLE, "no such table");
     with("", "exec sleep 1000").assert_fails(1, READABLE, "does not end");
+}
+
+#[test]
+fn an_answer_for_one_id_counts_only_if_its_meaning_is_clear() {
+    let (unclear, uncounted) =
+        (Some((READABLE, "add exists = true")), Some((READABLE, "done twice")));
+    let (missing, paid) = (Some((DONE, "")), r#"{"order":{"state":"paid","times":1,"at":"noon"}}"#);
+    for (body, keys, is_exactly_once, failure) in [
+        (r#"{"paid":0}"#, "value = 'paid'", false, missing),
+        (r#"{"paid":""}"#, "value = 'paid', exists = true", false, missing),
+        (r#"{"paid":1}"#, "value = 'paid'", false, None),
+        ("true", "", false, None),
+        ("pending", "", false, unclear),
+        (r#"[{"state":"pending"}]"#, "", false, unclear),
+        (paid, "value = 'order.at'", false, unclear),
+        (paid, "value = 'order.at', exists = true", false, None),
+        (paid, "value = 'order.at', where.state = 'paid'", false, None),
+        (paid, "value = 'order.at', where.order.state = 'sent'", false, missing),
+        (paid, "value = 'order', where.state = 'paid'", true, uncounted),
+        (paid, "value = 'order.times', where.order.state = 'paid'", true, None),
+        (r#"{"times":"2"}"#, "value = 'times'", true, Some((ONCE, "is done 2 times"))),
+    ] {
+        println!("{body} {keys}");
+        let done = format!("done = {{ request = 'GET /canned/{{id}}', {keys} }}");
+        let keys =
+            format!("id = '{{number}}'\n{done}\nwithin = '2s'\nexactly_once = {is_exactly_once}");
+        let project = canned("", body, &format!("{JOBS}\n{keys}"));
+        match failure {
+            Some((signature, detail)) => project.assert_fails(1, signature, detail),
+            None => project.assert_passes(1),
+        }
+    }
 }
 
 #[test]

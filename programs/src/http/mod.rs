@@ -12,7 +12,7 @@ use stormglass_kernel::internal::Dialed;
 use stormglass_kernel::{Errno, Kernel};
 use stormglass_machine::Time;
 
-pub use self::response::Response;
+pub use self::response::{Response, ResponseReader};
 pub use self::url::Url;
 use crate::installed::reason;
 
@@ -77,14 +77,23 @@ pub struct Exchange {
     text: String,
     sent: usize,
     received: Vec<u8>,
+    reader: ResponseReader,
     deadline: Time,
 }
 
 impl Exchange {
     /// Creates one that gives up at a time. It begins with the first [`advance`](Exchange::advance).
     pub fn new(request: HttpRequest, deadline: Time) -> Exchange {
-        let text = request.text();
-        Exchange { request, connection: None, text, sent: 0, received: Vec::new(), deadline }
+        let (text, reader) = (request.text(), ResponseReader::default());
+        Exchange {
+            request,
+            connection: None,
+            text,
+            sent: 0,
+            received: Vec::new(),
+            reader,
+            deadline,
+        }
     }
 
     /// The time at which it gives up.
@@ -133,7 +142,7 @@ impl Exchange {
         };
         let is_head = self.request.method == "HEAD";
         Err(Failure::Broken(
-            match (Response::parse(&self.received, is_head, error.is_none()), error) {
+            match (self.reader.read(&self.received, is_head, error.is_none()), error) {
                 _ if self.received.len() > LARGEST => "the answer exceeds 16 MiB".to_owned(),
                 (Ok(Some(response)), _) => return Ok(Some(response)),
                 (Ok(None), Some(Errno::EAGAIN)) => return Ok(None),

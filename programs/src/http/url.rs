@@ -45,7 +45,8 @@ impl Url {
         })
     }
 
-    pub(super) fn authority(&self) -> String {
+    /// The value of the header `Host`.
+    pub fn authority(&self) -> String {
         if self.port == 80 { self.host.clone() } else { format!("{}:{}", self.host, self.port) }
     }
 }

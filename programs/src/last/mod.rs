@@ -63,8 +63,10 @@ pub trait LastWorkload<Q: Kind, A>: Send + Sync {
         Ok(())
     }
 
-    /// True for an error with which a working system declines a request.
-    fn is_declined(&self, _answer: &A) -> bool {
+    /// True for an error with which a working system declines a change of this type.
+    ///
+    /// `has_succeeded` says that such a change has succeeded earlier in the run.
+    fn is_declined(&self, _kind: &str, _answer: &A, _has_succeeded: bool) -> bool {
         false
     }
 
@@ -74,8 +76,8 @@ pub trait LastWorkload<Q: Kind, A>: Send + Sync {
     }
 
     /// The end of the message about a change that does not succeed.
-    fn remedy(&self, _change: &Q) -> &'static str {
-        ""
+    fn remedy(&self, _change: &Q) -> String {
+        String::new()
     }
 }
 

@@ -142,13 +142,14 @@ where
         let (Last { workload, recovery, .. }, (_, latest)) = (self.last(), tries.latest());
         let is_of_kind =
             |call: &&Call<Q, A>| workload.type_of_change(&call.operation).as_deref() == Some(kind);
-        let is_declined = demand.answer.as_ref().is_some_and(|it| workload.is_declined(it));
-        if is_of_kind(&latest) && (latest.result().is_some() || is_declined) {
+        let calls = tries.history.calls();
+        let confirmed = || calls.iter().filter(|call| call.result().is_some()).filter(is_of_kind);
+        let is_declined = |it| workload.is_declined(kind, it, confirmed().next().is_some());
+        let is_met = latest.result().is_some() || demand.answer.as_ref().is_some_and(is_declined);
+        if is_of_kind(&latest) && is_met {
             return FollowUp::Met;
         }
         // A client that has never made such a change may use a read-only replica. Then any other one can make it.
-        let calls = tries.history.calls();
-        let confirmed = || calls.iter().filter(|call| call.result().is_some()).filter(is_of_kind);
         let begin = cluster.early_checks().unwrap_or(self.begin() + cluster.extension());
         let is_writer = confirmed().any(|it| it.client == latest.client && began(it) < begin);
         if !is_writer && confirmed().any(|call| began(call) >= begin) {
@@ -163,7 +164,7 @@ where
         let is_late = waited.min(cluster.now().since(due)) >= self.timeout()
             && began(latest) >= self.healed() + cluster.extension() + *recovery;
         if is_of_kind(&latest) && turns(due) >= nodes.len() && is_late {
-            let failure = self.failure(cluster, demand, tries, workload.remedy(tries.request()));
+            let failure = self.failure(cluster, demand, tries, &workload.remedy(tries.request()));
             return FollowUp::Unmet(CHANGES, failure.because(kind));
         }
         let number = self.new_number(calls.len());

@@ -67,9 +67,12 @@ impl<S: Scenario> World<'_, S> {
     /// Counts the operations of clients by outcome, and the histories that could not be checked.
     pub(crate) fn count_operations(&self, counters: &mut Counters) {
         counters.add(UNDECIDED, self.undecided.get());
+        let names = self.scenario.node_names();
         let count = |like: fn(&Outcome<_>) -> bool| {
-            let calls = self.history().calls().iter();
-            calls.filter(|call| like(&call.outcome)).count() as u64
+            let calls = self.history().calls().iter().filter(|call| like(&call.outcome));
+            // An operator is no client, and its failures have counters of their own.
+            calls.filter(|it| it.result().is_some() || !names.is_operator(it.client.0)).count()
+                as u64
         };
         counters.add(COMPLETED, count(|outcome| matches!(outcome, Outcome::Completed { .. })));
         counters.add(FAILED, count(|outcome| matches!(outcome, Outcome::Failed { .. })));

@@ -83,6 +83,11 @@ impl Names {
         (node.index() < self.hosts.len()).then_some(node)
     }
 
+    /// True if a client runs the operators of a node, and its checks of health and equality.
+    pub(crate) fn is_operator(&self, client: u32) -> bool {
+        matches!(self.shell_of(client), Some((0, _)))
+    }
+
     /// The shell and the node of a client that runs commands. Shell 0 is the operator.
     fn shell_of(&self, client: u32) -> Option<(u32, u32)> {
         let nth =

@@ -1,5 +1,6 @@
 //! The client that turns the requests of a workload into HTTP.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,20 +10,13 @@ use stormglass_kernel::Kernel;
 use stormglass_machine::{RequestId, Time};
 use stormglass_process::internal::{Agent, Exchange, Failure, HttpRequest, Response};
 
-use super::json::{at, plain};
-use super::{Endpoint, Meaning};
-use crate::error::excerpt;
-use crate::protocol::{answer, body, with_integers};
+use super::{Endpoint, Meaning, content};
+use crate::json::{at, make_integers, parse, plain, write};
+use crate::protocol::{answer, body};
 use crate::requests::{Answer, Request, Text};
 
 /// The endpoint of each type of request.
 pub(crate) type Endpoints = Arc<BTreeMap<String, Endpoint>>;
-
-/// The statuses with which a working system says that its data do not allow a request.
-const DECLINED: [u16; 3] = [409, 410, 412];
-
-/// Number of characters that the history keeps of a body that is no JSON.
-const KEPT: usize = 200;
 
 /// Time between an error and the next attempt.
 const RETRY_AFTER: Duration = Duration::from_millis(200);
@@ -91,7 +85,9 @@ impl Agent<Request, Answer> for Client {
                 Some(Err(Failure::TimedOut)) => return false,
                 Some(Err(Failure::NotSent(reason))) => Ok(Answer::Failed(open.describe(&reason))),
                 Some(Err(Failure::Broken(reason))) => Ok(Answer::Unknown(open.describe(&reason))),
-                Some(Ok(response)) => open.answer(&self.endpoints[&open.kind], &response),
+                Some(Ok(response)) => {
+                    open.answer(&self.endpoints[&open.kind], &content::decompressed(response))
+                }
             };
             let is_unknown = matches!(answer, Ok(Answer::Unknown(_)));
             open.is_in_doubt |= is_unknown;
@@ -151,53 +147,60 @@ impl Open {
             (_, Request::CompareAndSet { .. }) if matches!(status, 404 | 409 | 412) && is_usual => {
                 Answer::Mismatch
             }
-            (Meaning::Failed, Request::Listed(_)) if DECLINED.contains(&status) => {
-                Answer::Declined(text)
-            }
-            (Meaning::Failed, _) => Answer::Failed(text),
+            (Meaning::Declined, Request::Listed(_)) => Answer::Declined(text),
+            (Meaning::Failed | Meaning::Declined, _) => Answer::Failed(text),
             (Meaning::Unknown, _) => Answer::Unknown(text),
-            (Meaning::Ok, _) => self.success(&endpoint.value, response).map_err(|problem| {
-                let (Text(text), kind) = (text, &self.kind);
-                format!(
-                    "{text}: {problem}; give the path of the result in `clients.http.{kind}.value`"
-                )
-            })?,
+            (Meaning::Ok, _) => {
+                self.success(&endpoint.value, response).map_err(|it| format!("{}: {it}", text.0))?
+            }
         })
     }
 
     fn success(&self, path: &str, response: &Response) -> Result<Answer, String> {
-        let (text, is_listed) = (response.body.trim(), matches!(self.request, Request::Listed(_)));
-        let ok = format!("{}_ok", self.kind);
-        let whole = match serde_json::from_str(text) {
-            Ok(json) => json,
-            Err(error) if error.is_eof() && response.may_be_cut => {
-                let cut = "the answer has no length, and ends before its result";
-                return Ok(match answer(&self.request, json!({ "type": ok })) {
-                    Ok(_) => Answer::Done,
-                    Err(_) => Answer::Unknown(self.describe(&cut)),
-                });
-            }
-            Err(_) if text.is_empty() => Value::Null,
-            Err(_) => excerpt(text, KEPT).into(),
+        let text = match content::text(response) {
+            Err(_) if response.may_be_cut => return Ok(self.without_result()),
+            text => text?,
         };
+        let whole = match parse(&text) {
+            // A text such as 10e3 or 1.10 may be an id, and stays as it is.
+            Ok(number @ Value::Number(_)) if write(&number) != text => text.into(),
+            Ok(json) => json,
+            Err(error) if error.is_eof() && response.may_be_cut => return Ok(self.without_result()),
+            Err(_) if text.is_empty() => Value::Null,
+            Err(_) => text.into(),
+        };
+        self.result(path, whole).map_err(|problem| {
+            format!("{problem}; give the path of the result in `clients.http.{}.value`", self.kind)
+        })
+    }
+
+    /// The answer for a success whose body may be cut off.
+    fn without_result(&self) -> Answer {
+        let cut = "the answer has no length, and ends before its result";
+        match answer(&self.request, json!({ "type": format!("{}_ok", self.kind) })) {
+            Ok(_) => Answer::Done,
+            Err(_) => Answer::Unknown(self.describe(&cut)),
+        }
+    }
+
+    fn result(&self, path: &str, whole: Value) -> Result<Answer, String> {
         // JavaScript leaves out a field that is undefined, and a query may have no row.
         let nothing = (whole == json!({}) || whole == json!([])).then_some(Value::Null);
-        let value = at(&whole, path).or(nothing).ok_or_else(|| format!("it has no `{path}`"))?;
-        if is_listed {
-            return Ok(Answer::Answered(Text(value.to_string())));
+        let value =
+            if path.is_empty() { Some(whole) } else { at(&whole, path).map(Cow::into_owned) };
+        let mut value = value.or(nothing).ok_or_else(|| format!("it has no `{path}`"))?;
+        let field = match self.request {
+            Request::Listed(_) => return Ok(Answer::Answered(Text(write(&value)))),
+            Request::Generate => "id",
+            Request::Transaction { .. } => "txn",
+            Request::Watch { .. } => "events",
+            _ => "value",
+        };
+        if self.request != Request::Generate {
+            make_integers(&mut value, true);
         }
-        let result = with_integers(&with_numbers(&value));
-        let fields =
-            json!({ "type": ok, "id": value, "value": result, "txn": result, "events": result });
+        let mut fields = json!({ "type": format!("{}_ok", self.kind) });
+        fields[field] = value;
         answer(&self.request, fields)
-    }
-}
-
-/// Reads the numbers in strings, as Redis and the drivers of databases return them.
-fn with_numbers(value: &Value) -> Value {
-    match value {
-        Value::String(text) => text.parse().map_or_else(|_| value.clone(), Value::Number),
-        Value::Array(items) => items.iter().map(with_numbers).collect(),
-        _ => value.clone(),
     }
 }

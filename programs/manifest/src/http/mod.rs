@@ -1,7 +1,8 @@
 //! Requests over HTTP, as a manifest describes them.
 
 pub(crate) mod client;
-pub(crate) mod json;
+pub(crate) mod content;
+pub(crate) mod placeholders;
 
 use std::collections::BTreeMap;
 
@@ -9,10 +10,14 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
 use stormglass_process::internal::{HttpRequest, Url};
 
-use self::json::{fill, fill_json, plain};
+use self::placeholders::{fill, fill_json};
+use crate::json::plain;
 
 /// The characters of a value that a URL or a form encodes.
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
+
+/// The usual statuses with which a system says that its data do not allow a request.
+const CONFLICTS: [u16; 3] = [409, 410, 412];
 
 /// A request with placeholders, and the meaning of its response.
 #[derive(Clone, Debug)]
@@ -28,6 +33,8 @@ pub(crate) struct Endpoint {
     pub(crate) value: String,
     /// The statuses whose meaning the manifest states.
     pub(crate) statuses: BTreeMap<u16, Meaning>,
+    /// The manifest lists the statuses that decline the request, in place of the usual ones.
+    pub(crate) lists_declined: bool,
     /// Most further attempts after an unknown outcome or a refused connection.
     pub(crate) retries: u32,
 }
@@ -45,6 +52,8 @@ pub(crate) enum Meaning {
     Ok,
     /// The request has had no effect, and never will.
     Failed,
+    /// It has had no effect, since the data of a working system do not allow it.
+    Declined,
     /// It may have taken effect, or may yet.
     Unknown,
 }
@@ -72,13 +81,17 @@ impl Endpoint {
                 (Some("application/x-www-form-urlencoded"), pairs?.join("&"))
             }
         };
-        let mut headers = vec![("Accept".to_owned(), "application/json, */*".to_owned())];
+        let host = self.hosts[client % self.hosts.len()].clone();
+        let mut headers = Vec::new();
+        // The header names the host of the URL, also if that is a group.
+        headers.extend((host != self.url.host).then(|| ("Host".to_owned(), self.url.authority())));
+        headers.push(("Accept".to_owned(), "application/json, */*".to_owned()));
         headers.extend(kind.map(|kind| ("Content-Type".to_owned(), kind.to_owned())));
         for (name, value) in &self.headers {
             headers.push((name.clone(), fill(value, fields, plain)?.replace(['\r', '\n'], " ")));
         }
         let url = Url {
-            host: self.hosts[client % self.hosts.len()].clone(),
+            host,
             port: self.url.port,
             target: fill(&self.url.target, fields, |value| encoded(&plain(value)))?,
         };
@@ -86,12 +99,14 @@ impl Endpoint {
     }
 
     pub(crate) fn meaning(&self, status: u16) -> Meaning {
-        self.statuses.get(&status).copied().unwrap_or(match status {
+        let meaning = self.statuses.get(&status).copied().unwrap_or(match status {
             200..=299 => Meaning::Ok,
             // Middleware sends these after a timeout, while the handler runs on.
             408 | 499 => Meaning::Unknown,
             400..=498 => Meaning::Failed,
             _ => Meaning::Unknown,
-        })
+        });
+        let is_conflict = CONFLICTS.contains(&status) && !self.lists_declined;
+        if meaning == Meaning::Failed && is_conflict { Meaning::Declined } else { meaning }
     }
 }

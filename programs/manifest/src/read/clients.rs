@@ -29,7 +29,10 @@ pub(super) fn read(table: &Table) -> Result<Clients, Error> {
     };
     let operations = table.read("operations", |count| count.number(1..=MOST_OPERATIONS))?;
     let most = if workload.checker.is_some() { 4 * OPERATIONS } else { OPERATIONS };
+    let http = table.read("http", Value::entries)?.unwrap_or_default();
+    let without_declined = http.iter().filter(|(_, it)| it.entry("declined").is_none());
     Ok(Clients {
+        without_declined: without_declined.map(|(kind, _)| (*kind).to_owned()).collect(),
         operations: operations.unwrap_or(most),
         fewest_operations: operations.unwrap_or(OPERATIONS),
         concurrency: table.read("concurrency", |it| it.number(1..=MOST_CONCURRENCY))?.unwrap_or(1),

@@ -58,7 +58,7 @@ impl Reader<'_, '_> {
             )));
         }
         for (kind, value) in http.entries()? {
-            let endpoint = self.endpoint(&value, &[KEYS, &["retries"]].concat())?;
+            let endpoint = self.endpoint(&value, &[KEYS, &["retries", "declined"]].concat())?;
             for request in requests.iter().filter(|request| request["type"] == kind) {
                 endpoint.request(0, request).map_err(|problem| value.error(problem))?;
             }
@@ -91,15 +91,19 @@ impl Reader<'_, '_> {
                 );
             }
         };
-        for (key, meaning) in
-            [("ok", Meaning::Ok), ("failed", Meaning::Failed), ("unknown", Meaning::Unknown)]
-        {
+        for (key, meaning) in [
+            ("ok", Meaning::Ok),
+            ("failed", Meaning::Failed),
+            ("declined", Meaning::Declined),
+            ("unknown", Meaning::Unknown),
+        ] {
             for status in table.items(key) {
                 if endpoint.statuses.insert(status.number(200..=599)? as u16, meaning).is_some() {
                     return Err(status.error("this status is listed twice; give it one meaning"));
                 }
             }
         }
+        endpoint.lists_declined = table.get("declined").is_some();
         Ok(endpoint)
     }
 
@@ -146,6 +150,7 @@ impl Reader<'_, '_> {
             body: None,
             value: String::new(),
             statuses: BTreeMap::new(),
+            lists_declined: false,
             retries: 0,
         })
     }
@@ -174,10 +179,8 @@ fn headers(table: &Table) -> Result<Vec<(String, String)>, Error> {
         {
             return Err(value.error("this is no name of a header; write one such as Authorization"));
         }
-        if ["content-length", "transfer-encoding", "accept-encoding"]
-            .contains(&&*name.to_lowercase())
-        {
-            return Err(value.error("the client chooses the length and the encodings; remove it"));
+        if ["content-length", "transfer-encoding"].contains(&&*name.to_lowercase()) {
+            return Err(value.error("the client chooses the length of the body; remove it"));
         }
     }
     pairs(headers)

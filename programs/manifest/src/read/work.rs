@@ -7,7 +7,8 @@ use serde_json::json;
 use super::values::{Table, Value};
 use super::{TIMES, fill_with, http};
 use crate::Error;
-use crate::http::json::{fill, plain};
+use crate::http::placeholders::fill;
+use crate::json::plain;
 use crate::work::{Source, Work};
 
 const KEYS: &[&str] = &["request", "id", "done", "exactly_once", "within"];
@@ -56,12 +57,17 @@ pub(super) fn work(
     if let Some(wanted) = done.entry("where") {
         add_conditions("", &wanted, &mut conditions)?;
     }
+    let (source, exists) = (source(done, reader)?, done.entry("exists"));
+    if let Some(exists) = exists.as_ref().filter(|_| !matches!(source, Source::Each(_))) {
+        return Err(exists.error("is for a request with {id}; remove it"));
+    }
     Ok(Work {
         types,
         id: id.string()?.to_owned(),
-        source: source(done, reader)?,
+        source,
         value: done.entry("value").as_ref().map(http::path).transpose()?.unwrap_or_default(),
         conditions,
+        needs_only_existence: exists.map_or(Ok(false), |it| it.boolean())?,
         is_exactly_once: table.read("exactly_once", Value::boolean)?.unwrap_or(false),
         within: table.read("within", |time| time.duration(TIMES))?.unwrap_or(WITHIN),
     })
@@ -83,7 +89,8 @@ fn source(done: &Value, reader: http::Reader) -> Result<Source, Error> {
     if done.string().is_ok_and(|text| !text.starts_with(char::is_uppercase)) {
         return Err(done.error(format!("write {DONE}")));
     }
-    let endpoint = reader.endpoint(done, &[http::KEYS, &["where", "command"]].concat())?;
+    let endpoint =
+        reader.endpoint(done, &[http::KEYS, &["where", "exists", "command"]].concat())?;
     endpoint.request(0, &json!({ "id": "" })).map_err(|problem| done.error(problem))?;
     let needs_id = endpoint.request(0, &json!({})).is_err();
     Ok(if needs_id { Source::Each(endpoint) } else { Source::List(endpoint) })

@@ -7,7 +7,7 @@ use stormglass_history::{CallId, History};
 
 use super::{DONE, Finding, ONCE, READABLE, REQUESTED, Work};
 use crate::error::excerpt;
-use crate::http::json::{at, plain};
+use crate::json::{at, parse, plain, write};
 use crate::read::fill_with;
 use crate::requests::{Answer, Request, Text};
 
@@ -55,11 +55,11 @@ impl Jobs {
                 continue;
             }
             if let Some(Answer::Answered(Text(answer))) = made.result() {
-                fields["answer"] = serde_json::from_str(answer).unwrap_or_default();
+                fields["answer"] = parse(answer).unwrap_or_default();
             }
             let id = fill_with(&work.id, |name| {
                 let value = at(&fields, name).filter(|value| !value.is_null());
-                value.as_ref().map(plain).ok_or_else(|| name.to_owned())
+                value.as_deref().map(plain).ok_or_else(|| name.to_owned())
             });
             match (id, fields.get("answer")) {
                 (Ok(id), _) => self.by_id.entry(id).or_default().push(Job {
@@ -70,7 +70,7 @@ impl Jobs {
                 }),
                 (Err(_), None) => self.anonymous += usize::from(made.may_have_happened()),
                 (Err(name), Some(answer)) => {
-                    let answer = excerpt(&answer.to_string(), 200);
+                    let answer = excerpt(&write(answer), 200);
                     let detail = format!(
                         "the answer {answer} has no value for {{{name}}}; correct `checks.work.id`"
                     );

@@ -7,12 +7,13 @@ use serde_json::json;
 use stormglass_history::History;
 use stormglass_kernel::Kernel;
 use stormglass_machine::{RequestId, Time};
-use stormglass_process::internal::{Agent, Exchange, Response};
+use stormglass_process::internal::{Agent, Exchange};
 
 use super::jobs::{Effects, Jobs};
-use super::{Finding, READABLE, Source, Work};
+use super::singles::Singles;
+use super::{Finding, READABLE, STATUSES, Source, Work};
 use crate::error::excerpt;
-use crate::http::{Endpoint, Meaning};
+use crate::http::{Endpoint, Meaning, content};
 use crate::requests::{Answer, Request};
 
 /// The pause between two rounds is as long as the check has lasted, but at least this.
@@ -49,6 +50,7 @@ struct Round {
     /// It asks for all ids, and for the awaited one last, since a summary shows the last request.
     is_final: bool,
     effects: Effects,
+    singles: Singles,
 }
 
 #[derive(Default)]
@@ -94,6 +96,9 @@ impl Judge {
         match (self.jobs.excess(work, &round.effects), self.jobs.missing(work, &round.effects)) {
             (Some(finding), _) => Some(Answer::Finding(finding)),
             (None, Some(finding)) => is_last.then_some(Answer::Finding(finding)),
+            (None, None) if let Some(detail) = round.singles.doubt(work) => {
+                Some(Answer::Finding(Finding { property: READABLE, detail, call: None }))
+            }
             (None, None) if work.is_exactly_once && Some(round.begins) < self.watches_until => None,
             (None, None) => Some(Answer::Count(self.jobs.accepted() as i64)),
         }
@@ -135,13 +140,23 @@ impl Round {
                 (State::Asks(exchange), Source::List(endpoint) | Source::Each(endpoint)) => {
                     let Some(result) = exchange.advance(kernel, now) else { return Ok(false) };
                     let response = result.map_err(|failure| format!("{exchange}: {failure}"))?;
-                    let ids = ids_in(&response, endpoint, work, self.ids.pop());
-                    let ids =
-                        ids.map_err(|problem| format!("{exchange}: {response}: {problem}"))?;
-                    self.add(ids);
-                    if self.ids.is_empty()
-                        || self.awaited.is_some() && !self.is_final && self.effects.is_empty()
-                    {
+                    let response = content::decompressed(response);
+                    let shown = format!("{exchange}: {response}");
+                    let located = |problem| format!("{shown}: {problem}");
+                    let Some(id) = self.ids.pop() else {
+                        let text = match endpoint.meaning(response.status) {
+                            Meaning::Ok => content::text(&response),
+                            _ => Err(format!("this status is no success; {STATUSES}")),
+                        };
+                        self.add(text.and_then(|text| work.listed(&text)).map_err(located)?);
+                        return Ok(true);
+                    };
+                    let ends_early = self.awaited.as_ref() == Some(&id) && !self.is_final;
+                    self.singles
+                        .add(work, endpoint, id, &response, shown.clone())
+                        .map_err(located)?;
+                    if self.ids.is_empty() || ends_early && self.singles.effects().is_empty() {
+                        self.effects = self.singles.effects();
                         return Ok(true);
                     }
                     self.state = ask(endpoint, self.ids.last())?;
@@ -165,30 +180,6 @@ impl Round {
 
     fn add(&mut self, ids: Vec<String>) {
         ids.into_iter().for_each(|id| *self.effects.entry(id).or_default() += 1);
-    }
-}
-
-/// The id of each effect in a response. `asked` is the id of a request for a single one.
-fn ids_in(
-    response: &Response,
-    endpoint: &Endpoint,
-    work: &Work,
-    asked: Option<String>,
-) -> Result<Vec<String>, String> {
-    let Response { status, body, .. } = response;
-    match (endpoint.meaning(*status), asked) {
-        (_, Some(_)) if matches!(status, 202 | 404) && !endpoint.statuses.contains_key(status) => {
-            Ok(Vec::new())
-        }
-        (Meaning::Ok, Some(_)) if endpoint.method != "HEAD" && matches!(body.trim(), "" | "{}") => {
-            Ok(Vec::new())
-        }
-        (Meaning::Ok, Some(id)) => {
-            let json = serde_json::from_str(body).unwrap_or_else(|_| json!(body));
-            Ok(vec![id; work.select(&json)?.len()])
-        }
-        (Meaning::Ok, None) => work.listed(body),
-        _ => Err("this status is no success".to_owned()),
     }
 }
 

@@ -5,6 +5,7 @@
 
 mod jobs;
 pub(crate) mod judge;
+mod singles;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,7 +16,7 @@ use stormglass_machine::NodeId;
 
 use crate::Manifest;
 use crate::http::Endpoint;
-use crate::http::json::{at, plain};
+use crate::json::{at, parse, plain};
 use crate::manifest::Role;
 
 pub(crate) const DONE: &str = "accepted work is done";
@@ -23,6 +24,9 @@ const ONCE: &str = "work is done once";
 const REQUESTED: &str = "only requested work is done";
 const READABLE: &str = "done work can be read";
 pub(crate) const PROPERTIES: [&str; 4] = [DONE, ONCE, REQUESTED, READABLE];
+
+/// The remedy for a source whose status is an error.
+const STATUSES: &str = "if its body shows the work, list it in `checks.work.done.ok`";
 
 /// The second check is planned so much later than the first, and the last changes between them.
 pub(crate) const SECOND_CHECK: Duration = Duration::from_millis(10);
@@ -39,6 +43,8 @@ pub(crate) struct Work {
     pub(crate) value: String,
     /// The paths and values of an item that is done.
     pub(crate) conditions: Vec<(String, String)>,
+    /// Any value that is not empty means that the work of an id is done.
+    pub(crate) needs_only_existence: bool,
     pub(crate) is_exactly_once: bool,
     pub(crate) within: Duration,
 }
@@ -58,33 +64,38 @@ impl Work {
         self.types.join(", ")
     }
 
-    /// The values of the items in a source's JSON that are done.
-    fn select(&self, json: &Value) -> Result<Vec<Value>, String> {
+    /// The values of the items in a source's JSON that are done, and true if they come from a list.
+    fn select(&self, json: &Value) -> Result<(Vec<Value>, bool), String> {
         let missing = || format!("it has no `{}`; correct `done.value`", self.value);
         let (list, field) = self.value.split_once('*').unwrap_or((&self.value, ""));
-        let items = items_of(at(json, list).ok_or_else(missing)?);
-        let mut values = Vec::new();
-        for item in items {
+        let items = at(json, list).ok_or_else(missing)?;
+        let (mut values, mut is_list) = (Vec::new(), items.is_array());
+        for item in items_of(&items) {
             let holds = |(path, wanted): &(String, String)| {
-                at(&item, path).is_some_and(|it| plain(&it) == *wanted)
+                // A single field has no fields of its own, so `where` means those of the objects around it.
+                let ends = list.rmatch_indices('.').map(|(end, _)| end).chain([0]);
+                let mut around = ends.filter(|_| !item.is_object()).map(|end| &list[..end]);
+                let found = at(item, path).map(|it| plain(&it)).or_else(|| {
+                    around.find_map(|outer| Some(plain(&*at(&*at(json, outer)?, path)?)))
+                });
+                found.as_ref() == Some(wanted)
             };
             if self.conditions.iter().all(holds) {
-                values.extend(items_of(
-                    at(&item, field.trim_start_matches('.')).ok_or_else(missing)?,
-                ));
+                let value = at(item, field.trim_start_matches('.')).ok_or_else(missing)?;
+                is_list |= value.is_array();
+                values.extend_from_slice(items_of(&value));
             }
         }
-        Ok(values)
+        Ok((values, is_list))
     }
 
     /// The ids in a text that lists all effects: as JSON, or on a line each.
     fn listed(&self, text: &str) -> Result<Vec<String>, String> {
         // An id such as 1e5 must not become a number.
-        let json =
-            |text: &str| serde_json::from_str(text).ok().filter(|it: &Value| !it.is_number());
+        let json = |text: &str| parse(text).ok().filter(|it: &Value| !it.is_number());
         let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
         let lines = lines.map(|line| json(line).unwrap_or_else(|| line.into()));
-        let values = self.select(&json(text).unwrap_or_else(|| lines.collect()))?;
+        let (values, _) = self.select(&json(text).unwrap_or_else(|| lines.collect()))?;
         match values.iter().any(Value::is_object) {
             true => Err(
                 "an id is an object; give the path of the ids in `done.value`, such as \"*.id\""
@@ -95,11 +106,11 @@ impl Work {
     }
 }
 
-fn items_of(value: Value) -> Vec<Value> {
+fn items_of(value: &Value) -> &[Value] {
     match value {
         Value::Array(items) => items,
-        Value::Null | Value::Bool(false) => Vec::new(),
-        one => vec![one],
+        Value::Null | Value::Bool(false) => &[],
+        one => std::slice::from_ref(one),
     }
 }
 

@@ -1,25 +1,10 @@
-//! Paths in JSON, such as `results.*.id`, and placeholders for the fields of a request.
+//! Fills the fields of a request into its placeholders.
 
 use serde_json::Value;
 
 use crate::error::{excerpt, remedy};
+use crate::json::{at, plain};
 use crate::read::fill_with;
-
-/// A value as text. A string has no quotes.
-pub(crate) fn plain(value: &Value) -> String {
-    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
-}
-
-/// The value at a path of names and positions. `*` collects the rest of the path from all items of a list.
-pub(crate) fn at(value: &Value, path: &str) -> Option<Value> {
-    let (first, rest) = path.split_once('.').unwrap_or((path, ""));
-    match (value, first) {
-        (_, "") | (Value::Null, _) => Some(value.clone()),
-        (Value::Array(items), "*") => items.iter().map(|item| at(item, rest)).collect(),
-        (Value::Array(items), _) => at(items.get(first.parse::<usize>().ok()?)?, rest),
-        _ => at(value.get(first)?, rest),
-    }
-}
 
 /// Fills in the placeholders of a text.
 pub(crate) fn fill(
@@ -28,7 +13,7 @@ pub(crate) fn fill(
     write: fn(&Value) -> String,
 ) -> Result<String, String> {
     fill_with(text, |name| {
-        at(fields, name).as_ref().map(write).ok_or_else(|| {
+        at(fields, name).as_deref().map(write).ok_or_else(|| {
             let names = fields.as_object().into_iter().flatten().map(|(name, _)| &**name);
             let (remedy, name) = (remedy(name, &Vec::from_iter(names)), excerpt(name, 60));
             format!(
@@ -44,7 +29,10 @@ pub(crate) fn fill_json(json: &Value, fields: &Value) -> Result<Value, String> {
         Value::String(text) => {
             let name = text.strip_prefix('{').and_then(|rest| rest.strip_suffix('}'));
             let whole = name.filter(|name| !name.is_empty()).and_then(|name| at(fields, name));
-            whole.map_or_else(|| fill(text, fields, plain).map(Value::from), Ok)
+            whole.map_or_else(
+                || fill(text, fields, plain).map(Value::from),
+                |it| Ok(it.into_owned()),
+            )
         }
         Value::Array(items) => items.iter().map(|item| fill_json(item, fields)).collect(),
         Value::Object(entries) => {
