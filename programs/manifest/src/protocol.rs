@@ -112,6 +112,7 @@ pub(crate) fn answer(request: &Request, mut body: Value) -> Result<Answer, Strin
         Request::Read { .. } if value == Some(&Value::Null) => Ok(Answer::Value(None)),
         Request::Read { .. } => (value.and_then(Value::as_i64).map(Some).map(Answer::Value))
             .ok_or("`value` must be an integer, or null if the key has none"),
+        Request::ReadCounter if value == Some(&Value::Null) => Ok(Answer::Count(0)),
         Request::ReadCounter => {
             value.and_then(Value::as_i64).map(Answer::Count).ok_or("`value` must be an integer")
         }
@@ -123,10 +124,12 @@ pub(crate) fn answer(request: &Request, mut body: Value) -> Result<Answer, Strin
             .ok_or("`id` must be the identifier"),
         Request::Transaction { steps } => (reads(steps, &body["txn"]).map(Answer::Committed))
             .ok_or("`txn` must repeat the steps of the request, with the result of each read"),
-        Request::ReadAccounts => {
-            value.and_then(list).map(Answer::Balances).ok_or("`value` must list the balances")
-        }
-        Request::Watch { .. } => (list(&body["events"]).map(Answer::Events))
+        Request::ReadAccounts => value
+            .filter(|it| it.is_array())
+            .and_then(list)
+            .map(Answer::Balances)
+            .ok_or("`value` must list the balances"),
+        Request::Watch { .. } => (body.get("events").and_then(list).map(Answer::Events))
             .ok_or("`events` must list each event as [position, value]"),
         Request::Listed(_) => {
             body.as_object_mut().expect("it is an object").remove("in_reply_to");
@@ -181,8 +184,9 @@ fn error(request: &Request, body: &Value) -> Result<Answer, String> {
     })
 }
 
+/// Go writes an empty list as `null`.
 fn list<T: DeserializeOwned>(items: &Value) -> Option<Vec<T>> {
-    Vec::deserialize(items).ok()
+    Option::deserialize(items).ok().map(Option::unwrap_or_default)
 }
 
 /// The results of the reads among the steps of a transaction.
@@ -191,7 +195,6 @@ fn reads(steps: &[Step], answered: &Value) -> Option<Vec<Vec<u64>>> {
     let reads = steps.iter().zip(answered).filter(|(step, _)| step.value().is_none());
     let result = |(step, answered): (&Step, &Value)| match &answered.as_array()?[..] {
         [kind, key, _] if kind != "r" || key != step.key() => None,
-        [_, _, Value::Null] => Some(Vec::new()),
         [_, _, Value::Number(value)] => Some(vec![value.as_u64()?]),
         [_, _, values] => list(values),
         _ => None,

@@ -148,6 +148,24 @@ fn answers_reach_the_history_as_they_were_sent() {
 }
 
 #[test]
+fn null_is_an_empty_result() {
+    for keys in [
+        "checker = 'counter'\nhttp = { add = 'POST /status/500', read = 'GET /canned' }",
+        "checker = 'set'\nhttp = { add = 'POST /status/500', read = 'GET /canned' }",
+        "checker = 'stream'\nhttp = { publish = 'POST /status/500', watch = 'GET /canned' }",
+    ] {
+        // Only the changes fail.
+        canned("", "null", keys).assert_fails(1, CHANGES, "HTTP 500");
+    }
+}
+
+#[test]
+fn a_stream_must_not_deliver_a_refused_value() {
+    let keys = "checker = 'stream'\nhttp = { publish = 'POST /items/{value}', watch = 'GET /events/{from}' }";
+    clients("refuses", keys).assert_fails(1, "results are consistent", "publication was refused");
+}
+
+#[test]
 fn long_identifiers_of_a_client_program_stay_different() {
     let answer = r#"echo '{"type":"generate_ok","id":1267650600228229401496703205'$id',"in_reply_to":'$id'}'"#;
     crate::judges::client("count = 1\nchecker = 'identifiers'", answer).assert_passes(1);

@@ -46,7 +46,7 @@ static int handle(char *body) {
         return !values[a] ? 404 : values[a] != b ? 412 : (values[a] = c, 200);
     if (sscanf(in, "GET /values/%d", &a)) return SAY("{\"data\":\"%d\"}", values[a]), values[a] ? 200 : 404;
     if (sscanf(in, "POST /add/%d", &a)) return SAY("%d", values[0] += keeps * a), 200;
-    if (sscanf(in, "POST /items/%d", &a)) return keeps ? plan(a, 0) : (void)0, 201;
+    if (sscanf(in, "POST /items/%d", &a)) return keeps ? plan(a, 0) : (void)0, HAS("refuses") && count == 1 ? 400 : 201;
     if (IS("POST /jobs") && sscanf(body, "{\"id\":%d}", &a)) return enqueue(a);
     if (sscanf(in, "POST /transfer/%d/%d/%d", &a, &b, &c))
         return accounts[a] < c ? 409 : (accounts[a] -= c, accounts[b] += keeps * c, 200);

@@ -107,6 +107,7 @@ fn an_answer_for_one_id_counts_only_if_its_meaning_is_clear() {
         (r#"{"paid":1}"#, "value = 'paid'", false, None),
         ("true", "", false, None),
         ("pending", "", false, unclear),
+        (r#"{"state":20}"#, "value = 'state'", false, unclear),
         (r#"[{"state":"pending"}]"#, "", false, unclear),
         (paid, "value = 'order.at'", false, unclear),
         (paid, "value = 'order.at', exists = true", false, None),

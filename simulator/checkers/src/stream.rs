@@ -223,7 +223,19 @@ impl Definition for OfStream {
     fn verdict(&self, run: &Judged<'_, Request, Answer>) -> Verdict {
         let watched =
             |it: &Request| if let Request::Watch { from } = it { Some(*from) } else { None };
-        Stream::verdict(run.history, watched, events)
+        Stream::verdict(run.history, watched, events)?;
+        let publications = |may_have_happened| {
+            let calls = run.history.calls().iter();
+            let calls = calls.filter(|call| call.may_have_happened() == may_have_happened);
+            BTreeSet::from_iter(calls.filter_map(|call| published(&call.operation)))
+        };
+        // A stream may have events of its own, so only the refused values are forbidden.
+        let refused = &publications(false) - &publications(true);
+        let verdict = each(&watches(run.history, watched, events), |watch| {
+            let (position, value) = watch.events.iter().find(|(_, it)| refused.contains(it))?;
+            Some(format!("has {value} at {position}, whose publication was refused"))
+        });
+        verdict.map_err(|it| it.because("refused values are not published"))
     }
 
     fn reads(&self) -> Vec<Request> {

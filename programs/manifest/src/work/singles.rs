@@ -95,9 +95,15 @@ impl Singles {
     /// The reason for which these [effects](Singles::effects) cannot pass the check.
     pub(super) fn doubt(&self, work: &Work) -> Option<String> {
         let has_counts = self.has_counts();
+        // Most work is done once. Numbers that are never 1 are times, or the codes of states.
+        let signs = || self.0.iter().flat_map(|it| &it.signs);
+        let are_codes = work.conditions.is_empty()
+            && signs().filter(|sign| matches!(sign, Sign::Count(2..))).count() > 1
+            && !signs().any(|sign| matches!(sign, Sign::Count(1) | Sign::CountOrId(1)));
         self.0.iter().find_map(|Single { signs, is_list, exchange, .. }| {
             let problem = match signs[..] {
                 _ if signs.contains(&Sign::Unclear) => UNCLEAR,
+                [Sign::Count(2..)] if are_codes => UNCLEAR,
                 _ if *is_list || !work.is_exactly_once => return None,
                 [Sign::Done] => UNCOUNTED,
                 [Sign::CountOrId(2..)] if !has_counts => UNCOUNTED,
