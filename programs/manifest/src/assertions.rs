@@ -21,9 +21,6 @@ const MOST_COUNTED: usize = 1_000;
 /// Longest part of a message or of details that is shown.
 const QUOTED: usize = 300;
 
-/// Most bytes of a line that continues in a later step.
-const LONGEST_UNFINISHED: usize = 1 << 20;
-
 /// No run is as long as a pause of so many seconds.
 const LONGEST_PAUSE: f64 = 1e6;
 
@@ -94,8 +91,6 @@ pub(crate) struct Assertions {
     pub(crate) quiet_until: Time,
     /// The nodes whose preparations were judged.
     started: BTreeSet<NodeId>,
-    /// The beginning of a line that a node has not finished. A full buffer is flushed at any byte.
-    pub(crate) unfinished: BTreeMap<NodeId, String>,
 }
 
 impl Assertions {
@@ -115,8 +110,7 @@ impl Assertions {
         let prepared =
             if !prepared.is_empty() && self.started.insert(node) { prepared } else { "" };
         let mut verdict = Ok(());
-        let reports = self.whole_lines(node, program.reports());
-        for (reports, phase) in [(prepared, " in `prepare`"), (&*reports, "")] {
+        for (reports, phase) in [(prepared, " in `prepare`"), (program.reports(), "")] {
             let host = LazyCell::new(|| manifest.host(node) + phase);
             for line in reports.lines().filter(|line| !line.trim().is_empty()) {
                 let allowed = &manifest.checks.allowed_assertions;
@@ -128,20 +122,6 @@ impl Assertions {
             }
         }
         verdict
-    }
-
-    /// Continues the unfinished line of a node with its new reports, and keeps a last line whose JSON has not ended.
-    fn whole_lines(&mut self, node: NodeId, reports: &str) -> String {
-        if reports.is_empty() {
-            return String::new();
-        }
-        let mut text = self.unfinished.remove(&node).unwrap_or_default() + reports;
-        let last = text.rfind('\n').map_or(0, |end| end + 1);
-        let is_cut = |line| serde_json::from_str::<Value>(line).is_err_and(|it| it.is_eof());
-        if (1..LONGEST_UNFINISHED).contains(&(text.len() - last)) && is_cut(&text[last..]) {
-            self.unfinished.insert(node, text.split_off(last));
-        }
-        text
     }
 
     /// Judges a line of a host. Lines about other subjects than assertions pass.

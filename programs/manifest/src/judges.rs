@@ -93,7 +93,6 @@ impl Judges {
             {
                 cluster.machine(node).stay_down(*status)
             }
-            Event::Crashed { node, .. } => _ = self.assertions.unfinished.remove(&node),
             Event::Stepped { node, effects } => self.stepped(manifest, cluster, node, effects),
             Event::Client { client, what, .. } => {
                 self.client(manifest, cluster.now(), client, what)

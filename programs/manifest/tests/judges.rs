@@ -40,18 +40,6 @@ fn a_check_fails_with_its_status_and_output() {
 }
 
 #[test]
-fn an_assertion_may_arrive_in_parts() {
-    let check = |condition| {
-        let line =
-            assertion("always", condition).replace("$ANTITHESIS_OUTPUT_DIR/sdk.jsonl", "/tmp/a");
-        let parts = "exec >>/dev/sdk.jsonl; head -c 30 /tmp/a; sleep 1; tail -c +31 /tmp/a";
-        project("[checks]\nfinally = \"sh a.sh\"").with("a.sh", format!("{line}; {parts}"))
-    };
-    check("true").assert_passes(1);
-    check("false").assert_fails(1, "assertions hold [in stock]", "");
-}
-
-#[test]
 fn an_anytime_check_runs_as_often_as_it_says_and_keeps_its_files() {
     let script = "echo >>/tmp/runs; { read a && read b && read c && exit 1; } </tmp/runs; exit 0";
     let check = |times| {
