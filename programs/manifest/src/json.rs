@@ -16,8 +16,10 @@ const EXACT_DIGITS: usize = f64::DIGITS as usize;
 /// Reads a text. Half of a surrogate pair becomes the six characters of its escape.
 pub(crate) fn parse(text: &str) -> serde_json::Result<Value> {
     let (mut changed, mut copied, mut position) = (String::new(), 0, 0);
+    let may_have_changes =
+        text.trim_start().starts_with(|it| matches!(it, '{' | '[' | '"' | '-' | '0'..='9'));
     let mut is_in_string = false;
-    while let Some(&byte) = text.as_bytes().get(position) {
+    while may_have_changes && let Some(&byte) = text.as_bytes().get(position) {
         let rest = text.get(position..).unwrap_or_default();
         let (length, replacement) = match (byte, is_in_string) {
             (b'"', _) => {

@@ -11,12 +11,16 @@ use stormglass_machine::{RequestId, Time};
 use stormglass_process::internal::{Agent, Exchange, Failure, HttpRequest, Response};
 
 use super::{Endpoint, Meaning, content};
+use crate::error::excerpt;
 use crate::json::{at, make_integers, parse, plain, write};
 use crate::protocol::{answer, body};
 use crate::requests::{Answer, Request, Text};
 
 /// The endpoint of each type of request.
 pub(crate) type Endpoints = Arc<BTreeMap<String, Endpoint>>;
+
+/// Number of characters that the history keeps of a page of text. A single line may be an id, and is kept whole.
+const KEPT: usize = 200;
 
 /// Time between an error and the next attempt.
 const RETRY_AFTER: Duration = Duration::from_millis(200);
@@ -167,6 +171,9 @@ impl Open {
             Ok(json) => json,
             Err(error) if error.is_eof() && response.may_be_cut => return Ok(self.without_result()),
             Err(_) if text.is_empty() => Value::Null,
+            Err(_) if text.contains('\n') && self.request != Request::Generate => {
+                excerpt(&text, KEPT).into()
+            }
             Err(_) => text.into(),
         };
         self.result(path, whole).map_err(|problem| {
