@@ -4,7 +4,7 @@ use std::env;
 use std::io::{self, Read, Write};
 use std::process::ExitStatus;
 
-use stormglass_host::internal::{allow_visits, end_visits};
+use stormglass_host::internal::{allow_visits, can_protect_visits, end_visits};
 use stormglass_simulator::Isolation;
 use stormglass_simulator::internal::{Link, Snapshots, Split, cancel};
 use stormglass_symbols::internal::{fork_until, has_other_threads, repeat, serve, split};
@@ -31,7 +31,9 @@ pub(crate) enum Mix {
 impl Mix {
     /// Prepares a new process.
     pub(crate) fn prepare_process(self) {
-        if self == Mix::Executables && env::var_os("STORMGLASS_VISITS").is_none_or(|it| it != "0") {
+        let wants_visits =
+            || env::var_os("STORMGLASS_VISITS").map_or_else(can_protect_visits, |it| it != "0");
+        if self == Mix::Executables && wants_visits() {
             allow_visits(has_other_threads);
         }
     }

@@ -50,7 +50,7 @@ pub mod internal {
         sites::Sites,
         source::{Frame, Source},
     };
-    pub use crate::real::{allow_visits, end_visits};
+    pub use crate::real::{allow_visits, can_protect_visits, end_visits};
 
     /// The shared library that the SDKs of Antithesis look for.
     pub static SDK_LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/voidstar"));

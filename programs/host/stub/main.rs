@@ -10,6 +10,7 @@
 mod context;
 mod fetch;
 mod gate;
+mod keys;
 mod processor;
 #[allow(dead_code, reason = "the simulator uses the rest")]
 mod protocol;
@@ -110,6 +111,7 @@ extern "C" fn main(argument: *const u8) -> ! {
     PARENT.store(unsafe { (*(CHANNEL as *const Channel)).message.parent }, Relaxed);
     die_with_parent();
     context::detect();
+    keys::detect();
     catch_signals();
     serve()
 }
@@ -275,6 +277,7 @@ unsafe fn carry_out(command: Command, message: &mut Message) -> i64 {
             Command::Resume => {
                 message.count += 1;
                 TICKS.store(0, Relaxed);
+                keys::lock();
                 context::resume(&mut message.registers)
             }
         }

@@ -6,7 +6,7 @@ use core::sync::atomic::{AtomicPtr, AtomicU32};
 
 use crate::context::give_turn;
 use crate::protocol::{CHANNEL, Channel, Home, RIP, SIMULATOR, STUB};
-use crate::{Context, Info, SIGSEGV, SIGSYS, serve, turn};
+use crate::{Context, Info, SIGSEGV, SIGSYS, keys, serve, turn};
 
 /// Null unless the simulator's code runs here.
 static HOME: AtomicPtr<Home> = AtomicPtr::new(core::ptr::null_mut());
@@ -23,6 +23,7 @@ pub fn is_running() -> bool {
 /// The simulator has sent this address with its commands.
 pub unsafe fn unpark(home: *mut Home, has_failed: bool) -> ! {
     turn().store(SIMULATOR, Relaxed);
+    keys::unlock();
     // SAFETY: The thread is in no other process, and has left its other registers on its stack.
     unsafe {
         if has_failed {
@@ -68,6 +69,7 @@ extern "C" fn pass_on(home: *mut Home, turn: &AtomicU32) -> ! {
 /// Lets the simulator's own process repeat the instruction that has trapped.
 pub fn send_home(info: &Info, context: &Context) -> ! {
     let home = HOME.swap(core::ptr::null_mut(), Relaxed);
+    keys::unlock();
     // SAFETY: The page is mapped during a visit, and the registers belong to the process that has the thread.
     unsafe {
         context.save(&mut (*home).registers);

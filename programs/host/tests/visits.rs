@@ -1,20 +1,23 @@
 //! Calls without signals and without switches of processes.
 #![cfg(target_env = "gnu")]
 
+use std::hint::black_box;
 use std::process::Command;
 
 use stormglass_host::End;
-use stormglass_host::internal::{allow_visits, end_visits};
+use stormglass_host::internal::{allow_visits, can_protect_visits, end_visits};
 
 use crate::node::{Compiled, finish, output};
 use crate::real_processes::{children, field, is_child};
 
-/// Runs the calling test as the only thread of a new process.
+/// Runs the calling test as the only thread of a new process. With random addresses, Linux might load the test near
+/// the program or the stub, which prevents visits.
 fn alone(name: &str, test: impl FnOnce()) {
     if is_child() {
         return test();
     }
-    let mut command = Command::new(std::env::current_exe().unwrap());
+    let mut command = Command::new("setarch");
+    command.arg("--addr-no-randomize").arg(std::env::current_exe().unwrap());
     command.args(["--exact", &format!("visits::{name}"), "--include-ignored", "--test-threads=1"]);
     let result = command.env("AS_CHILD", "1").output().unwrap();
     assert!(String::from_utf8_lossy(&result.stdout).contains("1 passed"), "{result:?}");
@@ -23,11 +26,6 @@ fn alone(name: &str, test: impl FnOnce()) {
 fn switches() -> u64 {
     let count = |name| field("thread-self", name).unwrap().parse::<u64>().unwrap();
     count("voluntary_ctxt_switches:") + count("nonvoluntary_ctxt_switches:")
-}
-
-/// False if the computer has loaded this test near the program or the stub, which prevents visits.
-fn is_apart() -> bool {
-    (0x5540..0x5660).contains(&(switches as *const () as u64 >> 32))
 }
 
 fn shares_memory() -> bool {
@@ -49,7 +47,7 @@ fn most_calls_need_no_switch() {
         let (program, before) = (Compiled::new("frequent", &[]), switches());
         output(program.start(0, &["long"]));
         let count = switches() - before;
-        assert!(count < 10_000 || !is_apart(), "{count} switches for 43,000 calls");
+        assert!(count < 10_000, "{count} switches for 43,000 calls");
     });
 }
 
@@ -64,7 +62,7 @@ fn visits_change_no_result() {
         let without = outputs();
         allow_visits(|| false);
         assert_eq!(outputs(), without);
-        assert!(shares_memory() || !is_apart());
+        assert!(shares_memory());
     });
 }
 
@@ -78,13 +76,33 @@ fn a_program_may_map_the_addresses_of_the_simulator() {
 }
 
 #[test]
+fn a_wild_pointer_of_a_program_misses_the_simulator() {
+    alone("a_wild_pointer_of_a_program_misses_the_simulator", || {
+        if !can_protect_visits() {
+            let processor = std::fs::read_to_string("/proc/cpuinfo").unwrap();
+            return assert!(!processor.contains(" ospke"), "the protection keys were not found");
+        }
+        allow_visits(|| false);
+        let (on_stack, on_heap) = (black_box([7_u8; 64]), black_box(vec![7_u8; 64]));
+        let code = stormglass_host::Processes::run as *const u8;
+        let [stack, heap, code] =
+            [on_stack.as_ptr(), on_heap.as_ptr(), code].map(|it| it.addr().to_string());
+        let program = Compiled::new("frequent", &[]);
+        let printed = output(program.start(0, &["wild", &stack, &heap, &code]));
+        assert!(shares_memory());
+        assert_eq!(printed.matches(" = 0, 0\n").count(), 4, "{printed}");
+        assert!(black_box(&on_stack).iter().chain(black_box(&on_heap)).all(|byte| *byte == 7));
+    });
+}
+
+#[test]
 fn no_memory_stays_shared_after_visits() {
     alone("no_memory_stays_shared_after_visits", || {
         allow_visits(|| false);
         let program = Compiled::new("frequent", &[]);
         let mut processes = program.start(0, &[]);
         processes.run().unwrap();
-        assert!(shares_memory() || !is_apart());
+        assert!(shares_memory());
         end_visits();
         assert!(!shares_memory());
         assert_eq!(output(processes), output(program.start(0, &[])));
@@ -98,7 +116,7 @@ fn the_death_of_a_visited_process_is_noticed() {
         let program = Compiled::new("frequent", &[]);
         let mut processes = program.start(0, &["sleep"]);
         processes.run().unwrap();
-        assert!(shares_memory() || !is_apart());
+        assert!(shares_memory());
         let kill = format!("kill -9 {}", children().join(" "));
         assert!(Command::new("sh").args(["-c", &kill]).status().unwrap().success());
         let (end, _) = finish(&mut processes);

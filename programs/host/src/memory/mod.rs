@@ -169,7 +169,8 @@ impl Space {
         let message = self.stub.message();
         registers.copy_from(&message.registers);
         self.fetched.replace(message);
-        Ok(message.trap)
+        let trap = message.trap;
+        Ok(self.stub.visited.hide_from(trap))
     }
 
     /// The real file that is mapped at an address, and the address that the file has for it.

@@ -1,4 +1,5 @@
 // Calls that are frequent enough to become jumps. An argument selects a case that only a node runs.
+#include <setjmp.h>
 #include <signal.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
@@ -32,12 +33,34 @@ static long repeat(int count) {
     return changed;
 }
 
+static sigjmp_buf after_fault;
+
+static void on_fault(int signal, siginfo_t *info, void *context) { siglongjmp(after_fault, info->si_code); }
+
+// Returns the number of pages around an address at which a read or a write does not fault for lack of a mapping.
+static int mapped_around(char *address) {
+    static volatile int count, access;
+    sigaction(SIGSEGV, &(struct sigaction){.sa_sigaction = on_fault, .sa_flags = SA_SIGINFO}, 0);
+    for (count = access = 0; access < 128; access++) {
+        volatile char *byte = address - 4096L * (access / 2);
+        switch (sigsetjmp(after_fault, 1)) {
+        case SEGV_MAPERR: continue;
+        case 0: access % 2 ? *byte = ~0 : *byte;
+        }
+        count++;
+    }
+    return count;
+}
+
 int main(int count, char **words) {
     SEE(repeat(1500));
     switch (count > 1 ? *words[1] : 0) {
     case 'j': return in_call[0] == 0x0f || in_changes[0] == 0x0f;
     case 'l': return repeat(20000);
     case 's': return sleep(1);
+    case 'w':
+        for (int nth = 2; nth < count; nth++) SEE(mapped_around((char *)strtoul(words[nth], 0, 10)));
+        return repeat(500);
     case 'm': {
         char *page = (char *)strtoul(words[2], 0, 10);
         memset(mmap(page, 4096, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0), 7, 4096);

@@ -11,6 +11,8 @@
 //! * The executable maps nothing near the simulator's addresses. Otherwise it is not visited.
 //! * Shared memory [is never unmapped](layout). The exception is a channel, which each process unmaps before its next visit.
 //! * The memory becomes private again before the simulator forks.
+//! * The executable cannot read or write that memory. Each mapping has a protection key, which the stub locks while the
+//!   executable runs. A wild pointer then faults as it does at an address without a mapping.
 
 mod layout;
 mod shared;
@@ -27,9 +29,10 @@ use stormglass_kernel::calls::Sysno;
 
 use self::layout::{Layout, Pages, WRITABLE};
 use self::shared::{Shared, joined};
+use super::context::system_call;
 use super::{Channel, check_processor};
 use crate::memory::PAGE;
-use crate::protocol::{CHANNEL, CHANNEL_SIZE, VDSO};
+use crate::protocol::{CHANNEL, CHANNEL_SIZE, Trap, VDSO};
 use crate::stub::Stub;
 
 /// Numbers of traps that cost about as much as the first visits: to any process, and to each further one.
@@ -43,6 +46,7 @@ thread_local! {
 struct Visits {
     layout: Layout,
     has_other_threads: fn() -> bool,
+    has_keys: bool,
     shared: Option<Shared>,
     /// Number of traps since the memory has become private.
     traps: u32,
@@ -62,10 +66,20 @@ fn with<T>(work: impl FnOnce(&mut Visits) -> Option<T>) -> Option<T> {
     VISITS.with_borrow_mut(|visits| work(visits.as_mut()?))
 }
 
+/// True if this computer has the protection keys that keep an executable out of the simulator's memory.
+pub fn can_protect_visits() -> bool {
+    // SAFETY: No memory gets the key, and the calls touch none.
+    unsafe {
+        let key = system_call(libc::SYS_pkey_alloc as u64, []);
+        key > 0 && system_call(libc::SYS_pkey_free as u64, [key as u64]) == 0
+    }
+}
+
 /// Lets this thread visit the executables that it starts from now on. `malloc` no longer returns memory to Linux.
 ///
 /// This is for a process that exists for one run. It must not change its own code or remap its statics, as functions
 /// need, and only this thread may fork. A fork that bypasses the C library must follow [`end_visits`].
+/// Unless [`can_protect_visits`], a wild write of an executable can damage this process.
 pub fn allow_visits(has_other_threads: fn() -> bool) {
     extern "C" fn before_fork() {
         end_visits();
@@ -78,7 +92,8 @@ pub fn allow_visits(has_other_threads: fn() -> bool) {
         && unsafe { libc::pthread_atfork(Some(before_fork), None, None) } == 0
     {
         let (shared, traps, version, channels) = Default::default();
-        let visits = Visits { layout, has_other_threads, shared, traps, version, channels };
+        let has_keys = can_protect_visits();
+        let visits = Visits { layout, has_other_threads, has_keys, shared, traps, version, channels };
         VISITS.set(ManuallyDrop::new(Some(visits)));
     }
 }
@@ -108,6 +123,8 @@ pub(super) fn forget_channel(address: u64) {
 pub(crate) struct Visited {
     is_barred: bool,
     traps: u32,
+    /// The protection key of the mappings.
+    key: Option<u64>,
     /// Its descriptor of the shared memory.
     file: Option<u64>,
     /// Set while it can be visited, if that is still the present version.
@@ -133,6 +150,18 @@ impl Visited {
     pub(crate) fn may_have(&self, address: u64) -> bool {
         let range = address..address.saturating_add(1);
         self.file.is_some() && with(|visits| Some(visits.layout.overlaps(&range))) == Some(true)
+    }
+
+    /// Turns a fault of the program in the simulator's memory into a fault at an address without a mapping.
+    pub(crate) fn hide_from(&self, trap: Trap) -> Trap {
+        const SEGV_MAPERR: i32 = 1;
+        const KEY_VIOLATION: u64 = 1 << 5;
+        let is_page_fault = trap.signal == libc::SIGSEGV && trap.code != libc::SI_KERNEL;
+        if !is_page_fault || !self.may_have(trap.address) {
+            return trap;
+        }
+        let [error, number] = trap.exception;
+        Trap { code: SEGV_MAPERR, exception: [error & !KEY_VIOLATION, number], ..trap }
     }
 
     /// Like [`Channel::exchange`], and continues in that process. `None` if it cannot be visited now.
@@ -190,7 +219,7 @@ impl Stub {
 
     /// At first this removes the stack and the vDSO that Linux has given to the stub.
     fn clear_territory(&mut self) -> Option<()> {
-        let empty = Visited { traps: self.visited.traps, ..Visited::default() };
+        let empty = Visited { traps: self.visited.traps, key: self.visited.key, ..Visited::default() };
         if let Some(file) = std::mem::replace(&mut self.visited, empty).file {
             self.call(Sysno::close, [file]);
         }
@@ -202,6 +231,9 @@ impl Stub {
 
     fn map_home(&mut self) -> Option<()> {
         self.clear_territory()?;
+        if self.visited.key.is_none() && with(|visits| Some(visits.has_keys))? {
+            self.visited.key = Some(self.try_call(Sysno::pkey_alloc, []).ok()?);
+        }
         let (home, file) = with(|visits| {
             visits.shared = visits.shared.take().or_else(Shared::new);
             visits.shared.as_ref().map(|shared| (shared.home as u64, shared.file.as_raw_fd()))
@@ -211,6 +243,7 @@ impl Stub {
         // A computer that forbids executable memory files refuses this at once.
         self.try_call(Sysno::mmap, mapping(home..home + PAGE, libc::PROT_EXEC, file, 0)).ok()?;
         self.try_call(Sysno::mmap, mapping(home..home + PAGE, WRITABLE, file, 0)).ok()?;
+        self.protect(home..home + PAGE, WRITABLE);
         self.map_code();
         Some(())
     }
@@ -223,7 +256,10 @@ impl Stub {
         let path = self.bytes(path.as_bytes());
         let file = self.try_call(Sysno::open, [path, libc::O_RDONLY as u64]).ok()?;
         for (Pages { range, protection }, position) in code {
-            let _ = self.try_call(Sysno::mmap, mapping(range, protection, file, position));
+            let arguments = mapping(range.clone(), protection, file, position);
+            if self.try_call(Sysno::mmap, arguments).is_ok() {
+                self.protect(range, protection);
+            }
         }
         self.call(Sysno::close, [file]);
         Some(())
@@ -256,7 +292,8 @@ impl Stub {
         {
             let (file, range) = (self.open_own(file)?, start..start + CHANNEL_SIZE as u64);
             self.visited.channels.push((start, number));
-            self.call(Sysno::mmap, mapping(range, WRITABLE, file, position));
+            self.call(Sysno::mmap, mapping(range.clone(), WRITABLE, file, position));
+            self.protect(range, WRITABLE);
             self.call(Sysno::close, [file]);
             return Some(());
         }
@@ -270,8 +307,16 @@ impl Stub {
         for Pages { range, protection } in new? {
             let arguments = mapping(range.clone(), protection, self.visited.file?, range.start);
             self.call(Sysno::mmap, arguments);
+            self.protect(range, protection);
         }
         Some(())
+    }
+
+    /// Gives the protection key to a new mapping of the simulator's memory.
+    fn protect(&mut self, Range { start, end }: Range<u64>, protection: i32) {
+        if let Some(key) = self.visited.key {
+            self.call(Sysno::pkey_mprotect, [start, end - start, protection as u64, key]);
+        }
     }
 }
 
