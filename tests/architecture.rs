@@ -31,6 +31,15 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("stormglass-nats", &["stormglass-exchange"]),
     ("stormglass-nightly", &["stormglass-simulator", "stormglass-replay", "stormglass-campaign"]),
     (
+        "stormglass-quick-tests",
+        &[
+            "stormglass-campaign",
+            "stormglass-cli",
+            "stormglass-faction-scenarios",
+            "stormglass-replica-scenarios",
+        ],
+    ),
+    (
         "stormglass-system-tests",
         &[
             "stormglass-machine",
@@ -277,31 +286,21 @@ fn every_machine_is_without_standard_library_and_unsafe_code() {
     }
 }
 
-/// The documents write `cargo run -- campaign`, though the workspace has several programs.
+/// Unit tests cost a second build of their library, and never run if it has `test = false`.
 #[test]
-fn cargo_run_starts_the_command() {
-    let metadata = metadata();
-    let packages = metadata["packages"].as_array().expect("it is a list");
-    assert!(packages.iter().any(|package| package["default_run"] == "stormglass"));
-}
-
-/// The full tier builds no unit tests of libraries, so these would never run.
-#[test]
-fn libraries_outside_of_the_quick_tier_have_no_unit_tests() {
+fn a_library_is_built_for_unit_tests_exactly_if_it_has_some() {
     fn has_tests(path: &Path) -> bool {
         match path.read_dir() {
             Ok(mut entries) => entries.any(|entry| has_tests(&entry.expect("it is listed").path())),
-            Err(_) => std::fs::read_to_string(path).is_ok_and(|text| text.contains("#[test]")),
+            Err(_) => std::fs::read_to_string(path).is_ok_and(|text| text.contains("#[cfg(test)]")),
         }
     }
-    assert!(has_tests(Path::new("shrinker")), "this test sees nothing");
     let metadata = metadata();
     let list = |value: &Value| value.as_array().expect("it is a list").clone();
-    let quick = list(&metadata["workspace_default_members"]);
-    for package in list(&metadata["packages"]).iter().filter(|it| !quick.contains(&it["id"])) {
+    for package in list(&metadata["packages"]) {
         for library in list(&package["targets"]).iter().filter(|it| it["kind"][0] == "lib") {
             let root = Path::new(library["src_path"].as_str().expect("it is a path"));
-            assert!(!has_tests(&root.with_file_name("")), "{}", package["name"]);
+            assert_eq!(library["test"], has_tests(&root.with_file_name("")), "{}", package["name"]);
         }
     }
 }

@@ -89,7 +89,7 @@ fn a_seed_is_the_same_run_as_in_the_build_that_wrote_the_digests() {
     check_digests("digests.txt", &ALONE);
 }
 
-/// Both tiers run this test.
+/// The quick tier compares the digests of two machines without optimisation, and the nightly tier compares all.
 #[test]
 fn a_seed_is_the_same_run_with_and_without_optimisation() {
     check_digests("first-digests.txt", &alone(6));

@@ -8,6 +8,10 @@ jobs:
   check:
     runs-on: ubuntu-latest
     timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [lints, workspace, published]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -15,4 +19,12 @@ jobs:
           fetch-depth: 0
       # The oldest compiler that is promised to work.
       - run: rustup toolchain install 1.95 --profile minimal --component rustfmt,clippy && rustup default 1.95
-      - run: .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
+      # The builds of dependencies, the tools of the checks, and the descriptions of the released API.
+      - uses: actions/cache@v4
+        with:
+          path: |
+            ~/.cache/stormglass
+            ~/.cargo/registry/cache
+            ~/.cargo/bin/cargo-semver-checks
+          key: ${{ matrix.part }}-${{ hashFiles('**/Cargo.lock', 'Cargo.toml', '.ci/*') }}
+      - run: .ci/run --part=${{ matrix.part }} ${{ github.event_name == 'schedule' && '--all' || '' }}

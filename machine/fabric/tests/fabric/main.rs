@@ -1,6 +1,7 @@
 //! Tests of the fabric's parts: tables, properties, and the effect of each planted bug.
 
 mod attestation;
+mod bugs;
 mod cluster;
 mod content;
 mod controller;
