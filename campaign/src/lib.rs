@@ -121,6 +121,7 @@ pub use {
 #[doc(hidden)]
 pub mod internal {
     pub use stormglass_simulator::internal::cancel;
+    pub use stormglass_simulator::internal::strategy::SeedPlan;
 
     pub use crate::build::extend_build;
     pub use crate::fresh::FreshSeeds;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use stormglass_host::internal::Sites;
 use stormglass_kernel::Kernel;
-use stormglass_kernel::internal::preemption::{Breakpoint, Place, Plan};
+use stormglass_kernel::internal::preemption::{Breakpoint, Plan, PreemptionPoint};
 use stormglass_machine::{NodeId, Rng, Time};
 use stormglass_symbols::Process;
 use stormglass_symbols::internal::OWN_EXECUTABLE;
@@ -37,7 +37,7 @@ fn passes(breakpoints: Vec<Breakpoint>, numbers: u64) -> u64 {
         }
         process.kernel().end_preemptions(&mut BTreeMap::new())[1]
     };
-    let listed = [((Place::before(libc::SYS_open as u64), 0), None)].into();
+    let listed = [((PreemptionPoint::before(libc::SYS_open as u64), 0), None)].into();
     step(Plan { listed, ..Plan::default() }, Time::ZERO);
     let choose = Box::new(move |_: &Path| breakpoints.clone());
     let plan = Plan { breakpoints: Some(choose), holds_in_code: true, ..Plan::default() };

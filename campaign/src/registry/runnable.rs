@@ -7,6 +7,7 @@ use stormglass_replay::{
 };
 use stormglass_shrinker::Budget;
 use stormglass_simulator::internal::cancel;
+use stormglass_simulator::internal::strategy::SeedPlan;
 use stormglass_simulator::{Deviation, STEP_RETURNS, Scenario, Signature};
 
 use super::answers::{Repair, Replay, Run, Shrink};
@@ -69,6 +70,12 @@ pub trait Runnable {
         if let Ok(journal) = Journal::open(self.tested(), options) {
             journal.discard();
         }
+    }
+
+    /// The plan of a seed of programs.
+    #[doc(hidden)]
+    fn seed_plan(&self, seed: u64) -> Option<SeedPlan> {
+        Some(self.tested().strategy()?.plan(seed))
     }
 
     /// Runs one seed.

@@ -2,6 +2,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use serde::Serialize;
+use stormglass_campaign::internal::SeedPlan;
 use stormglass_campaign::{self as campaign, counted};
 use stormglass_replay::internal::span_in_words;
 use stormglass_replay::{Step, Timeline, write_line};
@@ -17,6 +18,8 @@ use crate::session::{Session, is_many};
 struct Output<'r> {
     #[serde(flatten)]
     run: &'r campaign::Run,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    plan: Option<SeedPlan>,
     #[serde(skip_serializing_if = "Option::is_none")]
     steps: Option<Vec<Step<'r>>>,
 }
@@ -34,7 +37,8 @@ pub(crate) fn run(session: &mut Session, arguments: &Run) -> Result<Exit, Proble
     }
     let program = session.program.clone();
     let steps = run.timeline.as_ref().filter(|_| session.json).map(Timeline::steps);
-    session.print(&Output { run: &run, steps }, || text(&run, arguments, &program));
+    let plan = scenario.seed_plan(arguments.seed);
+    session.print(&Output { run: &run, plan, steps }, || text(&run, arguments, &program));
     Ok(Exit::of(run.passed || run.known))
 }
 

@@ -107,5 +107,5 @@ pub use variant::variant;
 pub mod internal {
     pub use crate::fault_family::Point;
     pub use crate::hash::{Fnv, hash_of, hash_of_name, mix};
-    pub use crate::sites::{Account, FiredPoint, aims};
+    pub use crate::sites::{Account, FiredPoint, SearchState};
 }

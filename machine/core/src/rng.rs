@@ -23,7 +23,7 @@ use crate::chacha::ChaCha8Rng;
 #[cfg_attr(
     feature = "serde",
     derive(serde::Serialize, serde::Deserialize),
-    serde(from = "Place", into = "Place")
+    serde(from = "SavedRng", into = "SavedRng")
 )]
 pub struct Rng {
     stream: ChaCha8Rng,
@@ -38,7 +38,7 @@ const FOCUSED: RangeInclusive<u64> = 5..=1 << 16;
 /// The serialised form of a generator.
 #[cfg(feature = "serde")]
 #[derive(serde::Serialize, serde::Deserialize)]
-struct Place {
+struct SavedRng {
     /// Identifies the stream.
     key: [u8; 32],
     /// Position in the stream. More than 2^64 numbers are never drawn.
@@ -46,15 +46,15 @@ struct Place {
 }
 
 #[cfg(feature = "serde")]
-impl From<Rng> for Place {
-    fn from(rng: Rng) -> Place {
-        Place { key: rng.stream.get_seed(), position: rng.position() as u64 }
+impl From<Rng> for SavedRng {
+    fn from(rng: Rng) -> SavedRng {
+        SavedRng { key: rng.stream.get_seed(), position: rng.position() as u64 }
     }
 }
 
 #[cfg(feature = "serde")]
-impl From<Place> for Rng {
-    fn from(Place { key, position }: Place) -> Rng {
+impl From<SavedRng> for Rng {
+    fn from(SavedRng { key, position }: SavedRng) -> Rng {
         let mut rng = ChaCha8Rng::from_seed(key);
         rng.set_word_pos(position.into());
         Rng { stream: rng, focus: 0 }
@@ -232,7 +232,7 @@ mod tests {
     fn a_serialised_generator_continues_its_stream() {
         let mut rng = Rng::new(1, "a", 0);
         for draws in 0..70 {
-            let mut copy = Rng::from(Place::from(rng.clone()));
+            let mut copy = Rng::from(SavedRng::from(rng.clone()));
             assert_eq!(copy.next_u64(), rng.clone().next_u64(), "after {draws} numbers");
             rng.next_u32();
         }

@@ -1,6 +1,6 @@
-pub mod aims;
 mod focus;
 mod places;
+mod search;
 
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -8,6 +8,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 pub use self::places::Account;
+pub use self::search::SearchState;
 use crate::fault_family::Values;
 use crate::hash::hash_of_name;
 use crate::internal::Point;
@@ -52,7 +53,7 @@ pub struct Sites {
     is_paused: bool,
     /// See [`passes`](Sites::passes).
     passes: BTreeMap<NodeId, BTreeMap<u64, u32>>,
-    aims: Option<Box<aims::Aims>>,
+    search: Option<Box<dyn SearchState>>,
 }
 
 /// A call at which a buggify point fired.
@@ -202,7 +203,7 @@ impl Sites {
         self.run = self.run.wrapping_add(1);
         self.fired.clear();
         self.passes.clear();
-        self.aims = None;
+        self.search = None;
         (self.is_closed, self.is_paused) = (false, false);
     }
 

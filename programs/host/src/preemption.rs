@@ -3,7 +3,7 @@
 //! A search has other breakpoints than its replay. So one at which nothing happens leaves no trace in the run.
 
 use libc::SIGILL;
-use stormglass_kernel::internal::preemption::Place;
+use stormglass_kernel::internal::preemption::PreemptionPoint;
 
 use crate::processes::Processes;
 use crate::protocol::Trap;
@@ -56,7 +56,7 @@ impl Processes {
                 }
             };
             thread.breakpoint = Some(address);
-            if place == Place::PAUSE {
+            if place == PreemptionPoint::PAUSE {
                 if self.kernel.is_preempted_in_code() {
                     self.kernel.give_way(thread.id);
                     return Ok(Stop::Preempted);
@@ -78,7 +78,7 @@ impl Processes {
         let space = &mut *thread.space.borrow_mut();
         if space
             .breakpoint_at(address)
-            .is_none_or(|place| place != Place::PAUSE && self.kernel.retires(place))
+            .is_none_or(|place| place != PreemptionPoint::PAUSE && self.kernel.retires(place))
         {
             space.remove_breakpoint(address);
             return Ok(None);

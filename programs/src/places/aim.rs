@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use stormglass_kernel::faults::{CONNECTION_RESET, HOLD_AT_CALL};
 use stormglass_machine::Kind;
-use stormglass_machine::internal::aims::{Aims, Harm, Moment, Reached, Strike};
 use stormglass_machine::internal::hash_of;
+use stormglass_simulator::internal::strategy::places::{Aims, Harm, Moment, Reached, Strike};
 use stormglass_simulator::{Checker, Faults, LoggedRequest};
 
 use crate::{Program, Programs};

@@ -3,7 +3,7 @@
 use stormglass_kernel::internal::Family::{self, *};
 use stormglass_kernel::internal::FileOperation;
 use stormglass_machine::NodeId;
-use stormglass_machine::internal::aims::Harm;
+use stormglass_simulator::internal::strategy::places::Harm;
 
 use self::Fault::{After, AfterStep, Before, Cached, Overtakes};
 

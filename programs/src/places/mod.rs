@@ -5,11 +5,9 @@
 //! search for ordinary deviations, and replays know nothing of places.
 
 mod aim;
-mod choice;
 mod faults;
 mod kinds;
 mod syncs;
-mod trial;
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -19,17 +17,19 @@ use std::time::Duration;
 use stormglass_kernel::files::Change;
 use stormglass_kernel::internal::{Families, Family};
 use stormglass_kernel::{Action, Kernel, Packet, Segment};
-use stormglass_machine::internal::aims::{Aims, Harm, Moment, Strike};
 use stormglass_machine::internal::{Point, hash_of};
 use stormglass_machine::{Env, Machine, NodeId, Sites};
+use stormglass_simulator::internal::strategy::Class;
+use stormglass_simulator::internal::strategy::places::{
+    Aiming, Aims, Chosen, Harm, MOST_TRIES, Moment, Pass, Strike, choose, distinct, list, reach,
+    recovery,
+};
 
 pub use self::aim::Aim;
 use self::aim::Lookout;
-use self::choice::{Chosen, Class, MOST_TRIES, Pass, choose, reach, recovery};
 use self::faults::{AT_ARRIVAL, Act, Fault, fitting};
 use self::kinds::{FileKind, MessageKind, Words, verb};
 use self::syncs::{Call, Syncs, is_constant};
-use self::trial::{distinct, list};
 use crate::output::without_colours;
 use crate::running::Running;
 
@@ -81,8 +81,8 @@ impl Places {
     pub(crate) fn begin_step(&mut self, now: Duration, sites: Option<&mut Sites>) {
         self.started.get_or_insert(now);
         (self.now, self.cause, self.at_arrival) = (now, 0, None);
-        let turn = sites.and_then(|sites| sites.aims()?.turn);
-        self.is_active = turn.is_some() && self.group.is_some();
+        let plan = sites.and_then(|sites| sites.aims()?.plan);
+        self.is_active = plan.is_some() && self.group.is_some();
     }
 
     /// Names a pass. The places just after a restart count apart, since the node then recovers.
@@ -183,7 +183,7 @@ impl Places {
         let file = kernel.undecided_file();
         kernel.decide_call(&mut |point| {
             let place = self.choose_call(point, file.as_deref(), env.sites()?);
-            // These turns crash a cheap node again and again instead.
+            // These seeds crash a cheap node again and again instead.
             let is_constant =
                 !self.is_cheap && env.sites()?.aims().is_some_and(|aims| is_constant(point, aims));
             let values = match place {

@@ -4,10 +4,9 @@ use std::time::Duration;
 
 use stormglass_kernel::internal::Family;
 use stormglass_machine::NodeId;
-use stormglass_machine::internal::aims::{Aims, Harm};
 use stormglass_machine::internal::{Point, hash_of};
+use stormglass_simulator::internal::strategy::places::{Aims, Harm, recovery};
 
-use super::choice::recovery;
 use super::kinds::FileKind;
 
 /// The slow and failed syncs of a node since its start.
@@ -45,10 +44,9 @@ impl Call<'_> {
     }
 }
 
-/// True if a fault occurs at each call: one turn in three makes all syncs slow. That costs no processor time, and lets
-/// requests overlap.
+/// True if a fault occurs at each call of this seed.
 pub(super) fn is_constant(point: &Point, aims: &Aims) -> bool {
-    aims.turn.is_some_and(|turn| turn % 3 == 1)
+    aims.plan.is_some_and(|plan| plan.slows_syncs)
         && Family::SLOW_SYNC.row().point.shares_family(point)
 }
 

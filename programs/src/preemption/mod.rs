@@ -10,9 +10,11 @@ use std::time::Duration;
 
 use stormglass_kernel::Kernel;
 use stormglass_kernel::faults::{GIVE_WAY_AT_CALL, GIVE_WAY_IN_CODE, HOLD_AT_CALL, HOLD_IN_CODE};
-use stormglass_kernel::internal::preemption::{Breakpoints, Odds, Place, Plan};
+use stormglass_kernel::internal::preemption::{Breakpoints, Odds, Plan, PreemptionPoint};
 use stormglass_machine::internal::Point;
 use stormglass_machine::{NodeId, Rng, Sites, Time};
+use stormglass_simulator::internal::strategy::PlacePlan;
+use stormglass_simulator::internal::strategy::places::Aiming;
 
 pub(crate) use self::tables::Tables;
 
@@ -63,13 +65,13 @@ impl Preemptor {
         if !sites.is_open() {
             return;
         }
-        let turn = sites.aims().and_then(|aims| Some((aims.seed, aims.turn?)));
-        let seed = sites.seed().or(turn.map(|(seed, _)| seed));
+        let places = sites.aims().and_then(|aims| Some((aims.seed, aims.plan?)));
+        let seed = sites.seed().or(places.map(|(seed, _)| seed));
         if self.planned.as_ref().is_none_or(|(planned, _)| *planned != seed) {
-            let plan = match (turn, sites.seed()) {
-                (Some((seed, turn)), None) => self.aimed(seed, turn, sites),
-                (Some((_, turn)), Some(seed)) => {
-                    let Plan { by_caller, .. } = self.aimed(seed, turn, sites);
+            let plan = match (places, sites.seed()) {
+                (Some((seed, places)), None) => self.aimed(seed, places, sites),
+                (Some((_, places)), Some(seed)) => {
+                    let Plan { by_caller, .. } = self.aimed(seed, places, sites);
                     Plan { by_caller, at_calls: None, ..self.drawn(seed, sites) }
                 }
                 (None, Some(seed)) => self.drawn(seed, sites),
@@ -118,7 +120,7 @@ impl Preemptor {
             .listed(self.node)
             .filter_map(|(name, nth)| names::parse(name).map(|(place, hold)| ((place, nth), hold)));
         let mut plan = Plan { listed: parsed.collect(), ..Plan::default() };
-        let is_hold_in_code = |((place, _), hold): (&(Place, u32), &Option<u64>)| {
+        let is_hold_in_code = |((place, _), hold): (&(PreemptionPoint, u32), &Option<u64>)| {
             place.call().is_none() && hold.is_some()
         };
         plan.holds_in_code = self.limits.holds[1] || plan.listed.iter().any(is_hold_in_code);
@@ -134,10 +136,10 @@ impl Preemptor {
         plan
     }
 
-    /// Of the seeds that try places, two in five hold threads at some of their callers.
-    fn aimed(&self, seed: u64, turn: u64, sites: &Sites) -> Plan {
+    /// Some seeds that try places hold threads at some of their callers.
+    fn aimed(&self, seed: u64, places: PlacePlan, sites: &Sites) -> Plan {
         let is_active =
-            matches!(turn % 5, 2 | 3) && self.limits.holds[0] && sites.allows(HOLD_AT_CALL.point());
+            places.holds_threads && self.limits.holds[0] && sites.allows(HOLD_AT_CALL.point());
         let rng = &mut Rng::new(seed, "callers", self.node.0.into());
         let odds = Odds {
             seed: rng.next_u64(),

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use stormglass_host::internal::{Sites, Source};
 use stormglass_kernel::calls::Sysno;
 use stormglass_kernel::faults::HOLD_AT_CALL;
-use stormglass_kernel::internal::preemption::{Place, Preempted};
+use stormglass_kernel::internal::preemption::{Preempted, PreemptionPoint};
 use stormglass_symbols::internal::OWN_EXECUTABLE;
 use stormglass_symbols::portable_path;
 
@@ -20,7 +20,7 @@ const ALONE_IS_HELD: &str = "the only thread is held for {} ms ";
 const SIDES: [&str; 2] = ["before ", "after "];
 
 /// The place and the milliseconds of a hold in a name of a log. `None` if it names another fault.
-pub(super) fn parse(name: &str) -> Option<(Place, Option<u64>)> {
+pub(super) fn parse(name: &str) -> Option<(PreemptionPoint, Option<u64>)> {
     if let Some(rest) = name.strip_prefix("the only thread is held") {
         let (place, hold) = parse(&format!("a thread is held{rest}"))?;
         return place.call().map(|_| (place.alone(), hold));
@@ -33,7 +33,8 @@ pub(super) fn parse(name: &str) -> Option<(Place, Option<u64>)> {
         }
     };
     let call = |side| Some(text.strip_prefix(side)?.parse::<Sysno>().ok()?.id() as u64);
-    let at_call = call(SIDES[0]).map(Place::before).or(call(SIDES[1]).map(Place::after));
+    let at_call =
+        call(SIDES[0]).map(PreemptionPoint::before).or(call(SIDES[1]).map(PreemptionPoint::after));
     Some((at_call.or_else(|| Sites::parse(text))?, hold))
 }
 
@@ -121,9 +122,12 @@ mod tests {
     #[test]
     fn only_whole_names_of_preemptions_are_read() {
         let write = Sysno::write.id() as u64;
-        assert_eq!(parse("a thread gives way after write"), Some((Place::after(write), None)));
+        assert_eq!(
+            parse("a thread gives way after write"),
+            Some((PreemptionPoint::after(write), None))
+        );
         let held = "a thread is held for {12} ms before write";
-        assert_eq!(parse(held), Some((Place::before(write), Some(12))));
+        assert_eq!(parse(held), Some((PreemptionPoint::before(write), Some(12))));
         let in_code = |text| parse(&format!("a thread gives way at {text}")).unwrap().0;
         assert_ne!(in_code("instruction 3 of 17 in a::b"), in_code("instruction 3 of 18 in a::b"));
         for other in [

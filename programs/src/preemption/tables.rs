@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use stormglass_host::internal::Sites;
-use stormglass_kernel::internal::preemption::Place;
+use stormglass_kernel::internal::preemption::PreemptionPoint;
 use stormglass_symbols::internal::OWN_EXECUTABLE;
 
 use crate::cache::{Entry, stamp};
@@ -36,7 +36,7 @@ impl Tables {
     }
 
     /// A file that has a place, with its sites.
-    pub(super) fn with(&self, place: Place) -> Option<(PathBuf, Arc<Sites>)> {
+    pub(super) fn with(&self, place: PreemptionPoint) -> Option<(PathBuf, Arc<Sites>)> {
         let all = self.all();
         let (path, sites) = all.iter().find(|(_, sites)| sites.at(place).next().is_some())?;
         Some((path.clone(), sites.clone()))

@@ -160,7 +160,7 @@ impl DiskChances {
 }
 
 /// A flush or a record of a node, by its number.
-type Place = (NodeId, u32);
+type DiskSubject = (NodeId, u32);
 
 /// What a deviation of a list contributes to the outcome of a flush.
 #[derive(Clone)]
@@ -174,10 +174,10 @@ struct Listed {
 /// deviation.
 #[derive(Clone, Default)]
 pub(super) struct DiskOutcomes {
-    flushes: Table<Place, SmallVec<[Listed; 1]>>,
-    records: Table<Place, (usize, RecordOutcome)>,
+    flushes: Table<DiskSubject, SmallVec<[Listed; 1]>>,
+    records: Table<DiskSubject, (usize, RecordOutcome)>,
     /// Records that a crash tears, in the order of the list.
-    torn: Vec<(usize, Place)>,
+    torn: Vec<(usize, DiskSubject)>,
 }
 
 impl DiskOutcomes {
@@ -186,7 +186,7 @@ impl DiskOutcomes {
         &mut self,
         position: usize,
         deviation: &Deviation,
-        place: Place,
+        place: DiskSubject,
         outcome: FlushOutcome,
     ) {
         let variant = discriminant(deviation);
@@ -196,7 +196,12 @@ impl DiskOutcomes {
     }
 
     /// Adds the outcome of a record. Of several, a rotten one counts, or else the first.
-    pub(super) fn add_record(&mut self, position: usize, place: Place, outcome: RecordOutcome) {
+    pub(super) fn add_record(
+        &mut self,
+        position: usize,
+        place: DiskSubject,
+        outcome: RecordOutcome,
+    ) {
         if outcome == RecordOutcome::Rotten {
             self.records.insert(place, (position, outcome));
         } else {
@@ -204,21 +209,26 @@ impl DiskOutcomes {
         }
     }
 
-    pub(super) fn add_torn(&mut self, position: usize, place: Place) {
+    pub(super) fn add_torn(&mut self, position: usize, place: DiskSubject) {
         self.torn.push((position, place));
     }
 
     /// True if the list names this flush.
-    pub(super) fn knows_flush(&self, place: Place) -> bool {
+    pub(super) fn knows_flush(&self, place: DiskSubject) -> bool {
         self.flushes.contains_key(&place)
     }
 
     /// True if the list names this record.
-    pub(super) fn knows_record(&self, place: Place) -> bool {
+    pub(super) fn knows_record(&self, place: DiskSubject) -> bool {
         self.records.contains_key(&place) || self.torn.iter().any(|(_, torn)| *torn == place)
     }
 
-    pub(super) fn flush(&self, place: Place, losable: bool, matched: &mut [bool]) -> FlushOutcome {
+    pub(super) fn flush(
+        &self,
+        place: DiskSubject,
+        losable: bool,
+        matched: &mut [bool],
+    ) -> FlushOutcome {
         let mut all = FlushOutcome::default();
         for Listed { position, outcome, .. } in self.flushes.get(&place).into_iter().flatten() {
             if losable || !outcome.lost {
@@ -229,7 +239,7 @@ impl DiskOutcomes {
         all
     }
 
-    pub(super) fn record(&self, place: Place, matched: &mut [bool]) -> RecordOutcome {
+    pub(super) fn record(&self, place: DiskSubject, matched: &mut [bool]) -> RecordOutcome {
         let Some((position, outcome)) = self.records.get(&place) else {
             return RecordOutcome::Sound;
         };
@@ -244,7 +254,7 @@ impl DiskOutcomes {
         last: u32,
         matched: &mut [bool],
     ) -> Option<u32> {
-        let named = |(whose, nth): Place| whose == node && (first..=last).contains(&nth);
+        let named = |(whose, nth): DiskSubject| whose == node && (first..=last).contains(&nth);
         let (position, (_, nth)) = self.torn.iter().find(|(_, place)| named(*place))?;
         matched[*position] = true;
         Some(*nth)

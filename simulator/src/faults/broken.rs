@@ -11,7 +11,7 @@ use super::{
     is_ascending,
 };
 use crate::Deviation;
-use crate::decisions::candidates::{Listing, Place, subsets};
+use crate::decisions::candidates::{Listing, Opportunity, subsets};
 use crate::decisions::simpler::without_one;
 use crate::internal::Names;
 
@@ -124,8 +124,8 @@ impl Episodes<'_> {
 }
 
 /// Each set of nodes that the core can do without.
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::OutsideCore { core } = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::OutsideCore { core } = place else { return };
     if !list.settings.faults.core {
         return;
     }

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::Deviation;
 use crate::decisions::Passage;
-use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Opportunity};
 use crate::decisions::deviation::Nonsense;
 use crate::decisions::simpler::shorter;
 use crate::internal::Names;
@@ -102,8 +102,8 @@ impl Fault for ClientLink {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Passage(at, passage) = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Passage(at, passage) = place else { return };
     if !list.settings.faults.client_link {
         return;
     }

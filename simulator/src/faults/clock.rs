@@ -10,7 +10,7 @@ use super::{
     Words,
 };
 use crate::Deviation;
-use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Opportunity};
 use crate::decisions::simpler::{shorter, smaller};
 use crate::decisions::span::LONGEST;
 use crate::internal::Names;
@@ -160,8 +160,8 @@ impl Episodes<'_> {
 }
 
 /// The largest offsets and drifts.
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Clocks(node) = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Clocks(node) = place else { return };
     let offset = list.settings.faults.clock_offset.as_nanos() as i64;
     let drift = list.settings.faults.clock_drift_ppm as i32;
     let wrong = [(offset, 0), (-offset, 0), (0, drift), (0, -drift)];

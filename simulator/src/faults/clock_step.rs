@@ -9,7 +9,7 @@ use super::{
     Drawn, Entry, Episode, Episodes, Family, Fault, Faults, Fields, Nonsense, Onset, Size, Words,
 };
 use crate::Deviation;
-use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Opportunity};
 use crate::decisions::simpler::shorter;
 use crate::decisions::span::{self, LONGEST};
 use crate::internal::Names;
@@ -95,8 +95,8 @@ impl Episodes<'_> {
 }
 
 /// The largest steps, before each step of the node.
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Clocks(node) = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Clocks(node) = place else { return };
     let step = list.settings.faults.clock_step.as_nanos() as i64;
     if step == 0 {
         return;

@@ -10,7 +10,7 @@ use super::{
     millis, span_in_words,
 };
 use crate::Deviation;
-use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Opportunity};
 use crate::decisions::span;
 use crate::internal::Names;
 
@@ -120,8 +120,8 @@ impl Episodes<'_> {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Links { shape, at, lasts } = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Links { shape, at, lasts } = place else { return };
     if list.settings.faults.clog {
         list.add(Deviation::Clog(Clog { shape: shape.clone(), at, lasts }));
     }

@@ -11,7 +11,7 @@ use super::{
     is_ascending, span_in_words,
 };
 use crate::Deviation;
-use crate::decisions::candidates::{ALL_RECORDS, Listing, Place, Step};
+use crate::decisions::candidates::{ALL_RECORDS, Listing, Opportunity, Step};
 use crate::decisions::simpler::{fewer, shorter, without_one};
 use crate::decisions::span;
 use crate::internal::Names;
@@ -139,7 +139,7 @@ impl Episodes<'_> {
         self.crash_of(nodes, after_effects);
     }
 
-    pub(super) fn blackout(&mut self) {
+    pub(crate) fn blackout(&mut self) {
         let nodes = self.all_nodes();
         self.crash_of(nodes, None);
     }
@@ -167,8 +167,8 @@ impl Episodes<'_> {
 }
 
 /// Each node before each of its steps, and after each effect of it; and all nodes before each step.
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Steps(steps) = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Steps(steps) = place else { return };
     let faults = &list.settings.faults;
     if !faults.crash {
         return;

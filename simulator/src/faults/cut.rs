@@ -10,7 +10,7 @@ use super::{
     span_in_words,
 };
 use crate::Deviation;
-use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Opportunity};
 use crate::decisions::span;
 use crate::internal::Names;
 
@@ -105,8 +105,8 @@ impl Episodes<'_> {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Links { shape, at, lasts } = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Links { shape, at, lasts } = place else { return };
     if list.settings.faults.cut {
         list.add(Deviation::Cut(Cut { shape: shape.clone(), at, lasts }));
     }

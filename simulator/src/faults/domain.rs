@@ -24,7 +24,7 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 impl Episodes<'_> {
-    pub(super) fn domain(&mut self) {
+    pub(crate) fn domain(&mut self) {
         let mut nodes = self.planner.side(self.count);
         nodes.extend(self.rng.pick(&self.planner.domains[&self.count]));
         let faults = &self.settings.faults;

@@ -4,7 +4,7 @@ use stormglass_machine::Rng;
 
 use super::{Change, Episodes, Family, Faults};
 use crate::decisions::FlushOutcome;
-use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Opportunity};
 use crate::decisions::deviation::Deviation;
 use crate::world::disk::RecordOutcome;
 
@@ -17,7 +17,7 @@ pub(crate) struct Entry {
     /// The deviation that gives an event this outcome, if it is of this family.
     pub(crate) recorded: fn(&Change<'_>) -> Option<Deviation>,
     /// Lists the faults that could be added at a place of a run.
-    pub(crate) candidates: fn(&mut Listing<'_>, Place<'_>),
+    pub(crate) candidates: fn(&mut Listing<'_>, Opportunity<'_>),
 }
 
 /// How searches draw the faults of a family.

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::Deviation;
 use crate::decisions::FlushOutcome;
-use crate::decisions::candidates::{Flush, Listing, Place};
+use crate::decisions::candidates::{Flush, Listing, Opportunity};
 use crate::decisions::simpler::fewer;
 use crate::internal::Names;
 
@@ -103,8 +103,8 @@ impl Fault for FailedWriteBack {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Flush(&Flush { node, nth, .. }) = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Flush(&Flush { node, nth, .. }) = place else { return };
     if allowed(&list.settings.faults) {
         // Once would be the same as a failing flush that loses nothing.
         list.add(Deviation::FailedWriteBack(FailedWriteBack { node, nth, times: 2 }));

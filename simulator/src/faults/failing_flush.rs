@@ -6,7 +6,7 @@ use stormglass_machine::{NodeId, Rng};
 use super::{Change, Drawn, Entry, Family, Fault, Fields, Nonsense, Onset, Size, Words, ordinal};
 use crate::Deviation;
 use crate::decisions::FlushOutcome;
-use crate::decisions::candidates::{ALL_RECORDS, Flush, Listing, Place};
+use crate::decisions::candidates::{ALL_RECORDS, Flush, Listing, Opportunity};
 use crate::decisions::simpler::fewer;
 use crate::internal::Names;
 
@@ -99,8 +99,8 @@ impl Fault for FailingFlush {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Flush(&Flush { node, nth, .. }) = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Flush(&Flush { node, nth, .. }) = place else { return };
     let faults = &list.settings.faults;
     if !faults.failing_flush {
         return;

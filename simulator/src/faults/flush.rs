@@ -10,7 +10,7 @@ use super::{
 };
 use crate::Deviation;
 use crate::decisions::FlushOutcome;
-use crate::decisions::candidates::{Flush, Listing, Place};
+use crate::decisions::candidates::{Flush, Listing, Opportunity};
 use crate::decisions::simpler::{fewer, shorter};
 use crate::decisions::span;
 use crate::internal::Names;
@@ -75,8 +75,8 @@ impl Fault for SlowFlush {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Flush(&Flush { at, node, nth }) = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Flush(&Flush { at, node, nth }) = place else { return };
     if list.settings.faults.slow_flush {
         for slow in list.delays_at(node, at + list.settings.flush) {
             list.add(Deviation::Flush(SlowFlush { node, nth, slow }));

@@ -10,7 +10,7 @@ use super::{
     span_in_words,
 };
 use crate::Deviation;
-use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Opportunity};
 use crate::decisions::simpler::shorter;
 use crate::decisions::span;
 use crate::internal::Names;
@@ -85,8 +85,8 @@ impl Episodes<'_> {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Flushing { node, at } = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Flushing { node, at } = place else { return };
     if list.settings.faults.full_disk {
         for lasts in list.lengths_at(node, at) {
             list.add(Deviation::FullDisk(FullDisk { node, at, lasts }));

@@ -12,7 +12,7 @@ use super::{
     LONGEST_DELAY, Nonsense, Onset, Shape, Size, Words, is_ascending,
 };
 use crate::Deviation;
-use crate::decisions::candidates::{LARGE as LARGE_FOR_CANDIDATES, Listing, Place};
+use crate::decisions::candidates::{LARGE as LARGE_FOR_CANDIDATES, Listing, Opportunity};
 use crate::decisions::simpler::{shorter, without_one};
 use crate::decisions::span;
 use crate::internal::Names;
@@ -239,8 +239,8 @@ impl Episodes<'_> {
 
 /// Each single node outside the core: not heard, not hearing, linked to one other node only, or
 /// with a full disk.
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::OutsideCore { core } = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::OutsideCore { core } = place else { return };
     let count = list.count;
     if !list.settings.faults.gray_failure || core >= count {
         return;

@@ -8,7 +8,7 @@ use stormglass_machine::{NodeId, Rng, Time};
 use super::{Drawn, Entry, Episodes, Family, Fault, Fields, Onset, Setting, Size, Words};
 use super::{FAULTY_NODE, LOAD};
 use crate::Deviation;
-use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Opportunity};
 use crate::internal::Names;
 use crate::scenario::knob::setting_of;
 
@@ -124,8 +124,8 @@ impl Episodes<'_> {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Knob(knob) = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Knob(knob) = place else { return };
     if !list.settings.faults.knobs {
         return;
     }

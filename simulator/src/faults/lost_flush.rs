@@ -6,7 +6,7 @@ use stormglass_machine::NodeId;
 use super::{Change, Drawn, Entry, Family, Fault, Fields, Onset, Size, Words, ordinal};
 use crate::Deviation;
 use crate::decisions::FlushOutcome;
-use crate::decisions::candidates::{Flush, Listing, Place};
+use crate::decisions::candidates::{Flush, Listing, Opportunity};
 use crate::decisions::simpler::fewer;
 use crate::internal::Names;
 
@@ -71,8 +71,8 @@ impl Fault for LostFlush {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::LosableFlush(&Flush { node, nth, .. }) = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::LosableFlush(&Flush { node, nth, .. }) = place else { return };
     if list.settings.faults.lost_flush {
         list.add(Deviation::LostFlush(LostFlush { node, nth }));
     }

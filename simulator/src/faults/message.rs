@@ -9,7 +9,7 @@ use super::{
     Change, Drawn, Entry, Family, Fault, Fields, Onset, Size, Words, ordinal, span_in_words,
 };
 use crate::Deviation;
-use crate::decisions::candidates::{Listing, Place, Sent};
+use crate::decisions::candidates::{Listing, Opportunity, Sent};
 use crate::decisions::simpler::{fewer, shorter, smaller};
 use crate::decisions::span;
 use crate::internal::Names;
@@ -184,8 +184,9 @@ impl Fault for MessageFault {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Message(&Sent { at, from, to, kind, nth, is_retransmitted, .. }) = place else {
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Message(&Sent { at, from, to, kind, nth, is_retransmitted, .. }) = place
+    else {
         return;
     };
     let faults = &list.settings.faults;

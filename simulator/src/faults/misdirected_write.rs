@@ -5,7 +5,7 @@ use stormglass_machine::{NodeId, Rng};
 
 use super::{Change, Drawn, Entry, Family, Fault, Fields, Onset, Size, Words, ordinal};
 use crate::Deviation;
-use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Opportunity};
 use crate::decisions::simpler::fewer;
 use crate::internal::Names;
 use crate::world::disk::RecordOutcome;
@@ -81,8 +81,8 @@ impl Fault for MisdirectedWrite {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::LosableRecord { node, nth } = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::LosableRecord { node, nth } = place else { return };
     if list.settings.faults.misdirected_write {
         list.add(Deviation::MisdirectedWrite(MisdirectedWrite { node, nth, back: 1 }));
     }

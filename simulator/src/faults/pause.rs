@@ -9,7 +9,7 @@ use super::{
     Drawn, Entry, Episode, Episodes, Family, Fault, Fields, Onset, Size, Words, span_in_words,
 };
 use crate::Deviation;
-use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Opportunity};
 use crate::decisions::simpler::shorter;
 use crate::decisions::span;
 use crate::internal::Names;
@@ -82,8 +82,8 @@ impl Episodes<'_> {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Process(node) = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Process(node) = place else { return };
     if !list.settings.faults.pause {
         return;
     }

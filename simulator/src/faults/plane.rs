@@ -9,7 +9,7 @@ use super::{
     Clog, Cut, Drawn, Entry, Episode, Episodes, Family, Fault, Fields, Nonsense, Onset, Size, Words,
 };
 use crate::Deviation;
-use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Opportunity};
 use crate::internal::Names;
 
 pub(super) const ENTRY: Entry = Entry {
@@ -107,7 +107,7 @@ impl Fault for Plane {
 }
 
 impl Episodes<'_> {
-    pub(super) fn plane(&mut self) {
+    pub(crate) fn plane(&mut self) {
         let plane = Cow::Borrowed(*self.rng.pick(self.scenario.planes()));
         let at = self.at();
         let lasts = self.span(at);
@@ -120,8 +120,8 @@ impl Episodes<'_> {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Plane { plane, shape, at, lasts } = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Plane { plane, shape, at, lasts } = place else { return };
     if !list.settings.faults.plane {
         return;
     }

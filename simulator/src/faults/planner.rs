@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use stormglass_machine::{FaultSwitch, NodeId, Rng};
 
-use super::guide::Guide;
 use super::{Crash, Drawn, ENTRIES, Entry, Fault as _, Faults, Fields, LONGEST_DELAY, Shape};
 use crate::decisions::deviation::Deviation;
 use crate::decisions::requests::RequestNumber;
@@ -16,7 +15,8 @@ use crate::decisions::span::LONGEST;
 use crate::scenario::knob::Knobs;
 use crate::scenario::tolerance::{Tolerances, admit};
 use crate::scenario::{Asked, Settings};
-use crate::strategy::Turn;
+use crate::strategy::SeedKind;
+use crate::strategy::guide::Guide;
 use crate::world::any::AnyScenario;
 
 /// The odds of one seed, in parts per million, and the longest delay.
@@ -54,13 +54,13 @@ impl Planner {
     /// Replaces the plan by that of a seed: its episodes and requests. Returns the odds for all
     /// other faults. `ask` draws the requests for a cluster of a given size.
     ///
-    /// Without a `turn`, it draws no faults. One that the allowed faults cannot fill becomes a storm.
+    /// Without a `kind`, it draws no faults. One that the allowed faults cannot fill becomes a storm.
     pub(crate) fn draw(
         &mut self,
         scenario: &dyn AnyScenario,
         settings: &Settings,
         knobs: &Knobs,
-        (seed, turn): (u64, &mut Option<Turn>),
+        (seed, kind): (u64, &mut Option<SeedKind>),
         plan: &mut Vec<Deviation>,
         ask: &mut dyn FnMut(u32, &mut Vec<Asked<RequestNumber>>),
     ) -> Odds {
@@ -81,7 +81,7 @@ impl Planner {
         self.plan_restarts(restarts, count, plan);
         let episode_rng = Rng::new(seed, "episodes", 0);
         let (strategy, first) = (scenario.strategy(), plan.len());
-        let guide = strategy.filter(|_| turn.is_some()).and_then(|strategy| {
+        let guide = strategy.filter(|_| kind.is_some()).and_then(|strategy| {
             Some(Guide::new(strategy, scenario.profile()?, scenario.server_count(count)))
         });
         let mut episodes = Episodes {
@@ -95,14 +95,14 @@ impl Planner {
             planner: self,
             plan,
         };
-        if let (Some(Turn::Few(_)), Some(guide)) = (*turn, &guide)
+        if let (Some(SeedKind::Few { .. }), Some(guide)) = (*kind, &guide)
             && !episodes.has_few(guide)
         {
-            *turn = Some(Turn::Storm);
+            *kind = Some(SeedKind::Storm);
         }
         let mut odds = Odds { drop: settings.faults.loss_ppm, ..Odds::default() };
-        match turn {
-            Some(Turn::Blind | Turn::Storm) => {
+        match kind {
+            Some(SeedKind::Random | SeedKind::Storm) => {
                 odds = draw_odds(seed, &mut rng, &settings.faults, settings);
                 episodes.swarm(&mut rng);
             }
@@ -113,8 +113,8 @@ impl Planner {
         episodes.knobs();
         episodes.faulty_nodes();
         episodes.load();
-        if let Some((guide, turn)) = guide.as_ref().zip(*turn) {
-            episodes.follow(guide, turn, first, &mut odds);
+        if let Some((guide, kind)) = guide.as_ref().zip(*kind) {
+            episodes.follow(guide, kind, first, &mut odds);
         } else if let Some(strategy) = strategy {
             episodes.narrow(strategy, first);
         }
@@ -202,7 +202,7 @@ impl Planner {
     }
 
     /// True if clusters of this size have failure domains. Asks the scenario once for each size.
-    pub(super) fn has_domains(&mut self, scenario: &dyn AnyScenario, count: u32) -> bool {
+    pub(crate) fn has_domains(&mut self, scenario: &dyn AnyScenario, count: u32) -> bool {
         let domains = self.domains.entry(count).or_insert_with(|| {
             let domains = scenario.domains(count);
             for domain in &domains {
@@ -303,14 +303,14 @@ fn plan_requests(asked: &mut Vec<Asked<RequestNumber>>, count: u32, plan: &mut V
 /// Draws the episodes of one run.
 pub(crate) struct Episodes<'a> {
     pub(super) guide: Option<&'a Guide<'a>>,
-    pub(super) rng: Rng,
-    pub(super) seed: u64,
-    pub(super) scenario: &'a dyn AnyScenario,
-    pub(super) settings: &'a Settings,
+    pub(crate) rng: Rng,
+    pub(crate) seed: u64,
+    pub(crate) scenario: &'a dyn AnyScenario,
+    pub(crate) settings: &'a Settings,
     pub(super) knobs: &'a Knobs,
-    pub(super) count: u32,
-    pub(super) planner: &'a mut Planner,
-    pub(super) plan: &'a mut Vec<Deviation>,
+    pub(crate) count: u32,
+    pub(crate) planner: &'a mut Planner,
+    pub(crate) plan: &'a mut Vec<Deviation>,
 }
 
 impl Episodes<'_> {

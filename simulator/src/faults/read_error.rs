@@ -5,7 +5,7 @@ use stormglass_machine::NodeId;
 
 use super::{Change, Drawn, Entry, Family, Fault, Faults, Fields, Onset, Size, Words, ordinal};
 use crate::Deviation;
-use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Opportunity};
 use crate::decisions::simpler::fewer;
 use crate::internal::Names;
 use crate::world::disk::RecordOutcome;
@@ -74,8 +74,8 @@ impl Fault for ReadError {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::LosableRecord { node, nth } = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::LosableRecord { node, nth } = place else { return };
     if allowed(&list.settings.faults) {
         list.add(Deviation::ReadError(ReadError { node, nth }));
     }

@@ -7,7 +7,7 @@ use stormglass_machine::NodeId;
 
 use super::{Drawn, Entry, Episode, Episodes, Family, Fault, Fields, Onset, Size, Words};
 use crate::Deviation;
-use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Opportunity};
 use crate::decisions::simpler::shorter;
 use crate::decisions::span;
 use crate::internal::Names;
@@ -81,8 +81,8 @@ impl Episodes<'_> {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::LosableDisk(node) = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::LosableDisk(node) = place else { return };
     if !list.settings.faults.replaced_disk {
         return;
     }

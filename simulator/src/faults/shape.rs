@@ -346,7 +346,7 @@ impl Episodes<'_> {
 }
 
 /// The links sorted, without duplicates and without those of a node to itself.
-pub(super) fn in_order(mut links: Vec<(NodeId, NodeId)>) -> Vec<(NodeId, NodeId)> {
+pub(crate) fn in_order(mut links: Vec<(NodeId, NodeId)>) -> Vec<(NodeId, NodeId)> {
     links.retain(|(from, to)| from != to);
     links.sort_unstable();
     links.dedup();

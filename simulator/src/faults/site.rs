@@ -12,7 +12,7 @@ use stormglass_machine::NodeId;
 
 use super::{Change, Drawn, Entry, Family, Fault, Fields, Onset, Size, Words, ordinal};
 use crate::Deviation;
-use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Opportunity};
 use crate::decisions::simpler::{fewer, smaller};
 use crate::internal::Names;
 
@@ -120,8 +120,8 @@ pub(crate) fn in_words(site: &str) -> String {
     words + &site[done..]
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Site { node, site, calls } = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Site { node, site, calls } = place else { return };
     for nth in 0..calls {
         list.add(Deviation::Site(SiteFires { node, site: site.to_owned(), nth }));
     }

@@ -9,7 +9,7 @@ use super::{
     Change, Drawn, Entry, Family, Fault, Fields, Onset, Size, Words, ordinal, span_in_words,
 };
 use crate::Deviation;
-use crate::decisions::candidates::{Listing, Place, SetTimer};
+use crate::decisions::candidates::{Listing, Opportunity, SetTimer};
 use crate::decisions::simpler::{fewer, shorter};
 use crate::decisions::span;
 use crate::internal::Names;
@@ -78,8 +78,8 @@ impl Fault for LateTimer {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Timer(&SetTimer { due, node, kind, nth }) = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Timer(&SetTimer { due, node, kind, nth }) = place else { return };
     if list.settings.faults.late_timer {
         for late in list.delays_at(node, due) {
             list.add(Deviation::Timer(LateTimer { node, kind: kind.to_owned(), nth, late }));

@@ -5,7 +5,7 @@ use stormglass_machine::NodeId;
 
 use super::{Change, Drawn, Entry, Family, Fault, Fields, Onset, Size, Words, ordinal};
 use crate::Deviation;
-use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Opportunity};
 use crate::decisions::simpler::fewer;
 use crate::internal::Names;
 
@@ -64,8 +64,8 @@ impl Fault for TornRecord {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Record { node, nth } = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Record { node, nth } = place else { return };
     if list.settings.faults.torn_record {
         list.add(Deviation::TornRecord(TornRecord { node, nth }));
     }

@@ -7,7 +7,7 @@ use stormglass_machine::NodeId;
 
 use super::{Drawn, Entry, Episode, Episodes, Family, Fault, Fields, Onset, Size, Words};
 use crate::Deviation;
-use crate::decisions::candidates::{Listing, Place};
+use crate::decisions::candidates::{Listing, Opportunity};
 use crate::decisions::simpler::shorter;
 use crate::decisions::span;
 use crate::internal::Names;
@@ -82,7 +82,7 @@ impl Fault for Upgrade {
 
 impl Episodes<'_> {
     /// Three in four nodes change to the newest version, the others to any.
-    pub(super) fn upgrade(&mut self) {
+    pub(crate) fn upgrade(&mut self) {
         let at = self.at();
         let node = self.node();
         let down = if self.rng.below(4) == 0 { Duration::ZERO } else { self.span(at) };
@@ -96,8 +96,8 @@ impl Episodes<'_> {
     }
 }
 
-fn candidates(list: &mut Listing<'_>, place: Place<'_>) {
-    let Place::Version { node, version } = place else { return };
+fn candidates(list: &mut Listing<'_>, place: Opportunity<'_>) {
+    let Opportunity::Version { node, version } = place else { return };
     if !list.settings.faults.upgrade {
         return;
     }

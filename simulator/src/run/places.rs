@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use stormglass_machine::internal::aims::{Aims, Harm, Moment, Strike};
 use stormglass_machine::{Effect, NodeId, Sites, Time};
 
 use super::Run;
 use crate::decisions::Decisions;
 use crate::faults::{Clog, Crash, Cut, Fate, LONGEST_DELAY, Pause, Shape, Step};
 use crate::strategy::effort::{PLACE_SEEN, PLACE_TRIED};
-use crate::strategy::{Outage, Profile, Strategy, Turn};
+use crate::strategy::places::{Aiming, Aims, Harm, Moment, Strike};
+use crate::strategy::{Outage, PlacePlan, Profile, SeedKind, Strategy};
 use crate::{Counters, Deviation, Faults, Scenario, World};
 
 /// A crash within a step is armed so long before it.
@@ -28,28 +28,32 @@ fn is_allowed(harm: Harm, faults: &Faults) -> bool {
 
 impl<S: Scenario> World<'_, S> {
     /// Lets programs aim in the run whose plan was just drawn. Returns false if they have no reason to.
-    pub(crate) fn begin_aims(&self, seed: u64, turn: Turn, sites: &mut Sites) -> bool {
-        let turn = if let Turn::Place(nth) = turn { Some(nth) } else { None };
-        let strategy = self.scenario.strategy().filter(|it| it.has_aims || turn.is_some());
+    pub(crate) fn begin_aims(&self, seed: u64, kind: SeedKind, sites: &mut Sites) -> bool {
+        let plan = if let SeedKind::Places(plan) = kind { Some(plan) } else { None };
+        let strategy = self.scenario.strategy().filter(|it| it.has_aims || plan.is_some());
         let Some(strategy) = strategy else { return false };
-        let aims = self.new_aims(strategy, (seed, turn), sites);
-        aims.trial = turn.and_then(|it| self.scenario.profile()?.trials.of_turn(it, &mut aims.rng));
+        let mut aims = self.new_aims(strategy, seed, plan);
+        let trial = plan.and_then(|plan| plan.trial);
+        aims.trial = trial.and_then(|nth| self.scenario.profile()?.trials.nth(nth, &mut aims.rng));
+        sites.set_search_state(aims);
         true
     }
 
     /// Lets programs list their places in the run without faults.
     pub(crate) fn list_places(&self, sites: &mut Sites) {
         if let Some(strategy) = self.scenario.strategy().filter(|it| it.tries_places) {
-            self.new_aims(strategy, (0, Some(0)), sites).list = Some(BTreeMap::new());
+            let mut aims = self.new_aims(strategy, 0, Some(PlacePlan::new(0)));
+            aims.list = Some(BTreeMap::new());
+            sites.set_search_state(aims);
         }
     }
 
-    fn new_aims<'a>(
+    fn new_aims(
         &self,
         Strategy { limits, .. }: &Strategy,
-        (seed, turn): (u64, Option<u64>),
-        sites: &'a mut Sites,
-    ) -> &'a mut Aims {
+        seed: u64,
+        plan: Option<PlacePlan>,
+    ) -> Aims {
         let count = *self.scenario.nodes().end();
         let all =
             (0..count).flat_map(|node| Harm::all(count).map(move |harm| (NodeId(node), harm)));
@@ -60,11 +64,12 @@ impl<S: Scenario> World<'_, S> {
                 .all(|it| is_allowed(harm, it))
         });
         let end = Deviation::end_of_faults(&self.cluster.plan, &self.settings);
-        sites.begin_aims(seed, turn, self.scenario.warm_up()..end, allowed.collect())
+        Aims::new(seed, plan, self.scenario.warm_up()..end, allowed.collect())
     }
 
     pub(crate) fn count_places(&self, counters: &mut Counters) {
-        for place in self.sites.iter().flat_map(|sites| sites.places()) {
+        let aims = self.sites.as_deref().and_then(Sites::search_state::<Aims>);
+        for place in aims.iter().flat_map(|aims| aims.places.values()) {
             counters.add(&format!("{PLACE_SEEN}{}", place.name), 1);
             if place.is_tried {
                 counters.add(&format!("{PLACE_TRIED}{}", place.name), 1);

@@ -2,13 +2,26 @@
 //!
 //! A [`Strategy`] follows from the description of a scenario, and replays may depend on it. A [`Profile`] is learned from
 //! a run without faults. Only seeds read it, and they turn it into ordinary deviations.
+//!
+//! | module | job |
+//! |---|---|
+//! | `seed_plan` | maps a seed to its [`SeedPlan`]; begin here |
+//! | `guide` | completes the faults of a seed by the profile |
+//! | `few` | draws the faults of a seed that has one or two |
+//! | [`places`] | chooses the places of programs that get a fault |
+//! | `times`, `timing` | the times of outages and requests; the lengths of the phases |
+//! | `profile`, `limits` | the facts of the fault-free run; the faults that single nodes may have |
+//! | [`effort`] | the counters that show how hard a campaign has tried |
 
 pub mod effort;
+mod few;
+pub(crate) mod guide;
 mod limits;
+pub mod places;
 mod profile;
+mod seed_plan;
 pub(crate) mod times;
 pub(crate) mod timing;
-mod trials;
 
 use std::time::Duration;
 
@@ -16,23 +29,15 @@ use stormglass_machine::{FaultSwitch, Rng};
 
 pub use self::limits::{Bound, Limits, NodeFaults, Outage};
 pub use self::profile::{Observations, Profile};
+pub use self::seed_plan::{Class, PlacePlan, SeedKind, SeedPlan};
 pub use self::times::leaves_room;
-
-/// Number of the first seeds, which have no storm. A multiple of [`CYCLE`].
-const OPENING: u64 = 36;
-/// After the opening, so many successive seeds have each turn twice.
-const CYCLE: u64 = 6;
-/// Without a learned plan, this is the first seed that may try places.
-const FIRST_PLACE: u64 = 100;
-/// The first seed with the families of [`Theme::Masking`].
-const FIRST_MASKING: u64 = 100;
 
 /// The rules by which the seeds of a scenario choose their faults.
 #[derive(Clone, Debug, Default)]
 pub struct Strategy {
     /// Seeds use a [`Profile`].
     pub learns: bool,
-    /// Some seeds are a [`Turn::Place`].
+    /// Some seeds [try places](SeedKind::Places).
     pub tries_places: bool,
     /// The test has aims of its own, which all seeds follow.
     pub has_aims: bool,
@@ -69,35 +74,7 @@ pub enum Theme {
     Masking,
 }
 
-/// The job of a seed. A number counts the seeds with that job.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Turn {
-    /// Random faults of all nodes, without a profile.
-    Blind,
-    /// One or two faults.
-    Few(u64),
-    /// Many faults of many families.
-    Storm,
-    /// No random faults, but some at places of the programs.
-    Place(u64),
-}
-
 impl Strategy {
-    /// The job of a seed.
-    pub fn turn(&self, seed: u64) -> Turn {
-        let first_place = if self.learns { 0 } else { FIRST_PLACE };
-        match seed % CYCLE {
-            1 | 4 if self.tries_places && seed >= first_place => {
-                Turn::Place((seed - first_place) / 3)
-            }
-            _ if !self.learns => Turn::Blind,
-            _ if seed < OPENING && !self.tries_places => Turn::Few(seed),
-            _ if seed < OPENING => Turn::Few(seed - (seed + 1) / 3),
-            0 | 3 => Turn::Few(seed / 3 + OPENING / 3),
-            _ => Turn::Storm,
-        }
-    }
-
     /// The highest probabilities of families in a seed, in a million. A storm in which servers only restart, or lose
     /// each connection, is expensive and shows little.
     pub(crate) fn ceilings(
@@ -105,10 +82,11 @@ impl Strategy {
         seed: u64,
         profile: &Profile,
     ) -> impl Iterator<Item = (FaultSwitch, u32)> {
+        let allows_masking = self.plan(seed).allows_masking_faults;
         let times = 2 << Rng::new(seed, "ceilings", 0).below(4);
         self.families.iter().zip(&profile.calls).filter_map(move |(&(family, theme), calls)| {
             let times: u64 = match theme {
-                Theme::Masking if seed < FIRST_MASKING => return Some((family, 0)),
+                Theme::Masking if !allows_masking => return Some((family, 0)),
                 Theme::Masking | Theme::Single => times,
                 Theme::Reset => times * 8,
                 Theme::Order | Theme::Crash => return None,
@@ -129,23 +107,5 @@ impl Strategy {
     pub fn room(&self, at: Duration, end: Duration) -> Duration {
         let left = end.saturating_sub(at);
         left.min((left + self.slack) / 2)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_seeds_of_each_job_are_numbered_without_gaps() {
-        let strategy = Strategy { learns: true, tries_places: true, ..Strategy::default() };
-        let (mut few, mut places) = (0.., 0..);
-        for seed in 0..100 {
-            match strategy.turn(seed) {
-                Turn::Few(nth) => assert_eq!(Some(nth), few.next()),
-                Turn::Place(nth) => assert_eq!(Some(nth), places.next()),
-                turn => assert!(turn == Turn::Storm && seed >= OPENING),
-            }
-        }
     }
 }

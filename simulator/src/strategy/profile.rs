@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{Effect, Machine, NodeId, Rng};
 
-use super::trials::Trials;
+use super::places::{Aims, Trials};
 use crate::decisions::Decider;
 use crate::run::Run;
 use crate::{Cluster, Event, Scenario, Watch, World};
@@ -128,7 +128,8 @@ impl Observations {
         }
         if let Some((strategy, sites)) = world.scenario.strategy().zip(world.sites.as_ref()) {
             self.profile.calls = strategy.families.iter().map(|it| sites.calls_of(it.0)).collect();
-            self.profile.trials = sites.listed_places().map(Trials::new).unwrap_or_default();
+            let list = sites.search_state::<Aims>().and_then(|aims| aims.list.as_ref());
+            self.profile.trials = list.map(Trials::new).unwrap_or_default();
         }
         self.profile
     }
@@ -138,7 +139,7 @@ impl<S: Scenario> World<'_, S> {
     /// Runs the requests of seed 0 without faults, to the end of the fault phase.
     #[doc(hidden)]
     pub fn run_quiet(&mut self, watch: &mut dyn Watch<S::Machine>) {
-        let mut search = self.draw_turn(0, None, None);
+        let mut search = self.draw_as(0, None, None);
         search.sites.iter_mut().for_each(|sites| self.list_places(sites));
         self.guard(|world| {
             let mut run = Run::new(world, Decider::Search(&mut search), Some(watch));

@@ -8,7 +8,7 @@ use crate::decisions::deviation::Deviation;
 use crate::decisions::{ClientChances, Decider, DiskChances, Recorder, Replay, Search};
 use crate::faults::{Aim, Lies};
 use crate::run::Run;
-use crate::strategy::Turn;
+use crate::strategy::SeedKind;
 use crate::strategy::times::hasten_last_requests;
 use crate::world::clients::MOST_CLIENTS;
 use crate::world::cluster::request_rng;
@@ -17,9 +17,6 @@ use crate::{
     Asked, Cluster, Counters, Event, KnownFailure, RequestNumber, Scenario, Seeds, Settings, World,
     checks::panic,
 };
-
-/// One of so many seeds lets the whole recovery time pass before its last requests, since some losses show late.
-const PATIENT: u64 = 5;
 
 /// Receives the events of a run, in order.
 pub trait Watch<M: Machine> {
@@ -233,19 +230,20 @@ impl<'s, S: Scenario> World<'s, S> {
 
     /// The same with the settings of another seed, at the beginning of the plan.
     fn draw_with(&mut self, seed: u64, shared: Option<Vec<Deviation>>) -> Search {
-        let turn = self.scenario.strategy().map_or(Turn::Blind, |strategy| strategy.turn(seed));
-        self.draw_turn(seed, Some(turn), shared)
+        let kind =
+            self.scenario.strategy().map_or(SeedKind::Random, |strategy| strategy.plan(seed).kind);
+        self.draw_as(seed, Some(kind), shared)
     }
 
-    /// The same for a given job of the seed. Without one, it has no faults.
+    /// Draws a seed as one of a given kind. Without a kind, it has no faults.
     #[inline(never)]
-    pub(crate) fn draw_turn(
+    pub(crate) fn draw_as(
         &mut self,
         seed: u64,
-        mut turn: Option<Turn>,
+        mut kind: Option<SeedKind>,
         shared: Option<Vec<Deviation>>,
     ) -> Search {
-        let is_random = |turn| matches!(turn, Some(Turn::Blind | Turn::Storm));
+        let is_random = |kind| matches!(kind, Some(SeedKind::Random | SeedKind::Storm));
         let scenario = self.scenario();
         let Cluster { plan, knobs, requests, clients, .. } = &mut self.cluster;
         let mut ask =
@@ -257,17 +255,17 @@ impl<'s, S: Scenario> World<'s, S> {
                 }));
             };
         let aim = self.aims.then(|| Aim::of(seed, &self.settings, scenario.has_movable_requests()));
-        let aim = aim.flatten().filter(|_| is_random(turn));
+        let aim = aim.flatten().filter(|_| is_random(kind));
         let settings = match &aim {
             Some(aim) => {
                 &Settings { faults: aim.random_faults(&self.settings.faults), ..self.settings }
             }
             None => &self.settings,
         };
-        let odds = self.planner.draw(scenario, settings, knobs, (seed, &mut turn), plan, &mut ask);
+        let odds = self.planner.draw(scenario, settings, knobs, (seed, &mut kind), plan, &mut ask);
         let strategy = scenario.strategy();
-        if strategy.is_some_and(|it| it.is_prompt)
-            && let Some(last) = scenario.last_requests().filter(|_| !seed.is_multiple_of(PATIENT))
+        if strategy.is_some_and(|it| it.plan(seed).checks_early)
+            && let Some(last) = scenario.last_requests()
         {
             let (more, begin) = (Deviation::extension(plan), last.begin().since(Time::ZERO));
             hasten_last_requests(plan, settings.storm + more, begin + more);
@@ -280,7 +278,7 @@ impl<'s, S: Scenario> World<'s, S> {
         if clients.clients.is_some() {
             assert_clients(plan);
         }
-        let faults = if is_random(turn) { &settings.faults } else { &crate::Faults::NONE };
+        let faults = if is_random(kind) { &settings.faults } else { &crate::Faults::NONE };
         let links = match &clients.clients {
             Some(clients) if faults.client_link => ClientChances::new(seed, clients.timeout),
             _ => ClientChances::default(),
@@ -289,21 +287,21 @@ impl<'s, S: Scenario> World<'s, S> {
             Search::new(seed, odds, DiskChances::new(seed, faults), links, self.sites.take());
         search.limits = strategy.map(|it| &it.limits).filter(|it| !it.nodes.is_empty()).cloned();
         let mut focus = std::mem::take(&mut self.planner.focus);
-        let learned = strategy.zip(turn.and_then(|_| scenario.profile()));
+        let learned = strategy.zip(kind.and_then(|_| scenario.profile()));
         if let Some((strategy, profile)) = learned {
             focus.extend(strategy.background(profile).map(|family| (family, None)));
         }
         if let Some(sites) = &mut search.sites {
-            if !is_random(turn) {
+            if !is_random(kind) {
                 sites.draw_only(seed, focus);
             }
             if let Some((strategy, profile)) = learned {
                 sites.limit(strategy.ceilings(seed, profile));
             }
         }
-        let has_places = turn
+        let has_places = kind
             .zip(search.sites.as_mut())
-            .is_some_and(|(turn, sites)| self.begin_aims(seed, turn, sites));
+            .is_some_and(|(kind, sites)| self.begin_aims(seed, kind, sites));
         let aim = aim.or_else(|| has_places.then(|| Aim::without_rules(seed, &self.settings)));
         search.with_lies(Lies::of(seed, &self.cluster.plan, self.settings.storm)).with_aim(aim)
     }

@@ -8,7 +8,7 @@ use std::ops::Range;
 use std::path::Path;
 
 use iced_x86::{Decoder, DecoderOptions, Instruction, Mnemonic, OpKind, Register};
-use stormglass_kernel::internal::preemption::{Breakpoint, Place};
+use stormglass_kernel::internal::preemption::{Breakpoint, PreemptionPoint};
 use stormglass_machine::internal::{hash_of_name, mix};
 
 use super::elf::{Content, Elf, Symbols};
@@ -76,7 +76,7 @@ impl Sites {
         &all[first(keys.start)..first(keys.end)]
     }
 
-    fn of_place(&self, place: Place) -> impl Iterator<Item = &Site> {
+    fn of_place(&self, place: PreemptionPoint) -> impl Iterator<Item = &Site> {
         let keys = place.key()..place.key().saturating_add(1);
         (PROGRAM..=ATOMIC).flat_map(move |class| self.range(class, keys.clone()))
     }
@@ -98,18 +98,18 @@ impl Sites {
         sample
     }
 
-    /// The breakpoints of [`Place::PAUSE`].
+    /// The breakpoints of [`PreemptionPoint::PAUSE`].
     pub fn pauses(&self) -> impl Iterator<Item = Breakpoint> {
         self.range(PAUSE, 0..u64::MAX).iter().map(breakpoint)
     }
 
     /// The breakpoints of a place.
-    pub fn at(&self, place: Place) -> impl Iterator<Item = Breakpoint> {
+    pub fn at(&self, place: PreemptionPoint) -> impl Iterator<Item = Breakpoint> {
         self.of_place(place).map(breakpoint)
     }
 
     /// Describes a place in this file for logs: `at instruction 3 of 17 in bank::pay`.
-    pub fn describe(&self, path: &Path, place: Place) -> Option<String> {
+    pub fn describe(&self, path: &Path, place: PreemptionPoint) -> Option<String> {
         let site @ [_, _, symbol, _] = self.of_place(place).next()?;
         let Numbers { position, count, class, .. } = Numbers::of(site);
         let (name, _) =
@@ -121,7 +121,7 @@ impl Sites {
     }
 
     /// The place with such a description.
-    pub fn parse(text: &str) -> Option<Place> {
+    pub fn parse(text: &str) -> Option<PreemptionPoint> {
         let is_atomic = text.starts_with(INSTRUCTION[1]);
         let (numbers, name) =
             text.strip_prefix(INSTRUCTION[usize::from(is_atomic)])?.split_once(" in ")?;
@@ -140,13 +140,13 @@ fn rank_of(site @ [key, ..]: &Site) -> u128 {
 }
 
 fn breakpoint(site @ [key, address, ..]: &Site) -> Breakpoint {
-    let place = Place::instruction(u64::from_le_bytes(*key));
+    let place = PreemptionPoint::instruction(u64::from_le_bytes(*key));
     Breakpoint { address: u64::from_le_bytes(*address), length: Numbers::of(site).length, place }
 }
 
-fn place(function: u64, is_atomic: bool, position: u16, count: u16) -> Place {
+fn place(function: u64, is_atomic: bool, position: u16, count: u16) -> PreemptionPoint {
     let numbers = u64::from(is_atomic) << 32 | u64::from(position) << 16 | u64::from(count);
-    Place::instruction(mix(function ^ mix(numbers)))
+    PreemptionPoint::instruction(mix(function ^ mix(numbers)))
 }
 
 /// A function that may have sites.
@@ -200,12 +200,16 @@ fn find(elf: &Elf, is_shared: bool) -> Option<Vec<Site>> {
             _ => (RUNTIME, &[][..]),
         };
         let [pauses, found @ ..] = sites_in(&code.unwrap_or_default(), start, statics, callees);
-        let mut add = |place: Place, address: u64, numbers: Numbers| {
+        let mut add = |place: PreemptionPoint, address: u64, numbers: Numbers| {
             let key = place.key().to_le_bytes();
             sites.push([key, address.to_le_bytes(), symbol.to_le_bytes(), numbers.encode()]);
         };
         for (address, length) in pauses {
-            add(Place::PAUSE, address, Numbers { position: 0, count: 0, length, class: PAUSE });
+            add(
+                PreemptionPoint::PAUSE,
+                address,
+                Numbers { position: 0, count: 0, length, class: PAUSE },
+            );
         }
         for (class, found) in
             [plain, ATOMIC].into_iter().zip(found).filter(|_| origin != Origin::Excluded)

@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
 use stormglass_kernel::calls::{Memory, Sysno};
-use stormglass_kernel::internal::preemption::{Breakpoint, Breakpoints, INVALID, Place};
+use stormglass_kernel::internal::preemption::{Breakpoint, Breakpoints, INVALID, PreemptionPoint};
 
 use super::{PAGE, Space};
 use crate::code::elf::{Content, Elf};
@@ -21,7 +21,7 @@ pub(crate) struct Planted {
     /// The real file of the executable and the distance of its relocation, until its breakpoints are chosen.
     pub(crate) executable: Option<(Rc<Path>, u64)>,
     /// The places and the first bytes of the instructions, by their addresses.
-    sites: BTreeMap<u64, (Place, u8)>,
+    sites: BTreeMap<u64, (PreemptionPoint, u8)>,
     /// The addresses and first bytes of the pauses that have no breakpoint now.
     pauses: Vec<(u64, u8)>,
     /// The executable, and all breakpoints that were chosen in it.
@@ -46,7 +46,7 @@ impl Space {
             for breakpoint in on_page {
                 let address = base.wrapping_add(breakpoint.address);
                 let first_byte = code[(breakpoint.address - first) as usize];
-                if breakpoint.place == Place::PAUSE {
+                if breakpoint.place == PreemptionPoint::PAUSE {
                     self.planted.pauses.push((address, first_byte));
                 } else {
                     self.planted.sites.insert(address, (breakpoint.place, first_byte));
@@ -97,7 +97,7 @@ impl Space {
     /// Lets each `PAUSE` trap.
     pub(crate) fn plant_pauses(&mut self) {
         for (address, first_byte) in std::mem::take(&mut self.planted.pauses) {
-            self.planted.sites.insert(address, (Place::PAUSE, first_byte));
+            self.planted.sites.insert(address, (PreemptionPoint::PAUSE, first_byte));
             self.set_breakpoint(address, true);
         }
     }
@@ -108,7 +108,7 @@ impl Space {
     }
 
     /// The place of the breakpoint at an address.
-    pub(crate) fn breakpoint_at(&self, address: u64) -> Option<Place> {
+    pub(crate) fn breakpoint_at(&self, address: u64) -> Option<PreemptionPoint> {
         self.planted.sites.get(&address).map(|(place, _)| *place)
     }
 
@@ -123,7 +123,7 @@ impl Space {
 
     pub(crate) fn remove_breakpoint(&mut self, address: u64) {
         self.set_breakpoint(address, false);
-        if let Some((Place::PAUSE, first_byte)) = self.planted.sites.remove(&address) {
+        if let Some((PreemptionPoint::PAUSE, first_byte)) = self.planted.sites.remove(&address) {
             self.planted.pauses.push((address, first_byte));
         }
     }

@@ -2,7 +2,7 @@
 
 use super::Sysno;
 use super::row::CallRow;
-use crate::internal::preemption::{Place, Preemption};
+use crate::internal::preemption::{Preemption, PreemptionPoint};
 use crate::{Kernel, ThreadId};
 
 impl Kernel {
@@ -26,7 +26,8 @@ impl Kernel {
         if is_after {
             self.threads[thread].last_calls = last_calls << 16 | call as u32;
         }
-        let place = if is_after { Place::after(call) } else { Place::before(call) };
+        let place =
+            if is_after { PreemptionPoint::after(call) } else { PreemptionPoint::before(call) };
         self.pass_from(thread, place, stack << 32 | u64::from(last_calls))
     }
 }

@@ -36,26 +36,26 @@ const MOST_YIELDS: u32 = 200;
 
 /// A place at which a thread can be preempted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Place(u64);
+pub struct PreemptionPoint(u64);
 
-impl Place {
+impl PreemptionPoint {
     /// Any `PAUSE`. It has a breakpoint only after a preemption at an instruction, and its passes do not count.
-    pub const PAUSE: Place = Place(FIRST_INSTRUCTION);
+    pub const PAUSE: PreemptionPoint = PreemptionPoint(FIRST_INSTRUCTION);
 
     /// The place before the system call with this number.
-    pub fn before(call: u64) -> Place {
-        Place(2 * call % ALONE)
+    pub fn before(call: u64) -> PreemptionPoint {
+        PreemptionPoint(2 * call % ALONE)
     }
 
     /// The place after it.
-    pub fn after(call: u64) -> Place {
-        Place(Place::before(call).0 + 1)
+    pub fn after(call: u64) -> PreemptionPoint {
+        PreemptionPoint(PreemptionPoint::before(call).0 + 1)
     }
 
     /// The same place at a call, in a node that has had only one thread.
     #[must_use]
-    pub fn alone(self) -> Place {
-        Place(self.0 | ALONE)
+    pub fn alone(self) -> PreemptionPoint {
+        PreemptionPoint(self.0 | ALONE)
     }
 
     /// True for a place of the only thread.
@@ -64,8 +64,8 @@ impl Place {
     }
 
     /// The place of the instructions with this hash.
-    pub fn instruction(hash: u64) -> Place {
-        Place(hash | FIRST_INSTRUCTION)
+    pub fn instruction(hash: u64) -> PreemptionPoint {
+        PreemptionPoint(hash | FIRST_INSTRUCTION)
     }
 
     /// The number of its call, and true if it lies after that. `None` for an instruction.
@@ -87,7 +87,7 @@ pub struct Breakpoint {
     /// Number of its bytes.
     pub length: u8,
     /// Several instances of a function may have the same place.
-    pub place: Place,
+    pub place: PreemptionPoint,
 }
 
 /// The random preemptions of a seed at one kind of place.
@@ -108,7 +108,7 @@ pub type Breakpoints = Box<dyn Fn(&Path) -> Vec<Breakpoint> + Send + Sync + RefU
 #[derive(Default)]
 pub struct Plan {
     /// Those of a replay, by place and pass. A hold has its milliseconds.
-    pub listed: BTreeMap<(Place, u32), Option<u64>>,
+    pub listed: BTreeMap<(PreemptionPoint, u32), Option<u64>>,
     /// Those of a search at calls.
     pub at_calls: Option<Odds>,
     /// Those of a search at instructions.
@@ -129,7 +129,7 @@ pub struct Preemption {
     /// The preempted thread.
     pub thread: ThreadId,
     /// Its place.
-    pub place: Place,
+    pub place: PreemptionPoint,
     /// Number of earlier passes of the place by the node.
     pub nth: u32,
     /// The milliseconds of a hold.
@@ -237,7 +237,7 @@ impl Kernel {
 
     /// Counts a pass of an instruction by the running thread. Returns the preemption that is due.
     #[doc(hidden)]
-    pub fn pass(&mut self, thread: ThreadId, place: Place) -> Option<Preemption> {
+    pub fn pass(&mut self, thread: ThreadId, place: PreemptionPoint) -> Option<Preemption> {
         self.may_preempt().then(|| self.pass_from(thread, place, 0))?
     }
 
@@ -245,7 +245,7 @@ impl Kernel {
     pub(crate) fn pass_from(
         &mut self,
         thread: ThreadId,
-        place: Place,
+        place: PreemptionPoint,
         caller: u64,
     ) -> Option<Preemption> {
         if self.has_ended(thread) || self.threads[thread].is_helper {
@@ -268,7 +268,7 @@ impl Kernel {
 
     /// True if no further pass of an instruction is preempted. The caller must then remove its breakpoint.
     #[doc(hidden)]
-    pub fn retires(&mut self, place: Place) -> bool {
+    pub fn retires(&mut self, place: PreemptionPoint) -> bool {
         let state = &mut self.preemptions;
         let Some(plan) = &state.plan else { return true };
         let next = state.passes.entry(place.0).or_default();
@@ -283,7 +283,7 @@ impl Kernel {
     }
 
     /// Draws a preemption, with the milliseconds of a hold. A node has one of each kind at a time.
-    fn draw(&self, odds: Odds, place: Place, nth: u32) -> Option<Option<u64>> {
+    fn draw(&self, odds: Odds, place: PreemptionPoint, nth: u32) -> Option<Option<u64>> {
         let (state, random) = (&self.preemptions, mix(mix(odds.seed ^ place.0) ^ u64::from(nth)));
         if !random.is_multiple_of(odds.one_in.into()) || state.count >= MOST {
             return None;
@@ -313,7 +313,7 @@ impl Kernel {
             return None;
         }
         let [rarity, nth, magnitude, part, ..] = mix(random).to_le_bytes();
-        let passes = state.passes.entry(Place::instruction(caller).0).or_default();
+        let passes = state.passes.entry(PreemptionPoint::instruction(caller).0).or_default();
         *passes += 1;
         if *passes != 1 + u32::from(nth) % (1 << (rarity % 5)) || state.held >= MOST_HELD {
             return None;

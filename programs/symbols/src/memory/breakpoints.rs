@@ -22,7 +22,7 @@ use std::sync::atomic::{AtomicPtr, AtomicU8, AtomicU64, AtomicUsize};
 
 use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
 use stormglass_kernel::calls::Sysno;
-use stormglass_kernel::internal::preemption::{Breakpoint, INVALID, Place};
+use stormglass_kernel::internal::preemption::{Breakpoint, INVALID, PreemptionPoint};
 use stormglass_kernel::{Errno, Kernel};
 
 use crate::system::linux::{Handler, PAGE, die_of, on_linux, set_action, unblock};
@@ -37,7 +37,7 @@ const FREE: usize = 0;
 #[derive(Clone, Copy)]
 struct Site {
     address: usize,
-    place: Place,
+    place: PreemptionPoint,
     length: u8,
     first_byte: u8,
 }
@@ -189,7 +189,9 @@ impl Sample {
             (start, end) = (start.min(address), end.max(address + usize::from(length)));
         }
         let pauses = Vec::from_iter(sites.chunks(64).map(|sites| {
-            sites.iter().rfold(0, |bits, site| bits << 1 | u64::from(site.place == Place::PAUSE))
+            sites
+                .iter()
+                .rfold(0, |bits, site| bits << 1 | u64::from(site.place == PreemptionPoint::PAUSE))
         }));
         // Always trapping, pauses would make channels ten times as slow.
         let lifted = pauses.iter().copied().map(AtomicU64::new).collect();
@@ -227,7 +229,7 @@ impl Wanted {
         Wanted { sample, bits: sample.pauses.iter().map(|pauses| !pauses).collect(), armed: None }
     }
 
-    pub(crate) fn place_at(&self, address: usize) -> Option<Place> {
+    pub(crate) fn place_at(&self, address: usize) -> Option<PreemptionPoint> {
         let position = self.sample.position(address)?;
         let (word, bit) = bit_of(position);
         (self.bits[word] & bit != 0).then_some(self.sample.sites[position].place)

@@ -4,7 +4,7 @@ use std::ffi::{c_int, c_void};
 use std::path::Path;
 
 use libc::{REG_RIP, siginfo_t, ucontext_t};
-use stormglass_kernel::internal::preemption::{INVALID, Place};
+use stormglass_kernel::internal::preemption::{INVALID, PreemptionPoint};
 
 use crate::fibers::fiber::Fiber;
 use crate::memory::breakpoints::{INT3, Sample, Wanted, step_over};
@@ -65,7 +65,7 @@ fn pass(address: usize) -> bool {
         })?
     };
     let Some(place) = wanted() else { return false };
-    let retires = if place == Place::PAUSE {
+    let retires = if place == PreemptionPoint::PAUSE {
         let gives_way = ask(|kernel| kernel.is_preempted_in_code());
         if gives_way {
             ask(|kernel| kernel.give_way(Fiber::thread_id()));

@@ -52,7 +52,7 @@ pub enum Fate<S> {
 }
 
 /// The point in the current order of a search at which a call is refused.
-pub(crate) struct Place {
+pub(crate) struct RefusedAt {
     /// Number of calls before it.
     before: usize,
     /// Number of the state.
@@ -62,7 +62,7 @@ pub(crate) struct Place {
     after: Vec<CallId>,
 }
 
-impl Place {
+impl RefusedAt {
     /// Two places are the same dead end if their keys are equal.
     pub(crate) fn key(&self) -> (u32, Vec<CallId>) {
         (self.state, self.after.clone())
@@ -70,15 +70,15 @@ impl Place {
 }
 
 /// Finds the place at which the call is refused in the current order of the search.
-pub(crate) fn place<M: Model>(search: &Search<'_, M>, refused: CallId) -> Place {
+pub(crate) fn place<M: Model>(search: &Search<'_, M>, refused: CallId) -> RefusedAt {
     let placed = &search.current.placed;
     match placed.iter().rposition(|placed| placed.call == refused) {
-        Some(before) => Place {
+        Some(before) => RefusedAt {
             before,
             state: placed[before].state_before,
             after: placed[before + 1..].iter().map(|placed| placed.call).collect(),
         },
-        None => Place { before: placed.len(), state: search.current.state, after: Vec::new() },
+        None => RefusedAt { before: placed.len(), state: search.current.state, after: Vec::new() },
     }
 }
 
@@ -88,7 +88,7 @@ pub(crate) fn dead_end<M: Model>(
     history: &HistoryOf<M>,
     search: &Search<'_, M>,
     refused: CallId,
-    place: &Place,
+    place: &RefusedAt,
 ) -> DeadEnd<M::State> {
     let state = search.state_of(place.state);
     let first = place.before.saturating_sub(MAX_BEFORE);

@@ -84,7 +84,7 @@ impl<S: Scenario> World<'_, S> {
 /// A place in a run where something could go wrong. The candidates are in the order of these
 /// places.
 #[derive(Clone, Copy)]
-pub(crate) enum Place<'a> {
+pub(crate) enum Opportunity<'a> {
     Message(&'a Sent),
     Timer(&'a SetTimer),
     Flush(&'a Flush),
@@ -181,39 +181,39 @@ impl<'a> Listing<'a> {
     fn fill(&mut self, recording: &Recording, scenario: &dyn AnyScenario, knobs: &Knobs) {
         let nodes = || (0..recording.count).map(NodeId);
         for sent in recording.messages.iter().filter(|sent| sent.to.0 < recording.count) {
-            self.ask(Place::Message(sent));
+            self.ask(Opportunity::Message(sent));
         }
-        recording.timers.iter().for_each(|timer| self.ask(Place::Timer(timer)));
-        recording.flushes.iter().for_each(|flush| self.ask(Place::Flush(flush)));
+        recording.timers.iter().for_each(|timer| self.ask(Opportunity::Timer(timer)));
+        recording.flushes.iter().for_each(|flush| self.ask(Opportunity::Flush(flush)));
         let flushing = recording.flushes.iter().map(|flush| (flush.node, flush.at));
         for (node, at) in BTreeSet::from_iter(flushing) {
-            self.ask(Place::Flushing { node, at: at.since(Time::ZERO) });
+            self.ask(Opportunity::Flushing { node, at: at.since(Time::ZERO) });
         }
         for &(node, nth) in &recording.records {
-            self.ask(Place::Record { node, nth });
+            self.ask(Opportunity::Record { node, nth });
         }
-        self.ask(Place::Steps(&recording.steps));
+        self.ask(Opportunity::Steps(&recording.steps));
         self.ask_links(&recording.messages, scenario.planes());
-        nodes().for_each(|node| self.ask(Place::Process(node)));
-        nodes().for_each(|node| self.ask(Place::Clocks(node)));
+        nodes().for_each(|node| self.ask(Opportunity::Process(node)));
+        nodes().for_each(|node| self.ask(Opportunity::Clocks(node)));
         for &(at, passage) in &recording.passages {
-            self.ask(Place::Passage(at, passage));
+            self.ask(Opportunity::Passage(at, passage));
         }
         for ((site, node), &calls) in &recording.calls {
-            self.ask(Place::Site { node: *node, site, calls });
+            self.ask(Opportunity::Site { node: *node, site, calls });
         }
         self.ask_losable(recording, scenario);
         if let Some(core) = scenario.core(recording.count) {
-            self.ask(Place::OutsideCore { core });
+            self.ask(Opportunity::OutsideCore { core });
         }
-        knobs.declared().for_each(|knob| self.ask(Place::Knob(knob)));
+        knobs.declared().for_each(|knob| self.ask(Opportunity::Knob(knob)));
         for &version in scenario.versions() {
-            nodes().for_each(|node| self.ask(Place::Version { node, version }));
+            nodes().for_each(|node| self.ask(Opportunity::Version { node, version }));
         }
     }
 
     /// Asks all families for candidates at a place.
-    fn ask(&mut self, place: Place<'_>) {
+    fn ask(&mut self, place: Opportunity<'_>) {
         for entry in ENTRIES {
             (entry.candidates)(self, place);
         }
@@ -240,11 +240,11 @@ impl<'a> Listing<'a> {
                 covered.iter().filter(on_it).map(|sent| sent.at).collect()
             };
             for (at, lasts) in self.episodes(&sent(None)) {
-                self.ask(Place::Links { shape, at, lasts });
+                self.ask(Opportunity::Links { shape, at, lasts });
             }
             for &plane in planes.iter().filter(|_| matches!(shape, Shape::Split(_))) {
                 for (at, lasts) in self.episodes(&sent(Some(plane))) {
-                    self.ask(Place::Plane { plane, shape, at, lasts });
+                    self.ask(Opportunity::Plane { plane, shape, at, lasts });
                 }
             }
         }
@@ -258,13 +258,13 @@ impl<'a> Listing<'a> {
             holding.peek().is_some() && holding.all(|one| one.losable > 0)
         };
         for flush in recording.flushes.iter().filter(|flush| losable(flush.node)) {
-            self.ask(Place::LosableFlush(flush));
+            self.ask(Opportunity::LosableFlush(flush));
         }
         for &(node, nth) in recording.records.iter().filter(|(node, _)| losable(*node)) {
-            self.ask(Place::LosableRecord { node, nth });
+            self.ask(Opportunity::LosableRecord { node, nth });
         }
         for node in (0..recording.count).map(NodeId).filter(|node| losable(*node)) {
-            self.ask(Place::LosableDisk(node));
+            self.ask(Opportunity::LosableDisk(node));
         }
     }
 

@@ -93,7 +93,8 @@ pub fn allow_visits(has_other_threads: fn() -> bool) {
     {
         let (shared, traps, version, channels) = Default::default();
         let has_keys = can_protect_visits();
-        let visits = Visits { layout, has_other_threads, has_keys, shared, traps, version, channels };
+        let visits =
+            Visits { layout, has_other_threads, has_keys, shared, traps, version, channels };
         VISITS.set(ManuallyDrop::new(Some(visits)));
     }
 }
@@ -219,7 +220,8 @@ impl Stub {
 
     /// At first this removes the stack and the vDSO that Linux has given to the stub.
     fn clear_territory(&mut self) -> Option<()> {
-        let empty = Visited { traps: self.visited.traps, key: self.visited.key, ..Visited::default() };
+        let empty =
+            Visited { traps: self.visited.traps, key: self.visited.key, ..Visited::default() };
         if let Some(file) = std::mem::replace(&mut self.visited, empty).file {
             self.call(Sysno::close, [file]);
         }

@@ -22,7 +22,7 @@ pub(crate) struct Local {
     /// A path, or an abstract name with its leading zero. Empty if the socket has none.
     pub(crate) name: Vec<u8>,
     /// The place at which other sockets find it.
-    place: Option<Place>,
+    place: Option<BoundName>,
     link: Link,
     pub(crate) peer_name: Vec<u8>,
     /// The process of the other side. For a listener, its own.
@@ -48,7 +48,7 @@ pub(crate) enum LocalKind {
 }
 
 #[derive(PartialEq, Eq)]
-enum Place {
+enum BoundName {
     File(Ino),
     Abstract(Vec<u8>),
 }
@@ -140,8 +140,8 @@ impl Kernel {
     }
 
     /// The socket at a place. Each kind has its own abstract names.
-    fn local_at(&self, place: &Place, kind: LocalKind) -> Option<ObjectId> {
-        let is_file = matches!(place, Place::File(_));
+    fn local_at(&self, place: &BoundName, kind: LocalKind) -> Option<ObjectId> {
+        let is_file = matches!(place, BoundName::File(_));
         let is_it = |it: &Local| it.place.as_ref() == Some(place) && (is_file || it.kind == kind);
         self.locals().find(|(_, socket)| is_it(socket)).map(|(id, _)| id)
     }
@@ -150,8 +150,8 @@ impl Kernel {
     fn find_local(&mut self, name: &[u8], kind: LocalKind) -> Result<ObjectId> {
         let place = match name {
             [] => return Err(Errno::EINVAL),
-            [0, ..] => Place::Abstract(name.to_vec()),
-            path => Place::File(self.files.socket_at(PathAt { folder: None, path })?),
+            [0, ..] => BoundName::Abstract(name.to_vec()),
+            path => BoundName::File(self.files.socket_at(PathAt { folder: None, path })?),
         };
         let Some(id) = self.local_at(&place, kind) else {
             let remote = self.remote_at(name).ok_or(Errno::ECONNREFUSED)?;
@@ -167,17 +167,17 @@ impl Kernel {
             return if name.is_empty() { Ok(()) } else { Err(Errno::EINVAL) };
         }
         let is_free =
-            |name: &Vec<u8>| self.local_at(&Place::Abstract(name.clone()), kind).is_none();
+            |name: &Vec<u8>| self.local_at(&BoundName::Abstract(name.clone()), kind).is_none();
         if name.is_empty() {
             let mut names = (0..1 << 20).map(|number| format!("\0{number:05x}").into_bytes());
             name = names.find(is_free).ok_or(Errno::ENOSPC)?;
         }
         let place = if name[0] == 0 {
-            is_free(&name).then(|| Place::Abstract(name.clone())).ok_or(Errno::EADDRINUSE)?
+            is_free(&name).then(|| BoundName::Abstract(name.clone())).ok_or(Errno::EADDRINUSE)?
         } else {
             match self.files(|files| files.create_socket(PathAt { folder: None, path: &name })) {
                 Err(Errno::EEXIST) => return Err(Errno::EADDRINUSE),
-                inode => Place::File(inode?),
+                inode => BoundName::File(inode?),
             }
         };
         if let Some(peer) = self.local(id).peer()

@@ -6,7 +6,7 @@
 use stormglass_machine::NodeId;
 
 use super::letters::foreign;
-use super::{Letter, Link, Local, LocalKind, Place};
+use super::{BoundName, Letter, Link, Local, LocalKind};
 use crate::descriptors::{Object, ObjectId};
 use crate::files::Ino;
 use crate::internal::Reason;
@@ -34,7 +34,7 @@ pub(crate) struct Bound {
 impl Kernel {
     pub(crate) fn shared_sockets(&self) -> Vec<Bound> {
         let bound = |(_, it): (_, &Local)| {
-            let Some(Place::File(inode)) = it.place else { return None };
+            let Some(BoundName::File(inode)) = it.place else { return None };
             let process = it.peer_process.map(|(_, user, group)| foreign((user, group)));
             let is_open =
                 (it.is_listening() || it.kind == LocalKind::Datagrams) && !it.is_read_shut;
@@ -94,7 +94,7 @@ impl Kernel {
         self.post(node, connection, Letter::Connect(bound.inode, name, self.as_peer()));
         let proxy = self.add_proxy(node, connection, kind, bound.name);
         self.local_mut(proxy).place =
-            (kind == LocalKind::Datagrams).then_some(Place::File(bound.inode));
+            (kind == LocalKind::Datagrams).then_some(BoundName::File(bound.inode));
         Ok(proxy)
     }
 
@@ -157,7 +157,7 @@ impl Kernel {
         name: Vec<u8>,
         process: Peer,
     ) {
-        let Some(bound) = self.local_at(&Place::File(inode), LocalKind::Stream) else {
+        let Some(bound) = self.local_at(&BoundName::File(inode), LocalKind::Stream) else {
             return self.post(node, connection, Letter::Close { is_reset: true });
         };
         let kind = self.local(bound).kind;
@@ -206,7 +206,7 @@ impl Kernel {
     /// Removes the proxies whose peer is closed, or whose receiver of datagrams is.
     pub(crate) fn close_stale_proxies(&mut self) {
         let stale = self.proxies(|it, _| match it.place {
-            Some(Place::File(inode)) => self.bound_by_neighbour(inode).is_none(),
+            Some(BoundName::File(inode)) => self.bound_by_neighbour(inode).is_none(),
             _ => it.peer().is_none(),
         });
         stale.into_iter().for_each(|proxy| self.close_object(proxy));

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use stormglass_machine::{FaultSwitch, NodeId};
 
+use super::Theme;
 use super::guide::Guide;
-use super::{Clog, Crash, Cut, Episodes, Faults, Odds, Pause, Shape, SlowLink};
+use super::times::{LONG, time_in, whole_millis};
 use crate::Deviation;
-use crate::strategy::Theme;
-use crate::strategy::times::{LONG, time_in, whole_millis};
+use crate::faults::{Clog, Crash, Cut, Episodes, Faults, Odds, Pause, Shape, SlowLink};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
@@ -77,7 +77,7 @@ impl Episodes<'_> {
     }
 
     /// True if the scenario allows any of the kinds.
-    pub(super) fn has_few(&mut self, guide: &Guide<'_>) -> bool {
+    pub(crate) fn has_few(&mut self, guide: &Guide<'_>) -> bool {
         !self.kinds(guide).is_empty()
     }
 

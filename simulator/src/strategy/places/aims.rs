@@ -2,23 +2,22 @@
 //!
 //! Only a search has this state. It turns each [`Strike`] into ordinary deviations.
 
-use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, BTreeSet};
-use alloc::string::String;
-use alloc::vec::Vec;
-use core::ops::Range;
-use core::time::Duration;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::time::Duration;
 
-use super::Sites;
-use crate::{NodeId, Rng};
+use stormglass_machine::internal::SearchState;
+use stormglass_machine::{NodeId, Rng, Sites};
+
+use crate::strategy::PlacePlan;
 
 /// The state of a run that all nodes share, and that outlasts their crashes. Times count from the start of the run.
 #[derive(Clone, Debug)]
 pub struct Aims {
     /// The seed of the run.
     pub seed: u64,
-    /// Its number among the seeds that try places. `None` if it only follows the aims of the test.
-    pub turn: Option<u64>,
+    /// `None` if the seed only follows the aims of the test.
+    pub plan: Option<PlacePlan>,
     /// The source of all choices.
     pub rng: Rng,
     /// The fault phase, without the warm-up.
@@ -42,6 +41,28 @@ pub struct Aims {
 }
 
 impl Aims {
+    pub(crate) fn new(
+        seed: u64,
+        plan: Option<PlacePlan>,
+        phase: Range<Duration>,
+        allowed: Vec<(NodeId, Harm)>,
+    ) -> Aims {
+        Aims {
+            seed,
+            plan,
+            rng: Rng::new(seed, "places", 0),
+            outage: phase.start..phase.start,
+            phase,
+            places: BTreeMap::new(),
+            passes: BTreeMap::new(),
+            tries: 0,
+            strikes: Vec::new(),
+            list: None,
+            trial: None,
+            allowed,
+        }
+    }
+
     /// True if the scenario allows this fault of a node.
     pub fn allows(&self, node: NodeId, harm: Harm) -> bool {
         self.allowed.contains(&(node, harm))
@@ -139,45 +160,22 @@ pub enum Moment {
     After(Duration),
 }
 
-#[doc(hidden)]
-impl Sites {
-    /// Lets machines aim in the run that has just begun.
-    pub fn begin_aims(
-        &mut self,
-        seed: u64,
-        turn: Option<u64>,
-        phase: Range<Duration>,
-        allowed: Vec<(NodeId, Harm)>,
-    ) -> &mut Aims {
-        self.aims.insert(Box::new(Aims {
-            seed,
-            turn,
-            rng: Rng::new(seed, "places", 0),
-            outage: phase.start..phase.start,
-            phase,
-            places: BTreeMap::new(),
-            passes: BTreeMap::new(),
-            tries: 0,
-            strikes: Vec::new(),
-            list: None,
-            trial: None,
-            allowed,
-        }))
+impl SearchState for Aims {
+    fn copy(&self) -> Box<dyn SearchState> {
+        Box::new(self.clone())
     }
+}
 
+/// Gives a machine the [`Aims`] in the middle of its step.
+pub trait Aiming {
     /// The aims of this run, until its fault phase ends.
+    fn aims(&mut self) -> Option<&mut Aims>;
+}
+
+impl Aiming for Sites {
     #[inline]
-    pub fn aims(&mut self) -> Option<&mut Aims> {
-        self.aims.as_deref_mut().filter(|_| !self.is_closed && !self.is_paused)
-    }
-
-    /// The [list](Aims::list) of this run.
-    pub fn listed_places(&self) -> Option<&BTreeMap<u64, Listed>> {
-        self.aims.as_ref()?.list.as_ref()
-    }
-
-    /// The places that this run has reached.
-    pub fn places(&self) -> impl Iterator<Item = &Reached> {
-        self.aims.iter().flat_map(|aims| aims.places.values())
+    fn aims(&mut self) -> Option<&mut Aims> {
+        let is_open = self.is_open();
+        self.search_state_mut().filter(|_| is_open)
     }
 }

@@ -5,35 +5,33 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Rng;
-use stormglass_machine::internal::aims::{Listed, Trial};
+
+use super::{Listed, Trial};
 
 /// Most places of the list. Workers get it in a variable.
 const MOST_LISTED: usize = 500;
-/// So many turns draw their places at random, and then as many follow the list.
-const BLOCK: u64 = 4;
 
 /// Places, the rarest first: each with its passes, its faults, the millisecond of its last pass, and its key.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Trials(Vec<(u32, u32, u64, u64)>);
 
 impl Trials {
-    pub(super) fn new(places: &BTreeMap<u64, Listed>) -> Trials {
+    pub(crate) fn new(places: &BTreeMap<u64, Listed>) -> Trials {
         let row = |(key, it): (&u64, &Listed)| {
             (it.faults > 0).then_some((it.passes, it.faults, it.last.as_millis() as u64, *key))
         };
         let mut rows = Vec::from_iter(places.iter().filter_map(row));
-        // The places of first requests and new connections are rare, too, but most random turns strike them.
+        // The places of first requests and new connections are rare, too, but most other seeds strike them.
         rows.sort_by_key(|&(passes, _, last, _)| (passes, std::cmp::Reverse(last)));
         rows.truncate(MOST_LISTED);
         Trials(rows)
     }
 
-    /// The trial of the nth seed that tries places, if it has one.
+    /// The nth trial, unless the list is empty.
     ///
     /// A place has two rounds for each fault: alone, and with further faults in the recovery. The more frequent a place
     /// is, the later its rounds come. After the last one, all begin again with other passes and lengths.
-    pub(crate) fn of_turn(&self, turn: u64, rng: &mut Rng) -> Option<Trial> {
-        let nth = (turn / BLOCK % 2 == 1).then_some(turn / (2 * BLOCK) * BLOCK + turn % BLOCK)?;
+    pub(crate) fn nth(&self, nth: u64, rng: &mut Rng) -> Option<Trial> {
         let mut all = Vec::new();
         for (place, &(passes, faults, ..)) in self.0.iter().enumerate() {
             let delay = 1 + passes.ilog2();

@@ -4,25 +4,24 @@ use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng};
 
-use super::shape::in_order;
-use super::{Episodes, Faults, Odds, Shape, Tuned};
+use super::times::{fit_outages, gather_requests, times_of_requests};
+use super::timing::LONGEST_EXTENSION;
+use super::{Profile, SeedKind, Strategy};
 use crate::Deviation;
-use crate::strategy::times::{fit_outages, gather_requests, times_of_requests};
-use crate::strategy::timing::LONGEST_EXTENSION;
-use crate::strategy::{Profile, Strategy, Turn};
+use crate::faults::{Episodes, Faults, Odds, Shape, Tuned, in_order};
 
 /// The knowledge with which a seed draws its plan.
-pub(super) struct Guide<'a> {
-    pub(super) strategy: &'a Strategy,
-    pub(super) profile: &'a Profile,
+pub(crate) struct Guide<'a> {
+    pub(crate) strategy: &'a Strategy,
+    pub(crate) profile: &'a Profile,
     /// Number of servers.
     pub(super) servers: u32,
     /// The nodes that most faults strike, the most promising first.
-    pub(super) targets: Vec<NodeId>,
+    pub(crate) targets: Vec<NodeId>,
 }
 
 impl<'a> Guide<'a> {
-    pub(super) fn new(strategy: &'a Strategy, profile: &'a Profile, servers: u32) -> Self {
+    pub(crate) fn new(strategy: &'a Strategy, profile: &'a Profile, servers: u32) -> Self {
         let mut targets = profile.targets(servers);
         let of_test = (servers..strategy.limits.nodes.len() as u32).map(NodeId);
         targets.extend(of_test.filter(|node| strategy.limits.of(*node).crash));
@@ -44,7 +43,7 @@ impl<'a> Guide<'a> {
     }
 
     /// Links of a node. Most shapes let its clients reach it, so that they see what it does without its peers.
-    pub(super) fn shape(&self, rng: &mut Rng, node: NodeId) -> Shape {
+    pub(crate) fn shape(&self, rng: &mut Rng, node: NodeId) -> Shape {
         let mut others = Vec::from_iter((0..self.servers).map(NodeId).filter(|it| *it != node));
         let peers =
             Vec::from_iter(others.iter().copied().filter(|it| self.profile.talk(node, *it)));
@@ -69,15 +68,21 @@ impl<'a> Guide<'a> {
 
 impl Episodes<'_> {
     /// Completes a plan whose episodes begin at position `first`.
-    pub(super) fn follow(&mut self, guide: &Guide<'_>, turn: Turn, first: usize, odds: &mut Odds) {
+    pub(crate) fn follow(
+        &mut self,
+        guide: &Guide<'_>,
+        kind: SeedKind,
+        first: usize,
+        odds: &mut Odds,
+    ) {
         let (strategy, usual) = (guide.strategy, self.settings.storm);
         self.rng = Rng::new(self.seed, "guide", 0);
         let kept = self.planner.kept_extension;
-        let latest = usual + kept.unwrap_or_else(|| self.longest_extension(guide, turn));
-        match turn {
-            Turn::Few(nth) => self.few(guide, nth, latest, odds),
-            Turn::Storm => self.thin_out(first),
-            Turn::Blind | Turn::Place(_) => {}
+        let latest = usual + kept.unwrap_or_else(|| self.longest_extension(guide, kind));
+        match kind {
+            SeedKind::Few { nth } => self.few(guide, nth, latest, odds),
+            SeedKind::Storm => self.thin_out(first),
+            SeedKind::Random | SeedKind::Places(_) => {}
         }
         self.narrow(strategy, first);
         let needed = fit_outages(&mut self.plan[first..], strategy, latest).saturating_sub(usual);
@@ -94,13 +99,13 @@ impl Episodes<'_> {
     }
 
     /// Applies the limits of nodes to the episodes from position `first` on.
-    pub(super) fn narrow(&mut self, strategy: &Strategy, first: usize) {
+    pub(crate) fn narrow(&mut self, strategy: &Strategy, first: usize) {
         self.plan.extract_if(first.., |it| !strategy.limits.narrow(it)).for_each(drop);
     }
 
     /// A longer run must stay far below the bound of events.
-    fn longest_extension(&self, guide: &Guide<'_>, turn: Turn) -> Duration {
-        if !guide.strategy.extends || !matches!(turn, Turn::Few(_)) {
+    fn longest_extension(&self, guide: &Guide<'_>, kind: SeedKind) -> Duration {
+        if !guide.strategy.extends || !matches!(kind, SeedKind::Few { .. }) {
             return Duration::ZERO;
         }
         let phases = self.settings.max_events / 16 / guide.profile.events.max(1);

@@ -2,12 +2,11 @@
 
 use std::time::Duration;
 
-use stormglass_machine::internal::aims::{Aims, Listed, Trial};
-
-use super::choice::{Class, Pass, recovery};
+use super::{Aims, Listed, Pass, Trial, recovery};
+use crate::strategy::Class;
 
 /// Adds a pass to the list, if the run makes one.
-pub(super) fn list(aims: &mut Aims, now: Duration, pass: Pass, faults: usize) {
+pub fn list(aims: &mut Aims, now: Duration, pass: Pass, faults: usize) {
     if let Some(list) = aims.list.as_mut().filter(|_| now > aims.phase.start) {
         let new = Listed { passes: 0, faults: faults as u32, last: now };
         let place = list.entry(pass.key).or_insert(new);
@@ -58,7 +57,7 @@ pub(super) fn follow(
 }
 
 /// The faults of a list without repetitions, from its end.
-pub(super) fn distinct<T: Copy + PartialEq>(all: &[T]) -> Vec<T> {
+pub fn distinct<T: Copy + PartialEq>(all: &[T]) -> Vec<T> {
     let is_last = |position: &usize| !all[position + 1..].contains(&all[*position]);
     (0..all.len()).rev().filter(is_last).map(|position| all[position]).collect()
 }

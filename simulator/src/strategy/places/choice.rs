@@ -1,19 +1,20 @@
 //! Chooses the passes of places that get a fault.
 //!
 //! The chance of a pass falls with the number of earlier ones. So each place gets about as many faults as any other,
-//! however frequent it is. That also reaches the places that no [list](super::trial) has.
+//! however frequent it is. That also reaches the places that no [list](super::list) has.
 
 use std::ops::Range;
 use std::time::Duration;
 
-use stormglass_machine::internal::aims::{Aims, Reached};
 use stormglass_machine::internal::hash_of;
 
 use super::trial::{Step, distinct, follow};
+use super::{Aims, Reached};
+use crate::strategy::Class;
 
 /// Most faults at places in one run.
-pub(super) const MOST_TRIES: u32 = 8;
-/// The same in the turns that crash a cheap node again and again.
+pub const MOST_TRIES: u32 = 8;
+/// Most faults in a seed that crashes a cheap node again and again.
 const MOST_DENSE: u32 = 32;
 /// Most places that a run names. Names with random words would have no end.
 const MOST_NAMED: usize = 500;
@@ -21,46 +22,39 @@ const MOST_NAMED: usize = 500;
 const RARE: u32 = 7;
 /// A chance of 1.
 const CERTAIN: u64 = 1 << 40;
-
-/// A kind of place. Each turn tries some of them, so that the numerous ones do not crowd out the others.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Class {
-    File,
-    Sending,
-    Arrival,
-    /// A call that can fail or be slow.
-    Call,
-    Line,
-}
-
-impl Class {
-    /// Each turn has files and messages, since many systems lack one of them.
-    const TURNS: [&[Class]; 4] = {
-        use Class::{Arrival, Call, File, Line, Sending};
-        [&[File, Arrival], &[File, Sending], &[Call, Arrival], &[File, Sending, Line]]
-    };
-
-    pub(super) fn is_tried(self, aims: &Aims) -> bool {
-        aims.turn
-            .is_some_and(|turn| Class::TURNS[turn as usize % Class::TURNS.len()].contains(&self))
-    }
-}
+/// The highest chance of a step. A step with many places must leave a chance to the next one.
+const HIGHEST_CHANCE: u64 = CERTAIN / 4 * 3;
+/// A fault draws one of these odds for the first pass of a rare place. Half of the faults take the next such pass. The
+/// others let some go by, so that later places get faults, too.
+const ODDS_OF_RARE: [u64; 4] = [1, 1, 2, 6];
+/// The first pass of a frequent place has so many times lower odds, since it has many further passes.
+const FREQUENT: u64 = 3;
+/// A byte divided by this is the share of the remaining fault phase for which frequent places are spared: up to four
+/// fifths. Otherwise they would use up all faults of the run at its beginning.
+const REST_DIVISOR: u32 = 320;
+/// A recovery is taken to last this fraction of the fault phase, so that [`MOST_TRIES`] of them fill half of it.
+const RECOVERIES: u32 = 2 * MOST_TRIES;
 
 /// One pass of a place.
 #[derive(Clone, Copy)]
-pub(super) struct Pass {
-    pub(super) class: Class,
+pub struct Pass {
+    /// The class of the place.
+    pub class: Class,
     /// The hash of the place.
-    pub(super) place: u64,
+    pub place: u64,
     /// The same with its context, such as the request that a message answers.
-    pub(super) key: u64,
+    pub key: u64,
     /// Number of passes in this context before the current step.
-    pub(super) earlier: u32,
+    pub earlier: u32,
     /// A restart of the node costs little.
-    pub(super) is_cheap: bool,
+    pub is_cheap: bool,
 }
 
 impl Pass {
+    fn is_tried(&self, aims: &Aims) -> bool {
+        aims.plan.is_some_and(|plan| plan.classes.contains(&self.class))
+    }
+
     fn is_rare(&self, aims: &Aims, now: Duration) -> bool {
         let Range { start, end } = aims.phase;
         self.earlier < RARE && now > start + (end - start) / RARE * (self.earlier + 1)
@@ -68,7 +62,7 @@ impl Pass {
 }
 
 /// Notes a place for the report. Calls `name` only at its first pass.
-pub(super) fn reach(aims: &mut Aims, place: u64, name: impl FnOnce() -> String) {
+pub fn reach(aims: &mut Aims, place: u64, name: impl FnOnce() -> String) {
     if aims.places.len() < MOST_NAMED {
         aims.places.entry(place).or_insert_with(|| Reached { name: name(), is_tried: false });
     }
@@ -76,15 +70,16 @@ pub(super) fn reach(aims: &mut Aims, place: u64, name: impl FnOnce() -> String) 
 
 /// A pass that gets a fault.
 #[derive(Clone, Copy)]
-pub(super) struct Chosen {
+pub struct Chosen {
     /// Its position among those of the step.
-    pub(super) position: usize,
+    pub position: usize,
     /// The number of its fault, unless that is drawn.
     nth: Option<usize>,
 }
 
 impl Chosen {
-    pub(super) fn fault<T: Copy + PartialEq>(self, aims: &mut Aims, all: &[T]) -> Option<T> {
+    /// Takes the fault from all those that fit the pass.
+    pub fn fault<T: Copy + PartialEq>(self, aims: &mut Aims, all: &[T]) -> Option<T> {
         match self.nth {
             Some(nth) => distinct(all).into_iter().cycle().nth(nth),
             None => (!all.is_empty()).then(|| *aims.rng.pick(all)),
@@ -93,7 +88,7 @@ impl Chosen {
 }
 
 /// Counts the passes of one step. Returns the one that gets a fault.
-pub(super) fn choose(
+pub fn choose(
     aims: &mut Aims,
     now: Duration,
     passes: impl Iterator<Item = Pass> + Clone,
@@ -116,19 +111,18 @@ fn draw(
     now: Duration,
     passes: impl Iterator<Item = Pass> + Clone,
 ) -> Option<usize> {
-    // Further output must not change the turns that try no lines.
-    passes.clone().find(|pass| pass.class.is_tried(aims))?;
+    // Further output must not change the seeds that try no lines.
+    passes.clone().find(|pass| pass.is_tried(aims))?;
     let pace = Pace::of(aims);
     let (luck, pick) = (aims.rng.below(CERTAIN), aims.rng.next_u64());
     // Each with its number of passes. Those of a rare place count only within the step.
     let chances = passes.map(|pass| {
         let forgiven = if pass.is_rare(aims, now) { pass.earlier } else { 0 };
         let count = u64::from(aims.passes[&pass.key] - forgiven);
-        let one_in = pace.one_in(aims, now, pass).filter(|_| pass.class.is_tried(aims));
+        let one_in = pace.one_in(aims, now, pass).filter(|_| pass.is_tried(aims));
         (one_in.map_or(0, |one_in| CERTAIN / one_in / count), count)
     });
-    // A step with many places must leave a chance to the next one.
-    if luck >= chances.clone().map(|(chance, _)| chance).sum::<u64>().min(CERTAIN / 4 * 3) {
+    if luck >= chances.clone().map(|(chance, _)| chance).sum::<u64>().min(HIGHEST_CHANCE) {
         return None;
     }
     let mut weights = chances.map(|(chance, count)| chance.div_ceil(count.isqrt()));
@@ -137,8 +131,8 @@ fn draw(
 }
 
 /// The time in which a system is taken to recover after the end of a fault.
-pub(super) fn recovery(aims: &Aims) -> Duration {
-    (aims.phase.end - aims.phase.start) / 16
+pub fn recovery(aims: &Aims) -> Duration {
+    (aims.phase.end - aims.phase.start) / RECOVERIES
 }
 
 /// The rule for the next fault of a run.
@@ -158,16 +152,17 @@ impl Pace {
         let [rarity, pair, rest, scale, ..] = hash_of((aims.seed, aims.tries)).to_le_bytes();
         let recovered = aims.outage.end + recovery(aims) * aims.tries.min(1);
         let pairs_from = match pair % 8 {
-            // The first round of turns tries single faults.
-            _ if aims.turn < Some(Class::TURNS.len() as u64) => recovered,
+            _ if !aims.plan.is_some_and(|plan| plan.interrupts_recovery) => recovered,
+            // Most faults hit the recovery, which no other seed aims at. One in eight overlaps the outage.
             0 => aims.outage.start,
             1..6 => aims.outage.end,
             _ => recovered,
         };
-        let rest = aims.phase.end.saturating_sub(recovered) * rest.into() / 320;
+        let rest = aims.phase.end.saturating_sub(recovered) * rest.into() / REST_DIVISOR;
+        // Half of the rests are short or missing, so that some faults follow each other closely.
         let rest = [rest, rest, rest / 4, Duration::ZERO][usize::from(scale % 4)];
         Pace {
-            one_in: [1, 1, 2, 6][usize::from(rarity % 4)],
+            one_in: ODDS_OF_RARE[usize::from(rarity) % ODDS_OF_RARE.len()],
             pairs_from,
             recovered,
             rests_until: recovered + rest,
@@ -177,10 +172,7 @@ impl Pace {
     /// The odds of a pass, before they are divided by the number of passes. `None` if it is spared.
     fn one_in(&self, aims: &Aims, now: Duration, pass: Pass) -> Option<u64> {
         let Pass { class, is_cheap, .. } = pass;
-        if is_cheap
-            && class == Class::File
-            && aims.turn.is_some_and(|turn| turn % 3 == 1 && turn > 1)
-        {
+        if is_cheap && class == Class::File && aims.plan.is_some_and(|plan| plan.repeats_crashes) {
             Some(1)
         } else if aims.tries >= MOST_TRIES {
             None
@@ -189,7 +181,7 @@ impl Pace {
         } else if pass.is_rare(aims, now) {
             Some(self.one_in)
         } else {
-            (now >= self.rests_until).then_some(3 * self.one_in)
+            (now >= self.rests_until).then_some(FREQUENT * self.one_in)
         }
     }
 }

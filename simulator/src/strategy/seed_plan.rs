@@ -1,0 +1,175 @@
+//! Maps a seed to its plan. No other code takes a seed's number apart.
+//!
+//! A seed of a real application costs seconds, so a campaign may end after twenty. The kinds of seeds therefore take
+//! turns by their numbers, and not by chance: each short range of seeds has all of them. With a learned profile:
+//!
+//! | seed % 6 | before seed 36 | from seed 36 on |
+//! |---|---|---|
+//! | 0, 3 | few faults | few faults |
+//! | 1, 4 | places | places |
+//! | 2, 5 | few faults | a storm |
+//!
+//! So seed 7 is the third seed that tries places, and [`PlacePlan::new`] gives its details.
+//!
+//! A new kind of seed is a variant of [`SeedKind`] with a remainder in [`Strategy::kind_of`]. The compiler then points
+//! to `Episodes::follow`, which draws its faults.
+
+use serde::Serialize;
+
+use super::Strategy;
+
+/// Number of the first seeds, which have no storm: two rounds of the kinds of [few faults](super::few). A storm is
+/// expensive, and its failure takes long to shrink. A multiple of [`CYCLE`].
+const OPENING: u64 = 36;
+/// After the opening, so many successive seeds have each kind twice.
+const CYCLE: u64 = 6;
+/// Without a learned profile, this is the first seed that may try places. Such seeds are cheap, and random faults find
+/// the shallow bugs.
+const FIRST_PLACE: u64 = 100;
+/// The first seed with the families of [`Theme::Masking`](super::Theme::Masking), which would hide other failures.
+const FIRST_MASKING: u64 = 100;
+/// One of so many seeds lets the whole recovery time pass before its last requests, since some losses show late.
+const PATIENT: u64 = 5;
+
+/// The decisions that follow from the number of a seed. All others are random.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct SeedPlan {
+    /// The way in which it chooses its faults.
+    #[serde(flatten)]
+    pub kind: SeedKind,
+    /// It may have the families of [`Theme::Masking`](super::Theme::Masking).
+    pub allows_masking_faults: bool,
+    /// Its last requests begin soon after the faults.
+    pub checks_early: bool,
+}
+
+/// The way in which a seed chooses its faults.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum SeedKind {
+    /// Random faults of all nodes, without a profile.
+    Random,
+    /// One or two faults. It becomes a storm if the scenario allows none of them.
+    Few {
+        /// Number of earlier seeds of this kind. It selects the first fault and its target.
+        nth: u64,
+    },
+    /// Many faults of many families.
+    Storm,
+    /// No random faults, but some at places of the programs.
+    Places(PlacePlan),
+}
+
+/// A class of places. A seed tries only some classes, so that numerous places do not crowd out the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Class {
+    /// An operation on a file.
+    File,
+    /// The sending of a message.
+    Sending,
+    /// The arrival of a message.
+    Arrival,
+    /// A call that can fail or be slow.
+    Call,
+    /// A printed line.
+    Line,
+}
+
+/// The plan of a seed that tries places.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct PlacePlan {
+    /// The classes from which it draws places.
+    pub classes: &'static [Class],
+    /// The position of its first fault in the list of the fault-free run. Without one, it draws all its places.
+    pub trial: Option<u64>,
+    /// A fault may hit the recovery from the previous one.
+    pub interrupts_recovery: bool,
+    /// It crashes a node that starts quickly at its operations on files, again and again.
+    pub repeats_crashes: bool,
+    /// It makes all syncs of the other nodes slow. That costs no processor time, and lets requests overlap.
+    pub slows_syncs: bool,
+    /// It holds threads at some of their system calls.
+    pub holds_threads: bool,
+}
+
+impl PlacePlan {
+    /// The plan of the nth such seed. The periods 8, 3 and 5 have no common factor, so all combinations occur.
+    pub(crate) fn new(nth: u64) -> PlacePlan {
+        use Class::{Arrival, Call, File, Line, Sending};
+        // Each set has messages and another class, since many systems lack one of them.
+        const CLASSES: [&[Class]; 4] =
+            [&[File, Arrival], &[File, Sending], &[Call, Arrival], &[File, Sending, Line]];
+        let length = CLASSES.len() as u64;
+        let (round, position) = (nth / length, nth % length);
+        let stresses_disks = nth % 3 == 1;
+        PlacePlan {
+            classes: CLASSES[position as usize],
+            // Every second round follows the list. The others also reach the places that only faults bring about.
+            trial: (round % 2 == 1).then_some(round / 2 * length + position),
+            // The first seeds have single faults, whose failures are easy to read.
+            interrupts_recovery: round > 0,
+            repeats_crashes: stresses_disks && round > 0,
+            slows_syncs: stresses_disks,
+            holds_threads: matches!(nth % 5, 2 | 3),
+        }
+    }
+}
+
+impl Strategy {
+    /// The plan of a seed.
+    pub fn plan(&self, seed: u64) -> SeedPlan {
+        SeedPlan {
+            kind: self.kind_of(seed),
+            allows_masking_faults: seed >= FIRST_MASKING,
+            checks_early: self.is_prompt && !seed.is_multiple_of(PATIENT),
+        }
+    }
+
+    fn kind_of(&self, seed: u64) -> SeedKind {
+        let first_place = if self.learns { 0 } else { FIRST_PLACE };
+        match seed % CYCLE {
+            1 | 4 if self.tries_places && seed >= first_place => {
+                SeedKind::Places(PlacePlan::new((seed - first_place) / 3))
+            }
+            _ if !self.learns => SeedKind::Random,
+            _ if seed < OPENING && !self.tries_places => SeedKind::Few { nth: seed },
+            _ if seed < OPENING => SeedKind::Few { nth: seed - (seed + 1) / 3 },
+            0 | 3 => SeedKind::Few { nth: seed / 3 + OPENING / 3 },
+            _ => SeedKind::Storm,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn of_manifest() -> Strategy {
+        Strategy { learns: true, tries_places: true, is_prompt: true, ..Strategy::default() }
+    }
+
+    #[test]
+    fn the_seeds_of_each_kind_are_numbered_without_gaps() {
+        let (mut few, mut places, mut trials) = (0.., (0..).map(PlacePlan::new), 0..);
+        for seed in 0..100 {
+            match of_manifest().plan(seed).kind {
+                SeedKind::Few { nth } => assert_eq!(Some(nth), few.next()),
+                SeedKind::Places(plan) => {
+                    assert_eq!(Some(plan), places.next());
+                    assert!(plan.trial.is_none() || plan.trial == trials.next());
+                }
+                kind => assert!(kind == SeedKind::Storm && seed >= OPENING),
+            }
+        }
+    }
+
+    #[test]
+    fn the_manual_shows_the_plan_of_seed_7() {
+        let plan = serde_json::to_string(&of_manifest().plan(7)).expect("a plan is JSON");
+        let page = std::fs::read_to_string("../docs/reference/plan.md").expect("the page exists");
+        assert!(page.replace([' ', '\n'], "").contains(&plan), "{plan}");
+    }
+}
