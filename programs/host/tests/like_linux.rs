@@ -35,6 +35,11 @@ fn processes() {
 }
 
 #[test]
+fn threads_and_zombies_in_proc() {
+    same("proc", &[]);
+}
+
+#[test]
 fn signals() {
     same("signals", &["-lm"]);
 }

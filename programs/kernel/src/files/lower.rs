@@ -98,7 +98,13 @@ impl Lower {
             Body::Link(text) | Body::Descriptor(text, _) => (S_IFLNK | 0o777, text.len() as u64),
             Body::Device(_) | Body::Terminal(_) => (S_IFCHR | 0o666, 0),
         };
-        let stat = Stat::plain(Ino::of_lower(path), mode, length);
+        let mut stat = Stat::plain(Ino::of_lower(path), mode, length);
+        // Programs count their threads by the links of `/proc/PID/task`. A zombie has one.
+        if let Body::Names(threads) = &body
+            && split(path).1 == b"task"
+        {
+            stat.links = 2 + threads.len().max(1) as u32;
+        }
         Lower { path: path.into(), stat, body, is_writable: false }
     }
 

@@ -102,6 +102,10 @@ impl Kernel {
         let launch = &process.inherited.launch;
         Some(match path {
             [] => folder(NAMES),
+            // A zombie has no memory and no files any more.
+            ["auxv" | "cmdline" | "environ" | "maps" | "smaps"] if thread.is_none() => text(""),
+            ["statm"] if thread.is_none() => text("0 0 0 0 0 0 0\n"),
+            ["cwd" | "exe" | "root"] if thread.is_none() => return None,
             ["auxv"] => text(&process.inherited.auxiliary_vector),
             ["cgroup"] => text("0::/\n"),
             ["cmdline"] => text(terminated(&launch.arguments)),
