@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use stormglass_kernel::calls::{Memory, Outcome, Sysno};
-use stormglass_kernel::internal::{Argument, CallRow, without_secrets};
+use stormglass_kernel::internal::{Argument, CallRow, piece_without_secrets, without_secrets};
 use stormglass_kernel::{Errno, ThreadId};
 
 use crate::protocol::Trap;
@@ -139,7 +139,7 @@ fn quoted(bytes: &[u8]) -> String {
 fn data(address: u64, length: u64, memory: &mut dyn Memory) -> Option<String> {
     let mut bytes = vec![0; length.min(SHOWN) as usize];
     memory.read(address, &mut bytes).ok()?;
-    Some(quoted(&bytes) + if length > SHOWN { "..." } else { "" })
+    Some(quoted(&piece_without_secrets(&bytes)) + if length > SHOWN { "..." } else { "" })
 }
 
 fn socket_address(address: u64, length: u32, memory: &mut dyn Memory) -> Option<String> {

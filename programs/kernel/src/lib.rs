@@ -80,5 +80,5 @@ pub mod internal {
     pub use crate::process::sanitizers;
     #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
     pub use crate::processor::{BRAND, SIGNATURE, features};
-    pub use crate::secrets::{add_secret, without_secrets};
+    pub use crate::secrets::{add_secret, piece_without_secrets, without_secrets};
 }

@@ -5,20 +5,30 @@ use std::sync::OnceLock;
 
 /// A shorter text would hide unrelated data.
 const SHORTEST: usize = 6;
+/// The same limit for a part of a secret at the edge of a piece of data.
+const SHORTEST_PART: usize = 3;
 
 /// The secrets of this process, since the `Debug` of a packet knows no scenario. The list only grows, so a forked
 /// process reads it without a lock.
 static FIRST: OnceLock<Box<Secret>> = OnceLock::new();
 
 struct Secret {
-    text: String,
+    text: Vec<u8>,
     next: OnceLock<Box<Secret>>,
 }
 
-/// Hides a value from now on. Of a URL, programs send only the password, so that is hidden by itself, too.
+/// Hides a value from now on. Programs send the credentials of a URL alone and decoded, so those forms are hidden, too.
 pub fn add_secret(value: &str) {
-    let password = || Some(value.split_once("://")?.1.rsplit_once('@')?.0.split_once(':')?.1);
-    for text in [value].into_iter().chain(password()).filter(|text| text.len() >= SHORTEST) {
+    add(value.as_bytes());
+    for text in credentials(value) {
+        add(text.as_bytes());
+        add(&percent_decoded(text));
+        add(&percent_decoded(&text.replace('+', " ")));
+    }
+}
+
+fn add(text: &[u8]) {
+    if text.len() >= SHORTEST {
         let new = || Secret { text: text.to_owned(), next: OnceLock::new() }.into();
         let mut secret = FIRST.get_or_init(new);
         while secret.text != text {
@@ -27,16 +37,59 @@ pub fn add_secret(value: &str) {
     }
 }
 
-/// Replaces each byte of a secret by `*`, so that lengths stay valid. The data may end within a secret.
-pub fn without_secrets(bytes: &[u8]) -> Vec<u8> {
-    let mut hidden = bytes.to_vec();
-    for secret in successors(FIRST.get(), |secret| secret.next.get()) {
-        for start in 0..bytes.len().saturating_sub(SHORTEST - 1) {
-            let end = bytes.len().min(start + secret.text.len());
-            if secret.text.as_bytes().starts_with(&bytes[start..end]) {
-                hidden[start..end].fill(b'*');
+/// The password of a URL, or the token in place of its user, and the values of its query.
+fn credentials(url: &str) -> impl Iterator<Item = &str> {
+    let rest = url.split_once("://").map_or("", |it| it.1);
+    // Parsers disagree on whether a password may have `@` and `/`, and a query may have `@`, too.
+    let users = rest.match_indices('@').take(4).map(|(end, _)| &rest[..end]);
+    let passwords = users.map(|user| user.split_once(':').map_or(user, |it| it.1));
+    let query = rest.split_once('?').map_or("", |it| it.1);
+    passwords.chain(query.split('&').filter_map(|pair| Some(pair.split_once('=')?.1)))
+}
+
+fn percent_decoded(text: &str) -> Vec<u8> {
+    let mut parts = text.split('%');
+    let mut bytes = Vec::from(parts.next().unwrap_or_default());
+    for part in parts {
+        match part.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
+            Some(byte) => bytes.extend([byte].into_iter().chain(part.bytes().skip(2))),
+            None => bytes.extend([b'%'].into_iter().chain(part.bytes())),
+        }
+    }
+    bytes
+}
+
+fn secrets() -> impl Iterator<Item = &'static [u8]> {
+    successors(FIRST.get(), |secret| secret.next.get()).map(|secret| &secret.text[..])
+}
+
+/// Replaces each byte of a secret by `*`, so that lengths stay valid. The text may end within a secret.
+pub fn without_secrets(text: &[u8]) -> Vec<u8> {
+    let mut hidden = text.to_vec();
+    secrets().for_each(|secret| hide_beginnings(secret, text, SHORTEST, &mut hidden));
+    hidden
+}
+
+/// Like [`without_secrets`], for a piece of a stream or a file. It may also begin within a secret, or lie inside one.
+pub fn piece_without_secrets(piece: &[u8]) -> Vec<u8> {
+    let mut hidden = piece.to_vec();
+    for secret in secrets() {
+        hide_beginnings(secret, piece, SHORTEST_PART, &mut hidden);
+        for rest in (0..secret.len()).map(|start| &secret[start..]) {
+            if rest.starts_with(piece) || rest.len() >= SHORTEST_PART && piece.starts_with(rest) {
+                hidden[..rest.len().min(piece.len())].fill(b'*');
             }
         }
     }
     hidden
+}
+
+/// Hides a secret wherever it begins, if the data has at least `shortest` of its bytes.
+fn hide_beginnings(secret: &[u8], data: &[u8], shortest: usize, hidden: &mut [u8]) {
+    for start in 0..data.len().saturating_sub(shortest - 1) {
+        let end = data.len().min(start + secret.len());
+        if secret.starts_with(&data[start..end]) {
+            hidden[start..end].fill(b'*');
+        }
+    }
 }

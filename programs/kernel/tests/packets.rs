@@ -1,5 +1,6 @@
 //! The data of packets as summaries show it.
 
+use stormglass_kernel::internal::{add_secret, piece_without_secrets, without_secrets};
 use stormglass_kernel::{Packet, Segment};
 use stormglass_machine::Rng;
 
@@ -74,5 +75,44 @@ fn damaged_data_stays_on_one_line() {
         bytes[changed] = rng.below(256) as u8;
         bytes.truncate(end);
         assert!(!brief(&bytes, ports).unwrap_or_default().contains(char::is_control), "{bytes:?}");
+    }
+}
+
+#[test]
+fn a_secret_is_hidden_wherever_packets_cut_it() {
+    // All tests of this process share the secrets, so these have letters that no other test sends.
+    let secret = "ÀÁÂÃÄÅÆÇ";
+    add_secret(secret);
+    let data = format!("auth {secret}\n").into_bytes();
+    let visible = |bytes: &[u8]| {
+        let segment = Segment::Data { connection: 0, nth: 0, bytes: bytes.to_vec() };
+        let packet = Packet { from: 40_000, to: 80, segment, kind: "data", plane: "port 80" };
+        let masked = piece_without_secrets(bytes);
+        let text = format!("{packet:?}");
+        assert_eq!(text.contains('*') || text.contains("2a"), masked != bytes, "{text}");
+        masked.iter().filter(|it| !it.is_ascii()).count()
+    };
+    for first in 1..data.len() {
+        for second in first..data.len() {
+            let pieces = [&data[..first], &data[first..second], &data[second..]];
+            assert!(pieces.map(visible).iter().sum::<usize>() <= 4, "{first}, {second}");
+        }
+    }
+    assert_eq!(data.chunks(1).map(visible).sum::<usize>(), 0);
+    assert_eq!(brief(&data, REQUEST).unwrap(), r#""auth ****************""#);
+    assert_eq!(without_secrets("Ã".as_bytes()), "Ã".as_bytes(), "a name is no piece");
+}
+
+#[test]
+fn the_credentials_of_a_url_are_hidden_also_after_their_decoding() {
+    for (url, sent) in [
+        ("zz://j:JJ%40J%2fJJ%@z/z", "JJ@J/JJ%"),
+        ("zz://j:QQQ@Q/Q@z/z?j=j@z", "QQQ@Q/Q"),
+        ("zz://VVV%C3%A9V@z", "VVVéV"),
+        ("zz://z?j=j&jj=WW+W%26WW", "WW W&WW"),
+    ] {
+        add_secret(url);
+        let hidden = without_secrets(format!("a {sent} b").as_bytes());
+        assert_eq!(hidden, format!("a {} b", "*".repeat(sent.len())).as_bytes(), "{url}");
     }
 }

@@ -3,7 +3,7 @@
 use std::fmt::{self, Write as _};
 use std::hash::{Hash, Hasher};
 
-use stormglass_kernel::internal::{FileOperation, is_unclassified, without_secrets};
+use stormglass_kernel::internal::{FileOperation, is_unclassified, piece_without_secrets};
 use stormglass_kernel::{Packet, Segment};
 
 /// Number of the first words that make the kind of a line.
@@ -80,7 +80,7 @@ impl Hash for Words<'_> {
 
 impl fmt::Display for Words<'_> {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let text = without_secrets(self.0);
+        let text = piece_without_secrets(self.0);
         let words = Vec::from_iter(words(&text).take(self.1)).join(&b' ');
         write!(out, "{:?}", String::from_utf8_lossy(&words))
     }

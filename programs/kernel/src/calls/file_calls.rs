@@ -3,7 +3,7 @@
 use super::{Call, Done, Stop, Sysno};
 use crate::descriptors::Object;
 use crate::files::Handle;
-use crate::secrets::without_secrets;
+use crate::secrets::piece_without_secrets;
 use crate::shown::{briefly, shown};
 use crate::{Action, Errno, Kernel};
 
@@ -137,7 +137,7 @@ impl Call<'_> {
         let is_plain =
             matches!(name, Sysno::read | Sysno::write | Sysno::pread64 | Sysno::pwrite64);
         match is_plain && data.len() <= SHOWN && self.memory.read(buffer, &mut data).is_ok() {
-            true => Amount::Data(without_secrets(&data)),
+            true => Amount::Data(piece_without_secrets(&data)),
             false => Amount::Bytes(bytes),
         }
     }

@@ -111,6 +111,10 @@ impl fmt::Debug for Change {
                 Edit::Create { folder, name: name.clone(), inode, node: node.decode().0, mode }
                     .fmt(formatter)
             }
+            Record::Edit(_, &Edit::Write { inode, at, ref data }) => {
+                let data = crate::secrets::piece_without_secrets(data)[..].into();
+                Edit::Write { inode, at, data }.fmt(formatter)
+            }
             Record::Edit(_, edit) => edit.fmt(formatter),
             Record::Checkpoint(tree) => write!(formatter, "Checkpoint of {tree:?}"),
             Record::PageCache(_) => formatter.write_str("PageCache"),

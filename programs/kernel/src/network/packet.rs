@@ -7,7 +7,7 @@ use crate::faults::subjects::Subject;
 use crate::network::kinds::StreamFaults;
 use crate::network::protocols::{is_greeting, readable};
 use crate::network::wire::{self, Content, Notice};
-use crate::secrets::without_secrets;
+use crate::secrets::piece_without_secrets;
 use crate::shown::{briefly, is_opaque, shown};
 
 /// A packet on the network between two nodes, whose addresses it lacks.
@@ -157,7 +157,7 @@ impl Packet {
     /// Its data in brief, and whether that is only a count of bytes. `None` if it has none, or only opens a session.
     pub fn data_in_brief(&self) -> Option<(String, bool)> {
         let bytes = self.data().filter(|bytes| !is_greeting(bytes, self.is_reply()))?;
-        let bytes = &without_secrets(bytes);
+        let bytes = &piece_without_secrets(bytes);
         Some(match readable(bytes, self.is_reply()) {
             Some(text) => (format!("\"{text}\""), false),
             None if is_opaque(&bytes[..bytes.len().min(PRINTED)]) => {
@@ -183,7 +183,7 @@ impl Packet {
 
 impl fmt::Debug for Packet {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (&self.data().map(without_secrets), &self.segment) {
+        match (&self.data().map(piece_without_secrets), &self.segment) {
             (Some(bytes), _) => match readable(bytes, self.is_reply()) {
                 Some(text) => write!(formatter, "{} \"{text}\"", self.kind),
                 None => formatter.write_str(&self.with_data(bytes, shown)),
