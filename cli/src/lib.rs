@@ -72,6 +72,8 @@ pub fn main(registry: &Registry) -> ExitCode {
         manifests::allow_pulls();
     }
     signals::listen(&INTERRUPT);
+    #[cfg(unix)]
+    signals::follow_parent();
     let manifests = stormglass_campaign::is_worker().then(manifests_of_parent).flatten();
     if stormglass_campaign::serve(manifests.as_ref().map_or(registry, |read| &read.registry)) {
         return ExitCode::SUCCESS;

@@ -33,6 +33,25 @@ pub(crate) fn listen(interrupt: &'static Interrupt) {
     let _ = ctrlc::set_handler(|| interrupt.raise());
 }
 
+/// Ends this process together with its parent, if `STORMGLASS_PARENT` has the ID of that.
+///
+/// The packages for test runners set it, since a killed runner cannot end its children. Further descendants inherit
+/// the variable, but have other parents.
+#[cfg(unix)]
+#[expect(clippy::disallowed_methods, reason = "it waits for another process")]
+pub(crate) fn follow_parent() {
+    let parent = std::env::var("STORMGLASS_PARENT").ok().and_then(|id| id.parse().ok());
+    let is_child = move || parent == Some(std::os::unix::process::parent_id());
+    if is_child() {
+        std::thread::spawn(move || {
+            while is_child() {
+                std::thread::sleep(std::time::Duration::from_millis(200));
+            }
+            end_by(signal_hook::consts::SIGHUP)
+        });
+    }
+}
+
 /// Signals that this process ignores. Only Linux reports them.
 #[cfg(unix)]
 fn ignored() -> Vec<i32> {

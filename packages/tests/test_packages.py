@@ -99,6 +99,19 @@ def test_a_kept_log_fails_until_the_repair(installed: Shell, runner: str) -> Non
     assert "stormglass.toml:3: nodes.idle.rnu" in installed.run(f"rm -r 'my app/tests'; {runner}", status=1)
 
 
+@pytest.mark.parametrize("runner", RUNNERS.values(), ids=RUNNERS.keys())
+def test_the_command_ends_with_its_runner(installed: Shell, runner: str) -> None:
+    installed.run("rm -rf 'my app'")
+    installed.write("my app/stormglass.toml", MANIFEST.replace("sh check", "true"))
+    installed.run(f"""
+        STORMGLASS_SEEDS=1000000000 {runner} >/dev/null 2>&1 &
+        is_campaign() {{ grep -qsa campaign /proc/${{command%% *}}/cmdline; }}
+        for _ in $(seq 300); do command=$(cat /proc/$!/task/$!/children); is_campaign && break; sleep 0.1; done
+        sleep 1; is_campaign; kill $!
+        for _ in $(seq 100); do is_campaign || exit 0; sleep 0.1; done
+        kill $command; false""")
+
+
 def test_a_compact_log_finds_its_manifest(installed: Shell) -> None:
     installed.write(".two/my own.toml", MANIFEST)
     installed.write(".two/check", "false")

@@ -5,7 +5,7 @@ import { basename, dirname, join, relative, resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 
-import { EXECUTABLE, nameIn, unsupported } from "./command";
+import { EXECUTABLE, nameIn, unsupported, variables } from "./command";
 
 const TEST_FOLDERS = ["tests", "test"];
 
@@ -78,7 +78,8 @@ function logsOf(manifest: string, logs: string): string[] {
 
 /** Runs the command. Rejects if it has no verdict. */
 async function run(args: string[], cwd: string, signal?: AbortSignal): Promise<{ status: number; output: string }> {
-  const child = spawn(EXECUTABLE, args, { argv0: nameIn(cwd), cwd, signal, stdio: ["ignore", "pipe", "pipe"] });
+  const env = variables();
+  const child = spawn(EXECUTABLE, args, { argv0: nameIn(cwd), cwd, env, signal, stdio: ["ignore", "pipe", "pipe"] });
   let errors = "";
   // A test can take minutes, so its progress is shown at once.
   child.stderr.setEncoding("utf8").on("data", (lines: string) => {

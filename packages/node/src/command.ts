@@ -16,3 +16,8 @@ export function nameIn(folder: string): string {
   const link = "node_modules/.bin/stormglass";
   return existsSync(join(folder, link)) ? link : relative(folder, EXECUTABLE);
 }
+
+/** The variables of the command. With the added one, it ends if this process is killed. */
+export function variables(): NodeJS.ProcessEnv {
+  return { ...process.env, STORMGLASS_PARENT: String(process.pid) };
+}

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import { isatty } from "node:tty";
 
-import { EXECUTABLE, nameIn, unsupported } from "./command";
+import { EXECUTABLE, nameIn, unsupported, variables } from "./command";
 
 function refuse(problem: string): never {
   console.error(problem);
@@ -11,7 +11,7 @@ function refuse(problem: string): never {
 }
 
 if (unsupported) refuse(unsupported);
-const child = spawn(EXECUTABLE, process.argv.slice(2), { argv0: nameIn("."), stdio: "inherit" });
+const child = spawn(EXECUTABLE, process.argv.slice(2), { argv0: nameIn("."), env: variables(), stdio: "inherit" });
 child.on("error", (error) => refuse(`${error.message}; install the package stormglass again`));
 child.on("exit", (status, signal) => process.exit(signal ? 128 + constants.signals[signal] : (status ?? 2)));
 for (const signal of ["SIGHUP", "SIGINT", "SIGTERM"] as const) {

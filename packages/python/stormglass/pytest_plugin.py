@@ -102,7 +102,8 @@ class Simulation(pytest.Item):
 
     def run(self, *arguments: str) -> tuple[bool, str]:
         """Returns true if the status is 0, and the output. Fails the test if the command has no verdict."""
-        variables = dict(os.environ)
+        # With this variable, the command ends if pytest is killed.
+        variables = dict(os.environ, STORMGLASS_PARENT=str(os.getpid()))
         path, own = os.get_exec_path(), str(Path(sys.executable).parent)
         # An editor starts pytest without activating its environment.
         if own not in path:
