@@ -1,8 +1,11 @@
 //! The manifests that a command names, directly or through a log.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
+use serde::Serialize;
 use stormglass_campaign::Registry;
+use stormglass_replay::internal::shown_line;
 
 use crate::arguments::{Command, LogManifest};
 use crate::problem::Problem;
@@ -25,6 +28,35 @@ pub(crate) struct Manifests {
     pub(crate) registry: Registry,
     /// Each with the argument that has named it.
     pub(crate) all: Vec<(String, Manifest)>,
+}
+
+/// An image as reports name it.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub(crate) struct TestedImage {
+    name: String,
+    id: String,
+    source: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    registry_digest: Option<String>,
+    /// The source in words.
+    #[serde(skip)]
+    origin: &'static str,
+}
+
+impl TestedImage {
+    /// The images of all manifests of a command, in the order of their names.
+    pub(crate) fn all(manifests: Option<&Manifests>) -> Vec<TestedImage> {
+        let all = manifests.iter().flat_map(|it| &it.all);
+        Vec::from_iter(BTreeSet::from_iter(all.flat_map(|it| supported::tested_images(&it.1))))
+    }
+
+    /// A line for each image.
+    pub(crate) fn lines(all: &[TestedImage]) -> String {
+        let line = |TestedImage { name, id, origin, .. }: &TestedImage| {
+            format!("  image {}: {id}, {origin}\n", shown_line(name))
+        };
+        all.iter().map(line).collect()
+    }
 }
 
 /// True if an argument is the path of a manifest, and not the name of a scenario.

@@ -8,7 +8,7 @@ use stormglass_replay::{Step, Timeline, write_line};
 
 use crate::arguments::Run;
 use crate::exit::Exit;
-use crate::manifests::is_manifest;
+use crate::manifests::{TestedImage, is_manifest};
 use crate::problem::Problem;
 use crate::screen::lines;
 use crate::session::{Session, is_many};
@@ -17,6 +17,8 @@ use crate::session::{Session, is_many};
 struct Output<'r> {
     #[serde(flatten)]
     run: &'r campaign::Run,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    images: &'r [TestedImage],
     #[serde(skip_serializing_if = "Option::is_none")]
     steps: Option<Vec<Step<'r>>>,
 }
@@ -34,11 +36,12 @@ pub(crate) fn run(session: &mut Session, arguments: &Run) -> Result<Exit, Proble
     }
     let program = session.program.clone();
     let steps = run.timeline.as_ref().filter(|_| session.json).map(Timeline::steps);
-    session.print(&Output { run: &run, steps }, || text(&run, arguments, &program));
+    let images = &TestedImage::all(session.manifests);
+    session.print(&Output { run: &run, images, steps }, || text(&run, images, arguments, &program));
     Ok(Exit::of(run.passed || run.known))
 }
 
-fn text(run: &campaign::Run, arguments: &Run, program: &str) -> String {
+fn text(run: &campaign::Run, images: &[TestedImage], arguments: &Run, program: &str) -> String {
     let mut text = lines(&run.story);
     let campaign::Run { scenario, seed, events, simulated_s, chain, deviations, .. } = run;
     let mut detail = run.detail.as_deref().unwrap_or_default().lines();
@@ -60,6 +63,7 @@ fn text(run: &campaign::Run, arguments: &Run, program: &str) -> String {
         counted(*events, "event"),
         span_in_words(Duration::from_nanos((simulated_s * 1e9).round() as u64)),
     );
+    text += &TestedImage::lines(images);
     if run.signature.is_some() && *seed < u64::MAX {
         let scenario = match is_manifest(&arguments.scenario) {
             true => campaign::quoted(arguments.scenario.as_ref()),

@@ -12,7 +12,7 @@ use stormglass_manifest::{Error, Source};
 use stormglass_replay::RawLog;
 
 pub(crate) use self::exec::exec;
-pub(crate) use self::images::{allow_pulls, images};
+pub(crate) use self::images::{allow_pulls, images, tested_images};
 use crate::arguments::LogManifest;
 use crate::problem::Problem;
 

@@ -7,6 +7,7 @@ use stormglass_replay::RawLog;
 
 use crate::arguments::{Exec, Images, LogManifest};
 use crate::exit::Exit;
+use crate::manifests::TestedImage;
 use crate::problem::Problem;
 use crate::session::Session;
 
@@ -76,6 +77,10 @@ pub(crate) fn draft(folder: &Path, _: &[String]) -> Result<(String, Vec<String>)
 }
 
 pub(crate) fn allow_pulls() {}
+
+pub(super) fn tested_images(_: &Manifest) -> Vec<TestedImage> {
+    Vec::new()
+}
 
 pub(crate) fn images(_: &mut Session, _: &Images) -> Result<Exit, Problem> {
     Err(unsupported(Path::new("images")))

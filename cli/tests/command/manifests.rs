@@ -187,10 +187,21 @@ fn a_loaded_image_runs_and_takes_commands_until_it_is_pruned() {
     let folder = project(&format!("{MANIFEST}image = 'localhost/short'"));
     let here = folder.path();
     let image = stormglass_images::testing::Builder::new().folder("/tmp", 0o1777);
-    image.program("/bin/sh").program("/bin/sleep").program("/bin/cat").write(here.join("image"));
+    let id = image
+        .program("/bin/sh")
+        .program("/bin/sleep")
+        .program("/bin/cat")
+        .write(here.join("image"));
     assert_eq!(stormglass(here, "images load image --name localhost/short").code, 0);
     assert!(stormglass(here, "images").out.contains(" localhost/short:latest"));
     failure(here, "campaign stormglass.toml --seeds 1");
+    for line in ["campaign stormglass.toml --seeds 1", "run stormglass.toml --seed 0"] {
+        let named = format!("image localhost/short: {id}, from `stormglass images load`");
+        assert!(stormglass(here, line).out.contains(&named));
+        let images =
+            serde_json::json!([{ "name": "localhost/short", "id": id, "source": "loaded" }]);
+        assert_eq!(stormglass(here, &format!("{line} --json")).object()["images"], images);
+    }
     let ran = stormglass(here, "exec log.json --node db-0 -- cat /tmp/data /none");
     assert_eq!((ran.code, &*ran.out), (1, "kept\n"), "{ran:?}");
     assert!(stormglass(here, "images prune localhost/short").out.starts_with("removed: 1 image,"));

@@ -19,6 +19,9 @@ const OCI_INDEX: &str = "index.json";
 const DOCKER_INDEX: &str = "manifest.json";
 pub(crate) const INDEXES: [&str; 2] = [DOCKER_INDEX, OCI_INDEX];
 
+/// The unit of tar files, in bytes.
+const BLOCK: u64 = 512;
+
 /// A part of a real file.
 pub(crate) struct Blob {
     pub(crate) file: PathBuf,
@@ -54,7 +57,10 @@ pub(crate) fn images(path: &Path) -> Result<Vec<Packed>> {
         [true, false] => archive.of_docker(),
         [false, true] => archive.of_layout(),
         [false, false] => Err(no_archive()),
-    }?;
+    };
+    // Some tools omit the blocks that end an archive, so their lack only explains another error.
+    let is_open_ended = archive.members.as_ref().is_some_and(|it| it.is_open_ended);
+    let listed = listed.map_err(|error| if is_open_ended { truncated() } else { error })?;
     let mut images = Vec::<Packed>::new();
     for image in listed {
         match images.iter_mut().find(|it| it.description.id == image.description.id) {
@@ -71,6 +77,10 @@ pub(crate) fn no_archive() -> Error {
     )
 }
 
+pub(crate) fn truncated() -> Error {
+    Error::damaged("the archive ends early, so its copy or download was interrupted")
+}
+
 struct Archive<'a> {
     path: &'a Path,
     /// `None` for a folder.
@@ -83,20 +93,29 @@ struct Members {
     files: BTreeMap<PathBuf, Range<u64>>,
     /// Docker writes a link for a layer that occurs twice.
     links: BTreeMap<PathBuf, PathBuf>,
+    /// No block of zeros follows the last member.
+    is_open_ended: bool,
 }
 
 impl Members {
     fn of(path: &Path) -> Result<Members> {
         let (mut members, header) = (Members::default(), Budget::of_document());
         let mut archive = tar::Archive::new(header.bound_file(File::open(path)?));
+        let length = fs::metadata(path)?.len();
         for (number, entry) in archive.entries_with_seek()?.enumerate() {
-            let entry =
-                entry.map_err(|error| if number == 0 { no_archive() } else { error.into() })?;
+            let entry = entry.map_err(|error| match number {
+                0 => no_archive(),
+                _ if length % BLOCK != 0 => truncated(),
+                _ => error.into(),
+            })?;
             if number == limits::MEMBERS {
                 return Err(Error::too_large(format_args!("{number} files in an archive")));
             }
             header.set(limits::DOCUMENT);
             let (name, start) = (resolve(&entry.path()?, |_| None)?, entry.raw_file_position());
+            let rest =
+                length.checked_sub(start.saturating_add(entry.size())).ok_or_else(truncated)?;
+            members.is_open_ended = rest < BLOCK;
             if let Some(target) = entry.link_name()? {
                 let folder = name.parent().filter(|_| entry.header().entry_type().is_symlink());
                 let target = resolve(&folder.unwrap_or("".as_ref()).join(target), |_| None)?;
@@ -112,7 +131,7 @@ impl Members {
 impl Archive<'_> {
     fn find(&self, name: &str) -> Result<Blob> {
         let (file, range) = match &self.members {
-            Some(Members { files, links }) => {
+            Some(Members { files, links, .. }) => {
                 let name = resolve(name.as_ref(), |path| links.get(path).cloned())?;
                 (self.path.to_owned(), files.get(&name).cloned())
             }

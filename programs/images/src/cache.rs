@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `unpacked/ID` | an image; each user holds a shared lock of its configuration, whose time is that of the last use |
 //! | `names.json` | the images that each name has had |
+//! | `aliases.json` | the ID of each image by its other ID in an engine |
 //! | `downloads` | layers of registries, also incomplete ones |
 //! | `work` | the temporary files of the one process that holds `lock` |
 
@@ -19,6 +20,7 @@ use serde::{Deserialize, Serialize};
 use crate::Config;
 use crate::archive::Packed;
 use crate::digest::Digest;
+use crate::engine::Engine;
 use crate::error::{Error, Result};
 use crate::oci::Description;
 use crate::progress::{Reporter, Stage};
@@ -27,6 +29,7 @@ use crate::unpack::{Summary, unpack};
 
 const UNPACKED: &str = "unpacked";
 const NAMES: &str = "names.json";
+const ALIASES: &str = "aliases.json";
 const ROOT: &str = "root";
 const CONFIG: &str = "config.json";
 const SUMMARY: &str = "summary.json";
@@ -41,6 +44,14 @@ pub(crate) struct Version {
     pub(crate) origin: Origin,
     /// Its digest in its registry.
     pub(crate) digest: Option<Digest>,
+    /// The engine from which it was copied. Older caches lack it.
+    pub(crate) engine: Option<Engine>,
+}
+
+impl Version {
+    pub(crate) fn new(id: Digest, origin: Origin) -> Version {
+        Version { id, origin, digest: None, engine: None }
+    }
 }
 
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -105,6 +116,16 @@ impl Cache {
 
     pub(crate) fn names(&self) -> Names {
         read(&self.0.join(NAMES)).unwrap_or_default()
+    }
+
+    fn aliases(&self) -> BTreeMap<Digest, Digest> {
+        read(&self.0.join(ALIASES)).unwrap_or_default()
+    }
+
+    /// The ID of the cached image that has this ID in an engine.
+    pub(crate) fn id_for(&self, of_engine: &Digest) -> Option<Digest> {
+        let id = self.aliases().remove(of_engine).unwrap_or_else(|| of_engine.clone());
+        self.open(&id).map(|_| id)
     }
 
     /// `None` if the image is missing or damaged.
@@ -212,11 +233,23 @@ impl Writer<'_> {
         })
     }
 
+    /// Notes the ID that an image has in an engine. Forgets those of pruned images.
+    pub(crate) fn alias(&self, of_engine: &Digest, id: &Digest) -> Result<()> {
+        let mut aliases = self.cache.aliases();
+        aliases.retain(|_, id| self.cache.folder_of(id).exists());
+        aliases.insert(of_engine.clone(), id.clone());
+        self.replace(ALIASES, &aliases)
+    }
+
     fn change_names(&self, change: impl FnOnce(&mut Names)) -> Result<()> {
-        let (mut names, new, place) =
-            (self.cache.names(), self.work.join(NAMES), self.cache.0.join(NAMES));
+        let mut names = self.cache.names();
         change(&mut names);
-        write(&new, &json(&names))
+        self.replace(NAMES, &names)
+    }
+
+    fn replace(&self, file: &str, content: &impl Serialize) -> Result<()> {
+        let (new, place) = (self.work.join(file), self.cache.0.join(file));
+        write(&new, &json(content))
             .and_then(|()| fs::rename(new, &place))
             .map_err(Error::of_cache(&place))
     }

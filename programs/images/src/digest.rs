@@ -41,6 +41,11 @@ impl Digest {
         &self.0[PREFIX.len()..]
     }
 
+    /// The digits that `docker images` prints.
+    pub(crate) fn short(&self) -> &str {
+        &self.hex()[..12]
+    }
+
     /// Fails unless the content that it names has this digest.
     pub(crate) fn check(&self, found: &Digest) -> Result<()> {
         match self == found {

@@ -7,20 +7,39 @@ pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error {
     problem: String,
-    is_missing: bool,
+    kind: Kind,
 }
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Kind {
+    Missing,
+    /// The text has no remedy yet, since that depends on the source.
+    Damaged,
+    Other,
+}
+
+/// The remedy for a damaged file of the user.
+const REBUILD: &str = "build or save the image again";
 
 impl Error {
     pub(crate) fn new(problem: impl Into<String>) -> Error {
-        Error { problem: problem.into(), is_missing: false }
+        Error { problem: problem.into(), kind: Kind::Other }
     }
 
     pub(crate) fn missing(problem: impl Into<String>) -> Error {
-        Error { problem: problem.into(), is_missing: true }
+        Error { problem: problem.into(), kind: Kind::Missing }
     }
 
     pub(crate) fn damaged(problem: impl fmt::Display) -> Error {
-        Error::new(format!("{}; build or save the image again", excerpt(&problem.to_string())))
+        Error { problem: excerpt(&problem.to_string()), kind: Kind::Damaged }
+    }
+
+    /// Gives the error of a damaged image this remedy. Other errors have their own.
+    pub(crate) fn if_damaged(self, remedy: &str) -> Error {
+        match self.kind {
+            Kind::Damaged => Error::new(format!("{}; {remedy}", self.problem)),
+            _ => self,
+        }
     }
 
     pub(crate) fn too_large(limit: impl fmt::Display) -> Error {
@@ -48,14 +67,15 @@ impl Error {
     }
 
     /// Adds the failures of other sources.
-    pub(crate) fn with_remarks(mut self, remarks: &[String]) -> Error {
-        self.problem.extend(remarks.iter().map(|remark| format!(" ({remark})")));
-        self
+    pub(crate) fn with_remarks(self, remarks: &[String]) -> Error {
+        let mut error = self.if_damaged(REBUILD);
+        error.problem.extend(remarks.iter().map(|remark| format!(" ({remark})")));
+        error
     }
 
     /// True if no source has the image.
     pub fn is_missing(&self) -> bool {
-        self.is_missing
+        self.kind == Kind::Missing
     }
 }
 
@@ -75,7 +95,7 @@ impl From<io::Error> for Error {
 
 impl fmt::Display for Error {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&self.problem)
+        formatter.write_str(&self.clone().if_damaged(REBUILD).problem)
     }
 }
 

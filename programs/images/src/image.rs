@@ -3,8 +3,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::Config;
-use crate::cache::{Unpacked, Version};
+use crate::cache::{Origin, Unpacked, Version};
 use crate::digest::Digest;
+use crate::engine::Engine;
 use crate::tree::{Access, resolve_in};
 
 /// An unpacked image. It is not pruned while a copy of this value exists.
@@ -13,6 +14,26 @@ pub struct Image {
     pub(crate) name: String,
     pub(crate) version: Version,
     pub(crate) unpacked: Arc<Unpacked>,
+    /// The engine that has just confirmed it.
+    pub(crate) engine: Option<Engine>,
+}
+
+/// The source of an image.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Source {
+    /// Its name is the path of an OCI layout or an archive.
+    Path,
+    /// It was [loaded](crate::Store::load).
+    Loaded,
+    /// Docker has it under this name now.
+    Docker,
+    /// Podman has it under this name now.
+    Podman,
+    /// It is an earlier copy from Docker or Podman, which were not asked.
+    Cache,
+    /// It was pulled from its registry, now or earlier.
+    Registry,
 }
 
 impl Image {
@@ -29,6 +50,18 @@ impl Image {
     /// The digest under which its registry has it, if a store has pulled it.
     pub fn registry_digest(&self) -> Option<&str> {
         self.version.digest.as_ref().map(Digest::as_str)
+    }
+
+    /// Its source, which is not part of its ID.
+    pub fn source(&self) -> Source {
+        match (&self.version.origin, self.engine) {
+            (Origin::Path(_), _) => Source::Path,
+            (Origin::Loaded, _) => Source::Loaded,
+            (Origin::Registry, _) => Source::Registry,
+            (Origin::Engine(_), Some(Engine::Docker)) => Source::Docker,
+            (Origin::Engine(_), Some(Engine::Podman)) => Source::Podman,
+            (Origin::Engine(_), None) => Source::Cache,
+        }
     }
 
     /// The real folder with its files. Its links may point anywhere, so read them by [`real_path`](Image::real_path).

@@ -43,7 +43,7 @@ pub use cache::Cached;
 pub use computer::Computer;
 pub use config::{Config, Health};
 pub use error::Error;
-pub use image::Image;
+pub use image::{Image, Source};
 pub use progress::{Progress, Stage};
 pub use reference::is_path;
 pub use store::{Prune, Store};

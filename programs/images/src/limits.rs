@@ -15,3 +15,5 @@ pub(crate) const LINKS: usize = 40;
 pub(crate) const MEMBERS: usize = 100_000;
 /// Most entries in the index of an archive.
 pub(crate) const IMAGES: usize = 256;
+/// Most memory for the decompression of xz, in KiB. `xz -9` needs a quarter of it.
+pub(crate) const XZ_KIB: u32 = 256 << 10;

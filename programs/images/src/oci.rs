@@ -73,6 +73,8 @@ fn other_platforms<'p>(all: impl IntoIterator<Item = &'p Platform>) -> Error {
 /// An index or a manifest.
 #[derive(Deserialize)]
 pub(crate) struct Document {
+    #[serde(rename = "schemaVersion")]
+    schema: Option<u32>,
     manifests: Option<Vec<Descriptor>>,
     config: Option<Descriptor>,
     layers: Option<Vec<Descriptor>>,
@@ -100,6 +102,11 @@ pub(crate) fn follow(
 ) -> Result<(Digest, Vec<Descriptor>)> {
     for _ in 0..=DEEPEST {
         match parse(&bytes, "manifest")? {
+            Document { schema: Some(1), .. } => {
+                return Err(Error::new(
+                    "its manifest has the obsolete schema 1; use a newer tag, or convert it with `skopeo copy --format oci`",
+                ));
+            }
             Document { config: Some(config), layers, .. } => {
                 return Ok((config.digest, layers.unwrap_or_default()));
             }

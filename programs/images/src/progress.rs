@@ -24,6 +24,8 @@ pub enum Stage {
     Fetching,
     /// Its layers become files.
     Unpacking,
+    /// Its registry has asked for a pause.
+    Throttled,
 }
 
 /// Gets each state, and `None` at the end of a stage.

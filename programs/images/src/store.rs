@@ -1,5 +1,7 @@
 //! Chooses the source of an image.
 
+mod engines;
+
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, BufRead as _, BufReader};
@@ -11,7 +13,7 @@ use std::time::Duration;
 use crate::archive::{self, Packed};
 use crate::cache::{Cache, Origin, Version, Writer};
 use crate::digest::Digest;
-use crate::engine::{self, Held};
+use crate::engine::Answers;
 use crate::error::{Error, Result};
 use crate::progress::{Observer, Reporter};
 use crate::reference::{Reference, is_path};
@@ -27,7 +29,7 @@ pub struct Store {
     computer: Option<Computer>,
     observer: Box<Observer>,
     /// The answers of engines by name, so that all nodes of a manifest get the same image.
-    of_engines: Mutex<BTreeMap<String, Option<Version>>>,
+    of_engines: Mutex<BTreeMap<String, Answers>>,
 }
 
 /// The images that [`Store::prune`] removes.
@@ -73,7 +75,8 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// If no source has it, or it is invalid.
+    /// If no source has it, or it is invalid. Also if it may not be the latest build: two of the first three sources
+    /// differ, or the engine from which it was copied does not answer.
     pub fn get(&self, name: &str, folder: &Path) -> Result<Image> {
         self.find(name, folder, true).map_err(|error| error.about(name))
     }
@@ -115,11 +118,12 @@ impl Store {
     /// If none of them has the image, or it is invalid.
     pub fn pull(&self, name: &str) -> Result<Image> {
         let pull = || {
-            let (reference, mut refusals) = (Reference::parse(name)?, Vec::new());
+            let reference = Reference::parse(name)?;
             self.of_engines().clear();
-            match self.of_engine(&reference, &mut refusals)? {
-                Some(version) => self.open(name, version),
-                None => self.open(name, self.of_registry(&reference, &refusals)?),
+            let answers = self.answers(&reference);
+            match self.of_engine(&reference, &answers, true)? {
+                Some(version) => self.adopt(name, &reference, version),
+                None => self.open(name, self.of_registry(&reference, &answers.failures)?),
             }
         };
         pull().map_err(|error| error.about(name))
@@ -144,8 +148,7 @@ impl Store {
                 all.iter().flat_map(|it| it.names.iter().map(move |name| (it, name)))
             {
                 let name = Reference::parse(name).map_err(|error| error.about(name))?.to_string();
-                let version =
-                    Version { id: writer.add(image)?, origin: Origin::Loaded, digest: None };
+                let version = Version::new(writer.add(image)?, Origin::Loaded);
                 writer.name(&name, &version)?;
                 loaded.push(self.open(&name, version)?);
             }
@@ -206,20 +209,18 @@ impl Store {
         if is_path(name) {
             return self.open(name, self.of_path(name, &key, &folder.join(name))?);
         }
-        let (reference, mut refusals) = (Reference::parse(name)?, Vec::new());
-        let local = match self.current(&key) {
-            Some(loaded) if loaded.origin == Origin::Loaded => Some(loaded),
-            cached => self.of_engine(&reference, &mut refusals)?.or(cached),
+        let reference = Reference::parse(name)?;
+        let refusals = match self.local(name, &reference, pulls)? {
+            Ok(image) => return Ok(image),
+            Err(refusals) => refusals,
         };
-        match local {
-            Some(version) => self.open(name, version),
-            None if [".tar", ".tgz", ".gz", ".zst"].iter().any(|it| name.ends_with(it))
-                && folder.join(name).is_file() =>
-            {
+        let is_archive = [".tar", ".tgz", ".gz", ".xz", ".zst"].iter().any(|it| name.ends_with(it));
+        match pulls {
+            _ if is_archive && folder.join(name).is_file() => {
                 Err(Error::missing("begin the path of an archive with ./"))
             }
-            None if pulls => self.open(name, self.of_registry(&reference, &refusals)?),
-            None => Err(self.missing(&refusals)),
+            true => self.open(name, self.of_registry(&reference, &refusals)?),
+            false => Err(self.missing(&refusals)),
         }
     }
 
@@ -233,37 +234,7 @@ impl Store {
             return Ok(same);
         }
         let writer = self.writer(name)?;
-        let version =
-            Version { id: writer.add(&single(read(path, &writer)?)?)?, origin, digest: None };
-        writer.name(key, &version).map(|()| version)
-    }
-
-    fn of_engine(
-        &self,
-        reference: &Reference,
-        refusals: &mut Vec<String>,
-    ) -> Result<Option<Version>> {
-        let key = reference.to_string();
-        if let Some(known) = self.of_engines().get(&key) {
-            return Ok(known.clone());
-        }
-        let held =
-            self.reachable().and_then(|computer| engine::find(computer, reference, refusals));
-        let version = held.map(|held| self.import(&key, held)).transpose()?;
-        Ok(self.of_engines().entry(key).or_insert(version).clone())
-    }
-
-    fn import(&self, key: &str, mut held: Held) -> Result<Version> {
-        let origin = Origin::Engine(held.id.clone());
-        if let Some(same) = self.current(key).filter(|it| it.origin == origin) {
-            return Ok(same);
-        }
-        let writer = self.writer(key)?;
-        let id = match writer.has(&held.id) {
-            true => held.id,
-            false => writer.add(&single(archive::images(&held.save(&writer)?)?)?)?,
-        };
-        let version = Version { id, origin, digest: None };
+        let version = Version::new(writer.add(&single(read(path, &writer)?)?)?, origin);
         writer.name(key, &version).map(|()| version)
     }
 
@@ -296,7 +267,7 @@ impl Store {
             .filter(|it| matches!(it.variable(OFFLINE), None | Some("0" | "false")))
     }
 
-    fn of_engines(&self) -> MutexGuard<'_, BTreeMap<String, Option<Version>>> {
+    fn of_engines(&self) -> MutexGuard<'_, BTreeMap<String, Answers>> {
         self.of_engines.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -313,7 +284,7 @@ impl Store {
             .cache
             .open(&version.id)
             .ok_or_else(|| Error::new("it was just pruned; try again"))?;
-        Ok(Image { name: name.to_owned(), version, unpacked: unpacked.into() })
+        Ok(Image { name: name.to_owned(), version, unpacked: unpacked.into(), engine: None })
     }
 }
 
@@ -349,7 +320,11 @@ fn read(path: &Path, writer: &Writer) -> Result<Vec<Packed>> {
     io::copy(
         &mut Budget::of_image().bound(decompressed(metered(file, &meter))?),
         &mut File::create(&plain)?,
-    )?;
+    )
+    .map_err(|error| match error.kind() {
+        io::ErrorKind::UnexpectedEof => archive::truncated(),
+        _ => error.into(),
+    })?;
     archive::images(&plain)
 }
 

@@ -4,15 +4,13 @@ use std::cell::Cell;
 use std::io::{self, BufRead, BufReader, Read};
 
 use flate2::bufread::MultiGzDecoder;
+use lzma_rust2::XzReader;
 use ruzstd::decoding::errors::{FrameDecoderError, ReadFrameHeaderError};
 use ruzstd::decoding::{BlockDecodingStrategy, FrameDecoder};
 
 use crate::error::{Error, Result};
 use crate::limits;
 use crate::progress::Meter;
-
-const GZIP: &[u8] = b"\x1f\x8b";
-const ZSTD: &[u8] = b"\x28\xb5\x2f\xfd";
 
 /// Passes the length of each read to a function, which may fail it.
 struct Counted<R, F>(R, F);
@@ -80,17 +78,47 @@ pub(crate) fn document(reader: impl Read) -> Result<Vec<u8>> {
     Ok(bytes)
 }
 
-pub(crate) fn is_compressed(start: &[u8]) -> bool {
-    start.starts_with(GZIP) || start.starts_with(ZSTD)
+enum Compression {
+    Bzip2,
+    Gzip,
+    Xz,
+    Zstd,
 }
 
-/// Detects the compression by the first bytes, since archives of `docker save` do not declare it.
-pub(crate) fn decompressed<'r>(reader: impl Read + 'r) -> io::Result<Box<dyn Read + 'r>> {
-    let mut reader = BufReader::with_capacity(1 << 16, reader);
-    Ok(match reader.fill_buf()? {
-        start if start.starts_with(GZIP) => Box::new(MultiGzDecoder::new(reader)),
-        start if start.starts_with(ZSTD) => Box::new(Zstd(reader, FrameDecoder::new())),
-        _ => Box::new(reader),
+impl Compression {
+    /// Detects it by the first bytes, since archives of `docker save` do not declare it.
+    fn of(start: &[u8]) -> Option<Compression> {
+        match start {
+            [b'B', b'Z', b'h', b'1'..=b'9', b'1', b'A', b'Y', ..] => Some(Compression::Bzip2),
+            [0x1f, 0x8b, ..] => Some(Compression::Gzip),
+            [0xfd, b'7', b'z', b'X', b'Z', 0, ..] => Some(Compression::Xz),
+            // The second is a skippable frame.
+            [0x28, 0xb5, 0x2f, 0xfd, ..] | [0x50..=0x5f, 0x2a, 0x4d, 0x18, ..] => {
+                Some(Compression::Zstd)
+            }
+            _ => None,
+        }
+    }
+}
+
+pub(crate) fn is_compressed(start: &[u8]) -> bool {
+    Compression::of(start).is_some()
+}
+
+pub(crate) fn decompressed<'r>(mut reader: impl Read + 'r) -> Result<Box<dyn Read + 'r>> {
+    // One read of a pipe may return fewer bytes.
+    let mut start = Vec::new();
+    reader.by_ref().take(8).read_to_end(&mut start)?;
+    let compression = Compression::of(&start);
+    let reader = BufReader::with_capacity(1 << 16, io::Cursor::new(start).chain(reader));
+    Ok(match compression {
+        Some(Compression::Bzip2) => {
+            return Err(Error::new("bzip2 is not supported; use gzip, xz, zstd or no compression"));
+        }
+        Some(Compression::Gzip) => Box::new(MultiGzDecoder::new(reader)),
+        Some(Compression::Xz) => Box::new(XzReader::new_mem_limit(reader, true, limits::XZ_KIB)),
+        Some(Compression::Zstd) => Box::new(Zstd(reader, FrameDecoder::new())),
+        None => Box::new(reader),
     })
 }
 
@@ -114,6 +142,9 @@ impl<R: BufRead> Read for Zstd<R> {
                     ..
                 })) => {
                     io::copy(&mut source.take(length.into()), &mut io::sink())?;
+                }
+                Err(_) if source.fill_buf()?.is_empty() => {
+                    return Err(io::ErrorKind::UnexpectedEof.into());
                 }
                 step => step.map_err(io::Error::other)?,
             }

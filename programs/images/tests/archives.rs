@@ -1,5 +1,6 @@
 //! The forms of layouts and archives.
 
+use ruzstd::encoding::{CompressionLevel, compress_to_vec};
 use serde_json::json;
 use stormglass_images::testing::blob;
 
@@ -29,6 +30,30 @@ fn an_image_has_the_same_id_in_each_form() {
     }
     assert!(home.get(&format!("db@{id}")).unwrap_err().is_missing());
     assert!(home.get("db").unwrap_err().is_missing());
+}
+
+#[test]
+fn an_archive_may_be_compressed_but_not_cut() {
+    let home = Home::new();
+    let id = version("1").write(home.path("layout"));
+    let plain = home.sh("tar c -C layout blobs index.json");
+    let skippable = b"\x5e\x2a\x4d\x18\x02\0\0\0ab";
+    let zstd = [&skippable[..], &compress_to_vec(&plain[..], CompressionLevel::Fastest)].concat();
+    let xz = home.sh("tar cJ -C layout blobs index.json");
+    let get = |bytes: &[u8]| {
+        home.sh("rm -rf cache");
+        home.write("archive", bytes);
+        home.get("./archive")
+    };
+    for packed in [&gzip(&plain), &xz, &zstd] {
+        assert_eq!(get(packed).unwrap().id(), id);
+        assert_refused(get(&packed[..packed.len() / 2]), "the archive ends early");
+    }
+    for length in [512, 700, 1536, 1540, 2048, 3000] {
+        assert_refused(get(&plain[..length]), "the archive ends early");
+    }
+    assert_refused(get(b"BZh91AY&SY"), "bzip2 is not supported");
+    assert_refused(get(&[b'a'; 700]), "no archive of images");
 }
 
 #[test]

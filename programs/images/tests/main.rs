@@ -16,7 +16,7 @@ use std::process::Command;
 
 use serde_json::Value;
 use stormglass_images::testing::Builder;
-use stormglass_images::{Computer, Error, Image, Store};
+use stormglass_images::{Computer, Error, Image, Source, Store};
 use tempfile::TempDir;
 
 /// A folder with a cache. It is also the home folder.

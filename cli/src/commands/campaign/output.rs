@@ -10,6 +10,7 @@ use super::search::Results;
 use super::{compare, junit, morning, text};
 use crate::arguments::Reporting;
 use crate::exit::Exit;
+use crate::manifests::TestedImage;
 use crate::problem::Problem;
 use crate::replaced::{self, Kind};
 use crate::screen::lines;
@@ -23,6 +24,8 @@ struct Reports<'r> {
     unbegun: usize,
     scenarios: &'r [Report],
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    images: &'r [TestedImage],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
     warnings: &'r [String],
     #[serde(skip_serializing_if = "Option::is_none")]
     comparisons: Option<&'r [Changes]>,
@@ -35,6 +38,8 @@ struct Reports<'r> {
 struct Single<'r> {
     #[serde(flatten)]
     report: &'r Report,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    images: &'r [TestedImage],
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     warnings: &'r [String],
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -127,6 +132,7 @@ impl<'o> Output<'o> {
         });
         let (program, form) = (&session.program, session.form(false));
         let ending = text::Ending { reports, single, program, form };
+        let images = &TestedImage::all(session.manifests);
         if session.json {
             written?;
             let text = session.manifests.map(|_| {
@@ -137,6 +143,7 @@ impl<'o> Output<'o> {
                         .filter(|_| arguments.coverage)
                         .map(|it| it.details().to_string()),
                 );
+                parts.figures += &TestedImage::lines(images);
                 parts.figures += &lines(warnings);
                 parts
                     .verdict
@@ -147,7 +154,7 @@ impl<'o> Output<'o> {
             match (single, &reports[..]) {
                 (true, [report]) => {
                     let comparison = comparisons.and_then(|all| all.first());
-                    session.screen.json(&Single { report, warnings, comparison, text });
+                    session.screen.json(&Single { report, images, warnings, comparison, text });
                 }
                 (_, scenarios) => {
                     let unbegun = unbegun.len();
@@ -155,6 +162,7 @@ impl<'o> Output<'o> {
                         passed,
                         unbegun,
                         scenarios,
+                        images,
                         warnings,
                         comparisons,
                         text,
@@ -162,6 +170,7 @@ impl<'o> Output<'o> {
                 }
             }
         } else {
+            session.screen.text(TestedImage::lines(images));
             warnings.iter().for_each(|warning| session.screen.text(shown_line(warning)));
             if !single {
                 session.screen.text(text::summary(reports, unbegun.len(), fail_fast));

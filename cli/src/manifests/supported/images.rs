@@ -10,14 +10,14 @@ use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
 use stormglass_campaign::counted;
 use stormglass_campaign::internal::cancel;
-use stormglass_images::{Cached, Computer, Error, Image, Progress, Prune, Stage};
+use stormglass_images::{Cached, Computer, Error, Image, Progress, Prune, Source, Stage};
 use stormglass_manifest::internal::{configure_images, image_store};
 use stormglass_replay::internal::shown_line;
 use stormglass_replay::write_line;
 
 use crate::arguments::images::{ImageAction, Images};
 use crate::exit::Exit;
-use crate::manifests::is_manifest;
+use crate::manifests::{Manifest, TestedImage, is_manifest};
 use crate::problem::Problem;
 use crate::session::Session;
 
@@ -50,6 +50,7 @@ pub(crate) fn allow_pulls() {
 fn begin(Progress { image, stage, total, .. }: Progress) -> ProgressBar {
     let template = match stage {
         Stage::Waiting => "{prefix}: another process changes the cache {elapsed}",
+        Stage::Throttled => "{prefix}: its registry asks for a pause {elapsed}",
         Stage::Fetching if total == 0 => "{prefix}: fetching {bytes}",
         Stage::Fetching => "{prefix}: fetching {wide_bar} {bytes} of {total_bytes}, {eta} left",
         _ => "{prefix}: unpacking {wide_bar} {percent} %",
@@ -60,6 +61,23 @@ fn begin(Progress { image, stage, total, .. }: Progress) -> ProgressBar {
     }
     let style = ProgressStyle::with_template(template).expect("the template is right");
     ProgressBar::new(total).with_style(style).with_prefix(image)
+}
+
+pub(crate) fn tested_images(manifest: &Manifest) -> Vec<TestedImage> {
+    let describe = |image: &Image| {
+        let (source, origin) = match image.source() {
+            Source::Path => ("path", "from that path"),
+            Source::Loaded => ("loaded", "from `stormglass images load`"),
+            Source::Docker => ("docker", "from Docker"),
+            Source::Podman => ("podman", "from Podman"),
+            Source::Registry => ("registry", "from its registry"),
+            _ => ("cache", "an earlier copy from Docker or Podman, which were not asked"),
+        };
+        let (name, id) = (image.name().to_owned(), image.id().to_owned());
+        let registry_digest = image.registry_digest().map(str::to_owned);
+        TestedImage { name, id, source, registry_digest, origin }
+    };
+    manifest.images().map(describe).collect()
 }
 
 /// Warns that a replay does not test the image that a name stands for today.

@@ -1,11 +1,13 @@
 //! The mirrors and the insecure registries in the configuration of Docker and Podman.
 
 use std::fs;
+use std::net::ToSocketAddrs as _;
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 use toml::de::{DeTable, DeValue};
 
+use super::urls::{Network, address, parse};
 use crate::Computer;
 use crate::error::{Error, Result};
 use crate::reference::{HUB, Reference};
@@ -28,6 +30,17 @@ impl Endpoint {
             host: host.to_owned(),
             repository: repository.to_owned(),
             is_insecure: is_insecure || scheme == "http",
+        }
+    }
+
+    /// True if a network has one of the addresses of its host, as Docker decides it.
+    fn is_in(&self, network: &Network) -> bool {
+        let Ok(url) = parse(&format!("https://{}/", self.host)) else { return false };
+        match address(&url) {
+            Some(address) => network.contains(address),
+            None => (url.host().unwrap_or_default(), 0)
+                .to_socket_addrs()
+                .is_ok_and(|mut all| all.any(|it| network.contains(it.ip()))),
         }
     }
 }
@@ -100,8 +113,10 @@ pub(super) fn of(computer: &Computer, name: &Reference) -> Result<(Vec<Endpoint>
     let (of_podman, mut registry) = of_podman(computer, name)?;
     mirrors.extend(of_podman);
     for endpoint in mirrors.iter_mut().chain([&mut registry]) {
-        endpoint.is_insecure |=
-            listed("insecure-registries").any(|it| Endpoint::at(it, true).host == endpoint.host);
+        endpoint.is_insecure |= listed("insecure-registries").any(|it| match Network::parse(it) {
+            Some(network) => endpoint.is_in(&network),
+            None => Endpoint::at(it, true).host == endpoint.host,
+        });
     }
     Ok((mirrors, registry))
 }

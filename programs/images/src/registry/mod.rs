@@ -1,10 +1,12 @@
 //! Pulls images by the OCI distribution protocol.
 
+mod challenge;
 mod credentials;
 mod download;
 mod endpoints;
 mod session;
 mod transport;
+mod urls;
 
 use self::endpoints::Endpoint;
 use self::session::Session;
@@ -20,13 +22,20 @@ use crate::reference::Reference;
 pub(crate) fn pull(computer: &Computer, name: &Reference, writer: &Writer) -> Result<Version> {
     let (mirrors, registry) = endpoints::of(computer, name)?;
     let mut failures = Vec::new();
+    let pull_from = |endpoint: Endpoint| {
+        let host = &endpoint.host;
+        let remedy = format!(
+            "{host} or a proxy has sent damaged data, so try again, or use another tag or registry"
+        );
+        pull_from(computer, endpoint, name, writer).map_err(|error| error.if_damaged(&remedy))
+    };
     for mirror in mirrors {
-        match pull_from(computer, mirror, name, writer) {
+        match pull_from(mirror) {
             Ok(version) => return Ok(version),
             Err(error) => failures.push(format!("mirror: {error}")),
         }
     }
-    pull_from(computer, registry, name, writer).map_err(|error| error.with_remarks(&failures))
+    pull_from(registry).map_err(|error| error.with_remarks(&failures))
 }
 
 fn pull_from(
@@ -35,7 +44,7 @@ fn pull_from(
     name: &Reference,
     writer: &Writer,
 ) -> Result<Version> {
-    let mut session = Session::open(computer, endpoint)?;
+    let mut session = Session::open(computer, endpoint, writer.reporter)?;
     let top = match &name.digest {
         Some(digest) => session.checked("manifests", digest)?,
         None => session.document(&format!("manifests/{}", name.tag))?,
@@ -48,5 +57,5 @@ fn pull_from(
         let layers = download::layers(&mut session, &layers, writer)?;
         writer.add(&Packed { names: Vec::new(), description, layers })?;
     }
-    Ok(Version { id, origin: Origin::Registry, digest })
+    Ok(Version { digest, ..Version::new(id, Origin::Registry) })
 }

@@ -1,9 +1,8 @@
 //! HTTP with the user's certificates and proxies.
 
 use std::fs;
-use std::net::IpAddr;
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject as _;
@@ -15,8 +14,10 @@ use ureq::tls::{Certificate, ClientCert, PrivateKey, RootCerts, TlsConfig};
 use ureq::{Agent, Proxy};
 
 use super::endpoints::{Endpoint, files, invalid};
+use super::urls::{Network, address, is_loopback, origin, parse, resolve};
 use crate::Computer;
 use crate::error::{Error, Result, excerpt};
+use crate::progress::{Reporter, Stage};
 
 pub(super) type Response = ureq::http::Response<ureq::Body>;
 
@@ -24,11 +25,15 @@ pub(super) type Response = ureq::http::Response<ureq::Body>;
 const SILENCE: Option<Duration> = Some(Duration::from_secs(30));
 /// The pauses before the repetitions of a request, in milliseconds.
 const PAUSES: [u64; 3] = [100, 1000, 4000];
+/// A server that asks for a longer pause gets no further request.
+const LONGEST_PAUSE: Duration = Duration::from_mins(1);
+const STEP: Duration = Duration::from_millis(100);
 const MOST_REDIRECTS: usize = 10;
 
 pub(super) struct Transport<'t> {
     computer: &'t Computer,
     agent: Agent,
+    pub(super) reporter: Reporter<'t>,
     /// The registry has no TLS. Otherwise each request needs it, also those to other servers.
     pub(super) is_plain: bool,
 }
@@ -36,14 +41,19 @@ pub(super) struct Transport<'t> {
 /// A `GET`, or the `POST` of a form.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Request<'r> {
-    pub(super) authorization: Option<&'r str>,
+    /// Origins with their headers `Authorization`. No server gets that of another.
+    pub(super) authorizations: &'r [(String, String)],
     pub(super) headers: &'r [(&'r str, &'r str)],
     pub(super) query: &'r [(&'r str, &'r str)],
     pub(super) form: &'r [(&'r str, &'r str)],
 }
 
 impl<'t> Transport<'t> {
-    pub(super) fn new(computer: &'t Computer, endpoint: &Endpoint) -> Result<Self> {
+    pub(super) fn new(
+        computer: &'t Computer,
+        endpoint: &Endpoint,
+        reporter: Reporter<'t>,
+    ) -> Result<Self> {
         let config = Agent::config_builder()
             .tls_config(tls(computer, endpoint)?)
             .user_agent(concat!("stormglass/", env!("CARGO_PKG_VERSION")))
@@ -52,39 +62,43 @@ impl<'t> Transport<'t> {
             .timeout_connect(SILENCE)
             .timeout_per_read(SILENCE)
             .timeout_per_write(SILENCE);
-        Ok(Transport { computer, agent: config.build().into(), is_plain: false })
+        Ok(Transport { computer, agent: config.build().into(), reporter, is_plain: false })
     }
 
     /// True if a server answers at a URL, or at least shows a certificate.
     pub(super) fn has_tls(&self, url: &Uri) -> Result<bool> {
         let answer = self.once(url, Request::default(), self.proxy(url)?);
-        Ok(answer.err().is_none_or(|error| is_untrusted(&error)))
+        Ok(answer.err().is_none_or(|error| {
+            matches!(of_tls(&error), Some(rustls::Error::InvalidCertificate(_)))
+        }))
     }
 
-    /// Follows redirects. Other servers get no credentials, and cannot ask for them.
-    pub(super) fn send(&self, url: &str, mut request: Request) -> Result<Response> {
-        let first = parse(url)?;
-        let mut url = first.clone();
+    /// Follows redirects. Returns the last response with the origin of its server.
+    pub(super) fn send(&self, url: &str, mut request: Request) -> Result<(Response, String)> {
+        let mut url = parse(url)?;
         for _ in 0..=MOST_REDIRECTS {
-            let is_other = origin(&url) != origin(&first);
-            request.authorization = request.authorization.filter(|_| !is_other);
-            let mut response = self.persistently(&url, request)?;
-            if is_other {
-                response.headers_mut().remove("www-authenticate");
-            }
+            let response = self.persistently(&url, request)?;
             let location = response.headers().get("location").and_then(|it| it.to_str().ok());
             match location.filter(|_| response.status().is_redirection()) {
-                None => return Ok(response),
-                Some(path) if path.starts_with('/') => url = parse(&(origin(&url) + path))?,
-                Some(other) => url = parse(other)?,
+                None => return Ok((response, origin(&url))),
+                Some(location) => url = resolve(&url, location)?,
             }
             (request.query, request.form) = (&[], &[]);
         }
-        Err(Error::new(format!("{} redirects in a loop; try again later", origin(&first))))
+        Err(Error::new(format!("{} redirects in a loop; try again later", origin(&url))))
+    }
+
+    /// Waits in short steps, so that the observer can cancel the wait.
+    #[expect(clippy::disallowed_methods, reason = "it waits for a real server")]
+    fn pause(&self, time: Duration, is_demanded: bool) {
+        let meter = is_demanded.then(|| self.reporter.begin(Stage::Throttled, 0));
+        for _ in 0..time.as_millis().div_ceil(STEP.as_millis()) {
+            std::thread::sleep(STEP);
+            meter.iter().for_each(|it| it.set(0));
+        }
     }
 
     /// Repeats a request after errors that may pass.
-    #[expect(clippy::disallowed_methods, reason = "it waits for a real server")]
     fn persistently(&self, url: &Uri, request: Request) -> Result<Response> {
         use std::io::ErrorKind::{BrokenPipe, ConnectionReset, UnexpectedEof};
         let (server, proxy, mut pauses) = (origin(url), self.proxy(url)?, PAUSES.into_iter());
@@ -102,17 +116,26 @@ impl<'t> Transport<'t> {
                 }
                 Err(_) => false,
             };
-            match pauses.next().filter(|_| may_pass) {
-                Some(pause) => std::thread::sleep(Duration::from_millis(pause)),
+            let demanded = answer.as_ref().ok().and_then(retry_after);
+            match pauses.next().filter(|_| may_pass && demanded <= Some(LONGEST_PAUSE)) {
+                Some(pause) => self.pause(
+                    Duration::from_millis(pause).max(demanded.unwrap_or_default()),
+                    demanded.is_some(),
+                ),
                 None => break answer,
             }
         };
         answer.map_err(|error| {
-            let remedy = match is_untrusted(&error) {
-                true => {
+            let remedy = match of_tls(&error) {
+                Some(rustls::Error::InvalidCertificate(_)) => {
                     "put the certificate of its authority into ~/.docker/certs.d/REGISTRY/ca.crt, or list it under insecure-registries in ~/.docker/daemon.json"
                 }
-                false => "check the name, the network and HTTPS_PROXY",
+                Some(rustls::Error::InvalidMessage(_)) => {
+                    return Error::new(format!(
+                        "{server} answers without TLS; check its port, or list it under insecure-registries in ~/.docker/daemon.json"
+                    ));
+                }
+                _ => "check the name, the network and HTTPS_PROXY",
             };
             Error::new(format!("{server}: {}; {remedy}", excerpt(&error.to_string())))
         })
@@ -124,7 +147,7 @@ impl<'t> Transport<'t> {
         request: Request,
         proxy: Option<Proxy>,
     ) -> Result<Response, ureq::Error> {
-        let Request { authorization, headers, query, form } = request;
+        let Request { authorizations, headers, query, form } = request;
         if !form.is_empty() {
             return self
                 .agent
@@ -136,7 +159,8 @@ impl<'t> Transport<'t> {
         }
         let get =
             self.agent.get(url).config().proxy(proxy).build().query_pairs(query.iter().copied());
-        let headers = headers.iter().copied().chain(authorization.map(|it| ("authorization", it)));
+        let own = authorizations.iter().find(|it| it.0 == origin(url));
+        let headers = headers.iter().copied().chain(own.map(|it| ("authorization", &*it.1)));
         headers.fold(get, |get, (name, value)| get.header(name, value)).call()
     }
 
@@ -152,40 +176,21 @@ impl<'t> Transport<'t> {
     }
 }
 
-/// The error does not show the URL, which may have a signature.
-pub(super) fn parse(url: &str) -> Result<Uri> {
-    let url =
-        url.parse().ok().filter(|url: &Uri| matches!(url.scheme_str(), Some("http" | "https")));
-    url.ok_or_else(|| {
-        Error::new("a URL of its registry is invalid; check the name and the mirrors")
+/// The pause that a server asks for: RFC 9110, section 10.2.3.
+#[expect(clippy::disallowed_methods, reason = "it waits for a real server")]
+pub(super) fn retry_after(response: &Response) -> Option<Duration> {
+    let header = |name: &str| response.headers().get(name)?.to_str().ok();
+    let date = |name| httpdate::parse_http_date(header(name)?).ok();
+    let seconds = header("retry-after")?.parse().ok().map(Duration::from_secs);
+    // The server's own clock is the better measure of its date.
+    seconds.or_else(|| {
+        date("retry-after")?.duration_since(date("date").unwrap_or_else(SystemTime::now)).ok()
     })
 }
 
-fn origin(url: &Uri) -> String {
-    format!(
-        "{}://{}",
-        url.scheme_str().unwrap_or_default(),
-        url.authority().map_or("", |it| it.as_str())
-    )
-}
-
-fn address(url: &Uri) -> Option<IpAddr> {
-    url.host()?.trim_matches(['[', ']']).parse().ok()
-}
-
-pub(super) fn is_loopback(url: &Uri) -> bool {
-    url.host() == Some("localhost") || address(url).is_some_and(|it| it.is_loopback())
-}
-
-/// True if a list of domains, hosts with ports, and IPv4 networks covers a URL.
+/// True if a list of domains, hosts with ports, and networks covers a URL.
 fn is_listed(url: &Uri, list: &str) -> bool {
-    let is_in_network = |item: &str| {
-        let (network, bits) = item.split_once('/')?;
-        let (IpAddr::V4(own), IpAddr::V4(network)) = (address(url)?, network.parse().ok()?) else {
-            return None;
-        };
-        Some((own.to_bits() ^ network.to_bits()).leading_zeros() >= bits.parse().ok()?)
-    };
+    let is_in_network = |item: &str| Some(Network::parse(item)?.contains(address(url)?));
     let names = [url.host(), url.authority().map(|it| it.as_str())];
     list.to_lowercase().split(',').map(str::trim).any(|item| {
         let domain = format!(".{}", item.trim_start_matches(['*', '.']));
@@ -195,13 +200,12 @@ fn is_listed(url: &Uri, list: &str) -> bool {
     })
 }
 
-fn is_untrusted(error: &ureq::Error) -> bool {
-    let of_tls = match error {
+fn of_tls(error: &ureq::Error) -> Option<&rustls::Error> {
+    match error {
         ureq::Error::Rustls(error) => Some(error),
         ureq::Error::Io(error) => error.get_ref().and_then(|it| it.downcast_ref()),
         _ => None,
-    };
-    matches!(of_tls, Some(rustls::Error::InvalidCertificate(_)))
+    }
 }
 
 /// The authorities of the system, and the files in the folders `certs.d` of Docker and Podman.

@@ -200,3 +200,18 @@ fn both_sides_check_certificates_through_a_proxy() {
         "HTTPS_PROXY is invalid",
     );
 }
+
+#[test]
+#[ignore = "needs docker-registry"]
+fn insecure_registries_may_be_networks() {
+    let home = certified();
+    let registry = Registry::start(&home, TLS, "");
+    let pull = |network: &str, name: &str| {
+        home.write(".docker/daemon.json", json!({ "insecure-registries": [network] }).to_string());
+        home.online(&[]).pull(name)
+    };
+    for name in [&registry.name(), &registry.name().replace("127.0.0.1", "localhost")] {
+        assert_refused(pull("127.0.0.2/31", name), "ca.crt");
+        pull("127.0.0.0/8", name).unwrap();
+    }
+}
