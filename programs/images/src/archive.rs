@@ -105,7 +105,7 @@ impl Members {
         for (number, entry) in archive.entries_with_seek()?.enumerate() {
             let entry = entry.map_err(|error| match number {
                 0 => no_archive(),
-                _ if length % BLOCK != 0 => truncated(),
+                _ if !length.is_multiple_of(BLOCK) => truncated(),
                 _ => error.into(),
             })?;
             if number == limits::MEMBERS {
