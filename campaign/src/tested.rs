@@ -5,6 +5,8 @@ use stormglass_replay::{AnyWorld, Log, Simulate};
 use stormglass_simulator::internal::cancel;
 use stormglass_simulator::{Deviation, FatalStep, Outcome, Signature};
 
+use crate::needs::{Need, without_need};
+
 /// A scenario that is tested, with the names under which a registry has built it. The scenario itself may
 /// not know them, and a worker has to build the same one.
 #[derive(Clone, Copy)]
@@ -40,8 +42,12 @@ impl<'s> Tested<'s> {
         self.scenario
     }
 
-    /// The signature of a failure in the words of its users.
+    /// The signature of a failure in the words of its users, without a need that is only suspected so far.
     pub(crate) fn heading(self, signature: &Signature) -> String {
+        let signature = match Need::of(signature) {
+            Some(Need::Forgotten) => &without_need(signature),
+            _ => signature,
+        };
         heading(&signature.to_string(), self.strategy().is_some_and(|it| it.learns))
     }
 

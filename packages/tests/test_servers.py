@@ -27,5 +27,6 @@ def test_a_server_survives(shell: Shell, pytestconfig: pytest.Config, server: st
         pytest.skip("is not installed")
     seeds, command = SERVERS[server]
     shell.write("use", command)
-    shell.write("stormglass.toml", (shell.folder / "stormglass.toml").read_text() + CHECKS)
+    manifest = (shell.folder / "stormglass.toml").read_text().replace("draft = true", "")
+    shell.write("stormglass.toml", manifest + CHECKS)
     shell.run(f"~/stormglass/command campaign stormglass.toml --seeds {seeds} --fail-fast --shrink-for 1min")

@@ -65,6 +65,11 @@ where
         &[]
     }
 
+    /// True if the test lists known defects.
+    fn lists_defects(&self) -> bool {
+        false
+    }
+
     /// The name of the known defect that explains the failure of a run, if there is one.
     fn known_defect(
         &self,
@@ -72,6 +77,17 @@ where
         _cluster: &Cluster<Program<Q, A>>,
         _failure: &Failure,
     ) -> Option<&str> {
+        None
+    }
+
+    /// Notes a failure that a known defect explains. If the run can continue, returns the time for which the node stays
+    /// down whose process has failed.
+    fn meet_defect(
+        &self,
+        _ghost: &mut C,
+        _cluster: &Cluster<Program<Q, A>>,
+        _failure: &Failure,
+    ) -> Option<Duration> {
         None
     }
 

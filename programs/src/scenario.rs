@@ -12,7 +12,7 @@ use stormglass_kernel::internal::{Families, Family, Setting, SharedVolumes};
 use stormglass_machine::{FaultFamily, FaultSwitch, Input, Kind, Machine as _, NodeId, Rng, Time};
 use stormglass_simulator::internal::builder::Receivers;
 use stormglass_simulator::internal::strategy::effort::PLACE_SEEN;
-use stormglass_simulator::internal::strategy::{Profile, Strategy};
+use stormglass_simulator::internal::strategy::{Baseline, Profile, Strategy};
 use stormglass_simulator::internal::{LastRequests, Names, Pacing, ProgramInfo, USUAL_STEP_LIMIT};
 use stormglass_simulator::{
     Asked, Checker, Clients, Cluster, Counters, Event, Failure, Faults, Isolation, Knob, Knobs,
@@ -280,6 +280,15 @@ where
         self.driver.as_ref()?.known_defect(ghost, cluster, failure)
     }
 
+    fn meet_defect(
+        &self,
+        ghost: &mut C,
+        cluster: &Cluster<Program<Q, A>>,
+        failure: &Failure,
+    ) -> Option<Duration> {
+        self.driver.as_ref()?.meet_defect(ghost, cluster, failure)
+    }
+
     /// Restarts, the ends of pauses, healed links and broadcasts all wake several nodes at once. Programs that seed
     /// their timeouts from equal clocks would then stay in lockstep. No lead exceeds the latency of a packet.
     fn clock_lead(&self, node: NodeId) -> Duration {
@@ -374,6 +383,10 @@ where
 
     fn profile(&self) -> Option<&Profile> {
         self.strategy()?.learns.then(|| self.servers.derived.profile.get_or_init(|| self.learn()))
+    }
+
+    fn baseline(&self) -> Option<&Baseline> {
+        self.servers.derived.baseline.get_or_init(|| self.judge_baseline()).as_ref()
     }
 
     fn is_expensive(&self) -> bool {

@@ -1,4 +1,4 @@
-//! The search strategy of [`Programs`], and the run from which it learns.
+//! The search strategy of [`Programs`], and the fault-free run from which it learns.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -6,11 +6,11 @@ use std::hash::Hash;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use stormglass_kernel::internal::{Class, Families, Family};
+use stormglass_kernel::internal::{Class, Families, Family, NamedFault};
 use stormglass_machine::{FaultSwitch, Kind, NodeId, Time};
 use stormglass_simulator::internal::cancel::abandon;
 use stormglass_simulator::internal::strategy::{
-    Limits, NodeFaults, Observations, Profile, Strategy, Theme,
+    Baseline, Limits, NodeFaults, Observations, Profile, SiteKind, Strategy, Theme,
 };
 use stormglass_simulator::{
     AIMED_FAULTS, Checker, Cluster, Event, LoggedRequest, Scenario, Watch, World,
@@ -42,6 +42,7 @@ pub(crate) struct Derived {
     pub(crate) families: OnceLock<Families>,
     pub(crate) strategy: OnceLock<Strategy>,
     pub(crate) profile: OnceLock<Profile>,
+    pub(crate) baseline: OnceLock<Option<Baseline>>,
 }
 
 impl<Q, A, C> Programs<Q, A, C>
@@ -102,6 +103,8 @@ where
             properties_of_recovery: self.driver.as_ref().map_or_else(Vec::new, |it| {
                 [it.properties_of_recovery(), &[CHANGES, EFFECTS]].concat()
             }),
+            lists_defects: self.driver.as_ref().is_some_and(|it| it.lists_defects()),
+            read_site: Some(kind_of),
         }
     }
 
@@ -121,14 +124,30 @@ where
         if varies { SHARING_WITH_KNOBS } else { SHARING }
     }
 
-    /// Makes the run without faults. If a function always ends its process, the seeds know nothing, and will report the step.
+    /// The profile of the parent process, or that of a new fault-free run.
     pub(crate) fn learn(&self) -> Profile {
-        if let Some(profile) = Measurements::inherited(self.setup.name).and_then(|it| it.profile) {
-            return profile;
+        let inherited = Measurements::inherited(self.setup.name).and_then(|it| it.profile);
+        inherited.unwrap_or_else(|| self.run_without_faults(false).0)
+    }
+
+    /// Makes the whole fault-free run, and keeps its profile for the seeds. Without a learned plan, there is none.
+    pub(crate) fn judge_baseline(&self) -> Option<Baseline> {
+        self.strategy().filter(|it| it.learns)?;
+        let (profile, mut baseline) = self.run_without_faults(true);
+        self.servers.derived.profile.get_or_init(|| profile);
+        // Requests may well fail while an operator restarts a server.
+        if self.driver.as_ref().is_some_and(|it| it.first_operator().is_some()) {
+            baseline.as_mut()?.unanswered = 0;
         }
+        baseline
+    }
+
+    /// Makes the fault-free run, whole or up to the end of its fault phase. If a function always ends its process, the
+    /// seeds know nothing, and will report the step.
+    fn run_without_faults(&self, is_whole: bool) -> (Profile, Option<Baseline>) {
         // This process needs the preparation, too.
         if self.prepare().is_err() {
-            return Profile::default();
+            return Default::default();
         }
         let run = || {
             elsewhere(self.mix(), |steps| {
@@ -136,15 +155,20 @@ where
                 let world = Box::leak(Box::new(World::new(self)));
                 let (seen, deadlines) = Default::default();
                 let mut learner = Learner { seen, deadlines, steps, limit: self.step_limit() / 2 };
-                world.run_quiet(&mut learner);
+                let paused = world.run_quiet(&mut learner);
+                let profile = std::mem::take(&mut learner.seen).finish(world);
+                let baseline = is_whole.then(|| {
+                    world
+                        .finish_quiet(paused, &mut learner, |plan| serde_json::to_string(plan).ok())
+                });
                 stormglass_host::end_all();
-                Ok(learner.seen.finish(world))
+                Ok((profile, baseline.flatten()))
             })
         };
         match run().or_else(|first| run().map_err(|second| (first, second))) {
-            Ok(profile) => profile,
+            Ok(learned) => learned,
             Err((first, second)) if first == second && self.mix() != Mix::Executables => {
-                Profile::default()
+                Default::default()
             }
             Err((_, error)) => abandon(&format!(
                 "{}: the run without faults, by which seeds plan theirs, has failed twice: {error}. Check the \
@@ -152,6 +176,16 @@ where
                 self.setup.name
             )),
         }
+    }
+}
+
+fn kind_of(site: &str) -> Option<SiteKind> {
+    match NamedFault::read(site)?.family {
+        Family::GRACEFUL_STOP => Some(SiteKind::Stop),
+        Family::CONNECTION_RESET => Some(SiteKind::Reset),
+        Family::CONNECTION_FORGOTTEN => Some(SiteKind::Forgotten),
+        Family::RANDOM_CHOICE => Some(SiteKind::Choice),
+        _ => None,
     }
 }
 

@@ -95,6 +95,36 @@ fn a_comparison_finds_the_failure_behind_the_forgotten_connection() {
 }
 
 #[test]
+fn no_need_is_named_beside_another_fault() {
+    let both = |node: Node| async move {
+        if node.id() == 1 {
+            let listener = TcpListener::bind("0.0.0.0:7000").await.unwrap();
+            while let Ok((mut stream, _)) = listener.accept().await {
+                tokio::spawn(async move {
+                    while stream.read_u8().await.is_ok() && stream.write_u8(0).await.is_ok() {}
+                });
+            }
+            return;
+        }
+        let (mut was_silent, mut was_reset) = (false, false);
+        for _ in 0..4 {
+            let result = timeout(Duration::from_secs(1), exchange()).await;
+            was_silent |= result.is_err();
+            was_reset |= matches!(result, Ok(Err(_)));
+        }
+        assert!(!(was_silent && was_reset));
+    };
+    let pair = Programs::new("both", 2, both).settings(with(Faults::NONE));
+    let pair = pair.switch(CONNECTION_FORGOTTEN.on()).switch(CONNECTION_RESET.on());
+    let folder = tempdir().unwrap();
+    let options =
+        Options { out: folder.path().into(), shrink_attempts: 0, ..Options::new(0..SEEDS) };
+    let text = campaign(&pair, &options).to_string();
+    assert!(text.contains("VIOLATED") && !text.contains("needs a forgotten"), "{text}");
+    assert!(!text.contains("switch off"), "{text}");
+}
+
+#[test]
 fn a_needless_forgotten_connection_makes_no_other_failure() {
     let doomed = |node: Node| async move {
         if node.id() == 1 {

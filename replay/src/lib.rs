@@ -113,6 +113,7 @@ pub mod internal {
     pub use crate::dynamic::runs::{Run, Traced, Until};
     pub use crate::dynamic::totals::as_list;
     pub use crate::files::read::unicode;
+    pub use crate::matching::replay::is_story;
     pub use crate::story::decisive::split_number;
     pub use crate::story::roles::Role;
     pub use crate::text::escape::{shown_line, shown_lines};

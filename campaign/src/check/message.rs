@@ -19,6 +19,14 @@ const MOST_PRINTED: usize = 40;
 impl Check<'_> {
     /// The message for a failure that a search of so many seeds has found.
     pub(super) fn failure(&self, report: &Report, found: &Found, wanted: u64) -> String {
+        if report.fails_without_faults() {
+            return format!(
+                "{}\n{}{}",
+                self.story(found),
+                report.verdict(),
+                self.next_steps(found)
+            );
+        }
         let others = match report.failures.len() - 1 {
             0 => String::new(),
             others => format!(" ({})", counted(others as u64, "other failure")),

@@ -11,7 +11,7 @@ use crate::options::Options;
 use crate::progress::{capture, note};
 use crate::report::Report;
 use crate::results::Searched;
-use crate::search::{Deadline, USUAL_LIMIT, search, triage};
+use crate::search::{Deadline, USUAL_LIMIT, after_baseline, search, triage};
 use crate::tested::Tested;
 use crate::words::counted;
 use crate::worker::{Answer, Launch, Order, Polled, Shown, Task, serve_check, step_limit_of, task};
@@ -248,15 +248,17 @@ impl Check<'_> {
         searched: &mut Searched,
     ) -> Report {
         let campaign = self.campaign(options, workers);
-        campaign.journal.advance(Searched { end: None, ..searched.clone() });
-        let compared = second.as_ref().map_or(0..0, |second| second.seeds.clone());
-        *searched =
-            search(&campaign, &compared, &|seed| self.end_if_seed_is_stuck(&campaign, seed));
-        if let Some(second) = second {
-            second.compare(&campaign, &mut searched.part.share);
-        }
-        let (failures, known) = triage(&campaign, &searched.part.share.hits);
-        Report::new(self.scenario, options, searched.clone(), failures, known)
+        after_baseline(&campaign, || {
+            campaign.journal.advance(Searched { end: None, ..searched.clone() });
+            let compared = second.as_ref().map_or(0..0, |second| second.seeds.clone());
+            *searched =
+                search(&campaign, &compared, &|seed| self.end_if_seed_is_stuck(&campaign, seed));
+            if let Some(second) = second {
+                second.compare(&campaign, &mut searched.part.share);
+            }
+            let (failures, known) = triage(&campaign, &searched.part.share.hits);
+            Report::new(self.scenario, options, searched.clone(), failures, known)
+        })
     }
 
     /// Returns the message if the report for so many seeds does not pass.

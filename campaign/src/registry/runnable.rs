@@ -1,3 +1,4 @@
+use std::num::NonZeroUsize;
 use std::path::Path;
 use std::thread::available_parallelism;
 
@@ -193,6 +194,19 @@ pub trait Runnable {
         out: &Path,
         progress: bool,
     ) -> Result<Option<Shrink>, LogError> {
+        self.shrink_on(None, log, (budget, prove), out, progress)
+    }
+
+    /// [`shrink_with_progress`](Runnable::shrink_with_progress) on so many threads, by default one per core.
+    #[doc(hidden)]
+    fn shrink_on(
+        &self,
+        threads: Option<NonZeroUsize>,
+        log: &RawLog,
+        (budget, prove): (Budget<'_>, Option<Proving<'_>>),
+        out: &Path,
+        progress: bool,
+    ) -> Result<Option<Shrink>, LogError> {
         let tested = self.tested();
         let world = &*tested.scenario().world(false);
         let read = read_finishing(tested, world, log, Launch::of_command())?;
@@ -207,7 +221,7 @@ pub trait Runnable {
         let effort = Effort {
             only_removes: false,
             cost: u64::MAX,
-            threads: available_parallelism().map_or(1, usize::from),
+            threads: threads.or_else(|| available_parallelism().ok()).map_or(1, usize::from),
         };
         let shrunk = Runs::with((tested, world), effort, |runs| {
             cancel::catch(|| shrink_plan(tested, runs, seed, deviations, budget, &interim))

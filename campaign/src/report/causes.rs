@@ -8,7 +8,7 @@ use stormglass_replay::Timeline;
 use stormglass_simulator::{BOUNDED_EVENTS, NO_PANIC, SIMULATED_CALLS, STEP_RETURNS};
 
 use super::data::{Found, Report};
-use crate::needs::need_of;
+use crate::needs::Need;
 
 /// Points if the run of one failure violates the property of the other next, and more if it does so soon.
 const FOLLOWS: u32 = 1;
@@ -117,7 +117,7 @@ fn has_same_property(one: &Found, other: &Found) -> bool {
 }
 
 fn has_same_need(one: &Found, other: &Found) -> bool {
-    need_of(&one.signature) == need_of(&other.signature)
+    Need::of_printed(&one.signature) == Need::of_printed(&other.signature)
 }
 
 fn has_same_consequence(one: &Found, other: &Found) -> bool {

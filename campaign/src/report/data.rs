@@ -191,6 +191,7 @@ impl Report {
             unreached,
         };
         report.count_edges();
+        report.keep_common_warnings();
         let seeds = report.seeds_run;
         report.facts.retain(|name, _| !name.starts_with(UNJUDGED));
         // A failure ends its run before the judges are done, and nothing needs to work beyond tolerance.

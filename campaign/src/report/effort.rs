@@ -23,7 +23,7 @@ impl Report {
     }
 
     pub(super) fn write_effort(&self, out: &mut Formatter<'_>) -> fmt::Result {
-        if self.has_learned_plan() {
+        if self.has_learned_plan() && !self.fails_without_faults() {
             self.write_faults(out)?;
             let stops: u64 = self.counters_of(TOLERATED_PANICS).map(|(_, it)| it.total).sum();
             writeln!(

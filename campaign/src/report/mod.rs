@@ -1,5 +1,6 @@
 //! The report of a campaign: as [`data`], as [`text`], and compared with an earlier one.
 
+mod baseline;
 mod bug_table;
 mod causes;
 mod chance;
@@ -13,6 +14,7 @@ mod novelty;
 mod recovery;
 mod text;
 
+pub(crate) use baseline::FAILS_WITHOUT_FAULT;
 pub use bug_table::{BugRow, replace_columns};
 pub use chance::{explains, rarest_failure};
 pub use compare::{Change, Changes, Earlier, EarlierFailure, EarlierReports, Trend, compare};

@@ -6,13 +6,15 @@ use stormglass_machine::SiteTally;
 use stormglass_replay::internal::heading;
 use stormglass_replay::{Form, Summary, write_line};
 use stormglass_simulator::internal::last_words;
+use stormglass_simulator::internal::strategy::WARNING;
 use stormglass_simulator::{Tally, UNDECIDED};
 
+use super::baseline::FAILS_WITHOUT_FAULT;
 use super::chance::rarest_failure;
 use super::data::{Found, Report};
 use super::novelty::Novelty;
 use super::recovery::Recovery;
-use crate::needs::{FAMILY, NEED, need_of};
+use crate::needs::Need;
 use crate::shrink::ShrunkSize;
 use crate::words::{counted, quoted, rounded, title};
 
@@ -161,6 +163,8 @@ impl Report {
         self.write_unrecoverable(out)?;
         for (name, counter) in self.facts.iter().filter(|(name, _)| !self.reached.contains(name)) {
             if last_words(name).is_none()
+                && name != FAILS_WITHOUT_FAULT
+                && !name.starts_with(WARNING)
                 && !self.is_of_effort(name)
                 && !Report::is_of_instruments(name)
             {
@@ -179,6 +183,10 @@ impl Report {
     }
 
     fn write_size(&self, out: &mut Formatter<'_>) -> fmt::Result {
+        if self.fails_without_faults() {
+            return writeln!(out, "  no seed was run, since {FAILS_WITHOUT_FAULT}");
+        }
+        self.write_warnings(out)?;
         writeln!(
             out,
             "  {}{}, {} events, {:.0} events/s, {} simulated in {}, run hashes {}",
@@ -234,6 +242,9 @@ impl Report {
         if self.seeds_run == 0 {
             return "FAILED: no seed was run".to_owned();
         }
+        if self.fails_without_faults() {
+            return format!("FAILED: {FAILS_WITHOUT_FAULT}");
+        }
         let found = match self.known.is_empty() {
             true => "nothing is violated",
             false => "only known defects occur",
@@ -241,7 +252,7 @@ impl Report {
         if self.unjudged().next().is_some() {
             let (seeds, reasons) = (counted(self.seeds_run, "seed"), listed(self.unjudged()));
             let advice = match self.known.iter().map(|it| it.count).sum::<u64>() == self.seeds_run {
-                true => "; a known defect has ended each run, so try more seeds",
+                true => "; each run has had a known defect, so try more seeds",
                 false => "",
             };
             return format!("FAILED: {found}, but in {seeds} {reasons}{advice}");
@@ -254,6 +265,9 @@ impl Report {
         }
         match (self.passed, self.failures.len(), unseen) {
             (true, ..) => match self.inconclusive().map(|(_, seeds)| seeds).max() {
+                _ if self.warnings().next().is_some() => {
+                    format!("passed, but {}", listed(self.warnings()))
+                }
                 None => "passed".to_owned(),
                 Some(seeds) => format!(
                     "passed; not seen, which may be chance in fewer than {seeds} seeds: {}",
@@ -281,14 +295,13 @@ impl Report {
         form: Form,
     ) -> fmt::Result {
         let Found { count, signature, seed, .. } = found;
-        write_line!(
-            out,
-            "  VIOLATED in {count} of {} seeds: {}",
-            self.seeds_run,
-            self.heading(found)
-        )?;
+        let (extent, first) = match self.fails_without_faults() {
+            true => ("without any fault".to_owned(), String::new()),
+            false => (format!("in {count} of {} seeds", self.seeds_run), format!("seed {seed}: ")),
+        };
+        write_line!(out, "  VIOLATED {extent}: {}", self.heading(found))?;
         let mut detail = found.detail.lines();
-        write_line!(out, "    seed {seed}: {}", detail.next().unwrap_or_default())?;
+        write_line!(out, "    {first}{}", detail.next().unwrap_or_default())?;
         for line in detail {
             write_line!(out, "{}", format!("      {line}").trim_end())?;
         }
@@ -302,8 +315,11 @@ impl Report {
                 if *minimal { "" } else { ", not yet minimal" },
             )?;
         }
-        if need_of(signature) == Some(NEED) {
-            writeln!(out, "    look for a missing timeout, or switch off the fault `{FAMILY}`")?;
+        if Need::of_printed(signature) == Some(Need::Forgotten) {
+            writeln!(
+                out,
+                "    look for a missing timeout, or switch off the fault `connection forgotten`"
+            )?;
         }
         if let Some(trouble) = &found.trouble {
             write_line!(out, "    {trouble}")?;

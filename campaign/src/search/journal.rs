@@ -259,7 +259,7 @@ impl<'o> Journal<'o> {
             Some((log, Ok(path))) => {
                 let (line, mut state) =
                     (format!("{}, not yet shrunk", path.display()), self.state());
-                let harsh = Harsh::ALL.into_iter().filter(|it| it.is_in(&log.deviations));
+                let harsh = Harsh::ALL.into_iter().filter(|it| it.is_in(world, &log.deviations));
                 state.harsh.extend(harsh.map(|it| (signature.clone(), it)));
                 state.logs.insert(signature.clone(), Written { seed, path });
                 self.save(&state);

@@ -1,10 +1,11 @@
-//! Runs a campaign. A failing seed passes through these files in order:
+//! Runs a campaign. For executables, [`baseline`] first judges the fault-free run. A failing seed passes through these files in order:
 //!
 //! 1. [`seeds`] runs it, and counts it under its signature. The [`journal`] writes the first log at once.
 //! 2. After the search, [`triage`](mod@triage) records the lowest seed of each failure, and checks that the recording replays.
 //! 3. The [`reducer`] shrinks the recording and finds its reasons, in a worker if there is one.
 //! 4. The [`journal`] replaces the first log by the shrunk one.
 
+mod baseline;
 mod checkpoint;
 mod context;
 mod deadline;
@@ -16,6 +17,7 @@ mod stalls;
 mod triage;
 mod whole;
 
+pub(crate) use baseline::after_baseline;
 pub use checkpoint::ResumeError;
 pub(crate) use context::Campaign;
 pub(crate) use deadline::{Deadline, USUAL_LIMIT};

@@ -12,7 +12,7 @@ use super::journal::MOST_SHRUNK;
 use super::reducer::{Confirmed, Reducer};
 use crate::clock::Stopwatch;
 use crate::limit::Limit;
-use crate::needs::{Harsh, forgets, strip_need, without_need};
+use crate::needs::{Harsh, Need, forgets, proves_need, without_need};
 use crate::options::Options;
 use crate::progress::note;
 use crate::report::Found;
@@ -45,7 +45,7 @@ pub(crate) fn triage(
                 "more than {MOST_SHRUNK} distinct failures: --seeds {seed}..{} shrinks this one",
                 seed.saturating_add(1)
             ));
-            failures.push(found);
+            add_suspect(campaign, signature, found, &mut failures);
         } else if journal.restore(signature, &mut found) {
             let limit = Limit::new(
                 options.stop,
@@ -53,12 +53,12 @@ pub(crate) fn triage(
             );
             let hidden =
                 hidden_failures(campaign, (signature, hit, &mut found), &mut reducer, limit);
-            add(&mut failures, confirm_need(campaign.scenario, found));
+            add_suspect(campaign, signature, found, &mut failures);
             failures.extend(hidden);
         } else if !failures.is_empty() && deadline.is_some_and(Deadline::ends_shrinking) {
             // A test reports only its first failure in full.
             found.log = journal.log(signature);
-            failures.push(found);
+            add_suspect(campaign, signature, found, &mut failures);
         } else {
             let share = campaign.limit.left().map(|left| left / waiting.max(1));
             waiting = waiting.saturating_sub(1);
@@ -76,7 +76,7 @@ pub(crate) fn triage(
             });
             let hidden =
                 hidden_failures(campaign, (signature, hit, &mut found), &mut reducer, limit);
-            add(&mut failures, confirm_need(campaign.scenario, found));
+            add_suspect(campaign, signature, found, &mut failures);
             failures.extend(hidden);
         }
     }
@@ -84,7 +84,7 @@ pub(crate) fn triage(
 }
 
 /// Lets `reduce` write the log of a failure within a limit, and writes its page.
-fn complete(
+pub(super) fn complete(
     campaign: &Campaign<'_>,
     signature: &Signature,
     limit: Limit,
@@ -140,7 +140,7 @@ fn hidden_failure(
     }
     let world = &*options.world(scenario);
     let log = world.read(&RawLog::open(mildest.log.as_ref()?).ok()?).ok()?;
-    if Harsh::ALL.into_iter().find(|it| it.is_in(&log.deviations)) != Some(faults) {
+    if Harsh::ALL.into_iter().find(|it| it.is_in(world, &log.deviations)) != Some(faults) {
         journal.withdraw(&hidden);
         return None;
     }
@@ -159,7 +159,7 @@ fn hidden_failure(
     });
     let attempt = |seed: u64| {
         let mut plan = world.record(seed, None).deviations;
-        plan.retain(|it| !faults.includes(it) && !forgets(it));
+        plan.retain(|it| !faults.includes(world, it) && !forgets(world, it));
         let watch = Stopwatch::start();
         let Outcome { failure, events, .. } = world.replay(seed, &plan, u64::MAX).outcome;
         let detail = failure.filter(|it| it.signature() == *signature)?.violation.detail;
@@ -223,15 +223,28 @@ fn logged(
     is_same.then_some(Confirmed { run, events: log.expected.event, run_time })
 }
 
-/// Removes the need from the signature of a failure if its shrunk log has no forgotten connection. The fault has then
-/// only changed the timing of the seed.
-fn confirm_need(scenario: Tested<'_>, found: Found) -> Found {
-    let Some(signature) = strip_need(&found.signature) else { return found };
-    let read = |path| scenario.world(false).read(&RawLog::open(path).ok()?).ok();
-    match found.log.as_deref().and_then(read) {
-        Some(log) if !log.deviations.iter().any(forgets) => Found { signature, ..found },
-        _ => found,
+/// Adds a failure, with a suspected need only if its log proves that.
+fn add_suspect(
+    campaign: &Campaign<'_>,
+    signature: &Signature,
+    mut found: Found,
+    failures: &mut Vec<Found>,
+) {
+    let is_proven = || {
+        let world = &*campaign.scenario.world(false);
+        let log = world.read(&RawLog::open(found.log.as_ref()?).ok()?).ok()?;
+        cancel::catch(|| proves_need(world, &log))
+    };
+    let is_suspect =
+        Need::of(signature) == Some(Need::Forgotten) && found.property != NOT_DETERMINISTIC;
+    if is_suspect && is_proven() != Some(true) {
+        found.signature = without_need(signature).to_string();
+        // The log without a forgotten connection stays, since that fault hides other bugs.
+        if let Some(plain) = failures.iter_mut().find(|it| it.signature == found.signature) {
+            return plain.count += found.count;
+        }
     }
+    add(failures, found);
 }
 
 /// Adds a failure. It joins another if its signature has changed: all that are not deterministic become one, since
@@ -247,7 +260,7 @@ fn add(failures: &mut Vec<Found>, found: Found) {
 }
 
 /// Records the lowest seed of a failure, shrinks it and writes its log.
-fn record_and_reduce(
+pub(super) fn record_and_reduce(
     campaign: &Campaign<'_>,
     (signature, hit): (&Signature, &Hit),
     reducer: &mut Reducer<'_>,

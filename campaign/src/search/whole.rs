@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use stormglass_simulator::Scenario;
 
+use super::baseline::after_baseline;
 use super::context::Campaign;
 use super::seeds::search;
 use super::triage::triage;
@@ -13,6 +14,8 @@ use crate::tested::Tested;
 
 /// Runs every seed of a scenario. The log of each distinct failure is written when it is found, and
 /// replaced by a shrunk one at the end.
+///
+/// Executables first make a run without faults. If that fails, the report has only its failure, and no seed is run.
 ///
 /// With [`Options::checkpoint`], the checkpoint is still there when this returns, for a program that
 /// runs several campaigns: see [`Runnable::discard_checkpoint`](crate::Runnable::discard_checkpoint).
@@ -37,9 +40,11 @@ pub(crate) fn search_all(scenario: Tested<'_>, options: &Options, has_pages: boo
     }
     let campaign = Campaign { has_pages, ..Campaign::open(scenario, options) };
     let report = campaign.limit.scope().run(|| {
-        let searched = search(&campaign, &(0..0), &|seed| campaign.note_stall(seed));
-        let (failures, known) = triage(&campaign, &searched.part.share.hits);
-        Report::new(scenario, options, searched, failures, known)
+        after_baseline(&campaign, || {
+            let searched = search(&campaign, &(0..0), &|seed| campaign.note_stall(seed));
+            let (failures, known) = triage(&campaign, &searched.part.share.hits);
+            Report::new(scenario, options, searched, failures, known)
+        })
     });
     report.expect("both phases keep their results when they are cancelled")
 }

@@ -12,7 +12,7 @@ use stormglass_simulator::{Deviation, Failure, Menu, Replayed, RequestNumber, Si
 use super::item::{DeviationItem, simpler};
 use super::observer::Observer;
 use super::runs::{Ahead, Runs};
-use crate::needs::forgets;
+use crate::needs::any_forgets;
 use crate::progress::Counting;
 
 /// Most versions of one deviation of the log that are candidates. Those closest to it come first.
@@ -75,7 +75,8 @@ impl<'w> Failing<'w> {
                 && !Deviation::goes_beyond(list)
                 && !list.iter().all(|deviation| bounds.allow_clock(deviation))
         };
-        let has_new_need = || list.iter().any(forgets) && !self.deviations.iter().any(forgets);
+        let has_new_need =
+            || any_forgets(self.world, list) && !any_forgets(self.world, self.deviations);
         failure.signature() == *self.signature && !concealed() && !has_new_need()
     }
 }

@@ -90,7 +90,7 @@ pub(crate) fn shrink_plan(
     let announce = |plan: &[Deviation]| observer.attempt(seed, plan);
     let deviations = match Forgotten::of(world, (seed, &deviations), failure, &announce) {
         Forgotten::Needless(rest) => rest,
-        Forgotten::Absent | Forgotten::Needed => deviations,
+        Forgotten::Absent | Forgotten::Suspected => deviations,
     };
     let mut shrinking =
         Shrinking { seed, signature, runs, most_events, budget, attempts: 0, observer };
@@ -277,7 +277,7 @@ impl Shrinking<'_> {
         }
         let failing = Failing::new(runs, (seed, &best.deviations), signature, observer);
         let lists = lists_with_cut(&failing, best.events, &|| self.may_replace());
-        let lists = lists.filter(|list| keeps_need(&best.deviations, list));
+        let lists = lists.filter(|list| keeps_need(runs.world(), &best.deviations, list));
         for list in lists.take(self.replacement_runs(within)) {
             if !self.may_replace() {
                 break;
@@ -306,7 +306,7 @@ impl Shrinking<'_> {
         }
         let Shrinking { seed, observer, ref signature, runs, .. } = *self;
         let failing = Failing::new(runs, (seed, &best.deviations), signature, observer);
-        for base in bases.filter(|base| keeps_need(&best.deviations, base)) {
+        for base in bases.filter(|base| keeps_need(runs.world(), &best.deviations, base)) {
             let offers = Candidates::new(&failing, &base, before).offers(&[], before);
             // One run has listed the offers, and another one has kept snapshots.
             (0..2).for_each(|_| runs.count(before));

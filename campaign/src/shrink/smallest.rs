@@ -19,7 +19,7 @@ use super::runs::Runs;
 use super::shrunk::{ShrunkLog, ShrunkSize};
 use super::thin::thin;
 use crate::clock::Stopwatch;
-use crate::needs::forgets;
+use crate::needs::{any_forgets, forgets};
 use crate::tested::Tested;
 
 /// A failing run of at most so many deviations is small enough.
@@ -144,9 +144,10 @@ impl Search<'_> {
             if self.tally.is_small() || !self.budget.half().allows(self.attempts) {
                 break;
             }
-            let mut recorded = self.runs.world().record(seed, None);
-            if !first.plan.iter().any(forgets) {
-                recorded.deviations.retain(|deviation| !forgets(deviation));
+            let world = self.runs.world();
+            let mut recorded = world.record(seed, None);
+            if !any_forgets(world, &first.plan) {
+                recorded.deviations.retain(|deviation| !forgets(world, deviation));
             }
             self.runs.count(recorded.outcome.events);
             self.most_events = self.most_events.max(most_events(recorded.outcome.events));

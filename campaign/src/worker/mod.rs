@@ -41,7 +41,7 @@ pub(crate) use launch::step_limit_of;
 pub(crate) use launch::{Launch, Task, task, time_variable};
 pub use launch::{is_worker, step_limit};
 pub(crate) use process::{Polled, Shown, Worker};
-pub(crate) use protocol::{Answer, Ended, Order, Subject};
+pub(crate) use protocol::{Answer, Encoded, Ended, Order, Subject};
 pub(crate) use runner::Runner;
 pub(crate) use serve::{serve, serve_check};
 pub(crate) use setup::Processes;

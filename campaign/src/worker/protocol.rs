@@ -7,7 +7,7 @@ use stormglass_replay::AnyWorld;
 use stormglass_simulator::{Deviation, FatalStep, Outcome, Signature};
 
 use crate::explain::{Content, Section};
-use crate::needs::with_need;
+use crate::needs::Need;
 use crate::results::Share;
 use crate::shrink::{Effort, FailingRun, ShrunkSize};
 
@@ -57,6 +57,10 @@ impl Encoded {
         Encoded(seed, world.to_json(plan).unwrap_or_default())
     }
 
+    pub(crate) fn of_json(seed: u64, plan: String) -> Encoded {
+        Encoded(seed, plan)
+    }
+
     /// Returns nothing if the requests could not be written, or cannot be read.
     pub(crate) fn read(&self, world: &dyn AnyWorld) -> Option<FailingRun> {
         Some(FailingRun { seed: self.0, plan: world.of_json(&self.1).ok()? })
@@ -100,7 +104,7 @@ pub(crate) struct Ended {
     pub(crate) outcome: Outcome,
     /// The step that never returned.
     pub(crate) fatal: Option<FatalStep>,
-    /// Its failure [needs](crate::needs) a forgotten connection.
+    /// Its failure probably [needs](crate::needs) a forgotten connection.
     pub(crate) has_need: bool,
     /// The deviations of a failure, if the search has recorded them.
     pub(crate) plan: Option<Encoded>,
@@ -116,6 +120,6 @@ impl Ended {
     /// The signature under which its failure is counted.
     pub(crate) fn signature(&self) -> Option<Signature> {
         let signature = self.outcome.failure.as_ref()?.signature();
-        Some(if self.has_need { with_need(&signature) } else { signature })
+        Some(if self.has_need { Need::Forgotten.added_to(&signature) } else { signature })
     }
 }

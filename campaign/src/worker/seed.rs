@@ -7,7 +7,7 @@ use crate::needs::{Forgotten, Harsh, has_forgotten};
 use crate::tested::Tested;
 
 /// Runs a seed in a world of its task. A new failure after a forgotten connection takes up to two more runs, which tell
-/// whether it needs that. Calls `before_run` before each of these.
+/// whether it may need that. Calls `before_run` before each of these.
 pub(super) fn run_seed(
     (scenario, task): (Tested<'_>, &Task),
     world: &dyn AnyWorld,
@@ -16,7 +16,7 @@ pub(super) fn run_seed(
 ) -> Ended {
     let outcome = world.search(seed);
     let plan = world.failing_plan();
-    let lacks = Harsh::ALL.map(|faults| plan.as_ref().is_some_and(|it| !faults.is_in(it)));
+    let lacks = Harsh::ALL.map(|faults| plan.as_ref().is_some_and(|it| !faults.is_in(world, it)));
     let plan = plan.map(|it| Encoded::new(world, seed, &it));
     let may_need = |failure: &&Failure| {
         scenario.isolation().is_some()
@@ -32,7 +32,10 @@ pub(super) fn run_seed(
         before_run();
         let recorded = plan.as_ref().and_then(|it| it.read(world));
         let plan = recorded.map_or_else(|| world.record(seed, None).deviations, |it| it.plan);
-        matches!(Forgotten::of(world, (seed, &plan), failure, &|_| before_run()), Forgotten::Needed)
+        matches!(
+            Forgotten::of(world, (seed, &plan), failure, &|_| before_run()),
+            Forgotten::Suspected
+        )
     });
     Ended { has_need, plan, lacks, ..Ended::new(seed, outcome) }
 }

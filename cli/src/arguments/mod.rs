@@ -12,6 +12,7 @@ mod new;
 mod values;
 
 use std::ffi::OsString;
+use std::num::NonZeroUsize;
 use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -29,7 +30,7 @@ pub(crate) use images::Images;
 pub(crate) use incident::Incident;
 pub(crate) use new::New;
 pub(crate) use values::Seeds;
-use values::{parse_range, parse_seed, parse_time};
+use values::{parse_jobs, parse_range, parse_seed, parse_time};
 
 /// The name that stands for all scenarios, or all bugs.
 pub(crate) const ALL: &str = "all";
@@ -429,6 +430,9 @@ pub(crate) struct Shrink {
     /// Time that shrinking and --prove may take, such as 90s or 8h.
     #[arg(long = "for", value_name = "TIME", value_parser = parse_time)]
     pub(crate) time_limit: Option<Duration>,
+    /// Number of threads [default: one per core].
+    #[arg(short, long, value_name = "N", value_parser = parse_jobs)]
+    pub(crate) jobs: Option<NonZeroUsize>,
     /// Then try all smaller lists, from the smallest up.
     #[arg(long)]
     pub(crate) prove: bool,

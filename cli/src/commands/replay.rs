@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use serde::Serialize;
 use stormglass_campaign::{self as campaign, STEP_RETURNS, counted};
+use stormglass_replay::internal::is_story;
 use stormglass_replay::{Drift, Moved, RawLog, Step, StepNow, Unmatched, shown, write_line};
 
 use super::story::is_of_manifest;
@@ -135,7 +136,10 @@ fn text(log: &Opened, replayed: &Replayed, arguments: &Replay, repair: Option<&s
         let _ = writeln!(text, "  the first line of the story that differs:");
         let (then, now) = (shortened(then), shortened(now));
         let _ = writeln!(text, "    then {then}\n    now  {now}");
-    } else if *verdict == "drifted" && replayed.replay.first_difference.is_none() {
+    } else if *verdict == "drifted"
+        && replayed.replay.first_difference.is_none()
+        && log.scenario.story(&log.raw).is_ok_and(|it| is_story(&it))
+    {
         let _ = writeln!(text, "  the story is the same; the difference is in steps that it omits");
     }
     write_drift(&mut text, replayed.replay, step);

@@ -48,7 +48,8 @@ pub(crate) fn shrink(session: &mut Session, arguments: &Shrink) -> Result<Exit, 
         to_the_end: true,
         progress: session.progress,
     });
-    let shrunk = log.scenario.shrink_with_progress(&log.raw, budget, prove, &out, session.progress);
+    let shrunk =
+        log.scenario.shrink_on(arguments.jobs, &log.raw, (budget, prove), &out, session.progress);
     let Some(mut shrink) = shrunk? else {
         session.print(&json!({ "verdict": "absent" }), || {
             "absent: it no longer happens, so there is nothing to shrink".to_owned()

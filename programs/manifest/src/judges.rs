@@ -13,6 +13,7 @@ use stormglass_simulator::{
 use crate::Manifest;
 use crate::antithesis::Timeline;
 use crate::assertions::Assertions;
+use crate::gaps::Usage;
 use crate::known::Signs;
 use crate::manifest::Role;
 use crate::operators::Progress;
@@ -22,7 +23,7 @@ use crate::work::Work;
 /// The machine of each node.
 pub(crate) type Node = Program<Request, Answer>;
 
-const ASSERTIONS: &str = "assertions hold";
+pub(crate) const ASSERTIONS: &str = "assertions hold";
 pub(crate) const CHECKS: &str = "checks pass";
 pub(crate) const CHECKS_END: &str = "checks end in time";
 const PROTOCOL: &str = "clients follow the protocol";
@@ -35,9 +36,10 @@ pub(crate) struct Judges {
     pub(crate) operators: Progress,
     pub(crate) timeline: Timeline,
     pub(crate) signs: Signs,
+    pub(crate) usage: Usage,
     /// The nodes that have not got ready before the end of the fault phase. The faults wait for them.
     pub(crate) setting_up: BTreeSet<NodeId>,
-    /// The first violation of each property.
+    /// The latest violation of each property. A run continues after that of a known defect.
     violations: BTreeMap<&'static str, Violation>,
     /// The `finally` commands that run, each with the violation for the case that it does not end.
     running: BTreeMap<NodeId, Violation>,
@@ -224,7 +226,15 @@ impl Judges {
     }
 
     fn report(&mut self, property: &'static str, violation: Violation) {
-        self.violations.entry(property).or_insert(violation);
+        if self.violations.get(property).is_none_or(|it| it.cause != violation.cause) {
+            self.violations.insert(property, violation);
+        }
+    }
+
+    /// The time at which the `finally` commands have begun, while they have time left.
+    pub(crate) fn start_of_finally(&self, manifest: &Manifest, now: Time) -> Option<Time> {
+        let start = self.deadline.since(Time::ZERO).checked_sub(manifest.phases.check)?;
+        (now <= self.deadline).then_some(Time::ZERO + start)
     }
 
     /// True if the rest of the recovery phase can show nothing more.

@@ -1,12 +1,23 @@
-//! The known defects of a manifest, and the signs by which a run shows one.
+//! The known defects of a manifest, the signs by which a run shows one, and the failures that it excuses.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
-use stormglass_kernel::internal::Family;
+use stormglass_kernel::internal::{Family, NamedFault};
+use stormglass_machine::{NodeId, Time};
+use stormglass_process::internal::{CHANGES, Driver as _, EFFECTS};
 use stormglass_replay::internal::heading;
-use stormglass_simulator::{Cluster, Event, Failure};
+use stormglass_simulator::internal::UNJUDGED;
+use stormglass_simulator::{
+    Cluster, Counters, Event, Failure, LONGEST_SPAN, NO_PANIC, SIMULATED_CALLS, Signature,
+};
 
-use crate::judges::Node;
+use crate::judges::{ASSERTIONS, CHECKS, CHECKS_END, Judges, Node};
+use crate::manifest::{Manifest, Role};
+use crate::work;
+
+/// Time after which a server starts again that a known defect has ended.
+const RESTART: Duration = Duration::from_millis(500);
 
 /// A table `[[known]]`. Each of its lists of texts or faults needs one match, unless it is empty.
 #[derive(Clone, Debug)]
@@ -14,13 +25,15 @@ pub(crate) struct Defect {
     pub(crate) name: String,
     /// Parts of signatures.
     pub(crate) failures: Vec<String>,
+    /// The nodes that have it. Empty if any node may.
+    pub(crate) nodes: Vec<NodeId>,
     pub(crate) outputs: [Vec<String>; 2],
     pub(crate) faults: Vec<Fault>,
     /// The port at which the fault of a family must have hit a connection.
-    pub(crate) port: Option<u32>,
+    pub(crate) port: Option<u16>,
 }
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Fault {
     Crash,
     /// A cut that has lost a packet.
@@ -34,17 +47,15 @@ impl Fault {
         matches!(self, Fault::Family(family) if family.row().has_port)
     }
 
-    fn is(self, port: Option<u32>, event: Event<'_, Node>) -> bool {
-        match (self, event) {
-            (Fault::Crash, Event::Crashed { .. }) | (Fault::Cut, Event::CutOff { .. }) => true,
-            // The subject of a fault, such as a file, comes before the description.
-            (Fault::Family(family), Event::Misbehaved { site, .. }) => {
-                site.strip_suffix(family.row().point.description).is_some_and(|subject| {
-                    let last = subject.trim_end_matches([':', ' ']).rsplit(' ').next();
-                    port.is_none() || port == last.and_then(|word| word.parse().ok())
-                })
+    /// The fault that an event shows, with its port.
+    fn of(event: Event<'_, Node>) -> Option<(Fault, Option<u16>)> {
+        match event {
+            Event::Crashed { .. } => Some((Fault::Crash, None)),
+            Event::CutOff { .. } => Some((Fault::Cut, None)),
+            Event::Misbehaved { site, .. } => {
+                NamedFault::read(site).map(|it| (Fault::Family(it.family), it.port))
             }
-            _ => false,
+            _ => None,
         }
     }
 }
@@ -53,59 +64,194 @@ fn has_any(output: &str, texts: &[String]) -> bool {
     texts.iter().any(|text| output.contains(text))
 }
 
-/// The signs that a run has had, by the positions of their defects.
+/// A failure after which a run has continued.
+struct Met {
+    /// The position of its defect.
+    defect: usize,
+    signature: Signature,
+    /// The node that has failed, unless the failure is one of the whole system.
+    node: Option<NodeId>,
+}
+
+/// The signs that a run has had, and the defects that it has met. Both name a defect by its position.
 #[derive(Default)]
 pub(crate) struct Signs {
-    /// Each with the position of a list of texts.
-    printed: BTreeSet<(usize, usize)>,
+    /// Each with the position of a list of texts, and the node that has printed one of them.
+    printed: BTreeSet<(usize, usize, NodeId)>,
     fired: BTreeSet<usize>,
+    /// The node of the latest step.
+    stepping: Option<NodeId>,
+    /// The time at which each node has had its warm-up since its latest start.
+    ready: BTreeMap<NodeId, Time>,
+    warm_up: Duration,
+    met: Vec<Met>,
+    /// The time up to which a defect keeps the system from working, and that defect.
+    outage: Option<(Time, usize)>,
+    /// The next crash only ends a process that a defect has failed.
+    is_restarting: bool,
 }
 
 impl Signs {
     pub(crate) fn observe(
         &mut self,
         defects: &[Defect],
+        warm_up: Duration,
         cluster: &Cluster<Node>,
         event: Event<'_, Node>,
     ) {
-        for (position, defect) in defects.iter().enumerate() {
-            if let Event::Stepped { node, .. } = event
-                && let Some(program) = cluster.get(node)
-            {
-                let found = defect
-                    .outputs
-                    .iter()
-                    .enumerate()
-                    .filter(|(_, texts)| has_any(program.new_output(), texts));
-                self.printed.extend(found.map(|(list, _)| (position, list)));
+        match event {
+            _ if defects.is_empty() => {}
+            Event::Started { node } => {
+                self.warm_up = warm_up;
+                self.ready.insert(node, cluster.now() + warm_up);
             }
-            if defect.faults.iter().any(|fault| fault.is(defect.port, event)) {
-                self.fired.insert(position);
+            Event::Input { node, .. } => self.stepping = Some(node),
+            Event::Stepped { node, .. } => self.read_output(defects, cluster, node),
+            Event::Crashed { .. } if self.is_restarting => self.is_restarting = false,
+            _ => {
+                let Some((fault, port)) = Fault::of(event) else { return };
+                let has_it = |it: &Defect| {
+                    it.faults.contains(&fault) && (it.port.is_none() || it.port == port)
+                };
+                self.fired.extend((0..defects.len()).filter(|it| has_it(&defects[*it])));
             }
         }
     }
 
-    /// The first defect whose signs the run has had.
-    pub(crate) fn defect<'d>(
+    fn read_output(&mut self, defects: &[Defect], cluster: &Cluster<Node>, node: NodeId) {
+        let output = cluster.get(node).map_or("", Node::new_output);
+        for (position, defect) in defects.iter().enumerate() {
+            let found = (0..2).filter(|list| has_any(output, &defect.outputs[*list]));
+            self.printed.extend(found.map(|list| (position, list, node)));
+        }
+    }
+
+    /// The node that has failed, unless the failure is one of the whole system.
+    fn culprit(&self, failure: &Failure) -> Option<NodeId> {
+        let is_of_node = [NO_PANIC, SIMULATED_CALLS, ASSERTIONS].contains(&&*failure.property);
+        self.stepping.filter(|_| is_of_node)
+    }
+
+    /// The first defect whose signs a failure has, or that has caused the same failure of the same node before.
+    fn shown(
         &self,
-        defects: &'d [Defect],
+        defects: &[Defect],
         cluster: &Cluster<Node>,
         failure: &Failure,
-    ) -> Option<&'d Defect> {
-        let signature = failure.signature().to_string();
-        let heading = heading(&signature, true);
-        let found = defects.iter().enumerate().find(|(position, defect)| {
+    ) -> Option<usize> {
+        let (signature, culprit) = (failure.signature(), self.culprit(failure));
+        let name = signature.to_string();
+        let heading = heading(&name, true);
+        let found = defects.iter().enumerate().position(|(position, defect)| {
+            let is_concerned = |node: NodeId| match &defect.nodes[..] {
+                [] => culprit.is_none_or(|it| it == node),
+                nodes => nodes.contains(&node),
+            };
             // A step that ends with a crash is not observed.
+            let has_printed = |list: usize, node: NodeId| {
+                self.printed.contains(&(position, list, node))
+                    || cluster
+                        .get(node)
+                        .is_some_and(|it| has_any(it.new_output(), &defect.outputs[list]))
+            };
             let is_printed = |(list, texts): (usize, &Vec<String>)| {
                 texts.is_empty()
-                    || self.printed.contains(&(*position, list))
                     || has_any(&failure.violation.detail, texts)
-                    || cluster.live().any(|(_, it)| has_any(it.new_output(), texts))
+                    || cluster.ids().any(|node| is_concerned(node) && has_printed(list, node))
             };
-            defect.failures.iter().any(|part| signature.contains(part) || heading.contains(part))
+            defect.failures.iter().any(|part| name.contains(part) || heading.contains(part))
+                && culprit.is_none_or(is_concerned)
                 && defect.outputs.iter().enumerate().all(is_printed)
-                && (defect.faults.is_empty() || self.fired.contains(position))
+                && (defect.faults.is_empty() || self.fired.contains(&position))
         });
-        found.map(|(_, defect)| defect)
+        let is_same = |met: &&Met| met.signature == signature && met.node == culprit;
+        found.or_else(|| Some(self.met.iter().find(is_same)?.defect))
+    }
+
+    /// True if a defect keeps the system from working for the rest of the run.
+    pub(crate) fn is_out_for_good(&self) -> bool {
+        self.outage.is_some_and(|(until, _)| until == Time::MAX)
+    }
+
+    fn extend_outage(&mut self, until: Time, defect: usize) {
+        self.outage = self.outage.max(Some((until, defect)));
+    }
+}
+
+impl Manifest {
+    /// The position of the defect that explains a failure: by its signs, or since the system had to work during an
+    /// outage that the defect has caused.
+    pub(crate) fn defect_of(
+        &self,
+        judges: &Judges,
+        cluster: &Cluster<Node>,
+        failure: &Failure,
+    ) -> Option<usize> {
+        judges.signs.shown(&self.known, cluster, failure).or_else(|| {
+            let (until, defect) = judges.signs.outage?;
+            let needed_from = match &*failure.property {
+                CHECKS => judges.start_of_finally(self, cluster.now())?,
+                property if self.needs_recovery(property) => {
+                    Time::ZERO + cluster.now().since(Time::ZERO + cluster.time_in_recovery()?)
+                }
+                _ => return None,
+            };
+            (until > needed_from).then_some(defect)
+        })
+    }
+
+    /// True for a property that only a working system can have.
+    fn needs_recovery(&self, property: &str) -> bool {
+        self.properties_of_recovery().contains(&property) || [CHANGES, EFFECTS].contains(&property)
+    }
+
+    /// Notes a failure that a defect explains. If the run can continue, returns the time for which the failed node
+    /// stays down.
+    pub(crate) fn meet(
+        &self,
+        judges: &mut Judges,
+        cluster: &Cluster<Node>,
+        failure: &Failure,
+    ) -> Option<Duration> {
+        let (defect, now) = (self.defect_of(judges, cluster, failure)?, cluster.now());
+        let (signs, property) = (&mut judges.signs, &*failure.property);
+        let node = signs.culprit(failure);
+        let is_repeated = signs.met.iter().any(|met| met.node == node);
+        signs.met.push(Met { defect, signature: failure.signature(), node });
+        let Some(node) = node.filter(|_| property != ASSERTIONS) else {
+            // The failure of one check says nothing about the next one.
+            if self.needs_recovery(property)
+                && ![CHECKS, CHECKS_END, work::DONE].contains(&property)
+            {
+                signs.extend_outage(Time::MAX, defect);
+            }
+            return Some(Duration::ZERO);
+        };
+        if self.node(node).0 != Role::Server {
+            signs.extend_outage(Time::MAX, defect);
+            return None;
+        }
+        // Another failure of this node needs signs of its own.
+        signs.printed.retain(|(position, _, printer)| (*position, *printer) != (defect, node));
+        signs.is_restarting = true;
+        let cannot_start =
+            is_repeated && signs.ready.get(&node).is_some_and(|it| now <= *it + RESTART);
+        // All nodes start at the end of the fault phase, so its last attempt comes then.
+        let is_for_good = cannot_start && cluster.time_in_recovery().is_some();
+        signs.extend_outage(
+            if is_for_good { Time::MAX } else { now + RESTART + signs.warm_up },
+            defect,
+        );
+        Some(if cannot_start { LONGEST_SPAN } else { RESTART })
+    }
+
+    /// Counts a run in which a defect has left nothing to judge, or has failed a judge itself.
+    pub(crate) fn count_defects(&self, signs: &Signs, counters: &mut Counters) {
+        let is_judged = (self.clients.is_some() || self.has_finally() || self.set_up.is_some())
+            && signs.met.iter().all(|met| met.node.is_some())
+            && !signs.is_out_for_good();
+        if !signs.met.is_empty() && !is_judged {
+            counters.add(&format!("{UNJUDGED}nothing was judged"), 1);
+        }
     }
 }

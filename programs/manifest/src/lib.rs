@@ -25,6 +25,7 @@ mod error;
 mod example;
 mod exec;
 mod files;
+mod gaps;
 mod http;
 mod images;
 mod judges;

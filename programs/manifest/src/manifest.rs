@@ -54,6 +54,8 @@ pub struct Manifest {
     /// The table `[settings]`.
     pub(crate) varied: Vec<Setting>,
     pub(crate) known: Vec<Defect>,
+    /// A [gap](crate::gaps) fails its campaigns.
+    pub(crate) is_draft: bool,
     pub(crate) set_up: Option<SetUp>,
     pub(crate) phases: Phases,
     pub(crate) faults: Faults,

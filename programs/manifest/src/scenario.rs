@@ -286,12 +286,17 @@ impl Driver<Request, Answer, Judges> for Manifest {
     ) {
         judges.operators.observe(self, warm_up, cluster, event);
         judges.timeline.observe(self, warm_up, cluster, event);
-        judges.signs.observe(&self.known, cluster, event);
+        judges.signs.observe(&self.known, warm_up, cluster, event);
+        judges.usage.observe(self, cluster, event);
         judges.judge(self, warm_up, cluster, event);
     }
 
     fn properties_of_recovery(&self) -> &'static [&'static str] {
         &[PROGRESS, CHECKS, CHECKS_END, EQUAL, HEALTHY, work::DONE]
+    }
+
+    fn lists_defects(&self) -> bool {
+        !self.known.is_empty()
     }
 
     fn known_defect(
@@ -300,11 +305,22 @@ impl Driver<Request, Answer, Judges> for Manifest {
         cluster: &Cluster<judges::Node>,
         failure: &Failure,
     ) -> Option<&str> {
-        Some(&judges.signs.defect(&self.known, cluster, failure)?.name)
+        Some(&self.known[self.defect_of(judges, cluster, failure)?].name)
+    }
+
+    fn meet_defect(
+        &self,
+        judges: &mut Judges,
+        cluster: &Cluster<judges::Node>,
+        failure: &Failure,
+    ) -> Option<Duration> {
+        self.meet(judges, cluster, failure)
     }
 
     fn delays(&self, judges: &Judges, now: Time, next: Option<&Request>) -> bool {
-        judges.delay(now, next) || judges.operators.delays(now, next) || judges.timeline.is_busy()
+        // Commands inside a server that never starts again would be awaited for ever.
+        let has_commands = || judges.operators.delays(now, next) || judges.timeline.is_busy();
+        judges.delay(now, next) || !judges.signs.is_out_for_good() && has_commands()
     }
 
     fn pacing(&self) -> Option<&dyn Pacing<judges::Node, Judges>> {
@@ -320,6 +336,8 @@ impl Driver<Request, Answer, Judges> for Manifest {
         judges.operators.count(self, counters);
         judges.timeline.count(self, counters);
         judges.count_unjudged(self, counters);
+        judges.usage.count(self, counters);
+        self.count_defects(&judges.signs, counters);
     }
 
     fn inputs(&self) -> Vec<(String, String)> {

@@ -1,6 +1,6 @@
 //! Known defects.
 
-use stormglass_campaign::{Options, Runnable as _, campaign};
+use stormglass_campaign::Runnable as _;
 
 use crate::Project;
 use crate::summaries::shop;
@@ -49,14 +49,70 @@ fn a_crash_is_known_by_the_fault_and_the_output_of_its_own_step() {
 }
 
 #[test]
-fn a_verdict_says_that_known_defects_have_prevented_a_check() {
-    let keys = "faults.only = []\nchecks.finally = 'true'";
-    let project = project(keys, "sleep 1; exit 3", "failure = 'exit'");
-    let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
-    let report = campaign(&scenario, &Options::new(0..2));
-    let expected = "FAILED: only known defects occur, but in 2 seeds the check `true` of finally-0 \
-                    has never ended; a known defect has ended each run, so try more seeds";
-    assert!(!report.passed && report.verdict().to_string().contains(expected), "{report}");
+fn a_campaign_fails_if_known_defects_leave_nothing_to_judge() {
+    for (keys, script, failure) in [
+        ("", "sleep 1; exit 3", "exit"),
+        ("checks.finally = 'false'", "exec sleep 1000", "checks pass"),
+        ("checks.finally = 'true'", "exit 3", "exit"),
+    ] {
+        let keys = format!("faults.only = []\n{keys}");
+        let report = project(&keys, script, &format!("failure = '{failure}'")).report(2);
+        let expected = "FAILED: only known defects occur, but in 2 seeds nothing was judged; each \
+                        run has had a known defect, so try more seeds";
+        assert!(!report.passed && report.verdict().to_string().contains(expected), "{report}");
+    }
+}
+
+#[test]
+fn the_output_of_one_node_excuses_no_other() {
+    let keys = "faults.only = []\nnodes.app.run = \"sh -c 'sleep 1; exit 1'\"";
+    for (signs, is_known) in [
+        ("output = 'refused'", false),
+        ("node = 'db'", false),
+        ("node = 'app-0'", true),
+        ("node = ['app', 'db']\noutput = 'refused'", true),
+    ] {
+        let signs = format!("failure = 'programs keep running'\n{signs}");
+        let run =
+            project(keys, "echo refused; exec sleep 1000", &signs).failure(1).expect("it fails");
+        assert_eq!(run.known, is_known, "{signs}");
+    }
+}
+
+/// A server that ends once by the known defect, and then runs a command.
+fn ending_once(then: &str, check: &str) -> Project {
+    let script = format!("if mkdir /tmp/lock; then sleep 1; echo old; exit 3; fi; {then}");
+    let keys = format!("faults.only = []\nchecks.finally = {check}");
+    project(&keys, &script, "failure = 'programs keep running'\noutput = 'old'")
+}
+
+#[test]
+fn a_run_continues_after_a_known_end() {
+    for (then, check, new) in [
+        ("exec sleep 1000", "'true'", None),
+        ("exec sleep 1000", "'false'", Some("checks pass [false]")),
+        ("sleep 1; kill -SEGV $$", "'true'", Some("nothing panics [SIGSEGV of sh]")),
+    ] {
+        let project = ending_once(then, check);
+        let run = project.failure(1).expect("it fails");
+        assert_eq!(run.signature.as_deref().filter(|_| !run.known), new);
+    }
+    let report = ending_once("exec sleep 1000", "'true'").report(1);
+    assert!(report.passed && report.known.len() == 1, "{report}");
+}
+
+#[test]
+fn a_server_that_cannot_start_excuses_the_checks_that_need_it() {
+    let run = ending_once("exit 3", "'false'").failure(1).expect("it fails");
+    assert_eq!(run.signature.as_deref(), Some("nothing panics [exit of sh; known as: old bug]"));
+}
+
+#[test]
+fn a_known_failure_of_a_check_hides_no_other_check() {
+    let keys = "faults.only = []\nchecks.finally = ['false', \"sh -c 'sleep 1; exit 2'\"]";
+    let report = project(keys, "exec sleep 1000", "failure = '[false]'").report(1);
+    let [found] = &report.failures[..] else { panic!("{report}") };
+    assert!(found.signature.contains("exit 2") && found.log.is_some(), "{report}");
 }
 
 #[test]
@@ -93,6 +149,7 @@ fn a_defect_that_would_match_all_failures_or_none_is_refused() {
         ("failure = 'x'\nfault = 'cut'\nport = 80", "needs a fault of connections"),
         ("failure = 'x'\nfault = 'full disk'\nport = 80", "needs a fault of connections"),
         ("failure = []", "is empty"),
+        ("failure = 'x'\nnode = 'bd'", "no such group or host"),
         ("failure = 'x'\nfault = 'failing synk'", "failing sync"),
     ] {
         let error = project("", "", signs).open().expect_err("it is invalid");

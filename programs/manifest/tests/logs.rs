@@ -64,6 +64,17 @@ fn a_replay_takes_the_manifest_and_the_scripts_of_today() {
 }
 
 #[test]
+fn a_log_without_a_story_has_no_line_that_differs() {
+    let (project, _) = failed();
+    let scenario = project.open().expect("it is valid").scenario().expect("its node starts");
+    let world = stormglass_replay::Simulate::world(&scenario, false);
+    let run = world.record(0, None);
+    let mut log = world.bare_log(0, run.deviations, run.outcome).expect("it fails");
+    log.expected.chain += 1;
+    assert_eq!(world.replay_log(&log).first_difference, None);
+}
+
+#[test]
 fn a_log_still_matches_after_its_defect_is_listed() {
     let (project, log) = failed();
     let project = project

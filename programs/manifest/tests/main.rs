@@ -2,6 +2,7 @@
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 
 mod antithesis;
+mod baseline;
 mod busy;
 mod compose;
 mod dns;
@@ -39,7 +40,7 @@ mod workloads;
 
 use std::fs;
 
-use stormglass_campaign::{Run, Runnable as _};
+use stormglass_campaign::{Options, Report, Run, Runnable as _};
 use stormglass_manifest::Manifest;
 use tempfile::TempDir;
 
@@ -63,6 +64,14 @@ impl Project {
 
     fn without_folder(&self, error: impl ToString) -> String {
         error.to_string().replace(&format!("{}/", self.0.path().display()), "")
+    }
+
+    /// The report of a campaign over the first seeds.
+    #[track_caller]
+    fn report(&self, seeds: u64) -> Report {
+        let scenario = self.open().expect("it is valid").scenario().expect("its nodes start");
+        let out = self.0.path().join("logs");
+        scenario.campaign(&Options { out, shrink_attempts: 20, ..Options::new(0..seeds) })
     }
 
     /// The first of these seeds that fails.

@@ -18,8 +18,10 @@ use stormglass_simulator::{Asked, Checker, Cluster, LoggedRequest, Scenario, Ver
 pub use self::tries::Tries;
 use crate::{Program, Programs};
 
-pub(crate) const CHANGES: &str = "changes complete after the faults";
-pub(crate) const EFFECTS: &str = "confirmed changes take effect";
+/// The property that each kind of change succeeds after the faults.
+pub const CHANGES: &str = "changes complete after the faults";
+/// The property that reads show those changes.
+pub const EFFECTS: &str = "confirmed changes take effect";
 
 /// Distance of the planned times, which only decide the order.
 const TURN: Duration = Duration::from_micros(1);

@@ -174,7 +174,7 @@ impl Prepared {
             let (rehearsal, layouts) = &mut self.rehearsal(all, stage)?;
             rehearsal.back_off();
             let ready = time_until_ready(all, rehearsal, stage, steps)
-                .map_err(|problem| rehearsal.trace.append_to(problem))?;
+                .map_err(|it| rehearsal.trace.append_to(it + "\nThis fails without any fault."))?;
             let ready = ((!rehearsal.has_backed_off()).then_some(ready), rehearsal.most_calls());
             let problem =
                 failed_start(all, rehearsal, stage, steps).map(|it| rehearsal.trace.append_to(it));

@@ -16,6 +16,12 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         }
     }
 
+    /// True if another node has one of its volumes.
+    #[doc(hidden)]
+    pub fn shares_volumes(&self) -> bool {
+        self.boot.layout.shares_volumes()
+    }
+
     #[inline]
     pub(super) fn borrow_volumes(&mut self, is_first: bool) {
         if let (Some(volumes), Some(running)) = (self.volumes.get(), &mut self.running) {

@@ -205,6 +205,14 @@ where
         let undone = self.leave_volumes(undone, 0, env);
         let Some(running) = &mut self.running else { return };
         let kernel = running.kernel();
+        // A step that has failed by a known defect has left its actions.
+        for action in kernel.actions() {
+            match action {
+                Action::Send { to, packet } => env.send(to, packet),
+                Action::Write(change) => env.write(change),
+                Action::Flush => {}
+            }
+        }
         for effect in undone.iter().rev() {
             if let Effect::Send { to, message } = effect
                 && !message.is_letter()

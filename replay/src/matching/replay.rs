@@ -11,6 +11,9 @@ use crate::matching::verdict::{Verdict, verdict};
 use crate::story::lines::{self, Form};
 use crate::story::timeline::Timeline;
 
+/// Stands in a log that was written without another run. Logs contain it, so it is final.
+const NO_STORY: &str = "There was no time for the story; `replay LOG --story` prints it.";
+
 /// Most expensive runs in which a replay adapts a log. After a fix, the user waits for all of them.
 const EXPENSIVE_RUNS: u64 = 8;
 
@@ -93,6 +96,7 @@ impl dyn AnyWorld + '_ {
         drift.compare_inputs(log, &inputs);
         let first_difference = match verdict {
             Verdict::Exact => None,
+            _ if !is_story(&log.story) => None,
             _ => first_different_line(&log.story, &story),
         };
         Comparison {
@@ -175,11 +179,14 @@ impl dyn AnyWorld + '_ {
             expected,
             deviations: plan,
             context: None,
-            story: vec![
-                "There was no time for the story; `replay LOG --story` prints it.".to_owned(),
-            ],
+            story: vec![NO_STORY.to_owned()],
         })
     }
+}
+
+/// False for the line that a log has in place of its story.
+pub fn is_story(lines: &[String]) -> bool {
+    lines != [NO_STORY]
 }
 
 fn first_different_line(then: &[String], now: &[String]) -> Option<(String, String)> {

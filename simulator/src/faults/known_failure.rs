@@ -13,6 +13,9 @@ use crate::{Counters, Deviation, Signature, bounds_events};
 pub(super) const ENTRY: Entry =
     Entry { families: &[], drawn: Drawn::Otherwise, recorded: |_| None, candidates: |_, _| {} };
 
+/// Stands in the place of a property for all defects that a test lists. Logs contain it, so it is final.
+const LISTED: &str = "a listed defect";
+
 /// A failure that does not end the run. Once it has happened, the run ignores its property.
 ///
 /// Panics and the bounds of events end a run all the same.
@@ -24,6 +27,17 @@ impl KnownFailure {
     /// Name of the counter of the runs that continued after this failure.
     pub fn counter(signature: &Signature) -> String {
         format!("runs that continued after {signature}")
+    }
+
+    /// The deviation that lets a run continue after the defects that its test lists.
+    pub(crate) fn of_listed() -> Deviation {
+        let signature = Signature { property: LISTED.to_owned(), cause: String::new() };
+        Deviation::KnownFailure(KnownFailure(signature))
+    }
+
+    /// The position of that deviation in a plan.
+    pub(crate) fn position_of_listed(plan: &[Deviation]) -> Option<usize> {
+        Self::position(plan, LISTED, "")
     }
 
     /// The known failures that have happened in a run.

@@ -321,7 +321,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         if let Some(caught) = machine.take_panic()
             && self.ends_with_panic(node, caught)
         {
-            return;
+            return self.restart_after_defect(node);
         }
         if self.decisions.aim().is_some() {
             self.aim_at(node, is_start);

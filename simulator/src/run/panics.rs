@@ -57,6 +57,18 @@ impl<S: Scenario> Run<'_, '_, S> {
         false
     }
 
+    /// Kills and restarts a node whose step has failed, if a listed defect explains that.
+    #[cold]
+    pub(super) fn restart_after_defect(&mut self, node: NodeId) {
+        if let Some(down) = self.world.excuse() {
+            self.world.effects.clear();
+            let ended = self.go_down(node, down, 0);
+            // The syncs of that step have returned.
+            self.world.cluster.nodes[node.index()].disk.flush();
+            self.crashed(node, ended);
+        }
+    }
+
     fn fail_by_panic(&mut self, place: &str, message: String, hint: Option<String>) {
         self.points_fired();
         let mut failure = panic::failure(place, message, self.events);

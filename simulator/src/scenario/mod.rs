@@ -139,6 +139,13 @@ pub trait Scenario: Sized + Sync {
         None
     }
 
+    /// The result of its fault-free run, if a campaign judges that first. The first call makes the run, and learns the
+    /// profile from it.
+    #[doc(hidden)]
+    fn baseline(&self) -> Option<&crate::strategy::Baseline> {
+        None
+    }
+
     /// True if a run takes about a second or more, so that a campaign must make few. It depends on no clock.
     #[doc(hidden)]
     fn is_expensive(&self) -> bool {
@@ -313,6 +320,18 @@ pub trait Scenario: Sized + Sync {
         _cluster: &Cluster<Self::Machine>,
         _failure: &crate::Failure,
     ) -> Option<&str> {
+        None
+    }
+
+    /// Notes a failure that a known defect explains. If the run can continue, returns the time for which the node stays
+    /// down whose process has failed.
+    #[doc(hidden)]
+    fn meet_defect(
+        &self,
+        _ghost: &mut Self::Ghost,
+        _cluster: &Cluster<Self::Machine>,
+        _failure: &crate::Failure,
+    ) -> Option<Duration> {
         None
     }
 

@@ -3,6 +3,7 @@
 //! A [`Strategy`] follows from the description of a scenario, and replays may depend on it. A [`Profile`] is learned from
 //! a run without faults. Only seeds read it, and they turn it into ordinary deviations.
 
+mod baseline;
 pub mod effort;
 mod limits;
 mod profile;
@@ -14,9 +15,11 @@ use std::time::Duration;
 
 use stormglass_machine::{FaultSwitch, Rng};
 
+pub use self::baseline::{Baseline, QuietRun, WARNING};
 pub use self::limits::{Bound, Limits, NodeFaults, Outage};
 pub use self::profile::{Observations, Profile};
 pub use self::times::leaves_room;
+use crate::Deviation;
 
 /// Number of the first seeds, which have no storm. A multiple of [`CYCLE`].
 const OPENING: u64 = 36;
@@ -52,6 +55,23 @@ pub struct Strategy {
     pub has_chosen_sharing: bool,
     /// The properties that a correct system may violate if it gets too little time after the faults.
     pub properties_of_recovery: Vec<&'static str>,
+    /// The test lists known defects, and its seeds continue after them.
+    pub lists_defects: bool,
+    /// Reads the text that a log has for a fault of the nodes' operating system.
+    pub read_site: Option<fn(&str) -> Option<SiteKind>>,
+}
+
+/// The faults of the nodes' operating system that a campaign tells from all others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SiteKind {
+    /// A node is stopped gracefully.
+    Stop,
+    /// A connection is reset.
+    Reset,
+    /// A connection stays silent for ever.
+    Forgotten,
+    /// No fault, but a random choice of the workload.
+    Choice,
 }
 
 /// The use that a seed with few faults makes of a fault family.
@@ -83,6 +103,19 @@ pub enum Turn {
 }
 
 impl Strategy {
+    /// The kind of a deviation, if it has one.
+    pub fn kind_of(&self, deviation: &Deviation) -> Option<SiteKind> {
+        let Deviation::Site(fault) = deviation else { return None };
+        self.read_site?(&fault.site)
+    }
+
+    /// False for the workload and the configuration of a run.
+    pub fn is_fault(&self, deviation: &Deviation) -> bool {
+        use Deviation::{Knob, KnownFailure, Nodes, Request};
+        !matches!(deviation, Request { .. } | Nodes { .. } | Knob(_) | KnownFailure(_))
+            && self.kind_of(deviation) != Some(SiteKind::Choice)
+    }
+
     /// The job of a seed.
     pub fn turn(&self, seed: u64) -> Turn {
         let first_place = if self.learns { 0 } else { FIRST_PLACE };

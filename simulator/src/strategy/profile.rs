@@ -7,8 +7,6 @@ use serde::{Deserialize, Serialize};
 use stormglass_machine::{Effect, Machine, NodeId, Rng};
 
 use super::trials::Trials;
-use crate::decisions::Decider;
-use crate::run::Run;
 use crate::{Cluster, Event, Scenario, Watch, World};
 
 /// No outage aims at a longer timeout.
@@ -131,20 +129,5 @@ impl Observations {
             self.profile.trials = sites.listed_places().map(Trials::new).unwrap_or_default();
         }
         self.profile
-    }
-}
-
-impl<S: Scenario> World<'_, S> {
-    /// Runs the requests of seed 0 without faults, to the end of the fault phase.
-    #[doc(hidden)]
-    pub fn run_quiet(&mut self, watch: &mut dyn Watch<S::Machine>) {
-        let mut search = self.draw_turn(0, None, None);
-        search.sites.iter_mut().for_each(|sites| self.list_places(sites));
-        self.guard(|world| {
-            let mut run = Run::new(world, Decider::Search(&mut search), Some(watch));
-            run.begin(0, run.settings.max_events);
-            while run.failure.is_none() && run.cluster.in_fault_phase() && run.next_event() {}
-        });
-        self.sites = search.sites;
     }
 }

@@ -7,7 +7,7 @@ use stormglass_machine::{NodeId, Rng, Time};
 
 use crate::internal::Names;
 use crate::internal::{USUAL_START_DATE, USUAL_STEP_LIMIT};
-use crate::strategy::{Profile, Strategy};
+use crate::strategy::{Baseline, Profile, Strategy};
 use crate::world::cluster::request_rng;
 use crate::{Crash, Isolation, Knob, Redundancy, Scenario, Settings};
 
@@ -54,6 +54,10 @@ pub trait AnyScenario: Sync {
     }
     /// See [`Scenario::profile`].
     fn profile(&self) -> Option<&Profile> {
+        None
+    }
+    /// See [`Scenario::baseline`].
+    fn baseline(&self) -> Option<&Baseline> {
         None
     }
     /// See [`Scenario::is_expensive`].
@@ -172,6 +176,10 @@ impl<S: Scenario> AnyScenario for S {
 
     fn profile(&self) -> Option<&Profile> {
         Scenario::profile(self)
+    }
+
+    fn baseline(&self) -> Option<&Baseline> {
+        Scenario::baseline(self)
     }
 
     fn is_expensive(&self) -> bool {

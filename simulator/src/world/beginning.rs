@@ -25,6 +25,7 @@ impl<S: Scenario> World<'_, S> {
         self.effects.clear();
         self.set_bounds(most_events);
         self.failure = None;
+        self.excused.clear();
         self.undecided.set(0);
         self.tolerated.clear();
         self.seed = seed;

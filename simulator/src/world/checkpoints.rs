@@ -238,6 +238,7 @@ impl<S: Scenario<Machine: Clone, Ghost: Clone>> World<'_, S> {
         self.set_bounds(most_events);
         self.liveness.begin(if self.cluster.beyond { Time::MAX } else { self.cluster.heal });
         self.failure = None;
+        self.excused.clear();
         self.undecided.set(saved.undecided);
         self.seed = seed;
         self.unseen.clone_from(&saved.unseen);

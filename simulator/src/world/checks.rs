@@ -1,9 +1,11 @@
 //! The checks after each event, and the end of a run at a violation.
 
+use std::time::Duration;
+
 use stormglass_machine::NodeId;
 
-use crate::checks::property::{BOUNDED_EVENTS, Failure, TIME_GOES_ON, Violation};
-use crate::{KnownFailure, Scenario, World, cancel};
+use crate::checks::property::{BOUNDED_EVENTS, Failure, TIME_GOES_ON, Violation, unlisted};
+use crate::{KnownFailure, Scenario, World, bounds_events, cancel};
 
 /// Number of events between two checks for cancellation.
 const CANCEL_EVERY: u64 = 256;
@@ -64,8 +66,28 @@ impl<S: Scenario> World<'_, S> {
         let (property, event) = (stands_for.unwrap_or(property).to_owned(), self.events);
         match KnownFailure::position(&self.cluster.plan, &property, &violation.cause) {
             Some(position) => self.applied[position] = true,
-            None => drop(self.failure.get_or_insert(Failure { property, violation, event })),
+            None if self.failure.is_some() => {}
+            None => {
+                self.failure = Some(Failure { property, violation, event });
+                self.excuse();
+            }
         }
+    }
+
+    /// Takes back the failure of the run if the test lists it as a known defect, and the plan continues after those.
+    /// Then returns the time for which the node stays down whose process has failed.
+    #[cold]
+    pub(crate) fn excuse(&mut self) -> Option<Duration> {
+        let position = KnownFailure::position_of_listed(&self.cluster.plan)?;
+        let World { scenario, ghost, cluster, failure, .. } = self;
+        let found = failure.as_ref().filter(|it| !bounds_events(&it.property))?;
+        let defect = scenario.known_defect(ghost, cluster, found)?;
+        let down = scenario.meet_defect(ghost, cluster, found)?;
+        let mut failure = failure.take()?;
+        failure.violation.list_as(defect);
+        self.applied[position] = true;
+        self.excused.push(failure);
+        Some(down)
     }
 
     /// True if a violation does not end this run.
@@ -75,6 +97,9 @@ impl<S: Scenario> World<'_, S> {
         self.overlooked.iter().any(|overlooked| overlooked == property)
             || KnownFailure::met(&self.cluster.plan, &self.applied)
                 .any(|known| known.property == property)
+            || self.excused.iter().any(|known| {
+                known.property == property && unlisted(&known.violation.cause) == violation.cause
+            })
     }
 
     /// True if the events are within their bounds. Otherwise ends the run.

@@ -99,6 +99,8 @@ pub struct World<'s, S: Scenario> {
     overlooked: Vec<String>,
     /// The known failures, which are added to the plan of each seed.
     pub(crate) known: Vec<Deviation>,
+    /// The listed defects after which this run has continued.
+    pub(crate) excused: Vec<Failure>,
 }
 
 /// Counter of nodes that are down at the end because their machines refused their disks.
@@ -177,6 +179,7 @@ impl<'s, S: Scenario> World<'s, S> {
             tolerated: BTreeMap::new(),
             overlooked: Vec::new(),
             known: Vec::new(),
+            excused: Vec::new(),
         };
         let warm_up = scenario.warm_up();
         assert!(warm_up <= world.settings.storm, "the warm-up is a part of the fault phase");

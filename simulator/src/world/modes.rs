@@ -50,7 +50,7 @@ impl<M: Machine, V: Watch<M>, W: Watch<M>> Watch<M> for (V, W) {
 /// The end of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
-    /// The first violation, which ended the run.
+    /// The first violation, which ended the run. Without one, the first listed defect after which the run continued.
     pub failure: Option<Failure>,
     /// The run hash.
     pub chain: u64,
@@ -187,8 +187,9 @@ impl<'s, S: Scenario> World<'s, S> {
     /// scenario's own.
     pub(crate) fn outcome_within(&self, bound: u64) -> Outcome {
         let mut outcome = self.outcome();
-        if bound < self.settings.max_events {
-            outcome.failure.take_if(|failure| failure.property == BOUNDED_EVENTS);
+        let is_bound = |failure: &Failure| failure.property == BOUNDED_EVENTS;
+        if bound < self.settings.max_events && outcome.failure.as_ref().is_some_and(is_bound) {
+            outcome.failure = self.excused.first().cloned();
         }
         outcome
     }
@@ -273,6 +274,9 @@ impl<'s, S: Scenario> World<'s, S> {
             hasten_last_requests(plan, settings.storm + more, begin + more);
         }
         plan.extend_from_slice(&self.known);
+        if strategy.is_some_and(|it| it.lists_defects) {
+            plan.push(KnownFailure::of_listed());
+        }
         if let Some(shared) = shared {
             plan.retain(|deviation| !is_setting(deviation));
             plan.splice(..0, shared);
@@ -343,6 +347,9 @@ impl<'s, S: Scenario> World<'s, S> {
             }
             failure.violation.follows_known =
                 KnownFailure::met(&self.cluster.plan, &self.applied).next().is_some();
+        }
+        if failure.as_ref().is_none_or(|it| it.violation.known) {
+            failure = self.excused.first().cloned().or(failure);
         }
         Outcome { failure, chain: self.run_hash(), events: self.events(), time: self.now() }
     }

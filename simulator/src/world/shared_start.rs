@@ -117,9 +117,7 @@ impl<S: Scenario> World<'_, S> {
             self.cluster.requests.keep_all(&mut self.cluster.plan);
             let mut recorder = Recorder::new(search);
             self.finish_from(start, seed, Decider::Other(&mut recorder));
-            plan = self
-                .failure
-                .is_some()
+            plan = (self.failure.is_some() || !self.excused.is_empty())
                 .then(|| [&self.cluster.plan[..], &recorder.recorded].concat());
             search = recorder.inner;
         } else {

@@ -97,7 +97,8 @@ impl<'o> Output<'o> {
         if session.json || self.night.is_some() {
             return;
         }
-        if self.single || !report.passed || self.arguments.coverage {
+        let has_remarks = !report.passed || report.warnings().next().is_some();
+        if self.single || has_remarks || self.arguments.coverage {
             session.screen.text(text::figures(report));
             if self.arguments.coverage {
                 session.screen.text(report.details());

@@ -9,10 +9,40 @@ use stormglass_machine::internal::Point;
 
 use crate::disk::write_back::Fires;
 use crate::internal::{Families, Family};
+use crate::network::kinds::port_in;
 use crate::{Kernel, StreamFaults};
 
 /// Most subjects with descriptions of their own. Further ones share those of the families.
 const MOST_SUBJECTS: usize = 8192;
+
+/// Stands between a subject and the description of its fault.
+const SEPARATOR: &str = ": ";
+
+/// A fault of a program, read from the text that logs and events have for it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct NamedFault {
+    /// Its row in the table of faults.
+    pub family: Family,
+    /// The port of the connection that it has hit, if its subject names one.
+    pub port: Option<u16>,
+}
+
+impl NamedFault {
+    /// Reads a description, with or without the values of its parameters. `None` for a program's own buggify point.
+    pub fn read(site: &str) -> Option<NamedFault> {
+        let (subject, description) = site.rsplit_once(SEPARATOR).unwrap_or(("", site));
+        let is_described = |family: &Family| {
+            without_values(family.row().point.description).eq(without_values(description))
+        };
+        let family = Family::ALL.iter().copied().find(is_described)?;
+        Some(NamedFault { family, port: port_in(subject).filter(|_| family.row().has_port) })
+    }
+}
+
+/// The parts of a description that lie outside of braces.
+fn without_values(description: &str) -> impl Iterator<Item = &str> {
+    description.split(['{', '}']).step_by(2)
+}
 
 /// A kind of packet, a port, a file or a call. Its faults are named, numbered and counted apart from those of others.
 pub(crate) struct Subject {
@@ -53,7 +83,7 @@ impl Subject {
                 if point.description.contains("{}") {
                     name = name.replace('{', "(").replace('}', ")");
                 }
-                point.description = format!("{name}: {}", point.description).leak();
+                point.description = format!("{name}{SEPARATOR}{}", point.description).leak();
             }
             point
         })
@@ -125,6 +155,16 @@ mod tests {
     use stormglass_machine::{NodeId, Rng};
 
     use super::*;
+
+    #[test]
+    fn each_fault_is_read_as_it_is_written() {
+        for &family in Family::ALL {
+            let written = Subject::of(Some("to 80")).point(family).description.replace("{}", "{7}");
+            let port = family.row().has_port.then_some(80);
+            assert_eq!(NamedFault::read(&written), Some(NamedFault { family, port }));
+        }
+        assert_eq!(NamedFault::read("connection reset: the cache is skipped"), None);
+    }
 
     #[test]
     fn braces_in_a_subject_are_no_parameters() {

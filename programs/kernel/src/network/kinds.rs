@@ -72,6 +72,11 @@ pub fn is_unclassified(name: &str) -> bool {
     matches!(name.split_once(' '), Some((TO | FROM, _)))
 }
 
+/// The port in a name that [`names_of`] has made.
+pub(crate) fn port_in(name: &str) -> Option<u16> {
+    name.rsplit_once(' ')?.1.parse().ok()
+}
+
 /// The names for the port of a service.
 pub(crate) fn names_of(port: u16) -> &'static Names {
     static KEPT: Mutex<BTreeMap<u16, &'static Names>> = Mutex::new(BTreeMap::new());

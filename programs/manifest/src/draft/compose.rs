@@ -5,7 +5,7 @@ use serde_json::json;
 use super::application::Application;
 use super::process::{Role, names_worker};
 use super::repository::Repository;
-use super::{Draft, name_of, requests};
+use super::{DRAFT, Draft, name_of, requests};
 use crate::compose::{USUAL_FILES, with_override};
 use crate::read::tables_of;
 
@@ -17,7 +17,7 @@ pub(super) fn draft(repository: &Repository) -> Option<Draft> {
     let tables = tables_of(&folder.join(file)).unwrap_or_default();
     let services = tables["nodes"].as_object().cloned().unwrap_or_default();
     let text = format!(
-        "# A simulation of this project under faults. Each service is a host with that name.\nname = \"{}\"\ncompose = {}\n",
+        "# A simulation of this project under faults. Each service is a host with that name.\nname = \"{}\"\ncompose = {}\n{DRAFT}",
         name_of(folder),
         json!(with_override(file, folder))
     );

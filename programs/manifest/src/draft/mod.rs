@@ -25,6 +25,12 @@ const PLACEHOLDER: &str = "
 run = \"sleep infinity\"
 ";
 
+/// Follows the name of each draft.
+const DRAFT: &str = "\
+# With this line, the test fails if a server is never contacted, or if no request changes anything.
+draft = true
+";
+
 /// The first manifest of a repository.
 #[derive(Debug)]
 pub struct Draft {
@@ -60,7 +66,7 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
     let application = Application::of(&repository, &names);
 
     let mut text = format!(
-        "# A simulation of this project under faults. Each table of `nodes` is a host with that name.\nname = \"{}\"\n",
+        "# A simulation of this project under faults. Each table of `nodes` is a host with that name.\nname = \"{}\"\n{DRAFT}",
         name_of(folder)
     );
     if folder.join(".env").is_file() {

@@ -1,17 +1,24 @@
 //! The tables `[[known]]`: defects that campaigns only count.
 
+use std::collections::BTreeSet;
+
 use stormglass_kernel::internal::{Class, Family};
+use stormglass_machine::NodeId;
 
 use super::values::{Table, Value};
 use crate::Error;
+use crate::error::remedy;
 use crate::known::{Defect, Fault};
+use crate::manifest::Group;
 
-pub(super) fn read(top: &Table) -> Result<Vec<Defect>, Error> {
-    top.items("known").iter().map(defect).collect()
+const KEYS: &[&str] = &["name", "failure", "node", "output", "also_output", "fault", "port"];
+
+pub(super) fn read(top: &Table, groups: &[Group]) -> Result<Vec<Defect>, Error> {
+    top.items("known").iter().map(|value| defect(value, groups)).collect()
 }
 
-fn defect(value: &Value) -> Result<Defect, Error> {
-    let table = value.table(&["name", "failure", "output", "also_output", "fault", "port"])?;
+fn defect(value: &Value, groups: &[Group]) -> Result<Defect, Error> {
+    let table = value.table(KEYS)?;
     let name = text(table.require("name", r#"name = "a retried job is lost""#)?)?;
     let failure = table
         .require("failure", r#"failure = "checks pass", or another part of its name in reports"#)?;
@@ -27,9 +34,27 @@ fn defect(value: &Value) -> Result<Defect, Error> {
             port.error(r#"needs a fault of connections, such as `fault = "connection forgotten"`"#)
         );
     }
-    let port = table.read("port", |port| port.number(1..=u16::MAX.into()))?;
+    let port = table.read("port", |port| port.number(1..=u16::MAX.into()))?.map(|it| it as u16);
+    let named = table.items("node");
+    let nodes = named.iter().map(|it| nodes(it, groups)).collect::<Result<Vec<_>, _>>()?.concat();
     let outputs = [texts("output")?, texts("also_output")?];
-    Ok(Defect { name, failures: texts("failure")?, outputs, faults, port })
+    Ok(Defect { name, failures: texts("failure")?, nodes, outputs, faults, port })
+}
+
+/// The nodes of a group, or the one of a host.
+fn nodes(value: &Value, groups: &[Group]) -> Result<Vec<NodeId>, Error> {
+    let hosts =
+        groups.iter().flat_map(|group| group.hosts().map(|host| [group.name.clone(), host]));
+    let (hosts, wanted) = (Vec::from_iter(hosts), value.string()?);
+    let found =
+        (0..).map(NodeId).zip(&hosts).filter(|(_, names)| names.iter().any(|it| it == wanted));
+    let found = Vec::from_iter(found.map(|(node, _)| node));
+    if found.is_empty() {
+        let names = BTreeSet::from_iter(hosts.iter().flatten().map(String::as_str));
+        let remedy = remedy(wanted, &Vec::from_iter(names));
+        return Err(value.error(format!("there is no such group or host; {remedy}")));
+    }
+    Ok(found)
 }
 
 fn text(value: &Value) -> Result<String, Error> {

@@ -53,6 +53,7 @@ const KEYS: &[&str] = &[
     "settings",
     "faults",
     "known",
+    "draft",
     "compose",
     "profiles",
     "antithesis",
@@ -159,6 +160,7 @@ pub(crate) fn manifest(
         aims::read(faults, &servers)?,
         group_faults::limits(&outlines, faults, (&allowed, &switches))?,
     ];
+    let known = known::read(&top, &groups)?;
     let mut manifest = Manifest {
         file: file.to_owned(),
         file_name: file_name.to_owned(),
@@ -175,7 +177,8 @@ pub(crate) fn manifest(
         checks: checks.map(self::checks).transpose()?.unwrap_or_default(),
         operators: Default::default(),
         varied,
-        known: known::read(&top)?,
+        known,
+        is_draft: top.read("draft", Value::boolean)?.unwrap_or(false),
         set_up: None,
         phases: phases(clients, checks, faults)?,
         faults: allowed,

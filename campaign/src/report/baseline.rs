@@ -1,0 +1,59 @@
+//! The lines of a report on the test itself: a failure without any fault, and warnings of gaps.
+
+use std::fmt::{self, Formatter};
+
+use stormglass_replay::write_line;
+use stormglass_simulator::Tally;
+use stormglass_simulator::internal::strategy::WARNING;
+use stormglass_simulator::internal::strategy::effort::SEEDS;
+
+use super::data::Report;
+use crate::words::counted;
+
+/// The verdict on a test whose fault-free run fails. It is also the name of a counter in the report.
+pub(crate) const FAILS_WITHOUT_FAULT: &str = "this fails without any fault";
+
+const ONCE: Tally = Tally { runs: 1, total: 1, most: 1 };
+
+impl Report {
+    /// True if the fault-free run has failed. The report then has only that run, and counts it as one seed.
+    pub fn fails_without_faults(&self) -> bool {
+        self.facts.contains_key(FAILS_WITHOUT_FAULT)
+    }
+
+    /// The gaps of the test that all seeds have shown, such as a server that is never contacted. They fail no campaign.
+    pub fn warnings(&self) -> impl Iterator<Item = &str> {
+        self.counters_of(WARNING).map(|(warning, _)| warning)
+    }
+
+    /// Marks the report as that of the fault-free run.
+    pub(crate) fn of_baseline(mut self) -> Report {
+        self.facts = [FAILS_WITHOUT_FAULT, SEEDS].map(|name| (name.to_owned(), ONCE)).into();
+        (self.reached, self.unreached) = Default::default();
+        self
+    }
+
+    /// Adds a warning if requests of the fault-free run have had an unknown outcome.
+    pub(crate) fn with_unanswered(mut self, requests: u64) -> Report {
+        if requests > 0 {
+            let requests = counted(requests, "request");
+            let name = format!(
+                "{WARNING}without any fault, {requests} ended with a timeout or an error of the server"
+            );
+            self.facts.insert(name, ONCE);
+        }
+        self
+    }
+
+    /// Removes the warnings that some seed has not raised. A run that fails ends early, and shows no gap.
+    pub(super) fn keep_common_warnings(&mut self) {
+        let (seeds, failing) =
+            (self.seeds_run, self.failures.iter().map(|it| it.count).sum::<u64>());
+        let is_common = |tally: &Tally| tally.runs >= seeds && failing < seeds;
+        self.facts.retain(|name, tally| !name.starts_with(WARNING) || is_common(tally));
+    }
+
+    pub(super) fn write_warnings(&self, out: &mut Formatter<'_>) -> fmt::Result {
+        self.warnings().try_for_each(|warning| write_line!(out, "  WARNING: {warning}"))
+    }
+}

@@ -1,0 +1,63 @@
+//! Judges the fault-free run before any seed. If that run fails, each seed would only repeat its failure.
+
+use stormglass_simulator::internal::cancel;
+use stormglass_simulator::internal::strategy::Baseline;
+
+use super::context::Campaign;
+use super::reducer::Reducer;
+use super::seeds::judge;
+use super::triage::{complete, record_and_reduce};
+use crate::clock::Stopwatch;
+use crate::limit::Limit;
+use crate::progress::note;
+use crate::report::{FAILS_WITHOUT_FAULT, Found, Report};
+use crate::results::{End, Searched};
+use crate::worker::{Encoded, Ended};
+
+/// The seed whose requests and random numbers the fault-free run has.
+const SEED: u64 = 0;
+
+/// Returns the report of the fault-free run if that has a new failure. Otherwise `search` makes the report.
+pub(crate) fn after_baseline(campaign: &Campaign<'_>, search: impl FnOnce() -> Report) -> Report {
+    let (Campaign { scenario, options, .. }, watch) = (campaign, Stopwatch::start());
+    let baseline = (!options.beyond).then(|| cancel::catch(|| scenario.scenario().baseline()));
+    let Some(baseline) = baseline.flatten().flatten() else { return search() };
+    if let Some(report) = failure_of(campaign, baseline, watch) {
+        return report;
+    }
+    for warning in baseline.warnings.iter().filter(|_| options.progress) {
+        note(&format!("{}: without faults, {warning}", scenario.name()));
+    }
+    search().with_unanswered(baseline.unanswered)
+}
+
+/// Prints a new failure at once, and then shrinks it. Returns nothing if a replay differs: the seeds explain that.
+fn failure_of(campaign: &Campaign<'_>, baseline: &Baseline, watch: Stopwatch) -> Option<Report> {
+    let Campaign { scenario, options, ref journal, .. } = *campaign;
+    let plan = Some(Encoded::of_json(SEED, baseline.failing_plan.clone()?));
+    let ended = Ended { plan, ..Ended::new(SEED, baseline.outcome.clone()) };
+    let (signature, hit) = judge(ended.clone(), None)?;
+    if hit.known || options.known.contains(&signature) {
+        return None;
+    }
+    let mut searched = Searched { end: Some(End::Interrupted), ..Searched::default() };
+    searched.part.elapsed = watch.elapsed();
+    searched.part.share.count(SEED, &baseline.outcome);
+    if options.progress {
+        let (name, heading) = (scenario.name(), scenario.heading(&signature));
+        note(&format!("{name}: {FAILS_WITHOUT_FAULT}: {heading}"));
+        hit.detail.lines().for_each(|line| note(&format!("  {line}")));
+    }
+    if journal.found_recorded(&signature, ended, &|_| {}).is_none() && !campaign.limit.is_reached()
+    {
+        return None;
+    }
+    let time = campaign.limit.left().into_iter().chain(options.shrink_time).min();
+    let limit = Limit::new(options.stop, time);
+    let mut found = Found::new(&signature, hit.detail.clone(), SEED, 1);
+    complete(campaign, &signature, limit, &mut found, |found| {
+        let reducer = &mut Reducer::of_baseline(campaign);
+        record_and_reduce(campaign, (&signature, &hit), reducer, limit, found);
+    });
+    Some(Report::new(scenario, options, searched, vec![found], Vec::new()).of_baseline())
+}

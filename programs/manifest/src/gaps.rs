@@ -1,0 +1,109 @@
+//! Finds the gaps of a test that passes while it tests little: a server that nothing uses, and requests that only read.
+
+use std::collections::BTreeSet;
+
+use stormglass_kernel::Segment;
+use stormglass_machine::{Effect, NodeId};
+use stormglass_simulator::internal::UNJUDGED;
+use stormglass_simulator::internal::strategy::WARNING;
+use stormglass_simulator::{ClientEvent, Cluster, Counters, Event};
+
+use crate::judges::Node;
+use crate::manifest::{Manifest, Role};
+use crate::protocol::body;
+use crate::requests::Request;
+use crate::workload::type_of;
+
+/// The methods of HTTP that change nothing, by RFC 9110, section 9.2.1.
+const SAFE_METHODS: [&str; 4] = ["GET", "HEAD", "OPTIONS", "TRACE"];
+
+/// The use that a run has made of its servers.
+#[derive(Default)]
+pub(crate) struct Usage {
+    /// Each sender of data with its receiver.
+    talks: BTreeSet<(NodeId, NodeId)>,
+    /// The nodes that need no network for their work: they have ended for good, or share a volume.
+    offline: BTreeSet<NodeId>,
+    /// A client has sent a request that changes data.
+    has_change: bool,
+}
+
+impl Usage {
+    pub(crate) fn observe(
+        &mut self,
+        manifest: &Manifest,
+        cluster: &Cluster<Node>,
+        event: Event<'_, Node>,
+    ) {
+        match event {
+            Event::Effect { node, effect: Effect::Send { to, message } }
+                if matches!(message.segment, Segment::Data { .. } | Segment::Datagram(_)) =>
+            {
+                self.talks.insert((node, *to));
+            }
+            Event::Stepped { node, .. }
+                if cluster
+                    .get(node)
+                    .is_some_and(|it| it.exit_status().is_some() || it.shares_volumes()) =>
+            {
+                self.offline.insert(node);
+            }
+            Event::Client { client, what: ClientEvent::Invoked { request }, .. }
+                if !self.has_change =>
+            {
+                self.has_change = manifest.is_client(client) && manifest.is_change(request);
+            }
+            _ => {}
+        }
+    }
+
+    /// Counts the gaps of this run. Those of a draft fail its campaign.
+    pub(crate) fn count(&self, manifest: &Manifest, counters: &mut Counters) {
+        let unused = self.unused_groups(manifest).into_iter().map(|group| {
+            format!("{group} is never contacted, and contacts no other node (check the addresses that your programs read)")
+        });
+        let needs_change =
+            manifest.clients.is_some() || manifest.is_draft && manifest.set_up.is_none();
+        let only_reads = (needs_change && !self.has_change).then(|| {
+            "no request changes anything (add one to [clients], such as a POST)".to_owned()
+        });
+        for gap in unused.chain(only_reads) {
+            counters.add(&format!("{WARNING}{gap}"), 1);
+            if manifest.is_draft {
+                counters.add(&format!("{UNJUDGED}{gap}, which `draft = true` forbids"), 1);
+            }
+        }
+    }
+
+    /// The groups of servers that have exchanged no data with a node outside of them.
+    fn unused_groups<'m>(&self, manifest: &'m Manifest) -> Vec<&'m str> {
+        let servers = Vec::from_iter(manifest.groups.iter().filter(|it| it.role == Role::Server));
+        // A single group may be its own workload.
+        if servers.len() == 1 && manifest.clients.is_none() {
+            return Vec::new();
+        }
+        let mut end = 0;
+        let unused = servers.into_iter().filter(|group| {
+            let nodes = end..end + group.nodes.len() as u32;
+            end = nodes.end;
+            let is_member = |node: &NodeId| nodes.contains(&node.0);
+            !self.offline.iter().any(is_member)
+                && !self.talks.iter().any(|(from, to)| is_member(from) != is_member(to))
+        });
+        unused.map(|group| &*group.name).collect()
+    }
+}
+
+impl Manifest {
+    /// False for a read. A request with a safe method is one, unless a checker or `checks.work` expects an effect.
+    fn is_change(&self, request: &Request) -> bool {
+        let (Request::Listed(_), Some(endpoints), Some(body)) =
+            (request, &self.http, body(request))
+        else {
+            return !request.is_repeatable() || *request == Request::Generate;
+        };
+        let kind = type_of(&body);
+        self.work.iter().any(|work| work.types.iter().any(|it| it == kind))
+            || endpoints.get(kind).is_none_or(|it| !SAFE_METHODS.contains(&&*it.method))
+    }
+}
