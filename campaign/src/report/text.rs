@@ -264,16 +264,19 @@ impl Report {
             );
         }
         match (self.passed, self.failures.len(), unseen) {
-            (true, ..) => match self.inconclusive().map(|(_, seeds)| seeds).max() {
-                _ if self.warnings().next().is_some() => {
-                    format!("passed, but {}", listed(self.warnings()))
+            (true, ..) => {
+                let mut text = "passed".to_owned();
+                if self.warnings().next().is_some() {
+                    text += &format!(", but {}", listed(self.warnings()));
                 }
-                None => "passed".to_owned(),
-                Some(seeds) => format!(
-                    "passed; not seen, which may be chance in fewer than {seeds} seeds: {}",
-                    listed(self.inconclusive().map(|(name, _)| name))
-                ),
-            },
+                if let Some(seeds) = self.inconclusive().map(|(_, seeds)| seeds).max() {
+                    let names = listed(self.inconclusive().map(|(name, _)| name));
+                    text += &format!(
+                        "; not seen, which may be chance in fewer than {seeds} seeds: {names}"
+                    );
+                }
+                text
+            }
             (false, 0, 1..) => format!(
                 "FAILED: {found}, but never seen in {} seeds: {}",
                 self.seeds_run,

@@ -28,7 +28,9 @@ pub(crate) fn after_baseline(campaign: &Campaign<'_>, search: impl FnOnce() -> R
     for warning in baseline.warnings.iter().filter(|_| options.progress) {
         note(&format!("{}: without faults, {warning}", scenario.name()));
     }
-    search().with_unanswered(baseline.unanswered)
+    // A known failure may be their cause.
+    let unanswered = if baseline.outcome.failure.is_some() { 0 } else { baseline.unanswered };
+    search().with_unanswered(unanswered)
 }
 
 /// Prints a new failure at once, and then shrinks it. Returns nothing if a replay differs: the seeds explain that.

@@ -226,9 +226,7 @@ impl Judges {
     }
 
     fn report(&mut self, property: &'static str, violation: Violation) {
-        if self.violations.get(property).is_none_or(|it| it.cause != violation.cause) {
-            self.violations.insert(property, violation);
-        }
+        self.violations.insert(property, violation);
     }
 
     /// The time at which the `finally` commands have begun, while they have time left.

@@ -12,12 +12,17 @@ use stormglass_simulator::{
     Cluster, Counters, Event, Failure, LONGEST_SPAN, NO_PANIC, SIMULATED_CALLS, Signature,
 };
 
+use crate::antithesis::SUCCEED;
 use crate::judges::{ASSERTIONS, CHECKS, CHECKS_END, Judges, Node};
 use crate::manifest::{Manifest, Role};
+use crate::operators::FINISH;
 use crate::work;
 
 /// Time after which a server starts again that a known defect has ended.
 const RESTART: Duration = Duration::from_millis(500);
+
+/// The properties whose failure does not show that the whole system is out of order.
+const SINGLE_CHECKS: [&str; 6] = [CHECKS, CHECKS_END, FINISH, SUCCEED, work::DONE, work::READABLE];
 
 /// A table `[[known]]`. Each of its lists of texts or faults needs one match, unless it is empty.
 #[derive(Clone, Debug)]
@@ -65,6 +70,7 @@ fn has_any(output: &str, texts: &[String]) -> bool {
 }
 
 /// A failure after which a run has continued.
+#[derive(PartialEq)]
 struct Met {
     /// The position of its defect.
     defect: usize,
@@ -202,7 +208,8 @@ impl Manifest {
 
     /// True for a property that only a working system can have.
     fn needs_recovery(&self, property: &str) -> bool {
-        self.properties_of_recovery().contains(&property) || [CHANGES, EFFECTS].contains(&property)
+        self.properties_of_recovery().contains(&property)
+            || [CHANGES, EFFECTS, FINISH, SUCCEED, work::READABLE].contains(&property)
     }
 
     /// Notes a failure that a defect explains. If the run can continue, returns the time for which the failed node
@@ -217,12 +224,12 @@ impl Manifest {
         let (signs, property) = (&mut judges.signs, &*failure.property);
         let node = signs.culprit(failure);
         let is_repeated = signs.met.iter().any(|met| met.node == node);
-        signs.met.push(Met { defect, signature: failure.signature(), node });
+        let met = Met { defect, signature: failure.signature(), node };
+        if !signs.met.contains(&met) {
+            signs.met.push(met);
+        }
         let Some(node) = node.filter(|_| property != ASSERTIONS) else {
-            // The failure of one check says nothing about the next one.
-            if self.needs_recovery(property)
-                && ![CHECKS, CHECKS_END, work::DONE].contains(&property)
-            {
+            if self.needs_recovery(property) && !SINGLE_CHECKS.contains(&property) {
                 signs.extend_outage(Time::MAX, defect);
             }
             return Some(Duration::ZERO);

@@ -3,6 +3,7 @@
 use stormglass_campaign::Runnable as _;
 
 use crate::Project;
+use crate::judges::assertion;
 use crate::summaries::shop;
 
 fn project(keys: &str, script: &str, signs: &str) -> Project {
@@ -76,6 +77,16 @@ fn the_output_of_one_node_excuses_no_other() {
         let run =
             project(keys, "echo refused; exec sleep 1000", &signs).failure(1).expect("it fails");
         assert_eq!(run.known, is_known, "{signs}");
+    }
+}
+
+#[test]
+fn a_known_assertion_of_one_node_hides_none_of_another() {
+    let script = format!("sleep ${{1:-1}}; {}; exec sleep 1000", assertion("always", "false"));
+    let keys = "faults.only = []\nnodes.app.run = 'sh db.sh 2'";
+    for (nodes, is_known) in [("'db'", false), ("['db', 'app']", true)] {
+        let signs = format!("failure = 'in stock'\nnode = {nodes}");
+        assert_eq!(project(keys, &script, &signs).failure(1).expect("it fails").known, is_known);
     }
 }
 

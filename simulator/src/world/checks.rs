@@ -86,7 +86,12 @@ impl<S: Scenario> World<'_, S> {
         let mut failure = failure.take()?;
         failure.violation.list_as(defect);
         self.applied[position] = true;
-        self.excused.push(failure);
+        // An assertion may fail thousands of times.
+        let is_same = |earlier: &Failure| earlier.signature() == failure.signature();
+        match self.excused.iter_mut().skip(1).find(|it| is_same(it)) {
+            Some(earlier) => *earlier = failure,
+            None => self.excused.push(failure),
+        }
         Some(down)
     }
 
@@ -97,8 +102,9 @@ impl<S: Scenario> World<'_, S> {
         self.overlooked.iter().any(|overlooked| overlooked == property)
             || KnownFailure::met(&self.cluster.plan, &self.applied)
                 .any(|known| known.property == property)
-            || self.excused.iter().any(|known| {
-                known.property == property && unlisted(&known.violation.cause) == violation.cause
+            || self.excused.iter().any(|Failure { property: known, violation: its, .. }| {
+                (&**known, unlisted(&its.cause), &its.detail)
+                    == (property, &*violation.cause, &violation.detail)
             })
     }
 

@@ -99,7 +99,7 @@ pub struct World<'s, S: Scenario> {
     overlooked: Vec<String>,
     /// The known failures, which are added to the plan of each seed.
     pub(crate) known: Vec<Deviation>,
-    /// The listed defects after which this run has continued.
+    /// The failures of listed defects after which this run has continued: the first one, and the latest of each signature.
     pub(crate) excused: Vec<Failure>,
 }
 

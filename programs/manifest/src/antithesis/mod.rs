@@ -10,7 +10,7 @@ use std::time::Duration;
 use stormglass_machine::NodeId;
 
 pub(crate) use self::templates::{TEMPLATES, find_commands, has_conventions};
-pub(crate) use self::timeline::Timeline;
+pub(crate) use self::timeline::{SUCCEED, Timeline};
 
 /// The table `[antithesis]`, and the commands that the nodes have.
 #[derive(Clone, Debug)]

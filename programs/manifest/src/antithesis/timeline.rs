@@ -16,7 +16,7 @@ use crate::judges::{Judges, Node};
 use crate::requests::{Answer, Request, Text};
 use crate::scenario::Simulated;
 
-const SUCCEED: &str = "test commands succeed";
+pub(crate) const SUCCEED: &str = "test commands succeed";
 
 const UNCHECKED: &str = "no `eventually_` or `finally_` command has succeeded";
 

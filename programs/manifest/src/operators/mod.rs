@@ -11,7 +11,7 @@ use stormglass_machine::{NodeId, Rng};
 use stormglass_simulator::Asked;
 
 pub(crate) use self::health::{HEALTHY, HealthCheck};
-pub(crate) use self::progress::{EQUAL, Progress};
+pub(crate) use self::progress::{EQUAL, FINISH, Progress};
 use crate::Manifest;
 use crate::requests::{Request, Text};
 use crate::workload::time_within;

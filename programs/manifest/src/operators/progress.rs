@@ -20,7 +20,7 @@ use crate::manifest::Role;
 use crate::requests::{Answer, Request, Text};
 use crate::scenario::Simulated;
 
-const FINISH: &str = "operators finish after the faults";
+pub(crate) const FINISH: &str = "operators finish after the faults";
 pub(crate) const EQUAL: &str = "members become equal";
 
 /// A command that must succeed has time for so many tries after the recovery, even if each one hangs.

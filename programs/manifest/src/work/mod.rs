@@ -21,7 +21,7 @@ use crate::manifest::Role;
 pub(crate) const DONE: &str = "accepted work is done";
 const ONCE: &str = "work is done once";
 const REQUESTED: &str = "only requested work is done";
-const READABLE: &str = "done work can be read";
+pub(crate) const READABLE: &str = "done work can be read";
 pub(crate) const PROPERTIES: [&str; 4] = [DONE, ONCE, REQUESTED, READABLE];
 
 /// The second check is planned so much later than the first, and the last changes between them.
