@@ -140,7 +140,8 @@ fn a_campaign_misses_the_success_of_requests_if_all_are_refused() {
         let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
         let options = Options { out: project.0.path().into(), ..Options::new(0..1) };
         let report = campaign(&scenario, &options);
-        assert_eq!(report.sometimes["a request of a client succeeds"] == 0, is_missed);
+        let seeds = report.sometimes.get("a request of a client succeeds");
+        assert_eq!((seeds != Some(&1), !report.passed), (is_missed, is_missed));
     }
 }
 
