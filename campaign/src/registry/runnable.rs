@@ -77,8 +77,12 @@ pub trait Runnable {
         let tested = self.tested();
         let world = &*tested.scenario().world(false);
         let (recorded, fatal, printed) = record_seed(tested, world, seed, Launch::of_command());
-        let mut timeline =
-            story.then(|| world.timeline_of(seed, &recorded.deviations, fatal.as_ref()));
+        let mut plan = recorded.deviations.clone();
+        // The story of a known defect ends with that defect.
+        if recorded.outcome.failure.as_ref().is_some_and(|it| it.violation.known) {
+            plan.retain(|deviation| !matches!(deviation, Deviation::KnownFailure(_)));
+        }
+        let mut timeline = story.then(|| world.timeline_of(seed, &plan, fatal.as_ref()));
         if let Some(timeline) = &mut timeline {
             timeline.add_printed(printed);
         }

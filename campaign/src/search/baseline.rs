@@ -45,13 +45,14 @@ fn failure_of(campaign: &Campaign<'_>, baseline: &Baseline, watch: Stopwatch) ->
     let mut searched = Searched { end: Some(End::Interrupted), ..Searched::default() };
     searched.part.elapsed = watch.elapsed();
     searched.part.share.count(SEED, &baseline.outcome);
-    if options.progress {
-        let (name, heading) = (scenario.name(), scenario.heading(&signature));
-        note(&format!("{name}: {FAILS_WITHOUT_FAULT}: {heading}"));
-        hit.detail.lines().for_each(|line| note(&format!("  {line}")));
-    }
-    if journal.found_recorded(&signature, ended, &|_| {}).is_none() && !campaign.limit.is_reached()
-    {
+    let print = |line: String| {
+        if options.progress {
+            note(&line);
+        }
+    };
+    print(format!("{}: {FAILS_WITHOUT_FAULT}: {}", scenario.name(), scenario.heading(&signature)));
+    hit.detail.lines().for_each(|line| print(format!("  {line}")));
+    if journal.found_recorded(&signature, ended, &print).is_none() && !campaign.limit.is_reached() {
         return None;
     }
     let time = campaign.limit.left().into_iter().chain(options.shrink_time).min();

@@ -72,6 +72,7 @@ fn a_log_is_replayed_with_the_manifest_of_the_user_unless_it_is_trusted() {
     assert_eq!(stormglass(here, "files log.json --node db-0 --into dump").code, 0);
     assert_eq!(fs::read_to_string(here.join("dump/tmp/data")).expect("it was copied"), "kept\n");
     assert_eq!(stormglass(here, "convert log.json log.bin").code, 0);
+    assert_eq!(stormglass(here, "shrink log.json -j 1").code, 0);
 
     fs::copy(here.join("log.bin"), elsewhere.join("log.bin")).expect("it is a file");
     for command in ["replay", "explain", "shrink", "files --node 0 --into dump"] {
@@ -89,9 +90,11 @@ fn a_log_is_replayed_with_the_manifest_of_the_user_unless_it_is_trusted() {
 
 #[test]
 fn further_failing_seeds_of_an_expensive_search_are_printed() {
-    let manifest = format!("warm_up = \"1s\"\n{MANIFEST}");
+    // Any other failure without a fault would end the campaign before its seeds.
+    let known = "[[known]]\nname = 'old'\nfailure = 'exit'";
+    let manifest = format!("warm_up = \"1s\"\n{MANIFEST}{known}");
     let folder = project(&manifest.replace("sleep 1", "sleep 2"));
-    let ran = stormglass(folder.path(), "campaign stormglass.toml --seeds 2 --jobs 1");
+    let ran = stormglass(folder.path(), "campaign stormglass.toml --seeds 2 --jobs 1 --strict");
     assert!(ran.errors.contains("short: seed 1 fails, too: programs keep running"), "{ran:?}");
 }
 
