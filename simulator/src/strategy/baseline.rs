@@ -37,7 +37,7 @@ pub struct QuietRun {
 impl<S: Scenario> World<'_, S> {
     /// Runs the requests of seed 0 without faults, to the end of the fault phase.
     pub fn run_quiet(&mut self, watch: &mut dyn Watch<S::Machine>) -> QuietRun {
-        let mut search = self.draw_turn(0, None, None);
+        let mut search = self.draw_as(0, None, None);
         search.sites.iter_mut().for_each(|sites| self.list_places(sites));
         self.cluster.requests.keep_all(&mut self.cluster.plan);
         let (mut decisions, mut is_over) = (Recorder::new(search), false);

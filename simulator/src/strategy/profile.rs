@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{Effect, Machine, NodeId, Rng};
 
-use super::trials::Trials;
+use super::places::{Aims, Trials};
 use crate::{Cluster, Event, Scenario, Watch, World};
 
 /// No outage aims at a longer timeout.
@@ -126,7 +126,8 @@ impl Observations {
         }
         if let Some((strategy, sites)) = world.scenario.strategy().zip(world.sites.as_ref()) {
             self.profile.calls = strategy.families.iter().map(|it| sites.calls_of(it.0)).collect();
-            self.profile.trials = sites.listed_places().map(Trials::new).unwrap_or_default();
+            let list = sites.search_state::<Aims>().and_then(|aims| aims.list.as_ref());
+            self.profile.trials = list.map(Trials::new).unwrap_or_default();
         }
         self.profile
     }
