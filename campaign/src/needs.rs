@@ -112,7 +112,7 @@ fn ends_program(deviation: &Deviation) -> bool {
 }
 
 fn kind_of(world: &dyn AnyWorld, deviation: &Deviation) -> Option<SiteKind> {
-    world.scenario().strategy()?.kind_of(deviation)
+    world.scenario().strategy()?.site_kind(deviation)
 }
 
 pub(crate) fn forgets(world: &dyn AnyWorld, deviation: &Deviation) -> bool {

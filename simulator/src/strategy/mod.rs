@@ -97,7 +97,7 @@ pub enum Theme {
 
 impl Strategy {
     /// The kind of a deviation, if it has one.
-    pub fn kind_of(&self, deviation: &Deviation) -> Option<SiteKind> {
+    pub fn site_kind(&self, deviation: &Deviation) -> Option<SiteKind> {
         let Deviation::Site(fault) = deviation else { return None };
         self.read_site?(&fault.site)
     }
@@ -106,7 +106,7 @@ impl Strategy {
     pub fn is_fault(&self, deviation: &Deviation) -> bool {
         use Deviation::{Knob, KnownFailure, Nodes, Request};
         !matches!(deviation, Request { .. } | Nodes { .. } | Knob(_) | KnownFailure(_))
-            && self.kind_of(deviation) != Some(SiteKind::Choice)
+            && self.site_kind(deviation) != Some(SiteKind::Choice)
     }
 
     /// The highest probabilities of families in a seed, in a million. A storm in which servers only restart, or lose
