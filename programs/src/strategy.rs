@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use stormglass_kernel::internal::{Class, Families, Family, NamedFault};
-use stormglass_machine::{FaultSwitch, Kind, NodeId, Time};
+use stormglass_machine::{Effect, FaultSwitch, Kind, NodeId, Time};
 use stormglass_simulator::internal::cancel::abandon;
 use stormglass_simulator::internal::strategy::{
     Baseline, Limits, NodeFaults, Observations, Profile, SiteKind, Strategy, Theme,
@@ -17,7 +17,7 @@ use stormglass_simulator::{
 };
 
 use crate::isolation::Mix;
-use crate::last::{CHANGES, EFFECTS};
+use crate::last::{CHANGES, EFFECTS, LastWorkload};
 use crate::preparation::{Measurements, Steps, elsewhere};
 use crate::{Program, Programs};
 
@@ -154,9 +154,13 @@ where
                 // Never dropped, since programs may run long destructors.
                 let world = Box::leak(Box::new(World::new(self)));
                 let (seen, deadlines) = Default::default();
-                let mut learner = Learner { seen, deadlines, steps, limit: self.step_limit() / 2 };
+                let workload = self.last.as_ref().map(|last| &*last.workload);
+                let unrefused = workload.filter(|it| !it.doubtful_refusals().is_empty());
+                let limit = self.step_limit() / 2;
+                let mut learner = Learner { seen, deadlines, unrefused, steps, limit };
                 let paused = world.run_quiet(&mut learner);
-                let profile = std::mem::take(&mut learner.seen).finish(world);
+                let mut profile = std::mem::take(&mut learner.seen).finish(world);
+                profile.has_no_refusals = learner.unrefused.is_some();
                 let baseline = is_whole.then(|| {
                     world
                         .finish_quiet(paused, &mut learner, |plan| serde_json::to_string(plan).ok())
@@ -203,17 +207,19 @@ fn theme_of(family: Family, switches: &[FaultSwitch]) -> Theme {
     }
 }
 
-/// Adds the timeouts of programs to the simulator's own observations.
-struct Learner<'l, 's> {
+/// Adds the timeouts and refusals of programs to the simulator's own observations.
+struct Learner<'l, 's, Q, A> {
     seen: Observations,
     /// The deadlines of each node after its previous step.
     deadlines: BTreeMap<NodeId, Vec<Time>>,
+    /// The workload, until a request of it is declined.
+    unrefused: Option<&'l dyn LastWorkload<Q, A>>,
     steps: &'l mut Steps<'s>,
     /// The processor time of a step. It ends before a campaign gives up on this process.
     limit: Duration,
 }
 
-impl<Q, A> Watch<Program<Q, A>> for Learner<'_, '_>
+impl<Q, A> Watch<Program<Q, A>> for Learner<'_, '_, Q, A>
 where
     Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
     A: Clone + Hash + Debug + 'static,
@@ -224,6 +230,9 @@ where
             Event::Input { node, .. } => {
                 self.steps.begin(node.to_string(), self.limit);
                 cluster.machine(node).inspection.deadlines.set(Some(Vec::new()));
+            }
+            Event::Effect { effect: Effect::Respond { response, .. }, .. } => {
+                self.unrefused.take_if(|workload| workload.is_declined(response));
             }
             Event::Stepped { node, .. } => {
                 let Some(all) = cluster.machine(node).inspection.deadlines.take() else { return };

@@ -3,6 +3,8 @@
 use std::iter::successors;
 use std::sync::OnceLock;
 
+use percent_encoding::percent_decode_str;
+
 /// A shorter text would hide unrelated data.
 const SHORTEST: usize = 6;
 /// The same limit for a part of a secret at the edge of a piece of data.
@@ -22,8 +24,9 @@ pub fn add_secret(value: &str) {
     add(value.as_bytes());
     for text in credentials(value) {
         add(text.as_bytes());
-        add(&percent_decoded(text));
-        add(&percent_decoded(&text.replace('+', " ")));
+        for encoded in [text, &text.replace('+', " ")] {
+            add(&Vec::from_iter(percent_decode_str(encoded)));
+        }
     }
 }
 
@@ -45,18 +48,6 @@ fn credentials(url: &str) -> impl Iterator<Item = &str> {
     let passwords = users.map(|user| user.split_once(':').map_or(user, |it| it.1));
     let query = rest.split_once('?').map_or("", |it| it.1);
     passwords.chain(query.split('&').filter_map(|pair| Some(pair.split_once('=')?.1)))
-}
-
-fn percent_decoded(text: &str) -> Vec<u8> {
-    let mut parts = text.split('%');
-    let mut bytes = Vec::from(parts.next().unwrap_or_default());
-    for part in parts {
-        match part.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
-            Some(byte) => bytes.extend([byte].into_iter().chain(part.bytes().skip(2))),
-            None => bytes.extend([b'%'].into_iter().chain(part.bytes())),
-        }
-    }
-    bytes
 }
 
 fn secrets() -> impl Iterator<Item = &'static [u8]> {

@@ -30,12 +30,6 @@ impl Manifest {
     }
 }
 
-impl Clients {
-    fn must_succeed_again(&self, kind: &str) -> bool {
-        self.without_declined.iter().any(|it| it == kind)
-    }
-}
-
 impl LastWorkload<Request, Answer> for Clients {
     fn reads(&self) -> Vec<Request> {
         self.workload.checker.iter().flat_map(|it| it.reads()).collect()
@@ -83,9 +77,12 @@ impl LastWorkload<Request, Answer> for Clients {
         self.workload.checker.as_deref().map_or(Ok(()), |checker| tries.show_changes(checker))
     }
 
-    fn is_declined(&self, kind: &str, answer: &Answer, has_succeeded: bool) -> bool {
-        // A stale lock has the same status as an item that is sold out. Only the manifest can tell them apart.
-        matches!(answer, Answer::Declined(_)) && !(has_succeeded && self.must_succeed_again(kind))
+    fn is_declined(&self, answer: &Answer) -> bool {
+        matches!(answer, Answer::Declined(_))
+    }
+
+    fn doubtful_refusals(&self) -> &[String] {
+        &self.without_declined
     }
 
     fn further_tries(&self) -> usize {
@@ -96,7 +93,7 @@ impl LastWorkload<Request, Answer> for Clients {
     fn remedy(&self, change: &Request) -> String {
         let (Request::Listed(_), Some(body)) = (change, body(change)) else { return String::new() };
         let how = match type_of(&body) {
-            kind if self.must_succeed_again(kind) => {
+            kind if self.without_declined.iter().any(|it| it == kind) => {
                 format!("list that status in `clients.http.{kind}.declined`")
             }
             _ => "answer with the code 22 (in HTTP, with a status of `declined`)".to_owned(),

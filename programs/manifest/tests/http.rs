@@ -101,9 +101,17 @@ fn a_check_reads_the_outcome_of_each_status_in_the_history() {
 }
 
 #[test]
-fn a_request_that_has_succeeded_must_succeed_again_unless_its_refusal_is_listed() {
+#[ignore = "slow"]
+fn a_lasting_refusal_fails_unless_it_is_listed_or_occurs_without_faults() {
+    let crashing = |request: &str| {
+        web("\"crash\"", "locks", &format!("{CLIENTS}http.buy = {{ request = {request} }}"))
+    };
+    let remedy = "list that status in `clients.http.buy.declined`";
+    crashing("'POST /locked'").assert_fails(8, CHANGES, remedy);
+    crashing("'POST /locked', declined = 409").assert_passes(8);
+    crashing("'POST /stock'").assert_passes(8);
     let sold_out = |keys| clients("", &format!("http.buy = {{ request = 'POST /stock', {keys} }}"));
-    sold_out("").assert_fails(1, CHANGES, "list that status in `clients.http.buy.declined`");
+    sold_out("").assert_passes(1);
     sold_out("declined = 409").assert_passes(1);
     sold_out("declined = 422").assert_fails(1, CHANGES, "HTTP 409");
     clients("", "http.buy = { request = 'POST /status/402', declined = 402 }").assert_passes(1);

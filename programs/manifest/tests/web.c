@@ -1,4 +1,5 @@
 // A small HTTP server for each checker, and a queue of jobs. Its argument names a planted bug.
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 static const char *flaw;
 static char in[4096], out[65536], lists[256][2048];
 static int size, values[256], items[4096], count, accounts[4] = {100, 100, 100, 100};
+static int is_locked;
 static time_t start, due[4096];
 
 static void plan(int id, int delay) {
@@ -38,6 +40,7 @@ static int handle(char *body) {
     int a, b, c, keeps = !HAS("ignores");
     if (IS("GET /health")) return SAY("warming up"), time(0) < start + 3 || HAS("ill") ? 503 : 200;
     if (sscanf(in, "POST /status/%d", &a)) return a;
+    if (IS("POST /locked")) return is_locked ? 409 : 201;
     if (IS("POST /stock")) return ++count > 2 ? 409 : 201;
     if (IS("POST /echo")) return SAY("%s", in + 5), 200;
     if (sscanf(in, "PUT /values/%d", &a)) return values[a] = keeps * atoi(body), 204;
@@ -75,6 +78,7 @@ static int handle(char *body) {
 int main(int argc, char **argv) {
     flaw = argv[argc - 1];
     start = time(0);
+    is_locked = HAS("locks") && open("/tmp/lock", O_CREAT | O_EXCL, 0600) < 0;
     struct sockaddr_in address = {AF_INET, htons(80), {HAS("local") ? htonl(INADDR_LOOPBACK) : 0}};
     int listener = socket(AF_INET, SOCK_STREAM, 0);
     if (bind(listener, (void *)&address, sizeof address) || listen(listener, 99)) return 1;

@@ -65,11 +65,14 @@ pub trait LastWorkload<Q: Kind, A>: Send + Sync {
         Ok(())
     }
 
-    /// True for an error with which a working system declines a change of this type.
-    ///
-    /// `has_succeeded` says that such a change has succeeded earlier in the run.
-    fn is_declined(&self, _kind: &str, _answer: &A, _has_succeeded: bool) -> bool {
+    /// True for an error with which a working system declines a change.
+    fn is_declined(&self, _answer: &A) -> bool {
         false
+    }
+
+    /// The types of changes whose [refusals](LastWorkload::is_declined) may also come from a stale lock.
+    fn doubtful_refusals(&self) -> &[String] {
+        &[]
     }
 
     /// Number of further tries that a change needs, since it may depend on the data.

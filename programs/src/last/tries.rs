@@ -144,7 +144,10 @@ where
             |call: &&Call<Q, A>| workload.type_of_change(&call.operation).as_deref() == Some(kind);
         let calls = tries.history.calls();
         let confirmed = || calls.iter().filter(|call| call.result().is_some()).filter(is_of_kind);
-        let is_declined = |it| workload.is_declined(kind, it, confirmed().next().is_some());
+        let must_succeed = cluster.expects_no_refusals()
+            && workload.doubtful_refusals().iter().any(|it| it == kind)
+            && confirmed().next().is_some();
+        let is_declined = |it| !must_succeed && workload.is_declined(it);
         let is_met = latest.result().is_some() || demand.answer.as_ref().is_some_and(is_declined);
         if is_of_kind(&latest) && is_met {
             return FollowUp::Met;

@@ -28,6 +28,9 @@ pub struct Profile {
     /// Number of events.
     pub(crate) events: u64,
     pub(crate) trials: Trials,
+    /// Some requests could be declined, and none was. A stale lock refuses with the same answer as a shop that is sold
+    /// out, but only the shop does so without a fault.
+    pub has_no_refusals: bool,
 }
 
 impl Profile {

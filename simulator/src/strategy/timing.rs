@@ -1,4 +1,4 @@
-//! The knobs by which a list changes the phases of its run. No scenario declares them.
+//! The knobs by which a list changes the phases and the last requests of its run. No scenario declares them.
 
 use std::time::Duration;
 
@@ -14,6 +14,8 @@ use crate::{Cluster, Deviation, Scenario, Settings, Tuned, World};
 const EXTENSION: &str = "extension of the fault phase";
 /// Further milliseconds of the recovery phase. Only the runs of summaries have it.
 const RESPITE: &str = "extension of the recovery phase";
+/// The fault-free run has declined no request, so a lasting refusal is a failure.
+const NO_REFUSALS: &str = "no refusals without faults";
 /// The number of seeds per start with which a log was made.
 const SEEDS_PER_START: &str = "seeds per start";
 /// The same for a log that was made without a learned plan. Its run is not [prompt](Strategy::is_prompt).
@@ -29,6 +31,7 @@ pub(crate) struct Timing {
     respite: Duration,
     pub(crate) seeds_per_start: Option<u64>,
     pub(crate) is_prompt: bool,
+    expects_no_refusals: bool,
 }
 
 impl Timing {
@@ -42,6 +45,7 @@ impl Timing {
                 .or(value_of(SEEDS_PER_START, plan))
                 .map(|seeds| seeds.max(1)),
             is_prompt: strategy.is_prompt && unlearned.is_none(),
+            expects_no_refusals: value_of(NO_REFUSALS, plan).is_some(),
         }
     }
 }
@@ -81,8 +85,13 @@ impl Tuned {
         Tuned { name: EXTENSION.to_owned(), value: by.as_millis() as u64 }
     }
 
-    pub(crate) fn is_extension(&self) -> bool {
-        self.name == EXTENSION
+    pub(crate) fn without_refusals() -> Tuned {
+        Tuned { name: NO_REFUSALS.to_owned(), value: 1 }
+    }
+
+    /// True if it has no effect before the faults end, so that runs with and without it can share their start.
+    pub(crate) fn changes_only_end(&self) -> bool {
+        [EXTENSION, NO_REFUSALS].contains(&&*self.name)
     }
 
     /// True if it only keeps a log as it was. Stories leave it out.
@@ -92,12 +101,13 @@ impl Tuned {
 
     /// Describes a knob of this module.
     pub(crate) fn timing_in_words(&self) -> Option<String> {
-        match self.is_extension() {
-            true => Some(format!(
+        match self.name.as_str() {
+            NO_REFUSALS => Some("the fault-free run declines no request".to_owned()),
+            EXTENSION => Some(format!(
                 "the fault phase is {} longer",
                 span_in_words(Duration::from_millis(self.value))
             )),
-            false => self
+            _ => self
                 .keeps_log()
                 .then(|| "the run starts and ends as when its log was made".to_owned()),
         }
@@ -133,6 +143,11 @@ impl<M: Machine> Cluster<M> {
     /// See [`Strategy::is_prompt`].
     pub fn is_prompt(&self) -> bool {
         self.timing.is_prompt
+    }
+
+    /// True if the seed of this run has learned that a working system [declines nothing](super::Profile::has_no_refusals).
+    pub fn expects_no_refusals(&self) -> bool {
+        self.timing.expects_no_refusals
     }
 
     /// The end of the faults, if last requests have begun before the system had to work again.

@@ -80,7 +80,7 @@ impl<S: Scenario> World<'_, S> {
                 *date = knob.start_date().unwrap_or(*date);
                 self.applied[position] = match knob.name.as_str() {
                     _ if knob.start_date().is_some() || knobs.turn(&knob.name, knob.value) => true,
-                    _ if knob.is_extension() || knob.keeps_log() => {
+                    _ if knob.changes_only_end() || knob.keeps_log() => {
                         self.scenario.strategy().is_some()
                     }
                     LOAD if made.gap.is_none() && self.scenario.load().is_some() => {

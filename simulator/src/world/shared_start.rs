@@ -71,7 +71,7 @@ impl Decisions for SharedStart {
 pub(crate) fn is_setting(deviation: &Deviation) -> bool {
     match deviation {
         Deviation::Nodes { .. } | Deviation::Beyond => true,
-        Deviation::Knob(knob) => !knob.is_extension(),
+        Deviation::Knob(knob) => !knob.changes_only_end(),
         _ => matches!(deviation.onset(), Some(Onset::Start(_))),
     }
 }
