@@ -138,7 +138,7 @@ impl Signs {
         self.stepping.filter(|_| is_of_node)
     }
 
-    /// The first defect whose signs a failure has, or that has caused the same failure of the same node before.
+    /// The first defect whose signs a failure has. A node that fails again in its restart need not repeat them.
     fn shown(
         &self,
         defects: &[Defect],
@@ -171,7 +171,12 @@ impl Signs {
                 && (defect.faults.is_empty() || self.fired.contains(&position))
         });
         let is_same = |met: &&Met| met.signature == signature && met.node == culprit;
-        found.or_else(|| Some(self.met.iter().find(is_same)?.defect))
+        let may_repeat = culprit.is_none_or(|node| self.is_starting(node, cluster.now()));
+        found.or_else(|| Some(self.met.iter().find(is_same).filter(|_| may_repeat)?.defect))
+    }
+
+    fn is_starting(&self, node: NodeId, now: Time) -> bool {
+        self.ready.get(&node).is_some_and(|ready| now <= *ready + RESTART)
     }
 
     /// True if a defect keeps the system from working for the rest of the run.
@@ -241,8 +246,7 @@ impl Manifest {
         // Another failure of this node needs signs of its own.
         signs.printed.retain(|(position, _, printer)| (*position, *printer) != (defect, node));
         signs.is_restarting = true;
-        let cannot_start =
-            is_repeated && signs.ready.get(&node).is_some_and(|it| now <= *it + RESTART);
+        let cannot_start = is_repeated && signs.is_starting(node, now);
         // All nodes start at the end of the fault phase, so its last attempt comes then.
         let is_for_good = cannot_start && cluster.time_in_recovery().is_some();
         signs.extend_outage(

@@ -102,6 +102,7 @@ fn a_run_continues_after_a_known_end() {
     for (then, check, new) in [
         ("exec sleep 1000", "'true'", None),
         ("exec sleep 1000", "'false'", Some("checks pass [false]")),
+        ("sleep 1; echo corrupt; exit 3", "'true'", Some("nothing panics [exit of sh]")),
         ("sleep 1; kill -SEGV $$", "'true'", Some("nothing panics [SIGSEGV of sh]")),
     ] {
         let project = ending_once(then, check);
