@@ -19,7 +19,9 @@ impl Executable {
     #[doc(hidden)]
     pub fn of_antithesis(mut self) -> Self {
         self.is_of_antithesis = true;
-        self.env("ANTITHESIS_OUTPUT_DIR", OUTPUT).env("ANTITHESIS_STOP_FAULTS", STOPPER)
+        self.env("ANTITHESIS_OUTPUT_DIR", OUTPUT)
+            .env("ANTITHESIS_STOP_FAULTS", STOPPER)
+            .env("ANTITHESIS_FAULT_CONTROL", STOPPER)
     }
 
     /// The paths of its node at which it has real files or folders, each with the real path.

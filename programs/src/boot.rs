@@ -56,6 +56,8 @@ pub(crate) struct Boot {
     /// The grace period, and the true time until which a graceful stop may begin.
     pub(crate) stops: Option<(Duration, Duration)>,
     pub(crate) stop_signal: i32,
+    /// The ports that the test has declared for it.
+    pub(crate) ports: Vec<u16>,
     /// `None` if its threads are never preempted.
     pub(crate) preemption: Option<Limits>,
     /// An end of the first process is no failure, and it does not start again.
@@ -87,6 +89,7 @@ impl Boot {
             families: Families::default(),
             stops: None,
             stop_signal: crate::stop::SIGTERM,
+            ports: Vec::new(),
             preemption: None,
             is_command: false,
             startup: Startup::default(),

@@ -91,7 +91,7 @@ pub mod internal {
     pub use crate::groups::check_host_name;
     pub use crate::http::{Exchange, Failure, HttpRequest, Response, Url};
     pub use crate::installations::Installations;
-    pub use crate::last::{Last, LastWorkload, Tries};
+    pub use crate::last::{CHANGES, Last, LastWorkload, Tries};
     pub use crate::preparation::trace::CALLS_HEADING;
     pub use crate::program::exec::{Console, Exec};
     pub use crate::program::jobs::{Job, JobEnd, Wanted};

@@ -63,6 +63,11 @@ impl End {
         }
     }
 
+    /// True for status 0, and for the usual answer to `SIGTERM`.
+    pub(crate) fn is_success(&self) -> bool {
+        *self == End::Exited(0) || self.signal() == Some(SIGTERM)
+    }
+
     /// The signal that has killed it, or that its status stands for.
     pub(crate) fn signal(&self) -> Option<i32> {
         match *self {

@@ -12,6 +12,7 @@ use crate::{Executable, Node};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Topology {
     pub(crate) aliases: Vec<String>,
+    unlisted: Vec<String>,
     networks: BTreeSet<String>,
     address: Option<Ipv4Addr>,
     extra_hosts: Vec<(String, IpAddr)>,
@@ -21,6 +22,13 @@ impl Executable {
     /// Adds a name by which nodes find this one. A name that several nodes have resolves to all of them.
     pub fn alias(mut self, name: impl Into<String>) -> Self {
         self.topology.aliases.push(name.into());
+        self
+    }
+
+    /// Adds an alias that `/etc/hosts` lacks. So a run depends on it only if a program looks it up.
+    #[doc(hidden)]
+    pub fn unlisted_alias(mut self, name: String) -> Self {
+        self.topology.unlisted.push(name);
         self
     }
 
@@ -45,7 +53,7 @@ impl Executable {
 }
 
 impl Topology {
-    /// Adds the networks, the address and the extra hosts of a node to the records of the cluster.
+    /// Adds the networks, the address and the further names of a node to the records of the cluster.
     pub(crate) fn add_to(&self, zone: &mut Zone, node: Node) -> Result<(), String> {
         if let Some(address) = self.address {
             let is_special = matches!(address.octets(), [0 | 127 | 224.., ..] | [_, 255, 255, 255]);
@@ -58,6 +66,7 @@ impl Topology {
             }
             zone.addresses.push((node.id, address));
         }
+        zone.unlisted.extend(self.unlisted.iter().map(|name| (name.clone(), node.id)));
         if !self.networks.is_empty() {
             zone.networks.insert(node.id, self.networks.clone());
         }

@@ -17,7 +17,12 @@ const MANIFEST: &str = "name = \"short\"\n[faults]\nonly = []\n[nodes.db]\n\
 
 /// Runs the installed command in a folder. Its arguments have no spaces.
 pub(crate) fn stormglass(folder: &Path, line: &str) -> Ran {
+    with_variables(folder, line, &[])
+}
+
+fn with_variables(folder: &Path, line: &str, variables: &[(&str, &str)]) -> Ran {
     let mut command = Command::new(env!("CARGO_BIN_EXE_stormglass"));
+    command.envs(variables.iter().copied());
     command.env("STORMGLASS_OFFLINE", "1");
     command.env_remove("CARGO_MANIFEST_DIR").env("STORMGLASS_CACHE", env!("CARGO_TARGET_TMPDIR"));
     command.env_remove("GITHUB_STEP_SUMMARY");
@@ -28,6 +33,25 @@ pub(crate) fn project(manifest: &str) -> TempDir {
     let folder = tempdir().expect("a folder");
     fs::write(folder.path().join("stormglass.toml"), manifest).expect("the folder is writable");
     folder
+}
+
+#[test]
+fn the_variables_of_compose_replace_the_usual_file_of_variables() {
+    let folder = project("");
+    let compose = "services: { a: { image: a, restart: '${SG_A:-unset}' } }";
+    for (file, text) in [("compose.yaml", compose), (".env", "SG_A=usual"), ("b.env", "SG_A=other")]
+    {
+        fs::write(folder.path().join(file), text).expect("the folder is writable");
+    }
+    for (variable, problem) in [
+        (("COMPOSE_ENV_FILES", ""), "`usual` is unknown"),
+        (("COMPOSE_ENV_FILES", ".env,b.env"), "`other` is unknown"),
+        (("COMPOSE_ENV_FILES", "c.env"), "names c.env, which is no file"),
+        (("COMPOSE_DISABLE_ENV_FILE", "true"), "`unset` is unknown"),
+    ] {
+        let ran = with_variables(folder.path(), "campaign compose.yaml", &[variable]);
+        assert!(ran.code == 2 && ran.err.contains(problem), "{ran:?}");
+    }
 }
 
 /// Runs a campaign that fails. Returns its first failure, and a copy of its log called `log.json`.

@@ -1,4 +1,5 @@
-//! The program `$ANTITHESIS_STOP_FAULTS SECONDS`. It reports its argument, as an SDK would report an event.
+//! The programs `$ANTITHESIS_STOP_FAULTS` and `$ANTITHESIS_FAULT_CONTROL`. It reports its argument, as an SDK would
+//! report an event.
 //!
 //! It needs no C library and no shell, so it runs in any image.
 #![no_std]
@@ -14,7 +15,8 @@ const EXIT_GROUP: usize = 231;
 /// The option of `prctl` that takes a report.
 const REPORT: usize = 0x5347_0001;
 
-const USAGE: &[u8] = b"usage: $ANTITHESIS_STOP_FAULTS SECONDS\n";
+const USAGE: &[u8] =
+    b"usage: $ANTITHESIS_STOP_FAULTS SECONDS, or $ANTITHESIS_FAULT_CONTROL --pause|--unpause\n";
 
 fn call(number: usize, [first, second, third]: [usize; 3]) {
     // SAFETY: None of these calls writes to memory.
@@ -34,23 +36,26 @@ extern "C" fn _start() {
     naked_asm!("mov rdi, [rsp]", "mov rsi, [rsp + 16]", "call {}", sym main)
 }
 
-unsafe extern "C" fn main(words: usize, seconds: *const u8) {
+unsafe extern "C" fn main(words: usize, argument: *const u8) {
     let mut report = *br#"{"antithesis_stop_faults":"                        "}"#;
+    // SAFETY: The argument exists. Each reader stops at its zero byte, or before.
+    let byte = |nth: usize| if words == 2 { unsafe { argument.add(nth).read() } } else { 0 };
+    let is = |flag: &[u8]| flag.iter().enumerate().all(|(nth, it)| byte(nth) == *it);
+    let is_flag = is(b"--pause\0") || is(b"--unpause\0");
     let (mut digits, mut points, mut is_number) = (0, 0, false);
-    for (nth, place) in report.iter_mut().filter(|it| words == 2 && **it == b' ').enumerate() {
-        // SAFETY: The argument exists, and none of its earlier bytes has ended it.
-        let byte = unsafe { seconds.add(nth).read() };
-        match byte {
+    for (nth, place) in report.iter_mut().filter(|it| **it == b' ').enumerate() {
+        match byte(nth) {
             b'0'..=b'9' => digits += 1,
             b'.' => points += 1,
-            _ => {
-                is_number = byte == 0 && digits > 0 && points < 2;
+            1.. if is_flag => {}
+            other => {
+                is_number = other == 0 && digits > 0 && points < 2;
                 break;
             }
         }
-        *place = byte;
+        *place = byte(nth);
     }
-    if !is_number {
+    if !is_number && !is_flag {
         call(WRITE, [2, USAGE.as_ptr().expose_provenance(), USAGE.len()]);
         call(EXIT_GROUP, [2, 0, 0]);
     }

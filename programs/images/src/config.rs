@@ -52,9 +52,11 @@ pub struct Health {
 }
 
 impl Config {
-    /// The executable of a container and its arguments. As in Docker, another entry point drops the image's command.
+    /// The executable of a container and its arguments. As in Docker, another entry point drops the image's command,
+    /// unless it is empty.
     pub fn words(&self, entrypoint: Option<&[String]>, command: Option<&[String]>) -> Vec<String> {
-        let usual = if entrypoint.is_some() { &[][..] } else { &self.command };
+        let usual =
+            if entrypoint.is_some_and(|it| !it.is_empty()) { &[][..] } else { &self.command };
         let entrypoint = Some(entrypoint.unwrap_or(&self.entrypoint)).filter(|it| *it != [""]);
         [entrypoint.unwrap_or_default(), command.unwrap_or(usual)].concat()
     }

@@ -47,3 +47,5 @@ pub use image::Image;
 pub use progress::{Progress, Stage};
 pub use reference::is_path;
 pub use store::{Prune, Store};
+#[doc(hidden)]
+pub use tree::resolve;

@@ -13,7 +13,7 @@ use crate::error::{Error, Result};
 use crate::limits;
 
 /// Resolves a path as if `chroot` had been called. `link` returns the target of a symbolic link.
-pub(crate) fn resolve(path: &Path, link: impl Fn(&Path) -> Option<PathBuf>) -> Result<PathBuf> {
+pub fn resolve(path: &Path, link: impl Fn(&Path) -> Option<PathBuf>) -> Result<PathBuf> {
     let (mut here, mut rest) = (PathBuf::new(), path.to_owned());
     'links: for _ in 0..=limits::LINKS {
         let mut parts = rest.components();

@@ -89,6 +89,8 @@ pub(crate) struct Assertions {
     now: Time,
     /// The end of the pauses of faults for which programs have asked.
     pub(crate) quiet_until: Time,
+    /// Number of the pauses without an end, less those that programs have ended.
+    pub(crate) open_pauses: u32,
     /// The nodes whose preparations were judged.
     started: BTreeSet<NodeId>,
 }
@@ -136,8 +138,13 @@ impl Assertions {
         let report: Value = serde_json::from_str(line)
             .or_else(|_| serde_json::from_str(&quote_non_finite(line)))
             .map_err(unreadable)?;
-        let seconds =
-            report["antithesis_stop_faults"].as_str().and_then(|it| it.trim().parse().ok());
+        let argument = report["antithesis_stop_faults"].as_str().map(str::trim);
+        match argument {
+            Some("--pause") => self.open_pauses = self.open_pauses.saturating_add(1),
+            Some("--unpause") => self.open_pauses = self.open_pauses.saturating_sub(1),
+            _ => {}
+        }
+        let seconds = argument.and_then(|it| it.parse().ok());
         if let Some(Ok(pause)) =
             seconds.map(|it| Duration::try_from_secs_f64(LONGEST_PAUSE.min(it)))
         {

@@ -32,13 +32,20 @@ const LONGEST_COMPARED: usize = 100;
 
 /// The remedy for a name that is none of `all`: the nearest one, or the whole list.
 pub(crate) fn remedy(name: &str, all: &[&str]) -> String {
+    match nearest(name, all).first() {
+        Some(nearest) => format!("did you mean `{nearest}`?"),
+        None => format!("use one of: {}", all.join(", ")),
+    }
+}
+
+/// The names that resemble one, the nearest first.
+pub(crate) fn nearest<'a>(name: &str, all: &[&'a str]) -> Vec<&'a str> {
     let comparable = all.iter().filter(|_| name.len() <= LONGEST_COMPARED);
     let rated =
-        comparable.map(|known| (strsim::normalized_damerau_levenshtein(name, known), known));
-    match rated.max_by(|(one, _), (other, _)| one.total_cmp(other)) {
-        Some((similarity, nearest)) if similarity >= 0.5 => format!("did you mean `{nearest}`?"),
-        _ => format!("use one of: {}", all.join(", ")),
-    }
+        comparable.map(|known| (strsim::normalized_damerau_levenshtein(name, known), *known));
+    let mut near = Vec::from_iter(rated.filter(|(similarity, _)| *similarity >= 0.5));
+    near.sort_by(|(one, _), (other, _)| one.total_cmp(other));
+    near.into_iter().rev().map(|(_, known)| known).collect()
 }
 
 /// The beginning of a user's text, for a message.

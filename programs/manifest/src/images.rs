@@ -70,7 +70,7 @@ impl Images<'_> {
     }
 }
 
-/// Gives a node the files and the defaults of an image.
+/// Gives a node the files and the defaults of an image, except for its variables.
 pub(crate) fn apply(executable: Executable, image: &Image) -> Executable {
     let (config, mut owners) = (image.config(), Owners::default());
     for (path, user, group, mode) in image.owners() {
@@ -84,8 +84,7 @@ pub(crate) fn apply(executable: Executable, image: &Image) -> Executable {
         |path: &Path| ["/dev", "/proc", "/sys"].iter().any(|it| path.starts_with(it));
     let volumes =
         config.volumes.iter().map(|it| Path::new("/").join(it)).filter(|it| !is_generated(it));
-    let executable = volumes.fold(executable, |it, path| it.volume(path, Volume::implied()));
-    config.env.iter().fold(executable, |it, (name, value)| it.env(name, value))
+    volumes.fold(executable, |it, path| it.volume(path, Volume::implied()))
 }
 
 impl Manifest {

@@ -278,6 +278,11 @@ impl Manifest {
         self.nodes().nth(node.index()).expect("the cluster has only these nodes")
     }
 
+    pub(crate) fn group_of(&self, node: NodeId) -> &Group {
+        let mut groups = self.groups.iter().flat_map(|it| it.nodes.iter().map(move |_| it));
+        groups.nth(node.index()).expect("the cluster has only these nodes")
+    }
+
     /// All nodes with their roles, in the order of their numbers.
     pub(crate) fn nodes(&self) -> impl Iterator<Item = (Role, &Node)> {
         self.groups.iter().flat_map(|group| group.nodes.iter().map(|node| (group.role, node)))

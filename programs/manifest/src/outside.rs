@@ -69,7 +69,7 @@ impl Manifest {
                     .env
                     .iter()
                     .chain(&node.secrets.0)
-                    .filter(|it| it.0 == "PATH")
+                    .filter(|it| it.0 == "PATH" && node.image.is_none())
                     .flat_map(|it| it.1.split(':'));
                 let paths = parts.chain(path).filter(|it| it.contains('/')).map(Path::new);
                 named.extend(paths.map(|it| it.strip_prefix(FOLDER).unwrap_or(it).to_owned()));

@@ -16,7 +16,7 @@ use crate::audit::Audit;
 use crate::http::client::Client;
 use crate::judges::{self, CHECKS, CHECKS_END, Judges, PROGRESS};
 use crate::manifest::{Clients, Command, Content, Group, Node, Role};
-use crate::operators::{EQUAL, HEALTHY};
+use crate::operators::{EQUAL, HEALTHY, UP};
 use crate::protocol::Session;
 use crate::requests::{Answer, Request, Text};
 use crate::work::judge::Judge;
@@ -141,6 +141,7 @@ impl Manifest {
             programs =
                 programs.always(property, move |world, _| Judges::verdict(world.ghost(), property));
         }
+        programs = self.with_uptime(programs);
         for message in self.checks.sometimes.iter().map(|message| leaked(message)) {
             programs = programs
                 .sometimes(message, move |world, _| world.ghost().assertions.has_met(message));
@@ -291,7 +292,7 @@ impl Driver<Request, Answer, Judges> for Manifest {
     }
 
     fn properties_of_recovery(&self) -> &'static [&'static str] {
-        &[PROGRESS, CHECKS, CHECKS_END, EQUAL, HEALTHY, work::DONE]
+        &[PROGRESS, CHECKS, CHECKS_END, EQUAL, HEALTHY, UP, work::DONE]
     }
 
     fn known_defect(

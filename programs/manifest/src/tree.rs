@@ -64,6 +64,13 @@ pub(crate) enum Merge {
     Remove,
 }
 
+impl Syntax {
+    /// Writes an example in this syntax. It is inline TOML of our own, and has no text of the user.
+    pub(crate) fn spell(self, example: &'static str) -> String {
+        if self == Syntax::Toml { example.to_owned() } else { example.replace(" = ", ": ") }
+    }
+}
+
 impl Origin {
     pub(crate) fn of_file(file: &Path, syntax: Syntax) -> Origin {
         Origin { file: file.into(), line: 1, key: "".into(), syntax, has_variable: false }
@@ -77,9 +84,6 @@ impl Origin {
     pub(crate) fn error(&self, problem: impl AsRef<str>) -> Error {
         let (separator, problem) = (if self.key.is_empty() { "" } else { ": " }, problem.as_ref());
         let problem = if self.has_variable { masked(problem) } else { problem.to_owned() };
-        // The examples of remedies are written in TOML.
-        let problem =
-            if self.syntax == Syntax::Toml { problem } else { problem.replace(" = ", ": ") };
         Error::new(&self.file, Some(self.line), format!("{}{separator}{problem}", self.key))
     }
 

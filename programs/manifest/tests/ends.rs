@@ -60,7 +60,14 @@ fn a_key_makes_a_counted_end_a_failure() {
         ),
         ("python3 -S", &dying, "", "fail_on_uncaught_exception = true", "ZeroDivisionError"),
     ] {
-        let with = |key| server(interpreter, source, fault, &format!("restart = true\n{key}"));
+        let with = |key| {
+            server(
+                interpreter,
+                source,
+                fault,
+                &format!("restart = true\nmust_recover = false\n{key}"),
+            )
+        };
         let seeds = if fault == FULL { 20 } else { 1 };
         with("").assert_passes(seeds);
         with(key).assert_fails(seeds, "nothing panics", detail);
@@ -69,7 +76,8 @@ fn a_key_makes_a_counted_end_a_failure() {
 
 #[test]
 fn last_words_name_a_seed() {
-    let project = server("sh", "sleep 4; echo oops; exit 3", "", "restart = true");
+    let project =
+        server("sh", "sleep 4; echo oops; exit 3", "", "restart = true\nmust_recover = false");
     let report = campaign(&project.open().unwrap().scenario().unwrap(), &Options::new(40..43));
     assert!(report.to_string().contains("in 3 seeds (last 42): status 3, oops"), "{report}");
 }

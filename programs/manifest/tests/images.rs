@@ -31,10 +31,17 @@ fn the_keys_of_a_node_replace_the_defaults_of_its_image() {
         ("run = '--id={index}'\nenv.B = 3", "[{e} --id=0] in /app with 13."),
         ("run = []", "[{e}] in"),
         ("entrypoint = 'show x'\nworking_folder = '/new'", "[x] in /new"),
+        ("unset_env = ['A', 'B']\nenv.B = 3", "[{e} c] in /app with 3."),
         ("entrypoint = []\nrun = './show y'", "[y] in /app"),
     ] {
         project(image(config.clone()), keys).assert_fails(1, "", shown);
     }
+}
+
+#[test]
+fn an_empty_entry_point_keeps_the_command_of_the_image() {
+    let image = image(json!({ "Entrypoint": ["missing"], "Cmd": ["app/show", "c"] }));
+    project(image, "entrypoint = []").assert_fails(1, "", "[c] in /");
 }
 
 #[test]

@@ -32,6 +32,7 @@ mod sdks;
 mod spellings;
 mod starts;
 mod summaries;
+mod uptime;
 mod users;
 mod volumes;
 mod work;

@@ -122,7 +122,7 @@ fn wrong_aims_are_refused() {
     for (aim, problem) in [
         (r#"fault = "kill""#, "`output` is missing"),
         (r#"output = "", fault = "kill""#, "is empty"),
-        (r#"output = "a", fault = "cut""#, "`cut` is unknown"),
+        (r#"output = "a", fault = "clog""#, "`clog` is unknown"),
         (r#"output = "a", fault = "kill", group = "api""#, "`api` is unknown"),
     ] {
         let text = format!("name = \"test\"\nnodes.db.run = \"a\"\nfaults.aim = [{{ {aim} }}]");

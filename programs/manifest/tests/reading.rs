@@ -66,8 +66,16 @@ const WRONG: &[(&str, &str)] = &[
     ("[faults]\nlasts = 30", "5: faults.lasts: is an integer; write a time from \"1ms\" to \"1h\""),
     ("[faults]\nlasts = \"2h\"", "5: faults.lasts: write a time from"),
     (
-        "[faults]\noff = [\"clock-step\"]",
-        "5: faults.off: `clock-step` is unknown; did you mean `clock step`?",
+        "[faults]\noff = [\"clok-step\"]",
+        "5: faults.off: `clok-step` is unknown; did you mean `clock step`",
+    ),
+    (
+        "[faults]\noff = [\"partitions\"]",
+        "5: faults.off: `partitions` is unknown; did you mean `cut`",
+    ),
+    (
+        "[faults]\noff = [\"xyz\"]",
+        "5: faults.off: `xyz` is unknown; use one of:\n  network: delay, drop,",
     ),
     ("[faults]\non = []\nonly = []", "6: faults.only: `on` is given, too"),
     ("[faults]\noff = []\nonly = []", "6: faults.only: `off` is given, too"),

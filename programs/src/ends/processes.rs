@@ -11,7 +11,6 @@ use super::rules::ANY_PROGRAM;
 use super::{ALLOWED, DISK_ERROR, Ends, missing_features};
 use crate::output::gist;
 use crate::running::{End, file_name};
-use crate::stop::SIGTERM;
 
 const SIGABRT: i32 = 6;
 const SIGPIPE: i32 = 13;
@@ -71,13 +70,8 @@ impl Case<'_> {
     }
 
     fn is_error_exit(&self) -> bool {
-        matches!(self.end, End::Exited(_)) && !is_success(&self.end)
+        matches!(self.end, End::Exited(_)) && !self.end.is_success()
     }
-}
-
-/// True for status 0, and for the usual answer to `SIGTERM`.
-fn is_success(end: &End) -> bool {
-    *end == End::Exited(0) || end.signal() == Some(SIGTERM)
 }
 
 impl Ends {
@@ -94,7 +88,7 @@ impl Ends {
             None => self.judge_exception(&ending, is_stopping, kernel),
             Some(_) if ending.process == ProcessId::FIRST => self.of_first = Some(ending),
             Some(End::Killed(SIGPIPE)) if crash.is_none() || self.is_of_test => {}
-            Some(end) if crash.is_none() && (self.is_of_test || is_success(&end)) => {}
+            Some(end) if crash.is_none() && (self.is_of_test || end.is_success()) => {}
             Some(end) => {
                 let (name, permit) = (Some(program), Some(OF_CHILD));
                 self.judge(
@@ -142,7 +136,7 @@ impl Ends {
             End::Panicked(panic) => self.judge_panic(panic, output, kernel),
             End::Refused { place, message } => self.refuse(place, message),
             End::Unsupported { place, message } => self.fail(place, message),
-            _ if is_stopped && crash.is_none() && is_success(&end) => {}
+            _ if is_stopped && crash.is_none() && end.is_success() => {}
             // The program's panic hook ends the process, or `panic = "abort"` does.
             _ if self.reason_of_step.is_some() && crash.is_none_or(|it| it == SIGABRT) => {}
             _ => {
@@ -152,7 +146,7 @@ impl Ends {
                 let has_executed = ending.as_ref().is_some_and(|it| it.has_executed);
                 let case =
                     Case { end, name, program, has_executed, crash, is_for_disk, output, permit };
-                if self.judge(&case, kernel) == Some(ALLOWED) && !is_success(&case.end) {
+                if self.judge(&case, kernel) == Some(ALLOWED) && !case.end.is_success() {
                     self.judge_loop(&case, now);
                 }
             }

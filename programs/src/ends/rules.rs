@@ -79,7 +79,12 @@ impl Rules {
         }
     }
 
-    /// The same for a method without arguments, whose key has its name.
+    /// Names a key that only manifests have, with its value.
+    pub fn key(&self, name: &str, value: &str) -> String {
+        self.switch(name, &format!("{name} = {value}"))
+    }
+
+    /// Names the switch of a method without arguments, whose key has its name.
     pub(super) fn flag(&self, name: &str) -> String {
         self.switch(&format!(".{name}()"), &format!("{name} = true"))
     }

@@ -18,7 +18,8 @@ use stormglass_simulator::{Asked, Checker, Cluster, LoggedRequest, Scenario, Ver
 pub use self::tries::Tries;
 use crate::{Program, Programs};
 
-pub(crate) const CHANGES: &str = "changes complete after the faults";
+/// The name of the property that changes succeed.
+pub const CHANGES: &str = "changes complete after the faults";
 pub(crate) const EFFECTS: &str = "confirmed changes take effect";
 
 /// Distance of the planned times, which only decide the order.

@@ -239,7 +239,7 @@ impl Prepared {
         boot.startup =
             Startup::new(program, node, &boot.layout, self.dependencies[node.id.index()].clone())
                 .map_err(|problem| format!("{}: {problem}", node.name()))?;
-        boot.stop_signal = program.stop_signal;
+        (boot.stop_signal, boot.ports) = (program.stop_signal, program.declared_ports());
         boot.common.rules.restarts = program.restarts;
         boot.is_recreated = programs[0].disks.is_recreated();
         boot.common.limits = program.limits.unwrap_or(common.limits);

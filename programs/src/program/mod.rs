@@ -247,7 +247,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
 
     /// Lets the first process begin after a delay.
     fn spawn(&mut self, mut kernel: Kernel, now: Time, delay: Duration) {
-        self.is_inert = false;
+        (self.is_inert, self.restarts.opened_port) = (false, None);
         self.jobs.interrupt();
         self.boot.startup.interrupt();
         kernel.forbid_output(&self.boot.common.rules.forbidden_output);
@@ -459,8 +459,8 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         let kernel = kernel.restarted();
         // No destructor of the old process may run.
         std::mem::forget(self.desk.waiting.take());
+        let delay = self.restarts.add(end, self.output.latest(), now);
         self.output.is_stale = true;
-        let delay = self.restarts.add(end, now);
         self.stop = Stop::None(now + delay);
         self.spawn(kernel, now, delay);
         true

@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use stormglass_machine::Time;
 
+use super::Program;
+use crate::output::with_output;
 use crate::running::End;
 
 /// Time from an end to the next start.
@@ -15,12 +17,19 @@ pub(crate) const LONGEST_DELAY: Duration = Duration::from_secs(16);
 /// A process that fails within this time has not managed to start.
 const START: Duration = Duration::from_millis(500);
 
+/// Number of lines of output in the description of an end.
+const LAST_LINES: usize = 3;
+
 #[derive(Default)]
 pub(crate) struct Restarts {
     /// The delay grows. That saves most starts of a program that never gets ready.
     pub(crate) backs_off: bool,
     pub(crate) count: u32,
     pub(crate) last_end: Option<End>,
+    /// That end with its output, if it was an error.
+    last_error: Option<String>,
+    /// The first declared port at which the present process has listened.
+    pub(super) opened_port: Option<u16>,
     /// The time of the latest or the next start.
     start: Time,
     /// One of the processes that have ended had managed to start.
@@ -29,7 +38,9 @@ pub(crate) struct Restarts {
 
 impl Restarts {
     /// Notes an end. Returns the time until the next start.
-    pub(super) fn add(&mut self, end: End, now: Time) -> Duration {
+    pub(super) fn add(&mut self, end: End, output: &str, now: Time) -> Duration {
+        self.last_error =
+            (!end.is_success()).then(|| with_output(&end.to_string(), output, LAST_LINES));
         self.had_started = self.has_started(now) || end == End::Exited(0);
         (self.count, self.last_end) = (self.count + 1, Some(end));
         let doublings = if self.has_backed_off() { self.count - PROMPT } else { 0 };
@@ -50,5 +61,43 @@ impl Restarts {
     /// True if a process has managed to start by this time, on a clock that began at zero.
     pub(crate) fn has_started(&self, now: Time) -> bool {
         self.had_started || now >= self.start + START
+    }
+}
+
+#[doc(hidden)]
+impl<Q: 'static, A: 'static> Program<Q, A> {
+    /// Number of the ends after which its first process was started again, since the node's start.
+    pub fn ends(&self) -> u32 {
+        self.restarts.count
+    }
+
+    /// The latest of those ends as the predicate of a sentence, if it was an error.
+    pub fn last_error(&self) -> Option<&str> {
+        self.restarts.last_error.as_deref()
+    }
+
+    /// A declared port at which it has listened since the latest start of its first process.
+    pub fn opened_port(&self) -> Option<u16> {
+        self.restarts.opened_port
+    }
+
+    /// A sentence about its first process, with the last output.
+    pub fn condition(&self) -> String {
+        let state = match (&self.end, &self.restarts.last_end) {
+            (Some(end), _) => format!("it {end}, and stays down"),
+            (None, Some(end)) => format!("after start {}, it {end}", self.restarts.count),
+            (None, None) => "it is still running".to_owned(),
+        };
+        with_output(&state, self.output.latest(), LAST_LINES)
+    }
+
+    /// Notes the first declared port that other nodes can reach.
+    #[inline]
+    pub(super) fn note_port(&mut self) {
+        if let (None, Some(running)) = (self.restarts.opened_port, &mut self.running) {
+            let kernel = running.kernel();
+            let is_open = |port: &u16| kernel.listeners_at(*port).any(|ip| !ip.is_loopback());
+            self.restarts.opened_port = self.boot.ports.iter().copied().find(is_open);
+        }
     }
 }

@@ -50,6 +50,7 @@ where
             return self.ends.borrow_mut().fail("answer".to_owned(), message);
         }
         self.return_volumes(env);
+        self.note_port();
         let is_alive =
             self.is_alive() && !self.is_idle() && self.startup().progress() != Progress::Waiting;
         let running = self.running.as_mut().expect("it has been started");

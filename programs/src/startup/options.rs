@@ -111,6 +111,11 @@ impl Executable {
         self
     }
 
+    /// The ports at which it must listen, and those at which it probably does.
+    pub(crate) fn declared_ports(&self) -> Vec<u16> {
+        [&self.ready_ports[..], &self.startup.exposed].concat()
+    }
+
     /// True if it is not ready as soon as it starts.
     pub(crate) fn has_conditions(&self) -> bool {
         let is_probed = self.startup.url.is_some()

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use stormglass_kernel::internal::without_secrets;
 use stormglass_kernel::{Launch, ProcessId};
 use stormglass_machine::Time;
 
@@ -121,7 +122,15 @@ impl Probe {
         let check = match &self.kind {
             Kind::Url(url, _) => format!("GET {url}"),
             Kind::Command(launch, _) => {
-                file_name(&String::from_utf8_lossy(&launch.executable)).to_owned()
+                let words = launch.arguments.iter().enumerate().map(|(nth, word)| {
+                    let word = String::from_utf8_lossy(&without_secrets(word)).into_owned();
+                    match nth {
+                        0 => file_name(&word).to_owned(),
+                        _ if word.contains(char::is_whitespace) => format!("'{word}'"),
+                        _ => word,
+                    }
+                });
+                Vec::from_iter(words).join(" ")
             }
         };
         (

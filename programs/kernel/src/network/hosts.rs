@@ -15,6 +15,8 @@ use crate::internal::Family;
 pub struct Zone {
     /// The name of each group of several nodes and each alias, once for each member.
     pub members: Vec<(String, NodeId)>,
+    /// Further names that only lookups find, and that `/etc/hosts` lacks.
+    pub unlisted: Vec<(String, NodeId)>,
     /// The names of services, each with a node that offers it and the port.
     pub services: Vec<(String, NodeId, u16)>,
     /// The nodes with fixed addresses.
@@ -73,6 +75,11 @@ impl Kernel {
         own.iter().cloned().chain(numbered).chain(members.cloned()).filter(|it| self.reaches(it.1))
     }
 
+    /// True if the name server knows more names than `/etc/hosts`.
+    pub(crate) fn has_unlisted_names(&self) -> bool {
+        !self.network.zone.unlisted.is_empty()
+    }
+
     /// The nodes that have a name.
     pub(super) fn nodes_named(&self, name: &str) -> Vec<NodeId> {
         let among = |names: &[(String, NodeId)]| {
@@ -87,6 +94,7 @@ impl Kernel {
         let all = [
             among(&self.network.names),
             among(&self.network.zone.members),
+            among(&self.network.zone.unlisted),
             Vec::from_iter(numbered.filter(|it| it.0 < self.nodes && self.reaches(*it))),
         ];
         all.into_iter().find(|nodes| !nodes.is_empty()).unwrap_or_default()

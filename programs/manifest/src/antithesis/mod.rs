@@ -1,6 +1,7 @@
 //! Set-ups for Antithesis: test templates whose commands seeds draw as requests, and run inside the servers' nodes.
 
 mod draw;
+mod files;
 mod templates;
 mod timeline;
 

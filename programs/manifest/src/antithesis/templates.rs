@@ -1,15 +1,14 @@
 //! Finds the test templates in the files of the nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use stormglass_machine::NodeId;
-use stormglass_process::Executable;
 
+use super::files::Files;
 use super::{Kind, TestCommand, templates};
 use crate::error::excerpt;
-use crate::manifest::{Command, Content, Group, Node, Role};
+use crate::manifest::{Command, Group, Node, Role};
 
 /// The folder of the templates.
 pub(crate) const TEMPLATES: &str = "/opt/antithesis/test/v1";
@@ -30,50 +29,27 @@ const PREFIXES: [(&str, Kind); 7] = [
 /// Most commands of a node.
 const MOST_COMMANDS: usize = 1_000;
 
-/// The names in a folder of a node before its first start, without those of helpers. `None` if it is no folder.
-fn entries(node: &Node, folder: &str) -> Option<BTreeSet<String>> {
-    let given = node.files.iter().map(|(path, content)| match content {
-        Content::Path(real) => (PathBuf::from(path), Some(real.clone())),
-        Content::Text(_) => (PathBuf::from(path), None),
-    });
-    let mounts = node.options.apply(Executable::none()).real_sources();
-    let sources =
-        Vec::from_iter(mounts.into_iter().map(|(path, real)| (path, Some(real))).chain(given));
-    let above = sources
-        .iter()
-        .filter_map(|(path, real)| Some((Path::new(folder).strip_prefix(path).ok()?, real)));
-    let real = match above.min_by_key(|(rest, _)| rest.as_os_str().len()) {
-        Some((rest, real)) => real.as_ref().map(|it| it.join(rest)),
-        None => node.image.as_ref().and_then(|it| it.real_path(folder)),
-    };
-    let listed = real.and_then(|it| fs::read_dir(it).ok());
-    let mut names = listed.map(|it| Vec::from_iter(it.flatten().map(|entry| entry.file_name())));
-    for name in sources.iter().filter_map(|(path, _)| path.strip_prefix(folder).ok()?.iter().next())
-    {
-        names.get_or_insert_default().push(name.to_owned());
-    }
-    let names = names?.into_iter().map(|it| it.to_string_lossy().into_owned());
-    Some(names.filter(|it| !it.starts_with("helper_") && !it.starts_with('.')).collect())
-}
-
 /// True if a node runs an image that was made for Antithesis.
-pub(crate) fn has_conventions(node: &Node) -> bool {
-    node.image.is_some() && MARKS.iter().any(|folder| entries(node, folder).is_some())
+pub(crate) fn has_conventions(node: &Node, folder: &Path) -> bool {
+    let files = node.image.is_some().then(|| Files::of(node, folder));
+    files.is_some_and(|files| MARKS.iter().any(|mark| files.entries(mark).is_some()))
 }
 
 /// Adds the commands of these templates, or else of all, to the inner ones of the servers that have them.
 pub(crate) fn find_commands(
     groups: &mut [Group],
     wanted: &[&str],
+    folder: &Path,
 ) -> Result<Vec<TestCommand>, String> {
     let (mut found, mut known, mut ids) = (BTreeMap::new(), BTreeSet::new(), (0..).map(NodeId));
     for group in groups.iter_mut().filter(|it| it.role == Role::Server) {
         for (node, id) in group.nodes.iter_mut().zip(&mut ids) {
-            let own = entries(node, TEMPLATES).unwrap_or_default();
+            let files = Files::of(node, folder);
+            let own = files.entries(TEMPLATES).unwrap_or_default();
             for template in
                 own.iter().filter(|it| wanted.is_empty() || wanted.contains(&it.as_str()))
             {
-                for (name, kind) in commands_of(node, template)
+                for (name, kind) in commands_of(node, &files, template)
                     .map_err(|problem| format!("{}: {problem}", group.name))?
                 {
                     let words = vec![format!("{TEMPLATES}/{name}")];
@@ -107,20 +83,20 @@ pub(crate) fn find_commands(
             "{TEMPLATES}/{name} has no test command; make it a folder with a driver"
         ));
     }
-    if let Some(idle) =
-        templates(&commands).find(|all| !all.iter().any(|it| it.kind.meets_faults()))
+    if let Some(idle) = templates(&commands)
+        .find(|all| !all.iter().any(|it| it.kind.meets_faults() || it.kind == Kind::First))
     {
         return Err(format!(
-            "{TEMPLATES}/{} has no workload; add a driver or an `anytime_` command",
+            "{TEMPLATES}/{} has no workload; add a driver, or a `first_` command that starts the workload of a container",
             idle[0].template()
         ));
     }
     Ok(commands)
 }
 
-fn commands_of(node: &Node, template: &str) -> Result<Vec<(String, Kind)>, String> {
+fn commands_of(node: &Node, all: &Files, template: &str) -> Result<Vec<(String, Kind)>, String> {
     let folder = format!("{TEMPLATES}/{template}");
-    let files = entries(node, &folder).unwrap_or_default();
+    let files = all.entries(&folder).unwrap_or_default();
     if node.inner.len() + files.len() > MOST_COMMANDS {
         return Err(format!(
             "it has more than {MOST_COMMANDS} test commands; choose some `antithesis.templates`"
@@ -137,7 +113,7 @@ fn commands_of(node: &Node, template: &str) -> Result<Vec<(String, Kind)>, Strin
     };
     files
         .iter()
-        .filter(|file| entries(node, &format!("{folder}/{file}")).is_none())
+        .filter(|file| all.entries(&format!("{folder}/{file}")).is_none())
         .map(command)
         .collect()
 }

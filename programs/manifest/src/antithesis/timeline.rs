@@ -177,8 +177,10 @@ impl Timeline {
         };
         let has_begun = |is_wanted: fn(Kind) -> bool| set_up.has_any(&self.begun, is_wanted);
         let runs = |is_wanted: fn(Kind) -> bool| self.open.values().any(|it| is_wanted(it.kind));
-        let has_worked =
-            || has_begun(if has(Kind::is_driver) { Kind::is_driver } else { Kind::meets_faults });
+        let has_worked = || match has(Kind::is_driver) {
+            true => has_begun(Kind::is_driver),
+            false => self.has_workload(set_up),
+        };
         let (is_allowed, must_wait) = match kind {
             Kind::First => (self.begun.is_empty(), false),
             Kind::Parallel => {
@@ -201,6 +203,19 @@ impl Timeline {
         if must_wait || lacks_first || !self.is_set_up { Admission::Later } else { Admission::Now }
     }
 
+    /// True if the template of this run has a command of these kinds.
+    fn template_has(&self, set_up: &SetUp, is_wanted: fn(Kind) -> bool) -> bool {
+        let template = self.begun.first().map(|it| set_up.commands[*it].template());
+        set_up.commands.iter().any(|it| is_wanted(it.kind) && Some(it.template()) == template)
+    }
+
+    /// True once the workload has begun. Without a command for it, it is the main process of a container.
+    fn has_workload(&self, set_up: &SetUp) -> bool {
+        set_up.commands.is_empty()
+            || set_up.has_any(&self.begun, Kind::meets_faults)
+            || !self.succeeded.is_empty() && !self.template_has(set_up, Kind::meets_faults)
+    }
+
     /// True while a command is open.
     pub(crate) fn is_busy(&self) -> bool {
         !self.open.is_empty()
@@ -211,8 +226,7 @@ impl Timeline {
         for command in &self.overdue {
             counters.add(&format!("`{}` {OVERDUE}", set_up.commands[*command].name), 1);
         }
-        let template = self.begun.first().map(|it| set_up.commands[*it].template());
-        if set_up.commands.iter().any(|it| it.kind.is_last() && Some(it.template()) == template)
+        if self.template_has(set_up, Kind::is_last)
             && !set_up.has_any(&self.succeeded, Kind::is_last)
         {
             counters.add(&format!("{UNJUDGED}{UNCHECKED}"), 1);
@@ -220,9 +234,9 @@ impl Timeline {
         }
         let problem = if !self.is_set_up {
             "the set-up was never complete"
-        } else if !set_up.commands.is_empty() && !set_up.has_any(&self.begun, Kind::meets_faults) {
+        } else if !self.has_workload(set_up) {
             "no driver has started, since `first_` has outlasted the faults: raise `faults.lasts`"
-        } else if !set_up.commands.is_empty()
+        } else if self.template_has(set_up, |it| it != Kind::First)
             && !set_up.has_any(&self.succeeded, |it| it != Kind::First)
         {
             "no driver or check has ended by itself: keep their nodes running, or raise `antithesis.within`"
@@ -269,12 +283,11 @@ impl Pacing<Node, Judges> for Manifest {
             return true;
         }
         self.set_up.as_ref().is_some_and(|set_up| {
-            let has_workload =
-                set_up.commands.is_empty() || set_up.has_any(&timeline.begun, Kind::meets_faults);
             !timeline.is_set_up
-                || !has_workload
+                || !timeline.has_workload(set_up)
                 || set_up.has_any(&timeline.begun, Kind::is_last)
                 || now < assertions.quiet_until
+                || assertions.open_pauses > 0
         })
     }
 }

@@ -1,6 +1,6 @@
 //! Reads, builds and merges trees by the lenient rules of Compose.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::Error;
 use crate::error::{excerpt, remedy};
@@ -180,16 +180,33 @@ impl Tree {
         }
     }
 
-    /// Lays the value of a later file over it: tables merge, and lists grow.
+    /// Lays the value of a later file over it: tables merge, and lists get the items that they lack.
     pub(super) fn extend(&mut self, later: Tree) {
         let extends = later.merge == Merge::Extend && self.merge != Merge::Remove;
         match (&mut self.data, later.data) {
             (_, Data::Null) if extends => {}
-            (Data::List(items), Data::List(more)) if extends => items.extend(more),
+            (Data::List(items), Data::List(more)) if extends => {
+                let known = BTreeSet::from_iter(items.iter().map(Tree::content));
+                items.extend(more.into_iter().filter(|item| !known.contains(&item.content())));
+            }
             (Data::Table(entries), Data::Table(more)) if extends => {
                 *entries = combined(entries.drain(..).chain(more), Tree::extend);
             }
             (_, data) => *self = Tree { data, ..later },
+        }
+    }
+
+    /// A text that equal values share, regardless of their places.
+    fn content(&self) -> String {
+        match &self.data {
+            Data::List(items) => {
+                format!("[{}]", String::from_iter(items.iter().map(Tree::content)))
+            }
+            Data::Table(entries) => {
+                let entries = entries.iter().map(|(key, it)| format!("{key:?}{}", it.content()));
+                format!("{{{}}}", String::from_iter(BTreeSet::from_iter(entries)))
+            }
+            _ => format!("{:?}", self.scalar()),
         }
     }
 

@@ -10,6 +10,7 @@ mod mounts;
 mod network;
 mod notes;
 mod project;
+mod scalars;
 mod service;
 mod variables;
 mod words;
@@ -18,11 +19,12 @@ mod yaml;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use self::network::ContainerNames;
 use self::notes::Notes;
 use self::project::{Loader, Project};
 use self::service::Service;
 use crate::error::{excerpt, remedy};
-use crate::tree::{Entries, QUOTED, Syntax, Tree};
+use crate::tree::{Data, Entries, QUOTED, Syntax, Tree};
 use crate::{Error, read};
 
 /// The key under which a Compose file has the keys of a manifest.
@@ -35,6 +37,14 @@ pub(crate) const TOO_LARGE: &str = "a Compose file has at most 256 KiB; split it
 /// The files that `docker compose` looks for, in its order.
 pub(crate) const USUAL_FILES: [&str; 4] =
     ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
+
+/// The same for the file that overrides one of those.
+const OVERRIDE_FILES: [&str; 4] = [
+    "compose.override.yml",
+    "compose.override.yaml",
+    "docker-compose.override.yml",
+    "docker-compose.override.yaml",
+];
 
 /// The longest host name, less the number of a replica.
 const LONGEST_NAME: usize = 61;
@@ -49,6 +59,7 @@ pub(crate) struct Compose {
     builds: BTreeMap<String, String>,
     /// The services that a `volumes_from` names.
     lenders: Vec<String>,
+    containers: BTreeMap<String, ContainerNames>,
     notes: Vec<String>,
 }
 
@@ -59,9 +70,9 @@ pub(crate) fn is_compose(file: &Path) -> bool {
 
 /// The name of a file, and that of the override file which `docker compose` would add to it.
 pub(crate) fn with_override(name: &str, folder: &Path) -> Vec<String> {
-    let names = USUAL_FILES.iter().filter(|_| USUAL_FILES.contains(&name));
-    let found = names.map(|it| it.replace('.', ".override.")).find(|it| folder.join(it).is_file());
-    [name.to_owned()].into_iter().chain(found).collect()
+    let mut names = OVERRIDE_FILES.into_iter().filter(|_| USUAL_FILES.contains(&name));
+    let found = names.find(|it| folder.join(it).is_file());
+    [name].into_iter().chain(found).map(str::to_owned).collect()
 }
 
 /// The tables of a manifest or a Compose file that has this name in its folder. `file` is its name in errors.
@@ -92,6 +103,7 @@ pub(crate) fn tables(
     }
     let Selection { running, left_out, mut own_keys } = select(&project, &mut top, &mut notes)?;
     let (mut nodes, mut builds) = (project.tree.empty_table(), BTreeMap::new());
+    let mut containers = BTreeMap::new();
     for (name, keys) in &running {
         let (running, left_out, node) = (&running, &left_out, keys.empty_table());
         let service = Service {
@@ -106,8 +118,9 @@ pub(crate) fn tables(
         };
         let shown = files.iter().map(|it| service.loader.shown(it));
         let build = service.builder().map(|(builder, _)| images::build_command(shown, builder));
-        let (mut node, own) =
+        let ((mut node, names), own) =
             (service.translate()?, own_keys.take(name).unwrap_or(keys.empty_table()));
+        containers.insert(name.clone(), names);
         if own.get("image").is_some() {
             node.take("pull");
         } else if let Some(command) = build {
@@ -134,6 +147,7 @@ pub(crate) fn tables(
             services,
             builds,
             lenders,
+            containers,
             notes: notes.lines(name, &project.variables),
         }),
     ))
@@ -151,6 +165,9 @@ fn extension(owner: &mut Tree) -> Result<Tree, Error> {
     keys.entries()?;
     keys.visit(&mut |value| {
         value.origin.syntax = Syntax::Yaml;
+        if let Data::Date(text) = &value.data {
+            value.data = Data::Text(text.clone());
+        }
         Ok(())
     })?;
     Ok(keys)

@@ -109,7 +109,8 @@ impl Service<'_, '_> {
             .into_iter()
             .filter(|key| volume.get(key).is_some());
         self.notes.ignored.extend(ignored.map(|key| format!("volumes.{key}")));
-        Ok(name.new_table([("name", name.to_text()?)]))
+        Ok(name
+            .new_table([("name", name.new_text(self.project.first_key("volumes", name.text()?)))]))
     }
 
     /// A secret or a config, as a bind mount or as a text.

@@ -1,15 +1,66 @@
 //! The names, networks, addresses and ports of a service.
 
-use super::declared;
+use stormglass_process::Executable;
+
 use super::keys::refusal;
 use super::service::Service;
+use super::{Compose, declared};
 use crate::Error;
+use crate::change::Change;
+use crate::manifest::Group;
 use crate::tree::Tree;
 
 /// Stands for the real computer, which no node reaches. The address is reserved for documentation.
 const GATEWAY: &str = "192.0.2.1";
 
+/// Most derived names of a container. Their number is the product of two lists.
+const MOST_DERIVED: usize = 100;
+
+/// The parts of the names that Docker derives for the containers of a service.
+#[derive(Clone, Debug)]
+pub(super) struct ContainerNames {
+    /// `PROJECT-SERVICE`, unless the service has a `container_name`.
+    prefix: Option<String>,
+    /// The name of the service, and its aliases.
+    shared: Vec<String>,
+    /// The real names of its networks, such as `PROJECT_default`.
+    networks: Vec<String>,
+}
+
+impl Compose {
+    /// Lets `PROJECT-SERVICE-1` and `NAME.NETWORK` resolve. The project may have the name of its folder.
+    pub(crate) fn name_containers(&self, groups: &mut [Group]) {
+        for group in groups {
+            let Some(names) = self.containers.get(&group.name) else { continue };
+            for (node, number) in group.nodes.iter_mut().zip(1..) {
+                let own = names.prefix.as_ref().map(|prefix| format!("{prefix}-{number}"));
+                let qualified = names.shared.iter().chain(&own).flat_map(|name| {
+                    names.networks.iter().map(move |network| format!("{name}.{network}"))
+                });
+                let all = own.clone().into_iter().chain(qualified).take(MOST_DERIVED);
+                let aliases = all.map(|name| Change::new(name, Executable::unlisted_alias));
+                node.options = [node.options.clone()].into_iter().chain(aliases).collect();
+            }
+        }
+    }
+}
+
 impl Service<'_, '_> {
+    /// Needs the aliases of the finished translation.
+    pub(super) fn container_names(&self) -> Result<ContainerNames, Error> {
+        let mut keys = Vec::from_iter(self.keys.entries_of("networks")?.iter().map(|it| &*it.0));
+        if keys.is_empty() && self.keys.filled("network_mode").is_none() {
+            keys.push("default");
+        }
+        let aliases = self.node.items_of("aliases").iter().filter_map(Tree::scalar);
+        let is_named = self.keys.filled("container_name").is_some();
+        Ok(ContainerNames {
+            prefix: (!is_named).then(|| format!("{}-{}", self.project.name(), self.name)),
+            shared: [self.name].into_iter().chain(aliases).map(str::to_owned).collect(),
+            networks: keys.into_iter().map(|key| self.project.real_name("networks", key)).collect(),
+        })
+    }
+
     pub(super) fn network(&mut self) -> Result<(), Error> {
         self.names()?;
         self.networks()?;
@@ -70,7 +121,7 @@ impl Service<'_, '_> {
                     _ => _ = self.notes.ignored.insert(format!("networks.{key}")),
                 }
             }
-            names.push(network.new_text(name));
+            names.push(network.new_text(self.project.first_key("networks", name)));
         }
         if names.is_empty() {
             names.push(match self.keys.filled("network_mode") {
@@ -78,7 +129,7 @@ impl Service<'_, '_> {
                     mode.new_text(format!("only {}", self.name))
                 }
                 Some(mode) => mode.to_text()?,
-                None => self.keys.new_text("default"),
+                None => self.keys.new_text(self.project.first_key("networks", "default")),
             });
         }
         self.node.set("networks", self.keys.new_list(names));

@@ -42,6 +42,28 @@ impl Project {
         let name = self.variables.get(PROJECT_NAME).unwrap_or_default();
         project_name(&name)
     }
+
+    /// The name that Docker has for the network or the volume with this key.
+    pub(super) fn real_name(&self, kind: &str, key: &str) -> String {
+        self.real_name_of(key, self.tree.get(kind).and_then(|all| all.get(key)))
+    }
+
+    fn real_name_of(&self, key: &str, resource: Option<&Tree>) -> String {
+        let written =
+            resource.and_then(|it| it.filled("name").or(it.at("external.name"))?.scalar());
+        let is_external = resource.is_some_and(|it| matches!(it.flag("external"), Ok(Some(true))));
+        written
+            .or(is_external.then_some(key))
+            .map_or_else(|| format!("{}_{key}", self.name()), str::to_owned)
+    }
+
+    /// The first key of the same network or volume. Unlike the real name, it is the same in each checkout.
+    pub(super) fn first_key<'p>(&'p self, kind: &str, key: &'p str) -> &'p str {
+        let (all, name) =
+            (self.tree.entries_of(kind).unwrap_or_default(), self.real_name(kind, key));
+        let first = all.iter().find(|(key, it)| self.real_name_of(key, Some(it)) == name);
+        first.map_or(key, |(first, _)| first)
+    }
 }
 
 fn project_name(text: &str) -> String {
@@ -84,7 +106,8 @@ impl<'l> Loader<'l> {
     /// Loads a file with those that override it.
     pub(super) fn project(&mut self, files: &[PathBuf]) -> Result<Project, Error> {
         let folder = folder_of(&files[0]);
-        let mut variables = with_files(&Variables::default(), None, folder)?;
+        let real = Variables::default();
+        let mut variables = with_files(&real, self.env_files(&real, &files[0])?, folder)?;
         let documents = self.documents(files)?;
         let mut name = folder.file_name().unwrap_or_default().display().to_string();
         if let Some(mut written) = documents.iter().rev().find_map(|it| it.filled("name")).cloned()
@@ -94,6 +117,27 @@ impl<'l> Loader<'l> {
         }
         variables.of_files.entry(PROJECT_NAME.to_owned()).or_insert(project_name(&name));
         Ok(Project { tree: self.merged(documents, folder, &variables, 0)?, variables })
+    }
+
+    /// The files of variables that the real environment puts in place of `.env`, if it does.
+    fn env_files(&self, real: &Variables, project: &Path) -> Result<Option<Vec<PathBuf>>, Error> {
+        let error = |problem: String| Error::new(&self.shown(project), None, problem);
+        let is_disabled = match real.get("COMPOSE_DISABLE_ENV_FILE").as_deref() {
+            Some("1" | "t" | "T" | "true" | "True" | "TRUE") => true,
+            None | Some("0" | "f" | "F" | "false" | "False" | "FALSE") => false,
+            Some(_) => {
+                return Err(error("set COMPOSE_DISABLE_ENV_FILE to true or false".to_owned()));
+            }
+        };
+        let names = real.get("COMPOSE_ENV_FILES").unwrap_or_default();
+        let files = Vec::from_iter(names.split(',').filter(|it| !it.is_empty()).map(PathBuf::from));
+        match files.iter().find(|file| !file.is_file()) {
+            Some(file) => Err(error(format!(
+                "COMPOSE_ENV_FILES names {}, which is no file; write its path from your working folder",
+                file.display()
+            ))),
+            None => Ok((is_disabled || !files.is_empty()).then_some(files)),
+        }
     }
 
     /// Each file has at least one.
@@ -140,11 +184,15 @@ impl<'l> Loader<'l> {
         let mut all = documents[0].empty_table();
         for mut document in documents {
             self.expand(&mut document, folder, variables)?;
+            let mut siblings = document.empty_table();
             for item in document.take("include").iter().flat_map(Tree::items) {
-                all.extend(self.included(&with_key(item, "path"), folder, variables, depth + 1)?);
+                let included =
+                    self.included(&with_key(item, "path"), folder, variables, depth + 1)?;
+                included.get("services").into_iter().for_each(|it| siblings.extend(it.clone()));
+                all.extend(included);
             }
             self.bases.clear();
-            let siblings = document.get("services").unwrap_or(&document).clone();
+            document.get("services").into_iter().for_each(|it| siblings.extend(it.clone()));
             for (_, service) in services_of(&mut document) {
                 self.inherit(service, (&siblings, folder), variables, 0)?;
             }
@@ -180,7 +228,7 @@ impl<'l> Loader<'l> {
         Ok(item.new_table(RESOURCES.into_iter().filter_map(|kind| Some((kind, tree.take(kind)?)))))
     }
 
-    /// Lays a service over the one that it extends. `siblings` are the services of its file.
+    /// Lays a service over the one that it extends. `siblings` are the services of its file, with the included ones.
     fn inherit(
         &mut self,
         service: &mut Tree,

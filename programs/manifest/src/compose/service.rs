@@ -4,7 +4,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use super::long_form::{inner_path, pairs};
+use super::network::ContainerNames;
 use super::project::{Loader, Project, pass_through};
+use super::scalars::timestamp;
 use super::variables::Values;
 use super::{Notes, declared, keys, words};
 use crate::Error;
@@ -29,7 +31,7 @@ pub(super) struct Service<'s, 'l> {
 }
 
 impl Service<'_, '_> {
-    pub(super) fn translate(mut self) -> Result<Tree, Error> {
+    pub(super) fn translate(mut self) -> Result<(Tree, ContainerNames), Error> {
         keys::check(self.keys, &mut self.notes.ignored)?;
         self.image()?;
         self.process()?;
@@ -39,7 +41,8 @@ impl Service<'_, '_> {
         self.hooks()?;
         self.network()?;
         self.mounts()?;
-        Ok(self.node)
+        let names = self.container_names()?;
+        Ok((self.node, names))
     }
 
     /// The service that builds its image, which may be another one.
@@ -88,7 +91,10 @@ impl Service<'_, '_> {
         for (key, files, ours) in
             [("environment", "env_file", "env"), ("labels", "label_file", "labels")]
         {
-            let values = self.values(self.keys, key, files)?;
+            let (values, unset) = self.values(self.keys, key, files)?;
+            if key == "environment" && !unset.items().is_empty() {
+                self.node.set("unset_env", unset);
+            }
             self.node.set(ours, values);
         }
         if let Some(signal) = self.keys.filled("stop_signal") {
@@ -111,9 +117,14 @@ impl Service<'_, '_> {
         Ok(command.new_list(words.into_iter().map(|word| command.new_text(word))))
     }
 
-    /// The variables or labels of a key, laid over those of its files.
-    fn values(&mut self, owner: &Tree, key: &str, files: &str) -> Result<Tree, Error> {
+    /// The variables or labels of a key, laid over those of its files. Also returns the names without a value.
+    fn values(&mut self, owner: &Tree, key: &str, files: &str) -> Result<(Tree, Tree), Error> {
         let mut own = owner.get(key).map_or(Ok(owner.empty_table()), |it| pairs(it, &['=']))?;
+        for (_, value) in own.entries_mut() {
+            if let Data::Date(text) = &mut value.data {
+                *text = timestamp(text).unwrap_or_default();
+            }
+        }
         let mut variables = self.project.variables.clone();
         if key == "environment" {
             pass_through(&mut own, &variables);
@@ -138,7 +149,8 @@ impl Service<'_, '_> {
         self.loader.budget.spend_copy(&all, 0, &origin)?;
         let texts =
             all.entries()?.iter().filter_map(|(name, it)| Some((name, it.new_text(it.scalar()?))));
-        Ok(own.new_table(texts))
+        let unset = all.entries()?.iter().filter(|(_, it)| it.is_null());
+        Ok((own.new_table(texts), own.new_list(unset.map(|(name, it)| it.new_text(name)))))
     }
 
     fn restart(&mut self) -> Result<(), Error> {
@@ -262,7 +274,7 @@ impl Service<'_, '_> {
             hook.check_keys("command user privileged working_dir environment")?;
             let (run, env) = (
                 self.words(hook.require("command")?)?,
-                self.values(hook, "environment", "env_file")?,
+                self.values(hook, "environment", "env_file")?.0,
             );
             let mut table = hook.new_table([("run", run), ("env", env)]);
             add_user_and_folder(hook, &mut table)?;

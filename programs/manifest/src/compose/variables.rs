@@ -120,10 +120,10 @@ impl Variables {
     pub(super) fn read(&self, file: &Path, is_raw: bool, values: &mut Values) -> Result<(), Error> {
         // The name of an unset variable may be a part of a password.
         let unset = self.used.borrow().unset.clone();
-        env_file::read_with(file, |text, room| {
+        env_file::read_with(file, &env_file::content(file)?, |text, room| {
             let (line, after) = text.split_once('\n').unwrap_or((text, ""));
             let head = line.split(['=', ':']).next().unwrap_or(line);
-            let name = head.strip_prefix("export ").unwrap_or(head).trim();
+            let name = env_file::name_in(head);
             let is_name = !name.is_empty()
                 && name.chars().all(|it| it.is_alphanumeric() || "_.-[]".contains(it));
             let (value, after) = match line.get(head.len() + 1..) {
@@ -178,6 +178,17 @@ fn unquoted(text: &str) -> Result<(String, &str), &'static str> {
             '\'' if letter == quote => return Ok((value.replace('$', "$$"), letters.as_str())),
             '\\' => match (letters.next(), quote) {
                 (Some(same), _) if same == quote => value.push(same),
+                (Some('a'), '"') => value.push('\x07'),
+                (Some('b'), '"') => value.push('\x08'),
+                (Some('f'), '"') => value.push('\x0c'),
+                (Some('v'), '"') => value.push('\x0b'),
+                (Some('0'), '"')
+                    if let Some((digits, rest)) = letters.as_str().split_at_checked(3)
+                        && let Ok(code @ 1..128) = u8::from_str_radix(digits, 8) =>
+                {
+                    value += &char::from(code).to_string().replace('$', "$$");
+                    letters = rest.chars();
+                }
                 (Some('n'), '"') => value.push('\n'),
                 (Some('r'), '"') => value.push('\r'),
                 (Some('t'), '"') => value.push('\t'),

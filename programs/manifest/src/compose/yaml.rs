@@ -1,11 +1,13 @@
 //! Turns YAML into trees, with its anchors, merge keys, and the tags of Compose.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use granit_parser::{Event, Parser, ScalarStyle, StrInput, Tag};
+use granit_parser::{ErrorKind, Event, Parser, ScalarStyle, StrInput, Tag};
 
 use super::edit::combined;
+use super::scalars::typed;
 use crate::Error;
 use crate::tree::{Data, Entries, Merge, Origin, Syntax, Tree};
 
@@ -55,9 +57,30 @@ impl Budget {
 
 /// The documents of a file.
 pub(super) fn parse(file: &Path, text: &str, budget: &mut Budget) -> Result<Vec<Tree>, Error> {
+    let text = with_required_spaces(text);
     let mut reader =
-        Reader { file, parser: Parser::new_from_str(text), anchors: BTreeMap::new(), budget };
+        Reader { file, parser: Parser::new_from_str(&text), anchors: BTreeMap::new(), budget };
     reader.items(&Origin::of_file(file, Syntax::Compose), 0)
+}
+
+/// Adds the spaces that YAML requires and Compose does not: before a comment, and before a further line of a quoted
+/// string. They change no value and no line number.
+fn with_required_spaces(text: &str) -> Cow<'_, str> {
+    let (mut text, mut parsed) = (Cow::from(text), 0);
+    // The parser cannot continue after an error, so each repair begins anew.
+    while parsed <= MOST_BYTES
+        && let Some(error) = Parser::new_from_str(&text).find_map(Result::err)
+        && let Some((at, _)) = text.char_indices().nth(error.marker().index())
+    {
+        let (at, spaces) = match (error.kind(), text[at..].find('#')) {
+            (ErrorKind::InvalidQuotedScalarIndent, _) => (at, 32),
+            (ErrorKind::CommentNotSeparated, Some(distance)) => (at + distance, 1),
+            _ => break,
+        };
+        text.to_mut().insert_str(at, &" ".repeat(spaces));
+        parsed += text.len();
+    }
+    text
 }
 
 struct Reader<'r> {
@@ -145,25 +168,5 @@ impl<'r> Reader<'r> {
             }
         }
         Ok(combined(own.into_iter().chain(merged), |_, _| {}))
-    }
-}
-
-/// A scalar without quotes. As in Compose, `010` is 8, and `3.10` is 3.1.
-fn typed(text: &str) -> Data {
-    let is_numeric = text.starts_with(|it: char| it.is_ascii_digit() || "+-.".contains(it));
-    let digits = if is_numeric { text.replace('_', "") } else { String::new() };
-    let prefixes = [("0x", 16), ("0o", 8), ("0b", 2), ("0", 8), ("", 10)];
-    let integer = prefixes.into_iter().find_map(|(prefix, radix)| {
-        let rest =
-            digits.strip_prefix(prefix).filter(|it| radix == 10 || !it.starts_with(['+', '-']))?;
-        i128::from_str_radix(rest, radix).ok()
-    });
-    match (text, integer, digits.parse::<f64>()) {
-        ("" | "~" | "null" | "Null" | "NULL", ..) => Data::Null,
-        ("true" | "True" | "TRUE", ..) => Data::Boolean(true),
-        ("false" | "False" | "FALSE", ..) => Data::Boolean(false),
-        (_, Some(number), _) => Data::Integer(number.to_string(), number.try_into().ok()),
-        (_, _, Ok(number)) if number.is_finite() => Data::Float(number.to_string()),
-        _ => Data::Text(text.to_owned()),
     }
 }

@@ -1,11 +1,11 @@
 //! The first manifest of a repository that has a Compose file.
 
-use serde_json::json;
+use serde_json::{Map, Value, json};
 
 use super::application::Application;
 use super::process::{Role, names_worker};
 use super::repository::Repository;
-use super::{Draft, name_of, requests};
+use super::{Draft, LATENCY, name_of, requests};
 use crate::compose::{USUAL_FILES, with_override};
 use crate::read::tables_of;
 
@@ -16,9 +16,11 @@ pub(super) fn draft(repository: &Repository) -> Option<Draft> {
     // The first campaign reports the errors of the file.
     let tables = tables_of(&folder.join(file)).unwrap_or_default();
     let services = tables["nodes"].as_object().cloned().unwrap_or_default();
+    // Without its own name, a Compose file has that of the file.
+    let name = tables["name"].as_str().filter(|name| file.split('.').next() != Some(*name));
     let text = format!(
         "# A simulation of this project under faults. Each service is a host with that name.\nname = \"{}\"\ncompose = {}\n",
-        name_of(folder),
+        name.map_or_else(|| name_of(folder), str::to_owned),
         json!(with_override(file, folder))
     );
     let built = Vec::from_iter(services.iter().filter(|(_, keys)| keys["pull"] == false));
@@ -29,7 +31,9 @@ pub(super) fn draft(repository: &Repository) -> Option<Draft> {
     let notes = Vec::from_iter(names.iter().map(|name| format!("found {name} in {file}")));
     let (mut draft, mut application) = (Draft { text, notes }, Application::of(repository, &names));
     // Many Compose files have only the databases of an application that runs outside of them.
-    let is_outside = built.is_empty() && !services.is_empty();
+    let has_own = application.address().is_some();
+    let server = server.or_else(|| web_server(&services).filter(|_| !has_own));
+    let is_outside = built.is_empty() && !services.is_empty() && server.is_none();
     if !is_outside {
         let has_worker = services.iter().any(|(name, keys)| {
             names_worker(name)
@@ -48,7 +52,22 @@ pub(super) fn draft(repository: &Repository) -> Option<Draft> {
     if is_outside {
         application.write_missing(&mut draft);
     }
+    if tables["faults"]["latency"].is_null() {
+        draft.text += LATENCY;
+    }
     draft.text +=
         &requests(server.or(application.address()).filter(|_| tables["clients"].is_null()));
     Some(draft)
+}
+
+/// The host and the port of the service that is probably the web server, among those of ready-made images.
+fn web_server(services: &Map<String, Value>) -> Option<String> {
+    let address = |(name, keys): (&String, &Value)| {
+        let ports = keys["expose"].as_array()?.iter().filter_map(Value::as_u64);
+        let port = { ports }.find(|it| matches!(it, 80 | 3000 | 4000 | 5000 | 8000..=8090))?;
+        let is_needed = services.values().any(|other| !other["depends_on"][name].is_null());
+        let needs = keys["depends_on"].as_object().map_or(0, Map::len);
+        Some(((is_needed, std::cmp::Reverse(needs)), format!("{name}:{port}")))
+    };
+    services.iter().filter_map(address).min().map(|(_, address)| address)
 }

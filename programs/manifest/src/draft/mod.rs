@@ -25,6 +25,16 @@ const PLACEHOLDER: &str = "
 run = \"sleep infinity\"
 ";
 
+/// A request often makes hundreds of queries, so the default latency would let it miss its timeouts without a fault.
+const LATENCY: &str = "
+# The latency of a data centre. Faults add their delays to it.
+[faults]
+latency = \"500us\"
+";
+
+/// Names of folders that say nothing about their application.
+const GENERIC_FOLDERS: [&str; 5] = ["docker", "compose", "docker-compose", "deploy", "deployment"];
+
 /// The first manifest of a repository.
 #[derive(Debug)]
 pub struct Draft {
@@ -80,6 +90,7 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
     let mut draft = Draft { text, notes };
     application.write(&mut draft);
     application.write_missing(&mut draft);
+    draft.text += LATENCY;
     draft.text += &requests(application.address());
     Ok(draft)
 }
@@ -97,7 +108,8 @@ fn commented(table: &str) -> String {
 }
 
 fn name_of(folder: &Path) -> String {
-    let name = folder.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+    let mut names = folder.iter().rev().map(|it| it.to_string_lossy().to_lowercase());
+    let name = names.find(|it| !GENERIC_FOLDERS.contains(&&**it)).unwrap_or_default();
     read::check_name(&name.replace([' ', '.'], "-")).unwrap_or("app").to_owned()
 }
 

@@ -76,6 +76,10 @@ impl Unhealthy {
         }
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.nodes.is_empty()
+    }
+
     pub(super) fn have_time(&self, now: Time) -> bool {
         self.nodes.values().any(|tries| now < tries.deadline)
     }
@@ -96,12 +100,9 @@ impl Unhealthy {
             ),
         };
         let within = humantime::format_duration(check.within);
-        let mut groups =
-            manifest.groups.iter().flat_map(|group| group.nodes.iter().map(|_| &group.name));
-        let group = groups.nth(node.index()).unwrap_or(&host).clone();
         Err(Violation::new(format!(
             "after {within} without faults, {host} is still unhealthy: {cause}"
         ))
-        .because(group))
+        .because(manifest.group_of(*node).name.clone()))
     }
 }

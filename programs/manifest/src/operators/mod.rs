@@ -1,8 +1,9 @@
-//! Commands that seeds run at random moments, and the command whose output all members must agree on.
+//! Commands that seeds run at random moments, and the judges of the servers after the faults.
 
 mod comparison;
 mod health;
 mod progress;
+mod uptime;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -12,6 +13,7 @@ use stormglass_simulator::Asked;
 
 pub(crate) use self::health::{HEALTHY, HealthCheck};
 pub(crate) use self::progress::{EQUAL, Progress};
+pub(crate) use self::uptime::UP;
 use crate::Manifest;
 use crate::requests::{Request, Text};
 use crate::workload::time_within;
@@ -29,6 +31,8 @@ pub(crate) struct Operators {
     pub(crate) compared: Vec<(String, Targets)>,
     /// The servers that must become healthy after the faults.
     pub(crate) healthy: BTreeMap<NodeId, HealthCheck>,
+    /// The servers that must stay up after the faults.
+    pub(crate) recovering: BTreeSet<NodeId>,
 }
 
 #[derive(Clone, Debug)]

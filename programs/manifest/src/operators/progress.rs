@@ -12,6 +12,7 @@ use stormglass_simulator::{Cluster, Counters, Event, Verdict, Violation};
 
 use super::comparison::Comparison;
 use super::health::{HEALTHY, Unhealthy};
+use super::uptime::{UP, Uptime};
 use super::{Effect, Members, Operator};
 use crate::Manifest;
 use crate::error::{excerpt, without_middle};
@@ -49,6 +50,7 @@ pub(crate) struct Progress {
     /// By the positions of their groups.
     comparisons: BTreeMap<usize, Comparison>,
     unhealthy: Unhealthy,
+    uptime: Uptime,
     /// The times after the faults by which all nodes are ready, and by which the system works.
     healed: Option<[Time; 2]>,
     /// The time at which the system has recovered from the last operator.
@@ -77,6 +79,7 @@ impl Progress {
         cluster: &Cluster<Node>,
         event: Event<'_, Node>,
     ) {
+        self.uptime.observe(manifest, warm_up, cluster, event);
         if manifest.operators.is_empty() {
             return;
         }
@@ -124,6 +127,9 @@ impl Progress {
                     self.finish(node, failure, now + pause);
                 } else if self.unhealthy.task_of(node).is_some_and(is_answered) {
                     self.unhealthy.note(node, failure);
+                    if failure.is_none() {
+                        self.uptime.postpone(now);
+                    }
                 } else if let Some(it) = self
                     .comparisons
                     .values_mut()
@@ -132,6 +138,9 @@ impl Progress {
                     let output = cluster.machine(node).output_of_task();
                     it.note(node, failure.cloned().map_or_else(|| Ok(output.to_vec()), Err));
                 }
+            }
+            Event::Stepped { node, .. } if !self.members.has(&manifest.operators, node) => {
+                self.uptime.forget(node)
             }
             Event::Crashed { node, .. } => {
                 self.started.retain(|its, it| *its != node || it.effect.is_some())
@@ -171,6 +180,7 @@ impl Progress {
             self.started.insert(node, Started { failure: failure.cloned(), ..started });
         } else if self.healed.is_some() {
             self.quiet = quiet;
+            self.uptime.postpone(quiet);
         }
     }
 
@@ -240,9 +250,17 @@ impl Progress {
         });
         now < self.quiet
             || is_early
+            || next.is_none() && self.awaits_servers(now)
             || next != Some(&Request::Health) && self.unhealthy.have_time(now)
             || self.started.values().any(|it| !self.is_overdue(it, now))
             || self.comparisons.values().any(|it| it.deadline.is_some_and(|time| now < time))
+    }
+
+    /// An open health check or comparison has its own time, after which the run fails anyway.
+    fn awaits_servers(&self, now: Time) -> bool {
+        self.unhealthy.is_empty()
+            && self.comparisons.values().all(|it| it.deadline.is_none())
+            && self.uptime.has_time(now)
     }
 
     fn have_finished(&self, manifest: &Manifest, now: Time) -> Verdict {
@@ -294,6 +312,15 @@ impl Progress {
 }
 
 impl Manifest {
+    /// Adds the property that servers come back. It is the last one, since the others say more about a failure.
+    pub(crate) fn with_uptime(&self, programs: Simulated) -> Simulated {
+        if self.operators.recovering.is_empty() {
+            return programs;
+        }
+        let manifest = self.clone();
+        programs.finally(UP, move |it| it.ghost().operators.uptime.verdict(&manifest, it))
+    }
+
     /// Adds the properties of operators and comparisons.
     pub(crate) fn with_operators(&self, mut programs: Simulated) -> Simulated {
         if self.operators.all.iter().any(|it| it.effect.is_some()) {

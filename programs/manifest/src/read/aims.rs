@@ -35,7 +35,7 @@ fn aim(value: &Value, groups: &[(&str, &str)]) -> Result<Aim, Error> {
     if output.string()?.is_empty() {
         return Err(output.error("is empty; write a text that a server prints"));
     }
-    let fault = table.require("fault", r#"fault = "isolate""#)?.one_of(&FAULTS)?;
+    let fault = table.require("fault", r#"fault = "isolate""#)?.fault(&FAULTS)?;
     let mut aim = fault(output.string()?);
     if let Some(group) = table.get("group") {
         aim = aim.group(group.one_of(groups)?);

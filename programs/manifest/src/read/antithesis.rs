@@ -1,5 +1,6 @@
 //! The key `antithesis`, the defaults of such a set-up, and the label that spares a node.
 
+use std::path::Path;
 use std::time::Duration;
 
 use stormglass_kernel::internal::{Family, Label};
@@ -37,12 +38,13 @@ pub(super) fn detect<'m>(
     top: &Table<'m>,
     servers: &[(&str, Table)],
     groups: &[Group],
+    folder: &Path,
 ) -> Result<Option<Wishes<'m>>, Error> {
     let is_set_up = match top.get("antithesis") {
         Some(value) if value.is_table() => return Ok(Some(Wishes(Some(value.table(KEYS)?)))),
         Some(value) => value.boolean()?,
         None => servers.iter().zip(groups).any(|((_, table), group)| {
-            exclusions(table).is_some() || group.nodes.iter().any(has_conventions)
+            exclusions(table).is_some() || group.nodes.iter().any(|it| has_conventions(it, folder))
         }),
     };
     Ok(is_set_up.then_some(Wishes(None)))
@@ -90,7 +92,7 @@ impl Wishes<'_> {
     ) -> Result<(), Error> {
         let listed = self.0.as_ref().map(|it| it.items("templates")).unwrap_or_default();
         let wanted: Vec<_> = listed.iter().map(Value::string).collect::<Result<_, _>>()?;
-        let commands = find_commands(&mut manifest.groups, &wanted)
+        let commands = find_commands(&mut manifest.groups, &wanted, &manifest.folder)
             .map_err(|problem| Error::new(&manifest.file, None, problem))?;
         manifest.set_up = Some(SetUp {
             commands,
@@ -103,6 +105,7 @@ impl Wishes<'_> {
         }
         // The last command may destroy the system.
         manifest.operators.healthy.clear();
+        manifest.operators.recovering.clear();
         let servers = manifest.groups.iter_mut().zip(servers);
         for (node, table) in servers
             .flat_map(|(group, (_, table))| group.nodes.iter_mut().map(move |it| (it, table)))

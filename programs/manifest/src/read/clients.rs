@@ -51,8 +51,8 @@ fn workload(table: &Table) -> Result<Workload, Error> {
         super::http::complete(&mut workload.listed, http, &known)?;
     }
     if named.is_none() && workload.listed.is_empty() {
-        let remedy = "add checker = \"store\", or requests = [{ type = \"…\" }]";
-        return Err(table.whole.error(format!("the clients have no requests; {remedy}")));
+        let remedy = "checker = \"store\", or requests = [{ type = \"…\" }]";
+        return Err(table.whole.error_with("the clients have no requests; add", remedy));
     }
     refuse_other_options(table, named.map_or(&[], |it| it.options))?;
     Ok(workload)
@@ -65,7 +65,7 @@ fn refuse_other_options(table: &Table, own: &[&str]) -> Result<(), Error> {
     };
     let owners = NAMED.iter().filter(|it| it.options.contains(key));
     let owners = Vec::from_iter(owners.map(|it| format!("{:?}", it.name))).join(" or ");
-    Err(value.error(format!("only checker = {owners} has this key; remove it")))
+    Err(value.error(format!("only {}{owners} has this key; remove it", value.spell("checker = "))))
 }
 
 fn checker(table: &Table, named: &Named) -> Result<Arc<dyn Definition>, Error> {
@@ -91,11 +91,13 @@ fn listed(requests: &Value, taken: &[String]) -> Result<Vec<serde_json::Value>, 
             }
             (true, None) => Ok(json),
             (true, Some(_)) => Err(request.error("the simulator sets `msg_id`; remove it")),
-            (false, _) => Err(request.error("a request needs a type; write { type = \"…\" }")),
+            (false, _) => {
+                Err(request.error_with("a request needs a type; write", "{ type = \"…\" }"))
+            }
         }
     };
     match requests.items() {
-        items if items.is_empty() => Err(requests.error("is empty; add { type = \"…\" }")),
+        items if items.is_empty() => Err(requests.error_with("is empty; add", "{ type = \"…\" }")),
         items => items.iter().map(request).collect(),
     }
 }

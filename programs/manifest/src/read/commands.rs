@@ -142,7 +142,9 @@ fn check_executable(value: &Value, words: &[String]) -> Result<(), Error> {
         return Err(value.error(EMPTY));
     };
     if executable.split('/').next().is_some_and(|name| name.contains('=')) {
-        return Err(value.error("no shell runs the command; set variables with env = { … }"));
+        return Err(
+            value.error_with("no shell runs the command; set variables with", "env = { … }")
+        );
     }
     Ok(())
 }

@@ -18,7 +18,20 @@ type Variables = Vec<(String, String)>;
 
 /// Adds the variables of a file to the earlier ones.
 pub(super) fn read(file: &Path, variables: &mut Variables) -> Result<(), Error> {
-    read_with(file, |text, room| Ok(assignment(text, variables, room)?))
+    let text = content(file)?;
+    // Unlike Compose, the dotenv libraries take a carriage return for the end of a line.
+    let text = if text.contains('\n') { text } else { text.replace('\r', "\n") };
+    read_with(file, &text, |text, room| Ok(assignment(text, variables, room)?))
+}
+
+/// The text of a file of variables.
+pub(crate) fn content(file: &Path) -> Result<String, Error> {
+    text_of(file, LARGEST, TOO_LARGE)
+}
+
+/// The name in the text before an equals sign, which may begin with `export`.
+pub(crate) fn name_in(head: &str) -> &str {
+    head.strip_prefix("export").filter(|it| it.starts_with([' ', '\t'])).unwrap_or(head).trim()
 }
 
 /// The text of a file that has at most so many bytes.
@@ -41,12 +54,12 @@ pub(crate) fn keep(value: &str, room: &mut usize) -> Result<(), &'static str> {
     Ok(())
 }
 
-/// Reads a file in some dialect. `assignment` reads a comment or a variable, and returns the text after it.
+/// Reads the text of a file in some dialect. `assignment` reads a comment or a variable, and returns the text after it.
 pub(crate) fn read_with(
     file: &Path,
+    text: &str,
     mut assignment: impl for<'t> FnMut(&'t str, &mut usize) -> Result<&'t str, String>,
 ) -> Result<(), Error> {
-    let text = text_of(file, LARGEST, TOO_LARGE)?;
     let (mut rest, mut room) = (text.trim_start(), LARGEST);
     while !rest.is_empty() {
         let after = assignment(rest, &mut room).map_err(|problem| {
@@ -66,7 +79,7 @@ fn assignment<'t>(
 ) -> Result<&'t str, &'static str> {
     let (line, after) = text.split_once('\n').unwrap_or((text, ""));
     let head = line.split('=').next().unwrap_or(line);
-    let name = head.strip_prefix("export ").unwrap_or(head).trim();
+    let name = name_in(head);
     let is_name =
         !name.is_empty() && name.chars().all(|it| it.is_alphanumeric() || "_.-".contains(it));
     // A name alone would take the value of the real environment.

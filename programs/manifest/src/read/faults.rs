@@ -49,12 +49,8 @@ const OF_ALL_NODES: &[(&str, Set)] = &[
     ("failing sync", |faults, on| faults.failing_flush = on),
 ];
 
-/// Former names, each with today's.
-const ALIASES: [(&str, &str); 1] = [("failing flush", "failing sync")];
-
 /// True if these settings and switches allow any part of a family.
 pub(super) fn is_on(name: &str, (faults, switches): (&Faults, &[FaultSwitch])) -> bool {
-    let name = ALIASES.iter().find(|it| it.0 == name).map_or(name, |it| it.1);
     let mut without = faults.clone();
     OF_ALL_NODES.iter().filter(|it| it.0 == name).for_each(|(_, set)| set(&mut without, false));
     let is_usual = |family| {
@@ -88,13 +84,11 @@ pub(super) fn chosen(
     }
     let of_programs = Vec::from_iter(Family::ALL.iter().map(|it| (it.row().name(), it.row())));
     let names = OF_ALL_NODES.iter().map(|it| it.0).chain(of_programs.iter().map(|it| &*it.0));
-    let mut names = Vec::from_iter(names.map(|name| (name, name)).chain(ALIASES));
-    names.sort_unstable();
-    names.dedup();
+    let names = Vec::from_iter(names.map(|name| (name, name)));
     let mut switches = Vec::new();
     for (key, on) in [("only", true), ("on", true), ("off", false)] {
         for name in table.items(key) {
-            let name = name.one_of(&names)?;
+            let name = name.fault(&names)?;
             OF_ALL_NODES.iter().filter(|it| it.0 == name).for_each(|(_, set)| set(&mut faults, on));
             faults.crash |= on && name == "power failure";
             switches

@@ -8,6 +8,7 @@ use stormglass_process::internal::families_of;
 use stormglass_simulator::Faults;
 use stormglass_simulator::internal::strategy::{Bound, Limits, NodeFaults, Outage};
 
+use super::fault_names::own_name;
 use super::values::{Table, Value};
 use super::{MOST_NODES, Outline, faults};
 use crate::Error;
@@ -61,7 +62,7 @@ fn of_group(
         .iter()
         .flat_map(|key| table.items(key).into_iter().map(|it| (*key, it)))
     {
-        let name = item.string()?;
+        let name = &*own_name(item.string()?);
         if OF_CLUSTER.contains(&name) {
             return Err(item.error(format!(
                 "`{name}` belongs in [faults]; for a group, `crash` stands for all crashes"
@@ -88,7 +89,7 @@ fn of_group(
 fn bounds(table: Option<&Table>, nodes: &Range<u32>) -> Result<Vec<Bound>, Error> {
     let Some(value) = table.and_then(|table| table.get("at_most")) else { return Ok(Vec::new()) };
     if !value.is_table() {
-        return Err(value.error(r#"names no fault; write { "power failure" = 1 }"#));
+        return Err(value.error_with("names no fault; write", r#"{ "power failure" = 1 }"#));
     }
     let table = value.table(&OUTAGES.map(|it| it.0))?;
     let given = OUTAGES.into_iter().filter_map(|(name, outage)| Some((table.get(name)?, outage)));

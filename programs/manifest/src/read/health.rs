@@ -1,4 +1,4 @@
-//! The key `health`, whose defaults are those of the node's image, and then those of Docker.
+//! The keys `must_recover` and `health`. The defaults of a check are those of the node's image, and then Docker's.
 
 use std::time::Duration;
 
@@ -21,15 +21,24 @@ const RETRIES: u32 = 3;
 /// Most time in which a node must become healthy, unless `checks.within` is longer.
 const LONGEST: Duration = Duration::from_mins(10);
 
-/// Adds the health checks to a manifest that has its groups.
+/// Adds the judges of single servers to a manifest that has its groups.
 pub(super) fn complete(
     manifest: &mut Manifest,
     cluster: &Cluster,
     servers: &[(&str, Table)],
+    faults: Option<&Table>,
 ) -> Result<(), Error> {
+    let (hosts, damaged) = (manifest.hosts(), faults.and_then(|it| it.get("damage_files")));
     let mut ids = (0..).map(NodeId);
     for (group, (_, table)) in servers.iter().enumerate() {
         for ((node, index), id) in manifest.groups[group].nodes.iter_mut().zip(0..).zip(&mut ids) {
+            // A server may refuse to start with damaged files.
+            let is_spared = table.read("once", Value::boolean)? == Some(true)
+                || table.get("allow_exit").is_some_and(|it| !it.is_literal())
+                || damaged.is_some_and(|it| it.entry(&hosts[id.index()]).is_some());
+            if table.read("must_recover", Value::boolean)?.unwrap_or(!is_spared) {
+                manifest.operators.recovering.insert(id);
+            }
             let commands = Commands { table, folder: &manifest.folder };
             let Some((command, mut check)) = read(node, commands, Place { cluster, group, index })?
             else {
@@ -75,7 +84,9 @@ fn read(
             ));
         }
         (None, None, Some(key)) => {
-            return Err(key.error("no image brings a health check; write { command = \"…\" }"));
+            return Err(
+                key.error_with("no image brings a health check; write", "{ command = \"…\" }")
+            );
         }
         (None, None, None) => return Ok(None),
     };
@@ -87,6 +98,8 @@ fn read(
     let start = time("start_period", of_image.and_then(|it| it.start_period), Duration::ZERO)?;
     let retries = get("retries").map(|it| it.number(1..=u32::MAX)).transpose()?;
     let retries = retries.or(of_image.and_then(|it| it.retries)).unwrap_or(RETRIES);
-    let within = LONGEST.min(start + interval * retries + timeout);
+    // A try that begins in the start period does not count, and each try may hang.
+    let uncounted = if start.is_zero() { start } else { start + timeout };
+    let within = LONGEST.min(uncounted + (interval + timeout) * retries);
     Ok(Some((command, HealthCheck { command: node.inner.len(), timeout, within })))
 }

@@ -54,7 +54,8 @@ impl Reader<'_, '_> {
         let mut kinds = requests.iter().filter_map(|request| request["type"].as_str());
         if let Some(kind) = kinds.find(|kind| http.entry(kind).is_none()) {
             return Err(http.error(format!(
-                "the clients also get `{kind}`; add http.{kind} = \"METHOD /path\""
+                "the clients also get `{kind}`; add http.{kind}{}",
+                http.spell(" = \"METHOD /path\"")
             )));
         }
         for (kind, value) in http.entries()? {
@@ -121,9 +122,8 @@ impl Reader<'_, '_> {
                 ),
             ),
             (_, None) => {
-                return Err(
-                    line.error("names no server; add url = \"http://web:8000\" to [clients]")
-                );
+                return Err(line
+                    .error_with("names no server; add", "url = \"http://web:8000\" to [clients]"));
             }
         };
         let url = Url::parse(&text).map_err(|problem| place.error(problem))?;

@@ -9,7 +9,7 @@ use crate::Error;
 use crate::change::Change;
 use crate::manifest::Node;
 
-pub(super) const KEYS: &[&str] = &["image", "entrypoint", "pull"];
+pub(super) const KEYS: &[&str] = &["image", "entrypoint", "pull", "unset_env"];
 
 impl Reader<'_> {
     /// Adds its image to a node that has all other keys. `has_command` is false if it runs the image's.
@@ -40,9 +40,11 @@ impl Reader<'_> {
             command.words = config.words(entrypoint.as_deref(), is_given.then_some(&command.words));
             command.is_verbatim = true;
             if command.words.first().is_none_or(String::is_empty) {
-                return Err(
-                    name.error("the node has no command; add run = \"EXECUTABLE ARGUMENTS\"")
-                );
+                let example = match node.is_service {
+                    true => "command = \"EXECUTABLE ARGUMENTS\"",
+                    false => "run = \"EXECUTABLE ARGUMENTS\"",
+                };
+                return Err(name.error_with("the node has no command; add", example));
             }
         }
         if let Some(folder) = config
@@ -54,6 +56,21 @@ impl Reader<'_> {
                 .into_iter()
                 .collect();
         }
+        node.env.splice(..0, self.variables_of_container(table, &config.env)?);
         Ok(Node { image: Some(image), ..node })
+    }
+
+    /// `HOSTNAME` and the variables of an image, without the unset ones.
+    fn variables_of_container(
+        self,
+        table: &Table,
+        of_image: &[(String, String)],
+    ) -> Result<Vec<(String, String)>, Error> {
+        let host = table.read("host_name", |it| self.text(it))?;
+        let host = host.unwrap_or_else(|| self.place.host().to_owned());
+        let unset: Vec<_> =
+            table.items("unset_env").iter().map(Value::string).collect::<Result<_, _>>()?;
+        let all = [("HOSTNAME".to_owned(), host)].into_iter().chain(of_image.iter().cloned());
+        Ok(all.filter(|(name, _)| !unset.contains(&&**name)).collect())
     }
 }

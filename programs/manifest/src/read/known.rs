@@ -23,9 +23,10 @@ fn defect(value: &Value) -> Result<Defect, Error> {
     if let Some(port) = table.get("port")
         && (faults.is_empty() || !faults.iter().all(|it| it.has_port()))
     {
-        return Err(
-            port.error(r#"needs a fault of connections, such as `fault = "connection forgotten"`"#)
-        );
+        return Err(port.error_with(
+            "needs a fault of connections, such as",
+            r#"`fault = "connection forgotten"`"#,
+        ));
     }
     let port = table.read("port", |port| port.number(1..=u16::MAX.into()))?;
     let outputs = [texts("output")?, texts("also_output")?];
@@ -45,5 +46,5 @@ fn fault(value: &Value) -> Result<Fault, Error> {
     let families = Family::ALL.iter().filter(|it| it.row().class != Class::Timing);
     let named = Vec::from_iter(families.map(|it| (it.row().name(), Fault::Family(*it))));
     let named = named.iter().map(|(name, fault)| (name.as_str(), *fault));
-    value.one_of(&Vec::from_iter(named.chain([("crash", Fault::Crash), ("cut", Fault::Cut)])))
+    value.fault(&Vec::from_iter(named.chain([("crash", Fault::Crash), ("cut", Fault::Cut)])))
 }

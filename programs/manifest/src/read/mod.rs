@@ -7,6 +7,7 @@ mod clients;
 mod commands;
 mod containers;
 pub(crate) mod env_file;
+mod fault_names;
 mod faults;
 mod group_faults;
 mod health;
@@ -58,7 +59,7 @@ const KEYS: &[&str] = &[
     "antithesis",
 ];
 const SERVER_KEYS: &[&str] =
-    &["count", "run", "prepare", "upgrade", "spare", "equal", "health", "labels"];
+    &["count", "run", "prepare", "upgrade", "spare", "equal", "health", "must_recover", "labels"];
 const CLIENT_KEYS: &[&str] = &[
     "count",
     "run",
@@ -147,8 +148,9 @@ pub(crate) fn manifest(
     let (operators, varied) = (operators::tables(&top, &servers)?, settings::read(&top)?);
     let outlines = outlines(&servers, clients, checks, &operators, &folder)?;
     let cluster = &Cluster::new(outlines.iter().map(Outline::members).collect(), varied.clone());
-    let groups = groups(&outlines, cluster, &top, &folder, images)?;
-    let set_up = antithesis::detect(&top, &servers, &groups)?;
+    let mut groups = groups(&outlines, cluster, &top, &folder, images)?;
+    compose.iter().for_each(|it| it.name_containers(&mut groups));
+    let set_up = antithesis::detect(&top, &servers, &groups, &folder)?;
     let (allowed, switches) =
         faults::of_cluster(faults, set_up.as_ref().map(|it| it.faults()).transpose()?)?;
     let hosts = Vec::from_iter(groups[..servers.len()].iter().flat_map(Group::hosts));
@@ -184,7 +186,7 @@ pub(crate) fn manifest(
         settings: options::read(faults, options::SETTINGS, hosts)?,
     };
     operators::complete(&mut manifest, cluster, &servers, &operators)?;
-    health::complete(&mut manifest, cluster, &servers)?;
+    health::complete(&mut manifest, cluster, &servers, faults)?;
     application::complete(&mut manifest, &servers, clients, checks)?;
     set_up.map(|it| it.complete(&mut manifest, &servers, faults)).transpose()?;
     Ok(Manifest { named_files: manifest.checksums(), ..manifest })

@@ -39,9 +39,10 @@ pub(super) fn tables<'m>(top: &Table<'m>, servers: &[Named]) -> Result<Vec<Named
         let is_inside = value.entry("in").is_some();
         let table = value.table(&if is_inside { KEYS.to_vec() } else { node::keys(KEYS) })?;
         if let Some(key) = table.get("effect").or(table.get("within")).filter(|_| !is_inside) {
-            return Err(
-                key.error("only an operator inside a server has this key; add in = \"GROUP\"")
-            );
+            return Err(key.error_with(
+                "only an operator inside a server has this key; add",
+                "in = \"GROUP\"",
+            ));
         }
         if table.get("effect").is_none() {
             table.require("run", "run = \"EXECUTABLE ARGUMENTS\"")?;
@@ -84,7 +85,10 @@ pub(super) fn complete(
                 members.keys().rev().take(count.number(0..=members.len() as u32)? as usize),
             );
             if !spares.iter().all(|node| meets(Effect::Join, node)) {
-                return Err(count.error(format!("nothing starts a spare node; add an operator with in = \"{name}\" and effect = \"join\"")));
+                return Err(count.error_with(
+                    &format!("nothing starts a spare node; add an operator in `{name}` with"),
+                    "effect = \"join\"",
+                ));
             }
         }
         match table.get("equal") {
@@ -108,7 +112,10 @@ pub(super) fn complete(
         }
         let may_be_absent = |node| spares.contains(node) || meets(Effect::Leave, node);
         if operator.effect == Some(Effect::Join) && !operator.targets.keys().any(may_be_absent) {
-            return Err(table.whole.error("no node can join; add spare = 1 to its group, or an operator with effect = \"leave\""));
+            return Err(table.whole.error_with(
+                "no node can join; add",
+                "spare = 1 to its group, or an operator with effect = \"leave\"",
+            ));
         }
     }
     Ok(())

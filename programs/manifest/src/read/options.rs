@@ -152,7 +152,7 @@ fn domains(list: &Value, servers: &[(&str, NodeId)]) -> Result<Change<Simulated>
 
 fn damage_files(table: &Value, servers: &[(&str, NodeId)]) -> Result<Change<Simulated>, Error> {
     if !table.is_table() {
-        return Err(table.error(r#"names no server; write { db-0 = "/data" }"#));
+        return Err(table.error_with("names no server; write", r#"{ db-0 = "/data" }"#));
     }
     let table = table.table(&Vec::from_iter(servers.iter().map(|(host, _)| *host)))?;
     let folders =
@@ -177,7 +177,7 @@ fn ready(value: &Value, node: &Reader) -> Result<Change<Executable>, Error> {
         set(url, Executable::ready_at_url)
     })?;
     if ports.is_empty() && output.is_none() && url.is_none() && table.get("command").is_none() {
-        return Err(value.error("is empty; write { port = 80 } or { output = \"…\" }"));
+        return Err(value.error_with("is empty; write", "{ port = 80 } or { output = \"…\" }"));
     }
     let ports = ports.into_iter().map(|port| Change::new(port, Executable::ready_at));
     Ok(ports.chain(output).chain(url).collect())
@@ -206,7 +206,7 @@ fn depends_on(value: &Value, node: &Reader) -> Result<Change<Executable>, Error>
 
 fn services(table: &Value, _: &Reader) -> Result<Change<Executable>, Error> {
     if !table.is_table() {
-        return Err(table.error("names no service; write { peers = 2380 }"));
+        return Err(table.error_with("names no service; write", "{ peers = 2380 }"));
     }
     let service = |(name, port): (&str, Value)| {
         if !(1..63).contains(&name.len())

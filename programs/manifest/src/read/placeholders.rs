@@ -93,7 +93,11 @@ pub(crate) fn fill_with(
     Ok(filled + rest)
 }
 
-impl Place<'_> {
+impl<'c> Place<'c> {
+    pub(super) fn host(self) -> &'c str {
+        &self.cluster.groups[self.group].hosts[self.index as usize]
+    }
+
     /// Takes a text that has no placeholders.
     pub(super) fn keep(self, text: &str) -> Result<String, String> {
         self.cluster.spend(text.len()).map(|()| text.to_owned())
@@ -122,7 +126,7 @@ impl Place<'_> {
         Some(match name {
             "index" => self.index.to_string(),
             "count" => hosts.len().to_string(),
-            "name" => hosts[self.index as usize].clone(),
+            "name" => self.host().to_owned(),
             "ip" if let Some(fixed) = address => fixed.replace("{index}", &self.index.to_string()),
             "ip" => {
                 let earlier =

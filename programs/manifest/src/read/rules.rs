@@ -65,7 +65,7 @@ fn text(value: &Value) -> Result<String, Error> {
 
 fn signals(table: &Value) -> Result<Vec<(String, i32)>, Error> {
     if !table.is_table() {
-        return Err(table.error("names no program; write { worker = \"SIGSEGV\" }"));
+        return Err(table.error_with("names no program; write", "{ worker = \"SIGSEGV\" }"));
     }
     let known = Rules::crash_signals();
     let known = known.each_ref().map(|(name, number)| (name.as_str(), *number));

@@ -66,6 +66,16 @@ impl<'m> Value<'m> {
         self.at.error(problem)
     }
 
+    /// An error whose remedy ends with an example.
+    pub(super) fn error_with(&self, problem: &str, example: &'static str) -> Error {
+        self.error(format!("{problem} {}", self.spell(example)))
+    }
+
+    /// See [`Syntax::spell`].
+    pub(super) fn spell(&self, example: &'static str) -> String {
+        self.at.syntax.spell(example)
+    }
+
     fn mismatch(&self, wanted: &str) -> Error {
         self.error(self.value.mismatch(wanted))
     }
@@ -91,7 +101,7 @@ impl<'m> Value<'m> {
     /// The entries of a table with any keys, in the order of the file.
     pub(super) fn entries(&self) -> Result<Vec<(&'m str, Value<'m>)>, Error> {
         let Data::Table(entries) = &self.value.data else {
-            return Err(self.mismatch("a table: { key = … }"));
+            return Err(self.mismatch(&self.spell("a table: { key = … }")));
         };
         let entry = |(name, value): &'m (String, Tree)| {
             (&**name, Value { key: joined(&self.key, name), at: &value.origin, value })
@@ -211,8 +221,9 @@ impl<'m> Table<'m> {
     }
 
     /// The value of a key that the table must have. `example` is a line that adds it.
-    pub(super) fn require(&self, key: &str, example: &str) -> Result<&Value<'m>, Error> {
-        self.get(key).ok_or_else(|| self.whole.error(format!("`{key}` is missing; add {example}")))
+    pub(super) fn require(&self, key: &str, example: &'static str) -> Result<&Value<'m>, Error> {
+        self.get(key)
+            .ok_or_else(|| self.whole.error_with(&format!("`{key}` is missing; add"), example))
     }
 
     /// The items of an array, or none if the key is missing.

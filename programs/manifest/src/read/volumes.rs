@@ -12,7 +12,7 @@ use crate::change::Change;
 
 pub(super) fn read(table: &Value, node: &Reader) -> Result<Change<Executable>, Error> {
     if !table.is_table() {
-        return Err(table.error(r#"names no path; write { "/data" = "NAME" }"#));
+        return Err(table.error_with("names no path; write", r#"{ "/data" = "NAME" }"#));
     }
     let mount = |(path, value): (&str, Value)| {
         if !path.starts_with('/') || path.contains('\0') {
@@ -56,7 +56,7 @@ fn volume(value: &Value, node: &Reader) -> Result<Volume, Error> {
 fn named(value: &Value, node: &Reader) -> Result<Volume, Error> {
     let name = node.text(value)?;
     if name.is_empty() || name.starts_with('.') || name.contains(['/', ':']) {
-        let remedy = "for a path of this computer, write { bind = \"…\" }";
+        let remedy = value.spell("for a path of this computer, write { bind = \"…\" }");
         return Err(value.error(format!("this is no name of a volume; {remedy}")));
     }
     Ok(Volume::named(name))

@@ -81,7 +81,7 @@ fn source(done: &Value, reader: http::Reader) -> Result<Source, Error> {
         return Ok(Source::Command);
     }
     if done.string().is_ok_and(|text| !text.starts_with(char::is_uppercase)) {
-        return Err(done.error(format!("write {DONE}")));
+        return Err(done.error_with("write", DONE));
     }
     let endpoint = reader.endpoint(done, &[http::KEYS, &["where", "command"]].concat())?;
     endpoint.request(0, &json!({ "id": "" })).map_err(|problem| done.error(problem))?;

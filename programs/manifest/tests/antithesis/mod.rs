@@ -164,8 +164,40 @@ fn no_pause_strikes_the_first_command_or_one_that_stops_the_faults() {
         "status 1",
     );
     paused(&[("a/singleton_driver_", &long)]).assert_passes(12);
+    let controlled = |flags| {
+        format!("for flag in {flags}; do $ANTITHESIS_FAULT_CONTROL --$flag; done; {punctual}")
+    };
+    let (nested, ended) = (controlled("unpause pause pause unpause"), controlled("pause unpause"));
+    paused(&[("a/singleton_driver_", &nested)]).assert_passes(12);
+    paused(&[("a/singleton_driver_", &ended)]).assert_fails(12, "", "status 1");
     paused(&[("a/first_", punctual), ("a/anytime_", "")]).assert_passes(12);
     paused(&[("a/anytime_", "$ANTITHESIS_STOP_FAULTS 3s")]).assert_fails(1, "", "usage:");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_main_process_of_a_container_can_be_the_workload() {
+    let driven = |faults, commands: &[_]| {
+        let work = "from=$(date +%s%3N); for n in 1 2 3 4 5 6; do sleep 0.5; done; [ $(($(date +%s%3N) - from)) -lt 3020 ] || exit 9";
+        set_up(faults, "", commands).with(
+            "app.sh",
+            format!("{COMPLETE}; until [ -e go ]; do sleep 0.1; done; {work}; touch done; exec sleep 9999"),
+        )
+    };
+    let first = ("a/first_", "touch go");
+    driven(NO_FAULTS, &[first]).assert_runs_all(1);
+    driven(NO_FAULTS, &[first, ("a/eventually_", "[ -e done ]")]).assert_runs_all(1);
+    driven("only = ['pause', 'late timer']", &[first]).assert_fails(12, "", "status 9");
+}
+
+#[test]
+fn a_link_to_a_template_leads_to_the_files_of_the_node() {
+    set_up(NO_FAULTS, "", &[("a/data/anytime_", "")])
+        .after("ln -s /opt/antithesis/test/v1/a/data templates/c")
+        .assert_runs_all(1);
+    let outside = set_up(NO_FAULTS, "", &[("a/anytime_", "")])
+        .after("mkdir real; touch real/wrong; ln -s $PWD/real templates/c");
+    outside.open().expect("the node does not see that folder");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Tests of Compose files.
 
 mod reading;
-mod running;
+pub(crate) mod running;
 
 use stormglass_manifest::Manifest;
 

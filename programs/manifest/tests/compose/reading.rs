@@ -35,6 +35,46 @@ services:
 }
 
 #[test]
+fn rare_spellings_have_the_values_that_compose_gives_them() {
+    let project = project(
+        r##"
+services:
+  a:
+    image: "a"#comment
+    command: "x
+    y
+z"
+    env_file: [a.env]#comment
+    environment: { A: -010, B: 1e21, C: 0.00001, D: 123456789.5, E: 2001-12-14, F: 2001-1-4t1:59:43.10-05:00, G: 2001-02-30, H: 0X1F }
+    x-stormglass: { env: { I: 2001-12-14 } }
+"##,
+    )
+    .with("a.env", "export\tJ=\"\\a\\0101\"");
+    let a = &nodes(&project, "compose.yaml")["a"];
+    assert_eq!(json!([a["image"], a["run"]]), json!(["a", ["x", "y", "z"]]));
+    assert_eq!(
+        a["env"],
+        json!({"A": "-8", "B": "1e+21", "C": "1e-05", "D": "1.234567895e+08", "E": "2001-12-14 00:00:00 +0000 UTC",
+            "F": "2001-01-04 01:59:43.1 -0500 -0500", "G": "2001-02-30", "H": "31", "I": "2001-12-14", "J": "\x07A"})
+    );
+}
+
+#[test]
+fn an_included_service_counts_once_and_can_be_extended() {
+    let project = project("{ include: [x.yaml, y.yaml], services: { a: { extends: b } } }")
+        .with("x.yaml", "include: [base.yaml]")
+        .with("y.yaml", "include: [base.yaml]")
+        .with("base.yaml", "services: { b: { image: b, post_start: [{ command: once }] } }")
+        .with("compose.override.yml", "services: { a: { user: first } }")
+        .with("compose.override.yaml", "services: { a: { user: second } }");
+    let (all, hooks) = (nodes(&project, "compose.yaml"), json!([{"run": ["once"], "env": {}}]));
+    assert_eq!(
+        json!([all["a"]["post_start"], all["b"]["post_start"], all["a"]["user"]]),
+        json!([hooks, hooks, "first"])
+    );
+}
+
+#[test]
 fn anchors_bases_includes_and_overrides_merge() {
     let project = project(
         "
@@ -131,6 +171,7 @@ fn an_error_names_the_line_the_key_and_the_remedy() {
         ("network_mode: host", "network_mode: a shared network stack is not simulated"),
         ("env_file: a.env", "there is no file a.env"),
         ("restart: allways", "did you mean `always`?"),
+        ("restart: a = b", "`a = b` is unknown"),
         ("healthcheck: { interval: 5 }", "healthcheck.interval: write a time"),
         ("extends: a", "services extend each other"),
         ("labels: &x [*x]", "inside its own anchor"),
@@ -221,6 +262,15 @@ fn a_draft_names_the_files_and_asks_the_application() {
             .with("compose.override.yaml", "services: { shop: { build: ., ports: ['80:3000'] } }"),
     );
     assert_eq!(built["clients"]["url"], "http://shop:3000");
+    assert_eq!(built["faults"]["latency"], "500us");
+    let pulled = drafted(project(
+        "{ name: shop, x-stormglass: { faults: { latency: 1ms } }, services: { admin: { image: a, ports: [8080] }, db: { image: db, ports: [5432] },
+           git: { image: git, ports: ['222:22', '3000:3000'], depends_on: [db] } } }",
+    ));
+    assert_eq!(
+        json!([pulled["name"], pulled["clients"]["url"], pulled["faults"]["latency"]]),
+        json!(["shop", "http://git:3000", "1ms"])
+    );
     let outside = drafted(project(database).with("Procfile", "web: python3 app.py"));
     assert_eq!(outside["nodes"]["web"]["depends_on"], json!(["db"]));
     assert!(drafted(project(database))["clients"].is_null());

@@ -15,7 +15,7 @@ use super::{open, project};
 use crate::Project;
 
 /// A project with these faults and services. `@` stands for the plain image, and `./server` is one with defaults.
-fn services(faults: &str, services: &str) -> Project {
+pub(crate) fn services(faults: &str, services: &str) -> Project {
     static IMAGES: LazyLock<TempDir> = LazyLock::new(|| {
         let folder = TempDir::new_in(env!("CARGO_TARGET_TMPDIR")).expect("a folder");
         let [tool, plain, server] = ["tool", "plain", "server"].map(|it| folder.path().join(it));
@@ -28,7 +28,7 @@ fn services(faults: &str, services: &str) -> Project {
         );
         image.clone().write(plain);
         let check = json!({"Test": ["CMD", "tool", "reach=localhost"], "Interval": 1_000_000_000, "Timeout": 1_000_000_000});
-        image.config(json!({"ExposedPorts": {"80/tcp": {}}, "StopSignal": "SIGINT", "Healthcheck": check})).write(server);
+        image.config(json!({"ExposedPorts": {"80/tcp": {}}, "StopSignal": "SIGINT", "Env": ["SG_OF_IMAGE=1"], "Healthcheck": check})).write(server);
         folder
     });
     let services = services.replace('@', "image: ./plain");
@@ -78,6 +78,42 @@ fn networks_separate_services_with_fixed_addresses() {
   alone: { @, command: tool sleep=2 -reach=api, network_mode: none }
 networks: { back: }
     ").assert_passes(1);
+}
+
+#[test]
+fn containers_have_the_names_and_variables_of_docker() {
+    services("", r#"
+  web: { @, command: tool serve, expose: [80], scale: 2, networks: [one], volumes: ['one:/d'], post_start: [{ command: sh -c 'echo >/d/$$HOSTNAME' }], healthcheck: { test: exit 0 } }
+  a:
+    image: ./server
+    healthcheck: { disable: true }
+    hostname: own
+    environment: [SG_OF_IMAGE]
+    networks: [two, default]
+    volumes: ['two:/d']
+    depends_on: { web: { condition: service_healthy } }
+    command: [sh, -ec, 'test -e /d/web-1; test $$HOSTNAME$${SG_OF_IMAGE+set} = own; tool reach=shop-web-2 reach=web.shared reach=shop-web-1.shared -reach=shop-web-3 -reach=web.shop_default']
+name: shop
+networks: { one: { name: shared }, two: { name: shared } }
+volumes: { one: { name: shop_two }, two: }
+    "#).assert_passes(1);
+}
+
+#[test]
+fn a_health_check_that_hangs_has_the_time_that_docker_gives_it() {
+    let service = |seconds| {
+        let check =
+            "{ test: test -e /up || tool sleep=99, interval: 10s, timeout: 10s, retries: 5 }";
+        services(
+            "",
+            &format!(
+                "a: {{ @, command: tool sleep={seconds} create=/up serve, healthcheck: {check} }}"
+            ),
+        )
+    };
+    service(85).assert_passes(1);
+    let error = failed_start(&service(105));
+    assert!(error.contains("has not passed `sh -c 'test -e /up || tool sleep=99'`"), "{error}");
 }
 
 #[test]

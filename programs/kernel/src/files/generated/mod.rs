@@ -127,12 +127,16 @@ impl Kernel {
             "machine-id" => text(format!("{:032x}\n", self.node().index() + 1)),
             "nsswitch.conf" => {
                 let databases = ["passwd", "group", "hosts", "networks", "protocols", "services"];
-                text(databases.map(|database| format!("{database}: files\n")).concat())
+                let asks_server = |name| name == "hosts" && self.has_unlisted_names();
+                let line = |name| {
+                    format!("{name}: files{}\n", if asks_server(name) { " dns" } else { "" })
+                };
+                text(databases.map(line).concat())
             }
             // With an `x`, `su` would look for the account in `/etc/shadow`.
             "passwd" if self.files.has_users() => text(PASSWD.replace(":x:", ":*:")),
             "passwd" => text(PASSWD),
-            // The kernel answers there. The C library needs only `hosts`.
+            // The kernel answers there. For most names, the C library needs only `hosts`.
             "resolv.conf" => text("nameserver 127.0.0.1\noptions timeout:2 attempts:1\n"),
             "timezone" => text("Etc/UTC\n"),
             _ => return None,

@@ -1,0 +1,196 @@
+//! Judges if each server comes back after the faults: it opens its port again, and stops ending with errors.
+//!
+//! The judge sends no request. It lengthens a run only while a server is down, or has lately failed.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use stormglass_machine::{NodeId, Time};
+use stormglass_process::internal::CHANGES;
+use stormglass_simulator::{Cluster, Event, Verdict, Violation};
+
+use crate::Manifest;
+use crate::judges::{Node, PROGRESS};
+
+pub(crate) const UP: &str = "servers stay up after the faults";
+
+/// A process that runs for so long has started successfully, as in Docker's restart policy.
+const STABLE: Duration = Duration::from_secs(10);
+/// So many failed starts in a row make a loop.
+const LOOP: u32 = 3;
+/// Longest time for which the end of a run waits to see the starts after the deadline.
+const OVERTIME: Duration = Duration::from_secs(120);
+
+#[derive(Default)]
+pub(super) struct Uptime {
+    servers: BTreeMap<NodeId, Server>,
+    /// `None` during the faults.
+    window: Option<Window>,
+    /// The run already fails for a request of a client.
+    has_failed: bool,
+}
+
+/// The time that the servers have to come back.
+#[derive(Clone, Copy)]
+struct Window {
+    /// The end of the recovery.
+    recovered: Time,
+    /// The end of the recovery, or the later return of a server that the others may need.
+    begins: Time,
+    length: Duration,
+}
+
+impl Window {
+    fn deadline(self) -> Time {
+        self.begins + self.length
+    }
+}
+
+#[derive(Default)]
+struct Server {
+    /// Number of the ends of its first process since the node's start.
+    ends: u32,
+    /// The time of the latest start or end of that process.
+    changed: Time,
+    /// Number of its latest starts that have ended with an error.
+    failed_starts: u32,
+    /// The time by which the present start would have failed as the last one has.
+    relapse: Time,
+    /// The time until which the present start is watched.
+    unstable_until: Time,
+    /// The declared port at which it has listened last.
+    port: Option<u16>,
+    /// It has first listened after the warm-up, as a standby does that takes over.
+    is_successor: bool,
+    /// The time of the first end or restart after which it has not listened.
+    closed: Option<Time>,
+    /// It has opened its port again after the faults.
+    has_returned: bool,
+}
+
+impl Server {
+    fn note_end(&mut self, has_failed: bool, is_after_faults: bool, now: Time) {
+        self.failed_starts = if has_failed { self.failed_starts + 1 } else { 0 };
+        self.relapse = now + 2 * now.since(self.changed) + Duration::from_secs(1);
+        // A start may fail slowly, at a timeout. The life of the first process says nothing about that.
+        let may_repeat = is_after_faults && self.changed > Time::ZERO;
+        self.unstable_until = (now + STABLE).max(if may_repeat { self.relapse } else { now });
+        self.changed = now;
+        self.closed = self.closed.or(self.port.and(Some(now)));
+    }
+
+    /// True if its present start follows a failed one, and has yet to show if it keeps dying.
+    fn is_undecided(&self, window: Window, now: Time) -> bool {
+        let is_lost = self.failed_starts >= LOOP && self.changed >= window.deadline();
+        self.failed_starts > 0 && now < self.unstable_until && !is_lost
+    }
+
+    fn keeps_dying(&self, window: Window, now: Time) -> bool {
+        self.failed_starts >= LOOP && self.changed >= window.recovered && now < self.relapse
+    }
+}
+
+impl Uptime {
+    pub(super) fn observe(
+        &mut self,
+        manifest: &Manifest,
+        warm_up: Duration,
+        cluster: &Cluster<Node>,
+        event: Event<'_, Node>,
+    ) {
+        let now = cluster.now();
+        if let Some(since) = cluster.time_in_recovery() {
+            let recovered =
+                Time::ZERO + (now.since(Time::ZERO) - since) + warm_up + manifest.phases.recovery;
+            let length = manifest.phases.check;
+            self.window.get_or_insert(Window { recovered, begins: recovered, length });
+            self.has_failed = self.has_failed
+                || [PROGRESS, CHANGES].iter().any(|it| cluster.meets_demands(it).is_err());
+        }
+        let (Event::Started { node } | Event::Stepped { node, .. }) = event else { return };
+        let Some(program) = cluster.get(node) else { return };
+        if !manifest.operators.recovering.contains(&node) || cluster.is_faulty(node) {
+            return;
+        }
+        let server = self.servers.entry(node).or_default();
+        if matches!(event, Event::Started { .. }) {
+            server.ends = 0;
+            return server.note_end(false, false, now);
+        }
+        if std::mem::replace(&mut server.ends, program.ends()) != program.ends() {
+            server.note_end(program.last_error().is_some(), self.window.is_some(), now);
+        }
+        if program.exit_status().is_some() {
+            // A job may listen while it works. Its exit looks like that of a server which gives up.
+            server.port.take_if(|_| server.closed.is_none());
+        } else if let Some(port) = program.opened_port() {
+            server.is_successor |=
+                server.port.replace(port).is_none() && now > Time::ZERO + warm_up;
+            if server.closed.take().is_some()
+                && self.window.is_some()
+                && !std::mem::replace(&mut server.has_returned, true)
+            {
+                self.postpone(now);
+            }
+        }
+    }
+
+    /// Lets the time of the servers count from this moment, if it would begin earlier.
+    pub(super) fn postpone(&mut self, time: Time) {
+        self.window.iter_mut().for_each(|it| it.begins = it.begins.max(time));
+    }
+
+    /// Stops judging a server that has left the cluster.
+    pub(super) fn forget(&mut self, node: NodeId) {
+        self.servers.remove(&node);
+    }
+
+    /// The port that a server has yet to open again. A later end than the recovery is not the work of a fault.
+    fn missing_port(&self, server: &Server, window: Window) -> Option<u16> {
+        let has_taken_over = |other: &Server| {
+            (other.port, other.closed) == (server.port, None)
+                && (other.is_successor || server.is_successor)
+        };
+        let is_closed = server.closed.is_some_and(|time| time <= window.recovered);
+        server.port.filter(|_| is_closed && !self.servers.values().any(has_taken_over))
+    }
+
+    /// True if the end of the run must wait for a server.
+    pub(super) fn has_time(&self, now: Time) -> bool {
+        let Some(window) = self.window.filter(|_| !self.has_failed) else { return false };
+        self.servers.values().any(|it| {
+            now < window.deadline() + OVERTIME && it.is_undecided(window, now)
+                || now < window.deadline() && self.missing_port(it, window).is_some()
+        })
+    }
+
+    pub(super) fn verdict(&self, manifest: &Manifest, cluster: &Cluster<Node>) -> Verdict {
+        let now = cluster.now();
+        let Some(window) = self.window.filter(|it| !self.has_failed && now >= it.deadline()) else {
+            return Ok(());
+        };
+        let problem = |(node, server): (&NodeId, &Server)| {
+            let program = cluster.get(*node)?;
+            let problem = match program.last_error().filter(|_| server.keeps_dying(window, now)) {
+                Some(error) => format!(
+                    "keeps dying: {} starts in a row have failed. The last one {error}",
+                    server.failed_starts
+                ),
+                None => format!(
+                    "no longer listens at port {}: {}",
+                    self.missing_port(server, window)?,
+                    program.condition()
+                ),
+            };
+            Some((*node, problem))
+        };
+        let Some((node, problem)) = self.servers.iter().find_map(problem) else { return Ok(()) };
+        let (host, within) = (manifest.host(node), humantime::format_duration(window.length));
+        let switch = manifest.node(node).1.rules.key("must_recover", "false");
+        Err(Violation::new(format!(
+            "after {within} without faults, {host} {problem}. If it needs more time, raise `checks.within`; \
+             if this is intended, {switch} allows it"
+        ))
+        .because(manifest.group_of(node).name.clone()))
+    }
+}
