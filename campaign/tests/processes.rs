@@ -86,6 +86,38 @@ fn a_committed_log_that_now_comes_to_an_endless_loop_ends_the_test() {
     assert_step_is_named(&test.fails(&[BUG, QUICK]), "bug.json");
 }
 
+#[test]
+#[ignore = "slow"]
+fn an_endless_loop_in_an_adapted_run_ends_the_replay() {
+    if is_subject() {
+        // The new code passes with the random numbers of the log, and never returns with others.
+        let has_loop = has_bug();
+        let drawers = nodes("drawers", 1, move |_, input, env| {
+            if let Input::Start = input {
+                let drawn = env.rng().next_u64().to_string();
+                if !has_loop {
+                    panic!("the old bug: it draws {drawn}.");
+                } else if std::env::var("DRAWN").is_ok_and(|logged| logged != drawn) {
+                    endless(env);
+                }
+            }
+        });
+        return check(&drawers, 0..1);
+    }
+    let test = Subject::new("processes::an_endless_loop_in_an_adapted_run_ends_the_replay");
+    let text = test.fails(&[]);
+    let log = std::fs::read_to_string(test.log()).expect("it was written");
+    let drawn = log.split("it draws ").filter_map(|rest| rest.split('.').next()).last();
+    let drawn = ("DRAWN", drawn.expect("the log has the message"));
+    let replayed = test.fails(&[BUG, QUICK, drawn, ("STORMGLASS_LOG", named_log(&text))]);
+    assert_has(&replayed, &["did not finish", "does not return from Start"]);
+    test.commit();
+    assert_has(
+        &test.fails(&[BUG, QUICK, drawn]),
+        &["did not finish", "does not return from Start"],
+    );
+}
+
 #[cfg(target_os = "linux")]
 #[expect(unconditional_recursion, reason = "the bug")]
 fn overflow() {

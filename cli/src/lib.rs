@@ -34,6 +34,8 @@ mod form;
 mod interrupt;
 mod log;
 mod manifests;
+#[cfg(target_os = "linux")]
+mod orphans;
 mod pattern;
 mod problem;
 mod project;
@@ -85,7 +87,13 @@ pub fn main(registry: &Registry) -> ExitCode {
         progress: true,
         interrupt: &INTERRUPT,
     };
-    let code = run_at_width(registry, std::env::args_os(), terminal, width());
+    let run = || run_at_width(registry, std::env::args_os(), terminal, width());
+    // The command `worker` may run for weeks, and would collect zombies.
+    #[cfg(target_os = "linux")]
+    if std::env::args_os().nth(1).is_none_or(|command| command != "worker") {
+        return signals::exit(&INTERRUPT, orphans::reaped_after(run));
+    }
+    let code = run();
     signals::exit(&INTERRUPT, code)
 }
 

@@ -53,6 +53,8 @@ pub(crate) struct Boot {
     /// The lines that SDKs have reported in its preparation.
     pub(crate) prepared_reports: Arc<str>,
     pub(crate) families: Families,
+    /// The true time at which the faults begin.
+    pub(crate) warm_up: Duration,
     /// The grace period, and the true time until which a graceful stop may begin.
     pub(crate) stops: Option<(Duration, Duration)>,
     pub(crate) stop_signal: i32,
@@ -85,6 +87,7 @@ impl Boot {
             rewritten: Given::new(),
             prepared_reports: Arc::default(),
             families: Families::default(),
+            warm_up: Duration::ZERO,
             stops: None,
             stop_signal: crate::stop::SIGTERM,
             preemption: None,

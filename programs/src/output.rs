@@ -10,6 +10,9 @@ use stormglass_symbols::portable_path;
 /// Number of bytes that are kept of the output before the last step that has any.
 const EARLIER: usize = 2048;
 
+/// The kernel keeps only so many bytes of a step's output. Stories and places take the last lines of such a flood.
+const FLOOD: (usize, usize) = (64 * 1024, 20);
+
 /// Most characters of each line of a [`gist`].
 const LONGEST_LINE: usize = 160;
 
@@ -84,12 +87,19 @@ fn describe(printed: &str) -> String {
 
 /// The lines of an output that are not empty, in a form that is the same on all computers.
 pub(crate) fn lines_of(printed: &str) -> Vec<String> {
-    let plain = without_colours(printed);
+    let plain = without_colours(without_flood(printed));
     let lines = plain.lines().map(str::trim_end).filter(|line| !line.is_empty());
     let portable = |line: &str| -> String {
         line.split_inclusive([' ', '"', '=']).map(portable_path).collect()
     };
     lines.map(portable).collect()
+}
+
+/// The output of a step, or the last lines of a [`FLOOD`].
+pub(crate) fn without_flood(printed: &str) -> &str {
+    let (bytes, lines) = FLOOD;
+    let end = (printed.len() >= bytes).then(|| printed.rmatch_indices('\n').nth(lines)).flatten();
+    end.map_or(printed, |(end, _)| &printed[end + 1..])
 }
 
 /// Adds so many of the last lines to the message with which a program ends. They may name the cause.
@@ -160,6 +170,14 @@ mod tests {
     fn lines_stay_whole_and_lose_their_colours() {
         assert_eq!(describe("\x1b[32m INFO\x1b[0m a, b\n\nc\n"), "[log: INFO a, b] [log: c]");
         assert_eq!(describe(""), "");
+    }
+
+    #[test]
+    fn only_a_flood_is_abridged() {
+        assert_eq!(
+            [30_000, 40_000].map(|count| lines_of(&"y\n".repeat(count)).len()),
+            [30_000, 20]
+        );
     }
 
     #[test]

@@ -164,6 +164,7 @@ where
                 (Boot { preemption, ..boot }, Code::Client(Rc::new(move |desk| client(desk))))
             }
         };
+        let boot = Boot { warm_up: Scenario::warm_up(self), ..boot };
         if let Some(duty) = self.driver.as_ref().and_then(|driver| driver.duty(id)) {
             // It belongs to the test, so it meets no errors of calls and no signals.
             let families = families.of_clients();

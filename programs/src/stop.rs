@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use stormglass_host::signal_name;
 use stormglass_kernel::faults::GRACEFUL_STOP;
-use stormglass_machine::{Env, Machine, Time};
+use stormglass_machine::{Env, FaultFamily, Machine, Time};
 
 use crate::Executable;
 
@@ -18,6 +18,13 @@ pub(crate) const GRACE: Duration = Duration::from_secs(2);
 /// A node asks for the fault at most once in this time, so that a busy one is not stopped all the time. It is
 /// also the longest delay of the signal.
 pub(crate) const INTERVAL: Duration = Duration::from_millis(250);
+
+/// A node that has not asked for so long is idle.
+const IDLE: Duration = Duration::from_secs(1);
+
+/// The fault for an idle node. It has numbers of its own, so those of the steps do not depend on the time between them.
+const IDLE_STOP: FaultFamily<1> =
+    GRACEFUL_STOP.described_as("idle: the node gets SIGTERM {} ms later");
 
 /// The number of a signal such as `SIGINT`, `int`, `2` or `SIGRTMIN+3`.
 pub fn signal_named(name: &str) -> Option<i32> {
@@ -62,13 +69,25 @@ impl Stop {
         if !matches!(*self, Stop::None(from) if from <= now) {
             return;
         }
-        *self = match env.fault(&GRACEFUL_STOP) {
-            Some([delay]) => {
-                let signal = now + Duration::from_millis(delay);
-                Stop::Planned(signal, signal + grace)
-            }
-            None => Stop::None(now + INTERVAL),
-        };
+        *self = Stop::planned(&GRACEFUL_STOP, grace, env).unwrap_or(Stop::None(now + INTERVAL));
+    }
+
+    /// Asks for the fault between two steps, if the node is idle. Returns true if it occurs.
+    pub(crate) fn ask_idle<M: Machine>(&mut self, grace: Duration, env: &mut Env<'_, M>) -> bool {
+        let is_idle = matches!(*self, Stop::None(from) if from + IDLE <= env.now());
+        let planned = is_idle.then(|| Stop::planned(&IDLE_STOP, grace, env)).flatten();
+        *self = planned.unwrap_or(*self);
+        planned.is_some()
+    }
+
+    fn planned<M: Machine>(
+        family: &FaultFamily<1>,
+        grace: Duration,
+        env: &mut Env<'_, M>,
+    ) -> Option<Stop> {
+        let [delay] = env.fault(family)?;
+        let signal = env.now() + Duration::from_millis(delay);
+        Some(Stop::Planned(signal, signal + grace))
     }
 
     /// Follows the clock. Returns true if the signal must be sent now.

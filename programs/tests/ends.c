@@ -62,7 +62,7 @@ int main(int count, char **arguments) {
     }
     CASE("thread dies") in_thread(print, trace);
     CASE("thread logs") in_thread(print, "begun\ndone\n"), in_thread(go_on, trace);
-    CASE("thread logs in a stop") {
+    CASE("thread dies in a stop") {
         signal(SIGTERM, ignore);
         while (!usleep(300000)) {}
         return in_thread(print, trace), 0;

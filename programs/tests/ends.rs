@@ -108,7 +108,12 @@ fn a_graceful_stop_hides_no_crash_and_no_error() {
     assert_contains(&failure(&crashing, 30), &["[SIGILL of sh]"]);
     let failing = stopped("echo a bug; exit 1");
     assert_contains(&counted(&failing, 12), &["in a graceful stop [exit of sh]", "a bug"]);
+    let failing = failing.fail_on_uncaught_exception();
+    assert_eq!(search(&failing, 12), []);
     assert_contains(&failure(&failing.fail_on_error_exit(), 12), &["status 1"]);
+    let throwing =
+        stopped(r#"printf "a bug\n  at main\n" >&2; exit 1"#).fail_on_uncaught_exception();
+    assert_contains(&failure(&throwing, 12), &["[uncaught exception in sh]", "a bug"]);
 }
 
 #[test]
@@ -155,11 +160,11 @@ fn an_uncaught_exception_of_a_thread_is_shown_and_fails_on_request() {
     assert_contains(&counted(&dying, 1), &["[uncaught exception in program]: Fehler: a bug\n"]);
     assert_contains(&failure(&dying.fail_on_uncaught_exception(), 1), &["[log: Fehler: a bug]"]);
     assert_eq!(search(&nodes(1, case("thread logs")).fail_on_uncaught_exception(), 1), []);
-    let stopped = nodes(1, case("thread logs in a stop"))
+    let stopped = nodes(1, case("thread dies in a stop"))
         .warm_up(Duration::from_millis(100))
-        .switch(GRACEFUL_STOP.on())
-        .fail_on_uncaught_exception();
-    assert_contains(&counted(&stopped, 12), &["in a graceful stop [uncaught exception"]);
+        .switch(GRACEFUL_STOP.on());
+    assert_contains(&counted(&stopped, 12), &["of threads [uncaught exception"]);
+    assert_contains(&failure(&stopped.fail_on_uncaught_exception(), 12), &["[uncaught exception"]);
 }
 
 #[test]

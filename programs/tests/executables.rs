@@ -161,6 +161,21 @@ fn an_exit_for_a_disk_error_is_counted() {
 
 #[test]
 #[ignore = "slow"]
+fn an_idle_executable_is_stopped_gracefully() {
+    let idle = nodes(1, shell("trap 'exit 101' TERM; sleep 999 & wait"))
+        .warm_up(Duration::from_millis(100))
+        .switch(GRACEFUL_STOP.on());
+    let failures = each_seed(&idle, 12, |world, seed| {
+        let recorded = world.record(seed);
+        let replayed = world.replay(seed, &recorded.deviations, u64::MAX).outcome;
+        assert_eq!(replayed.chain, recorded.outcome.chain);
+        replayed.failure
+    });
+    assert!(failures.flatten().any(|it| it.violation.cause == "exit of sh"));
+}
+
+#[test]
+#[ignore = "slow"]
 fn an_executable_is_stopped_gracefully() {
     let stopped = |handler: &str| {
         let script =

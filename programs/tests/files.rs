@@ -12,7 +12,7 @@ use stormglass_process::faults::{
     CONNECTION_FORGOTTEN, CONNECTION_RESET, FAILING_SYNC, FULL_DISK, LATE_NAME, LATE_WRITE,
     SPLIT_SEGMENT, THREAD_ORDER,
 };
-use stormglass_process::{Programs, fault, publish};
+use stormglass_process::{CrashModel, Programs, fault, publish};
 use stormglass_simulator::{AIMED_FAULTS, Faults, World, ensure};
 use tokio::fs::{self, File};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -98,9 +98,11 @@ fn only_synced_files_survive_every_crash() {
 fn a_rename_without_its_data_needs_reordering_and_a_power_failure() {
     let syncs = Syncs { file: false, ..SAFE };
     let faults = Faults { crash: true, lose_unflushed: true, sites: true, ..Faults::NONE };
-    assert!(failures(syncs, faults.clone()) > 0);
-    assert_eq!(failures(syncs, Faults { sites: false, ..faults }), 0);
-    assert_eq!(failures(syncs, Faults { lose_unflushed: false, ..faults }), 0);
+    let failures =
+        |faults| search(&numbers(syncs, faults).crash_model(CrashModel::Posix), 100).len();
+    assert!(failures(faults.clone()) > 0);
+    assert_eq!(failures(Faults { sites: false, ..faults }), 0);
+    assert_eq!(failures(Faults { lose_unflushed: false, ..faults }), 0);
 }
 
 #[test]

@@ -7,7 +7,7 @@ use std::sync::{Mutex, PoisonError};
 
 use humantime::format_duration;
 use stormglass_replay::internal::{shown_line, shown_lines};
-use stormglass_replay::{AnyWorld, Comparison, LatestStep, Log, RunOf};
+use stormglass_replay::{AnyWorld, Comparison, Expected, LatestStep, Log, RunOf};
 use stormglass_simulator::FatalStep;
 
 use super::context::Check;
@@ -17,7 +17,7 @@ use crate::progress::say_now;
 use crate::report::Found;
 use crate::results::Hit;
 use crate::search::{Campaign, POLL_EVERY, Stalls};
-use crate::worker::{Examined, Subject, trace};
+use crate::worker::{Examined, Subject, fatal_adaptation, trace};
 
 /// The exit code of tests that have failed.
 const FAILED: i32 = 101;
@@ -56,10 +56,10 @@ impl Check<'_> {
         path: &Path,
         log: &Log,
     ) -> Comparison {
-        let subject = Subject::Log(world.log_to_json(log).unwrap_or_default());
+        let (expected, json) = (&log.expected, world.log_to_json(log).unwrap_or_default());
         let (running, ended) = mpsc::channel();
         std::thread::scope(|scope| {
-            scope.spawn(move || self.end_if_log_is_stuck(path, subject, &ended));
+            scope.spawn(move || self.end_if_log_is_stuck(path, (expected, &json), &ended));
             let comparison = world.replay_log(log);
             drop(running);
             comparison
@@ -67,10 +67,16 @@ impl Check<'_> {
     }
 
     /// Waits until the replay has ended, which closes the channel.
-    fn end_if_log_is_stuck(&self, path: &Path, subject: Subject, ended: &Receiver<()>) {
+    fn end_if_log_is_stuck(&self, path: &Path, log: (&Expected, &str), ended: &Receiver<()>) {
         if ended.recv_timeout(self.limit) == Err(RecvTimeoutError::Timeout)
             && !debugger::is_attached_here_or_below()
-            && let Examined::Fatal(fatal) = trace(self.scenario, subject, self.launch.as_ref())
+            && let launch = self.launch.as_ref()
+            && let Some(fatal) = match trace(self.scenario, Subject::Log(log.1.to_owned()), launch)
+            {
+                Examined::Fatal(fatal) => Some(fatal),
+                Examined::Ended(run) => fatal_adaptation(self.scenario, log, &run.outcome, launch),
+                Examined::Unknown => None,
+            }
         {
             self.end_at(path, &fatal);
         }

@@ -43,6 +43,30 @@ pub(crate) fn listen(
     }
 }
 
+/// Adapts a log in a worker, and returns the step that never returns in one of these runs.
+pub(crate) fn examine_adaptations(
+    launch: &Launch,
+    task: &Task,
+    log: &str,
+    limit: Duration,
+) -> Option<FatalStep> {
+    let (mut worker, mut last) = (launch.start(task, limit, Shown::Nothing)?, None);
+    worker.order(&Order::Adapt(log.to_owned()));
+    loop {
+        match worker.poll() {
+            Polled::Answer(Answer::Attempt(_, run)) => last = Some(run),
+            Polled::Answer(_) => return None,
+            Polled::Nothing if !worker.is_silent(limit) => {}
+            Polled::Nothing | Polled::End => break,
+        }
+    }
+    worker.kill();
+    match examine(launch, task, Subject::Plan(last?), limit, &|| true) {
+        Examined::Fatal(fatal) => Some(fatal),
+        Examined::Ended(_) | Examined::Unknown => None,
+    }
+}
+
 fn follow(
     worker: &mut Worker,
     subject: Subject,

@@ -47,6 +47,6 @@ pub(crate) use serve::{serve, serve_check};
 pub(crate) use setup::Processes;
 pub(crate) use shrinker::{Reduced, ShrinkEnd, Shrinker};
 pub(crate) use traced::{
-    Replayed, picture_of, printed_in, read_finishing, read_repeatable, record_seed, replay_log,
-    stack_of, trace, trace_printing,
+    Replayed, fatal_adaptation, picture_of, printed_in, read_finishing, read_repeatable,
+    record_seed, replay_log, stack_of, trace, trace_printing,
 };

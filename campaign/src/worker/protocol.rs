@@ -22,6 +22,8 @@ pub(crate) enum Order {
     Count,
     /// Make this run, and report each event before the next.
     Trace(Subject),
+    /// Adapt this log, in JSON, and report each run as an [attempt](Answer::Attempt) before it is made.
+    Adapt(String),
     /// Run the whole check of a test, the nth one of it.
     Check { seeds: Range<u64>, nth: u64 },
     /// Shrink a failing run.

@@ -10,7 +10,7 @@ use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
 
 use stormglass_replay::internal::child::{GRACE, receive_orders, send_answer, send_event};
-use stormglass_replay::{AnyWorld, RawLog, RunOf};
+use stormglass_replay::{AnyWorld, Log, RawLog, RunOf};
 use stormglass_shrinker::Budget;
 use stormglass_simulator::{Deviation, Outcome};
 
@@ -109,6 +109,14 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: 
                     answer(&Answer::Ended(vec![Ended::new(seed, outcome)]));
                 }
             }
+            Order::Adapt(log) => {
+                let world = &*scenario.scenario().world(false);
+                if let Some(log) = read_log(world, log) {
+                    world.announce_adaptations(&log, &|seed, plan| {
+                        answer(&Answer::Attempt(0, Encoded::new(world, seed, plan)));
+                    });
+                }
+            }
             Order::Shrink { run, others, attempts, effort, reported_from } => {
                 let world = &**shrunk_in.insert(scenario.scenario().world(false));
                 let observer = Attempts {
@@ -181,6 +189,10 @@ impl Search<'_> {
     }
 }
 
+fn read_log(world: &dyn AnyWorld, json: String) -> Option<Log> {
+    world.read(&RawLog::parse(PathBuf::new(), json.into_bytes()).ok()?).ok()
+}
+
 /// Makes a run and reports each event. Returns nothing if the log makes no sense.
 fn trace(scenario: Tested<'_>, task: &Task, subject: &Subject) -> Option<(u64, Outcome)> {
     let (world, witness, log);
@@ -196,8 +208,7 @@ fn trace(scenario: Tested<'_>, task: &Task, subject: &Subject) -> Option<(u64, O
         }
         Subject::Log(text) => {
             world = scenario.scenario().world(false);
-            let raw = RawLog::parse(PathBuf::new(), text.clone().into_bytes()).ok()?;
-            log = world.read(&raw).ok()?;
+            log = read_log(&*world, text.clone())?;
             (log.seed, RunOf::Log(&log))
         }
     };
@@ -211,7 +222,7 @@ fn explain(
     log: String,
     runs: u64,
 ) -> Option<Box<Content>> {
-    let log = world.read(&RawLog::parse(PathBuf::new(), log.into_bytes()).ok()?).ok()?;
+    let log = read_log(world, log)?;
     let made = AtomicU64::new(0);
     let keep_going = || {
         answer(&Answer::Explaining);

@@ -4,14 +4,14 @@ use std::path::Path;
 
 use stormglass_replay::internal::Printed;
 use stormglass_replay::{
-    AnyWorld, Comparison, Form, Log, LogError, Picture, RawLog, RunOf, Summary, Verdict,
+    AnyWorld, Comparison, Expected, Form, Log, LogError, Picture, RawLog, RunOf, Summary, Verdict,
 };
 use stormglass_simulator::internal::cancel::Scope;
 use stormglass_simulator::{
-    Deviation, Failure, FatalStep, NO_PANIC, Recorded, STEP_RETURNS, panic_stack,
+    Deviation, Failure, FatalStep, NO_PANIC, Outcome, Recorded, STEP_RETURNS, panic_stack,
 };
 
-use super::examine::{Examined, listen};
+use super::examine::{Examined, examine_adaptations, listen};
 use super::launch::{Launch, Task, step_limit_of};
 use super::protocol::{Encoded, Subject};
 use crate::clock::Stopwatch;
@@ -31,7 +31,7 @@ pub(crate) struct Replayed {
 ///
 /// # Errors
 ///
-/// If the log says that its last step never returns, and there is no other process.
+/// If the log says that its last step never returns, and there is no other process. If an adapted run never ends.
 pub(crate) fn replay_log(
     scenario: Tested<'_>,
     world: &dyn AnyWorld,
@@ -52,8 +52,8 @@ pub(crate) fn replay_log(
     let replay =
         || world.adapt_if_absent(log, first.unwrap_or_else(|| world.replay_as_written(log)));
     // By its content: there may be another log at the path by now.
-    let subject = Subject::Log(world.log_to_json(log).unwrap_or_default());
-    let (examined, printed) = trace_printing(scenario, subject, launch);
+    let json = world.log_to_json(log).unwrap_or_default();
+    let (examined, printed) = trace_printing(scenario, Subject::Log(json.clone()), launch);
     let with_lines = |mut comparison: Comparison| {
         // Otherwise the log was adapted, and the worker has made another run.
         let is_traced = (comparison.seed, &comparison.deviations) == (log.seed, &log.deviations);
@@ -68,6 +68,11 @@ pub(crate) fn replay_log(
     let comparison = match examined {
         Examined::Fatal(fatal) => with_lines(world.replay_log_up_to(log, &fatal)),
         Examined::Ended(ended) => {
+            if let Some(fatal) =
+                fatal_adaptation(scenario, (&log.expected, &json), &ended.outcome, launch)
+            {
+                return Err(LogError::Unfinished { path: path.to_owned(), detail: fatal.detail });
+            }
             let comparison = with_lines(replay());
             // Otherwise the log was read by its context, and the run is not the one that was traced.
             let is_as_written =
@@ -127,10 +132,14 @@ pub(crate) fn read_finishing(
     if log.expected.property == STEP_RETURNS {
         return Ok(log);
     }
-    let subject = Subject::Log(world.log_to_json(&log).unwrap_or_default());
-    let failure = match trace(scenario, subject, launch) {
+    let json = world.log_to_json(&log).unwrap_or_default();
+    let failure = match trace(scenario, Subject::Log(json.clone()), launch) {
         Examined::Fatal(fatal) => Some(fatal.failure(0)),
-        Examined::Ended(ended) => ended.outcome.failure,
+        Examined::Ended(ended) => {
+            fatal_adaptation(scenario, (&log.expected, &json), &ended.outcome, launch)
+                .map(|fatal| fatal.failure(0))
+                .or(ended.outcome.failure)
+        }
         // The run has a process of its own.
         Examined::Unknown if scenario.isolation().is_some() => {
             world.report(RunOf::Log(&log), &mut |_| {}).failure
@@ -143,6 +152,19 @@ pub(crate) fn read_finishing(
             Err(LogError::Unfinished { path: raw.path().to_owned(), detail: violation.detail })
         }
     }
+}
+
+/// The step that never returns in an adapted run of a log, whose run as written has ended with this outcome.
+pub(crate) fn fatal_adaptation(
+    scenario: Tested<'_>,
+    (expected, json): (&Expected, &str),
+    outcome: &Outcome,
+    launch: Option<&Launch>,
+) -> Option<FatalStep> {
+    let is_absent = outcome.failure.as_ref().is_none_or(|it| !expected.is_of(it));
+    // A run in a process of its own has its own limit.
+    let launch = launch.filter(|_| is_absent && scenario.isolation().is_none())?;
+    examine_adaptations(launch, &Task::of(scenario, false), json, step_limit_of(scenario).ok()?)
 }
 
 /// Makes a run of an expensive scenario, whose process can be ended. Returns nothing for other scenarios, and if it takes so

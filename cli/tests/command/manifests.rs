@@ -196,3 +196,31 @@ fn a_loaded_image_runs_and_takes_commands_until_it_is_pruned() {
     assert!(stormglass(here, "images prune localhost/short").out.starts_with("removed: 1 image,"));
     stormglass(here, "replay log.json").assert_refused(&["STORMGLASS_OFFLINE"]);
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_time_limit_leaves_no_orphans() {
+    const COUNT_ORPHANS: &str = "import ctypes, os, subprocess, sys
+ctypes.CDLL(None).prctl(36, 1)  # PR_SET_CHILD_SUBREAPER
+subprocess.run(sys.argv[1:], stdout=subprocess.DEVNULL)
+try: print('orphan', os.wait())
+except ChildProcessError: print('none')";
+    let busy = "sh -c 'while sleep 0.001; do :; done'";
+    let folder = project(&format!(
+        "name = \"busy\"\nfaults = {{ only = [], lasts = \"1h\", learned_plan = false }}\nnodes.db.run = \"{busy}\""
+    ));
+    let mut python = Command::new("python3");
+    python.args([
+        "-c",
+        COUNT_ORPHANS,
+        env!("CARGO_BIN_EXE_stormglass"),
+        "campaign",
+        "stormglass.toml",
+        "-j1",
+        "--for",
+        "1s",
+    ]);
+    python.env_remove("CARGO_MANIFEST_DIR").env("STORMGLASS_CACHE", env!("CARGO_TARGET_TMPDIR"));
+    let output = python.current_dir(folder.path()).output().expect("there is Python");
+    assert_eq!(String::from_utf8_lossy(&output.stdout), "none\n");
+}

@@ -1,7 +1,9 @@
+use alloc::vec::Vec;
 use core::fmt::Debug;
 use core::hash::Hash;
+use core::time::Duration;
 
-use crate::{AfterFlush, AfterGap, CaughtPanic, Effect, Env, FlushError, Gap, Input, Kind};
+use crate::{AfterFlush, AfterGap, CaughtPanic, Effect, Env, FlushError, Gap, Input, Kind, Time};
 
 /// A deterministic state machine that lives on one node of a cluster.
 ///
@@ -65,6 +67,33 @@ pub trait Machine: Sized {
     #[doc(hidden)]
     #[inline]
     fn loses_power(&mut self, _undone: &[Effect<Self>], _lost: u32, _env: &mut Env<'_, Self>) {}
+
+    /// The work that an operating system has done by itself, until a crash that loses records.
+    ///
+    /// Returns the number of the newest records that are not durable yet, and further durable ones that precede those.
+    #[doc(hidden)]
+    #[inline]
+    fn written_back(
+        &mut self,
+        _undone: &[Effect<Self>],
+        _now: Time,
+    ) -> Option<(usize, Vec<Self::Record>)> {
+        None
+    }
+
+    /// The time between two calls of [`idles`](Machine::idles) in the fault phase, if it wants any.
+    #[doc(hidden)]
+    #[inline]
+    fn idle_interval(&self) -> Option<Duration> {
+        None
+    }
+
+    /// Asks for faults between two steps, without any effect. If one occurs, returns the timer for a step at once.
+    #[doc(hidden)]
+    #[inline]
+    fn idles(&mut self, _env: &mut Env<'_, Self>) -> Option<Self::Timer> {
+        None
+    }
 
     /// The answer of the operating system to a message for a process that is down, such as *connection
     /// refused*. There is none if the computer is off.

@@ -189,6 +189,7 @@ impl Kernel {
     /// Returns what the program has done in this step, in order.
     pub fn actions(&mut self) -> impl Iterator<Item = Action> {
         self.write_back.end_step();
+        self.files.hints.clear();
         self.actions.drain(..)
     }
 

@@ -4,6 +4,7 @@
 mod antithesis;
 mod busy;
 mod compose;
+mod disks;
 mod dns;
 mod drafts;
 mod ends;

@@ -82,16 +82,11 @@ fn is_success(end: &End) -> bool {
 
 impl Ends {
     /// Judges the end of a thread or of a child process. False if it fails the run.
-    pub(crate) fn tolerate_ending(
-        &mut self,
-        ending: Ending,
-        is_stopping: bool,
-        kernel: &Kernel,
-    ) -> bool {
+    pub(crate) fn tolerate_ending(&mut self, ending: Ending, kernel: &Kernel) -> bool {
         let Ending { has_executed, crash, is_for_disk, ref output, .. } = ending;
         let program = file_name(&ending.program);
         match ending.status.map(End::of_status) {
-            None => self.judge_exception(&ending, is_stopping, kernel),
+            None => self.judge_exception(&ending, kernel),
             Some(_) if ending.process == ProcessId::FIRST => self.of_first = Some(ending),
             Some(End::Killed(SIGPIPE)) if crash.is_none() || self.is_of_test => {}
             Some(end) if crash.is_none() && (self.is_of_test || is_success(&end)) => {}
@@ -106,14 +101,11 @@ impl Ends {
         !self.has_failed
     }
 
-    fn judge_exception(&mut self, ending: &Ending, is_stopping: bool, kernel: &Kernel) {
+    fn judge_exception(&mut self, ending: &Ending, kernel: &Kernel) {
         let program = file_name(&ending.program);
         let place = format!("uncaught exception in {program}");
         if self.is_excused(ending.is_for_disk, kernel) {
             self.count(place, DISK_ERROR, gist(&ending.output));
-        } else if is_stopping {
-            // A thread that logs a caught exception now leaves its loop, too.
-            self.count(place, IN_STOP, gist(&ending.output));
         } else if self.rules.fails_on_uncaught_exception {
             let message = format!("a thread of {program} has ended with a stack trace");
             let hint = self.forbidden_by("fail_on_uncaught_exception");
@@ -152,7 +144,15 @@ impl Ends {
                 let has_executed = ending.as_ref().is_some_and(|it| it.has_executed);
                 let case =
                     Case { end, name, program, has_executed, crash, is_for_disk, output, permit };
-                if self.judge(&case, kernel) == Some(ALLOWED) && !is_success(&case.end) {
+                // An exception of the first thread ends the process.
+                if let Some(ending) =
+                    ending.as_ref().filter(|it| is_stopped && it.has_stack_trace())
+                    && self.rules.fails_on_uncaught_exception
+                    && case.is_error_exit()
+                    && crash.is_none()
+                {
+                    self.judge_exception(ending, kernel);
+                } else if self.judge(&case, kernel) == Some(ALLOWED) && !is_success(&case.end) {
                     self.judge_loop(&case, now);
                 }
             }

@@ -187,7 +187,8 @@ where
         self.with_rule(|rules| rules.fails_on_crash_loop = true)
     }
 
-    /// Fails the run if a thread of an executable prints a stack trace and ends. By default that is only counted.
+    /// Fails the run if a thread of an executable prints a stack trace and ends, also in a graceful stop. By default
+    /// that is only counted.
     #[must_use]
     pub fn fail_on_uncaught_exception(self) -> Self {
         self.with_rule(|rules| rules.fails_on_uncaught_exception = true)

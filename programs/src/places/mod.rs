@@ -30,7 +30,7 @@ use self::faults::{AT_ARRIVAL, Act, Fault, fitting};
 use self::kinds::{FileKind, MessageKind, Words, verb};
 use self::syncs::{Call, Syncs, is_constant};
 use self::trial::{distinct, list};
-use crate::output::without_colours;
+use crate::output::{without_colours, without_flood};
 use crate::running::Running;
 
 /// An executable that has made no more system calls than this starts quickly.
@@ -244,7 +244,9 @@ impl Places {
         self.lookouts.iter_mut().for_each(|lookout| lookout.read(&printed, self.now));
         let Some(aims) = sites.and_then(Sites::aims).filter(|_| self.is_active) else { return };
         // Indented lines continue a message, as the frames of a stack trace do.
-        for line in printed.lines().filter(|line| line.starts_with(|it: char| !it.is_whitespace()))
+        for line in without_flood(&printed)
+            .lines()
+            .filter(|line| line.starts_with(|it: char| !it.is_whitespace()))
         {
             let pass = self.pass(aims, Class::Line, ("prints", Words::of_line(line)), 0);
             self.passes.push((pass, Act::Line, 0));

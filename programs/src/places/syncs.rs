@@ -72,6 +72,9 @@ impl Syncs {
     }
 
     /// True while the node must get no other fault. A recovery from its log would write the lost data again.
+    ///
+    /// Only [the end of the fault phase](Syncs::take_failed) bounds the wait: PostgreSQL, for example, retries at its next
+    /// checkpoint. One failed sync in four does not wait, so a node that never retries gets further faults, too.
     pub(super) fn awaits_retry(&self) -> bool {
         self.failed.as_ref().is_some_and(|it| it.awaits_retry)
     }

@@ -1,3 +1,4 @@
+mod crashes;
 pub(crate) mod exec;
 mod exits;
 pub(crate) mod jobs;
@@ -81,6 +82,8 @@ pub struct Program<Q, A> {
     loaded: usize,
     /// True time of its latest input, since the start of the run.
     pub(crate) elapsed: Cell<Duration>,
+    /// The same on its own clock.
+    stepped_at: Time,
     /// Number of new addresses that each node had got by then.
     moves: RefCell<Vec<u8>>,
 }
@@ -139,6 +142,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             visit: None,
             loaded: 0,
             elapsed: Cell::default(),
+            stepped_at: Time::ZERO,
             moves: RefCell::default(),
         }
     }
@@ -381,8 +385,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             }
         }
         while let Some(ending) = running.kernel().take_ending() {
-            let is_stopping = matches!(self.stop, Stop::Signalled(_));
-            if !self.ends.borrow_mut().tolerate_ending(ending, is_stopping, running.kernel()) {
+            if !self.ends.borrow_mut().tolerate_ending(ending, running.kernel()) {
                 return false;
             }
         }

@@ -2,20 +2,21 @@
 
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::time::Duration;
 
 use stormglass_kernel::faults::{NEW_CONTAINER, THREAD_ORDER};
 use stormglass_kernel::files::Change;
 use stormglass_kernel::internal::earlier;
 use stormglass_kernel::{Action, Packet};
 use stormglass_machine::internal::Point;
-use stormglass_machine::{CaughtPanic, Effect, Env, Input, Kind, Machine};
+use stormglass_machine::{CaughtPanic, Effect, Env, Input, Kind, Machine, Time};
 use stormglass_simulator::{Cluster, LoggedRequest};
 
 use super::{Program, Wake};
 use crate::damage::damage;
 use crate::running::Running;
 use crate::startup::Progress;
-use crate::stop::Stop;
+use crate::stop::{INTERVAL, Stop};
 
 impl<Q, A> Program<Q, A>
 where
@@ -33,10 +34,18 @@ where
         }
     }
 
+    /// The grace period, if a graceful stop may begin at this true time.
+    fn grace_at(&self, elapsed: Duration) -> Option<Duration> {
+        let (grace, until) = self.boot.stops.filter(|_| self.end.is_none())?;
+        (elapsed < until && !matches!(self.running, Some(Running::Waiting(..)))).then_some(grace)
+    }
+
     /// Begins or continues a graceful stop.
     fn stop_gracefully(&mut self, env: &mut Env<'_, Self>) {
-        let Some((grace, until)) = self.boot.stops.filter(|_| self.end.is_none()) else { return };
-        if self.elapsed.get() < until && !matches!(self.running, Some(Running::Waiting(..))) {
+        if self.boot.stops.is_none() || self.end.is_some() {
+            return;
+        }
+        if let Some(grace) = self.grace_at(self.elapsed.get()) {
             self.stop.ask(grace, env);
         }
         if self.stop.advance(env.now()) {
@@ -112,6 +121,9 @@ where
         self.places.begin_step(self.elapsed.get(), env.sites());
         let is_first = matches!(input, Input::Start);
         self.kernel().begin_step(env.now(), env.wall());
+        self.stepped_at = env.now();
+        let (elapsed, warm_up) = (self.elapsed.get(), self.boot.warm_up);
+        self.kernel().set_disk_time(elapsed, elapsed < warm_up);
         self.borrow_volumes(is_first);
         let kernel = self.running.as_mut().expect("it has been started").kernel();
         if !self.boot.names.moving.is_empty() {
@@ -202,44 +214,26 @@ where
     }
 
     fn killed(&mut self, undone: &[Effect<Self>], env: &mut Env<'_, Self>) {
-        let undone = self.leave_volumes(undone, 0, env);
-        let Some(running) = &mut self.running else { return };
-        let kernel = running.kernel();
-        for effect in undone.iter().rev() {
-            if let Effect::Send { to, message } = effect
-                && !message.is_letter()
-            {
-                kernel.take_back(*to, message);
-            }
-        }
-        let mut undone_actions = 0;
-        for effect in undone {
-            match effect {
-                Effect::Write(change) | Effect::Checkpoint(change)
-                    if kernel.has_stored_to_files() =>
-                {
-                    env.write(change.clone());
-                }
-                Effect::Write(_) | Effect::Checkpoint(_) | Effect::Send { .. } => {
-                    undone_actions += 1
-                }
-                _ => {}
-            }
-        }
-        if let Some(cache) = kernel.page_cache(undone_actions) {
-            env.write(cache);
-        }
-        kernel.kill();
-        for action in kernel.actions() {
-            if let Action::Send { to, packet } = action {
-                env.send(to, packet);
-            }
-        }
+        self.clean_up(undone, env);
     }
 
     fn loses_power(&mut self, undone: &[Effect<Self>], lost: u32, env: &mut Env<'_, Self>) {
+        self.age_disks(env.now());
         self.leave_volumes(undone, lost, env);
         self.notify_neighbours(env);
+    }
+
+    fn written_back(&mut self, undone: &[Effect<Self>], now: Time) -> Option<(usize, Vec<Change>)> {
+        self.expired_changes(undone, now)
+    }
+
+    fn idle_interval(&self) -> Option<Duration> {
+        self.boot.stops.map(|_| INTERVAL)
+    }
+
+    fn idles(&mut self, env: &mut Env<'_, Self>) -> Option<Wake> {
+        let grace = self.grace_at(self.elapsed_at(env.now())).filter(|_| self.operated.serves)?;
+        self.stop.ask_idle(grace, env).then_some(Wake)
     }
 
     fn refusal(packet: &Packet) -> Option<Packet> {

@@ -43,13 +43,15 @@ fn the_end_of_a_write_arrives_without_its_beginning() {
 
 #[test]
 #[ignore = "slow"]
-fn a_file_is_empty_after_a_write_and_a_rename() {
+fn only_the_weakest_model_replaces_a_file_by_an_empty_one() {
     let save = |_: &File, is_safe| match is_safe {
         true => replace(b"n"),
         false => fs::write("new", "n").and_then(|()| fs::rename("new", "f")),
     };
     let [wrong, safe] = change(1, save, <[u8]>::is_empty);
-    safe.survives(wrong.breaks());
+    let seed = wrong.clone().on_posix().breaks();
+    wrong.survives(seed);
+    safe.on_posix().survives(seed);
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use stormglass_campaign::{Planted, Registry};
 use stormglass_checkers::Store;
-use stormglass_process::{Programs, StoreAnswer, StoreRequest};
+use stormglass_process::{CrashModel, Programs, StoreAnswer, StoreRequest};
 use stormglass_simulator::{Faults, NO_PANIC, Settings, ensure};
 
 use crate::medium::Medium;
@@ -78,10 +78,13 @@ fn store(
     // Raft does not allow a node to forget its log.
     let crash = medium != Medium::Memory;
     let faults = Faults { crash, crash_loop: crash, blackout: crash, ..Faults::ALL };
+    // On ext4, only the first version of a file can lack its data.
+    let model = if medium == Medium::UnsyncedFiles { CrashModel::Posix } else { CrashModel::Ext4 };
     Programs::new(name, nodes, move |node| {
         serve(node, Storage::open(medium, has_workarounds), reads)
     })
     .settings(Settings { storm: Duration::from_secs(3), faults, ..Settings::default() })
+    .crash_model(model)
     .ports(&[PEERS, API])
     .store(10, move |request| client::ask(nodes, request))
     .always("nodes with the same applied index are equal", |world, node| {

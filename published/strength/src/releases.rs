@@ -5,7 +5,7 @@ use std::time::Duration;
 use stormglass_campaign::{Planted, Registry};
 use stormglass_machine::NodeId;
 use stormglass_process::faults::{ABORTED_ACCEPT, NO_DESCRIPTOR, UNWRITTEN_PAGES};
-use stormglass_process::{Executable, Programs};
+use stormglass_process::{CrashModel, Executable, Programs};
 use stormglass_simulator::{NO_PANIC, Settings, ensure};
 
 const ENDS: &str = "the program ends its rounds";
@@ -49,6 +49,10 @@ fn scenario(name: &'static str, releases: &str) -> Programs {
     let mut programs = Programs::executables(name, 1, move |_| program.clone());
     if WITH_SERVER.contains(&name) {
         programs = programs.beside("servers", 1, move |_| server.clone());
+    }
+    if name == "atomicwrites" {
+        // On ext4, only the first version of the file can lack its data.
+        programs = programs.crash_model(CrashModel::Posix);
     }
     if name == "axum" {
         // `axum::serve` promises to survive the errors that end most loops of `accept`.

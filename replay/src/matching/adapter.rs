@@ -43,6 +43,9 @@ const LEAST_RUNS: u64 = 8;
 /// A seed for the nodes' random numbers, and a plan.
 pub(crate) type Reproduction = Option<(u64, Vec<Deviation>)>;
 
+/// Gets the seed and the plan of each run before it is made.
+pub(crate) type Announce<'a> = dyn Fn(u64, &[Deviation]) + 'a;
+
 /// Adapts a log to the current code by its context. Returns the first plan that fails like the log,
 /// if there is one, and the number of runs. `keep_going` gets the number of runs so far before each
 /// run.
@@ -50,6 +53,7 @@ pub(crate) fn adapt(
     world: &dyn AnyWorld,
     log: &Log,
     keep_going: &dyn Fn(u64) -> bool,
+    announce: Option<&Announce<'_>>,
 ) -> (Reproduction, u64) {
     let Some(context) = log.places() else { return (None, 0) };
     let events = most_events(log.expected.event);
@@ -57,7 +61,7 @@ pub(crate) fn adapt(
         .min(MOST_EVENTS / events)
         .min(MOST_COST / world.cost(events))
         .clamp(LEAST_RUNS, MOST_RUNS);
-    let mut adapter = Adapter::new(world, log, context, keep_going);
+    let mut adapter = Adapter { announce, ..Adapter::new(world, log, context, keep_going) };
     (adapter.search(most_runs), adapter.runs)
 }
 
@@ -71,6 +75,7 @@ pub(crate) struct Adapter<'r> {
     pub(crate) runs: u64,
     /// Gets this number before each run. The adapter stops if it returns false.
     keep_going: &'r dyn Fn(u64) -> bool,
+    announce: Option<&'r Announce<'r>>,
 }
 
 /// A run that did not reproduce the violation.
@@ -96,7 +101,15 @@ impl<'r> Adapter<'r> {
         context: &'r Context,
         keep_going: &'r dyn Fn(u64) -> bool,
     ) -> Self {
-        Adapter { world, log, context, remembered: VecDeque::new(), runs: 0, keep_going }
+        Adapter {
+            world,
+            log,
+            context,
+            remembered: VecDeque::new(),
+            runs: 0,
+            keep_going,
+            announce: None,
+        }
     }
 
     /// Tries all adaptations. Then it adds margins to the first one, and to the log as it is written.
@@ -174,6 +187,7 @@ impl<'r> Adapter<'r> {
             Some(remembered) => remembered,
             None => {
                 self.runs += 1;
+                self.announce.inspect(|announce| announce(seed, deviations));
                 let expected = &self.log.expected;
                 let until = Until::Events(most_events(expected.event));
                 let made = self.world.run(seed, deviations, until);

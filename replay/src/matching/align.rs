@@ -11,6 +11,7 @@ use stormglass_simulator::{Crash, Deviation, LONGEST_SPAN};
 use crate::log::context::{Context, Known, Place};
 use crate::log::name::{Distance, EffectName, Sort, StepName};
 use crate::matching::places::kind_mut;
+use crate::matching::similar::keep_duration;
 use crate::trace::steps::{Step, Steps};
 
 /// A way to adapt a log that does not reproduce its violation as written.
@@ -194,6 +195,7 @@ impl Seeker<'_> {
         }
         if let (Some(lasts), Some(ends)) = (deviation.lasts_mut(), ends) {
             *lasts = ends.saturating_sub(at);
+            keep_duration(deviation);
         }
     }
 

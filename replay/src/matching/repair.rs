@@ -90,7 +90,7 @@ impl Search<'_> {
         }
         let (before, keep_going) = (self.tried, self.keep_going);
         let go_on = |runs| keep_going(before + runs);
-        let (adapted, runs) = adapt(self.world, self.log, &go_on);
+        let (adapted, runs) = adapt(self.world, self.log, &go_on, None);
         self.tried += runs;
         if adapted.is_some() {
             self.verdict = Verdict::Drifted;

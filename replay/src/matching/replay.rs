@@ -59,10 +59,22 @@ impl dyn AnyWorld + '_ {
         if as_written.verdict != Verdict::Absent {
             return as_written;
         }
-        match adapt(self, log, &|runs| runs < EXPENSIVE_RUNS || !self.scenario().is_expensive()) {
+        match adapt(
+            self,
+            log,
+            &|runs| runs < EXPENSIVE_RUNS || !self.scenario().is_expensive(),
+            None,
+        ) {
             (Some((seed, plan)), _) => self.compare(log, seed, plan, None),
             (None, _) => as_written,
         }
+    }
+
+    /// Makes the same further runs, and announces each with its seed and plan. So another process can find the one
+    /// that never ends.
+    #[doc(hidden)]
+    pub fn announce_adaptations(&self, log: &Log, announce: &dyn Fn(u64, &[Deviation])) {
+        adapt(self, log, &|_| true, Some(announce));
     }
 
     /// Replays a log as written, up to a fatal step that another process has found in its run.

@@ -78,6 +78,14 @@ impl Change {
             (Change::Node(node), _) => set(node_mut(deviation), *node),
             _ => {}
         }
+        keep_duration(deviation);
+    }
+}
+
+/// Lets a slow link last longer than 0 s. One of 0 s would delay a message beyond its end, which no search does.
+pub(super) fn keep_duration(deviation: &mut Deviation) {
+    if let Deviation::SlowLink(link) = deviation {
+        link.lasts = link.lasts.max(Duration::from_nanos(1));
     }
 }
 
@@ -212,5 +220,24 @@ impl<'t> Surroundings<'t> {
             [0, 1, 2, 1_000]
                 .map(|lose: u32| (lose.abs_diff(crash.lose).min(ELSEWHERE), Change::Loses(lose))),
         );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use stormglass_simulator::{Shape, SlowLink};
+
+    use super::*;
+
+    #[test]
+    fn no_change_makes_a_slow_link_of_no_length() {
+        let second = Duration::from_secs(1);
+        for change in [Change::Ends(second), Change::BeginsAlone(3 * second)] {
+            let shape = Shape::Split(vec![NodeId(0)]);
+            let mut link =
+                Deviation::SlowLink(SlowLink { shape, at: second, lasts: second, by: second });
+            change.make(&mut link);
+            assert_eq!(link.lasts_mut().copied(), Some(Duration::from_nanos(1)));
+        }
     }
 }

@@ -169,7 +169,10 @@ impl<M: Machine> Cluster<M> {
             QueuedEvent::Wake { position, attempt } => (position, attempt).hash(chain),
             QueuedEvent::Load { nth } => nth.hash(chain),
             QueuedEvent::FollowUp(client) => client.hash(chain),
-            QueuedEvent::Moved | QueuedEvent::Heal | QueuedEvent::End => {}
+            QueuedEvent::Moved
+            | QueuedEvent::Idle { .. }
+            | QueuedEvent::Heal
+            | QueuedEvent::End => {}
         }
     }
 
@@ -197,7 +200,7 @@ impl<M: Machine> Cluster<M> {
                 None => self.plan[*position].begins().unwrap_or_default(),
             },
             QueuedEvent::FollowUp(_) => "a last request".to_owned(),
-            QueuedEvent::Moved => "nothing".to_owned(),
+            QueuedEvent::Moved | QueuedEvent::Idle { .. } => "nothing".to_owned(),
             QueuedEvent::Load { .. } => "a request of the load".to_owned(),
             QueuedEvent::Flushed { node, .. } => format!("a flush of node {node}"),
             QueuedEvent::ImpairmentEnds(_) => "links are whole again".to_owned(),

@@ -19,7 +19,7 @@ pub(super) const ENTRY: Entry = Entry {
         name: "cut",
         what: "Links lose all messages for a while: a network partition.",
         parameters: "shape (split, mute, deaf, bridge, ring, star, single links), at, lasts",
-        dull: "lasts 0 s",
+        dull: "none: even 0 s can hit the messages of that instant",
         only_finds: "a sender that gives up after a few dozen retries",
         switch: |faults, on| faults.cut = on,
     }],

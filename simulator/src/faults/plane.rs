@@ -18,7 +18,7 @@ pub(super) const ENTRY: Entry = Entry {
         what: "Links are cut or clogged for the messages of one network plane. Needs \
                `MachineInfo::planes`.",
         parameters: "plane; as for a cut or a clog",
-        dull: "lasts 0 s",
+        dull: "none: even 0 s can hit the messages of that instant",
         only_finds: "a peer that is given up because its responses are lost, although its heartbeats \
                      arrive",
         switch: |faults, on| faults.plane = on,

@@ -40,16 +40,32 @@ impl<S: Scenario> Run<'_, '_, S> {
             machine.loses_power(undone, lose, &mut env);
             slot.unheard = Some(Vec::new());
         } else {
+            // A failed flush loses records, too. The page cache survives.
+            if slot.flush_failures > 0
+                && let Some((recent, _)) = machine.written_back(undone, local)
+            {
+                slot.disk.flush_older(recent, Vec::new());
+            }
             machine.killed(undone, &mut env);
         }
+        let mut pending = &undone[..];
         for effect in &messages {
             match effect {
                 Effect::Write(record) => {
                     slot.disk.write(record.clone(), Kind::Record, RecordOutcome::Sound)
                 }
-                Effect::Flush if lose > 0 => slot.disk.flush(),
+                Effect::Flush if lose > 0 => {
+                    // The machine has completed its step.
+                    pending = &[];
+                    slot.disk.flush();
+                }
                 _ => {}
             }
+        }
+        if lose > 0
+            && let Some((recent, records)) = machine.written_back(pending, local)
+        {
+            slot.disk.flush_older(recent, records);
         }
         messages.retain(|effect| matches!(effect, Effect::Send { to, .. } if *to != node));
         while let Some(held) = slot.held.pop_front() {

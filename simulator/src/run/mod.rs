@@ -21,6 +21,7 @@ mod clients;
 mod disk;
 mod down;
 mod faults;
+mod idle;
 mod last;
 mod links;
 mod load;
@@ -235,6 +236,10 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
             QueuedEvent::Answer { slot } => return self.answer_arrives(slot),
             QueuedEvent::Wake { position, attempt } => return self.wake_client(position, attempt),
             QueuedEvent::FollowUp(client) => return self.follow_up(client),
+            QueuedEvent::Idle { node, boot } => match self.ask_idle(node, boot) {
+                Some(input) => (node, input),
+                None => return,
+            },
             QueuedEvent::Moved => return,
             QueuedEvent::Heal => return self.heal(),
             QueuedEvent::End => unreachable!("the event loop handles the end"),
@@ -293,6 +298,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         slot.machine = Some(machine);
         slot.rng = node_rng(seed, node, boot);
         slot.clock.restart(now, reading);
+        self.schedule_idle(node);
         self.emit(Event::Started { node });
         !self.cluster.nodes[node.index()].disk.is_cached() || self.write_back(node)
     }

@@ -59,6 +59,11 @@ pub(crate) enum QueuedEvent<M: Machine> {
     End,
     /// A client repeats a request that must succeed. Without a client, a delayed last request may begin.
     FollowUp(Option<u32>),
+    /// A machine may ask for faults without an input.
+    Idle {
+        node: NodeId,
+        boot: u32,
+    },
 }
 
 impl<M: Machine> QueuedEvent<M> {
@@ -96,6 +101,7 @@ impl<M: Machine> Clone for QueuedEvent<M> {
             QueuedEvent::Wake { position, attempt } => QueuedEvent::Wake { position, attempt },
             QueuedEvent::Load { nth } => QueuedEvent::Load { nth },
             QueuedEvent::FollowUp(client) => QueuedEvent::FollowUp(client),
+            QueuedEvent::Idle { node, boot } => QueuedEvent::Idle { node, boot },
             QueuedEvent::Moved => QueuedEvent::Moved,
             QueuedEvent::Heal => QueuedEvent::Heal,
             QueuedEvent::End => QueuedEvent::End,

@@ -1,5 +1,7 @@
 //! The changes that only the page cache has.
 
+use std::time::Duration;
+
 use super::order::{CrashModel, Earlier, Scope, created, names};
 use super::written::Serial;
 use crate::files::{Change, Edit, Ino};
@@ -19,7 +21,11 @@ pub(super) enum Hold {
 pub(super) struct Pending {
     pub(super) change: Change,
     pub(super) serial: Serial,
+    /// The [time](super::expiry::DiskTime) at which the program has made it.
+    pub(super) made: Duration,
     pub(super) hold: Hold,
+    /// It is a part of a write with `O_DIRECT`.
+    pub(super) is_direct: bool,
     /// It makes its file shorter.
     pub(super) shortens: bool,
     /// Its file was synced since, so it only waits for the name of that file.

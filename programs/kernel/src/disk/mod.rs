@@ -3,6 +3,7 @@
 mod aftermath;
 pub(crate) mod cache;
 pub(crate) mod errors;
+pub(crate) mod expiry;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub(crate) mod operations;
 pub(crate) mod order;

@@ -51,7 +51,9 @@ impl Kernel {
         left.extend(pages.map(|change| Pending {
             change,
             serial: 0,
+            made: self.write_back.time.now,
             hold: Hold::Late,
+            is_direct: false,
             shortens: false,
             is_synced: false,
         }));

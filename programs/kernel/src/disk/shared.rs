@@ -1,5 +1,6 @@
 //! The disk of a volume that several nodes share. It has one page cache, so a sync covers the writes of all.
 
+use super::expiry::DiskTime;
 use super::order::{CrashModel, Scope};
 use super::write_back::{Event, Fires, WriteBack};
 use crate::files::{Change, Files};
@@ -25,6 +26,10 @@ impl SharedDisk {
         write_back.set_model(model);
         write_back.written.start_with(&durable);
         SharedDisk { write_back, durable, unflushed: Vec::new() }
+    }
+
+    pub(crate) fn set_time(&mut self, time: DiskTime) {
+        self.write_back.time = time;
     }
 
     /// Passes a change through the page cache. Returns the actions to [carry out](SharedDisk::carry_out).
@@ -55,10 +60,15 @@ impl SharedDisk {
         }
     }
 
-    /// The files after a power failure, which takes the page cache and so many of the newest unflushed records.
-    pub(crate) fn lose_power(&mut self, records: u32) -> &Files {
-        self.unflushed.truncate(self.unflushed.len().saturating_sub(records as usize));
+    /// The files after a power failure, which takes the page cache and so many of the newest unflushed records. The
+    /// last `undone` records were not carried out.
+    ///
+    /// `None` if it takes nothing: the write-back of an expired change has emptied the page cache.
+    pub(crate) fn lose_power(&mut self, records: u32, undone: usize) -> Option<&Files> {
+        let (recent, expired) = self.write_back.expired(0, &self.durable);
+        let recent = recent.checked_sub(undone).filter(|_| expired.is_empty())?;
+        self.unflushed.truncate(self.unflushed.len().saturating_sub(recent.min(records as usize)));
         self.carry_out(Action::Flush);
-        &self.durable
+        Some(&self.durable)
     }
 }

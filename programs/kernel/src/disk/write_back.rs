@@ -1,17 +1,20 @@
 //! The order in which changes of files reach the disk.
 //!
 //! In the fault-free run it is the order of the program, so a sync of one file saves all of them. A
-//! deviation keeps a change in the page cache until its own file or folder is synced. Later changes
-//! overtake it, unless they depend on it. A power failure loses it, and a crash of the process does not.
+//! deviation keeps a change in the page cache until its own file or folder is synced, or until it
+//! [expires](super::expiry). Later changes overtake it, unless they depend on it. A power failure loses it,
+//! and a crash of the process does not.
 
 use std::collections::BTreeMap;
 use std::mem;
 use std::ops::Range;
+use std::time::Duration;
 
 use stormglass_machine::FaultFamily;
 use stormglass_machine::internal::Point;
 
 use super::cache::{Cache, Hold, Left, Pending};
+use super::expiry::{Ages, DiskTime};
 use super::order::{CrashModel, Scope};
 use super::parts;
 use super::unwritten::Unwritten;
@@ -20,7 +23,7 @@ use crate::faults::{
     EARLY_LENGTH, LATE_NAME, LATE_WRITE, OVERTAKEN_NAME, OVERTAKEN_WRITE, SCATTERED_WRITE,
     TORN_WRITE, UNWRITTEN_PAGES,
 };
-use crate::files::{Change, Edit, Files, Ino};
+use crate::files::{Change, Edit, Files, Hints, Ino};
 use crate::internal::Family;
 use crate::{Action, ThreadId};
 
@@ -56,6 +59,8 @@ pub(crate) struct WriteBack {
     pub(super) aimed: Option<(usize, Family)>,
     /// It is that of a shared volume. That of a node passes the changes of such volumes through.
     pub(super) is_of_volume: bool,
+    pub(crate) time: DiskTime,
+    pub(super) ages: Ages,
     pub(super) cache: Cache,
     unwritten: Unwritten,
     pub(super) written: Written,
@@ -138,8 +143,14 @@ impl WriteBack {
         let sends =
             |all: &[Action]| all.iter().filter(|it| matches!(it, Action::Send { .. })).count();
         let sent = sends(&made);
-        Step { state: self, actions, fires, exists, doomed: Vec::new(), position: 0 }
+        self.ages.forget_expired(self.time.now);
+        let (hints, doomed) = (&files.hints, Vec::new());
+        Step { state: self, actions, fires, exists, hints, doomed, position: 0, is_direct: false }
             .run(made, &events);
+        if self.time.is_warming_up {
+            self.ages = Ages::default();
+            self.synced = [(None, self.serial)].into();
+        }
         assert_eq!(sends(actions), sent, "the page cache leaves packets alone");
         let counted = actions.iter().filter(|action| **action != Action::Flush);
         assert_eq!(counted.count(), self.count, "a kill finds its place by this number");
@@ -153,10 +164,13 @@ struct Step<'a, 'f> {
     actions: &'a mut Vec<Action>,
     fires: &'a mut Fires<'f>,
     exists: &'a dyn Fn(Ino) -> bool,
+    hints: &'a Hints,
     /// The writes that a failed sync later in the step loses.
     doomed: Vec<(Serial, Change)>,
     /// Position of the current action in the order of the program.
     position: usize,
+    /// The current action is a write with `O_DIRECT`.
+    is_direct: bool,
 }
 
 impl Step<'_, '_> {
@@ -210,14 +224,21 @@ impl Step<'_, '_> {
     }
 
     fn push(&mut self, action: Action) {
+        self.push_made_at(self.state.time.now, action);
+    }
+
+    fn push_made_at(&mut self, made: Duration, action: Action) {
+        if let Action::Write(change) = &action {
+            self.state.ages.add(change, made, self.state.cache.model);
+        }
         self.state.count += usize::from(action != Action::Flush);
         self.actions.push(action);
     }
 
     /// Gives a change to the disk.
-    fn emit(&mut self, serial: Serial, change: Change) {
+    fn emit(&mut self, serial: Serial, made: Duration, change: Change) {
         self.state.written.add(serial, &change);
-        self.push(Action::Write(change));
+        self.push_made_at(made, Action::Write(change));
     }
 
     /// A power failure takes at least the newest record. So an empty one follows the changes that overtake.
@@ -246,8 +267,19 @@ impl Step<'_, '_> {
         let Change::Edit { time, ref edit } = change else {
             self.state.unwritten = Unwritten::default();
             self.state.synced = [(None, self.state.serial)].into();
-            return self.emit(self.state.serial, change);
+            return self.emit(self.state.serial, self.state.time.now, change);
         };
+        let hints = self.hints;
+        self.is_direct = hints.is_direct(edit);
+        if self.is_direct {
+            // Linux returns from the earlier one only when the disk has it.
+            self.write_out_on_ext4(|pending| pending.is_direct);
+        } else if edit.renaming().is_some() {
+            // This is `auto_da_alloc`.
+            self.write_out_on_ext4(|it| {
+                it.edit().inode().is_some_and(|it| hints.is_replacement(it))
+            });
+        }
         let length = self.state.written.made(edit).unwrap_or(0);
         let mut hold = self.hold_of(edit);
         for touched in self.state.unwritten.take_touched(edit) {
@@ -308,25 +340,38 @@ impl Step<'_, '_> {
     }
 
     fn add(&mut self, change: Change, hold: Hold, shortens: bool) {
-        let pending =
-            Pending { change, serial: self.state.serial, hold, shortens, is_synced: false };
+        let (serial, made, is_direct) = (self.state.serial, self.state.time.now, self.is_direct);
+        let pending = Pending { change, serial, made, hold, is_direct, shortens, is_synced: false };
         let is_in_place = self.state.written.is_in_place(pending.edit());
         if hold != Hold::None || self.state.cache.blocks(pending.edit(), is_in_place, self.exists) {
             self.state.cache.add(pending, self.state.count);
         } else {
-            self.emit(pending.serial, pending.change);
+            self.emit(pending.serial, pending.made, pending.change);
         }
     }
 
     fn write_out(&mut self, scope: Scope, end: Serial) {
         for pending in self.state.cache.sync((scope, end), self.state.count, self.exists) {
-            self.emit(pending.serial, pending.change);
+            self.emit(pending.serial, pending.made, pending.change);
+        }
+    }
+
+    /// Writes some cached changes of files, each with the earlier ones of its file.
+    fn write_out_on_ext4(&mut self, is_meant: impl Fn(&Pending) -> bool) {
+        if self.state.cache.model == CrashModel::Ext4 {
+            let meant = self.state.cache.waiting().filter(|pending| is_meant(pending));
+            let ends = meant.filter_map(|it| Some((it.edit().inode()?, it.serial + 1)));
+            for (file, end) in BTreeMap::from_iter(ends) {
+                self.write_out(Scope::File(file), end);
+            }
         }
     }
 
     fn sync(&mut self, scope: Scope, thread: Option<ThreadId>) {
         let began = self.state.running.extract_if(.., |sync| Some(sync.0) == thread).last();
         let last = began.map_or(self.state.serial, |sync| sync.2);
+        // Any sync empties the cache of the disk itself.
+        self.write_out_on_ext4(|pending| pending.is_direct && pending.serial <= last);
         self.write_out(scope, last + 1);
         let file = match scope {
             Scope::File(file) => Some(file),

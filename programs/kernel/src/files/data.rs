@@ -143,12 +143,16 @@ impl Files {
         if length == 0 {
             return Err(Errno::EFBIG);
         }
+        let is_direct = open.is_direct();
         let (wanted, length) = (length, content.fitting(at, length, self.free_pages(inode)));
         if length == 0 {
             return Err(self.no_space());
         }
         if length < wanted {
             self.has_shortage = true;
+        }
+        if is_direct {
+            self.hints.direct.insert((inode, at));
         }
         self.edit(Edit::Write { inode, at, data: data[..length].into() });
         Ok((at, length))

@@ -31,6 +31,7 @@ mod extents;
 mod folders;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod generated;
+mod hints;
 pub(crate) mod installed;
 mod known;
 mod layout;
@@ -63,6 +64,7 @@ pub use attributes::{
 pub use bytes::Bytes;
 pub use change::{Change, Edit, NewNode};
 pub(crate) use data::{DIRECT_ALIGNMENT, Mappable};
+pub(crate) use hints::Hints;
 pub use layout::Layout;
 pub use listing::Entry;
 pub use locks::{LockKind, LockOwner, RangeLock};
@@ -145,6 +147,7 @@ pub struct Files {
     /// disk keeps its records until a flush.
     pub(crate) budget: Option<u64>,
     changes: Vec<Change>,
+    pub(crate) hints: Hints,
     /// Number of changes since the start.
     changed: u64,
     /// Size of the changes since the last checkpoint, in bytes.
@@ -185,6 +188,7 @@ impl Files {
             has_exceeded_size: false,
             budget: Some(u64::MAX),
             changes: Vec::new(),
+            hints: Hints::default(),
             changed: 0,
             weight: 0,
         }
@@ -274,7 +278,13 @@ impl Files {
     /// The same files for another process, which has none of them open.
     pub(crate) fn reopened(&self) -> Files {
         let (real, outside) = (self.real.clone(), self.outside.clone());
-        Files { tree: self.tree.named(), real, outside, ..Files::new(&[]) }
+        Files {
+            tree: self.tree.named(),
+            real,
+            outside,
+            hints: self.hints.clone(),
+            ..Files::new(&[])
+        }
     }
 
     /// Applies a change that the disk has kept. Called for each of them, oldest first, before any

@@ -176,6 +176,7 @@ impl Files {
                 });
             }
             self.check_replacement(moved, replaced)?;
+            self.hints.replacements.insert(moved);
         }
         self.check_alive(new_folder)?;
         if self.caches_bytecode(new_folder, &name, &new_name) {

@@ -41,6 +41,13 @@ pub struct Ending {
     pub output: String,
 }
 
+impl Ending {
+    /// True if its last output has the form of a stack trace.
+    pub fn has_stack_trace(&self) -> bool {
+        is_stack_trace(self.output.as_bytes())
+    }
+}
+
 /// The origins of the last signals of a process.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Origins {
@@ -60,14 +67,10 @@ pub(crate) struct LastOutput {
     is_standard_error: bool,
 }
 
-impl LastOutput {
-    /// True if it has the form of a stack trace: several lines, of which one is indented or empty.
-    fn is_stack_trace(&self) -> bool {
-        let lines = || self.bytes.trim_ascii_end().split(|byte| *byte == b'\n');
-        self.is_standard_error
-            && lines().count() > 1
-            && lines().any(|line| line.first().is_none_or(u8::is_ascii_whitespace))
-    }
+/// True for several lines, of which one is indented or empty.
+fn is_stack_trace(output: &[u8]) -> bool {
+    let lines = || output.trim_ascii_end().split(|byte| *byte == b'\n');
+    lines().count() > 1 && lines().any(|line| line.first().is_none_or(u8::is_ascii_whitespace))
 }
 
 impl Kernel {
@@ -110,7 +113,8 @@ impl Kernel {
     pub(super) fn note_end_of_thread(&mut self, thread: ThreadId) {
         if let Some(last) = self.threads[thread].output.take()
             && self.time().since(last.time) <= GAP
-            && last.is_stack_trace()
+            && last.is_standard_error
+            && is_stack_trace(&last.bytes)
         {
             self.add_ending(self.process_of(thread), None, &last.bytes);
         }

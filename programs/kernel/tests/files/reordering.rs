@@ -1,7 +1,9 @@
 //! Changes that stay in the page cache.
 
-use stormglass_kernel::faults::OVERTAKEN_WRITE;
-use stormglass_kernel::files::{Change, Files, O_CREAT, O_RDONLY, O_RDWR};
+use std::time::Duration;
+
+use stormglass_kernel::faults::{LATE_WRITE, OVERTAKEN_WRITE};
+use stormglass_kernel::files::{Change, Files, O_CREAT, O_DIRECT, O_RDONLY, O_RDWR};
 use stormglass_kernel::{Action, CrashModel, DiskCall, Errno, Kernel, Wait};
 use stormglass_machine::internal::Point;
 use stormglass_machine::{NodeId, Rng};
@@ -48,6 +50,81 @@ fn a_rename_overtakes_the_data_and_a_sync_saves_only_its_file() {
     end_step(&mut kernel, "a write", &mut disk);
     assert_eq!(load(&mut disk, "old").as_deref(), Ok(""));
     assert_eq!(load(&mut disk, "other").as_deref(), Ok("text"));
+}
+
+#[test]
+fn on_ext4_a_file_has_its_data_before_it_replaces_another() {
+    for (model, kept) in [(CrashModel::Ext4, "second"), (CrashModel::Posix, "")] {
+        let (mut kernel, mut disk) = (kernel().with_crash_model(model), empty());
+        write(&mut kernel, "old", "first");
+        write(&mut kernel, "new", "second");
+        write_back(&mut kernel, &mut disk, &mut late_writes);
+        kernel.files(|files| rename(files, "new", "old")).unwrap();
+        write_back(&mut kernel, &mut disk, &mut late_writes);
+        assert_eq!(load(&mut disk, "old").as_deref(), Ok(kept), "{model:?}");
+    }
+}
+
+fn late_writes(point: &Point) -> Option<[u64; 4]> {
+    (point.description == LATE_WRITE.name()).then_some([0; 4])
+}
+
+#[test]
+fn on_ext4_only_the_last_direct_write_is_late_and_any_sync_saves_it() {
+    for (model, kept) in
+        [(CrashModel::Ext4, [[512, 0], [512, 512]]), (CrashModel::Posix, [[0; 2]; 2])]
+    {
+        let (mut kernel, mut disk) = (boot(&empty(), model), empty());
+        let lengths = |disk: &mut Files| ["copy", "page"].map(|it| load(disk, it).unwrap().len());
+        let write_directly = |kernel: &mut Kernel, disk: &mut Files, path| {
+            let file = kernel.open_file(at(path), O_RDWR | O_CREAT | O_DIRECT, 0o644).unwrap();
+            kernel.write(file, &[b'x'; 512]).unwrap();
+            write_back(kernel, disk, &mut late_writes);
+        };
+        write_directly(&mut kernel, &mut disk, "copy");
+        // The order also holds across a kill.
+        disk.restore(&kernel.page_cache(0).unwrap());
+        kernel = boot(&disk, model);
+        write_directly(&mut kernel, &mut disk, "page");
+        assert_eq!(lengths(&mut disk), kept[0], "{model:?}");
+        let log = write(&mut kernel, "log", "text");
+        kernel.sync_file(log).unwrap();
+        write_back(&mut kernel, &mut disk, &mut late_writes);
+        assert_eq!(lengths(&mut disk), kept[1], "{model:?}");
+    }
+}
+
+#[test]
+fn names_expire_before_data_and_a_change_of_the_warm_up_at_once() {
+    // The records that the disk can lose, and the cached changes that it has got, at some ages in seconds.
+    let at_ages = |model, fault: &str, is_warming_up| {
+        let mut kernel = kernel().with_crash_model(model);
+        kernel.set_disk_time(Duration::from_secs(100), is_warming_up);
+        write(&mut kernel, "log", "text");
+        kernel.reorder_writes(|name| name.starts_with(fault));
+        [4, 5, 34, 35].map(|age| {
+            kernel.set_disk_time(Duration::from_secs(100 + age), false);
+            let (recent, written) = kernel.written_back(0);
+            (recent, written.len())
+        })
+    };
+    assert_eq!(at_ages(CrashModel::Ext4, "no fault", false), [(2, 0), (1, 0), (1, 0), (0, 0)]);
+    assert_eq!(at_ages(CrashModel::Posix, "no fault", false), [(2, 0), (2, 0), (2, 0), (0, 0)]);
+    assert_eq!(at_ages(CrashModel::Ext4, "a write", false), [(1, 0), (0, 0), (0, 0), (0, 1)]);
+    assert_eq!(at_ages(CrashModel::Ext4, "no fault", true), [(0, 0); 4]);
+}
+
+#[test]
+fn a_failed_sync_loses_no_write_of_the_warm_up() {
+    let (mut kernel, mut disk) = (boot(&empty(), CrashModel::Ext4), empty());
+    kernel.set_disk_time(Duration::ZERO, true);
+    let file = write(&mut kernel, "log", "old");
+    write_back(&mut kernel, &mut disk, &mut |_| None);
+    kernel.set_disk_time(Duration::from_secs(1), false);
+    kernel.write(file, b" lost").unwrap();
+    fail_sync(&mut kernel, file);
+    write_back(&mut kernel, &mut disk, &mut |_| None);
+    assert_eq!(load(&mut disk, "log").as_deref(), Ok("old"));
 }
 
 #[test]

@@ -49,6 +49,21 @@ const OF_ALL_NODES: &[(&str, Set)] = &[
     ("failing sync", |faults, on| faults.failing_flush = on),
 ];
 
+/// The faults of the page cache, which `power failure` switches on, too.
+const OF_PAGE_CACHE: [Family; 8] = {
+    use Family::*;
+    [
+        LATE_WRITE,
+        TORN_WRITE,
+        LATE_NAME,
+        OVERTAKEN_WRITE,
+        OVERTAKEN_NAME,
+        SCATTERED_WRITE,
+        EARLY_LENGTH,
+        EARLY_PAGE,
+    ]
+};
+
 /// Former names, each with today's.
 const ALIASES: [(&str, &str); 1] = [("failing flush", "failing sync")];
 
@@ -96,7 +111,10 @@ pub(super) fn chosen(
         for name in table.items(key) {
             let name = name.one_of(&names)?;
             OF_ALL_NODES.iter().filter(|it| it.0 == name).for_each(|(_, set)| set(&mut faults, on));
-            faults.crash |= on && name == "power failure";
+            if on && name == "power failure" {
+                faults.crash = true;
+                switches.extend(OF_PAGE_CACHE.map(|family| family.row().switch(true)));
+            }
             switches
                 .extend(of_programs.iter().find(|it| it.0 == name).map(|(_, row)| row.switch(on)));
         }

@@ -14,6 +14,18 @@
 use super::{Disk, Kind, RecordOutcome, Stored};
 
 impl<R> Disk<R> {
+    /// Makes all records but the `recent` newest ones durable, and further records that precede those.
+    pub(crate) fn flush_older(&mut self, recent: usize, further: Vec<R>) {
+        let (unacknowledged, damaged) = (self.unacknowledged(), self.damaged);
+        let newest = self.records.split_off(self.records.len() - recent.min(self.unflushed()));
+        let stored = |record| Stored { record, kind: Kind::Record, fate: RecordOutcome::Sound };
+        self.records.extend(further.into_iter().map(stored));
+        self.flush();
+        self.acknowledged += newest.len().saturating_sub(unacknowledged);
+        self.records.extend(newest);
+        self.damaged = damaged;
+    }
+
     /// Fails a flush: only the page cache has its records.
     pub(crate) fn fail_write_back(&mut self) {
         for stored in &mut self.records[self.durable..] {
@@ -120,6 +132,15 @@ mod tests {
     fn a_power_failure_leaves_no_gap_where_nothing_was_acknowledged() {
         let mut disk = disk(&[(3, Kind::Record)]);
         assert_eq!((disk.lose_cache(), disk.unflushed(), disk.is_sound()), (0, 0, true));
+    }
+
+    #[test]
+    fn a_power_failure_loses_only_recent_records() {
+        let mut disk = Disk::new();
+        (1..=3).for_each(|record| disk.write(record, Kind::Record, RecordOutcome::Sound));
+        disk.flush_older(2, vec![9]);
+        assert_eq!((disk.clone().crash(u32::MAX), readable(&disk)), (2, vec![1, 9]));
+        assert_eq!((disk.crash(1), readable(&disk)), (1, vec![1, 9, 2]));
     }
 
     #[test]

@@ -7,9 +7,9 @@
 //! Otherwise the crash comes after the step, since the node's other effects must fit those operations.
 
 use super::{Operation, SharedVolumes, State, Volume};
-use crate::Kernel;
 use crate::files::mounts::VolumeId;
 use crate::files::{Change, Tree};
+use crate::{Action, Kernel};
 
 impl Kernel {
     /// Gives up the claims of a node that crashes, before it is [killed](Kernel::kill). The last `undone`
@@ -35,9 +35,13 @@ impl Kernel {
         state.settle();
         for id in own.shared_volumes() {
             let volume = state.volume(id);
-            let mut tree = match is_off(id) {
-                true => volume.disk.lose_power(lost).tree.clone(),
-                false => Tree::of_volume(id, &volume.current),
+            let actions = cut.iter().filter(|it| it.0 == id).flat_map(|it| &it.2);
+            let undone = actions.filter(|action| **action != Action::Flush).count();
+            volume.disk.set_time(self.write_back.time);
+            let mut tree = match is_off(id).then(|| volume.disk.lose_power(lost, undone)).flatten()
+            {
+                Some(files) => files.tree.clone(),
+                None => Tree::of_volume(id, &volume.current),
             };
             let unused =
                 tree.unnamed().filter(|inode| !neighbours.iter().any(|it| it.used.contains(inode)));

@@ -291,6 +291,7 @@ impl Kernel {
         (state.connections, state.renames) = (sharing.connections, self.files.watches.renames);
         for (id, operation) in mem::take(&mut sharing.operations) {
             let disk = &mut state.volume(id).disk;
+            disk.set_time(self.write_back.time);
             let actions = match &operation {
                 Operation::Change(change) => disk.write(change.clone(), &self.files, fires),
                 Operation::Sync(scope) => disk.sync(*scope, &self.files),

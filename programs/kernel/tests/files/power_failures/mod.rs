@@ -20,6 +20,8 @@ use super::{at, empty, rename};
 const PATHS: [&str; 3] = ["/a/x", "/a/y", "/b/x"];
 const POSITIONS: [usize; 9] = [0, 100, 512, 700, 1024, 2000, PAGE, PAGE + 100, PAGE + 1024];
 const STEPS: u32 = 25;
+/// The time between two steps for the disk, so that some changes expire.
+const AGEING: Duration = Duration::from_secs(2);
 
 fn families() -> BTreeSet<&'static str> {
     let late = [LATE_WRITE, TORN_WRITE, LATE_NAME, OVERTAKEN_WRITE, OVERTAKEN_NAME, EARLY_LENGTH];
@@ -73,6 +75,7 @@ struct Node {
     model: Model,
     /// The files after the last flush, and after each later record.
     disks: Vec<Files>,
+    unflushed: Vec<Change>,
     /// The syncs of files that have not returned, each with its descriptor.
     syncs: BTreeMap<ThreadId, (i32, Ino, Oldest)>,
     /// The byte of the last write.
@@ -137,6 +140,7 @@ impl Node {
             }
             11..=12 if start + count <= model.content(inode).len() => {
                 store(kernel, open, start, &data);
+                model.map(inode);
                 model.write(inode, start, &data);
                 format!("gets {count} times {byte} at {start}, through a map")
             }
@@ -174,11 +178,30 @@ impl Node {
         let mut disk = self.disks.last().unwrap().clone();
         disk.restore(change);
         self.disks.push(disk);
+        self.unflushed.push(change.clone());
         self.disks.last().unwrap()
     }
 
     fn flush(&mut self) {
         self.disks.drain(..self.disks.len() - 1);
+        self.unflushed.clear();
+    }
+
+    /// Judges the power failures at a time without a further step.
+    fn lose_power_at(&mut self, now: Duration) -> Result<(), String> {
+        self.kernel.set_disk_time(now, false);
+        let (recent, written) = self.kernel.written_back(0);
+        let old = self.unflushed.len().saturating_sub(recent);
+        let (mut disk, durable) = (self.disks[old].clone(), self.model.durable_at(now));
+        written.iter().for_each(|change| disk.restore(change));
+        let judge = |disk: &Files| {
+            self.model.judge(&state_of(disk), &durable).map_err(|it| format!("{it}, at {now:?}"))
+        };
+        judge(&disk)?;
+        self.unflushed[old..].iter().try_for_each(|change| {
+            disk.restore(change);
+            judge(&disk)
+        })
     }
 
     /// Judges a power failure at each record of a step, and after the step. Only then its syncs count.
@@ -233,9 +256,14 @@ impl Node {
         }
         let now = Time::ZERO + nth * Duration::from_millis(80);
         self.kernel.begin_step(now, now);
+        self.kernel.set_disk_time(nth * AGEING, false);
         self.run_syncs();
         (0..=rng.below(3)).for_each(|_| self.call(rng));
-        self.end_step(&before)
+        self.end_step(&before)?;
+        self.model.end_step(nth * AGEING);
+        self.lose_power_at(nth * AGEING + Duration::from_secs([1, 3, 5, 25][nth as usize % 4]))?;
+        self.kernel.set_disk_time(nth * AGEING, false);
+        Ok(())
     }
 }
 
@@ -263,6 +291,7 @@ fn run(seed: u64, crash_model: CrashModel, rules: CrashModel) -> (Result<(), Str
         faults: Faults { rng: Rng::new(seed, "faults", 0), allowed, story: Vec::new() },
         model: Model::new(rules),
         disks: vec![disk],
+        unflushed: Vec::new(),
         syncs: BTreeMap::new(),
         byte: 0,
     };

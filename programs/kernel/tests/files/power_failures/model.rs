@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::time::Duration;
 
 use stormglass_kernel::CrashModel;
 use stormglass_kernel::files::Ino;
@@ -28,6 +29,13 @@ pub struct Oldest {
     length: usize,
 }
 
+impl Oldest {
+    fn or_newer(self, other: Oldest) -> Oldest {
+        let pages = std::array::from_fn(|page| self.pages[page].max(other.pages[page]));
+        Oldest { pages, length: self.length.max(other.length) }
+    }
+}
+
 /// The effect of all syncs that have returned.
 #[derive(Clone, Default)]
 pub struct Durable {
@@ -44,6 +52,8 @@ struct File {
     written: [usize; PAGES],
     /// The pages that count as clean after a failed sync.
     is_lost: [bool; PAGES],
+    /// It was mapped, or its sync has failed. So only a sync promises its data.
+    needs_sync: bool,
     /// The versions that `ftruncate` has made.
     resized: BTreeSet<usize>,
     /// The ends of the writes, by their versions.
@@ -82,6 +92,8 @@ struct Move {
     to: Option<&'static str>,
     /// The version of the last `ftruncate` of each file before it.
     resized: BTreeMap<Ino, usize>,
+    /// The versions of the file at that time, if it replaces another.
+    replacing: Option<Oldest>,
 }
 
 impl Move {
@@ -98,6 +110,8 @@ pub struct Model {
     is_ext4: bool,
     files: BTreeMap<Ino, File>,
     journal: Vec<Move>,
+    /// For each step: its time, the length of the journal after it, and the versions of the files.
+    steps: Vec<(Duration, usize, BTreeMap<Ino, Oldest>)>,
     /// As the program sees them.
     pub names: Names,
     pub durable: Durable,
@@ -123,7 +137,8 @@ impl Model {
             .iter()
             .filter_map(|(inode, it)| Some((*inode, *it.resized.last()?)))
             .collect();
-        let next = Move { file, from, to, resized };
+        let replacing = to.filter(|to| self.names.contains_key(to)).map(|_| self.begin_sync(file));
+        let next = Move { file, from, to, resized, replacing };
         self.names = next.apply(&self.names).unwrap();
         self.journal.push(next);
     }
@@ -162,13 +177,36 @@ impl Model {
 
     pub fn end_sync(&mut self, file: Ino, covered: Oldest) {
         let oldest = self.durable.files.entry(file).or_default();
-        oldest.pages = std::array::from_fn(|page| oldest.pages[page].max(covered.pages[page]));
-        oldest.length = oldest.length.max(covered.length);
+        *oldest = oldest.or_newer(covered);
+    }
+
+    pub fn map(&mut self, file: Ino) {
+        self.files.get_mut(&file).unwrap().needs_sync = true;
+    }
+
+    pub fn end_step(&mut self, now: Duration) {
+        let versions = self.files.keys().map(|file| (*file, self.begin_sync(*file))).collect();
+        self.steps.push((now, self.journal.len(), versions));
+    }
+
+    /// The effect of the syncs, and of the write-back of old changes until this time.
+    pub fn durable_at(&self, now: Duration) -> Durable {
+        let mut durable = self.durable.clone();
+        let older = |age| self.steps.iter().rfind(|step| step.0 + Duration::from_secs(age) <= now);
+        durable.moves.extend(0..older(if self.is_ext4 { 5 } else { 35 }).map_or(0, |step| step.1));
+        for (file, versions) in older(35).iter().flat_map(|step| &step.2) {
+            if !self.files[file].needs_sync {
+                let oldest = durable.files.entry(*file).or_default();
+                *oldest = oldest.or_newer(*versions);
+            }
+        }
+        durable
     }
 
     pub fn fail_sync(&mut self, inode: Ino) {
         let oldest = self.durable.files.entry(inode).or_default();
         let file = self.files.get_mut(&inode).unwrap();
+        file.needs_sync = true;
         file.is_lost = std::array::from_fn(|page| file.written[page] > oldest.pages[page]);
     }
 
@@ -187,7 +225,9 @@ impl Model {
         let unit = if self.is_ext4 { SECTOR } else { 1 };
         for (path, inode) in &state.names {
             let (content, file) = (&state.contents[inode], &self.files[inode]);
-            let oldest = durable.files.get(inode).copied().unwrap_or_default();
+            let synced = durable.files.get(inode).copied().unwrap_or_default();
+            let own = kept.iter().filter(|it| it.file == *inode && !file.needs_sync);
+            let oldest = own.filter_map(|it| it.replacing).fold(synced, Oldest::or_newer);
             let resized = kept.last().and_then(|last| last.resized.get(inode));
             let first = oldest.length.max(resized.copied().unwrap_or(0));
             if !file.may_have_length(content.len(), first, unit) {

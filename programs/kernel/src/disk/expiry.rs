@@ -1,0 +1,99 @@
+//! The changes that Linux writes to the disk by itself, because of their age.
+//!
+//! Only a crash can show that write-back. So it is worked out at the crash, and costs a run no event.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use super::cache::{Cache, Pending};
+use super::order::{CrashModel, Scope};
+use super::write_back::WriteBack;
+use crate::Kernel;
+use crate::files::{Change, Edit, Files};
+
+/// The interval of the commits of ext4's journal.
+const COMMIT: Duration = Duration::from_secs(5);
+/// A dirty page expires after 30 s, and Linux looks for such pages every 5 s.
+const EXPIRY: Duration = Duration::from_secs(35);
+
+/// The time of a disk. It continues across restarts and steps of the node's clock.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct DiskTime {
+    /// Time since the start of the run.
+    pub(crate) now: Duration,
+    /// The faults have not begun. The changes of this time are on the disk before they do.
+    pub(super) is_warming_up: bool,
+}
+
+/// The ages of the newest records of a disk, oldest first. All records before them have expired.
+#[derive(Default)]
+pub(super) struct Ages(VecDeque<Age>);
+
+struct Age {
+    made: Duration,
+    expires: Duration,
+}
+
+impl Ages {
+    /// Notes a record of a change that the program has made at this time.
+    pub(super) fn add(&mut self, change: &Change, made: Duration, model: CrashModel) {
+        self.0.push_back(Age { made, expires: made + model.lifetime(change) });
+    }
+
+    pub(super) fn forget_expired(&mut self, now: Duration) {
+        while self.0.pop_front_if(|age| age.expires <= now).is_some() {}
+    }
+}
+
+impl CrashModel {
+    /// The longest time for which a change stays in memory without a sync.
+    fn lifetime(self, change: &Change) -> Duration {
+        let is_journaled =
+            |edit: &Edit| edit.inode().is_none() || matches!(edit, Edit::SetAttributes { .. });
+        match self == CrashModel::Ext4 && change.as_edit().is_some_and(is_journaled) {
+            true => COMMIT,
+            false => EXPIRY,
+        }
+    }
+}
+
+impl WriteBack {
+    /// See [`Kernel::written_back`].
+    pub(super) fn expired(&self, undone: usize, files: &Files) -> (usize, Vec<Change>) {
+        let (now, model) = (self.time.now, self.cache.model);
+        let mut cache = Cache::default();
+        cache.model = model;
+        // All changes of a killed process have the number 0.
+        let left = || self.left(undone).zip(0..);
+        left().for_each(|(pending, serial)| cache.add(Pending { serial, ..pending.clone() }, 0));
+        let mut written = Vec::new();
+        for (pending, serial) in left() {
+            if pending.made + model.lifetime(&pending.change) <= now {
+                let scope = pending.edit().inode().map_or(Scope::Names, Scope::File);
+                written.extend(cache.sync((scope, serial + 1), 0, &|inode| files.is_named(inode)));
+            }
+        }
+        // A cached change may depend on any earlier record.
+        let newest = written.iter().map(|pending| pending.made).max();
+        let is_recent = |age: &&Age| age.expires > now && Some(age.made) > newest;
+        let recent = self.ages.0.iter().rev().take_while(is_recent).count();
+        (recent, written.into_iter().map(|pending| pending.change).collect())
+    }
+}
+
+#[doc(hidden)]
+impl Kernel {
+    /// Sets the time since the start of the run, before a step or a crash. No crash loses a change of the warm-up.
+    #[inline]
+    pub fn set_disk_time(&mut self, now: Duration, is_warming_up: bool) {
+        self.write_back.time = DiskTime { now, is_warming_up };
+    }
+
+    /// The state of the disk at a crash, if the last `undone` writes and packets of the last step have not happened.
+    ///
+    /// Returns the number of the newest records that the disk can still lose, with the undone ones, and the changes
+    /// that have left the page cache. Those belong before these records.
+    pub fn written_back(&self, undone: usize) -> (usize, Vec<Change>) {
+        self.write_back.expired(undone, &self.files)
+    }
+}
