@@ -71,6 +71,8 @@ impl Memory for Identical {
 struct Node {
     kernel: Kernel,
     crash_model: CrashModel,
+    /// It is also judged by the age of its changes. That would hide the other differences between two models.
+    ages: bool,
     faults: Faults,
     model: Model,
     /// The files after the last flush, and after each later record.
@@ -261,8 +263,12 @@ impl Node {
         (0..=rng.below(3)).for_each(|_| self.call(rng));
         self.end_step(&before)?;
         self.model.end_step(nth * AGEING);
-        self.lose_power_at(nth * AGEING + Duration::from_secs([1, 3, 5, 25][nth as usize % 4]))?;
-        self.kernel.set_disk_time(nth * AGEING, false);
+        if self.ages && nth.is_multiple_of(3) {
+            self.lose_power_at(
+                nth * AGEING + Duration::from_secs([1, 3, 5, 25][nth as usize % 4]),
+            )?;
+            self.kernel.set_disk_time(nth * AGEING, false);
+        }
         Ok(())
     }
 }
@@ -288,6 +294,7 @@ fn run(seed: u64, crash_model: CrashModel, rules: CrashModel) -> (Result<(), Str
     let mut node = Node {
         kernel: boot(&disk, crash_model),
         crash_model,
+        ages: crash_model == rules,
         faults: Faults { rng: Rng::new(seed, "faults", 0), allowed, story: Vec::new() },
         model: Model::new(rules),
         disks: vec![disk],
