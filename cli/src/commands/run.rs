@@ -2,13 +2,14 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use serde::Serialize;
+use stormglass_campaign::internal::SeedPlan;
 use stormglass_campaign::{self as campaign, counted};
 use stormglass_replay::internal::span_in_words;
 use stormglass_replay::{Step, Timeline, write_line};
 
 use crate::arguments::Run;
 use crate::exit::Exit;
-use crate::manifests::is_manifest;
+use crate::manifests::{TestedImage, is_manifest};
 use crate::problem::Problem;
 use crate::screen::lines;
 use crate::session::{Session, is_many};
@@ -17,6 +18,10 @@ use crate::session::{Session, is_many};
 struct Output<'r> {
     #[serde(flatten)]
     run: &'r campaign::Run,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    images: &'r [TestedImage],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    plan: Option<SeedPlan>,
     #[serde(skip_serializing_if = "Option::is_none")]
     steps: Option<Vec<Step<'r>>>,
 }
@@ -34,11 +39,13 @@ pub(crate) fn run(session: &mut Session, arguments: &Run) -> Result<Exit, Proble
     }
     let program = session.program.clone();
     let steps = run.timeline.as_ref().filter(|_| session.json).map(Timeline::steps);
-    session.print(&Output { run: &run, steps }, || text(&run, arguments, &program));
+    let (plan, images) = (scenario.seed_plan(arguments.seed), &TestedImage::all(session.manifests));
+    let output = Output { run: &run, images, plan, steps };
+    session.print(&output, || text(&run, images, arguments, &program));
     Ok(Exit::of(run.passed || run.known))
 }
 
-fn text(run: &campaign::Run, arguments: &Run, program: &str) -> String {
+fn text(run: &campaign::Run, images: &[TestedImage], arguments: &Run, program: &str) -> String {
     let mut text = lines(&run.story);
     let campaign::Run { scenario, seed, events, simulated_s, chain, deviations, .. } = run;
     let mut detail = run.detail.as_deref().unwrap_or_default().lines();
@@ -60,6 +67,7 @@ fn text(run: &campaign::Run, arguments: &Run, program: &str) -> String {
         counted(*events, "event"),
         span_in_words(Duration::from_nanos((simulated_s * 1e9).round() as u64)),
     );
+    text += &TestedImage::lines(images);
     if run.signature.is_some() && *seed < u64::MAX {
         let scenario = match is_manifest(&arguments.scenario) {
             true => campaign::quoted(arguments.scenario.as_ref()),
