@@ -229,7 +229,7 @@ except ChildProcessError: print('none')";
         "stormglass.toml",
         "-j1",
         "--for",
-        "1s",
+        "4s",
     ]);
     python.env_remove("CARGO_MANIFEST_DIR").env("STORMGLASS_CACHE", env!("CARGO_TARGET_TMPDIR"));
     let output = python.current_dir(folder.path()).output().expect("there is Python");
