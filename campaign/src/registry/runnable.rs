@@ -1,3 +1,4 @@
+use std::num::NonZeroUsize;
 use std::path::Path;
 use std::thread::available_parallelism;
 
@@ -83,8 +84,12 @@ pub trait Runnable {
         let tested = self.tested();
         let world = &*tested.scenario().world(false);
         let (recorded, fatal, printed) = record_seed(tested, world, seed, Launch::of_command());
-        let mut timeline =
-            story.then(|| world.timeline_of(seed, &recorded.deviations, fatal.as_ref()));
+        let mut plan = recorded.deviations.clone();
+        // The story of a known defect ends with that defect.
+        if recorded.outcome.failure.as_ref().is_some_and(|it| it.violation.known) {
+            plan.retain(|deviation| !matches!(deviation, Deviation::KnownFailure(_)));
+        }
+        let mut timeline = story.then(|| world.timeline_of(seed, &plan, fatal.as_ref()));
         if let Some(timeline) = &mut timeline {
             timeline.add_printed(printed);
         }
@@ -200,6 +205,19 @@ pub trait Runnable {
         out: &Path,
         progress: bool,
     ) -> Result<Option<Shrink>, LogError> {
+        self.shrink_on(None, log, (budget, prove), out, progress)
+    }
+
+    /// [`shrink_with_progress`](Runnable::shrink_with_progress) on so many threads, by default one per core.
+    #[doc(hidden)]
+    fn shrink_on(
+        &self,
+        threads: Option<NonZeroUsize>,
+        log: &RawLog,
+        (budget, prove): (Budget<'_>, Option<Proving<'_>>),
+        out: &Path,
+        progress: bool,
+    ) -> Result<Option<Shrink>, LogError> {
         let tested = self.tested();
         let world = &*tested.scenario().world(false);
         let read = read_finishing(tested, world, log, Launch::of_command())?;
@@ -214,7 +232,7 @@ pub trait Runnable {
         let effort = Effort {
             only_removes: false,
             cost: u64::MAX,
-            threads: available_parallelism().map_or(1, usize::from),
+            threads: threads.or_else(|| available_parallelism().ok()).map_or(1, usize::from),
         };
         let shrunk = Runs::with((tested, world), effort, |runs| {
             cancel::catch(|| shrink_plan(tested, runs, seed, deviations, budget, &interim))

@@ -81,18 +81,25 @@ impl LastWorkload<Request, Answer> for Clients {
         matches!(answer, Answer::Declined(_))
     }
 
+    fn doubtful_refusals(&self) -> &[String] {
+        &self.without_declined
+    }
+
     fn further_tries(&self) -> usize {
         let Workload { checker, listed } = &self.workload;
         checker.as_ref().map_or(0, |it| it.further_tries()).max(2 * listed.len())
     }
 
-    fn remedy(&self, change: &Request) -> &'static str {
-        match change {
-            Request::Listed(_) => {
-                ". If a working system may decline it, answer with the code 22 (in HTTP, 409), or add its type to \
-                 `clients.may_fail`"
+    fn remedy(&self, change: &Request) -> String {
+        let (Request::Listed(_), Some(body)) = (change, body(change)) else { return String::new() };
+        let how = match type_of(&body) {
+            kind if self.without_declined.iter().any(|it| it == kind) => {
+                format!("list that status in `clients.http.{kind}.declined`")
             }
-            _ => "",
-        }
+            _ => "answer with the code 22 (in HTTP, with a status of `declined`)".to_owned(),
+        };
+        format!(
+            ". If a working system may decline it, {how}, or add its type to `clients.may_fail`"
+        )
     }
 }

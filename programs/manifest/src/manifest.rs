@@ -54,6 +54,8 @@ pub struct Manifest {
     /// The table `[settings]`.
     pub(crate) varied: Vec<Setting>,
     pub(crate) known: Vec<Defect>,
+    /// A [gap](crate::gaps) fails its campaigns.
+    pub(crate) is_draft: bool,
     pub(crate) set_up: Option<SetUp>,
     pub(crate) phases: Phases,
     pub(crate) faults: Faults,
@@ -164,6 +166,8 @@ pub(crate) struct Clients {
     pub(crate) load: Option<u32>,
     /// The types of listed requests that need not succeed after the faults.
     pub(crate) may_fail: Vec<String>,
+    /// The types of HTTP requests that lack the key `declined`.
+    pub(crate) without_declined: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default)]

@@ -1,4 +1,5 @@
 // A small HTTP server for each checker, and a queue of jobs. Its argument names a planted bug.
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 static const char *flaw;
 static char in[4096], out[65536], lists[256][2048];
 static int size, values[256], items[4096], count, accounts[4] = {100, 100, 100, 100};
+static int is_locked;
 static time_t start, due[4096];
 
 static void plan(int id, int delay) {
@@ -38,6 +40,8 @@ static int handle(char *body) {
     int a, b, c, keeps = !HAS("ignores");
     if (IS("GET /health")) return SAY("warming up"), time(0) < start + 3 || HAS("ill") ? 503 : 200;
     if (sscanf(in, "POST /status/%d", &a)) return a;
+    if (IS("POST /locked")) return is_locked ? 409 : 201;
+    if (IS("POST /stock")) return ++count > 2 ? 409 : 201;
     if (IS("POST /echo")) return SAY("%s", in + 5), 200;
     if (sscanf(in, "PUT /values/%d", &a)) return values[a] = keeps * atoi(body), 204;
     if (sscanf(in, "DELETE /values/%d", &a)) return b = values[a], values[a] = 0, b ? 204 : 404;
@@ -45,7 +49,7 @@ static int handle(char *body) {
         return !values[a] ? 404 : values[a] != b ? 412 : (values[a] = c, 200);
     if (sscanf(in, "GET /values/%d", &a)) return SAY("{\"data\":\"%d\"}", values[a]), values[a] ? 200 : 404;
     if (sscanf(in, "POST /add/%d", &a)) return SAY("%d", values[0] += keeps * a), 200;
-    if (sscanf(in, "POST /items/%d", &a)) return keeps ? plan(a, 0) : (void)0, 201;
+    if (sscanf(in, "POST /items/%d", &a)) return keeps ? plan(a, 0) : (void)0, HAS("refuses") && count == 1 ? 400 : 201;
     if (IS("POST /jobs") && sscanf(body, "{\"id\":%d}", &a)) return enqueue(a);
     if (sscanf(in, "POST /transfer/%d/%d/%d", &a, &b, &c))
         return accounts[a] < c ? 409 : (accounts[a] -= c, accounts[b] += keeps * c, 200);
@@ -74,6 +78,7 @@ static int handle(char *body) {
 int main(int argc, char **argv) {
     flaw = argv[argc - 1];
     start = time(0);
+    is_locked = HAS("locks") && open("/tmp/lock", O_CREAT | O_EXCL, 0600) < 0;
     struct sockaddr_in address = {AF_INET, htons(80), {HAS("local") ? htonl(INADDR_LOOPBACK) : 0}};
     int listener = socket(AF_INET, SOCK_STREAM, 0);
     if (bind(listener, (void *)&address, sizeof address) || listen(listener, 99)) return 1;
@@ -81,6 +86,12 @@ int main(int argc, char **argv) {
         memset(in, 0, sizeof in);
         char *end = read(peer, in, sizeof in - 1) > 0 ? strstr(in, "\r\n\r\n") : 0, answer[70000];
         if (!end) continue;
+        FILE *canned = IS("GET /canned") ? fopen("canned", "r") : 0;
+        if (canned) {
+            send(peer, answer, fread(answer, 1, sizeof answer, canned), MSG_NOSIGNAL);
+            fclose(canned);
+            continue;
+        }
         *out = size = 0;
         int status = handle(end + 4), length = sprintf(answer, "HTTP/1.1 %d X\r\n", status);
         // A crash after the head of an answer without a length.

@@ -18,8 +18,10 @@ use stormglass_simulator::{Asked, Checker, Cluster, LoggedRequest, Scenario, Ver
 pub use self::tries::Tries;
 use crate::{Program, Programs};
 
-pub(crate) const CHANGES: &str = "changes complete after the faults";
-pub(crate) const EFFECTS: &str = "confirmed changes take effect";
+/// The property that each kind of change succeeds after the faults.
+pub const CHANGES: &str = "changes complete after the faults";
+/// The property that reads show those changes.
+pub const EFFECTS: &str = "confirmed changes take effect";
 
 /// Distance of the planned times, which only decide the order.
 const TURN: Duration = Duration::from_micros(1);
@@ -63,9 +65,14 @@ pub trait LastWorkload<Q: Kind, A>: Send + Sync {
         Ok(())
     }
 
-    /// True for an error with which a working system declines a request.
+    /// True for an error with which a working system declines a change.
     fn is_declined(&self, _answer: &A) -> bool {
         false
+    }
+
+    /// The types of changes whose [refusals](LastWorkload::is_declined) may also come from a stale lock.
+    fn doubtful_refusals(&self) -> &[String] {
+        &[]
     }
 
     /// Number of further tries that a change needs, since it may depend on the data.
@@ -74,8 +81,8 @@ pub trait LastWorkload<Q: Kind, A>: Send + Sync {
     }
 
     /// The end of the message about a change that does not succeed.
-    fn remedy(&self, _change: &Q) -> &'static str {
-        ""
+    fn remedy(&self, _change: &Q) -> String {
+        String::new()
     }
 }
 

@@ -11,8 +11,10 @@
 //! | [`places`] | chooses the places of programs that get a fault |
 //! | `times`, `timing` | the times of outages and requests; the lengths of the phases |
 //! | `profile`, `limits` | the facts of the fault-free run; the faults that single nodes may have |
+//! | `baseline` | makes the fault-free run, and returns its result to the campaign |
 //! | [`effort`] | the counters that show how hard a campaign has tried |
 
+mod baseline;
 pub mod effort;
 mod few;
 pub(crate) mod guide;
@@ -27,10 +29,12 @@ use std::time::Duration;
 
 use stormglass_machine::{FaultSwitch, Rng};
 
+pub use self::baseline::{Baseline, QuietRun, WARNING};
 pub use self::limits::{Bound, Limits, NodeFaults, Outage};
 pub use self::profile::{Observations, Profile};
 pub use self::seed_plan::{Class, PlacePlan, SeedKind, SeedPlan};
 pub use self::times::leaves_room;
+use crate::Deviation;
 
 /// The rules by which the seeds of a scenario choose their faults.
 #[derive(Clone, Debug, Default)]
@@ -57,6 +61,23 @@ pub struct Strategy {
     pub has_chosen_sharing: bool,
     /// The properties that a correct system may violate if it gets too little time after the faults.
     pub properties_of_recovery: Vec<&'static str>,
+    /// The test lists known defects, and its seeds continue after them.
+    pub lists_defects: bool,
+    /// Reads the text that a log has for a fault of the nodes' operating system.
+    pub read_site: Option<fn(&str) -> Option<SiteKind>>,
+}
+
+/// The faults of the nodes' operating system that a campaign tells from all others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SiteKind {
+    /// A node is stopped gracefully.
+    Stop,
+    /// A connection is reset.
+    Reset,
+    /// A connection stays silent for ever.
+    Forgotten,
+    /// No fault, but a random choice of the workload.
+    Choice,
 }
 
 /// The use that a seed with few faults makes of a fault family.
@@ -75,6 +96,19 @@ pub enum Theme {
 }
 
 impl Strategy {
+    /// The kind of a deviation, if it has one.
+    pub fn site_kind(&self, deviation: &Deviation) -> Option<SiteKind> {
+        let Deviation::Site(fault) = deviation else { return None };
+        self.read_site?(&fault.site)
+    }
+
+    /// False for the workload and the configuration of a run.
+    pub fn is_fault(&self, deviation: &Deviation) -> bool {
+        use Deviation::{Knob, KnownFailure, Nodes, Request};
+        !matches!(deviation, Request { .. } | Nodes { .. } | Knob(_) | KnownFailure(_))
+            && self.site_kind(deviation) != Some(SiteKind::Choice)
+    }
+
     /// The highest probabilities of families in a seed, in a million. A storm in which servers only restart, or lose
     /// each connection, is expensive and shows little.
     pub(crate) fn ceilings(

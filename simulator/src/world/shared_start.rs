@@ -71,7 +71,7 @@ impl Decisions for SharedStart {
 pub(crate) fn is_setting(deviation: &Deviation) -> bool {
     match deviation {
         Deviation::Nodes { .. } | Deviation::Beyond => true,
-        Deviation::Knob(knob) => !knob.is_extension(),
+        Deviation::Knob(knob) => !knob.changes_only_end(),
         _ => matches!(deviation.onset(), Some(Onset::Start(_))),
     }
 }
@@ -117,9 +117,7 @@ impl<S: Scenario> World<'_, S> {
             self.cluster.requests.keep_all(&mut self.cluster.plan);
             let mut recorder = Recorder::new(search);
             self.finish_from(start, seed, Decider::Other(&mut recorder));
-            plan = self
-                .failure
-                .is_some()
+            plan = (self.failure.is_some() || !self.excused.is_empty())
                 .then(|| [&self.cluster.plan[..], &recorder.recorded].concat());
             search = recorder.inner;
         } else {
