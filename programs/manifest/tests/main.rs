@@ -5,6 +5,7 @@ mod antithesis;
 mod baseline;
 mod busy;
 mod compose;
+mod disks;
 mod dns;
 mod drafts;
 mod ends;

@@ -49,6 +49,21 @@ const OF_ALL_NODES: &[(&str, Set)] = &[
     ("failing sync", |faults, on| faults.failing_flush = on),
 ];
 
+/// The faults of the page cache, which `power failure` switches on, too.
+const OF_PAGE_CACHE: [Family; 8] = {
+    use Family::*;
+    [
+        LATE_WRITE,
+        TORN_WRITE,
+        LATE_NAME,
+        OVERTAKEN_WRITE,
+        OVERTAKEN_NAME,
+        SCATTERED_WRITE,
+        EARLY_LENGTH,
+        EARLY_PAGE,
+    ]
+};
+
 /// True if these settings and switches allow any part of a family.
 pub(super) fn is_on(name: &str, (faults, switches): (&Faults, &[FaultSwitch])) -> bool {
     let mut without = faults.clone();
@@ -90,7 +105,10 @@ pub(super) fn chosen(
         for name in table.items(key) {
             let name = name.fault(&names)?;
             OF_ALL_NODES.iter().filter(|it| it.0 == name).for_each(|(_, set)| set(&mut faults, on));
-            faults.crash |= on && name == "power failure";
+            if on && name == "power failure" {
+                faults.crash = true;
+                switches.extend(OF_PAGE_CACHE.map(|family| family.row().switch(true)));
+            }
             switches
                 .extend(of_programs.iter().find(|it| it.0 == name).map(|(_, row)| row.switch(on)));
         }
