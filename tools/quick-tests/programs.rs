@@ -41,7 +41,7 @@ fn a_function_that_overwrites_its_file_loses_it_in_a_crash() {
     for replaces in [false, true] {
         let node = move |_| Executable::from_fn(move || keep_settings(replaces));
         let report = campaign(&Programs::executables("settings", 1, node), &options);
-        assert_eq!(report.passed(), replaces, "{report}");
+        assert_eq!(report.passed, replaces, "{report}");
         assert_eq!(report.to_string().contains("the settings are lost"), !replaces, "{report}");
     }
 }

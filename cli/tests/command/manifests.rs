@@ -50,7 +50,7 @@ fn the_variables_of_compose_replace_the_usual_file_of_variables() {
         (("COMPOSE_DISABLE_ENV_FILE", "true"), "`unset` is unknown"),
     ] {
         let ran = with_variables(folder.path(), "campaign compose.yaml", &[variable]);
-        assert!(ran.code == 2 && ran.err.contains(problem), "{ran:?}");
+        assert!(ran.code == 2 && ran.errors.contains(problem), "{ran:?}");
     }
 }
 
