@@ -171,6 +171,8 @@ where
         };
         match run().or_else(|first| run().map_err(|second| (first, second))) {
             Ok(learned) => learned,
+            // The seeds must get the profile that they get in a command which judges no baseline.
+            Err(_) if is_whole => (self.learn(), None),
             Err((first, second)) if first == second && self.mix() != Mix::Executables => {
                 Default::default()
             }

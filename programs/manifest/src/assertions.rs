@@ -14,6 +14,7 @@ use stormglass_simulator::{Counters, Verdict, Violation};
 
 use crate::Manifest;
 use crate::error::excerpt;
+use crate::judges::ASSERTIONS;
 use crate::judges::Node;
 
 /// Most assertions of a run that have counters of their own.
@@ -111,6 +112,10 @@ impl Assertions {
         let prepared = program.prepared_reports();
         let prepared =
             if !prepared.is_empty() && self.started.insert(node) { prepared } else { "" };
+        let is_listed = |violation: &Violation| {
+            let signature = format!("{ASSERTIONS} [{}]", violation.cause);
+            manifest.known.iter().flat_map(|it| &it.failures).any(|part| signature.contains(part))
+        };
         let mut verdict = Ok(());
         for (reports, phase) in [(prepared, " in `prepare`"), (program.reports(), "")] {
             let host = LazyCell::new(|| manifest.host(node) + phase);
@@ -119,6 +124,10 @@ impl Assertions {
                 match self.read(&host, line) {
                     Err(it)
                         if allowed.iter().any(|message| excerpt(message, QUOTED) == it.cause) => {}
+                    // A known defect must not hide a later failure of the same step.
+                    Err(it) if verdict.as_ref().is_err_and(is_listed) && !is_listed(&it) => {
+                        verdict = Err(it)
+                    }
                     other => verdict = verdict.and(other),
                 }
             }

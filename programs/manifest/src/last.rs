@@ -14,8 +14,8 @@ use crate::workload::{Workload, numbered, type_of};
 impl Manifest {
     pub(crate) fn last(&self) -> Option<Last<Request, Answer>> {
         // Checks must wait for operators and test commands, also without clients.
-        // The end must wait for servers that are down. A run with `finally` commands is long enough for them.
-        let waits = !self.operators.recovering.is_empty() && !self.has_finally();
+        // The end must wait for servers that are down.
+        let waits = !self.operators.recovering.is_empty();
         let idle =
             (waits || !self.operators.is_empty() || self.set_up.is_some()).then(Clients::default);
         let (clients, recovery) = (self.clients.clone().or(idle)?, self.phases.recovery);

@@ -90,6 +90,14 @@ fn a_known_assertion_of_one_node_hides_none_of_another() {
     }
 }
 
+#[test]
+fn a_known_assertion_hides_no_other_one_of_its_step() {
+    let known = assertion("always", "false");
+    let script = format!("{known}; {}; exec sleep 1000", known.replace("in stock", "is paid"));
+    let run = project("faults.only = []", &script, "failure = 'in stock'").failure(1);
+    assert_eq!(run.expect("it fails").signature.as_deref(), Some("assertions hold [is paid]"));
+}
+
 /// A server that ends once by the known defect, and then runs a command.
 fn ending_once(then: &str, check: &str) -> Project {
     let script = format!("if mkdir /tmp/lock; then sleep 1; echo old; exit 3; fi; {then}");

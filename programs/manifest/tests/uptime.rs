@@ -3,6 +3,8 @@
 use crate::compose::running::services;
 
 const UP: &str = "servers stay up after the faults";
+/// A service that dies until shortly before its time is up.
+const RECOVERS_LATE: &str = "a: { @, restart: always, command: sh -c 'tool create=/ran serve; for n in 1 2 3 4 5 6; do tool create=/$$n sleep=5 && exit 1; done; tool serve' }";
 
 #[test]
 #[ignore = "slow"]
@@ -42,6 +44,7 @@ fn a_run_with_a_final_check_judges_servers_too() {
     project()
         .with("stormglass.toml", format!("{manifest}\nnodes.a.must_recover = false"))
         .assert_passes(3);
+    services("crash", RECOVERS_LATE).with("stormglass.toml", manifest).assert_passes(4);
 }
 
 #[test]
@@ -54,8 +57,7 @@ fn unusual_services_pass_that_work() {
         // It dies until its database is back, which takes longer than `checks.within`.
         "db: { image: ./server, healthcheck: { start_period: 1m }, command: sh -c 'tool create=/ran serve || tool sleep=45 serve' }
   a: { @, restart: always, depends_on: [db], command: sh -c 'while tool reach=db sleep=1; do :; done; tool sleep=2 fails' }",
-        // It dies until shortly before its time is up.
-        "a: { @, restart: always, command: sh -c 'tool create=/ran serve; for n in 1 2 3 4 5 6; do tool create=/$$n sleep=5 && exit 1; done; tool serve' }",
+        RECOVERS_LATE,
         // A standby takes over, and the former leader becomes the standby.
         "a: { @, expose: [80], command: sh -c 'tool create=/ran serve || tool sleep=9999' }
   b: { @, expose: [80], x-stormglass: { faults: { only: [] } }, command: sh -c 'while tool sleep=1 reach=a; do :; done; tool serve' }",

@@ -69,11 +69,16 @@ struct Server {
 }
 
 impl Server {
-    fn note_end(&mut self, has_failed: bool, is_after_faults: bool, now: Time) {
+    fn note_end(&mut self, has_failed: bool, window: Option<Window>, now: Time) {
+        // A stable start ends a loop. After the recovery it does not, so that slow loops show.
+        if now.since(self.changed) >= STABLE && window.is_none_or(|it| self.changed < it.recovered)
+        {
+            self.failed_starts = 0;
+        }
         self.failed_starts = if has_failed { self.failed_starts + 1 } else { 0 };
         self.relapse = now + 2 * now.since(self.changed) + Duration::from_secs(1);
         // A start may fail slowly, at a timeout. The life of the first process says nothing about that.
-        let may_repeat = is_after_faults && self.changed > Time::ZERO;
+        let may_repeat = window.is_some() && self.changed > Time::ZERO;
         self.unstable_until = (now + STABLE).max(if may_repeat { self.relapse } else { now });
         self.changed = now;
         self.closed = self.closed.or(self.port.and(Some(now)));
@@ -115,17 +120,18 @@ impl Uptime {
         let server = self.servers.entry(node).or_default();
         if matches!(event, Event::Started { .. }) {
             server.ends = 0;
-            return server.note_end(false, false, now);
+            return server.note_end(false, None, now);
         }
         if std::mem::replace(&mut server.ends, program.ends()) != program.ends() {
-            server.note_end(program.last_error().is_some(), self.window.is_some(), now);
+            server.note_end(program.last_error().is_some(), self.window, now);
         }
         if program.exit_status().is_some() {
             // A job may listen while it works. Its exit looks like that of a server which gives up.
             server.port.take_if(|_| server.closed.is_none());
         } else if let Some(port) = program.opened_port() {
-            server.is_successor |=
-                server.port.replace(port).is_none() && now > Time::ZERO + warm_up;
+            server.is_successor |= server.port.replace(port).is_none()
+                && now > Time::ZERO + warm_up
+                && !manifest.operators.spares.contains(&node);
             if server.closed.take().is_some()
                 && self.window.is_some()
                 && !std::mem::replace(&mut server.has_returned, true)
