@@ -14,8 +14,7 @@ use stormglass_simulator::{Counters, Verdict, Violation};
 
 use crate::Manifest;
 use crate::error::excerpt;
-use crate::judges::ASSERTIONS;
-use crate::judges::Node;
+use crate::judges::{ASSERTIONS, Node};
 
 /// Most assertions of a run that have counters of their own.
 const MOST_COUNTED: usize = 1_000;
