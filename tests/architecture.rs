@@ -292,7 +292,7 @@ fn a_library_is_built_for_unit_tests_exactly_if_it_has_some() {
     fn has_tests(path: &Path) -> bool {
         match path.read_dir() {
             Ok(mut entries) => entries.any(|entry| has_tests(&entry.expect("it is listed").path())),
-            Err(_) => std::fs::read_to_string(path).is_ok_and(|text| text.contains("#[cfg(test)]")),
+            Err(_) => std::fs::read_to_string(path).is_ok_and(|text| text.contains("#[test]")),
         }
     }
     let metadata = metadata();
