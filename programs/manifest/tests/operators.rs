@@ -242,3 +242,21 @@ fn a_story_has_the_warnings_of_an_operator_that_succeeds() {
     let story = timeline.story(Form { width: 900, full: true }).join("\n");
     assert!(story.contains("[log: fallback 42]"), "{story}");
 }
+
+#[test]
+fn a_final_check_without_clients_counts_in_each_seed() {
+    for rest in [
+        "",
+        "nodes.db.equal = 'true'\nnodes.db.count = 2",
+        "operators.idle = { run = 'true', in = 'db' }",
+    ] {
+        let project = Project::new(&format!(
+            "name = 'test'\nfaults.only = []\nnodes.db.run = 'sleep 1000'\nchecks.finally = 'false'\n{rest}"
+        ));
+        let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
+        for seed in 0..3 {
+            let signature = scenario.run(seed, false).signature;
+            assert_eq!(signature.as_deref(), Some("checks pass [false]"), "seed {seed}, {rest}");
+        }
+    }
+}

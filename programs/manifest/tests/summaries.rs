@@ -151,9 +151,10 @@ fn interrupted(work: &str) -> Vec<[String; 2]> {
 #[test]
 fn a_step_ends_where_a_crash_interrupts_it() {
     let mut seen = BTreeSet::new();
-    for [done, rest] in interrupted("for it in a b c; do printf 1 >$it; sync $it; done") {
+    // Stories would hide a byte that occurs in the secrets of another test.
+    for [done, rest] in interrupted("for it in a b c; do printf ^ >$it; sync $it; done") {
         // A kill keeps each write that has happened.
-        let written = done.matches(r#"writes "1""#).count();
+        let written = done.matches(r#"writes "^""#).count();
         assert_has(&rest, &[&format!("{written} bytes left")], &[]);
         seen.insert(written);
     }

@@ -80,12 +80,15 @@ impl Progress {
         event: Event<'_, Node>,
     ) {
         self.uptime.observe(manifest, warm_up, cluster, event);
+        let (now, pause) = (cluster.now(), warm_up + manifest.phases.recovery);
+        // Without clients, only `healed` keeps the final checks from beginning early.
+        if (!manifest.operators.is_empty() || manifest.clients.is_none())
+            && let (None, Some(since)) = (self.healed, cluster.time_in_recovery())
+        {
+            self.healed = Some([warm_up, pause].map(|time| now + time.saturating_sub(since)));
+        }
         if manifest.operators.is_empty() {
             return;
-        }
-        let (now, pause) = (cluster.now(), warm_up + manifest.phases.recovery);
-        if let (None, Some(since)) = (self.healed, cluster.time_in_recovery()) {
-            self.healed = Some([warm_up, pause].map(|time| now + time.saturating_sub(since)));
         }
         match event {
             Event::Input { node, input } => {

@@ -249,8 +249,10 @@ fn the_report_has_a_verdict_on_each_assertion() {
         named("broken", "always", "true"),
         named("broken", "always", "false"),
     ];
+    // With a learned plan, the campaign would end at its fault-free run.
+    let faults = format!("{NO_FAULTS}\nlearned_plan = false");
     let report =
-        set_up(NO_FAULTS, "", &[("a/singleton_driver_", &script.join("\n"))]).report_of_set_up(1);
+        set_up(&faults, "", &[("a/singleton_driver_", &script.join("\n"))]).report_of_set_up(1);
     let words = Vec::from_iter(report.main_figures().to_string().split_whitespace()).join(" ");
     let expected =
         "FAILED 1 broken NEVER REACHED 1 dead NEVER TRUE 1 rare passed 1 forbidden passed 1 holds";
