@@ -59,7 +59,7 @@ fn failure_of(campaign: &Campaign<'_>, baseline: &Baseline, watch: Stopwatch) ->
     let limit = Limit::new(options.stop, time);
     let mut found = Found::new(&signature, hit.detail.clone(), SEED, 1);
     complete(campaign, &signature, limit, &mut found, |found| {
-        let reducer = &mut Reducer::of_baseline(campaign);
+        let reducer = &mut Reducer::of_search(campaign, 1);
         record_and_reduce(campaign, (&signature, &hit), reducer, limit, found);
     });
     Some(Report::new(scenario, options, searched, vec![found], Vec::new()).of_baseline())

@@ -64,11 +64,6 @@ impl<'r> Reducer<'r> {
         }
     }
 
-    /// A reducer for the failure of the fault-free run. It only removes deviations, so that the log gets no fault.
-    pub(crate) fn of_baseline(campaign: &'r Campaign<'r>) -> Self {
-        Reducer { only_removes: true, compares: false, ..Reducer::new(campaign) }
-    }
-
     /// Shrinks a failing run within a limit, writes its log, and completes `found`. `others` are further seeds of
     /// the failure.
     pub(crate) fn reduce(
