@@ -17,6 +17,7 @@ fn can_run(tests: &str) -> bool {
 }
 
 /// Replaces a file again and again. After a restart, the file must have its content.
+#[expect(clippy::disallowed_methods, reason = "the time of a node is simulated")]
 fn keep_settings(replaces: bool) {
     let content = fs::read_to_string("/tmp/settings");
     assert!(content.is_err() || content.is_ok_and(|it| it == "whole"), "the settings are lost");
