@@ -1,7 +1,7 @@
 //! Chooses the passes of places that get a fault.
 //!
 //! The chance of a pass falls with the number of earlier ones. So each place gets about as many faults as any other,
-//! however frequent it is. That also reaches the places that no [list](super::list) has.
+//! however frequent it is. That also reaches the places that no [list](mod@super::list) has.
 
 use std::ops::Range;
 use std::time::Duration;
