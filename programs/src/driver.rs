@@ -65,6 +65,9 @@ where
         &[]
     }
 
+    /// True if a run may leave out all requests of the fault phase, so that a sweep can send its own.
+    fn is_swept(&self) -> bool;
+
     /// True if the test lists known defects.
     fn lists_defects(&self) -> bool {
         false

@@ -4,9 +4,11 @@ use std::time::Duration;
 
 use stormglass_host::signal_name;
 use stormglass_kernel::faults::GRACEFUL_STOP;
+use stormglass_machine::internal::Point;
 use stormglass_machine::{Env, FaultFamily, Machine, Time};
 
 use crate::Executable;
+use crate::places::Places;
 
 pub(crate) const SIGTERM: i32 = 15;
 const SIGRTMIN: i32 = 34;
@@ -64,28 +66,30 @@ pub(crate) enum Stop {
 
 impl Stop {
     /// Asks for the fault, if it is time for that.
-    pub(crate) fn ask<M: Machine>(&mut self, grace: Duration, env: &mut Env<'_, M>) {
+    pub(crate) fn ask<M: Machine>(&mut self, grace: Duration, places: &Places, env: &mut Env<'_, M>) {
         let now = env.now();
         if !matches!(*self, Stop::None(from) if from <= now) {
             return;
         }
-        *self = Stop::planned(&GRACEFUL_STOP, grace, env).unwrap_or(Stop::None(now + INTERVAL));
+        let (usual, swept) = (GRACEFUL_STOP.point(), places.swept_stop(env.node(), INTERVAL, env.sites()));
+        let point = swept.map_or(*usual, |delay| usual.aimed_with(delay));
+        *self = Stop::planned(&point, grace, env).unwrap_or(Stop::None(now + INTERVAL));
     }
 
     /// Asks for the fault between two steps, if the node is idle. Returns true if it occurs.
     pub(crate) fn ask_idle<M: Machine>(&mut self, grace: Duration, env: &mut Env<'_, M>) -> bool {
         let is_idle = matches!(*self, Stop::None(from) if from + IDLE <= env.now());
-        let planned = is_idle.then(|| Stop::planned(&IDLE_STOP, grace, env)).flatten();
+        let planned = is_idle.then(|| Stop::planned(IDLE_STOP.point(), grace, env)).flatten();
         *self = planned.unwrap_or(*self);
         planned.is_some()
     }
 
     fn planned<M: Machine>(
-        family: &FaultFamily<1>,
+        point: &Point,
         grace: Duration,
         env: &mut Env<'_, M>,
     ) -> Option<Stop> {
-        let [delay] = env.fault(family)?;
+        let [delay, ..] = env.fires(point)?;
         let signal = env.now() + Duration::from_millis(delay);
         Some(Stop::Planned(signal, signal + grace))
     }

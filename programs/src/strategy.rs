@@ -86,8 +86,12 @@ where
         }
         let themed = |it: &Family| (it.row().switch(true), theme_of(*it, &self.setup.switches));
         let is_driven = self.driver.is_some();
+        let is_prompt = learns && is_driven && self.load().is_none();
+        let is_swept =
+            is_prompt && self.tries_places() && self.driver.as_ref().is_some_and(|it| it.is_swept());
         Strategy {
             learns,
+            swept: is_swept.then(|| self.swept_workload()),
             tries_places: self.tries_places(),
             has_aims: !self.servers.aims.is_empty(),
             limits,
@@ -98,7 +102,7 @@ where
                 .map_or(self.setup.settings.calm / 4, |it| it.recovery() / 2),
             extends: wishes.extends,
             moves_requests: is_driven || self.has_movable_requests(),
-            is_prompt: learns && is_driven && self.load().is_none(),
+            is_prompt,
             has_chosen_sharing: self.servers.seeds_per_start.is_some(),
             properties_of_recovery: self.driver.as_ref().map_or_else(Vec::new, |it| {
                 [it.properties_of_recovery(), &[CHANGES, EFFECTS]].concat()

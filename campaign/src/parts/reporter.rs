@@ -86,7 +86,7 @@ impl<'r> Reporter<'r> {
         let campaign = Campaign { limit, has_pages, ..Campaign::new(scenario, options, journal) };
         let (mut failures, known) = triage(&campaign, &part.share.hits);
         failures.extend(deadly.ranges().first().map(|first| death(first.start, &deadly)));
-        let searched = Searched { part, next: options.seeds.end, end: Some(end) };
+        let searched = Searched { part, next: options.seeds.end, end: Some(end), swept: None };
         let report = Report::new(scenario, options, searched, failures, known);
         match end {
             End::Whole => Report { passed: report.passed && missing.is_empty(), missing, ..report },

@@ -16,7 +16,7 @@ use crate::check::run_check;
 use crate::explain::{Explanation, FailingLog};
 use crate::options::Options;
 use crate::report::Report;
-use crate::search::{Journal, ResumeError, search_all};
+use crate::search::{Extras, Journal, ResumeError, search_all};
 use crate::shrink::{
     Effort, Interim, Measured, Proving, Runs, ShrunkLog, Size, measure, prove_plan, shrink_plan,
 };
@@ -47,13 +47,13 @@ pub trait Runnable {
 
     /// Runs many seeds.
     fn campaign(&self, options: &Options) -> Report {
-        search_all(self.tested(), options, false)
+        search_all(self.tested(), options, Extras::default())
     }
 
-    /// [`campaign`](Runnable::campaign), which writes a page beside each shrunk log.
+    /// [`campaign`](Runnable::campaign) as the command makes it.
     #[doc(hidden)]
-    fn campaign_with_pages(&self, options: &Options) -> Report {
-        search_all(self.tested(), options, true)
+    fn campaign_with(&self, options: &Options, extras: Extras) -> Report {
+        search_all(self.tested(), options, extras)
     }
 
     /// Returns true if there is a checkpoint from which this campaign would continue.

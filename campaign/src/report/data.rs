@@ -10,6 +10,7 @@ use stormglass_simulator::{Difference, Signature, Tally, UNDECIDED};
 
 use super::novelty::Novelty;
 use super::recovery::Recovery;
+use super::sweep::facts_of_sweep;
 use crate::explain::Symptoms;
 use crate::options::Options;
 use crate::results::{Coverage, End, Part, Searched, SeedSet};
@@ -90,9 +91,9 @@ pub struct Found {
     pub property: String,
     /// The violation in detail, for people.
     pub detail: String,
-    /// The lowest seed that fails so.
+    /// The lowest seed that fails so. For a failure [of the sweep](Report::swept_failures), the seed of its log.
     pub seed: u64,
-    /// Number of seeds that fail so.
+    /// Number of seeds that fail so, or 1 if only the sweep does.
     pub count: u64,
     /// The shrunk log.
     pub log: Option<PathBuf>,
@@ -155,13 +156,14 @@ impl Report {
     pub(crate) fn new(
         scenario: Tested<'_>,
         options: &Options,
-        Searched { part: Part { share, elapsed }, end, .. }: Searched,
+        Searched { part: Part { share, elapsed }, end, swept, .. }: Searched,
         failures: Vec<Found>,
         known: Vec<Found>,
     ) -> Report {
         let elapsed_s = elapsed.as_secs_f64();
         let (reached, unreached) =
             scenario.expected_facts().into_iter().partition(|name| share.facts.get(name).runs > 0);
+        let of_sweep = swept.map(|swept| facts_of_sweep(&swept, &share));
         let recoveries = share.recoveries.iter();
         let mut report = Report {
             scenario: scenario.name().to_owned(),
@@ -199,6 +201,7 @@ impl Report {
             let in_all = Tally { runs: seeds, total: seeds, most: 1 };
             report.facts.extend(share.facts.unjudged(seeds).into_iter().map(|name| (name, in_all)));
         }
+        report.facts.extend(of_sweep.into_iter().flatten());
         report.passed = report.seeds_run > 0
             && report.failures.is_empty()
             && report.unjudged().next().is_none()

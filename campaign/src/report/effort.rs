@@ -8,22 +8,23 @@ use stormglass_simulator::internal::strategy::effort::{
 use stormglass_simulator::{TOLERATED_PANICS, Tally};
 
 use super::data::Report;
+use super::sweep::SWEEP;
 use crate::words::{counted, rounded};
 
 impl Report {
     pub(super) fn has_learned_plan(&self) -> bool {
-        self.facts.contains_key(SEEDS)
+        self.facts.contains_key(SEEDS) || self.swept_runs() > 0
     }
 
     /// True for a counter that [`write_effort`](Report::write_effort) sums up.
     pub(super) fn is_of_effort(&self, name: &str) -> bool {
-        [FAULTS, PLACE_SEEN, PLACE_TRIED].iter().any(|prefix| name.starts_with(prefix))
+        [FAULTS, PLACE_SEEN, PLACE_TRIED, SWEEP].iter().any(|prefix| name.starts_with(prefix))
             || self.has_learned_plan()
                 && [SEEDS, RESTARTS, COMPLETED, FAILED, UNKNOWN].contains(&name)
     }
 
     pub(super) fn write_effort(&self, out: &mut Formatter<'_>) -> fmt::Result {
-        if self.has_learned_plan() && !self.fails_without_faults() {
+        if self.facts.contains_key(SEEDS) && !self.fails_without_faults() {
             self.write_faults(out)?;
             let stops: u64 = self.counters_of(TOLERATED_PANICS).map(|(_, it)| it.total).sum();
             writeln!(

@@ -12,6 +12,7 @@ pub mod junit;
 mod last_words;
 mod novelty;
 mod recovery;
+mod sweep;
 mod text;
 
 pub(crate) use baseline::FAILS_WITHOUT_FAULT;

@@ -141,12 +141,9 @@ impl Report {
     }
 
     fn write_known(&self, out: &mut Formatter<'_>) -> fmt::Result {
-        for Found { count, seed, signature, .. } in &self.known {
-            let seeds = self.seeds_run;
-            write_line!(
-                out,
-                "  known defect, in {count} of {seeds} seeds (first {seed}): {signature}"
-            )?;
+        for found @ Found { seed, signature, .. } in &self.known {
+            let first = if self.swept_failures(found) > 0 { "" } else { &format!(" (first {seed})") };
+            write_line!(out, "  known defect, in {}{first}: {signature}", self.extent(found))?;
         }
         Ok(())
     }
@@ -187,6 +184,10 @@ impl Report {
             return writeln!(out, "  no seed was run, since {FAILS_WITHOUT_FAULT}");
         }
         self.write_warnings(out)?;
+        self.write_sweep(out)?;
+        if self.seeds_run == 0 && self.swept_runs() > 0 {
+            return Ok(());
+        }
         writeln!(
             out,
             "  {}{}, {} events, {:.0} events/s, {} simulated in {}, run hashes {}",
@@ -239,7 +240,7 @@ impl Report {
         if !self.missing.is_empty() {
             return format!("FAILED: the seeds {} are missing", self.missing);
         }
-        if self.seeds_run == 0 {
+        if self.seeds_run == 0 && self.failures.is_empty() {
             return "FAILED: no seed was run".to_owned();
         }
         if self.fails_without_faults() {
@@ -297,10 +298,11 @@ impl Report {
         program: &str,
         form: Form,
     ) -> fmt::Result {
-        let Found { count, signature, seed, .. } = found;
+        let Found { signature, seed, .. } = found;
         let (extent, first) = match self.fails_without_faults() {
             true => ("without any fault".to_owned(), String::new()),
-            false => (format!("in {count} of {} seeds", self.seeds_run), format!("seed {seed}: ")),
+            false if self.swept_failures(found) > 0 => (format!("in {}", self.extent(found)), String::new()),
+            false => (format!("in {}", self.extent(found)), format!("seed {seed}: ")),
         };
         write_line!(out, "  VIOLATED {extent}: {}", self.heading(found))?;
         let mut detail = found.detail.lines();

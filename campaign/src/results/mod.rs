@@ -11,7 +11,7 @@ pub use coverage::Coverage;
 pub(crate) use coverage::pair_name;
 pub use job::Job;
 pub use part::Part;
-pub(crate) use part::{End, Searched};
+pub(crate) use part::{End, Searched, SweptPart};
 pub use seed_set::SeedSet;
 pub use share::with_chain;
 pub(crate) use share::{Hit, Share, runs_away};

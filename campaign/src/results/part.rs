@@ -1,12 +1,15 @@
 //! The results of some seeds, and the state of a search that has them.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use stormglass_replay::internal::as_list;
 use stormglass_simulator::Signature;
+use stormglass_simulator::internal::strategy::sweep::Sweep;
 
 use super::seed_set::SeedSet;
-use super::share::{Share, runs_away};
+use super::share::{Hit, Share, runs_away};
 
 /// The results of some seeds of a campaign.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -52,6 +55,35 @@ pub(crate) struct Searched {
     pub(crate) next: u64,
     /// Set once the search has ended.
     pub(crate) end: Option<End>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) swept: Option<SweptPart>,
+}
+
+impl Searched {
+    /// The failures of its seeds and of its sweep. One that only the sweep has found counts as one seed.
+    pub(crate) fn hits(&self) -> BTreeMap<Signature, Hit> {
+        let mut hits = self.part.share.hits.clone();
+        for (signature, hit) in self.swept.iter().flat_map(|it| it.hits.clone()) {
+            let count = (!hits.contains_key(&signature)).into();
+            Hit { count, ..hit }.add_to(&mut hits, signature);
+        }
+        hits
+    }
+}
+
+/// A sweep with its results so far. Its runs do not count among the seeds.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct SweptPart {
+    pub(crate) sweep: Sweep,
+    #[serde(with = "as_list")]
+    pub(crate) hits: BTreeMap<Signature, Hit>,
+    pub(crate) elapsed: Duration,
+}
+
+impl SweptPart {
+    pub(crate) fn new(sweep: Sweep) -> SweptPart {
+        SweptPart { sweep, hits: BTreeMap::new(), elapsed: Duration::ZERO }
+    }
 }
 
 /// The reason for which a search ended.

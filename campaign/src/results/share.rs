@@ -2,9 +2,10 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
 use serde::{Deserialize, Serialize};
-use stormglass_replay::Totals;
 use stormglass_replay::internal::as_list;
-use stormglass_simulator::{Distribution, Facts, FatalStep, Outcome, Seeds, Signature};
+use stormglass_replay::{AnyWorld, Totals};
+use stormglass_simulator::internal::strategy::sweep::Turn;
+use stormglass_simulator::{Distribution, Facts, FatalStep, Outcome, Recorded, Seeds, Signature};
 
 use super::coverage::Coverage;
 use super::seed_set::SeedSet;
@@ -60,6 +61,9 @@ pub(crate) struct Hit {
     /// The lowest one that has no reset connection either.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) without_reset: Option<u64>,
+    /// The first run of the sweep that fails so. It comes before all seeds, and the details are its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) swept: Option<Turn>,
 }
 
 /// Number of further seeds that are kept of a failure.
@@ -80,7 +84,16 @@ impl Hit {
             others: Vec::new(),
             without_crash: None,
             without_reset: None,
+            swept: None,
         }
+    }
+
+    /// Records its run, up to a fatal step if there is one.
+    pub(crate) fn record(&self, world: &dyn AnyWorld) -> Recorded {
+        world.select_swept(self.swept.map(|turn| turn.run));
+        let recorded = world.record(self.seed, self.fatal.as_ref());
+        world.select_swept(None);
+        recorded
     }
 
     /// The lowest seed that is known to have none of these faults.
@@ -101,19 +114,29 @@ impl Hit {
             || options.known.contains(&without_need(signature))
     }
 
+    /// Adds it to the failures of other runs.
+    pub(crate) fn add_to(self, hits: &mut BTreeMap<Signature, Hit>, signature: Signature) {
+        match hits.entry(signature) {
+            Entry::Vacant(place) => _ = place.insert(self),
+            Entry::Occupied(mut place) => place.get_mut().merge(self),
+        }
+    }
+
     /// Adds further seeds of the same failure.
     fn merge(&mut self, mut other: Hit) {
-        if (other.follows_known, other.seed) < (self.follows_known, self.seed) {
+        let order = |it: &Hit| (it.follows_known, it.swept.map_or(u64::MAX, |it| it.position), it.seed);
+        if order(&other) < order(self) {
             std::mem::swap(self, &mut other);
         }
         self.count += other.count;
         self.without_crash = self.without_crash.into_iter().chain(other.without_crash).min();
         self.without_reset = self.without_reset.into_iter().chain(other.without_reset).min();
         self.known &= other.known;
-        self.others.extend((!other.follows_known).then_some(other.seed));
+        self.others.extend((!other.follows_known && other.swept.is_none()).then_some(other.seed));
         self.others.extend(other.others);
         self.others.sort_unstable();
-        self.others.truncate(MOST_OTHERS);
+        // No seed is likely to shrink further than a swept run.
+        self.others.truncate(if self.swept.is_some() { 0 } else { MOST_OTHERS });
     }
 }
 
@@ -146,12 +169,7 @@ impl Share {
 
     /// Adds a failure.
     pub(crate) fn hit(&mut self, signature: Signature, hit: Hit) {
-        match self.hits.entry(signature) {
-            Entry::Vacant(place) => {
-                place.insert(hit);
-            }
-            Entry::Occupied(mut place) => place.get_mut().merge(hit),
-        }
+        hit.add_to(&mut self.hits, signature);
     }
 
     /// True if its figures agree with each other. Those from a damaged file may not.

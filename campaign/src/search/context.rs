@@ -23,6 +23,8 @@ pub(crate) struct Campaign<'c> {
     pub(crate) test: Option<&'c str>,
     /// Each shrunk log gets a page.
     pub(crate) has_pages: bool,
+    /// Most runs of the sweep.
+    pub(crate) swept_runs: u64,
 }
 
 impl<'c> Campaign<'c> {
@@ -42,6 +44,7 @@ impl<'c> Campaign<'c> {
             deadline: None,
             test: None,
             has_pages: false,
+            swept_runs: 0,
         }
     }
 

@@ -209,20 +209,20 @@ impl<'o> Journal<'o> {
         self.state()
             .run_times
             .extend(log.as_ref().map(|_| (signature.clone(), watch.elapsed() / 2)));
-        Some(self.write_first(world, (signature, hit.seed), log.as_ref()))
+        Some(self.write_first(world, (signature, hit), log.as_ref()))
     }
 
     /// The same for a seed whose search has recorded its deviations. It prints the line at once, and then makes the run
     /// that confirms the log and adds its story.
     pub(crate) fn found_recorded(
         &self,
-        signature: &Signature,
+        (signature, hit): (&Signature, &Hit),
         Ended { seed, outcome, plan, .. }: Ended,
         print: &dyn Fn(String),
     ) -> Option<()> {
         let world = &*self.world_for_new(signature)?;
         let bare = self.scenario.bare_log(world, (seed, plan?.read(world)?.plan, outcome))?;
-        print(self.write_first(world, (signature, seed), Some(&bare)));
+        print(self.write_first(world, (signature, hit), Some(&bare)));
         let watch = Stopwatch::start();
         let log =
             cancel::catch(|| self.scenario.log_of(world, seed, bare.deviations.clone(), None))?;
@@ -231,7 +231,7 @@ impl<'o> Journal<'o> {
         };
         let Some(log) = log.filter(is_same) else {
             self.withdraw(signature);
-            print(self.write_first(world, (signature, seed), None));
+            print(self.write_first(world, (signature, hit), None));
             return None;
         };
         self.state().run_times.insert(signature.clone(), watch.elapsed());
@@ -250,7 +250,7 @@ impl<'o> Journal<'o> {
     fn write_first(
         &self,
         world: &dyn AnyWorld,
-        (signature, seed): (&Signature, u64),
+        (signature, &Hit { seed, swept, .. }): (&Signature, &Hit),
         log: Option<&Log>,
     ) -> String {
         let result = match log.map(|log| (log, self.write_new(world, log))) {
@@ -267,7 +267,8 @@ impl<'o> Journal<'o> {
             }
         };
         let (name, heading) = (self.scenario.name(), self.scenario.heading(signature));
-        format!("{name}: VIOLATED in seed {seed}: {heading}: {result}")
+        let run = if swept.is_some() { "the sweep".to_owned() } else { format!("seed {seed}") };
+        format!("{name}: VIOLATED in {run}: {heading}: {result}")
     }
 
     /// The log of a failure before it is shrunk; nothing if it is not the same run each time.
@@ -276,7 +277,7 @@ impl<'o> Journal<'o> {
             return None;
         }
         let fatal = hit.fatal.as_ref();
-        let mut recorded = world.record(hit.seed, fatal);
+        let mut recorded = hit.record(world);
         if let Some(fatal) = fatal {
             // The recording has deviations after the step.
             retain_reached(world, hit.seed, &mut recorded.deviations, fatal);

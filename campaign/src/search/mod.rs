@@ -1,4 +1,5 @@
-//! Runs a campaign. For executables, [`baseline`] first judges the fault-free run. A failing seed passes through these files in order:
+//! Runs a campaign. For executables, [`baseline`] first judges the fault-free run, and the [`sweep`] precedes the seeds.
+//! A failing seed passes through these files in order:
 //!
 //! 1. [`seeds`] runs it, and counts it under its signature. The [`journal`] writes the first log at once.
 //! 2. After the search, [`triage`](mod@triage) records the lowest seed of each failure, and checks that the recording replays.
@@ -14,6 +15,7 @@ mod progress;
 mod reducer;
 mod seeds;
 mod stalls;
+mod sweep;
 mod triage;
 mod whole;
 
@@ -25,6 +27,7 @@ pub(crate) use journal::Journal;
 pub(crate) use reducer::{Confirmed, OUT_OF_TIME, Reducer};
 pub(crate) use seeds::{judge, search};
 pub(crate) use stalls::{POLL_EVERY, Stalls};
+pub use sweep::usual_swept_runs;
 pub(crate) use triage::triage;
-pub use whole::campaign;
+pub use whole::{Extras, campaign};
 pub(crate) use whole::search_all;

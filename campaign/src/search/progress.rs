@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use stormglass_replay::shown;
 use stormglass_simulator::Signature;
+use stormglass_simulator::internal::strategy::sweep::Completeness;
 
 use crate::clock::{Stopwatch, millis};
 use crate::options::Options;
@@ -36,15 +37,15 @@ pub(crate) struct Done<'o> {
     /// Number of these.
     distinct: AtomicUsize,
     pairs: Mutex<BTreeSet<String>>,
+    sweep: Mutex<Completeness>,
     bar: Option<Bar>,
 }
 
 impl<'o> Done<'o> {
     /// Continues the counters of an earlier search.
     pub(crate) fn new(scenario: &'o str, options: &'o Options, searched: &Searched) -> Self {
-        let share = &searched.part.share;
-        let failing =
-            || share.hits.iter().filter(|(signature, hit)| !hit.is_known(signature, options));
+        let (share, hits) = (&searched.part.share, searched.hits());
+        let failing = || hits.iter().filter(|(signature, hit)| !hit.is_known(signature, options));
         let length = options.time_limit.map_or(options.seeds.end - options.seeds.start, millis);
         // The figures have a line of their own, cut off where the terminal ends.
         let style = "{prefix} {wide_bar} {percent}%, {eta} left\n  {wide_msg}";
@@ -60,6 +61,7 @@ impl<'o> Done<'o> {
             signatures: Mutex::new(failing().map(|(signature, _)| signature.clone()).collect()),
             distinct: failing().count().into(),
             pairs: Mutex::new(share.coverage.pairs.keys().cloned().collect()),
+            sweep: searched.swept.as_ref().map(|it| it.sweep.completeness()).unwrap_or_default().into(),
             bar: options.progress.then(bar).flatten(),
         }
     }
@@ -99,6 +101,18 @@ impl<'o> Done<'o> {
         let is_new = lock(&self.signatures).insert(signature.clone());
         self.distinct.fetch_add(is_new.into(), Ordering::Relaxed);
         is_new
+    }
+
+    /// Notes the progress of the sweep, and prints its size once that is known.
+    pub(crate) fn note_sweep(&self, now: Completeness) {
+        let before = std::mem::replace(&mut *lock(&self.sweep), now);
+        let (name, runs) = (self.scenario, counted(now.left, "run"));
+        let steps = counted(now.steps - before.steps, "step");
+        match before.steps {
+            _ if now.steps == before.steps => {}
+            0 => self.say(&format!("{name}: sweeps {steps} in {runs}")),
+            _ => self.say(&format!("{name}: sweeps {steps} of retries and recoveries in {runs}")),
+        }
     }
 
     /// Adds pairs of state and input kind, some of them new to a thread.
@@ -171,7 +185,11 @@ impl<'d> Progress<'d> {
                 if rate > 0.0 { format!(", {:.2} s per seed", 1.0 / rate) } else { String::new() };
             let (failing, distinct) =
                 (counted(failing, "failing seed"), counted(distinct as u64, "distinct failure"));
-            return format!("{}{pace}, {failing}, {distinct}", counted(seeds, "seed"));
+            let swept = match *lock(&done.sweep) {
+                Completeness { made: 0, .. } => String::new(),
+                Completeness { made, left, .. } => format!("{made} of {} swept runs, ", made + left),
+            };
+            return format!("{swept}{}{pace}, {failing}, {distinct}", counted(seeds, "seed"));
         }
         format!(
             "{}, {rate:.0} seeds/s, {events:.1} M events/s, {failing} failing seeds, {distinct} \

@@ -14,6 +14,7 @@ use stormglass_simulator::{NOT_DETERMINISTIC, Outcome, Signature, Violation, bou
 use super::context::Campaign;
 use super::progress::{Done, Progress};
 use super::stalls::{NONE, POLL_EVERY, Stalls};
+use super::sweep::Sweeper;
 use crate::clock::Stopwatch;
 use crate::limit::LAST_RUN;
 use crate::needs::Harsh;
@@ -61,13 +62,29 @@ pub(crate) fn search(
         }
         ended.get().is_some()
     };
+    let mut sweeper = cancel::catch(|| Sweeper::of(campaign, searched.swept.clone())).flatten();
     loop {
         let (done, next, over) = (&done, &next, &over);
         let stage = Stage { campaign, compared, done, next, over, ended: &ended };
-        searched.part.share.merge(stage.run(&mut progress, stalled));
+        let (mut length, mut sweeps) = (options.checkpoint, false);
+        if let Some(sweeper) = sweeper.as_mut().filter(|it| !it.is_done()) {
+            let (turn, began, made) = (sweeper.next_turn(), Stopwatch::start(), sweeper.made());
+            stage.run((&mut progress, stalled), Some(turn), &|pause, under_way| {
+                sweeper.work(&stage, pause, under_way);
+                Share::default()
+            });
+            searched.swept = Some(sweeper.end_turn(began));
+            // If no process can be started, a further turn would be in vain.
+            sweeps = !sweeper.is_done() && sweeper.made() > made;
+            length = sweeps.then_some(turn).or(length);
+        }
+        if !over() && searched.next < options.seeds.end {
+            let work = |pause: &_, under_way: &_| stage.work_in_test(pause, under_way);
+            searched.part.share.merge(stage.run((&mut progress, stalled), length, &work));
+        }
         searched.next = next.load(Ordering::Relaxed);
         searched.part.elapsed = earlier + watch.elapsed();
-        if over() || searched.next >= options.seeds.end {
+        if over() || searched.next >= options.seeds.end && !sweeps {
             break;
         }
         journal.advance(searched.clone());
@@ -86,26 +103,35 @@ pub(crate) fn search(
     searched
 }
 
+/// The work of one thread, until its flag asks for a pause. It notes the seed that is under way.
+type Work<'w> = dyn Fn(&AtomicBool, &AtomicU64) -> Share + Sync + 'w;
+
 /// The part of a search between two checkpoints.
-struct Stage<'a> {
-    campaign: &'a Campaign<'a>,
+pub(super) struct Stage<'a> {
+    pub(super) campaign: &'a Campaign<'a>,
     /// Seeds that are compared with a second run.
     compared: &'a Range<u64>,
-    done: &'a Done<'a>,
+    pub(super) done: &'a Done<'a>,
     /// The first seed that no thread has taken.
     next: &'a AtomicU64,
     /// Returns true if the search has to end, be it in the middle of a block of seeds.
-    over: &'a (dyn Fn() -> bool + Sync),
+    pub(super) over: &'a (dyn Fn() -> bool + Sync),
     /// The time since then.
     ended: &'a Arc<OnceLock<Stopwatch>>,
 }
 
 impl Stage<'_> {
-    fn run(&self, progress: &mut Progress, stalled: &dyn Fn(u64)) -> Share {
+    /// Lets all threads work, and pauses them after a time.
+    fn run(
+        &self,
+        (progress, stalled): (&mut Progress, &dyn Fn(u64)),
+        length: Option<Duration>,
+        work: &Work<'_>,
+    ) -> Share {
         let Campaign { options, processes, .. } = self.campaign;
         let (watch, pause) = (Stopwatch::start(), AtomicBool::new(false));
         let rest = || {
-            let due = options.checkpoint.is_some_and(|every| watch.elapsed() >= every);
+            let due = length.is_some_and(|length| watch.elapsed() >= length);
             pause.store(due, Ordering::Relaxed);
             // Starts the clock of the last seeds, even if all threads are within one.
             (self.over)();
@@ -120,7 +146,7 @@ impl Stage<'_> {
                 let (sender, pause) = (sender.clone(), &pause);
                 scope.spawn(move || {
                     let share =
-                        limits.run(|| self.work_in_test(pause, under_way)).unwrap_or_default();
+                        limits.run(|| work(pause, under_way)).unwrap_or_default();
                     under_way.store(NONE, Ordering::Relaxed);
                     sender.send(share).unwrap_or_else(|_| unreachable!("this scope receives it"));
                 });
@@ -155,14 +181,18 @@ impl Stage<'_> {
         work()
     }
 
+    /// The scope of this thread, which is also cancelled shortly after the end of the search.
+    pub(super) fn scope(&self) -> Scope {
+        let ended = Arc::clone(self.ended);
+        Scope::current().until(move || ended.get().is_some_and(|it| it.elapsed() >= LAST_RUN))
+    }
+
     /// Runs blocks of seeds until none is left or a checkpoint is due, at least one.
     fn work(&self, pause: &AtomicBool, under_way: &AtomicU64) -> Share {
         let Stage { campaign, done, over, .. } = *self;
         let Campaign { scenario, options, ref processes, .. } = *campaign;
         let runner = |again| Runner::new(scenario, options, processes, under_way, again);
-        let ended = Arc::clone(self.ended);
-        let is_late = move || ended.get().is_some_and(|since| since.elapsed() >= LAST_RUN);
-        let scope = &Scope::current().until(is_late);
+        let scope = &self.scope();
         let runners = scope.run(|| (runner(false), options.twice.then(|| runner(true))));
         let Some((mut runs, mut twin)) = runners else { return Share::default() };
         let (mut share, mut pairs) = (Share::default(), 0);
@@ -249,7 +279,7 @@ impl Stage<'_> {
     }
 
     /// Writes the log of a new failure, and prints it.
-    fn announce(&self, signature: &Signature, hit: &Hit, recorded: Option<Ended>) {
+    pub(super) fn announce(&self, signature: &Signature, hit: &Hit, recorded: Option<Ended>) {
         let deadline = self.campaign.deadline.inspect(|deadline| deadline.start());
         let print = |line: String| match deadline {
             None => self.done.say(&line),
@@ -260,7 +290,7 @@ impl Stage<'_> {
         };
         let journal = &self.campaign.journal;
         match recorded.filter(|_| signature.property != NOT_DETERMINISTIC) {
-            Some(ended) => _ = journal.found_recorded(signature, ended, &print),
+            Some(ended) => _ = journal.found_recorded((signature, hit), ended, &print),
             None => journal.found(signature, hit).into_iter().for_each(print),
         }
     }

@@ -280,7 +280,7 @@ pub(super) fn record_and_reduce(
         return reducer.reduce(within_bounds, signature, (first, &hit.others), limit, found);
     }
     let (world, watch) = (&*options.world(scenario), Stopwatch::start());
-    let recorded = world.record(found.seed, None);
+    let recorded = hit.record(world);
     let replayed = world.replay(found.seed, &recorded.deviations, u64::MAX).outcome;
     let same = |Outcome { failure, chain: again, .. }: &Outcome| {
         let failed =

@@ -27,22 +27,32 @@ use crate::tested::Tested;
 /// [prepared](Scenario::prepare).
 #[track_caller]
 pub fn campaign<S: Scenario>(scenario: &S, options: &Options) -> Report {
-    search_all(Tested::new(scenario), options, false)
+    search_all(Tested::new(scenario), options, Extras::default())
 }
 
-/// [`campaign`] without types, and possibly with a page for each log.
+/// The options of the command that [`Options`] does not have.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Extras {
+    /// Each shrunk log gets a page.
+    pub has_pages: bool,
+    /// Most runs of the sweep.
+    pub swept_runs: u64,
+}
+
+/// [`campaign`] without types.
 #[track_caller]
-pub(crate) fn search_all(scenario: Tested<'_>, options: &Options, has_pages: bool) -> Report {
+pub(crate) fn search_all(scenario: Tested<'_>, options: &Options, extras: Extras) -> Report {
+    let Extras { has_pages, swept_runs } = extras;
     let Range { start, end } = options.seeds;
     assert!(start < end, "a campaign over the seeds {start}..{end} would run none");
     if let Err(error) = scenario.prepare() {
         panic!("{}: {error}", scenario.name());
     }
-    let campaign = Campaign { has_pages, ..Campaign::open(scenario, options) };
+    let campaign = Campaign { has_pages, swept_runs, ..Campaign::open(scenario, options) };
     let report = campaign.limit.scope().run(|| {
         after_baseline(&campaign, || {
             let searched = search(&campaign, &(0..0), &|seed| campaign.note_stall(seed));
-            let (failures, known) = triage(&campaign, &searched.part.share.hits);
+            let (failures, known) = triage(&campaign, &searched.hits());
             Report::new(scenario, options, searched, failures, known)
         })
     });

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_replay::AnyWorld;
+use stormglass_simulator::internal::strategy::sweep::SweptRun;
 use stormglass_simulator::internal::{MEASUREMENTS, USUAL_STEP_LIMIT};
 use stormglass_simulator::{Failure, Signature};
 
@@ -34,6 +35,8 @@ pub(crate) struct Task {
     pub(crate) nth_check: u64,
     /// Another process has run the seeds before. State that outlives a run must differ from its state there.
     pub(crate) again: bool,
+    /// The run of a sweep that takes the place of its seeds.
+    pub(crate) swept: Option<SweptRun>,
     /// The folder with a run that it makes for a debugger, in place of taking orders.
     pub(crate) debugged: Option<PathBuf>,
     /// The results of the parent's trial runs.
@@ -68,6 +71,7 @@ impl Task {
     pub(crate) fn world<'s>(&self, scenario: Tested<'s>) -> Box<dyn AnyWorld + 's> {
         let world = scenario.world_for_seeds(self.beyond, &self.known);
         world.use_snapshots();
+        world.select_swept(self.swept);
         world
     }
 }

@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 use stormglass_replay::AnyWorld;
+use stormglass_simulator::internal::strategy::sweep::{Swept, SweptRun};
 use stormglass_simulator::{Deviation, FatalStep, Outcome, Signature};
 
 use crate::explain::{Content, Section};
@@ -16,6 +17,8 @@ use crate::shrink::{Effort, FailingRun, ShrunkSize};
 pub(crate) enum Order {
     /// Run these seeds.
     Run(Range<u64>),
+    /// Make this run of a sweep.
+    Sweep(SweptRun),
     /// Run no further seed of the last order.
     Stop,
     /// Return the counters.
@@ -112,11 +115,13 @@ pub(crate) struct Ended {
     pub(crate) plan: Option<Encoded>,
     /// For each kind of [harsh faults](crate::needs::Harsh), true if that plan has none.
     pub(crate) lacks: [bool; 2],
+    /// The observations of a swept run.
+    pub(crate) swept: Option<Swept>,
 }
 
 impl Ended {
     pub(crate) fn new(seed: u64, outcome: Outcome) -> Ended {
-        Ended { seed, outcome, fatal: None, has_need: false, plan: None, lacks: [false; 2] }
+        Ended { seed, outcome, fatal: None, has_need: false, plan: None, lacks: [false; 2], swept: None }
     }
 
     /// The signature under which its failure is counted.

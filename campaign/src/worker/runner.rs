@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use stormglass_replay::AnyWorld;
 use stormglass_simulator::internal::cancel::{self, Scope};
+use stormglass_simulator::internal::strategy::sweep::{SEED, SweptRun};
 use stormglass_simulator::{FatalStep, Outcome};
 
 use super::examine::{Examined, examine};
@@ -12,7 +13,7 @@ use super::launch::{Launch, Task};
 use super::limit::SeedLimit;
 use super::process::{Polled, Shown, Worker};
 use super::protocol::{Answer, Ended, Order, Subject};
-use super::seed::run_seed;
+use super::seed::{run_seed, run_swept};
 use super::setup::Processes;
 use crate::options::Options;
 use crate::progress::note;
@@ -169,6 +170,44 @@ impl<'s> Runner<'s> {
         // A worker also reports the end of the block.
         while self.next(scope, &|| false).is_some() {}
         Some(ended.outcome)
+    }
+
+    /// Makes a run of a sweep. Returns nothing if the scope is cancelled, or if no process can be started.
+    pub(crate) fn sweep(&mut self, scope: &Scope, run: SweptRun) -> Option<Ended> {
+        scope.run(|| self.wait_for_swept(run)).unwrap_or_else(|| {
+            self.worker.take()?.kill();
+            None
+        })
+    }
+
+    fn wait_for_swept(&mut self, run: SweptRun) -> Option<Ended> {
+        let (Some(launch), Some(worker)) = (self.launch, &mut self.worker) else {
+            return Some(run_swept(&*self.world, run));
+        };
+        worker.order(&Order::Sweep(run));
+        let mut ended = None;
+        loop {
+            match worker.poll() {
+                Polled::Answer(Answer::Ended(all)) => ended = all.into_iter().next(),
+                Polled::Answer(Answer::Done) => return ended,
+                Polled::Answer(_) => {}
+                Polled::Nothing if !worker.is_silent(self.shared_limit.get()) => {}
+                Polled::Nothing | Polled::End => break,
+            }
+        }
+        self.worker = None;
+        let task = &Task { swept: Some(run), ..self.task.clone() };
+        let examined = examine(launch, task, Subject::Seed(SEED), self.step_limit, &|| true);
+        self.restart();
+        match examined {
+            // The run takes longer than the limit, and comes to an end. Only an untraced run lists its steps.
+            Examined::Ended(ended) => {
+                self.shared_limit.raise(self.shared_limit.get());
+                Some(*ended)
+            }
+            Examined::Fatal(step) => Some(up_to(self.scenario, task, SEED, step)),
+            Examined::Unknown => None,
+        }
     }
 
     /// The counters of all seeds.

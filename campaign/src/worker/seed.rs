@@ -1,4 +1,5 @@
 use stormglass_replay::AnyWorld;
+use stormglass_simulator::internal::strategy::sweep::{SEED, SweptRun};
 use stormglass_simulator::{Failure, STEP_RETURNS, bounds_events};
 
 use super::launch::Task;
@@ -38,4 +39,13 @@ pub(super) fn run_seed(
         )
     });
     Ended { has_need, plan, lacks, ..Ended::new(seed, outcome) }
+}
+
+/// Makes a run of a sweep.
+pub(super) fn run_swept(world: &dyn AnyWorld, run: SweptRun) -> Ended {
+    world.select_swept(Some(run));
+    let outcome = world.search(SEED);
+    world.select_swept(None);
+    let plan = world.failing_plan().map(|it| Encoded::new(world, SEED, &it));
+    Ended { plan, swept: world.swept(), ..Ended::new(SEED, outcome) }
 }

@@ -17,7 +17,7 @@ use stormglass_simulator::{Deviation, Outcome};
 use super::gdb;
 use super::launch::Task;
 use super::protocol::{Answer, Encoded, Ended, Order, Subject};
-use super::seed::run_seed;
+use super::seed::{run_seed, run_swept};
 use crate::clock::Stopwatch;
 use crate::explain::{Content, FailingLog, Section};
 use crate::results::Share;
@@ -104,6 +104,7 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: 
                 }
                 search.run(seeds);
             }
+            Order::Sweep(run) => answer(&Answer::Ended(vec![run_swept(&*search.world, run)])),
             Order::Trace(subject) => {
                 if let Some((seed, outcome)) = trace(scenario, task, &subject) {
                     answer(&Answer::Ended(vec![Ended::new(seed, outcome)]));

@@ -7,7 +7,7 @@ use stormglass_campaign::SHRINK_ATTEMPTS;
 
 use super::DEFAULT_OUT;
 use super::exchange::{Fraction, parse_lease};
-use super::values::{Seeds, parse_jobs, parse_time};
+use super::values::{Seeds, parse_jobs, parse_runs, parse_time};
 
 const MACHINES: &str = "Many machines";
 const NIGHTS: &str = "Nightly campaigns";
@@ -63,6 +63,11 @@ pub(crate) struct Campaign {
     /// Time limit of search and shrinking, such as 90s or 8h, divided equally among the scenarios.
     #[arg(long = "for", value_name = "TIME", value_parser = parse_time)]
     pub(crate) time_limit: Option<Duration>,
+    /// Most runs of the sweep, which breaks each step of a manifest's requests once: a number, or all
+    /// [default: 5 for each seed; 0 with fewer than 10 seeds].
+    #[arg(long, value_name = "RUNS", value_parser = parse_runs)]
+    #[arg(conflicts_with_all = ["part", "exchange", "beyond"])]
+    pub(crate) sweep: Option<u64>,
     /// Start no further seed or scenario after the first failure.
     #[arg(long, conflicts_with_all = ["part", "exchange", "ledger"])]
     pub(crate) fail_fast: bool,

@@ -55,3 +55,12 @@ pub(super) fn parse_jobs(text: &str) -> Result<NonZeroUsize, String> {
     let jobs = text.parse().ok().filter(|jobs: &NonZeroUsize| jobs.get() <= MAX_JOBS);
     jobs.ok_or_else(|| format!("write a number from 1 to {MAX_JOBS}"))
 }
+
+/// A number of runs, or `all`.
+pub(super) fn parse_runs(text: &str) -> Result<u64, String> {
+    match text {
+        "all" => Ok(u64::MAX),
+        _ => text.parse().map_err(|_| "write a number of runs, such as 0 or 500, or all".to_owned()),
+    }
+}
+

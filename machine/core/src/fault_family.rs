@@ -181,6 +181,14 @@ impl Point {
         Point { is_aimed, ..*self }
     }
 
+    /// The same point for one call, which fires with this value of its first parameter.
+    #[must_use]
+    pub fn aimed_with(&self, value: u64) -> Point {
+        let mut point = self.aimed_if(true);
+        (point.lowest[0], point.highest[0]) = (value, value);
+        point
+    }
+
     /// True if both have the same switch.
     pub fn shares_family(&self, other: &Point) -> bool {
         self.family == other.family

@@ -73,7 +73,8 @@ impl Kernel {
     /// Wakes one thread that waits before a call. Returns false if there is none. `fires` gets the name of a
     /// fault, and returns true if it happens.
     pub fn resume_disk_call(&mut self, fires: impl FnOnce(&'static str) -> bool) -> bool {
-        self.decide_queued_call(|point| fires(point.description))
+        let mut fires = Some(fires);
+        self.decide_queued_call(|point| fires.take().is_some_and(|it| it(point.description)))
     }
 
     /// True if a call has failed in this step because of a fault of the disk.

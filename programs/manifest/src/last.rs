@@ -52,6 +52,16 @@ impl LastWorkload<Request, Answer> for Clients {
         changes
     }
 
+    fn examples(&self, number: u64) -> Vec<(String, Request)> {
+        let Workload { checker, listed } = &self.workload;
+        let changes = checker.iter().flat_map(|it| it.changes(&mut || number));
+        let listed = listed.iter().map(|it| numbered(it, number as u32));
+        let named = |request: Request| Some((type_of(&body(&request)?).to_owned(), request));
+        let mut seen = BTreeSet::new();
+        let all = changes.chain(listed).chain(self.reads()).filter_map(named);
+        all.filter(|(name, _)| seen.insert(name.clone())).collect()
+    }
+
     fn is_read(&self, request: &Request) -> bool {
         request.is_repeatable()
     }

@@ -270,6 +270,11 @@ impl Driver<Request, Answer, Judges> for Manifest {
         }
     }
 
+    /// The commands of a test template depend on each other.
+    fn is_swept(&self) -> bool {
+        self.set_up.is_none()
+    }
+
     fn recovery(&self) -> Duration {
         self.phases.recovery
     }

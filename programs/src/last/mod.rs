@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use stormglass_machine::{Kind, NodeId, Time};
 use stormglass_simulator::internal::builder::Receivers;
+use stormglass_simulator::internal::strategy::sweep::Workload;
 use stormglass_simulator::internal::{Demand, FollowUp, LastRequests};
 use stormglass_simulator::{Asked, Checker, Cluster, LoggedRequest, Scenario, Verdict};
 
@@ -29,6 +30,9 @@ const TURN: Duration = Duration::from_micros(1);
 /// The numbers of a steady load stay below this one.
 const AFTER_LOAD: u64 = 100_000_000;
 
+/// The swept requests for which the workload has no numbers left get them from here on. No repetition reaches them.
+const FURTHER_SWEPT: u64 = 100_000;
+
 /// The last requests of a workload.
 pub trait LastWorkload<Q: Kind, A>: Send + Sync {
     /// The reads of each client.
@@ -41,6 +45,11 @@ pub trait LastWorkload<Q: Kind, A>: Send + Sync {
 
     /// A change of each type. `number` returns a number that no request has.
     fn changes(&self, number: &mut dyn FnMut() -> u64) -> Vec<Q>;
+
+    /// A named request of each type for the sweep, the changes first. They have this number.
+    fn examples(&self, _number: u64) -> Vec<(String, Q)> {
+        Vec::new()
+    }
 
     /// True if a request changes no data.
     fn is_read(&self, request: &Q) -> bool;
@@ -150,6 +159,12 @@ where
         self.used_numbers() + (planned + calls) as u64
     }
 
+    /// The types of requests that a sweep can send.
+    pub(crate) fn swept_workload(&self) -> Workload {
+        let examples = self.last.iter().flat_map(|last| last.workload.examples(0));
+        Workload::new(examples.map(|(name, _)| name).collect(), self.client_nodes().len())
+    }
+
     pub(crate) fn plan_last(&self, asked: &mut Vec<Asked<Q>>) {
         let (Last { workload, reads, changes, .. }, nodes) = (self.last(), self.client_nodes());
         let further = workload.further_reads(asked);
@@ -197,6 +212,12 @@ where
             None => self.follow_read(cluster, demand, &tries),
             Some(kind) => self.follow_change(cluster, demand, &tries, &kind),
         }
+    }
+
+    fn example(&self, kind: u32, nth: u64, client: u32, at: Duration) -> Option<Asked<Q>> {
+        let number = if nth <= self.used_numbers() { nth } else { FURTHER_SWEPT + nth };
+        let (_, request) = self.last().workload.examples(number).into_iter().nth(kind as usize)?;
+        Some(Asked { client, at, node: NodeId(self.client_nodes().nth(client as usize)?), request })
     }
 
     fn delays(&self, ghost: &C, now: Time, next: Option<&Q>) -> bool {

@@ -7,6 +7,7 @@
 mod aim;
 mod faults;
 mod kinds;
+mod sweep;
 mod syncs;
 
 use std::collections::BTreeMap;
@@ -46,8 +47,11 @@ pub(crate) struct Places {
     /// The true times of its start and of the current step.
     started: Option<Duration>,
     now: Duration,
-    /// The current step belongs to the fault phase of a seed that tries places.
+    /// The current step belongs to the fault phase of a seed that tries places, or of a swept run.
     is_active: bool,
+    is_swept: bool,
+    /// It has changed a file since places became active.
+    has_written: bool,
     /// A restart costs little.
     is_cheap: bool,
     /// The passes of the step, each with the position of its action.
@@ -81,8 +85,9 @@ impl Places {
     pub(crate) fn begin_step(&mut self, now: Duration, sites: Option<&mut Sites>) {
         self.started.get_or_insert(now);
         (self.now, self.cause, self.at_arrival) = (now, 0, None);
-        let plan = sites.and_then(|sites| sites.aims()?.plan);
-        self.is_active = plan.is_some() && self.group.is_some();
+        let aims = sites.and_then(Sites::aims).filter(|_| self.group.is_some());
+        self.is_swept = aims.as_ref().is_some_and(|aims| aims.sweep.is_some());
+        self.is_active = self.is_swept || aims.is_some_and(|aims| aims.plan.is_some());
     }
 
     /// Names a pass. The places just after a restart count apart, since the node then recovers.
@@ -143,11 +148,14 @@ impl Places {
         let (aims, request) = (sites.aims()?, self.sent.get(&from).copied().unwrap_or(0));
         let pass = self.pass(aims, Class::Arrival, ("receives", MessageKind::of(packet)?), request);
         self.cause = pass.place;
+        let is_stream = matches!(packet.segment, Segment::Data { .. });
+        if self.is_swept {
+            return self.sweep_arrival((node, pass), is_stream, sites);
+        }
         let chosen = self.choose(aims, [pass].into_iter());
         if chosen.is_none() && aims.list.is_none() {
             return None;
         }
-        let is_stream = matches!(packet.segment, Segment::Data { .. });
         let mut families = AT_ARRIVAL.to_vec();
         families
             .retain(|it| self.allows(node, *it, sites) && (is_stream || *it == Family::LATE_WAKE));
@@ -182,7 +190,7 @@ impl Places {
         }
         let file = kernel.undecided_file();
         kernel.decide_call(&mut |point| {
-            let place = self.choose_call(point, file.as_deref(), env.sites()?);
+            let place = self.choose_call((env.node(), point), file.as_deref(), env.sites()?);
             // These seeds crash a cheap node again and again instead.
             let is_constant =
                 !self.is_cheap && env.sites()?.aims().is_some_and(|aims| is_constant(point, aims));
@@ -203,7 +211,7 @@ impl Places {
     }
 
     /// Returns the place of a call if it gets this fault.
-    fn choose_call(&self, point: &Point, file: Option<&[u8]>, sites: &mut Sites) -> Option<u64> {
+    fn choose_call(&self, (node, point): (NodeId, &Point), file: Option<&[u8]>, sites: &mut Sites) -> Option<u64> {
         if point.is_choice || !sites.allows(point) {
             return None;
         }
@@ -220,6 +228,9 @@ impl Places {
                 context,
             ),
         };
+        if self.is_swept {
+            return self.sweep_call((node, pass), point, sites).then_some(pass.place);
+        }
         list(aims, self.now, pass, 1);
         self.choose(aims, [pass].into_iter()).map(|_| pass.place)
     }
@@ -237,7 +248,7 @@ impl Places {
 
     /// Passes the places of printed lines.
     pub(crate) fn prints(&mut self, printed: &str, sites: Option<&mut Sites>) {
-        if self.lookouts.is_empty() && !self.is_active {
+        if self.is_swept || self.lookouts.is_empty() && !self.is_active {
             return;
         }
         let printed = without_colours(printed);
@@ -260,13 +271,16 @@ impl Places {
         let kernel = running.kernel();
         if let Some(sites) = env.sites().filter(|_| self.is_active) {
             self.try_actions(kernel, sites);
-            self.follow_syncs(kernel, sites);
+            if !self.is_swept {
+                self.follow_syncs(kernel, sites);
+            }
             self.passes.clear();
         }
         kernel.write_back(&mut |point| env.fires(point));
         if let Some(aims) = env.sites().and_then(Sites::aims) {
             self.lose_cached(kernel, aims);
-            self.lookouts.iter_mut().for_each(|lookout| lookout.strike(aims, self.now));
+            let lookouts = self.lookouts.iter_mut().filter(|_| !self.is_swept);
+            lookouts.for_each(|lookout| lookout.strike(aims, self.now));
         }
     }
 
@@ -274,6 +288,7 @@ impl Places {
         kernel.visit_file_operations(&mut |position, operation, path| {
             let pass = self.pass(aims, Class::File, (verb(operation), FileKind(path)), 0);
             self.passes.push((pass, Act::File(operation), position));
+            self.has_written = true;
         });
         for (position, action) in kernel.pending_actions().iter().enumerate() {
             if let Action::Send { to, packet } = action
@@ -304,8 +319,8 @@ impl Places {
         faults
     }
 
-    fn try_actions(&mut self, kernel: &mut Kernel, sites: &mut Sites) -> Option<()> {
-        self.pass_actions(kernel, sites.aims()?);
+    /// Returns the pass of the step that a seed gives a fault, by its position, and that fault.
+    fn choose_action(&self, kernel: &Kernel, sites: &mut Sites) -> Option<(usize, Fault)> {
         if sites.aims()?.list.is_some() {
             for &(pass, act, position) in &self.passes {
                 let faults = distinct(&self.faults(kernel, (act, position), sites));
@@ -314,10 +329,19 @@ impl Places {
         }
         let chosen = self.choose(sites.aims()?, self.passes.iter().map(|(pass, ..)| *pass));
         let chosen = chosen.filter(|_| self.cached.is_none())?;
-        let (Pass { place, .. }, act, position) = self.passes[chosen.position];
+        let (_, act, position) = self.passes[chosen.position];
         let faults = self.faults(kernel, (act, position), sites);
+        Some((chosen.position, chosen.fault(sites.aims()?, &faults)?))
+    }
+
+    fn try_actions(&mut self, kernel: &mut Kernel, sites: &mut Sites) -> Option<()> {
+        self.pass_actions(kernel, sites.aims()?);
+        let (nth, fault) = match self.is_swept {
+            true => self.sweep_actions(kernel, sites)?,
+            false => self.choose_action(kernel, sites)?,
+        };
+        let (Pass { place, .. }, _, position) = self.passes[nth];
         let (aims, actions) = (sites.aims()?, kernel.pending_actions());
-        let fault = chosen.fault(aims, &faults)?;
         let moment = match fault {
             Fault::Before(_) => after_actions(actions, position),
             Fault::After(_) => after_actions(actions, position + 1),
@@ -330,7 +354,8 @@ impl Places {
                     aims.rng.within(1..=unsynced(actions, position)) as usize
                 };
                 kernel.aim_write_back(position - back, family);
-                self.cached = Some((place, *aims.rng.pick(&[0, 0, 1, 4, 16])));
+                let steps = if self.is_swept { 0 } else { *aims.rng.pick(&[0, 0, 1, 4, 16]) };
+                self.cached = Some((place, steps));
                 return Some(());
             }
         };

@@ -46,7 +46,7 @@ where
             return;
         }
         if let Some(grace) = self.grace_at(self.elapsed.get()) {
-            self.stop.ask(grace, env);
+            self.stop.ask(grace, &self.places, env);
         }
         if self.stop.advance(env.now()) {
             self.send_stop_signal();

@@ -20,6 +20,7 @@ use serde::de::DeserializeOwned;
 use stormglass_machine::Time;
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::internal::cancel;
+use stormglass_simulator::internal::strategy::sweep::{Swept, SweptRun};
 use stormglass_simulator::{
     Deviation, Failure, FatalStep, Isolation, Menu, Outcome, Recorded, Replayed, RequestNumber,
     STEP_RETURNS, Signature, Transcript, Violation,
@@ -78,6 +79,8 @@ struct Isolated<'s> {
     reuses_processes: Cell<bool>,
     has_learned: Cell<bool>,
     failing_plan: Cell<Option<String>>,
+    selected: Cell<Option<SweptRun>>,
+    swept: Cell<Option<Swept>>,
     /// The whole runs that an expensive scenario has made from snapshots, by their seeds and plans.
     remembered: RefCell<BTreeMap<(u64, String), Replayed>>,
 }
@@ -109,6 +112,8 @@ impl<'s> Isolated<'s> {
             reuses_processes: false.into(),
             has_learned: false.into(),
             failing_plan: None.into(),
+            selected: None.into(),
+            swept: None.into(),
             remembered: RefCell::default(),
         }
     }
@@ -128,10 +133,12 @@ impl<'s> Isolated<'s> {
     ) -> Result<T, ExitStatus> {
         cancel::check();
         let (scenario, beyond, known) = (self.scenario, self.beyond, &*self.known.borrow());
+        let selected = self.selected.get();
         let mut child = |to: &mut dyn Write| {
             // Never dropped: the process ends now, and machines may run long destructors.
             let world: &dyn AnyWorld = Box::leak(scenario.world_here(beyond));
             world.continue_after(known);
+            world.select_swept(selected);
             let result = work(world, &mut |event| send_event(event, to));
             send_answer(&(result, world.totals()), to);
         };
@@ -161,7 +168,8 @@ impl<'s> Isolated<'s> {
         };
         let mut stack = self.stack.as_ref().filter(|_| uses_snapshots)?.borrow_mut();
         let order = order.with_plan(|plan| portable(&*self.here, plan));
-        let (replayed, totals, plan) = stack.run(order, &self.known.borrow())?;
+        let (replayed, totals, plan, swept) = stack.run(order, &self.known.borrow())?;
+        self.swept.set(swept);
         self.failing_plan.set(plan);
         self.totals.borrow_mut().add(totals);
         Some(replayed)
@@ -169,7 +177,7 @@ impl<'s> Isolated<'s> {
 
     /// [`resume`](Isolated::resume) for a plan. An expensive run is not made twice.
     fn resume_plan(&self, seed: u64, plan: &[Deviation], most_events: u64) -> Option<Replayed> {
-        let resume = || self.resume(Order { seed, plan: Some(plan), most_events, future: None });
+        let resume = || self.resume(Order { seed, plan: Some(plan), most_events, future: None, swept: None });
         if plan.len() > LONGEST_REMEMBERED || !self.scenario.is_expensive() {
             return resume();
         }
@@ -266,7 +274,7 @@ impl AnyWorld for Isolated<'_> {
         self.learn();
         self.failing_plan.take();
         if let Some(replayed) =
-            self.resume(Order { seed, plan: None, most_events: u64::MAX, future: None })
+            self.resume(Order { seed, plan: None, most_events: u64::MAX, future: None, swept: self.selected.get() })
         {
             return replayed.outcome;
         }
@@ -276,10 +284,20 @@ impl AnyWorld for Isolated<'_> {
             self.totals.borrow_mut().add(totals);
             return outcome;
         }
-        self.make(RunOf::Seed(seed), &|world, fatal| match fatal {
-            Some(_) => world.record(seed, fatal).outcome,
-            None => world.search(seed),
-        })
+        let (outcome, swept) = self.make(RunOf::Seed(seed), &|world, fatal| match fatal {
+            Some(_) => (world.record(seed, fatal).outcome, None),
+            None => (world.search(seed), world.swept()),
+        });
+        self.swept.set(swept);
+        outcome
+    }
+
+    fn select_swept(&self, run: Option<SweptRun>) {
+        self.selected.set(run);
+    }
+
+    fn swept(&self) -> Option<Swept> {
+        self.swept.take()
     }
 
     fn failing_plan(&self) -> Option<Vec<Deviation>> {
@@ -343,7 +361,7 @@ impl AnyWorld for Isolated<'_> {
                 seed,
                 plan: Some(plan),
                 most_events,
-                future: Some((after, other)),
+                future: Some((after, other)), swept: None,
             })
         {
             return (replayed.outcome, Orders::new());

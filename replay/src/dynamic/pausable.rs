@@ -3,6 +3,7 @@
 use std::cell::RefCell;
 
 use serde::{Deserialize, Serialize};
+use stormglass_simulator::internal::strategy::sweep::SweptRun;
 use stormglass_simulator::internal::{SharedStart, Underway};
 use stormglass_simulator::{Deviation, Replayed, Scenario, World};
 
@@ -16,12 +17,19 @@ pub struct Order<P = Vec<Deviation>> {
     pub(crate) most_events: u64,
     /// After so many events, the run of the plan continues with the choices of this seed.
     pub(crate) future: Option<(u64, u64)>,
+    /// The run of a sweep that takes the place of the seed.
+    pub(crate) swept: Option<SweptRun>,
 }
 
 impl<P> Order<P> {
+    /// The seed that decides its warm-up, unless it is a swept run.
+    fn start<S: Scenario>(&self, world: &World<'_, S>) -> Option<u64> {
+        self.swept.is_none().then(|| world.start_of(self.seed))
+    }
+
     pub(crate) fn with_plan<T>(self, convert: impl FnOnce(P) -> T) -> Order<T> {
-        let Order { seed, plan, most_events, future } = self;
-        Order { seed, plan: plan.map(convert), most_events, future }
+        let Order { seed, plan, most_events, future, swept } = self;
+        Order { seed, plan: plan.map(convert), most_events, future, swept }
     }
 }
 
@@ -53,8 +61,8 @@ enum Stage {
     Plan(Box<Underway>),
     /// The run of a seed before its warm-up.
     Seed,
-    /// The same after it, with the seed that has decided it.
-    Warm(SharedStart, u64),
+    /// The same after it, with the seed that has decided it. A sweep has a start of its own.
+    Warm(SharedStart, Option<u64>),
 }
 
 impl<'w, 's, S: Scenario> TypedRun<'w, 's, S> {
@@ -79,8 +87,8 @@ impl<S: Scenario> Pausable for TypedRun<'_, '_, S> {
                 .then_some(())?;
             }
             Stage::Seed => {
-                self.stage =
-                    Stage::Warm(world.run_shared_start(order.seed)?, world.start_of(order.seed));
+                world.select_swept(order.swept);
+                self.stage = Stage::Warm(world.run_shared_start(order.seed)?, order.start(&world));
             }
             Stage::Warm(..) => return None,
         }
@@ -94,7 +102,7 @@ impl<S: Scenario> Pausable for TypedRun<'_, '_, S> {
                 world.can_continue_as(run, order.seed, plan, order.most_events)
                     && order.future.is_none_or(|(after, _)| world.can_have_future(plan, after))
             }
-            (Stage::Warm(_, start), None) => world.start_of(order.seed) == *start,
+            (Stage::Warm(_, start), None) => order.start(&world) == *start,
             _ => false,
         }
     }
@@ -112,7 +120,10 @@ impl<S: Scenario> Pausable for TypedRun<'_, '_, S> {
             (Stage::Plan(run), Some((after, other))) => {
                 (world.finish_future(*run, after, other, None), None)
             }
-            (Stage::Warm(start, _), _) => world.search_from(&start, order.seed),
+            (Stage::Warm(start, _), _) => {
+                world.select_swept(order.swept);
+                world.search_from(&start, order.seed)
+            }
             (Stage::Seed, _) => return None,
         };
         Some((Replayed { outcome, matched: Vec::new() }, plan))

@@ -8,6 +8,7 @@
 //! reads the next order. If that has another beginning, the process ends, and its parent gets the order.
 
 use serde::{Deserialize, Serialize};
+use stormglass_simulator::internal::strategy::sweep::Swept;
 use stormglass_simulator::internal::{Link, Snapshots, Split};
 use stormglass_simulator::{Replayed, Signature};
 
@@ -19,8 +20,8 @@ use crate::dynamic::world::{AnyWorld, Simulate};
 /// Number of orders that may fail before all runs begin at the start. A machine that ends its process makes them fail.
 const MOST_FAILURES: u32 = 3;
 
-/// A run, its totals, and its [plan](AnyWorld::failing_plan) in JSON.
-type Finished = (Replayed, Totals, Option<String>);
+/// A run, its totals, its [plan](AnyWorld::failing_plan) in JSON, and its [observations](AnyWorld::swept).
+type Finished = (Replayed, Totals, Option<String>, Option<Swept>);
 
 #[derive(Serialize, Deserialize)]
 enum Reply {
@@ -114,7 +115,7 @@ fn serve(world: &dyn AnyWorld, snapshots: &dyn Snapshots, link: &mut dyn Link) {
         let Some(events) = run.run_to_pause(&order, &previous) else {
             let Some((replayed, plan)) = run.finish(&order) else { break Reply::Failed };
             let plan = plan.and_then(|plan| world.to_json(&plan).ok());
-            break Reply::Done(Box::new((replayed, world.totals(), plan)), skipped);
+            break Reply::Done(Box::new((replayed, world.totals(), plan, world.swept())), skipped);
         };
         run.freeze();
         loop {

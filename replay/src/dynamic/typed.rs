@@ -6,6 +6,7 @@ use std::rc::Rc;
 
 use stormglass_machine::NodeId;
 use stormglass_simulator::any::AnyScenario;
+use stormglass_simulator::internal::strategy::sweep::{Swept, SweptRun};
 use stormglass_simulator::{
     Checkpoints, Deviation, FatalStep, Menu, Outcome, Recorded, Replayed, RequestNumber, RequestOf,
     Scenario, Signature, Transcript, Watch, World,
@@ -116,6 +117,14 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
 
     fn search(&self, seed: u64) -> Outcome {
         self.world.borrow_mut().search(seed)
+    }
+
+    fn select_swept(&self, run: Option<SweptRun>) {
+        self.world.borrow_mut().select_swept(run);
+    }
+
+    fn swept(&self) -> Option<Swept> {
+        self.world.borrow().swept()
     }
 
     fn record(&self, seed: u64, fatal: Option<&FatalStep>) -> Recorded {

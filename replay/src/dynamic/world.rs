@@ -3,6 +3,7 @@
 use std::io::Cursor;
 
 use stormglass_simulator::any::AnyScenario;
+use stormglass_simulator::internal::strategy::sweep::{Swept, SweptRun};
 use stormglass_simulator::{
     Deviation, Difference, FatalStep, Menu, Outcome, Recorded, Replayed, RequestNumber, Signature,
     Transcript, first_difference_of,
@@ -119,6 +120,14 @@ pub trait AnyWorld {
     /// The deviations of the last [search](AnyWorld::search), if it has failed and has recorded them.
     #[doc(hidden)]
     fn failing_plan(&self) -> Option<Vec<Deviation>> {
+        None
+    }
+    /// See [`World::select_swept`].
+    #[doc(hidden)]
+    fn select_swept(&self, _run: Option<SweptRun>) {}
+    /// See [`World::swept`].
+    #[doc(hidden)]
+    fn swept(&self) -> Option<Swept> {
         None
     }
     /// The [inputs](Scenario::inputs) that are known without a run.

@@ -95,7 +95,7 @@ impl Planner {
             planner: self,
             plan,
         };
-        if let (Some(SeedKind::Few { .. }), Some(guide)) = (*kind, &guide)
+        if let (Some(SeedKind::Few { .. } | SeedKind::Timing), Some(guide)) = (*kind, &guide)
             && !episodes.has_few(guide)
         {
             *kind = Some(SeedKind::Storm);

@@ -10,6 +10,7 @@ use crate::decisions::Decisions;
 use crate::faults::{Clog, Crash, Cut, Fate, LONGEST_DELAY, Pause, Shape, Step};
 use crate::strategy::effort::{PLACE_SEEN, PLACE_TRIED};
 use crate::strategy::places::{Aiming, Aims, Harm, Moment, Strike};
+use crate::strategy::sweep::Tracker;
 use crate::strategy::{Outage, PlacePlan, Profile, SeedKind, Strategy};
 use crate::{Counters, Deviation, Faults, Scenario, World};
 
@@ -28,11 +29,13 @@ fn is_allowed(harm: Harm, faults: &Faults) -> bool {
 
 impl<S: Scenario> World<'_, S> {
     /// Lets programs aim in the run whose plan was just drawn. Returns false if they have no reason to.
-    pub(crate) fn begin_aims(&self, seed: u64, kind: SeedKind, sites: &mut Sites) -> bool {
-        let plan = if let SeedKind::Places(plan) = kind { Some(plan) } else { None };
-        let strategy = self.scenario.strategy().filter(|it| it.has_aims || plan.is_some());
-        let Some(strategy) = strategy else { return false };
+    pub(crate) fn begin_aims(&self, seed: u64, kind: Option<SeedKind>, sites: &mut Sites) -> bool {
+        let plan = if let Some(SeedKind::Places(plan)) = kind { Some(plan) } else { None };
+        let has_reason =
+            |it: &&Strategy| it.has_aims && kind.is_some() || plan.is_some() || self.swept.is_some();
+        let Some(strategy) = self.scenario.strategy().filter(has_reason) else { return false };
         let mut aims = self.new_aims(strategy, seed, plan);
+        aims.sweep = self.swept.map(Tracker::new);
         let trial = plan.and_then(|plan| plan.trial);
         aims.trial = trial.and_then(|nth| self.scenario.profile()?.trials.nth(nth, &mut aims.rng));
         sites.set_search_state(aims);
@@ -122,6 +125,10 @@ impl<S: Scenario> Run<'_, '_, S> {
         while let Some(strike) = self.aims().and_then(|aims| aims.strikes.pop()) {
             self.strike_place(step, earlier_effects, strike);
         }
+        let calls = self.cluster.history().calls().len();
+        if let Some(tracker) = self.aims().and_then(|aims| aims.sweep.as_mut()) {
+            tracker.note_calls(calls);
+        }
     }
 
     fn strike_place(&mut self, step: &Step, earlier_effects: u32, strike: Strike) -> Option<()> {
@@ -143,6 +150,7 @@ impl<S: Scenario> Run<'_, '_, S> {
         let at = step.now.since(Time::ZERO).saturating_add(delay);
         let left = aims.phase.end.checked_sub(at)?;
         let lasts = lasts
+            .or_else(|| aims.sweep.as_ref()?.lasts())
             .unwrap_or_else(|| self.world.draw_outage((node, harm), at, strategy, aims))
             .min(left);
         let all = [&self.world.settings.faults, strategy.limits.of(node)];

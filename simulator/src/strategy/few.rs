@@ -1,5 +1,7 @@
 //! Seeds with one or two faults. They are cheap, their failures are nearly minimal, and no fault hides another.
 //!
+//! Seeds of timing combine some of the same kinds.
+//!
 //! The first fault goes through all kinds in turn, and in each round to the next server. The second one is random.
 
 use std::time::Duration;
@@ -51,6 +53,10 @@ const ROUND: [Kind; 18] = [
     Kind::Cut,
 ];
 
+/// The further kinds in a seed of timing. None restarts a node.
+const TIMING: [Kind; 5] =
+    [Kind::SlowLink, Kind::Packets, Kind::Clog, Kind::Pause, Kind::Calls(Theme::Reset)];
+
 /// One fault that is being drawn.
 struct Strike<'g> {
     guide: &'g Guide<'g>,
@@ -72,6 +78,18 @@ impl Episodes<'_> {
         self.strike(&Strike { guide, kind: kinds[place], nth, latest, is_first: true }, odds);
         if self.rng.below(4) <= round.min(2) {
             let (kind, nth) = (*self.rng.pick(&kinds), self.rng.next_u32().into());
+            self.strike(&Strike { guide, kind, nth, latest, is_first: false }, odds);
+        }
+    }
+
+    /// Draws the faults of a seed of [timing](super::SeedKind::Timing): the order of threads, and each further kind in one
+    /// of three seeds.
+    pub(super) fn timing(&mut self, guide: &Guide<'_>, latest: Duration, odds: &mut Odds) {
+        let allowed = self.kinds(guide);
+        let further = TIMING.into_iter().filter(|kind| allowed.contains(kind));
+        let further = Vec::from_iter(further.filter(|_| self.rng.below(3) == 0));
+        for kind in [Kind::Calls(Theme::Order)].into_iter().chain(further) {
+            let nth = self.rng.next_u32().into();
             self.strike(&Strike { guide, kind, nth, latest, is_first: false }, odds);
         }
     }
@@ -182,7 +200,7 @@ impl Episodes<'_> {
             true => time_in(&mut self.rng, &LONG).min(room),
             false => guide.profile.outage(&mut self.rng, node, self.settings.latency, room),
         };
-        let needs = lasts.max((lasts * 2).saturating_sub(guide.strategy.slack));
+        let needs = guide.strategy.span_of_outage(lasts);
         let anywhere = warm + lead..usual.saturating_sub(needs).max(warm + lead * 2);
         // A second fault often comes within the first, or in the recovery from it.
         let earlier = self

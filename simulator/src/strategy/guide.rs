@@ -5,9 +5,7 @@ use std::time::Duration;
 use stormglass_machine::{NodeId, Rng};
 
 use super::times::{fit_outages, gather_requests, times_of_requests};
-use super::timing::LONGEST_EXTENSION;
 use super::{Profile, SeedKind, Strategy};
-use crate::Deviation;
 use crate::faults::{Episodes, Faults, Odds, Shape, Tuned, in_order};
 
 /// The knowledge with which a seed draws its plan.
@@ -77,10 +75,15 @@ impl Episodes<'_> {
     ) {
         let (strategy, usual) = (guide.strategy, self.settings.storm);
         self.rng = Rng::new(self.seed, "guide", 0);
-        let kept = self.planner.kept_extension;
-        let latest = usual + kept.unwrap_or_else(|| self.longest_extension(guide, kind));
+        let (kept, warm_up) = (self.planner.kept_extension, self.scenario.warm_up());
+        let longest = match kind {
+            SeedKind::Few { .. } => strategy.longest_extension(self.settings, warm_up, guide.profile),
+            _ => Duration::ZERO,
+        };
+        let latest = usual + kept.unwrap_or(longest);
         match kind {
             SeedKind::Few { nth } => self.few(guide, nth, latest, odds),
+            SeedKind::Timing => self.timing(guide, latest, odds),
             SeedKind::Storm => self.thin_out(first),
             SeedKind::Random | SeedKind::Places(_) => {}
         }
@@ -88,15 +91,10 @@ impl Episodes<'_> {
         let needed = fit_outages(&mut self.plan[first..], strategy, latest).saturating_sub(usual);
         let extension =
             kept.unwrap_or(Duration::from_secs(needed.as_millis().div_ceil(1_000) as u64));
-        if !extension.is_zero() {
-            times_of_requests(self.plan).filter(|at| **at > usual).for_each(|at| *at += extension);
-            self.plan.push(Deviation::Knob(Tuned::extending(extension)));
-        }
-        if guide.profile.has_no_refusals {
-            self.plan.push(Deviation::Knob(Tuned::without_refusals()));
-        }
+        times_of_requests(self.plan).filter(|at| **at > usual).for_each(|at| *at += extension);
+        self.plan.extend(Tuned::of_search(extension, Some(guide.profile)));
         if strategy.moves_requests {
-            let phase = self.scenario.warm_up()..usual + extension;
+            let phase = warm_up..usual + extension;
             gather_requests(self.plan, &phase, self.settings.latency, &mut self.rng);
         }
     }
@@ -104,16 +102,6 @@ impl Episodes<'_> {
     /// Applies the limits of nodes to the episodes from position `first` on.
     pub(crate) fn narrow(&mut self, strategy: &Strategy, first: usize) {
         self.plan.extract_if(first.., |it| !strategy.limits.narrow(it)).for_each(drop);
-    }
-
-    /// A longer run must stay far below the bound of events.
-    fn longest_extension(&self, guide: &Guide<'_>, kind: SeedKind) -> Duration {
-        if !guide.strategy.extends || !matches!(kind, SeedKind::Few { .. }) {
-            return Duration::ZERO;
-        }
-        let phases = self.settings.max_events / 16 / guide.profile.events.max(1);
-        let phase = self.settings.storm - self.scenario.warm_up();
-        Duration::from_secs(phase.as_secs().saturating_mul(phases)).min(LONGEST_EXTENSION)
     }
 
     /// Keeps about 4 to 32 episodes. Each restart is expensive, and a system that is never up shows nothing.

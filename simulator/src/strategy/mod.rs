@@ -5,6 +5,7 @@
 //!
 //! | module | job |
 //! |---|---|
+//! | [`sweep`] | breaks each step of each request once, before the seeds |
 //! | `seed_plan` | maps a seed to its [`SeedPlan`]; begin here |
 //! | `guide` | completes the faults of a seed by the profile |
 //! | `few` | draws the faults of a seed that has one or two |
@@ -22,6 +23,7 @@ mod limits;
 pub mod places;
 mod profile;
 mod seed_plan;
+pub mod sweep;
 pub(crate) mod times;
 pub(crate) mod timing;
 
@@ -34,7 +36,8 @@ pub use self::limits::{Bound, Limits, NodeFaults, Outage};
 pub use self::profile::{Observations, Profile};
 pub use self::seed_plan::{Class, PlacePlan, SeedKind, SeedPlan};
 pub use self::times::leaves_room;
-use crate::Deviation;
+use self::timing::LONGEST_EXTENSION;
+use crate::{Deviation, Settings};
 
 /// The rules by which the seeds of a scenario choose their faults.
 #[derive(Clone, Debug, Default)]
@@ -43,6 +46,8 @@ pub struct Strategy {
     pub learns: bool,
     /// Some seeds [try places](SeedKind::Places).
     pub tries_places: bool,
+    /// The workload of the sweep, if the scenario can have one.
+    pub swept: Option<sweep::Workload>,
     /// The test has aims of its own, which all seeds follow.
     pub has_aims: bool,
     /// The faults of single nodes.
@@ -141,5 +146,22 @@ impl Strategy {
     pub fn room(&self, at: Duration, end: Duration) -> Duration {
         let left = end.saturating_sub(at);
         left.min((left + self.slack) / 2)
+    }
+
+    /// The part of the fault phase whose [room](Strategy::room) an outage fills.
+    pub(crate) fn span_of_outage(&self, lasts: Duration) -> Duration {
+        lasts.max((lasts * 2).saturating_sub(self.slack))
+    }
+
+    /// The time by which a run may lengthen its fault phase. It must stay far below the bound of events.
+    pub(crate) fn longest_extension(
+        &self,
+        settings: &Settings,
+        warm_up: Duration,
+        profile: &Profile,
+    ) -> Duration {
+        let phases = settings.max_events / 16 / profile.events.max(1) * u64::from(self.extends);
+        let phase = settings.storm - warm_up;
+        Duration::from_secs(phase.as_secs().saturating_mul(phases)).min(LONGEST_EXTENSION)
     }
 }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_machine::{Effect, Machine, NodeId, Rng};
 
 use super::places::{Aims, Trials};
+use super::times::whole_millis;
 use crate::{Cluster, Event, Scenario, Watch, World};
 
 /// No outage aims at a longer timeout.
@@ -50,6 +51,19 @@ impl Profile {
             nodes.retain(|node| weight(node) > (false, 0));
         }
         nodes
+    }
+
+    /// The lengths of delays that just exceed a cheap timeout of one of two nodes, the shortest first.
+    pub(crate) fn beyond_timeouts(
+        &self,
+        nodes: [NodeId; 2],
+        latency: Duration,
+        longest: Duration,
+    ) -> Vec<Duration> {
+        let own = self.timeouts.iter().filter(|(node, _)| nodes.contains(node)).map(|it| it.1);
+        let beyond = |timeout: Duration| whole_millis(timeout * 21 / 20 + latency * 2);
+        let fitting = own.filter(|it| (latency * 4..CHEAP).contains(it)).map(beyond);
+        BTreeSet::from_iter(fitting.filter(|it| *it <= longest)).into_iter().collect()
     }
 
     /// Draws the length of an outage of a node: mostly just below or beyond a timeout that it or a peer sets.

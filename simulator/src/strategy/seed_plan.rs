@@ -1,33 +1,40 @@
 //! Maps a seed to its plan. No other code takes a seed's number apart.
 //!
 //! A seed of a real application costs seconds, so a campaign may end after twenty. The kinds of seeds therefore take
-//! turns by their numbers, and not by chance: each short range of seeds has all of them. With a learned profile:
-//!
-//! | seed % 6 | before seed 36 | from seed 36 on |
-//! |---|---|---|
-//! | 0, 3 | few faults | few faults |
-//! | 1, 4 | places | places |
-//! | 2, 5 | few faults | a storm |
+//! turns by their numbers, and not by chance: each short range of seeds has all of them, wherever it begins. With a
+//! learned profile, [`CYCLE`] has the turns.
 //!
 //! So seed 7 is the third seed that tries places, and [`PlacePlan::new`] gives its details.
 //!
-//! A new kind of seed is a variant of [`SeedKind`] with a remainder in [`Strategy::kind_of`]. The compiler then points
-//! to `Episodes::follow`, which draws its faults.
+//! A new kind of seed is a variant of [`SeedKind`] with its turns in [`CYCLE`]. The compiler then points to
+//! `Episodes::follow`, which draws its faults.
+
+use std::ops::Range;
 
 use serde::Serialize;
 
+use self::Turn::{Few, Places, Storm, Timing};
 use super::Strategy;
 
-/// Number of the first seeds, which have no storm: two rounds of the kinds of [few faults](super::few). A storm is
-/// expensive, and its failure takes long to shrink. A multiple of [`CYCLE`].
-const OPENING: u64 = 36;
-/// After the opening, so many successive seeds have each kind twice.
-const CYCLE: u64 = 6;
+/// A [`SeedKind`] without its details.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Turn {
+    Few,
+    Places,
+    Timing,
+    Storm,
+}
+
+/// The kinds of twelve successive seeds. A storm is expensive, and its failure takes long to shrink, so storms are rare
+/// and come last.
+const CYCLE: [Turn; 12] =
+    [Few, Places, Few, Few, Places, Timing, Few, Places, Timing, Storm, Places, Storm];
 /// Without a learned profile, this is the first seed that may try places. Such seeds are cheap, and random faults find
 /// the shallow bugs.
 const FIRST_PLACE: u64 = 100;
-/// The first seed with the families of [`Theme::Masking`](super::Theme::Masking), which would hide other failures.
-const FIRST_MASKING: u64 = 100;
+/// Of each 120 seeds, these have the families of [`Theme::Masking`](super::Theme::Masking), which would hide other
+/// failures. Without a learned profile, all seeds from the first of them on do.
+const MASKING: Range<u64> = 100..120;
 /// One of so many seeds lets the whole recovery time pass before its last requests, since some losses show late.
 const PATIENT: u64 = 5;
 
@@ -55,6 +62,8 @@ pub enum SeedKind {
         /// Number of earlier seeds of this kind. It selects the first fault and its target.
         nth: u64,
     },
+    /// Many faults of timing, and no crash, which could heal a broken state.
+    Timing,
     /// Many faults of many families.
     Storm,
     /// No random faults, but some at places of the programs.
@@ -123,22 +132,25 @@ impl Strategy {
     pub fn plan(&self, seed: u64) -> SeedPlan {
         SeedPlan {
             kind: self.kind_of(seed),
-            allows_masking_faults: seed >= FIRST_MASKING,
+            allows_masking_faults: MASKING.start <= if self.learns { seed % MASKING.end } else { seed },
             checks_early: self.is_prompt && !seed.is_multiple_of(PATIENT),
         }
     }
 
     fn kind_of(&self, seed: u64) -> SeedKind {
-        let first_place = if self.learns { 0 } else { FIRST_PLACE };
-        match seed % CYCLE {
-            1 | 4 if self.tries_places && seed >= first_place => {
-                SeedKind::Places(PlacePlan::new((seed - first_place) / 3))
-            }
+        let turn = |it: &Turn| if *it == Places && !self.tries_places { Few } else { *it };
+        let length = CYCLE.len() as u64;
+        let (round, position) = (seed / length, (seed % length) as usize);
+        let own = turn(&CYCLE[position]);
+        let count = |among: &[Turn]| among.iter().filter(|it| turn(it) == own).count() as u64;
+        let nth = round * count(&CYCLE) + count(&CYCLE[..position]);
+        match own {
+            Places if self.learns => SeedKind::Places(PlacePlan::new(nth)),
+            Places if seed >= FIRST_PLACE => SeedKind::Places(PlacePlan::new((seed - FIRST_PLACE) / 3)),
             _ if !self.learns => SeedKind::Random,
-            _ if seed < OPENING && !self.tries_places => SeedKind::Few { nth: seed },
-            _ if seed < OPENING => SeedKind::Few { nth: seed - (seed + 1) / 3 },
-            0 | 3 => SeedKind::Few { nth: seed / 3 + OPENING / 3 },
-            _ => SeedKind::Storm,
+            Few | Places => SeedKind::Few { nth },
+            Timing => SeedKind::Timing,
+            Storm => SeedKind::Storm,
         }
     }
 }
@@ -161,8 +173,21 @@ mod tests {
                     assert_eq!(Some(plan), places.next());
                     assert!(plan.trial.is_none() || plan.trial == trials.next());
                 }
-                kind => assert!(kind == SeedKind::Storm && seed >= OPENING),
+                SeedKind::Random | SeedKind::Timing | SeedKind::Storm => {}
             }
+        }
+    }
+
+    #[test]
+    fn each_range_of_seeds_has_the_same_mixture() {
+        let mixture = |first: u64| {
+            let plans = Vec::from_iter((first..first + 120).map(|seed| of_manifest().plan(seed)));
+            let count = |is: fn(&SeedPlan) -> bool| plans.iter().filter(|it| is(it)).count();
+            let of_kinds = [count(|it| it.kind == SeedKind::Timing), count(|it| it.kind == SeedKind::Storm)];
+            (of_kinds, count(|it| it.allows_masking_faults))
+        };
+        for first in [0, 7, 667_175, u64::MAX - 120] {
+            assert_eq!(mixture(first), ([20, 20], 20));
         }
     }
 

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use stormglass_machine::{Machine, Time};
 
-use super::Strategy;
 use super::times::times_of_requests;
+use super::{Profile, Strategy};
 use crate::decisions::span::LONGEST;
 use crate::faults::span_in_words;
 use crate::{Cluster, Deviation, Scenario, Settings, Tuned, World};
@@ -81,12 +81,15 @@ impl Deviation {
 }
 
 impl Tuned {
-    pub(crate) fn extending(by: Duration) -> Tuned {
-        Tuned { name: EXTENSION.to_owned(), value: by.as_millis() as u64 }
-    }
-
-    pub(crate) fn without_refusals() -> Tuned {
-        Tuned { name: NO_REFUSALS.to_owned(), value: 1 }
+    /// The knobs by which a search passes the extension of its fault phase, and its profile, to a replay.
+    pub(crate) fn of_search(
+        extension: Duration,
+        profile: Option<&Profile>,
+    ) -> impl Iterator<Item = Deviation> + use<> {
+        let has_no_refusals = profile.is_some_and(|it| it.has_no_refusals);
+        let all = [(EXTENSION, extension.as_millis() as u64), (NO_REFUSALS, has_no_refusals.into())];
+        let set = all.into_iter().filter(|(_, value)| *value > 0);
+        set.map(|(name, value)| Deviation::Knob(Tuned { name: name.to_owned(), value }))
     }
 
     /// True if it has no effect before the faults end, so that runs with and without it can share their start.

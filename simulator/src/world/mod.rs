@@ -43,6 +43,7 @@ use crate::faults::{AIMED_FAULTS, Planner, RequestOf};
 use crate::scenario::closures::{NodeCheck, NodeCondition, WorldCheck};
 use crate::scenario::knob::Knobs;
 use crate::scenario::{Asked, Scenario, Settings};
+use crate::strategy::sweep::SweptRun;
 use crate::world::cluster::Cluster;
 use crate::world::run_hash::Chain;
 use crate::{KnownFailure, Signature};
@@ -97,6 +98,8 @@ pub struct World<'s, S: Scenario> {
     pub(crate) tolerated: BTreeMap<String, u64>,
     /// Names of the properties whose violations do not end a run.
     overlooked: Vec<String>,
+    /// The run of a sweep that searches make in place of their seeds.
+    pub(crate) swept: Option<SweptRun>,
     /// The known failures, which are added to the plan of each seed.
     pub(crate) known: Vec<Deviation>,
     /// The failures of listed defects after which this run has continued: the first one, and the latest of each signature.
@@ -178,6 +181,7 @@ impl<'s, S: Scenario> World<'s, S> {
             undecided: Cell::new(0),
             tolerated: BTreeMap::new(),
             overlooked: Vec::new(),
+            swept: None,
             known: Vec::new(),
             excused: Vec::new(),
         };

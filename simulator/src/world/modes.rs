@@ -14,7 +14,7 @@ use crate::world::clients::MOST_CLIENTS;
 use crate::world::cluster::request_rng;
 use crate::world::shared_start::is_setting;
 use crate::{
-    Asked, Cluster, Counters, Event, KnownFailure, RequestNumber, Scenario, Seeds, Settings, World,
+    Asked, Cluster, Counters, Event, KnownFailure, RequestNumber, Scenario, Seeds, Settings, Tuned, World,
     checks::panic,
 };
 
@@ -233,7 +233,7 @@ impl<'s, S: Scenario> World<'s, S> {
     fn draw_with(&mut self, seed: u64, shared: Option<Vec<Deviation>>) -> Search {
         let kind =
             self.scenario.strategy().map_or(SeedKind::Random, |strategy| strategy.plan(seed).kind);
-        self.draw_as(seed, Some(kind), shared)
+        self.draw_as(seed, self.swept.is_none().then_some(kind), shared)
     }
 
     /// Draws a seed as one of a given kind. Without a kind, it has no faults.
@@ -250,6 +250,9 @@ impl<'s, S: Scenario> World<'s, S> {
         let mut ask =
             |count, asked: &mut Vec<Asked<RequestNumber>>| {
                 scenario.requests(count, &mut request_rng(seed), &mut self.asked);
+                if let Some(swept) = &self.swept {
+                    swept.replace_requests(scenario, &self.settings, &mut self.asked);
+                }
                 requests.begin_seed();
                 asked.extend(self.asked.drain(..).map(|Asked { client, at, node, request }| {
                     Asked { client, at, node, request: requests.add(request) }
@@ -265,7 +268,10 @@ impl<'s, S: Scenario> World<'s, S> {
         };
         let odds = self.planner.draw(scenario, settings, knobs, (seed, &mut kind), plan, &mut ask);
         let strategy = scenario.strategy();
-        if strategy.is_some_and(|it| it.plan(seed).checks_early)
+        if let Some(swept) = &self.swept {
+            plan.extend(Tuned::of_search(swept.extension(), scenario.profile()));
+        }
+        if strategy.is_some_and(|it| it.plan(seed).checks_early || it.is_prompt && self.swept.is_some())
             && let Some(last) = scenario.last_requests()
         {
             let (more, begin) = (Deviation::extension(plan), last.begin().since(Time::ZERO));
@@ -303,9 +309,7 @@ impl<'s, S: Scenario> World<'s, S> {
                 sites.limit(strategy.ceilings(seed, profile));
             }
         }
-        let has_places = kind
-            .zip(search.sites.as_mut())
-            .is_some_and(|(kind, sites)| self.begin_aims(seed, kind, sites));
+        let has_places = search.sites.as_mut().is_some_and(|it| self.begin_aims(seed, kind, it));
         let aim = aim.or_else(|| has_places.then(|| Aim::without_rules(seed, &self.settings)));
         search.with_lies(Lies::of(seed, &self.cluster.plan, self.settings.storm)).with_aim(aim)
     }

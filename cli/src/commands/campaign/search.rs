@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_campaign::internal::cancel;
+use stormglass_campaign::internal::{Extras, cancel, usual_swept_runs};
 use stormglass_campaign::{Job, JobResult, Options, Part, Report, Reporter, Runnable};
 use stormglass_exchange::{Collected, Coordinator};
 use stormglass_nightly::Canary;
@@ -111,8 +111,8 @@ impl Results {
     }
 }
 
-/// Runs one job after the other on this machine.
-pub(super) fn here(session: &mut Session, output: &Output, jobs: &[Prepared]) -> Results {
+/// Runs one job after the other on this machine. `sweep` is the user's limit of swept runs.
+pub(super) fn here(session: &mut Session, output: &Output, jobs: &[Prepared], sweep: Option<u64>) -> Results {
     let mut results = Results::default();
     for (Prepared { job, scenario, .. }, ref options) in Prepared::in_turn(session, jobs) {
         let interrupted = session.interrupt.is_raised() && !results.reports.is_empty();
@@ -121,11 +121,9 @@ pub(super) fn here(session: &mut Session, output: &Output, jobs: &[Prepared]) ->
         } else if job.canary {
             results.add_canary(session, job, &Part::search(&**scenario, options));
         } else {
-            let report = cancel::catch(|| match output.has_pages() {
-                true => scenario.campaign_with_pages(options),
-                false => scenario.campaign(options),
-            });
-            match report {
+            let swept_runs = sweep.unwrap_or_else(|| usual_swept_runs(options));
+            let extras = Extras { has_pages: output.has_pages(), swept_runs };
+            match cancel::catch(|| scenario.campaign_with(options, extras)) {
                 Some(report) => results.add(session, output, job, report),
                 // Its preparation was cancelled. Without any report, so is the command.
                 None if results.reports.is_empty() => cancel::check(),

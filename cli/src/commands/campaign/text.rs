@@ -195,10 +195,10 @@ impl Ending<'_> {
             (first != place).then(|| self.reports[nth].heading(&failures[first]))
         };
         for failure in others.iter().take(OTHERS) {
-            let (nth, found @ Found { count, log, trouble, .. }) = *failure;
+            let (nth, found @ Found { log, trouble, .. }) = *failure;
             let signature = self.reports[nth].heading(found);
-            let (title, seeds) = (self.title(*failure), self.reports[nth].seeds_run);
-            let _ = write_line!(text, "  in {count} of {seeds} seeds{title}: {signature}");
+            let (title, extent) = (self.title(*failure), self.reports[nth].extent(found));
+            let _ = write_line!(text, "  in {extent}{title}: {signature}");
             if let Some(other) = same_cause(*failure) {
                 let _ = write_line!(text, "    probably the same cause: {other}");
             }

@@ -5,15 +5,21 @@
 
 use std::time::Duration;
 
-use stormglass_machine::Time;
 use stormglass_machine::internal::Point;
+use stormglass_machine::{FaultFamily, Time};
 
 use super::aftermath::Aftermath;
+use crate::faults::FULL_DISK;
+use crate::files::{FileId, O_APPEND};
 use crate::internal::{Family, Reason};
 use crate::{Errno, Kernel};
 
 /// Time for which a disk stays full.
 const FULL_FOR: Duration = Duration::from_millis(500);
+
+/// A full disk refuses a short append only at the end of a block, which few runs reach. The program cannot tell where its
+/// blocks end, so this fault takes the next append to be there.
+const FULL_AT_APPEND: FaultFamily = FULL_DISK.described_as("an append needs a new block: the disk fills up");
 
 /// A call on a file that a fault may affect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,16 +70,22 @@ impl DiskErrors {
 impl Kernel {
     /// Wakes one thread that waits before a call, and asks for its fault. Returns false if there is none.
     #[inline]
-    pub(crate) fn decide_queued_call(&mut self, fires: impl FnOnce(&Point) -> bool) -> bool {
+    pub(crate) fn decide_queued_call(&mut self, mut fires: impl FnMut(&Point) -> bool) -> bool {
         if !self.threads.waits_for_disk() {
             return false;
         }
+        let appends = |file: &FileId| self.files.flags(*file).is_ok_and(|it| it & O_APPEND != 0);
+        let appended = self.undecided_handle().filter(appends);
         let mut calls = [DiskCall::Write, DiskCall::Sync].into_iter();
         let Some(call) = calls.find(|call| self.wake_undecided(*call)) else { return false };
-        match (call, fires(call.family().row().point)) {
-            (DiskCall::Write, true) => self.fill_disk(),
-            (DiskCall::Write, false) => {}
-            (DiskCall::Sync, fails) => self.disk_errors.next_sync_fails = fails,
+        let occurs = fires(call.family().row().point);
+        if call == DiskCall::Sync {
+            self.disk_errors.next_sync_fails = occurs;
+            return true;
+        }
+        self.files.at_end_of_block = appended.filter(|_| fires(FULL_AT_APPEND.point()));
+        if occurs || self.files.at_end_of_block.is_some() {
+            self.fill_disk();
         }
         true
     }

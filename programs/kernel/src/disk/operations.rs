@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::order::Scope;
 use super::write_back::Event;
 use crate::descriptors::Object;
-use crate::files::{Edit, Handle, Ino};
+use crate::files::{Edit, FileId, Handle, Ino};
 use crate::internal::{Family, Reason};
 use crate::{Action, DiskCall, Kernel};
 
@@ -94,6 +94,10 @@ impl Kernel {
 
     /// The path of the file whose write or sync is the next to be [decided](Kernel::decide_call).
     pub fn undecided_file(&self) -> Option<Vec<u8>> {
+        self.files.path_of(self.files.handle(self.undecided_handle()?).ok()?).ok()
+    }
+
+    pub(super) fn undecided_handle(&self) -> Option<FileId> {
         let mut queued = [DiskCall::Write, DiskCall::Sync].into_iter().flat_map(|call| {
             let on = Reason::Disk(call);
             self.threads
@@ -102,8 +106,7 @@ impl Kernel {
         });
         let thread = self.asking.map(|(thread, _)| thread).or_else(|| queued.next())?;
         let (_, object) = self.threads[thread].progress?.held?;
-        let Object::File(file) = self.descriptors.get(object).object else { return None };
-        self.files.path_of(self.files.handle(file).ok()?).ok()
+        if let Object::File(file) = self.descriptors.get(object).object { Some(file) } else { None }
     }
 
     /// Aims a fault of the page cache at the action at a position of the step.

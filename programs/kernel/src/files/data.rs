@@ -145,7 +145,8 @@ impl Files {
         }
         let is_direct = open.is_direct();
         let (wanted, length) = (length, content.fitting(at, length, self.free_pages(inode)));
-        if length == 0 {
+        let needs_block = self.at_end_of_block.take_if(|it| *it == file).is_some();
+        if length == 0 || needs_block && self.free_pages(inode) == 0 {
             return Err(self.no_space());
         }
         if length < wanted {

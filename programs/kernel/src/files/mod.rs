@@ -141,6 +141,8 @@ pub struct Files {
     /// Number of pages that fit on the disk.
     capacity: u64,
     has_shortage: bool,
+    /// The next append to this file needs a new block.
+    pub(crate) at_end_of_block: Option<FileId>,
     /// A call has exceeded `RLIMIT_FSIZE`, and its signal is not raised yet.
     pub(crate) has_exceeded_size: bool,
     /// Bytes that the node may still write, or `None` if it has tried more. Overwritten data counts, since the
@@ -185,6 +187,7 @@ impl Files {
             now: Time::ZERO,
             capacity: (16 << 30) / PAGE,
             has_shortage: false,
+            at_end_of_block: None,
             has_exceeded_size: false,
             budget: Some(u64::MAX),
             changes: Vec::new(),

@@ -10,6 +10,7 @@ use stormglass_machine::internal::SearchState;
 use stormglass_machine::{NodeId, Rng, Sites};
 
 use crate::strategy::PlacePlan;
+use crate::strategy::sweep::Tracker;
 
 /// The state of a run that all nodes share, and that outlasts their crashes. Times count from the start of the run.
 #[derive(Clone, Debug)]
@@ -36,6 +37,8 @@ pub struct Aims {
     pub list: Option<BTreeMap<u64, Listed>>,
     /// The place of that list with which the seed begins.
     pub trial: Option<Trial>,
+    /// The state of a swept run.
+    pub sweep: Option<Tracker>,
     /// The faults that each node may get, of [`Harm::all`].
     allowed: Vec<(NodeId, Harm)>,
 }
@@ -59,6 +62,7 @@ impl Aims {
             strikes: Vec::new(),
             list: None,
             trial: None,
+            sweep: None,
             allowed,
         }
     }

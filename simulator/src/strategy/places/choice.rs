@@ -36,7 +36,7 @@ const REST_DIVISOR: u32 = 320;
 const RECOVERIES: u32 = 2 * MOST_TRIES;
 
 /// One pass of a place.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub struct Pass {
     /// The class of the place.
     pub class: Class,

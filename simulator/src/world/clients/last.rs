@@ -9,7 +9,7 @@ use std::time::Duration;
 use stormglass_history::CallId;
 use stormglass_machine::{Machine, NodeId, Time};
 
-use crate::{Cluster, Verdict, Violation};
+use crate::{Asked, Cluster, Verdict, Violation};
 
 /// The rules for the last requests of a scenario with the ghost state `G`.
 pub trait LastRequests<M: Machine, G> {
@@ -22,6 +22,9 @@ pub trait LastRequests<M: Machine, G> {
     /// Judges the calls for such a request so far.
     fn follow_up(&self, cluster: &Cluster<M>, demand: &Demand<M::Response>)
     -> FollowUp<M::Request>;
+
+    /// A request of a client for the sweep: of the type at a position, and the nth of its run.
+    fn example(&self, kind: u32, nth: u64, client: u32, at: Duration) -> Option<Asked<M::Request>>;
 
     /// True if this last request must still wait. `None` stands for the end of the run.
     fn delays(&self, ghost: &G, now: Time, next: Option<&M::Request>) -> bool;

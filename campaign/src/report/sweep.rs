@@ -1,0 +1,83 @@
+//! The line of a report that says how complete its sweep is.
+
+use std::fmt::{self, Formatter};
+
+use stormglass_simulator::Tally;
+
+use super::data::{Found, Report};
+use crate::results::{Share, SweptPart};
+use crate::words::{counted, rounded};
+
+/// Begins the names of the facts of a sweep.
+pub(super) const SWEEP: &str = "sweep: ";
+/// The names of its figures.
+const FIGURES: [&str; 7] =
+    ["requests", "steps", "broken steps", "runs", "runs left", "missed faults", "milliseconds"];
+/// Begins the name of the fact of a failure, which its signature ends. Its `total` counts swept runs, and its `runs` seeds.
+const FAILING: &str = "runs that fail: ";
+
+/// The facts of a report on a sweep. `seeds` are the results of the seeds beside it.
+pub(super) fn facts_of_sweep(part: &SweptPart, seeds: &Share) -> Vec<(String, Tally)> {
+    let (it, millis) = (part.sweep.completeness(), part.elapsed.as_millis() as u64);
+    let values = [it.requests, it.steps, it.broken, it.made, it.left, it.missed, millis];
+    let figures = FIGURES.into_iter().zip(values).map(|(name, total)| (name.to_owned(), 1, total));
+    let failing = part.hits.iter().map(|(signature, hit)| {
+        let seeds = seeds.hits.get(signature).map_or(0, |it| it.count);
+        (format!("{FAILING}{signature}"), seeds, hit.count)
+    });
+    let fact = |(name, runs, total)| (format!("{SWEEP}{name}"), Tally { runs, total, most: total });
+    figures.chain(failing).map(fact).collect()
+}
+
+impl Report {
+    fn of_sweep(&self, name: &str) -> Tally {
+        self.tally(&format!("{SWEEP}{name}"))
+    }
+
+    /// Number of the runs of its sweep.
+    pub fn swept_runs(&self) -> u64 {
+        self.of_sweep("runs").total
+    }
+
+    /// Number of the swept runs with a failure. If there is one, the log is that of the first.
+    pub fn swept_failures(&self, found: &Found) -> u64 {
+        self.of_sweep(&format!("{FAILING}{}", found.signature)).total
+    }
+
+    /// The runs that have a failure, as in `2 swept runs and 1 of 20 seeds`.
+    #[doc(hidden)]
+    pub fn extent(&self, found: &Found) -> String {
+        let seeds = |count| format!("{count} of {} seeds", self.seeds_run);
+        match self.of_sweep(&format!("{FAILING}{}", found.signature)) {
+            Tally { total: 0, .. } => seeds(found.count),
+            Tally { total, runs: 0, .. } => counted(total, "swept run"),
+            Tally { total, runs, .. } => format!("{} and {}", counted(total, "swept run"), seeds(runs)),
+        }
+    }
+
+    pub(super) fn write_sweep(&self, out: &mut Formatter<'_>) -> fmt::Result {
+        let [requests, steps, broken, made, left, missed, millis] =
+            FIGURES.map(|name| self.of_sweep(name).total);
+        let (all, runs) = (counted(steps, "step"), counted(made, "run"));
+        let owner = match requests {
+            0 => "the idle system".to_owned(),
+            _ => counted(requests, "request"),
+        };
+        match (made, steps, left) {
+            (0, ..) => return Ok(()),
+            (_, 0, 0) => write!(out, "  sweep: no step of {owner} can have a fault")?,
+            (_, 0, _) => write!(out, "  sweep: not all steps of {owner} are listed yet")?,
+            (.., 0) => write!(out, "  sweep: each of the {all} of {owner} was broken in each way: {runs}")?,
+            _ => write!(
+                out,
+                "  sweep: {broken} of {all} of {owner} broken in each way: {runs}; {left} or more are \
+                 left, which take about {}",
+                rounded(millis as f64 / 1e3 / made as f64 * left as f64),
+            )?,
+        }
+        if missed > 0 {
+            write!(out, "; {} could not be aimed", counted(missed, "fault"))?;
+        }
+        writeln!(out)
+    }
+}

@@ -1,0 +1,126 @@
+//! Lists the steps of a swept run with the faults that fit them, and breaks the one that the sweep has chosen.
+
+use std::time::Duration;
+
+use stormglass_kernel::internal::{Class, Family};
+use stormglass_kernel::{Action, Kernel};
+use stormglass_machine::internal::Point;
+use stormglass_machine::{NodeId, Sites};
+use stormglass_simulator::internal::strategy::places::{Aiming, Harm, Pass};
+use stormglass_simulator::internal::strategy::sweep::{Visit, Way};
+
+use super::Places;
+use super::faults::{Act, Fault};
+
+impl Places {
+    /// Counts a step of a node. Returns true if it gets its error, which it can have if `may_fail`.
+    fn sweep_error(
+        &self,
+        (node, pass): (NodeId, Pass),
+        [may_fail, may_stop]: [bool; 2],
+        sites: &mut Sites,
+    ) -> Option<bool> {
+        let aims = sites.aims()?;
+        Some(match aims.sweep.as_mut()?.visit(self.now, pass) {
+            Visit::Skip => false,
+            Visit::List => {
+                let ways = [may_fail.then_some(Way::Error), may_stop.then_some(Way::Stop)];
+                aims.list_step((node, self.now), pass, ways.into_iter().flatten().collect());
+                false
+            }
+            Visit::Break(_) => may_fail,
+        })
+    }
+
+    /// The fault of arriving data. The reset of a request comes before its effect, and that of an answer after it.
+    pub(super) fn sweep_arrival(
+        &self,
+        (node, pass): (NodeId, Pass),
+        is_stream: bool,
+        sites: &mut Sites,
+    ) -> Option<Family> {
+        let reset = Family::CONNECTION_RESET;
+        let may_fail = is_stream && self.allows(node, reset, sites);
+        let may_stop = self.allows(node, Family::GRACEFUL_STOP, sites);
+        self.sweep_error((node, pass), [may_fail, may_stop], sites)?.then_some(reset)
+    }
+
+    /// True if a call gets this fault. Faults of timing are left to seeds, which combine many of them.
+    pub(super) fn sweep_call(&self, step: (NodeId, Pass), point: &Point, sites: &mut Sites) -> bool {
+        let is_error = |it: &Family| {
+            it.row().class == Class::Error && it.row().point.shares_family(point)
+        };
+        Family::ALL.iter().any(is_error)
+            && sites.allows_on(step.0, point)
+            && self.sweep_error(step, [true, false], sites) == Some(true)
+    }
+
+    /// The milliseconds until the node gets its signal to stop, if the sweep wants that within a time.
+    pub(crate) fn swept_stop(
+        &self,
+        node: NodeId,
+        within: Duration,
+        sites: Option<&mut Sites>,
+    ) -> Option<u64> {
+        let aims = sites.filter(|_| self.is_swept)?.aims()?;
+        let delay = aims.sweep.as_mut()?.stop(node, self.now, within)?;
+        aims.note_try(0, self.now..self.now);
+        Some(delay.as_millis() as u64)
+    }
+
+    /// Counts the actions of a step. Returns the pass that gets a fault, by its position, and that fault.
+    pub(super) fn sweep_actions(&self, kernel: &Kernel, sites: &mut Sites) -> Option<(usize, Fault)> {
+        for (nth, &(pass, act, position)) in self.passes.iter().enumerate() {
+            let faults = |sites: &mut Sites| {
+                let all = self.faults(kernel, (act, position), sites);
+                swept_faults(&all, act, kernel.pending_actions(), position, self.has_written)
+            };
+            match sites.aims()?.sweep.as_mut()?.visit(self.now, pass) {
+                Visit::Skip => {}
+                Visit::List => {
+                    let ways = faults(sites).into_iter().map(|(way, _)| way).collect();
+                    sites.aims()?.list_step((kernel.node(), self.now), pass, ways);
+                }
+                Visit::Break(chosen) => {
+                    let mut of_way = faults(sites).into_iter().filter(|it| it.0 == chosen.way);
+                    return Some((nth, of_way.nth(chosen.nth)?.1));
+                }
+            }
+        }
+        None
+    }
+}
+
+/// Those of the faults of an action whose effects differ from each other, and from those of the actions around it.
+///
+/// A kill after an action is one before the next. Only after the last message of a step does a power failure follow, so
+/// that the node loses what it has just confirmed.
+fn swept_faults(
+    all: &[Fault],
+    act: Act,
+    actions: &[Action],
+    position: usize,
+    has_written: bool,
+) -> Vec<(Way, Fault)> {
+    let receiver = |action: &Action| if let Action::Send { to, .. } = action { Some(*to) } else { None };
+    let is_first_to = |to| actions[..position].iter().all(|it| receiver(it) != Some(to));
+    let is_last_message = actions[position + 1..].iter().all(|it| receiver(it).is_none());
+    let way_of = |fault: Fault| match (fault, act) {
+        // It holds all messages of the step to that node.
+        (Fault::Before(Harm::Delay(to)), _) => is_first_to(to).then_some(Way::Delay(to)),
+        (Fault::Before(Harm::Isolation), _) => Some(Way::Silence),
+        (Fault::Before(Harm::Crash(_)) | Fault::Cached(_) | Fault::Overtakes(_), _) => {
+            Some(Way::Crash)
+        }
+        (Fault::After(Harm::POWER_FAILURE), Act::Sending) => {
+            (is_last_message && has_written).then_some(Way::Crash)
+        }
+        (Fault::After(Harm::KILL), _) => {
+            let is_last = position + 1 == actions.len();
+            (is_last && !(has_written && matches!(act, Act::Sending))).then_some(Way::Crash)
+        }
+        _ => None,
+    };
+    let distinct = super::distinct(all).into_iter();
+    distinct.filter_map(|fault| Some((way_of(fault)?, fault))).collect()
+}

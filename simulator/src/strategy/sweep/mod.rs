@@ -1,0 +1,130 @@
+//! The sweep: runs each type of request alone, and breaks each of its steps once with each fault that fits.
+//!
+//! Most bugs of applications need one or two requests and one fault. Random seeds find them among hundreds of other
+//! deviations, which an expensive system cannot shrink in time. The sweep tries the small runs in order instead.
+//!
+//! A *step* is one pass of a [place](super::places). A run is deterministic up to its first fault, so the number of a
+//! step in the run without that fault names it. All swept runs have the random numbers of seed 0, and share their start.
+//!
+//! | module | job |
+//! |---|---|
+//! | `queue` | turns the steps that runs have listed into further runs, the cheapest first; begin here |
+//! | `requests` | the requests of a run |
+//! | `tracker` | counts the steps while a run is under way, and tells the programs which one to break |
+
+mod queue;
+mod requests;
+mod tracker;
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use stormglass_machine::NodeId;
+
+pub use self::queue::{Completeness, Sweep, Turn};
+pub use self::tracker::{Tracker, Visit};
+
+/// The seed of all swept runs, and of their logs.
+pub const SEED: u64 = 0;
+
+/// The workload that a sweep can use.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Workload {
+    /// The types of requests, those that change data first. A system without clients has none.
+    pub requests: Vec<String>,
+    /// Two requests can be in flight.
+    pub has_second_client: bool,
+}
+
+impl Workload {
+    /// The workload of so many clients.
+    pub fn new(requests: Vec<String>, clients: usize) -> Workload {
+        Workload { requests, has_second_client: clients > 1 }
+    }
+}
+
+/// One run of a sweep.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SweptRun {
+    /// The type of its request. One request of each earlier type comes before it, so that the system has data. Without a
+    /// type, the run shows the background work of the idle system.
+    request: Option<u32>,
+    /// Without a fault, the run only lists its steps.
+    fault: Option<Break>,
+    sequel: Sequel,
+    /// The time by which its fault phase is longer.
+    extension: Duration,
+}
+
+/// A fault at a step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Break {
+    /// Number of the steps before it, since the request or the previous fault.
+    step: u32,
+    at: Duration,
+    node: NodeId,
+    /// The kind of the fault.
+    pub way: Way,
+    /// Its position among the faults of this kind that fit the step.
+    pub nth: usize,
+    /// Its duration.
+    pub lasts: Duration,
+}
+
+/// The kinds of faults, by their costs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Way {
+    /// A call fails, or a connection is reset.
+    Error,
+    /// The messages to this node are late.
+    Delay(NodeId),
+    /// The node is cut off for a long time.
+    Silence,
+    /// The node is stopped gracefully.
+    Stop,
+    /// The node is killed, or loses its power.
+    Crash,
+}
+
+/// The events that follow the first fault of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum Sequel {
+    Nothing,
+    /// A second client sends a request of this type, while the first request is held.
+    Request(u32),
+    /// The request and its fault are repeated.
+    Repetition {
+        times: u32,
+        interval: Duration,
+        /// No other step of the request has this place, so the fault may hit it in any context.
+        is_only_pass: bool,
+    },
+    /// A second fault.
+    Fault(Break),
+}
+
+/// A step that a run has listed.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Step {
+    number: u32,
+    /// See [`Pass`](super::places::Pass).
+    place: u64,
+    key: u64,
+    name: String,
+    at: Duration,
+    node: NodeId,
+    /// The kind of each fault that fits it.
+    ways: Vec<Way>,
+}
+
+/// The observations of a swept run.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Swept {
+    /// The steps after its request has begun. If it has a fault, those after that fault.
+    steps: Vec<Step>,
+    /// The times at which its request has begun and ended.
+    request: Option<(Duration, Duration)>,
+    /// Number of the faults that have occurred.
+    faults: u32,
+}

@@ -1,0 +1,376 @@
+//! The runs of a sweep, in their order.
+//!
+//! They come in three waves, each of which needs all results of the one before:
+//!
+//! 1. One run without faults for the idle system, and one for each type of request. They list the steps.
+//! 2. The runs with one broken step, in the order of [`Stage`].
+//! 3. A second fault at each step that only the recovery from a first one has shown.
+//!
+//! So the runs do not depend on the number of threads that make them.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::requests::INTERVAL;
+use super::{Break, Sequel, Step, Swept, SweptRun, Way, Workload};
+use crate::any::AnyScenario;
+use crate::faults::LONGEST_DELAY;
+use crate::strategy::times::whole_millis;
+use crate::strategy::{Profile, Strategy};
+use crate::Settings;
+
+/// The time for which a crashed node stays down. Longer outages are those of [`Way::Silence`] and of seeds.
+const DOWN: Duration = Duration::from_millis(100);
+/// The length of a silence. It outlasts the usual limits of 30 s, also if a program only polls for them.
+const SILENCE: Duration = Duration::from_secs(35);
+/// Number of the timeouts that a late message exceeds, each in a run of its own. The longest ones count, since most of
+/// the short ones are ticks.
+const TIMEOUTS: usize = 2;
+/// Number of the repetitions of a fault: twice the usual size of a pool.
+const REPETITIONS: u32 = 20;
+/// Fewer repetitions are not worth a run.
+const FEWEST_REPETITIONS: u32 = 5;
+/// The time after a restart in which the steps of the recovery are listed.
+const RECOVERY: Duration = Duration::from_secs(2);
+
+/// The order of the runs that break one step. A restart costs as much as many requests.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Stage {
+    Error,
+    Delay,
+    /// A request is held at a step, while another one of its type runs from beginning to end.
+    BesideCopy,
+    Repetition,
+    Silence,
+    Restart,
+    /// The other request has another type. These runs grow with the square of the number of types.
+    BesideOther,
+}
+
+/// The runs that a sweep has yet to make, and the knowledge from those that it has made.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Sweep {
+    wave: Wave,
+    waiting: VecDeque<Turn>,
+    /// Number of the runs that were taken, and have not ended.
+    #[serde(skip)]
+    under_way: usize,
+    /// The results of the first wave: those of the idle system, and then those of each type of request.
+    listed: Vec<Swept>,
+    /// The keys of their steps.
+    known: BTreeSet<u64>,
+    /// The steps of recoveries, each with the earliest run that has shown it. A retry has the key of the broken step.
+    recoveries: BTreeMap<u64, (Turn, Step)>,
+    /// The steps that get faults.
+    targets: Vec<Target>,
+    made: u64,
+    missed: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum Wave {
+    Lists,
+    FirstFaults,
+    SecondFaults,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Target {
+    name: String,
+    key: u64,
+    /// Number of its runs that have not ended.
+    left: u32,
+}
+
+/// A run that is taken from a [`Sweep`].
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct Turn {
+    /// Number of the runs before it.
+    pub position: u64,
+    /// The run.
+    pub run: SweptRun,
+    /// The position of the step that it breaks last.
+    target: Option<usize>,
+}
+
+/// The progress of a sweep.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Completeness {
+    /// Number of the types of requests.
+    pub requests: u64,
+    /// Number of the steps that are known so far.
+    pub steps: u64,
+    /// Number of those that have had all their faults.
+    pub broken: u64,
+    /// Number of the runs that have ended.
+    pub made: u64,
+    /// Number of those whose fault has not occurred, since no log could name its moment.
+    pub missed: u64,
+    /// Number of the runs that are known to be left.
+    pub left: u64,
+}
+
+impl Sweep {
+    /// The sweep of a scenario, if it can have one.
+    pub fn new(scenario: &dyn AnyScenario) -> Option<Sweep> {
+        let bounds = Bounds::of(scenario)?;
+        let requests = (0..bounds.workload.requests.len() as u32).map(Some);
+        let mut sweep = Sweep {
+            wave: Wave::Lists,
+            waiting: VecDeque::new(),
+            under_way: 0,
+            listed: vec![Swept::default(); requests.len() + 1],
+            known: BTreeSet::new(),
+            recoveries: BTreeMap::new(),
+            targets: Vec::new(),
+            made: 0,
+            missed: 0,
+        };
+        for request in [None].into_iter().chain(requests) {
+            sweep.push(bounds.run(request, None, Sequel::Nothing), None);
+        }
+        Some(sweep)
+    }
+
+    fn push(&mut self, run: SweptRun, target: Option<usize>) {
+        target.into_iter().for_each(|target| self.targets[target].left += 1);
+        let position = self.made + self.waiting.len() as u64;
+        self.waiting.push_back(Turn { position, run, target });
+    }
+
+    /// Takes the next run, unless it would be beyond the `most` runs. While others are under way, more may follow.
+    pub fn take(&mut self, most: u64) -> Option<Turn> {
+        let turn = self.waiting.pop_front_if(|turn| turn.position < most)?;
+        self.under_way += 1;
+        Some(turn)
+    }
+
+    /// True if none of the first `most` runs is left.
+    pub fn is_done(&self, most: u64) -> bool {
+        self.under_way == 0 && self.waiting.front().is_none_or(|turn| turn.position >= most)
+    }
+
+    /// Returns a run that was cancelled.
+    pub fn put_back(&mut self, turn: Turn) {
+        let place = self.waiting.partition_point(|it| it.position < turn.position);
+        self.waiting.insert(place, turn);
+        self.under_way -= 1;
+    }
+
+    /// Ends a run. No further run builds on one that `has_failed`.
+    pub fn add(&mut self, scenario: &dyn AnyScenario, turn: Turn, swept: Swept, has_failed: bool) {
+        let Turn { run, target, .. } = turn;
+        (self.under_way, self.made) = (self.under_way - 1, self.made + 1);
+        let faults = u32::from(run.fault.is_some()) + u32::from(self.wave == Wave::SecondFaults);
+        self.missed += u64::from(!has_failed && swept.faults < faults);
+        target.into_iter().for_each(|target| self.targets[target].left -= 1);
+        match target {
+            _ if has_failed => {}
+            None => self.listed[turn.position as usize] = swept,
+            Some(target) => self.note_recovery(turn, self.targets[target].key, swept.steps),
+        }
+        if let Some(bounds) = Bounds::of(scenario).filter(|_| self.is_done(u64::MAX)) {
+            match self.wave {
+                Wave::Lists => self.plan_first_faults(&bounds),
+                Wave::FirstFaults => self.plan_second_faults(&bounds),
+                Wave::SecondFaults => {}
+            }
+        }
+    }
+
+    fn note_recovery(&mut self, turn: Turn, broken: u64, steps: Vec<Step>) {
+        let may_retry = turn.run.fault.is_some_and(|it| it.way == Way::Error);
+        for step in steps {
+            let is_new = !self.known.contains(&step.key) || may_retry && step.key == broken;
+            let earlier = self.recoveries.get(&step.key);
+            if is_new && earlier.is_none_or(|(other, _)| turn.position < other.position) {
+                self.recoveries.insert(step.key, (turn, step));
+            }
+        }
+    }
+
+    fn add_target(&mut self, step: &Step) -> usize {
+        self.targets.push(Target { name: step.name.clone(), key: step.key, left: 0 });
+        self.targets.len() - 1
+    }
+
+    fn plan_first_faults(&mut self, bounds: &Bounds<'_>) {
+        let listed = std::mem::take(&mut self.listed);
+        let keys = |swept: &Swept| BTreeSet::from_iter(swept.steps.iter().map(|step| step.key));
+        let background = keys(&listed[0]);
+        let mut runs = Vec::new();
+        // The requests come before the idle system.
+        for (position, swept) in listed.iter().enumerate().cycle().skip(1).take(listed.len()) {
+            let request = (position as u32).checked_sub(1);
+            let mut silenced = BTreeSet::new();
+            for step in &swept.steps {
+                let is_awaited = swept.request.is_some_and(|(_, end)| step.at <= end);
+                if request.is_some() && !is_awaited && background.contains(&step.key) {
+                    continue;
+                }
+                let mut own = bounds.first_faults(step, request.filter(|_| is_awaited), &listed);
+                // The moment matters little for so long a fault.
+                own.retain(|(stage, ..)| *stage != Stage::Silence || silenced.insert(step.node));
+                let target = (!own.is_empty()).then(|| self.add_target(step));
+                runs.extend(own.into_iter().map(|(stage, fault, sequel)| {
+                    (stage, bounds.run(request, Some(fault), sequel), target)
+                }));
+            }
+            self.known.extend(keys(swept));
+        }
+        runs.sort_by_key(|(stage, ..)| *stage);
+        runs.into_iter().for_each(|(_, run, target)| self.push(run, target));
+        self.listed = vec![Swept::default(); listed.len()];
+        self.wave = Wave::FirstFaults;
+    }
+
+    fn plan_second_faults(&mut self, bounds: &Bounds<'_>) {
+        let mut steps = Vec::from_iter(std::mem::take(&mut self.recoveries).into_values());
+        steps.sort_by_key(|(turn, step)| (turn.position, step.number));
+        let mut runs = Vec::new();
+        for (Turn { run: first, .. }, step) in steps {
+            let own = breaks(&step).filter(|it| matches!(it.way, Way::Error | Way::Crash));
+            let own = Vec::from_iter(own);
+            let target = (!own.is_empty()).then(|| self.add_target(&step));
+            runs.extend(own.into_iter().map(|second| {
+                let run = bounds.run(first.request, first.fault, Sequel::Fault(second));
+                (second.way == Way::Crash, run, target)
+            }));
+        }
+        runs.sort_by_key(|(restarts, ..)| *restarts);
+        runs.into_iter().for_each(|(_, run, target)| self.push(run, target));
+        self.wave = Wave::SecondFaults;
+    }
+
+    /// The name of the step that a run breaks last, such as `db receives COMMIT`.
+    pub fn step_of(&self, turn: &Turn) -> Option<&str> {
+        Some(&self.targets[turn.target?].name)
+    }
+
+    /// Its progress.
+    pub fn completeness(&self) -> Completeness {
+        Completeness {
+            requests: self.listed.len() as u64 - 1,
+            steps: self.targets.len() as u64,
+            broken: self.targets.iter().filter(|it| it.left == 0).count() as u64,
+            made: self.made,
+            missed: self.missed,
+            left: (self.waiting.len() + self.under_way) as u64,
+        }
+    }
+}
+
+/// The faults that fit a step. Delays and silences have no lengths yet.
+fn breaks(step: &Step) -> impl Iterator<Item = Break> {
+    let Step { number, at, node, ref ways, .. } = *step;
+    ways.iter().enumerate().map(move |(position, &way)| {
+        let nth = ways[..position].iter().filter(|it| **it == way).count();
+        let lasts = if way == Way::Crash { DOWN } else { Duration::ZERO };
+        Break { step: number, at, node, way, nth, lasts }
+    })
+}
+
+/// The facts of a scenario that bound the lengths of faults and runs.
+struct Bounds<'s> {
+    strategy: &'s Strategy,
+    profile: &'s Profile,
+    workload: &'s Workload,
+    settings: Settings,
+    warm_up: Duration,
+    /// The latest end of the fault phase.
+    latest: Duration,
+}
+
+impl<'s> Bounds<'s> {
+    fn of(scenario: &'s dyn AnyScenario) -> Option<Self> {
+        let (strategy, settings) = (scenario.strategy()?, scenario.settings());
+        let (workload, profile) = (strategy.swept.as_ref()?, scenario.profile()?);
+        let warm_up = scenario.warm_up();
+        let latest = settings.storm + strategy.longest_extension(&settings, warm_up, profile);
+        Some(Bounds { strategy, profile, workload, settings, warm_up, latest })
+    }
+
+    /// A run whose fault phase is as long as its requests and faults need.
+    fn run(&self, request: Option<u32>, fault: Option<Break>, sequel: Sequel) -> SweptRun {
+        let end_of = |fault: Break| match fault.way {
+            Way::Stop | Way::Crash => fault.at + fault.lasts + self.warm_up + RECOVERY,
+            _ => fault.at + self.strategy.span_of_outage(fault.lasts),
+        };
+        let end = match (fault, sequel) {
+            (None, _) => Duration::ZERO,
+            (Some(first), Sequel::Fault(second)) => end_of(first).max(end_of(second)),
+            (Some(first), Sequel::Repetition { times, interval, .. }) => {
+                first.at + interval * times
+            }
+            (Some(first), _) => end_of(first),
+        };
+        let usual = self.settings.storm;
+        let end = end.max(usual + INTERVAL * request.unwrap_or(0));
+        let seconds = (end - usual).as_millis().div_ceil(1_000) as u64;
+        let extension = Duration::from_secs(seconds).min(self.latest - usual);
+        SweptRun { request, fault, sequel, extension }
+    }
+
+    /// The longest delay of a message of a step.
+    fn longest_delay(&self, step: &Step) -> Duration {
+        let room = self.strategy.room(step.at, self.latest);
+        if self.settings.faults.clog { room } else { room.min(self.settings.latency * LONGEST_DELAY) }
+    }
+
+    /// The runs that break a step. `awaiting` is the type of the request that is in flight.
+    fn first_faults(
+        &self,
+        step: &Step,
+        awaiting: Option<u32>,
+        listed: &[Swept],
+    ) -> Vec<(Stage, Break, Sequel)> {
+        let (latency, mut runs) = (self.settings.latency, Vec::new());
+        let of = |request: u32| &listed[request as usize + 1];
+        let took = |request| of(request).request.map_or(latency, |(begin, end)| end - begin);
+        let repeated = |fault: Break| {
+            let request = awaiting?;
+            let interval = whole_millis(took(request) * 2 + fault.lasts) + Duration::from_millis(1);
+            let fitting = self.latest.saturating_sub(step.at).as_millis() / interval.as_millis();
+            let times = fitting.min(REPETITIONS.into()) as u32;
+            let is_only_pass = of(request).steps.iter().filter(|it| it.place == step.place).count() == 1;
+            let sequel = Sequel::Repetition { times, interval, is_only_pass };
+            (times >= FEWEST_REPETITIONS).then_some((Stage::Repetition, fault, sequel))
+        };
+        for fault in breaks(step) {
+            match fault.way {
+                Way::Error => {
+                    runs.push((Stage::Error, fault, Sequel::Nothing));
+                    runs.extend(repeated(fault));
+                }
+                Way::Delay(to) => {
+                    let longest = self.longest_delay(step);
+                    let lengths = self.profile.beyond_timeouts([step.node, to], latency, longest);
+                    for lasts in lengths.into_iter().rev().take(TIMEOUTS) {
+                        runs.push((Stage::Delay, Break { lasts, ..fault }, Sequel::Nothing));
+                        runs.extend(repeated(Break { lasts, ..fault }));
+                    }
+                    let Some(own) = awaiting.filter(|_| self.workload.has_second_client) else {
+                        continue;
+                    };
+                    runs.extend((0..self.workload.requests.len() as u32).map(|other| {
+                        let stage = if other == own { Stage::BesideCopy } else { Stage::BesideOther };
+                        // The second request may need a new connection.
+                        let lasts = whole_millis(took(other) * 2 + latency * 8);
+                        let lasts = lasts.max(Duration::from_millis(2)).min(longest);
+                        (stage, Break { lasts, ..fault }, Sequel::Request(other))
+                    }));
+                }
+                Way::Silence => {
+                    let lasts = whole_millis(SILENCE.min(self.strategy.room(step.at, self.latest)));
+                    runs.push((Stage::Silence, Break { lasts, ..fault }, Sequel::Nothing));
+                }
+                Way::Stop if awaiting.is_none() => {}
+                Way::Stop | Way::Crash => runs.push((Stage::Restart, fault, Sequel::Nothing)),
+            }
+        }
+        runs
+    }
+}

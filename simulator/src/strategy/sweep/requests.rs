@@ -1,0 +1,54 @@
+//! The requests of a swept run.
+
+use std::time::Duration;
+
+use super::{Sequel, SweptRun};
+use crate::faults::RequestOf;
+use crate::strategy::times::whole_millis;
+use crate::{Asked, Scenario, Settings};
+
+/// The longest time between the requests of two types.
+pub(super) const INTERVAL: Duration = Duration::from_millis(500);
+/// The first request waits for this fraction of the fault phase, in which a cluster finds its leader.
+const LEAD: u32 = 10;
+/// All types of requests begin within this fraction of it.
+const SHARE: u32 = 4;
+
+impl SweptRun {
+    /// The time by which its fault phase is longer.
+    pub(crate) fn extension(&self) -> Duration {
+        self.extension
+    }
+
+    /// Replaces the requests of the fault phase by its own. The last requests and the final checks stay.
+    pub(crate) fn replace_requests<S: Scenario>(
+        &self,
+        scenario: &S,
+        settings: &Settings,
+        asked: &mut Vec<Asked<RequestOf<S>>>,
+    ) {
+        asked.retain(|it| it.at > settings.storm);
+        asked.iter_mut().for_each(|it| it.at += self.extension);
+        let (Some(own), Some(last)) = (self.request, scenario.last_requests()) else { return };
+        let workload = scenario.strategy().and_then(|it| it.swept.as_ref());
+        let types = workload.map_or(1, |it| it.requests.len() as u32);
+        let phase = settings.storm - scenario.warm_up();
+        let (first, interval) = (whole_millis(phase / LEAD), whole_millis(phase / SHARE / types));
+        let mut numbers = 1..;
+        let mut ask = |client, kind, at| {
+            asked.extend(numbers.next().and_then(|nth| last.example(kind, nth, client, at)));
+        };
+        (0..=own).for_each(|kind| {
+            ask(0, kind, scenario.warm_up() + first + interval.min(INTERVAL) * kind);
+        });
+        let Some(fault) = self.fault else { return };
+        let after = whole_millis(fault.at) + Duration::from_millis(1);
+        match self.sequel {
+            Sequel::Request(other) => ask(1, other, after),
+            Sequel::Repetition { times, interval, .. } => {
+                (1..times).for_each(|nth| ask(0, own, after + interval * nth));
+            }
+            Sequel::Nothing | Sequel::Fault(_) => {}
+        }
+    }
+}

@@ -1,0 +1,157 @@
+//! Counts the steps of a swept run, lists them, and finds those that get a fault.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use stormglass_history::Outcome;
+use stormglass_machine::{NodeId, Sites, Time};
+
+use super::{Break, Sequel, Step, Swept, SweptRun, Way};
+use crate::strategy::places::{Aims, Pass};
+use crate::{Scenario, World};
+
+/// Of equal steps, so many of the first ones are listed, and the last one. Those between them behave like the second.
+const FIRST_PASSES: u32 = 2;
+/// Most steps that a run lists. Names with random words would have no end.
+const MOST_STEPS: usize = 2_000;
+
+/// The state of a swept run.
+#[derive(Clone, Debug)]
+pub struct Tracker {
+    run: SweptRun,
+    /// The request has begun, or the run has none.
+    has_begun: bool,
+    /// Number of steps since then, or since the latest fault.
+    passed: u32,
+    /// Number of the faults that were chosen.
+    chosen: u32,
+    /// The step of the first fault, and the end of the latest one.
+    broken: Option<(Pass, Duration)>,
+    /// Number of passes of each key.
+    passes: BTreeMap<u64, u32>,
+    /// The listed steps, by their keys and the numbers of their passes.
+    steps: BTreeMap<(u64, u32), Step>,
+}
+
+/// The treatment of a step.
+#[derive(Clone, Copy, Debug)]
+pub enum Visit {
+    /// It needs no attention.
+    Skip,
+    /// The program must [list](Aims::list_step) its faults.
+    List,
+    /// It gets this fault.
+    Break(Break),
+}
+
+impl Tracker {
+    pub(crate) fn new(run: SweptRun) -> Tracker {
+        let (passes, steps) = Default::default();
+        let has_begun = run.request.is_none();
+        Tracker { run, has_begun, passed: 0, chosen: 0, broken: None, passes, steps }
+    }
+
+    /// Begins to count once the clients have made so many calls that the request of the run is among them.
+    pub(crate) fn note_calls(&mut self, calls: usize) {
+        self.has_begun |= self.run.request.is_some_and(|earlier| calls > earlier as usize);
+    }
+
+    /// The next fault of the run, or else its last one.
+    fn current(&self, chosen: u32) -> Option<Break> {
+        match self.run.sequel {
+            Sequel::Fault(second) if chosen > 0 => Some(second),
+            _ => self.run.fault,
+        }
+    }
+
+    /// The duration of the fault that was chosen last.
+    pub(crate) fn lasts(&self) -> Option<Duration> {
+        Some(self.current(self.chosen.saturating_sub(1))?.lasts)
+    }
+
+    /// Counts a step.
+    pub fn visit(&mut self, now: Duration, pass: Pass) -> Visit {
+        if !self.has_begun {
+            return Visit::Skip;
+        }
+        self.passed += 1;
+        if let Some(fault) = self.due(now, pass) {
+            self.choose();
+            self.broken = Some((self.broken.map_or(pass, |(first, _)| first), now + fault.lasts));
+            return Visit::Break(fault);
+        }
+        let is_listing = self.run.sequel == Sequel::Nothing
+            && self.chosen == u32::from(self.run.fault.is_some())
+            && self.steps.len() < MOST_STEPS;
+        let passes = self.passes.entry(pass.key).or_default();
+        *passes += 1;
+        // A recovery has many steps, so only their first passes count.
+        if is_listing && (self.chosen == 0 || *passes == 1) { Visit::List } else { Visit::Skip }
+    }
+
+    fn due(&self, now: Duration, pass: Pass) -> Option<Break> {
+        let fault = self.current(self.chosen).filter(|it| it.way != Way::Stop)?;
+        let is_due = match (self.chosen, self.run.sequel, self.broken) {
+            (0, ..) | (1, Sequel::Fault(_), _) => self.passed == fault.step + 1,
+            (_, Sequel::Repetition { times, is_only_pass, .. }, Some((first, end))) => {
+                let is_same = pass.key == first.key || is_only_pass && pass.place == first.place;
+                is_same && self.chosen < times && now > end
+            }
+            _ => false,
+        };
+        is_due.then_some(fault)
+    }
+
+    fn choose(&mut self) {
+        (self.chosen, self.passed) = (self.chosen + 1, 0);
+        self.passes.clear();
+    }
+
+    /// The time until a node must get its signal to stop, if that is shorter than `within`.
+    pub fn stop(&mut self, node: NodeId, now: Duration, within: Duration) -> Option<Duration> {
+        let is_due = |it: &Break| it.way == Way::Stop && it.node == node && self.chosen == 0;
+        let delay = self.run.fault.filter(is_due)?.at.checked_sub(now).filter(|it| *it < within)?;
+        self.choose();
+        self.has_begun = true;
+        Some(delay)
+    }
+}
+
+impl Aims {
+    /// Lists the step that was [visited](Tracker::visit) last, with the kind of each fault that fits it.
+    pub fn list_step(&mut self, (node, at): (NodeId, Duration), pass: Pass, ways: Vec<Way>) {
+        let Some(tracker) = self.sweep.as_mut().filter(|_| !ways.is_empty()) else { return };
+        let (Pass { place, key, .. }, number) = (pass, tracker.passed - 1);
+        let name = self.places.get(&place).map(|it| it.name.clone()).unwrap_or_default();
+        let slot = tracker.passes[&key].min(FIRST_PASSES + 1);
+        tracker.steps.insert((key, slot), Step { number, place, key, name, at, node, ways });
+    }
+}
+
+#[doc(hidden)]
+impl<S: Scenario> World<'_, S> {
+    /// Lets all further searches make this run of a sweep in place of their seeds, or their seeds again.
+    pub fn select_swept(&mut self, run: Option<SweptRun>) {
+        self.swept = run;
+    }
+
+    /// The observations of the last search, if it was a swept run.
+    pub fn swept(&self) -> Option<Swept> {
+        let aims = self.sites.as_deref().and_then(Sites::search_state::<Aims>)?;
+        let tracker = aims.sweep.as_ref()?;
+        let mut steps = Vec::from_iter(tracker.steps.values().cloned());
+        steps.sort_by_key(|step| step.number);
+        let call = tracker.run.request.and_then(|nth| self.history().calls().get(nth as usize));
+        let request = call.map(|call| {
+            let end = match call.outcome {
+                Outcome::Completed { at, .. } | Outcome::Failed { at } => Some(at),
+                Outcome::Unknown { at } => at,
+            };
+            let end = end.map_or(self.cluster.heal.since(Time::ZERO), |it| {
+                Duration::from_nanos(it.nanoseconds)
+            });
+            (Duration::from_nanos(call.invoked.nanoseconds), end)
+        });
+        Some(Swept { steps, request, faults: aims.tries })
+    }
+}
