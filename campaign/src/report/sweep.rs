@@ -12,14 +12,14 @@ use crate::words::{counted, rounded};
 pub(super) const SWEEP: &str = "sweep: ";
 /// The names of its figures.
 const FIGURES: [&str; 7] =
-    ["requests", "steps", "broken steps", "runs", "runs left", "missed faults", "milliseconds"];
+    ["requests", "steps", "broken steps", "runs", "runs left", "idle faults", "milliseconds"];
 /// Begins the name of the fact of a failure, which its signature ends. Its `total` counts swept runs, and its `runs` seeds.
 const FAILING: &str = "runs that fail: ";
 
 /// The facts of a report on a sweep. `seeds` are the results of the seeds beside it.
 pub(super) fn facts_of_sweep(part: &SweptPart, seeds: &Share) -> Vec<(String, Tally)> {
     let (it, millis) = (part.sweep.completeness(), part.elapsed.as_millis() as u64);
-    let values = [it.requests, it.steps, it.broken, it.made, it.left, it.missed, millis];
+    let values = [it.requests, it.steps, it.broken, it.made, it.left, it.idle, millis];
     let figures = FIGURES.into_iter().zip(values).map(|(name, total)| (name.to_owned(), 1, total));
     let failing = part.hits.iter().map(|(signature, hit)| {
         let seeds = seeds.hits.get(signature).map_or(0, |it| it.count);
@@ -56,28 +56,25 @@ impl Report {
     }
 
     pub(super) fn write_sweep(&self, out: &mut Formatter<'_>) -> fmt::Result {
-        let [requests, steps, broken, made, left, missed, millis] =
+        let [requests, steps, broken, made, left, idle, millis] =
             FIGURES.map(|name| self.of_sweep(name).total);
         let (all, runs) = (counted(steps, "step"), counted(made, "run"));
         let owner = match requests {
             0 => "the idle system".to_owned(),
             _ => counted(requests, "request"),
         };
+        let runs = if idle > 0 { format!("{runs}, with {}", counted(idle, "idle fault")) } else { runs };
+        let time = rounded(millis as f64 / 1e3 / made.max(1) as f64 * left as f64);
         match (made, steps, left) {
-            (0, ..) => return Ok(()),
-            (_, 0, 0) => write!(out, "  sweep: no step of {owner} can have a fault")?,
-            (_, 0, _) => write!(out, "  sweep: not all steps of {owner} are listed yet")?,
-            (.., 0) => write!(out, "  sweep: each of the {all} of {owner} was broken in each way: {runs}")?,
-            _ => write!(
+            (0, ..) => Ok(()),
+            (_, 0, 0) => writeln!(out, "  sweep: no step of {owner} can have a fault"),
+            (_, 0, _) => writeln!(out, "  sweep: the steps of {owner} are not listed yet"),
+            (.., 0) => writeln!(out, "  sweep: each of the {all} of {owner} was broken in each way: {runs}"),
+            _ => writeln!(
                 out,
-                "  sweep: {broken} of {all} of {owner} broken in each way: {runs}; {left} or more are \
-                 left, which take about {}",
-                rounded(millis as f64 / 1e3 / made as f64 * left as f64),
-            )?,
+                "  sweep: {broken} of the {all} of {owner} had all their faults: {runs}; {left} more would \
+                 take about {time}"
+            ),
         }
-        if missed > 0 {
-            write!(out, "; {} could not be aimed", counted(missed, "fault"))?;
-        }
-        writeln!(out)
     }
 }

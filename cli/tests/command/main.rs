@@ -29,6 +29,7 @@ mod repair;
 mod samples;
 mod shapes;
 mod story;
+mod sweep;
 mod terminal;
 mod transactions;
 

@@ -160,7 +160,7 @@ fn a_search_records_the_same_deviations_as_a_second_run() {
     campaign_of(&project, "frail", Options::new(0..1));
     let scenario = project.open().unwrap().scenario().unwrap();
     let world = scenario.world(false);
-    let failing = (36..42).filter(|seed| world.search(*seed).failure.is_some());
+    let failing = (6..12).filter(|seed| world.search(*seed).failure.is_some());
     let same =
         failing.map(|seed| world.failing_plan() == Some(world.record(seed, None).deviations));
     assert_eq!(same.min(), Some(true));

@@ -108,7 +108,7 @@ fn swept_faults(
     let way_of = |fault: Fault| match (fault, act) {
         // It holds all messages of the step to that node.
         (Fault::Before(Harm::Delay(to)), _) => is_first_to(to).then_some(Way::Delay(to)),
-        (Fault::Before(Harm::Isolation), _) => Some(Way::Silence),
+        (Fault::AfterStep(Harm::Isolation), _) => Some(Way::Silence),
         (Fault::Before(Harm::Crash(_)) | Fault::Cached(_) | Fault::Overtakes(_), _) => {
             Some(Way::Crash)
         }

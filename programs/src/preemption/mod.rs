@@ -149,12 +149,15 @@ impl Preemptor {
         Plan { by_caller: is_active.then_some(odds), ..Plan::default() }
     }
 
-    /// Of the seeds that have buggify points, half preempt at calls, and three quarters at instructions.
+    /// Of the seeds that have buggify points, half preempt at calls, and three quarters at instructions. A seed
+    /// that is meant for the order of threads always holds them at calls.
     fn drawn(&self, seed: u64, sites: &Sites) -> Plan {
         let odds = |kind: usize, rng: &mut Rng, one_in| {
             let [gives_way, holds] =
                 FAMILIES[kind].map(|family| sites.allows_on(self.node, family));
-            let (is_active, prefers_holds) = (rng.below(4) < [2, 3][kind], rng.below(2) == 0);
+            let insists = kind == 0 && sites.focuses_on(HOLD_AT_CALL.point());
+            let is_active = rng.below(4) < [2, 3][kind] || insists;
+            let prefers_holds = rng.below(2) == 0 || insists;
             let holds = match (gives_way, holds && self.limits.holds[kind]) {
                 (false, false) => return None,
                 (false, true) => 10,

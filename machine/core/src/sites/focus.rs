@@ -35,6 +35,11 @@ impl Sites {
             && self.ceiling(point) > 0
     }
 
+    /// True if this run has only some families, and that of a point is among them.
+    pub fn focuses_on(&self, point: &Point) -> bool {
+        self.focus.iter().any(|(it, _)| it.family == point.family)
+    }
+
     /// Number of calls of a family in all runs.
     pub fn calls_of(&self, family: FaultSwitch) -> u64 {
         let sites =

@@ -116,7 +116,7 @@ row::families! {
     Timing SLOW_SYNC: FaultFamily<1> = FaultFamily::new("a sync takes {} ms", [1..=100]),
         effect(Delays);
 
-    /// For 500 ms, calls that need more space fail with `ENOSPC`.
+    /// For 500 ms, calls that need more space fail with `ENOSPC`. It may begin with an append at the end of a block.
     Error FULL_DISK: FaultFamily = FaultFamily::new("the disk fills up", []),
         with_switch_or(FullDisk), spares_clients();
 

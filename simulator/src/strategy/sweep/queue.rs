@@ -42,7 +42,8 @@ enum Stage {
     Delay,
     /// A request is held at a step, while another one of its type runs from beginning to end.
     BesideCopy,
-    Repetition,
+    RepeatedError,
+    RepeatedDelay,
     Silence,
     Restart,
     /// The other request has another type. These runs grow with the square of the number of types.
@@ -66,7 +67,7 @@ pub struct Sweep {
     /// The steps that get faults.
     targets: Vec<Target>,
     made: u64,
-    missed: u64,
+    idle: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -107,8 +108,8 @@ pub struct Completeness {
     pub broken: u64,
     /// Number of the runs that have ended.
     pub made: u64,
-    /// Number of those whose fault has not occurred, since no log could name its moment.
-    pub missed: u64,
+    /// Number of those whose fault has had no effect, such as a torn write within one sector.
+    pub idle: u64,
     /// Number of the runs that are known to be left.
     pub left: u64,
 }
@@ -127,7 +128,7 @@ impl Sweep {
             recoveries: BTreeMap::new(),
             targets: Vec::new(),
             made: 0,
-            missed: 0,
+            idle: 0,
         };
         for request in [None].into_iter().chain(requests) {
             sweep.push(bounds.run(request, None, Sequel::Nothing), None);
@@ -165,7 +166,7 @@ impl Sweep {
         let Turn { run, target, .. } = turn;
         (self.under_way, self.made) = (self.under_way - 1, self.made + 1);
         let faults = u32::from(run.fault.is_some()) + u32::from(self.wave == Wave::SecondFaults);
-        self.missed += u64::from(!has_failed && swept.faults < faults);
+        self.idle += u64::from(!has_failed && swept.faults < faults);
         target.into_iter().for_each(|target| self.targets[target].left -= 1);
         match target {
             _ if has_failed => {}
@@ -257,7 +258,7 @@ impl Sweep {
             steps: self.targets.len() as u64,
             broken: self.targets.iter().filter(|it| it.left == 0).count() as u64,
             made: self.made,
-            missed: self.missed,
+            idle: self.idle,
             left: (self.waiting.len() + self.under_way) as u64,
         }
     }
@@ -330,27 +331,27 @@ impl<'s> Bounds<'s> {
         let (latency, mut runs) = (self.settings.latency, Vec::new());
         let of = |request: u32| &listed[request as usize + 1];
         let took = |request| of(request).request.map_or(latency, |(begin, end)| end - begin);
-        let repeated = |fault: Break| {
+        let repeated = |stage: Stage, fault: Break| {
             let request = awaiting?;
             let interval = whole_millis(took(request) * 2 + fault.lasts) + Duration::from_millis(1);
             let fitting = self.latest.saturating_sub(step.at).as_millis() / interval.as_millis();
             let times = fitting.min(REPETITIONS.into()) as u32;
             let is_only_pass = of(request).steps.iter().filter(|it| it.place == step.place).count() == 1;
             let sequel = Sequel::Repetition { times, interval, is_only_pass };
-            (times >= FEWEST_REPETITIONS).then_some((Stage::Repetition, fault, sequel))
+            (times >= FEWEST_REPETITIONS).then_some((stage, fault, sequel))
         };
         for fault in breaks(step) {
             match fault.way {
                 Way::Error => {
                     runs.push((Stage::Error, fault, Sequel::Nothing));
-                    runs.extend(repeated(fault));
+                    runs.extend(repeated(Stage::RepeatedError, fault));
                 }
                 Way::Delay(to) => {
                     let longest = self.longest_delay(step);
                     let lengths = self.profile.beyond_timeouts([step.node, to], latency, longest);
                     for lasts in lengths.into_iter().rev().take(TIMEOUTS) {
                         runs.push((Stage::Delay, Break { lasts, ..fault }, Sequel::Nothing));
-                        runs.extend(repeated(Break { lasts, ..fault }));
+                        runs.extend(repeated(Stage::RepeatedDelay, Break { lasts, ..fault }));
                     }
                     let Some(own) = awaiting.filter(|_| self.workload.has_second_client) else {
                         continue;

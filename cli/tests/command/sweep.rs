@@ -1,0 +1,123 @@
+//! The sweep, on a program with one planted bug for each of its stages.
+
+#![cfg(feature = "manifests")]
+#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+
+use std::fs;
+use std::process::Command;
+
+use serde_json::Value;
+use tempfile::TempDir;
+
+use crate::manifests::{project, stormglass};
+
+fn counter(bug: &str) -> TempDir {
+    let folder = project(&format!(
+        r#"name = "counter"
+        warm_up = "1s"
+        faults.off = ["full disk"]
+        nodes.db = {{ run = "./swept db", ready.port = 81, faults.off = ["crash", "graceful stop"] }}
+        nodes.web = {{ run = "./swept {bug}", ready.port = 80, depends_on = "db" }}
+        [clients]
+        url = "http://web"
+        checker = "counter"
+        http = {{ add = "POST /{{delta}}", read = "GET /" }}
+        operations = 1"#
+    ));
+    let mut compile = Command::new("cc");
+    compile.args(["tests/command/swept.c", "-pthread", "-o"]).arg(folder.path().join("swept"));
+    assert!(compile.status().expect("there is a C compiler").success());
+    folder
+}
+
+fn report(folder: &TempDir, flags: &str) -> Value {
+    let line = format!("campaign stormglass.toml --shrink-runs 0 --json {flags}");
+    stormglass(folder.path(), &line).object()
+}
+
+fn figure(report: &Value, name: &str) -> u64 {
+    report["facts"][format!("sweep: {name}")]["total"].as_u64().unwrap_or(0)
+}
+
+/// Asserts that the sweep finds a bug before any seed, with a log of these faults alone, which replays.
+#[track_caller]
+fn assert_found(bug: &str, signature: &str, faults: &[&str]) {
+    let folder = counter(bug);
+    let report = report(&folder, "--seeds 1 --sweep all --fail-fast -j1");
+    let found = &report["failures"][0];
+    assert_eq!((&report["seeds_run"], &report["passed"]), (&0.into(), &false.into()), "{report}");
+    assert!(found["signature"].as_str().expect("a text").contains(signature), "{found}");
+    let path = found["log"].as_str().expect("it has a log");
+    let log = fs::read(folder.path().join(path)).expect("it is a file");
+    let log: Value = serde_json::from_slice(&log).expect("it is JSON");
+    let all = log["deviations"].as_array().expect("a list").iter();
+    let logged = all.filter(|it| it.get("request").or(it.get("knob")).is_none());
+    let logged = Vec::from_iter(logged.map(Value::to_string));
+    let fits = |(logged, fault): (&String, &&str)| logged.contains(fault);
+    assert!(logged.len() == faults.len() && logged.iter().zip(faults).all(fits), "{logged:?}");
+    let replayed = stormglass(folder.path(), &format!("replay {path} --json")).object();
+    assert_eq!(replayed["verdict"], "exact");
+}
+
+#[test]
+fn a_lost_answer_shows_a_repeated_effect() {
+    assert_found("retry", "results are consistent", &["from 81: connection reset"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_held_request_shows_a_race_with_its_copy() {
+    assert_found("race", "results are consistent", &["delayed"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn twenty_equal_faults_drain_a_pool() {
+    assert_found("leak", "after the faults", &["connection reset"; 10]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_silence_outlasts_a_limit_that_no_timer_shows() {
+    assert_found("silence", "after the faults", &["cut"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_graceful_stop_meets_a_request_in_flight() {
+    assert_found("stop", "SIGABRT", &["SIGTERM"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_second_fault_interrupts_the_recovery() {
+    assert_found("recovery", "SIGABRT", &["crash", "SIGTERM"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_correct_system_passes_a_whole_sweep_on_any_number_of_threads() {
+    let folder = counter("none");
+    let [one, three] = ["-j1", "-j3"].map(|it| report(&folder, &format!("--seeds 1 --sweep all {it}")));
+    assert_eq!((&one["passed"], figure(&one, "runs left")), (&true.into(), 0), "{one}");
+    assert!(figure(&one, "requests") == 2 && figure(&one, "steps") >= 12, "{one}");
+    assert_eq!(figure(&one, "broken steps"), figure(&one, "steps"));
+    for name in ["steps", "runs", "idle faults"] {
+        assert_eq!(figure(&one, name), figure(&three, name), "{name}");
+    }
+    // Its runs change no figure of the seeds.
+    let alone = report(&folder, "--seeds 1");
+    assert_eq!(figure(&alone, "runs"), 0);
+    for key in ["seeds_run", "chains", "events", "coverage"] {
+        assert_eq!(one[key], alone[key], "{key}");
+    }
+}
+
+#[test]
+fn a_report_counts_the_runs_that_are_left() {
+    let folder = counter("none");
+    let ran = stormglass(folder.path(), "campaign stormglass.toml --seeds 1 --sweep 5");
+    assert_eq!(ran.code, 0, "{ran:?}");
+    assert!(ran.out.contains("sweep: 0 of ") && ran.out.contains("5 runs; "), "{ran:?}");
+    stormglass(folder.path(), "campaign stormglass.toml --sweep some").assert_refused(&["or all"]);
+}
