@@ -145,9 +145,10 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-replica-scenarios",
         ],
     ),
-    ("stormglass-kernel", &["stormglass-machine"]),
+    ("stormglass-decoders", &["stormglass-machine"]),
+    ("stormglass-kernel", &["stormglass-machine", "stormglass-decoders"]),
     ("stormglass-images", &[]),
-    ("stormglass-host", &["stormglass-machine", "stormglass-kernel"]),
+    ("stormglass-host", &["stormglass-machine", "stormglass-decoders", "stormglass-kernel"]),
     ("stormglass-symbols", &["stormglass-machine", "stormglass-kernel"]),
     (
         "stormglass-process",
@@ -155,6 +156,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-machine",
             "stormglass-simulator",
             "stormglass-checkers",
+            "stormglass-decoders",
             "stormglass-kernel",
             "stormglass-symbols",
             "stormglass-history",
@@ -169,6 +171,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-simulator",
             "stormglass-checkers",
             "stormglass-replay",
+            "stormglass-decoders",
             "stormglass-kernel",
             "stormglass-images",
             "stormglass-process",
@@ -291,6 +294,8 @@ fn every_machine_is_without_standard_library_and_unsafe_code() {
 fn a_library_is_built_for_unit_tests_exactly_if_it_has_some() {
     fn has_tests(path: &Path) -> bool {
         match path.read_dir() {
+            // Its tests belong to the projects that `stormglass new` writes.
+            Ok(_) if path.ends_with("new/template") => false,
             Ok(mut entries) => entries.any(|entry| has_tests(&entry.expect("it is listed").path())),
             Err(_) => std::fs::read_to_string(path).is_ok_and(|text| text.contains("#[test]")),
         }

@@ -6,6 +6,7 @@ mod api;
 mod architecture;
 mod clients;
 mod determinism;
+mod generated;
 mod imports;
 mod readme;
 mod rumours;

@@ -232,24 +232,26 @@ fn program(argument: Option<&OsString>) -> String {
 /// Name of the command in documents.
 pub(crate) const NAME: &str = "stormglass";
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+/// Private parts that the tests need. Unit tests would compile the library a second time.
+#[doc(hidden)]
+pub mod tested {
+    use std::ffi::OsString;
 
-    #[test]
-    fn the_program_is_named_as_it_was_started() {
-        let program = |argument: &str| program(Some(&argument.into()));
-        assert_eq!(program("stormglass"), "stormglass");
-        assert_eq!(program("target/release/stormglass"), "target/release/stormglass");
-        assert_eq!(program("/my tools/stormglass"), "'/my tools/stormglass'");
-        assert_eq!(super::program(None), NAME);
+    use crate::commands::new::{check_name, origin::Origin};
+
+    pub fn program(argument: Option<&str>) -> String {
+        crate::program(argument.map(OsString::from).as_ref())
     }
 
-    #[test]
-    fn colours_can_be_turned_off() {
-        let with =
-            |name: &str, value: &str| has_colours(|wanted| (wanted == name).then(|| value.into()));
-        assert!(with("TERM", "xterm") && with("NO_COLOR", ""));
-        assert!(!with("TERM", "dumb") && !with("NO_COLOR", "1"));
+    pub fn has_colours(name: &str, value: &str) -> bool {
+        crate::has_colours(|wanted| (wanted == name).then(|| value.into()))
+    }
+
+    pub fn is_package_name(name: &str) -> bool {
+        check_name(name).is_ok()
+    }
+
+    pub fn installed_keys(list: &str) -> Option<String> {
+        Origin::installed(list).map(|origin| origin.keys(""))
     }
 }

@@ -46,35 +46,3 @@ pub(crate) fn closest(
     near.sort_unstable();
     near.into_iter().take(3).map(|(_, name)| name).collect()
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_star_matches_any_text() {
-        for (pattern, matches) in [
-            ("*", true),
-            ("raft-steady", true),
-            ("raft-*", true),
-            ("*steady", true),
-            ("r*t-*dy", true),
-            ("**raft-steady*", true),
-            ("raft-", false),
-            ("*-", false),
-            ("steady*raft", false),
-            ("raft-steady?", false),
-        ] {
-            assert_eq!(distance(pattern, "raft-steady") == Some(0), matches, "{pattern}");
-        }
-        assert_eq!(distance(&"*".repeat(1_000_000), "raft-steady"), None);
-    }
-
-    #[test]
-    fn the_closest_names_are_suggested_nearest_first() {
-        let names = ["raft-steady", "raft-disks", "replica-steady", "other"].into_iter();
-        assert_eq!(closest("rafd-*", names.clone()), ["raft-disks", "raft-steady"]);
-        assert_eq!(closest("*-steddy", names.clone()), ["raft-steady", "replica-steady"]);
-        assert!(closest("*x*", names).is_empty(), "a single letter suggests nothing");
-    }
-}

@@ -6,6 +6,8 @@ use stormglass_symbols::Panic;
 use crate::running::Running;
 
 /// Parts of the names of the functions in which an async runtime waits for work.
+///
+/// Only the stack tells an idle runtime from a lock: for the kernel, both are a wait for a futex.
 const RUNTIMES: [&str; 3] = ["tokio::runtime::park", "futures_executor::", "futures_lite::"];
 
 /// The failure of a node in which no thread can ever run again. `None` if it waits on purpose.

@@ -7,6 +7,7 @@ use stormglass_kernel::internal::Zone;
 use stormglass_machine::NodeId;
 
 use crate::node::Tunables;
+use crate::preparation::Unprepared;
 use crate::temporary::Temporary;
 use crate::{Executable, Node};
 
@@ -75,7 +76,7 @@ pub(crate) struct Names {
 impl Names {
     /// Adds the names of a node: the host names of its programs, its usual name, and those of its group and its
     /// services.
-    pub(crate) fn add(&mut self, node: Node, programs: &[Executable]) -> Result<(), String> {
+    pub(crate) fn add(&mut self, node: Node, programs: &[Executable]) -> Result<(), Unprepared> {
         let zone = Arc::make_mut(&mut self.zone);
         zone.members
             .extend((node.count > 1 && node.is_named()).then(|| (node.group.to_owned(), node.id)));
@@ -106,7 +107,8 @@ impl Names {
                     return Err(format!(
                         "{name:?} is the name of {address} and of {}: rename one of them",
                         node.ip()
-                    ));
+                    )
+                    .into());
                 }
             }
         }

@@ -4,7 +4,9 @@ use std::env;
 use std::io::{self, Read, Write};
 use std::process::ExitStatus;
 
-use stormglass_host::internal::{allow_visits, can_protect_visits, end_visits};
+use stormglass_host::internal::{
+    Fallback, allow_visits, can_protect_visits, count_visit, end_visits,
+};
 use stormglass_simulator::Isolation;
 use stormglass_simulator::internal::{Link, Snapshots, Split, cancel};
 use stormglass_symbols::internal::{fork_until, has_other_threads, repeat, serve, split};
@@ -31,10 +33,14 @@ pub(crate) enum Mix {
 impl Mix {
     /// Prepares a new process.
     pub(crate) fn prepare_process(self) {
-        let wants_visits =
-            || env::var_os("STORMGLASS_VISITS").map_or_else(can_protect_visits, |it| it != "0");
-        if self == Mix::Executables && wants_visits() {
-            allow_visits(has_other_threads);
+        match self {
+            Mix::Functions => {}
+            Mix::Both => count_visit(Err(Fallback::Functions)),
+            Mix::Executables => match env::var_os("STORMGLASS_VISITS") {
+                Some(wish) if wish == "0" => count_visit(Err(Fallback::SwitchedOff)),
+                None if !can_protect_visits() => count_visit(Err(Fallback::NoKeys)),
+                _ => allow_visits(has_other_threads),
+            },
         }
     }
 }

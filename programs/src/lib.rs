@@ -92,10 +92,18 @@ pub mod internal {
     pub use crate::http::{Exchange, Failure, HttpRequest, Response, ResponseReader, Url};
     pub use crate::installations::Installations;
     pub use crate::last::{CHANGES, EFFECTS, Last, LastWorkload, Tries};
-    pub use crate::preparation::trace::CALLS_HEADING;
+    pub use crate::preparation::Unprepared;
     pub use crate::program::exec::{Console, Exec};
     pub use crate::program::jobs::{Job, JobEnd, Wanted};
     pub use crate::program::orders::{Orders, Server, Task, TaskResult};
     pub use crate::scenario::families_of;
     pub use crate::stop::signal_named;
+}
+
+/// Private parts that the tests need. Unit tests would compile the library a second time.
+#[doc(hidden)]
+pub mod tested {
+    pub use crate::ends::rules::has_whole_parts;
+    pub use crate::output::{describe, lines_of};
+    pub use crate::preemption::names::parse;
 }

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use stormglass_kernel::internal::ReachedEdges;
+use stormglass_machine::internal::{Numbers, without_numbers};
 use stormglass_simulator::internal::quotes::quoted;
 use stormglass_symbols::portable_path;
 
@@ -81,12 +82,12 @@ impl Output {
 }
 
 /// Puts each line in brackets, so that a story does not divide it into fields.
-fn describe(printed: &str) -> String {
+pub fn describe(printed: &str) -> String {
     Vec::from_iter(lines_of(printed).iter().map(|line| quoted(line))).join(" ")
 }
 
 /// The lines of an output that are not empty, in a form that is the same on all computers.
-pub(crate) fn lines_of(printed: &str) -> Vec<String> {
+pub fn lines_of(printed: &str) -> Vec<String> {
     let plain = without_colours(without_flood(printed));
     let lines = plain.lines().map(str::trim_end).filter(|line| !line.is_empty());
     let portable = |line: &str| -> String {
@@ -116,33 +117,22 @@ pub(crate) fn gist(output: &str) -> String {
         let is_function = next.starts_with('\t') && next.contains(" +0x");
         let is_frame = line.starts_with([' ', '\t']) || line.ends_with(':') || is_function;
         if !is_frame && line.contains(char::is_alphabetic) && lines.len() < 2 {
-            lines.insert(0, without_numbers(line));
+            lines.insert(0, plain_line(line));
         }
         next = line;
     }
     lines.dedup();
     match plain.trim().lines().last() {
         None => "no output".to_owned(),
-        Some(last) if lines.is_empty() => without_numbers(last),
+        Some(last) if lines.is_empty() => plain_line(last),
         Some(_) => lines.join(" | "),
     }
 }
 
 /// Replaces the numbers of a line, and the middle of a long one.
-fn without_numbers(line: &str) -> String {
-    let is_separator = |letter: char| !letter.is_ascii_alphanumeric();
-    let parts = line.trim().split_inclusive(is_separator).flat_map(|part| {
-        let (word, separator) = part.split_at(part.trim_end_matches(is_separator).len());
-        [if word.contains(char::is_numeric) { "#" } else { word }, separator]
-    });
-    let mut letters = Vec::new();
-    for letter in parts.flat_map(str::chars) {
-        match (&letters[..], letter) {
-            // A time or an address is one number.
-            ([.., '#', '-' | ':' | '.' | ' '], '#') => _ = letters.pop(),
-            _ => letters.push(letter),
-        }
-    }
+fn plain_line(line: &str) -> String {
+    let plain = without_numbers(line.trim().as_bytes(), Numbers::Words);
+    let mut letters = Vec::from_iter(plain.chars());
     if letters.len() > LONGEST_LINE {
         letters.splice(LONGEST_LINE / 2..=letters.len() - LONGEST_LINE / 2, ['…']);
     }
@@ -160,30 +150,4 @@ pub(crate) fn without_colours(text: &str) -> String {
     let first = parts.next();
     let rest = parts.filter_map(|part| part.split_once(|end: char| end.is_ascii_alphabetic()));
     first.into_iter().chain(rest.map(|(_, text)| text)).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn lines_stay_whole_and_lose_their_colours() {
-        assert_eq!(describe("\x1b[32m INFO\x1b[0m a, b\n\nc\n"), "[log: INFO a, b] [log: c]");
-        assert_eq!(describe(""), "");
-    }
-
-    #[test]
-    fn only_a_flood_is_abridged() {
-        assert_eq!(
-            [30_000, 40_000].map(|count| lines_of(&"y\n".repeat(count)).len()),
-            [30_000, 20]
-        );
-    }
-
-    #[test]
-    fn paths_of_published_crates_are_the_same_on_all_computers() {
-        let line = "panicked at /cargo/registry/src/index/redb-3.1.0/src/db.rs:7:9: no";
-        assert_eq!(describe("a=\"/registry/src/index/b\""), "[log: a=\"b\"]");
-        assert_eq!(describe(line), "[log: panicked at redb-3.1.0/src/db.rs:7:9: no]");
-    }
 }

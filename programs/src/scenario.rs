@@ -28,7 +28,7 @@ use crate::isolation::{Forked, Mix};
 use crate::node::Tunables;
 use crate::places::Places;
 use crate::preemption::Limits;
-use crate::preparation::{Prepared, Stage};
+use crate::preparation::{Prepared, Stage, Unprepared};
 use crate::program::Code;
 use crate::stop::{GRACE, INTERVAL};
 use crate::{Executable, Program, Programs, damage};
@@ -104,7 +104,13 @@ where
         }
     }
 
-    fn preparation(&self) -> &Result<Prepared, String> {
+    /// The error of [`Scenario::prepare`] as data.
+    #[doc(hidden)]
+    pub fn unprepared(&self) -> Option<&Unprepared> {
+        self.preparation().as_ref().err()
+    }
+
+    fn preparation(&self) -> &Result<Prepared, Unprepared> {
         self.servers.prepared.get_or_init(|| {
             let stage = Stage {
                 scenario: self.setup.name,
@@ -142,7 +148,7 @@ where
                 let boot =
                     prepared.boot((node, count), &program, &group.programs(node, knobs), common);
                 // Only unusual knobs can lead here.
-                let boot = boot.unwrap_or_else(|problem| panic_at("start", &problem));
+                let boot = boot.unwrap_or_else(|error| panic_at("start", &error.problem));
                 let (stops, preemption) = (
                     self.graceful_stops().filter(|_| families.has(Family::GRACEFUL_STOP)),
                     Some(self.preemption(Some(&program), families)),
@@ -363,7 +369,7 @@ where
 
     /// Finds the executables, runs their preparations, and waits for the nodes to get ready.
     fn prepare(&self) -> Result<(), String> {
-        self.preparation().as_ref().map(drop).map_err(Clone::clone)
+        self.unprepared().map_or(Ok(()), |error| Err(error.to_string()))
     }
 
     fn warm_up(&self) -> Duration {

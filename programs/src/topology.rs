@@ -7,6 +7,7 @@ use stormglass_kernel::address_of;
 use stormglass_kernel::internal::Zone;
 use stormglass_machine::NodeId;
 
+use crate::preparation::Unprepared;
 use crate::{Executable, Node};
 
 #[derive(Clone, Debug, Default)]
@@ -54,15 +55,14 @@ impl Executable {
 
 impl Topology {
     /// Adds the networks, the address and the further names of a node to the records of the cluster.
-    pub(crate) fn add_to(&self, zone: &mut Zone, node: Node) -> Result<(), String> {
+    pub(crate) fn add_to(&self, zone: &mut Zone, node: Node) -> Result<(), Unprepared> {
         if let Some(address) = self.address {
             let is_special = matches!(address.octets(), [0 | 127 | 224.., ..] | [_, 255, 255, 255]);
             if is_special || zone.addresses.iter().any(|(_, other)| *other == address) {
                 let reason = if is_special { "it is reserved" } else { "another node has it" };
-                return Err(format!(
-                    "{} cannot have the address {address}, since {reason}; choose another",
-                    node.name()
-                ));
+                let problem =
+                    format!("cannot have the address {address}, since {reason}; choose another");
+                return Err(Unprepared::of(node.name(), problem));
             }
             zone.addresses.push((node.id, address));
         }

@@ -20,6 +20,7 @@ mod limits;
 mod lockstep;
 mod needs;
 mod panics;
+mod parts;
 mod places;
 mod ports;
 mod processes;

@@ -10,6 +10,7 @@ mod healthy;
 mod planted;
 mod raft_load;
 mod raft_lost_message;
+mod raft_models;
 mod raft_pairs;
 mod raft_stories;
 mod replica_script;

@@ -79,6 +79,7 @@ mod strategy;
 mod world;
 
 pub use checks::checker::{Checker, Holds};
+pub use checks::counter_kind::TOLERATED_PANICS;
 #[doc(hidden)]
 pub use checks::counters::Counters as Facts;
 pub use checks::counters::{Counters, Tally};
@@ -90,7 +91,7 @@ pub use checks::linearizable::UNDECIDED;
 pub use checks::oracle::{NOT_DETERMINISTIC, ORACLES, Oracle};
 #[doc(hidden)]
 pub use checks::panic::caught;
-pub use checks::panic::{TOLERATED_PANICS, panic_at, panic_stack};
+pub use checks::panic::{panic_at, panic_stack};
 pub use checks::property::{
     BOUNDED_EVENTS, Failure, KNOWN_RECEIVER, NO_INTERNAL_PANIC, NO_PANIC, Property,
     SIMULATED_CALLS, STEP_RETURNS, Signature, TIME_GOES_ON, Verdict, Violation, bounds_events,
@@ -141,12 +142,9 @@ pub use world::shared;
 /// Items that only the other crates of Stormglass use. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::checks::counter_kind::{AssertionResult, CounterKind, UNJUDGED};
     pub use crate::checks::fatal::with_announcements;
-    pub use crate::checks::instruments::{
-        ASSERTION, AssertionResult, EDGES, REACHED_EDGES, module_of_edges,
-    };
-    pub use crate::checks::linearizable::{Judged, NO_SUCCESS, UNJUDGED};
-    pub use crate::checks::panic::last_words;
+    pub use crate::checks::linearizable::{Judged, NO_SUCCESS};
     pub use crate::checks::property::{TransactionCycle, unlisted};
     pub use crate::decisions::margin::Margin;
     pub use crate::run::branch::Branch;

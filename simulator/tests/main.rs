@@ -10,6 +10,7 @@ mod clock_origin;
 mod clones;
 mod closures;
 mod connections;
+mod counter_kinds;
 mod crowd;
 mod disk;
 mod faults;

@@ -2,8 +2,10 @@
 
 #![cfg(unix)]
 
+mod batches;
 mod chaos;
 mod contract;
+mod github;
 mod ledger;
 #[cfg(feature = "nats")]
 mod nats;

@@ -125,17 +125,3 @@ impl TryFrom<String> for CampaignId {
         }
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_name_is_neither_a_path_nor_a_wildcard() {
-        let campaign = CampaignId::of(&[]);
-        assert_eq!(campaign.to_string().try_into(), Ok(campaign));
-        for name in ["", ".", "a", "a.", "../a", "a./b", "a.b.c", "a.>", "*.b", "a.b c"] {
-            assert!(CampaignId::try_from(name.to_owned()).is_err(), "{name}");
-        }
-    }
-}

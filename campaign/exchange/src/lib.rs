@@ -41,3 +41,11 @@ pub use exchange::{CampaignId, Cursor, Exchange, ExchangeError, LARGEST_MESSAGE,
 pub use folder::Folder;
 pub use status::{FailureStatus, JobStatus, Status, WorkerStatus};
 pub use worker::Worker;
+
+/// Private parts that the tests need. Unit tests would compile the library a second time.
+#[doc(hidden)]
+pub mod tested {
+    pub use crate::protocol::{Batch, Record, decode, encode};
+    pub use crate::results::Results;
+    pub use crate::schedule::{Horizon, next_batches};
+}

@@ -20,10 +20,11 @@ const PROBED: u64 = 10;
 
 /// A range of seeds of the job at a position of the campaign.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct Batch {
-    pub(crate) job: usize,
-    pub(crate) start: u64,
-    pub(crate) end: u64,
+#[doc(hidden)]
+pub struct Batch {
+    pub job: usize,
+    pub start: u64,
+    pub end: u64,
 }
 
 impl Batch {
@@ -42,11 +43,12 @@ impl Batch {
     }
 
     /// The name of its task.
-    pub(crate) fn name(self) -> String {
+    pub fn name(self) -> String {
         format!("{}-{}-{}", self.job, self.start, self.end)
     }
 
-    pub(crate) fn named(name: &str) -> Option<Batch> {
+    #[doc(hidden)]
+    pub fn named(name: &str) -> Option<Batch> {
         let (job, seeds) = name.split_once('-')?;
         let (start, end) = seeds.split_once('-')?;
         Some(Batch { job: job.parse().ok()?, start: start.parse().ok()?, end: end.parse().ok()? })
@@ -66,7 +68,8 @@ pub(crate) struct Task {
 
 /// An entry in the log of a campaign.
 #[derive(Serialize, Deserialize)]
-pub(crate) enum Record {
+#[doc(hidden)]
+pub enum Record {
     /// The jobs of the campaign.
     Jobs(Vec<Job>),
     /// The time for which coordinators have been running.
@@ -85,7 +88,8 @@ pub(crate) enum Record {
     Differs { worker: String },
 }
 
-pub(crate) fn encode(message: &impl Serialize) -> Result<Vec<u8>, ExchangeError> {
+#[doc(hidden)]
+pub fn encode(message: &impl Serialize) -> Result<Vec<u8>, ExchangeError> {
     let json = serde_json::to_vec(message).expect("its maps have strings as keys");
     let bytes = [&[FORMAT], &compress_to_vec_zlib(&json, 3)[..]].concat();
     if json.len() > LARGEST_JSON || bytes.len() > LARGEST_MESSAGE {
@@ -97,25 +101,7 @@ pub(crate) fn encode(message: &impl Serialize) -> Result<Vec<u8>, ExchangeError>
 }
 
 /// Returns nothing if the message is damaged, or of another format.
-pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
+pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
     let json = decompress_to_vec_zlib_with_limit(bytes.strip_prefix(&[FORMAT])?, LARGEST_JSON);
     serde_json::from_slice(&json.ok()?).ok()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_damaged_message_is_never_taken_for_another() {
-        let batch = Batch { job: 3, start: 100, end: 250 };
-        let bytes = encode(&batch).expect("it is small");
-        assert_eq!((decode(&bytes), Batch::named(&batch.name())), (Some(batch), Some(batch)));
-        for bit in 0..bytes.len() * 8 {
-            let mut damaged = bytes.clone();
-            damaged[bit / 8] ^= 1 << (bit % 8);
-            assert!(decode::<Batch>(&damaged).is_none_or(|read| read == batch), "bit {bit}");
-            assert_eq!(decode::<Batch>(&bytes[..bit / 8]), None);
-        }
-    }
 }

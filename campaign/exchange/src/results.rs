@@ -12,7 +12,8 @@ use crate::{CampaignId, Cursor, Exchange, ExchangeError};
 const DEADLY: usize = 2;
 
 #[derive(Default)]
-pub(crate) struct Results {
+#[doc(hidden)]
+pub struct Results {
     cursor: Cursor,
     pub(crate) jobs: Vec<Job>,
     pub(crate) elapsed: Duration,
@@ -58,7 +59,8 @@ impl Results {
         read.map(|()| has_news)
     }
 
-    pub(crate) fn apply(&mut self, record: Record) {
+    #[doc(hidden)]
+    pub fn apply(&mut self, record: Record) {
         match record {
             Record::Jobs(jobs) => self.jobs = jobs,
             Record::Elapsed(elapsed) => self.elapsed = self.elapsed.max(elapsed),

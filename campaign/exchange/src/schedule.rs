@@ -20,10 +20,11 @@ const SPARE: usize = 4;
 
 /// The bounds of the duration of batches.
 #[derive(Clone, Copy)]
-pub(crate) struct Horizon {
-    pub(crate) longest: Duration,
+#[doc(hidden)]
+pub struct Horizon {
+    pub longest: Duration,
     /// Time until the limit of the campaign.
-    pub(crate) left: Option<Duration>,
+    pub left: Option<Duration>,
 }
 
 /// The seeds of a job that are still to be offered.
@@ -78,7 +79,7 @@ pub(crate) fn assigned(job: usize, results: &Results, queued: &BTreeSet<Batch>) 
 }
 
 /// The batches that fill the queue. `wanted` has the seeds of each job.
-pub(crate) fn next_batches(
+pub fn next_batches(
     wanted: &[Range<u64>],
     results: &Results,
     queued: &BTreeSet<Batch>,
@@ -100,46 +101,4 @@ pub(crate) fn next_batches(
         Some(least.take(seconds.max(SHORTEST_S), results))
     };
     (queued.len()..depth).map_while(next).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::protocol::Record;
-
-    const MINUTE: Horizon = Horizon { longest: Duration::from_secs(60), left: None };
-    const WANTED: [Range<u64>; 2] = [0..u64::MAX, 0..u64::MAX];
-
-    fn names(batches: Vec<Batch>) -> Vec<String> {
-        batches.into_iter().map(Batch::name).collect()
-    }
-
-    #[test]
-    fn the_job_with_the_least_time_is_next_and_queued_seeds_are_skipped() {
-        let queued = [Batch { job: 0, start: 100, end: 400 }].into();
-        let batches = next_batches(&WANTED, &Results::default(), &queued, MINUTE);
-        assert_eq!(names(batches), ["1-0-240", "1-240-480", "0-0-100"]);
-    }
-
-    #[test]
-    fn batches_are_short_before_the_time_limit() {
-        let horizon = Horizon { left: Some(Duration::from_secs(8)), ..MINUTE };
-        let batches = next_batches(&WANTED, &Results::default(), &BTreeSet::new(), horizon);
-        assert_eq!(names(batches), ["0-0-4", "1-0-4", "0-4-8", "1-4-8"]);
-    }
-
-    #[test]
-    fn expired_batches_are_halved_and_a_seed_that_expires_twice_is_given_up() {
-        let mut results = Results::default();
-        let mut expire = |start, end, receipt: &str| {
-            let (batch, receipt) = (Batch { job: 0, start, end }, receipt.to_owned());
-            results.apply(Record::Expired { receipt, batch });
-            names(next_batches(&WANTED[..1], &results, &BTreeSet::new(), MINUTE))
-        };
-        assert_eq!(expire(0, 4, "a")[..3], ["0-0-2", "0-2-4", "0-4-244"]);
-        assert_eq!(expire(0, 2, "b")[..3], ["0-0-1", "0-1-2", "0-2-4"]);
-        assert_eq!(expire(1, 2, "c")[1], "0-1-2");
-        assert_eq!(expire(1, 2, "c")[1], "0-1-2", "a repeated record counts once");
-        assert_eq!(expire(1, 2, "d")[..2], ["0-0-1", "0-2-4"]);
-    }
 }

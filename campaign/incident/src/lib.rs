@@ -41,3 +41,9 @@ pub fn reader<S: Scenario<Machine: Recorded> + 'static>(
 ) -> impl Recordings + 'static {
     incident::Reader(build)
 }
+
+/// Private parts that the tests need. Unit tests would compile the library a second time.
+#[doc(hidden)]
+pub mod tested {
+    pub use crate::translate::shorten;
+}

@@ -158,7 +158,11 @@ fn is_up<M: Recorded>(
 
 /// Moves all deviations into the fault phase. If the incident was longer, shortens the pauses
 /// between them, the longest first.
-fn shorten<R>(requests: &mut [Deviation<R>], faults: &mut [Deviation<R>], fault_phase: Duration) {
+pub fn shorten<R>(
+    requests: &mut [Deviation<R>],
+    faults: &mut [Deviation<R>],
+    fault_phase: Duration,
+) {
     // Faults begin before the end of the phase, and a crash needs time for the restart.
     let room = fault_phase * 9 / 10;
     let mut moments = vec![Duration::ZERO];
@@ -196,26 +200,5 @@ fn shorten<R>(requests: &mut [Deviation<R>], faults: &mut [Deviation<R>], fault_
         if let Some(time) = deviation.at_mut() {
             *time = begins;
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn crash(at: u64, down: u64) -> Deviation<()> {
-        let (at, down) = (Duration::from_secs(at), Duration::from_secs(down));
-        Deviation::Crash(Crash { nodes: vec![NodeId(0)], at, after_effects: None, down, lose: 0 })
-    }
-
-    #[test]
-    fn only_the_longest_pauses_become_shorter() {
-        let all = || [crash(1, 1), crash(3_600, 2), crash(7_200, 1)];
-        let mut short = all();
-        shorten(&mut [], &mut short, Duration::from_secs(9_000));
-        assert_eq!(short, all());
-        shorten(&mut [], &mut short, Duration::from_secs(10));
-        // Of nine seconds, the pauses of one second take three.
-        assert_eq!(short, [crash(1, 1), crash(4, 2), crash(8, 1)]);
     }
 }

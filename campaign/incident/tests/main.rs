@@ -9,6 +9,7 @@ mod cluster;
 #[path = "../../../machine/raft/examples/raft-kv/commands.rs"]
 mod commands;
 mod damage;
+mod pauses;
 mod processes;
 #[path = "../../../machine/raft/examples/raft-kv/protocol.rs"]
 mod protocol;

@@ -4,7 +4,7 @@ use std::fmt::{self, Formatter};
 
 use stormglass_replay::write_line;
 use stormglass_simulator::Tally;
-use stormglass_simulator::internal::strategy::WARNING;
+use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::internal::strategy::effort::SEEDS;
 
 use super::data::Report;
@@ -23,7 +23,7 @@ impl Report {
 
     /// The gaps of the test that all seeds have shown, such as a server that is never contacted. They fail no campaign.
     pub fn warnings(&self) -> impl Iterator<Item = &str> {
-        self.counters_of(WARNING).map(|(warning, _)| warning)
+        self.kinds().filter_map(|(kind, _)| kind.warning())
     }
 
     /// Marks the report as that of the fault-free run.
@@ -37,10 +37,10 @@ impl Report {
     pub(crate) fn with_unanswered(mut self, requests: u64) -> Report {
         if requests > 0 {
             let requests = counted(requests, "request");
-            let name = format!(
-                "{WARNING}without any fault, {requests} ended with a timeout or an error of the server"
+            let gap = format!(
+                "without any fault, {requests} ended with a timeout or an error of the server"
             );
-            self.facts.insert(name, ONCE);
+            self.facts.insert(CounterKind::Warning(&gap).to_string(), ONCE);
         }
         self
     }
@@ -50,7 +50,8 @@ impl Report {
         let (seeds, failing) =
             (self.seeds_run, self.failures.iter().map(|it| it.count).sum::<u64>());
         let is_common = |tally: &Tally| tally.runs >= seeds && failing < seeds;
-        self.facts.retain(|name, tally| !name.starts_with(WARNING) || is_common(tally));
+        self.facts
+            .retain(|name, tally| CounterKind::of(name).warning().is_none() || is_common(tally));
     }
 
     pub(super) fn write_warnings(&self, out: &mut Formatter<'_>) -> fmt::Result {

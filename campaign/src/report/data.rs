@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use serde::Serialize;
 use stormglass_replay::Summary;
-use stormglass_simulator::internal::UNJUDGED;
+use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::{Difference, Signature, Tally, UNDECIDED};
 
 use super::novelty::Novelty;
@@ -193,7 +193,7 @@ impl Report {
         report.count_edges();
         report.keep_common_warnings();
         let seeds = report.seeds_run;
-        report.facts.retain(|name, _| !name.starts_with(UNJUDGED));
+        report.facts.retain(|name, _| CounterKind::of(name).unjudged().is_none());
         // A failure ends its run before the judges are done, and nothing needs to work beyond tolerance.
         if report.failures.is_empty() && !report.beyond {
             let in_all = Tally { runs: seeds, total: seeds, most: 1 };
@@ -210,7 +210,12 @@ impl Report {
     /// The reasons why a judge has seen nothing in any seed: for example, no request has succeeded. They fail the
     /// campaign at any number of seeds.
     pub fn unjudged(&self) -> impl Iterator<Item = &str> {
-        self.facts.keys().filter_map(|name| name.strip_prefix(UNJUDGED))
+        self.kinds().filter_map(|(kind, _)| kind.unjudged())
+    }
+
+    /// All counters, with their kinds.
+    pub(super) fn kinds(&self) -> impl Iterator<Item = (CounterKind<'_>, Tally)> {
+        self.facts.iter().map(|(name, tally)| (CounterKind::of(name), *tally))
     }
 
     /// The `sometimes` properties that no seed showed.

@@ -4,35 +4,30 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Formatter};
 
 use stormglass_replay::write_line;
-use stormglass_simulator::internal::{AssertionResult, EDGES, REACHED_EDGES, module_of_edges};
+use stormglass_simulator::internal::{AssertionResult, CounterKind};
 
 use super::Report;
 
 impl Report {
     /// Replaces the sets of edges by their sizes.
     pub(super) fn count_edges(&mut self) {
-        let sets =
-            Vec::from_iter(self.facts.extract_if(.., |name, _| module_of_edges(name).is_some()));
-        for (module, set) in
-            sets.iter().filter_map(|(name, set)| Some((module_of_edges(name)?, set)))
-        {
-            let reached = self.facts.entry(format!("{REACHED_EDGES}{module}")).or_default();
-            reached.runs = reached.runs.max(set.runs);
-            reached.most += u64::from(set.most.count_ones());
+        for (name, set) in self.facts.clone() {
+            if let CounterKind::EdgeSet { module, .. } = CounterKind::of(&name) {
+                self.facts.remove(&name);
+                let name = CounterKind::ReachedEdges { module }.to_string();
+                let reached = self.facts.entry(name).or_default();
+                reached.runs = reached.runs.max(set.runs);
+                reached.most += u64::from(set.most.count_ones());
+            }
         }
-    }
-
-    /// True for a counter that [`write_instruments`](Report::write_instruments) sums up.
-    pub(super) fn is_of_instruments(name: &str) -> bool {
-        AssertionResult::of_counter(name).is_some()
-            || name.starts_with(EDGES)
-            || name.starts_with(REACHED_EDGES)
     }
 
     pub(super) fn write_instruments(&self, out: &mut Formatter<'_>) -> fmt::Result {
         self.write_assertions(out)?;
-        for (module, all) in self.counters_of(EDGES) {
-            let (reached, all) = (self.tally(&format!("{REACHED_EDGES}{module}")).most, all.most);
+        for (kind, all) in self.kinds() {
+            let CounterKind::Edges { module } = kind else { continue };
+            let reached = self.tally(&CounterKind::ReachedEdges { module }.to_string());
+            let (reached, all) = (reached.most, all.most);
             let percent = reached.saturating_mul(100) / all.max(1);
             let module = module.strip_suffix(&format!(" ({all})")).unwrap_or(module);
             write_line!(out, "  coverage: {reached} of {all} edges, {percent} %, in {module}")?;
@@ -42,8 +37,8 @@ impl Report {
 
     fn write_assertions(&self, out: &mut Formatter<'_>) -> fmt::Result {
         let mut results = BTreeMap::new();
-        for (name, tally) in &self.facts {
-            if let Some((message, result)) = AssertionResult::of_counter(name) {
+        for (kind, tally) in self.kinds() {
+            if let CounterKind::Assertion { message, result } = kind {
                 let highest = results.entry(message).or_insert((result, 0));
                 *highest = (result, tally.runs).max(*highest);
             }

@@ -5,8 +5,7 @@ use std::fmt::{self, Formatter};
 use stormglass_machine::SiteTally;
 use stormglass_replay::internal::heading;
 use stormglass_replay::{Form, Summary, write_line};
-use stormglass_simulator::internal::last_words;
-use stormglass_simulator::internal::strategy::WARNING;
+use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::{Tally, UNDECIDED};
 
 use super::baseline::FAILS_WITHOUT_FAULT;
@@ -119,7 +118,7 @@ impl Report {
             self.write_effort_or_states(out)?;
             self.write_unrecoverable(out)?;
             for (name, counter) in &self.facts {
-                if name.starts_with(stormglass_simulator::TOLERATED_PANICS) {
+                if let CounterKind::Tolerated { .. } = CounterKind::of(name) {
                     write_counter(out, name, *counter)?;
                 }
             }
@@ -162,12 +161,13 @@ impl Report {
         }
         self.write_unrecoverable(out)?;
         for (name, counter) in self.facts.iter().filter(|(name, _)| !self.reached.contains(name)) {
-            if last_words(name).is_none()
-                && name != FAILS_WITHOUT_FAULT
-                && !name.starts_with(WARNING)
-                && !self.is_of_effort(name)
-                && !Report::is_of_instruments(name)
-            {
+            // The other kinds have lines of their own.
+            let is_listed = match CounterKind::of(name) {
+                CounterKind::Plain(_) => name != FAILS_WITHOUT_FAULT && !self.is_of_effort(name),
+                CounterKind::Tolerated { .. } | CounterKind::Unjudged(_) => true,
+                _ => false,
+            };
+            if is_listed {
                 write_counter(out, name, *counter)?;
             }
         }

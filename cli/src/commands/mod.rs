@@ -13,7 +13,7 @@ mod history;
 mod incident;
 mod list;
 mod mutants;
-mod new;
+pub(crate) mod new;
 mod planted;
 #[cfg(feature = "scenarios")]
 mod prove;

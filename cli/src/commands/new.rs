@@ -1,5 +1,5 @@
 mod existing;
-mod origin;
+pub(crate) mod origin;
 
 use std::fs;
 use std::path::Path;
@@ -121,7 +121,7 @@ const RESERVED: &str = "\
     trait true try type typeof unsafe unsized use virtual where while yield";
 
 /// Checks that this can be the name of a package, which is also the name of its folder.
-fn check_name(name: &str) -> Result<(), Problem> {
+pub(crate) fn check_name(name: &str) -> Result<(), Problem> {
     let allowed = |letter: char| letter.is_ascii_alphanumeric() || letter == '-' || letter == '_';
     let problem = if !name.starts_with(|letter: char| letter.is_ascii_alphabetic())
         || !name.chars().all(allowed)
@@ -163,21 +163,4 @@ fn is_in_workspace() -> bool {
         let manifest = fs::read_to_string(folder.join(MANIFEST));
         manifest.is_ok_and(|text| text.lines().any(|line| line.trim() == "[workspace]"))
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_names_of_packages_are_accepted() {
-        for name in ["gossip", "my-store", "a", "Raft_2", &"a".repeat(64)] {
-            assert!(check_name(name).is_ok(), "{name}");
-        }
-        for name in ["", "-a", "2pc", "a b", "a/b", "..", "é", "a.b", "match", "proc-macro", "std"]
-        {
-            assert!(check_name(name).is_err(), "{name}");
-        }
-        assert!(check_name(&"a".repeat(65)).is_err());
-    }
 }

@@ -20,6 +20,7 @@ mod junit;
 mod limits;
 mod logs;
 mod manifests;
+mod names;
 mod new;
 mod process;
 mod prove;

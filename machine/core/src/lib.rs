@@ -74,6 +74,7 @@ mod id;
 mod input;
 mod kind;
 mod machine;
+mod numbers;
 mod panic;
 mod planted;
 mod rng;
@@ -107,5 +108,6 @@ pub use variant::variant;
 pub mod internal {
     pub use crate::fault_family::Point;
     pub use crate::hash::{Fnv, hash_of, hash_of_name, mix};
+    pub use crate::numbers::{Numbers, is_number, without_numbers};
     pub use crate::sites::{Account, FiredPoint, SearchState};
 }

@@ -47,10 +47,13 @@ pub use trace::signal_name;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::code::{
-        sites::Sites,
+        sites::{SiteName, Sites},
         source::{Frame, Source},
     };
-    pub use crate::real::{allow_visits, can_protect_visits, end_visits};
+    pub use crate::real::{
+        Fallback, VisitCounts, allow_visits, can_protect_visits, count_visit, end_visits,
+        visit_counts,
+    };
 
     /// The shared library that the SDKs of Antithesis look for.
     pub static SDK_LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/voidstar"));

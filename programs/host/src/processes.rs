@@ -312,7 +312,7 @@ impl Processes {
         let (space, registers) = (&mut *thread.space.borrow_mut(), &mut *thread.registers);
         if let Some(pause) = self.pause.take() {
             // A debugger needs the code in memory, and must not meet that of the simulator.
-            space.stub.bar_visits();
+            space.stub.bar_visits(crate::real::Fallback::Debugger);
             space.stub.flush();
             pause(space.stub.id(), registers.general[RIP], space.code_files());
         }

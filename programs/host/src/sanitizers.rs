@@ -1,8 +1,8 @@
 //! Recognizes executables with sanitizers, and shows LeakSanitizer the registers of their threads.
 
+use stormglass_decoders::sanitizers::is_runtime;
 use stormglass_kernel::Errno;
 use stormglass_kernel::calls::Memory;
-use stormglass_kernel::internal::sanitizers::is_runtime;
 
 use crate::Processes;
 use crate::code::elf::Elf;

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
+use stormglass_decoders::secrets::{piece_without_secrets, without_secrets};
 use stormglass_kernel::calls::{Memory, Outcome, Sysno};
-use stormglass_kernel::internal::{Argument, CallRow, piece_without_secrets, without_secrets};
+use stormglass_kernel::internal::{Argument, CallRow};
 use stormglass_kernel::{Errno, ThreadId};
 
 use crate::protocol::Trap;

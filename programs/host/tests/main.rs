@@ -6,6 +6,7 @@ mod ends;
 mod like_linux;
 mod loading;
 mod node;
+mod parts;
 mod real_processes;
 mod repeatable;
 mod users;

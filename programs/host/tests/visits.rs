@@ -5,7 +5,9 @@ use std::hint::black_box;
 use std::process::Command;
 
 use stormglass_host::End;
-use stormglass_host::internal::{allow_visits, can_protect_visits, end_visits};
+use stormglass_host::internal::{
+    Fallback, allow_visits, can_protect_visits, end_visits, visit_counts,
+};
 
 use crate::node::{Compiled, finish, output};
 use crate::real_processes::{children, field, is_child};
@@ -33,6 +35,13 @@ fn shares_memory() -> bool {
     maps.lines().any(|it| it.contains("rw-s") && it.contains("stormglass-simulator"))
 }
 
+/// The number of visited processes, none of which may have fallen back.
+fn visited() -> u32 {
+    let counts = visit_counts();
+    assert_eq!(Vec::from_iter(counts.keys()), [&Ok(())], "{counts:?}");
+    counts[&Ok(())]
+}
+
 #[test]
 fn frequent_calls_become_jumps() {
     for flags in [&["-fPIE", "-pie"][..], &["-static"]] {
@@ -48,6 +57,7 @@ fn most_calls_need_no_switch() {
         output(program.start(0, &["long"]));
         let count = switches() - before;
         assert!(count < 10_000, "{count} switches for 43,000 calls");
+        assert_eq!(visited(), 1);
     });
 }
 
@@ -62,7 +72,7 @@ fn visits_change_no_result() {
         let without = outputs();
         allow_visits(|| false);
         assert_eq!(outputs(), without);
-        assert!(shares_memory());
+        assert!(visited() as usize >= names.len());
     });
 }
 
@@ -72,24 +82,36 @@ fn a_program_may_map_the_addresses_of_the_simulator() {
         allow_visits(|| false);
         let page = (stormglass_host::Processes::run as *const () as u64).min(0x5670 << 32) & !4095;
         output(Compiled::new("frequent", &[]).start(0, &["map", &page.to_string()]));
+        assert_eq!(visit_counts(), [(Ok(()), 1), (Err(Fallback::NearProgram), 1)].into());
+    });
+}
+
+#[test]
+fn a_simulator_with_several_threads_stays_at_home() {
+    alone("a_simulator_with_several_threads_stays_at_home", || {
+        allow_visits(|| true);
+        output(Compiled::new("frequent", &[]).start(0, &["long"]));
+        assert_eq!(visit_counts()[&Err(Fallback::OtherThreads)], 1);
     });
 }
 
 #[test]
 fn a_wild_pointer_of_a_program_misses_the_simulator() {
     alone("a_wild_pointer_of_a_program_misses_the_simulator", || {
-        if !can_protect_visits() {
-            let processor = std::fs::read_to_string("/proc/cpuinfo").unwrap();
-            return assert!(!processor.contains(" ospke"), "the protection keys were not found");
+        // Without protection keys, the same program must miss a simulator that stays at home.
+        let has_keys = std::fs::read_to_string("/proc/cpuinfo").unwrap().contains(" ospke");
+        assert_eq!(can_protect_visits(), has_keys);
+        if has_keys {
+            allow_visits(|| false);
         }
-        allow_visits(|| false);
         let (on_stack, on_heap) = (black_box([7_u8; 64]), black_box(vec![7_u8; 64]));
         let code = stormglass_host::Processes::run as *const u8;
         let [stack, heap, code] =
             [on_stack.as_ptr(), on_heap.as_ptr(), code].map(|it| it.addr().to_string());
         let program = Compiled::new("frequent", &[]);
         let printed = output(program.start(0, &["wild", &stack, &heap, &code]));
-        assert!(shares_memory());
+        assert_eq!(visit_counts(), has_keys.then_some((Ok(()), 1)).into_iter().collect());
+        assert_eq!(shares_memory(), has_keys);
         assert_eq!(printed.matches(" = 0, 0\n").count(), 4, "{printed}");
         assert!(black_box(&on_stack).iter().chain(black_box(&on_heap)).all(|byte| *byte == 7));
     });

@@ -49,3 +49,13 @@ pub use reference::is_path;
 pub use store::{Prune, Store};
 #[doc(hidden)]
 pub use tree::resolve;
+
+/// Private parts that the tests need. Unit tests would compile the library a second time.
+#[cfg(feature = "registries")]
+#[doc(hidden)]
+pub mod tested {
+    pub use crate::reference::Reference;
+    pub use crate::registry::endpoints::{Endpoint, of};
+    pub use crate::registry::transport::is_listed;
+    pub use crate::registry::urls::{origin, parse};
+}

@@ -15,7 +15,7 @@ pub fn is_path(name: &str) -> bool {
 
 /// The name of an image in a registry.
 #[derive(Clone, Debug)]
-pub(crate) struct Reference {
+pub struct Reference {
     pub(crate) registry: String,
     pub(crate) repository: String,
     pub(crate) tag: String,
@@ -24,7 +24,8 @@ pub(crate) struct Reference {
 }
 
 impl Reference {
-    pub(crate) fn parse(name: &str) -> Result<Reference> {
+    #[doc(hidden)]
+    pub fn parse(name: &str) -> Result<Reference> {
         Reference::valid(name).ok_or_else(|| {
             Error::new(
                 "this is no name of an image; write one in lower case, such as postgres:15, or a path that begins with ./",

@@ -1,6 +1,8 @@
 //! Tests of images. They see no variable, program or configuration of the user, and reach only their own servers.
 #![cfg(target_os = "linux")]
 
+#[cfg(feature = "registries")]
+mod addresses;
 mod archives;
 mod cache;
 mod engines;

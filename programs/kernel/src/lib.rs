@@ -33,8 +33,6 @@ mod process;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod processor;
 mod released;
-mod secrets;
-mod shown;
 
 pub use descriptors::epoll::{Interest, Readiness, Reported};
 pub use descriptors::tables::{is_simulated, reset_descriptor_numbers};
@@ -78,8 +76,6 @@ pub mod internal {
     pub use crate::process::endings;
     pub use crate::process::preemption;
     pub use crate::process::reasons::Reason;
-    pub use crate::process::sanitizers;
     #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
     pub use crate::processor::{BRAND, SIGNATURE, features};
-    pub use crate::secrets::{add_secret, piece_without_secrets, without_secrets};
 }

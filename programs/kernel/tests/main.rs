@@ -1,5 +1,6 @@
 //! Tests of the simulated operating system.
 
+mod decoders;
 mod files;
 mod headers;
 mod manual;

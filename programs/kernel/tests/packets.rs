@@ -1,6 +1,6 @@
 //! The data of packets as summaries show it.
 
-use stormglass_kernel::internal::{add_secret, piece_without_secrets, without_secrets};
+use stormglass_decoders::secrets::{add_secret, piece_without_secrets, without_secrets};
 use stormglass_kernel::{Packet, Segment};
 use stormglass_machine::Rng;
 

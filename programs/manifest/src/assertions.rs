@@ -9,7 +9,7 @@ use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 use stormglass_kernel::internal::ReachedEdges;
 use stormglass_machine::{NodeId, Time};
-use stormglass_simulator::internal::{ASSERTION, AssertionResult, EDGES};
+use stormglass_simulator::internal::{AssertionResult, CounterKind};
 use stormglass_simulator::{Counters, Verdict, Violation};
 
 use crate::Manifest;
@@ -82,7 +82,8 @@ enum Type {
 
 /// The results of the assertions of a run.
 #[derive(Default)]
-pub(crate) struct Assertions {
+#[doc(hidden)]
+pub struct Assertions {
     results: BTreeMap<String, AssertionResult>,
     edges: ReachedEdges,
     /// The time of the latest step.
@@ -135,7 +136,8 @@ impl Assertions {
     }
 
     /// Judges a line of a host. Lines about other subjects than assertions pass.
-    fn read(&mut self, host: &str, line: &str) -> Verdict {
+    #[doc(hidden)]
+    pub fn read(&mut self, host: &str, line: &str) -> Verdict {
         let unreadable = |error: serde_json::Error| {
             let line = excerpt(line, QUOTED);
             Violation::new(format!(
@@ -179,7 +181,7 @@ impl Assertions {
     }
 
     /// True if this run has met the assertion with this message.
-    pub(crate) fn has_met(&self, message: &str) -> bool {
+    pub fn has_met(&self, message: &str) -> bool {
         self.results.get(message) == Some(&AssertionResult::Met)
     }
 
@@ -188,23 +190,26 @@ impl Assertions {
         self.results.contains_key(message)
     }
 
-    pub(crate) fn count(&self, counters: &mut Counters) {
+    /// Adds the results of the assertions, and the edges that the run has reached.
+    pub fn count(&self, counters: &mut Counters) {
         for (nth, (id, &result)) in self.results.iter().enumerate() {
-            let subject = match nth < MOST_COUNTED || result == AssertionResult::Failed {
-                true => format!("{ASSERTION}{}\"", excerpt(id, QUOTED)),
-                false => "further assertions".to_owned(),
-            };
+            let message = &excerpt(id, QUOTED);
+            let has_own = nth < MOST_COUNTED || result == AssertionResult::Failed;
             let implied = (result == AssertionResult::OnlyFalse).then_some(AssertionResult::NotMet);
             for result in implied.into_iter().chain([result]) {
-                counters.add(&format!("{subject}: {}", result.name()), 1);
+                match has_own {
+                    true => counters.raise(CounterKind::Assertion { message, result }),
+                    false => counters.add(&format!("further assertions: {}", result.name()), 1),
+                }
             }
         }
         for ((module, nth), bits) in &self.edges {
             // The libraries of an executable have its name.
-            let name = format!("{} ({})", excerpt(&module.name, QUOTED), module.edges);
-            counters.reach_edges(&name, *nth, *bits);
+            let edges = module.edges;
+            let module = &format!("{} ({edges})", excerpt(&module.name, QUOTED));
+            counters.highest(&CounterKind::EdgeSet { module, nth: *nth }.to_string(), *bits);
             if *nth == 0 {
-                counters.highest(&format!("{EDGES}{name}"), module.edges.into());
+                counters.highest(&CounterKind::Edges { module }.to_string(), edges.into());
             }
         }
     }
@@ -223,71 +228,5 @@ impl Assertion {
             detail += &format!(": {}", excerpt(&self.details.to_string(), QUOTED));
         }
         Violation::new(detail).because(id)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    fn line(kind: &str, [hit, must_hit, condition]: [bool; 3]) -> String {
-        let assertion = json!({
-            "id": "a", "message": "a", "assert_type": kind, "hit": hit, "must_hit": must_hit,
-            "condition": condition, "location": { "file": "api.py", "begin_line": 4 },
-            "details": { "x": 2 },
-        });
-        json!({ "antithesis_assert": assertion }).to_string()
-    }
-
-    #[test]
-    fn each_kind_fails_and_is_met_as_in_the_sdks() {
-        // The flags are `hit`, `must_hit` and `condition`.
-        for (kind, flags, fails, is_met) in [
-            ("always", [true, true, true], false, true),
-            ("always", [true, true, false], true, false),
-            ("always", [true, false, false], true, false),
-            ("always", [false, true, false], false, false),
-            ("sometimes", [true, true, true], false, true),
-            ("sometimes", [true, true, false], false, false),
-            ("reachability", [true, true, true], false, true),
-            ("reachability", [false, true, true], false, false),
-            ("reachability", [true, false, false], true, false),
-            ("reachability", [true, false, true], true, false),
-            ("reachability", [false, false, false], false, false),
-        ] {
-            let mut assertions = Assertions::default();
-            let verdict = assertions.read("api-0", &line(kind, flags));
-            assert_eq!(
-                (verdict.is_err(), assertions.has_met("a")),
-                (fails, is_met),
-                "{kind} {flags:?}"
-            );
-        }
-    }
-
-    #[test]
-    fn a_violation_names_message_host_place_and_details() {
-        let verdict = Assertions::default().read("api-0", &line("always", [true, true, false]));
-        let expected = Violation::new(r#""a" is false on api-0, at api.py:4: {"x":2}"#);
-        assert_eq!(verdict, Err(expected.because("a")));
-    }
-
-    #[test]
-    fn other_reports_pass_and_damaged_ones_fail() {
-        let read = |line| Assertions::default().read("api-0", line);
-        assert_eq!(read(r#"{"antithesis_setup": {"status": "complete"}}"#), Ok(()));
-        for damaged in [r#"{"antithesis_assert": {"id": "a"}}"#, r#"{"antithesis_ass"#] {
-            assert_eq!(read(damaged).expect_err(damaged).cause, "unreadable assertion");
-        }
-    }
-
-    #[test]
-    fn declared_assertions_are_counted_even_if_they_are_not_met() {
-        let (mut assertions, mut counters) = (Assertions::default(), Counters::default());
-        assert_eq!(assertions.read("api-0", &line("sometimes", [false, true, false])), Ok(()));
-        assertions.count(&mut counters);
-        assert_eq!(counters.get("assertion \"a\": not met").runs, 1);
     }
 }

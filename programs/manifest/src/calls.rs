@@ -1,9 +1,8 @@
 //! Lists the system calls of a run.
 
 use stormglass_machine::NodeId;
-use stormglass_process::internal::CALLS_HEADING;
 use stormglass_replay::RawLog;
-use stormglass_simulator::{Cluster, Event, Scenario as _, Watch, World};
+use stormglass_simulator::{Cluster, Event, Watch, World};
 
 use crate::judges::Node;
 use crate::logs::Replay;
@@ -49,10 +48,8 @@ impl Manifest {
     /// The scenario that shows its calls. If a preparation or a start fails, the function gets the calls of that.
     fn traced(&self, each: Each<'_>) -> Result<Simulated, Error> {
         let programs = self.programs().show_calls();
-        let Err(error) = programs.prepare() else { return Ok(programs) };
-        let (problem, calls) = error.split_once(CALLS_HEADING).unwrap_or((&error, ""));
-        calls.lines().for_each(each);
-        Err(self.located(problem))
+        programs.unprepared().iter().flat_map(|error| &error.calls).for_each(|call| each(call));
+        self.prepared(programs)
     }
 
     /// Runs a seed, and passes a line for each system call and signal to a function: the virtual time in seconds, the

@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 
 use stormglass_kernel::Segment;
 use stormglass_machine::{Effect, NodeId};
-use stormglass_simulator::internal::UNJUDGED;
-use stormglass_simulator::internal::strategy::WARNING;
+use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::{ClientEvent, Cluster, Counters, Event};
 
 use crate::judges::Node;
@@ -68,9 +67,10 @@ impl Usage {
             "no request changes anything (add one to [clients], such as a POST)".to_owned()
         });
         for gap in unused.chain(only_reads) {
-            counters.add(&format!("{WARNING}{gap}"), 1);
+            counters.raise(CounterKind::Warning(&gap));
             if manifest.is_draft {
-                counters.add(&format!("{UNJUDGED}{gap}, which `draft = true` forbids"), 1);
+                counters
+                    .raise(CounterKind::Unjudged(&format!("{gap}, which `draft = true` forbids")));
             }
         }
     }

@@ -59,3 +59,11 @@ pub mod internal {
     pub use crate::images::{Pinned, configure_images, image_store};
     pub use crate::read::tables_of;
 }
+
+/// Private parts that the tests need. Unit tests would compile the library a second time.
+#[doc(hidden)]
+pub mod tested {
+    pub use crate::assertions::Assertions;
+    pub use crate::protocol::Session;
+    pub use crate::workload::fill_in;
+}

@@ -24,7 +24,7 @@ const QUOTED: usize = 200;
 
 /// The requests that one process of a client has got.
 #[derive(Default)]
-pub(crate) struct Session {
+pub struct Session {
     /// Each request at its `msg_id` less one, until it is answered. A watch stays.
     requests: Vec<Option<(RequestId, Request)>>,
 }
@@ -200,118 +200,4 @@ fn reads(steps: &[Step], answered: &Value) -> Option<Vec<Vec<u64>>> {
         _ => None,
     };
     reads.map(result).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// The line of a request, and the meaning of an answer with these fields.
-    fn exchange(request: Request, fields: &str) -> (String, Result<Answer, String>) {
-        let mut session = Session::default();
-        let line = session.line(RequestId(7), request).expect("it is for a client");
-        let answer = session.answer(&format!(r#"{{"in_reply_to":1,{fields}}}"#));
-        (line, answer.map(|(_, answer)| answer))
-    }
-
-    #[test]
-    fn requests_and_answers_have_the_fields_of_maelstrom() {
-        let steps = vec![Step::Read(1), Step::Append(1, 5), Step::Read(2), Step::Write(3, 4)];
-        let text = |text: &str| Text(text.to_owned());
-        for (request, line, fields, answer) in [
-            (
-                Request::Write { key: 1, value: 9 },
-                r#"{"key":1,"msg_id":1,"type":"write","value":9}"#,
-                r#""type":"write_ok""#,
-                Answer::Done,
-            ),
-            (
-                Request::Read { key: 1 },
-                r#"{"key":1,"msg_id":1,"type":"read"}"#,
-                r#""type":"error","code":20"#,
-                Answer::Value(None),
-            ),
-            (
-                Request::Add { delta: 2 },
-                r#"{"delta":2,"msg_id":1,"type":"add"}"#,
-                r#""type":"error","code":13,"text":"lost""#,
-                Answer::Unknown(text("error 13: lost")),
-            ),
-            (
-                Request::Insert { element: 2 },
-                r#"{"element":2,"msg_id":1,"type":"add"}"#,
-                r#""type":"error","code":11"#,
-                Answer::Failed(text("error 11")),
-            ),
-            (
-                Request::ReadSet,
-                r#"{"msg_id":1,"type":"read"}"#,
-                r#""type":"read_ok","value":[2,1]"#,
-                Answer::Elements(vec![2, 1]),
-            ),
-            (
-                Request::Generate,
-                r#"{"msg_id":1,"type":"generate"}"#,
-                r#""type":"generate_ok","id":[1, "a"]"#,
-                Answer::Identifier(text(r#"[1,"a"]"#)),
-            ),
-            (
-                Request::Transaction { steps },
-                r#"{"msg_id":1,"txn":[["r",1,null],["append",1,5],["r",2,null],["w",3,4]],"type":"txn"}"#,
-                r#""type":"txn_ok","txn":[["r",1,[3]],["append",1,5],["r",2,null],["w",3,4]]"#,
-                Answer::Committed(vec![vec![3], vec![]]),
-            ),
-            (
-                Request::Listed(text(r#"{"type":"buy"}"#)),
-                r#"{"msg_id":1,"type":"buy"}"#,
-                r#""type":"buy_ok","left":0"#,
-                Answer::Answered(text(r#"{"left":0,"type":"buy_ok"}"#)),
-            ),
-        ] {
-            let (written, read) = exchange(request, fields);
-            let json = |text: &str| serde_json::from_str::<Value>(text).expect("it is JSON");
-            assert_eq!((json(&written), read), (json(line), Ok(answer)));
-        }
-    }
-
-    #[test]
-    fn a_wrong_answer_is_described() {
-        let read = || Request::Read { key: 1 };
-        let transaction = || Request::Transaction { steps: vec![Step::Read(1)] };
-        for (request, fields, problem) in [
-            (read(), r#""type":"write_ok""#, r#"`type` must be "read_ok""#),
-            (read(), r#""type":"read_ok""#, "`value` must be an integer, or null"),
-            (read(), r#""type":"read_ok","value":"9""#, "`value` must be an integer, or null"),
-            (read(), r#""type":"error""#, "needs a `code`"),
-            (Request::ReadAccounts, r#""type":"read_ok","value":7"#, "must list the balances"),
-            (Request::Watch { from: 0 }, r#""type":"watch_ok","events":[7]"#, "[position, value]"),
-            (read(), "hello", "no JSON object"),
-            (transaction(), r#""type":"txn_ok","txn":[]"#, "must repeat the steps"),
-            (transaction(), r#""type":"txn_ok","txn":[["r",2,null]]"#, "must repeat the steps"),
-        ] {
-            let error = exchange(request, fields).1.expect_err(fields);
-            assert!(error.contains(problem) && error.contains(fields), "{error}");
-        }
-    }
-
-    #[test]
-    fn each_request_has_one_answer_in_any_order() {
-        let mut session = Session::default();
-        for id in [7, 8] {
-            session.line(RequestId(id), Request::Add { delta: 1 });
-        }
-        let mut answered = |msg_id| {
-            let line = format!(r#"{{"type":"add_ok","in_reply_to":{msg_id}}}"#);
-            session.answer(&line).ok().map(|(RequestId(id), _)| id)
-        };
-        assert_eq!([2, 1, 1, 0, 3].map(&mut answered), [Some(8), Some(7), None, None, None]);
-    }
-
-    #[test]
-    fn a_request_from_a_damaged_log_is_refused() {
-        for text in ["", "7", "{}", "{\"type\":\"a\"}\n{}"] {
-            let request = Request::Listed(Text(text.to_owned()));
-            assert_eq!(Session::default().line(RequestId(0), request), None);
-        }
-    }
 }

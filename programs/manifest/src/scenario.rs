@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use stormglass_kernel::faults::RANDOM_CHOICE;
 use stormglass_machine::{NodeId, Rng, Time};
-use stormglass_process::internal::{Agent, Driver, Duty};
+use stormglass_process::internal::{Agent, Driver, Duty, Unprepared};
 use stormglass_process::{Executable, Programs};
 use stormglass_replay::{Build, Listed};
 use stormglass_simulator::internal::Pacing;
@@ -87,8 +87,10 @@ impl Manifest {
     }
 
     pub(crate) fn prepared(&self, programs: Simulated) -> Result<Simulated, Error> {
-        programs.prepare().map_err(|problem| self.located(&problem))?;
-        Ok(programs)
+        match programs.unprepared() {
+            Some(error) => Err(self.located(error)),
+            None => Ok(programs),
+        }
     }
 
     pub(crate) fn programs(&self) -> Simulated {
@@ -228,10 +230,9 @@ impl Manifest {
         })
     }
 
-    /// Adds the line of the command to a problem that begins with the name of a host.
-    pub(crate) fn located(&self, problem: &str) -> Error {
-        let host = problem.split([' ', ':']).next();
-        let position = self.hosts().iter().position(|name| Some(&**name) == host);
+    /// Adds the line of the command to the problem of a node.
+    fn located(&self, Unprepared { host, problem, .. }: &Unprepared) -> Error {
+        let position = self.hosts().iter().position(|name| Some(name) == host.as_ref());
         let command = position.map(|position| {
             let (_, node) = self.node(NodeId(position as u32));
             let summary = problem.lines().next().unwrap_or_default();

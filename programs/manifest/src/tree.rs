@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::rc::Rc;
 
-use stormglass_kernel::internal::without_secrets;
+use stormglass_decoders::secrets::without_secrets;
 use toml::de::{DeTable, DeValue};
 
 use crate::Error;

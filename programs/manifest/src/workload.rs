@@ -77,7 +77,7 @@ pub(crate) fn numbered(listed: &Value, number: u32) -> Request {
 }
 
 /// Puts the number of a request into its strings. One that is only the placeholder becomes a number.
-fn fill_in(value: &mut Value, number: u32) {
+pub fn fill_in(value: &mut Value, number: u32) {
     match value {
         Value::String(text) if text == NUMBER => *value = number.into(),
         Value::String(text) => *text = text.replace(NUMBER, &number.to_string()),
@@ -188,19 +188,5 @@ impl Manifest {
         }
         self.draw_operators(warm_up, rng, asked);
         self.draw_commands(warm_up, rng, asked);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn a_listed_request_gets_its_number() {
-        let mut request = json!({ "id": "{number}", "items": [{ "name": "item-{number}" }, 3] });
-        fill_in(&mut request, 7);
-        assert_eq!(request, json!({ "id": 7, "items": [{ "name": "item-7" }, 3] }));
     }
 }

@@ -21,6 +21,7 @@ mod judges;
 mod known;
 mod last;
 mod limits;
+mod lines;
 mod linux;
 mod logs;
 mod operators;

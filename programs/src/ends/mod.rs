@@ -3,7 +3,7 @@
 mod calls;
 mod panics;
 mod processes;
-mod rules;
+pub(crate) mod rules;
 mod sanitizers;
 
 use std::collections::VecDeque;

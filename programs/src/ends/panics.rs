@@ -8,6 +8,8 @@ use crate::output::{gist, with_output};
 use crate::running::file_name;
 
 /// Parts of the messages with which a thread or a task passes on a panic that the test allows.
+///
+/// The run has no other sign: the first panic arrives as a value in memory, such as a poisoned lock, without any call.
 const PASSED_ON: [&str; 7] = [
     "JoinError::Panic",
     "Any { .. }",

@@ -91,7 +91,7 @@ impl Rules {
 }
 
 /// True if a place contains these folders, file names or numbers, and not only a part of one.
-fn has_whole_parts(place: &str, parts: &str) -> bool {
+pub fn has_whole_parts(place: &str, parts: &str) -> bool {
     let delimited = |text: &str| format!("/{}/", text.trim_matches('/').replace(':', "/"));
     delimited(place).contains(&delimited(parts))
 }
@@ -216,21 +216,5 @@ where
         let text = text.into();
         assert!(!text.is_empty(), "each output contains the empty text: give a longer one");
         self.with_rule(|rules| rules.forbidden_output.push(text))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_place_is_named_by_whole_folders_files_and_lines() {
-        let place = "/registry/rumqttd-0.20.0/src/broker.rs:544:40";
-        for parts in ["broker.rs", "src/broker.rs:544", "rumqttd-0.20.0", "src/", place] {
-            assert!(has_whole_parts(place, parts), "{parts}");
-        }
-        for parts in ["roker.rs", "src/broker.rs:54", "broker.rs:40", "tests/broker.rs", ""] {
-            assert!(!has_whole_parts(place, parts), "{parts}");
-        }
     }
 }

@@ -1,6 +1,6 @@
 //! The verdict on the report of a sanitizer.
 
-use stormglass_kernel::internal::sanitizers::Report;
+use stormglass_decoders::sanitizers::Report;
 
 use super::{ALLOWED, Ends};
 use crate::output::{gist, with_output};

@@ -3,8 +3,10 @@
 use std::fmt::{self, Write as _};
 use std::hash::{Hash, Hasher};
 
-use stormglass_kernel::internal::{FileOperation, is_unclassified, piece_without_secrets};
+use stormglass_decoders::secrets::piece_without_secrets;
+use stormglass_kernel::internal::{FileOperation, is_unclassified};
 use stormglass_kernel::{Packet, Segment};
+use stormglass_machine::internal::is_number;
 
 /// Number of the first words that make the kind of a line.
 const WORDS: usize = 12;
@@ -15,7 +17,7 @@ const HEAD: usize = 32;
 fn varies(word: &[u8]) -> bool {
     let changes =
         word.windows(2).filter(|it| it[0].is_ascii_uppercase() != it[1].is_ascii_uppercase());
-    word.iter().any(u8::is_ascii_digit) || changes.count() > (word.len() / 4).max(1)
+    is_number(word) || changes.count() > (word.len() / 4).max(1)
 }
 
 fn is_separator(byte: &u8) -> bool {

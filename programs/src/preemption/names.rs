@@ -1,11 +1,13 @@
-//! The names of preemptions in logs, and their descriptions in stories.
+//! Writes and reads the names of preemptions in logs, and describes preemptions in stories.
+//!
+//! The wording of a name is a stored format, which only this file knows.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 
-use stormglass_host::internal::{Sites, Source};
+use stormglass_host::internal::{SiteName, Source};
 use stormglass_kernel::calls::Sysno;
 use stormglass_kernel::faults::HOLD_AT_CALL;
 use stormglass_kernel::internal::preemption::{Preempted, PreemptionPoint};
@@ -18,9 +20,10 @@ const GIVES_WAY: &str = "a thread gives way ";
 const IS_HELD: &str = "a thread is held for {} ms ";
 const ALONE_IS_HELD: &str = "the only thread is held for {} ms ";
 const SIDES: [&str; 2] = ["before ", "after "];
+const SITES: [&str; 2] = ["at instruction ", "at atomic operation "];
 
 /// The place and the milliseconds of a hold in a name of a log. `None` if it names another fault.
-pub(super) fn parse(name: &str) -> Option<(PreemptionPoint, Option<u64>)> {
+pub fn parse(name: &str) -> Option<(PreemptionPoint, Option<u64>)> {
     if let Some(rest) = name.strip_prefix("the only thread is held") {
         let (place, hold) = parse(&format!("a thread is held{rest}"))?;
         return place.call().map(|_| (place.alone(), hold));
@@ -35,7 +38,21 @@ pub(super) fn parse(name: &str) -> Option<(PreemptionPoint, Option<u64>)> {
     let call = |side| Some(text.strip_prefix(side)?.parse::<Sysno>().ok()?.id() as u64);
     let at_call =
         call(SIDES[0]).map(PreemptionPoint::before).or(call(SIDES[1]).map(PreemptionPoint::after));
-    Some((at_call.or_else(|| Sites::parse(text))?, hold))
+    Some((at_call.or_else(|| Some(parse_site(text)?.place()))?, hold))
+}
+
+/// `at instruction 3 of 17 in bank::pay`.
+fn describe_site(SiteName { function, is_atomic, position, count }: SiteName) -> String {
+    format!("{}{position} of {count} in {function}", SITES[usize::from(is_atomic)])
+}
+
+fn parse_site(text: &str) -> Option<SiteName> {
+    let is_atomic = text.starts_with(SITES[1]);
+    let (numbers, function) =
+        text.strip_prefix(SITES[usize::from(is_atomic)])?.split_once(" in ")?;
+    let (position, count) = numbers.split_once(" of ")?;
+    let (position, count) = (position.parse().ok()?, count.parse().ok()?);
+    Some(SiteName { function: function.to_owned(), is_atomic, position, count })
 }
 
 /// The description of a preemption for logs, and that for stories.
@@ -51,7 +68,7 @@ pub(super) fn describe(mut preempted: Preempted, tables: &Tables) -> (String, Ac
             if preempted.stack.is_empty() {
                 preempted.stack.extend(sites.at(place).take(1).map(|site| site.address));
             }
-            (sites.describe(&path, place).unwrap_or_default(), path)
+            (sites.name(&path, place).map(describe_site).unwrap_or_default(), path)
         }
     };
     let start = match preempted.preemption.hold {
@@ -111,32 +128,6 @@ impl fmt::Display for Account {
         match next.as_ref().filter(|_| preemption.hold.is_some()) {
             Some(next) => write!(out, ", and {next} runs"),
             None => Ok(()),
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_whole_names_of_preemptions_are_read() {
-        let write = Sysno::write.id() as u64;
-        assert_eq!(
-            parse("a thread gives way after write"),
-            Some((PreemptionPoint::after(write), None))
-        );
-        let held = "a thread is held for {12} ms before write";
-        assert_eq!(parse(held), Some((PreemptionPoint::before(write), Some(12))));
-        let in_code = |text| parse(&format!("a thread gives way at {text}")).unwrap().0;
-        assert_ne!(in_code("instruction 3 of 17 in a::b"), in_code("instruction 3 of 18 in a::b"));
-        for other in [
-            "a thread is held for {0} ms before write",
-            "a thread gives way before lunch",
-            "a thread gives way at instruction 3 of 99999 in a::b",
-            "a sync takes {3} ms ",
-        ] {
-            assert_eq!(parse(other), None, "{other}");
         }
     }
 }

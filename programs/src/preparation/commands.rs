@@ -10,7 +10,7 @@ use stormglass_machine::{Rng, Time};
 use super::archive::Archive;
 use super::rehearsal::{Actor, Rehearsal, elsewhere};
 use super::sources::Sources;
-use super::{decode, encode, state_of};
+use super::{Unprepared, decode, encode, state_of};
 use crate::boot::{Boot, Common};
 use crate::cache::Entry;
 use crate::ends::Rules;
@@ -50,7 +50,7 @@ pub(super) struct Commands<'c> {
 
 impl Commands<'_> {
     /// Adds their files to a layout. Also returns the lines of their SDKs.
-    pub(super) fn apply(&self, layout: Layout) -> Result<(Layout, String), String> {
+    pub(super) fn apply(&self, layout: Layout) -> Result<(Layout, String), Unprepared> {
         if self.program.commands.is_empty() {
             return Ok((layout, String::new()));
         }
@@ -70,7 +70,9 @@ impl Commands<'_> {
         let mut files = given.files();
         match product.files.unpack(&mut files) {
             Ok(()) => Ok((layout.prepared(&files), product.reports)),
-            Err(error) => Err(format!("the prepared files cannot be stored: {}", reason(error))),
+            Err(error) => {
+                Err(format!("the prepared files cannot be stored: {}", reason(error)).into())
+            }
         }
     }
 
@@ -110,20 +112,24 @@ impl Commands<'_> {
         Rules { table, allows_unsimulated_calls, ..Rules::default() }
     }
 
-    fn produce(&self, given: &Layout) -> Result<Product, String> {
+    fn produce(&self, given: &Layout) -> Result<Product, Unprepared> {
         let (mut layout, mut reports) = (given.clone(), String::new());
         for (command, nth) in self.program.commands.iter().zip(0..) {
             let rng = Rng::new(self.node.id().into(), "preparation", nth);
-            let files = self.run(command, &layout, rng, &mut reports).map_err(|problem| {
+            let files = self.run(command, &layout, rng, &mut reports).map_err(|error| {
                 let words = command.join(OsStr::new(" "));
-                format!("the preparation `{}` has failed: {problem}", words.display())
+                let problem =
+                    format!("the preparation `{}` has failed: {}", words.display(), error.problem);
+                Unprepared { problem, ..error }
             })?;
             layout = layout.prepared(&files);
         }
         let sources = Sources::of(std::slice::from_ref(&layout));
         match Archive::of(&given.files(), &layout.files()) {
             Ok(files) => Ok(Product { sources, files, reports }),
-            Err(error) => Err(format!("the prepared files cannot be read: {}", reason(error))),
+            Err(error) => {
+                Err(format!("the prepared files cannot be read: {}", reason(error)).into())
+            }
         }
     }
 
@@ -134,7 +140,7 @@ impl Commands<'_> {
         layout: &Layout,
         rng: Rng,
         reports: &mut String,
-    ) -> Result<Files, String> {
+    ) -> Result<Files, Unprepared> {
         let (id, launch) =
             (self.node.id, self.program.launch_command(command, self.node, &layout.files())?);
         let mut names = Names::default();
@@ -150,7 +156,7 @@ impl Commands<'_> {
         let mut rehearsal = Rehearsal::new([(id, actor)].into(), self.date, LATENCY, rng);
         loop {
             let stepped =
-                rehearsal.step(LIMIT).map_err(|(_, message)| rehearsal.trace.append_to(message))?;
+                rehearsal.step(LIMIT).map_err(|(_, message)| rehearsal.trace.add_to(message))?;
             let actor = rehearsal.actor(id);
             *reports += actor.reports();
             let problem = match actor.end.clone() {
@@ -160,7 +166,7 @@ impl Commands<'_> {
                 None => format!("it has not ended after {LIMIT:?} of virtual time"),
             };
             let problem = problem + &state_of(actor);
-            return Err(rehearsal.trace.append_to(problem));
+            return Err(rehearsal.trace.add_to(problem));
         }
     }
 }

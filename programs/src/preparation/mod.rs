@@ -3,12 +3,13 @@
 
 mod archive;
 mod commands;
+mod error;
 mod measurements;
 mod readiness;
 mod rehearsal;
 mod remembered;
 mod sources;
-pub(crate) mod trace;
+mod trace;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,6 +24,7 @@ use stormglass_simulator::Settings;
 use stormglass_simulator::internal::strategy::Profile;
 
 use self::commands::Commands;
+pub use self::error::Unprepared;
 pub(crate) use self::measurements::Measurements;
 use self::readiness::{failed_start, time_until_ready};
 use self::rehearsal::{Actor, Rehearsal};
@@ -94,13 +96,14 @@ pub(crate) struct Stage<'s> {
 type Versions = (Node, Vec<Executable>);
 
 impl Prepared {
-    pub(crate) fn new(groups: &[Group], stage: &Stage<'_>) -> Result<Prepared, String> {
+    pub(crate) fn new(groups: &[Group], stage: &Stage<'_>) -> Result<Prepared, Unprepared> {
         if let Some((node, _)) = stage.common.damaged.iter().find(|(node, _)| node.0 >= stage.nodes)
         {
             return Err(format!(
                 "damage_files names node {}, but the cluster has {} nodes",
                 node.0, stage.nodes
-            ));
+            )
+            .into());
         }
         let all = nodes_of(groups).map(|(group, node)| (node, group.programs(node, stage.knobs)));
         let (all, mut names, mut bases) = (Vec::from_iter(all), Names::default(), BTreeMap::new());
@@ -119,8 +122,9 @@ impl Prepared {
             let (node, programs) = &all[next];
             let earlier = Vec::from_iter(bases.values().map(|base: &Base| &base.layout));
             let base = volumes::mount(&programs[0], &mountings[next], &earlier)
+                .map_err(Unprepared::from)
                 .and_then(|layout| Base::new(*node, programs, layout, stage, order.clone()));
-            let base = base.map_err(|problem| format!("{}: {problem}", node.name()))?;
+            let base = base.map_err(|error| error.in_node(node.name()))?;
             bases.values_mut().for_each(|earlier| earlier.layout.adopt_volumes(&base.layout));
             bases.insert(next, base);
         }
@@ -147,7 +151,11 @@ impl Prepared {
     }
 
     /// The result of a new rehearsal, or of an earlier one. `None` if the nodes need none.
-    fn rehearsed(&self, all: &[Versions], stage: &Stage<'_>) -> Result<Option<Rehearsed>, String> {
+    fn rehearsed(
+        &self,
+        all: &[Versions],
+        stage: &Stage<'_>,
+    ) -> Result<Option<Rehearsed>, Unprepared> {
         let is_awaited = all.iter().any(|(_, it)| it[0].is_awaited() || it[0].is_of_antithesis);
         if !is_awaited && !all.iter().any(|(_, programs)| programs[0].restarts) {
             return Ok(None);
@@ -169,15 +177,17 @@ impl Prepared {
         all: &[Versions],
         stage: &Stage<'_>,
         is_awaited: bool,
-    ) -> Result<Option<Rehearsed>, String> {
+    ) -> Result<Option<Rehearsed>, Unprepared> {
         let rehearsed = elsewhere(stage.mix, |steps| {
             let (rehearsal, layouts) = &mut self.rehearsal(all, stage)?;
             rehearsal.back_off();
-            let ready = time_until_ready(all, rehearsal, stage, steps)
-                .map_err(|it| rehearsal.trace.append_to(it + "\nThis fails without any fault."))?;
+            let ready = time_until_ready(all, rehearsal, stage, steps).map_err(|mut error| {
+                error.problem += "\nThis fails without any fault.";
+                rehearsal.trace.add_to(error)
+            })?;
             let ready = ((!rehearsal.has_backed_off()).then_some(ready), rehearsal.most_calls());
             let problem =
-                failed_start(all, rehearsal, stage, steps).map(|it| rehearsal.trace.append_to(it));
+                failed_start(all, rehearsal, stage, steps).map(|it| rehearsal.trace.add_to(it));
             Ok((ready, problem, (stormglass_host::scans(), Sources::of(layouts))))
         });
         let ((ready, calls), (scans, mut sources)) = match rehearsed {
@@ -213,7 +223,7 @@ impl Prepared {
         program: &Executable,
         programs: &[Executable],
         common: &Common,
-    ) -> Result<Boot, String> {
+    ) -> Result<Boot, Unprepared> {
         reuse_scans(&self.scans);
         let base = &self.bases[node.id.index()];
         // Only an executable file can lie elsewhere in another version or with other knobs.
@@ -238,7 +248,7 @@ impl Prepared {
         }
         boot.startup =
             Startup::new(program, node, &boot.layout, self.dependencies[node.id.index()].clone())
-                .map_err(|problem| format!("{}: {problem}", node.name()))?;
+                .map_err(|problem| Unprepared::from(problem).in_node(node.name()))?;
         (boot.stop_signal, boot.ports) = (program.stop_signal, program.declared_ports());
         boot.common.rules.restarts = program.restarts;
         boot.is_recreated = programs[0].disks.is_recreated();
@@ -251,7 +261,7 @@ impl Prepared {
         &self,
         all: &[Versions],
         stage: &Stage<'_>,
-    ) -> Result<(Rehearsal, Vec<Layout>), String> {
+    ) -> Result<(Rehearsal, Vec<Layout>), Unprepared> {
         let (mut actors, mut layouts) = (BTreeMap::new(), Vec::new());
         for (node, programs) in all.iter().filter(|(_, programs)| !programs[0].is_driven) {
             let boot = self.boot((*node, stage.nodes), &programs[0], programs, stage.common)?;
@@ -271,7 +281,7 @@ impl Base {
         layout: Layout,
         stage: &Stage<'_>,
         order: FileOrder,
-    ) -> Result<Base, String> {
+    ) -> Result<Base, Unprepared> {
         let first = &programs[0];
         // The files of later versions exist from the start, since a program cannot create those in `/etc`.
         let given = programs.iter().rev().try_fold(layout, |layout, it| it.give(layout))?;

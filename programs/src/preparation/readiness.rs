@@ -6,7 +6,7 @@ use std::time::Duration;
 use stormglass_machine::{NodeId, Time};
 
 use super::rehearsal::{Actor, Rehearsal, Steps};
-use super::{Stage, Versions, state_of};
+use super::{Stage, Unprepared, Versions, state_of};
 use crate::output::with_output;
 use crate::program::LONGEST_DELAY;
 use crate::startup::Progress;
@@ -26,7 +26,7 @@ pub(super) fn time_until_ready(
     rehearsal: &mut Rehearsal,
     stage: &Stage<'_>,
     steps: &mut Steps<'_>,
-) -> Result<Duration, String> {
+) -> Result<Duration, Unprepared> {
     let name = |node: NodeId| all[node.index()].0.name();
     let awaited = all.iter().filter(|(_, programs)| programs[0].is_awaited());
     let mut awaited = BTreeSet::from_iter(awaited.map(|(node, _)| node.id));
@@ -76,14 +76,21 @@ pub(super) fn time_until_ready(
                         None => (is_cause && !actor.restarts.has_started(now))
                             .then(|| cannot_start(actor)),
                     };
-                    Some(format!("{} {}", node.name(), problem?))
+                    Some(Unprepared::of(node.name(), problem?))
                 });
-                return Err(Vec::from_iter(problems.take(MOST_NAMED)).join("\n"));
+                let all = problems.take(MOST_NAMED).reduce(|first, next| Unprepared {
+                    problem: format!("{first}\n{next}"),
+                    ..first
+                });
+                return Err(
+                    all.unwrap_or_else(|| "the nodes wait for each other".to_owned().into())
+                );
             }
             Err((node, message)) => {
                 let (name, state) = (name(node), state_of(rehearsal.actor(node)));
-                return Err(format!(
-                    "{name} has failed before all nodes were ready: {message}{state}"
+                return Err(Unprepared::of(
+                    name,
+                    format!("has failed before all nodes were ready: {message}{state}"),
                 ));
             }
         }
@@ -96,7 +103,7 @@ fn await_set_up(
     rehearsal: &mut Rehearsal,
     stage: &Stage<'_>,
     steps: &mut Steps<'_>,
-) -> Result<(), String> {
+) -> Result<(), Unprepared> {
     let nodes = Vec::from_iter(all.iter().filter(|(_, it)| it[0].is_of_antithesis).map(|it| it.0));
     let name = |node: NodeId| all[node.index()].0.name();
     while !nodes.is_empty() && !nodes.iter().any(|it| rehearsal.actor(it.id).has_completed_set_up())
@@ -106,7 +113,10 @@ fn await_set_up(
         }
         let stepped = rehearsal.step(DONE_WITHIN).map_err(|(node, message)| {
             let (name, state) = (name(node), state_of(rehearsal.actor(node)));
-            format!("{name} has failed before the set-up was complete: {message}{state}")
+            Unprepared::of(
+                name,
+                format!("has failed before the set-up was complete: {message}{state}"),
+            )
         })?;
         if stepped.is_none() {
             let outputs = nodes.iter().map(|node| {
@@ -120,7 +130,7 @@ fn await_set_up(
                 "no node has reported `setup_complete` after {DONE_WITHIN:?} of virtual time. If this is no set-up for \
                  Antithesis, set `antithesis` to false. The last output of the nodes:{}",
                 String::from_iter(outputs)
-            ));
+            ).into());
         }
     }
     Ok(())
@@ -133,7 +143,7 @@ pub(super) fn failed_start(
     rehearsal: &mut Rehearsal,
     stage: &Stage<'_>,
     steps: &mut Steps<'_>,
-) -> Option<String> {
+) -> Option<Unprepared> {
     let limit = rehearsal.now.since(Time::ZERO) + READY_WITHIN + LONGEST_DELAY;
     for (node, _) in all.iter().filter(|(_, it)| it[0].restarts && !it[0].has_conditions()) {
         while let Some((next, time)) = rehearsal.next_node().zip(rehearsal.next_time())
@@ -141,7 +151,7 @@ pub(super) fn failed_start(
         {
             steps.begin(all[next.index()].0.name(), stage.step_limit);
             if rehearsal.step(limit).ok()?.is_none() {
-                return Some(format!("{} {}", node.name(), cannot_start(rehearsal.actor(node.id))));
+                return Some(Unprepared::of(node.name(), cannot_start(rehearsal.actor(node.id))));
             }
         }
     }

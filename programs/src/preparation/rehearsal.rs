@@ -17,8 +17,8 @@ use stormglass_machine::{
 };
 use stormglass_simulator::internal::quotes::without_quotes;
 
-use super::encode;
 use super::trace::Trace;
+use super::{Unprepared, encode};
 use crate::isolation::{Mix, fork};
 use crate::running::Running;
 use crate::{NoRequest, Program, Wake};
@@ -181,7 +181,7 @@ pub(crate) struct Steps<'s>(&'s mut dyn Write, Mix);
 #[derive(Serialize, Deserialize)]
 enum Message<T> {
     Step(String, Duration),
-    Result(Result<T, String>),
+    Result(Result<T, Unprepared>),
 }
 
 impl Steps<'_> {
@@ -213,8 +213,8 @@ fn limit_time(limit: Duration) {
 /// Does some work in a copy of this process, since programs leave threads and statics behind.
 pub(crate) fn elsewhere<T: Serialize + DeserializeOwned>(
     mix: Mix,
-    work: impl Fn(&mut Steps<'_>) -> Result<T, String>,
-) -> Result<T, String> {
+    work: impl Fn(&mut Steps<'_>) -> Result<T, Unprepared>,
+) -> Result<T, Unprepared> {
     let mut last = None::<Message<T>>;
     let ended = fork(
         &mut |out| {
@@ -233,13 +233,16 @@ pub(crate) fn elsewhere<T: Serialize + DeserializeOwned>(
     let is_slow = status.signal() == Some(Signal::XCPU.as_raw());
     Err(match last {
         Some(Message::Result(result)) => return result,
-        Some(Message::Step(host, limit)) if is_slow => {
-            format!("{host} is not ready: it has computed for {limit:?} without waiting")
+        Some(Message::Step(host, limit)) if is_slow => Unprepared::of(
+            host,
+            format!("is not ready: it has computed for {limit:?} without waiting"),
+        ),
+        Some(Message::Step(host, _)) => {
+            Unprepared::of(host, format!("has crashed before it was ready: {status}"))
         }
-        Some(Message::Step(host, _)) => format!("{host} has crashed before it was ready: {status}"),
         None if is_slow => {
-            format!("the preparation has computed for {LIMIT:?}, which is the limit")
+            format!("the preparation has computed for {LIMIT:?}, which is the limit").into()
         }
-        None => format!("the process that prepares the nodes has ended: {status}"),
+        None => format!("the process that prepares the nodes has ended: {status}").into(),
     })
 }

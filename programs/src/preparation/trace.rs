@@ -4,8 +4,7 @@ use std::collections::VecDeque;
 
 use stormglass_machine::Time;
 
-/// Separates the problem in an error from the calls that have led to it.
-pub const CALLS_HEADING: &str = "\nThe system calls:\n";
+use super::Unprepared;
 
 /// Number of lines that are kept of the beginning, and of the end.
 const KEPT: usize = 50_000;
@@ -35,14 +34,10 @@ impl Trace {
         }
     }
 
-    /// Appends the calls to an error.
-    pub(super) fn append_to(&self, problem: String) -> String {
-        if self.first.is_empty() {
-            return problem;
-        }
+    /// Adds the calls to an error.
+    pub(super) fn add_to(&self, error: impl Into<Unprepared>) -> Unprepared {
         let gap = (self.omitted > 0).then(|| format!("({} calls are left out)", self.omitted));
-        let lines =
-            Vec::from_iter(self.first.iter().chain(&gap).chain(&self.last).map(String::as_str));
-        problem + CALLS_HEADING + &lines.join("\n")
+        let calls = self.first.iter().chain(&gap).chain(&self.last).cloned().collect();
+        Unprepared { calls, ..error.into() }
     }
 }

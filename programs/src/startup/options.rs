@@ -9,6 +9,7 @@ use stormglass_machine::NodeId;
 
 use super::Progress;
 use crate::executable::Code;
+use crate::preparation::Unprepared;
 use crate::{Executable, Node};
 
 #[derive(Clone, Debug, Default)]
@@ -137,16 +138,16 @@ impl Executable {
 pub(crate) type Dependencies = Vec<(NodeId, Progress)>;
 
 /// Finds the dependencies of each node, and checks that they have no cycle.
-pub(crate) fn dependencies(all: &[(Node, Vec<Executable>)]) -> Result<Vec<Dependencies>, String> {
+pub(crate) fn dependencies(
+    all: &[(Node, Vec<Executable>)],
+) -> Result<Vec<Dependencies>, Unprepared> {
     let mut found = vec![Dependencies::new(); all.len()];
     for ((node, programs), found) in all.iter().zip(&mut found) {
         for (group, progress) in &programs[0].startup.dependencies {
             let members = all.iter().filter(|(other, it)| other.group == group && !it[0].is_driven);
             if members.clone().next().is_none() {
-                return Err(format!(
-                    "{} depends on {group:?}, which is no group of servers",
-                    node.name()
-                ));
+                let problem = format!("depends on {group:?}, which is no group of servers");
+                return Err(Unprepared::of(node.name(), problem));
             }
             found.extend(members.map(|(other, _)| (other.id, *progress)));
         }
@@ -164,7 +165,10 @@ pub(crate) fn dependencies(all: &[(Node, Vec<Executable>)]) -> Result<Vec<Depend
             let names =
                 Vec::from_iter(path[first + 1..].iter().chain([&next]).map(|it| all[*it].0.name()));
             let (name, others) = (all[next].0.name(), names.join(", which depends on "));
-            return Err(format!("{name} depends on {others}; remove one of these dependencies"));
+            return Err(Unprepared::of(
+                name,
+                format!("depends on {others}; remove one of these dependencies"),
+            ));
         }
         path.push(next);
     }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_kernel::internal::without_secrets;
+use stormglass_decoders::secrets::without_secrets;
 use stormglass_kernel::{Launch, ProcessId};
 use stormglass_machine::Time;
 

@@ -8,6 +8,7 @@ use stormglass_kernel::internal::{Mounting, Origin};
 
 use super::{Source, Volume};
 use crate::installed::reason;
+use crate::preparation::Unprepared;
 use crate::{Executable, Node};
 
 /// Mounts with equal keys show the same volume.
@@ -31,9 +32,7 @@ struct Wanted<'w> {
 
 impl<'w> Wanted<'w> {
     fn new(node: Node, at: &'w Path, volume: &'w Volume) -> Result<Self, String> {
-        let error = |problem: &str| {
-            format!("{}: {} cannot be mounted: {problem}", node.name(), at.display())
-        };
+        let error = |problem: &str| format!("{} cannot be mounted: {problem}", at.display());
         if at == Path::new("/") || ["/dev", "/proc", "/sys"].iter().any(|it| at.starts_with(it)) {
             return Err(error("mounts at / and in /dev, /proc and /sys are not simulated"));
         }
@@ -86,17 +85,18 @@ fn canonical(path: &Path) -> PathBuf {
 }
 
 /// The mounts of each node.
-pub(crate) fn plan(nodes: &[(Node, Vec<Executable>)]) -> Result<Vec<Vec<Mounting>>, String> {
+pub(crate) fn plan(nodes: &[(Node, Vec<Executable>)]) -> Result<Vec<Vec<Mounting>>, Unprepared> {
     let mut all = Vec::new();
     for (node, programs) in nodes {
         for (at, volume) in &programs[0].disks.volumes {
             if volume.source != Source::Tmpfs || at != Path::new("/dev/shm") {
-                all.push(Wanted::new(*node, at, volume)?);
+                let wanted = Wanted::new(*node, at, volume).map_err(Unprepared::from);
+                all.push(wanted.map_err(|error| error.in_node(node.name()))?);
             }
         }
     }
     if all.len() > Mounting::VOLUMES {
-        return Err(format!("the nodes have more than {} mounts in all", Mounting::VOLUMES));
+        return Err(format!("the nodes have more than {} mounts in all", Mounting::VOLUMES).into());
     }
     let changing =
         Vec::from_iter(all.iter().filter(|it| it.can_change(&all)).flat_map(|it| &it.real));

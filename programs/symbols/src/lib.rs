@@ -42,3 +42,10 @@ pub mod internal {
     pub use crate::process::{is_stopping, last_published};
     pub use crate::system::forked::has_other_threads;
 }
+
+/// Private parts that the tests need. Unit tests would compile the library a second time.
+#[doc(hidden)]
+pub mod tested {
+    pub use crate::memory::statics::{BLOCK, Block, GROUP, Segment};
+    pub use crate::system::caller::frames;
+}

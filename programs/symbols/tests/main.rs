@@ -11,6 +11,7 @@ mod heap;
 mod isolation;
 mod linux;
 mod observed;
+mod parts;
 mod rewind;
 mod standard;
 

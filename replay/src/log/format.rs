@@ -4,6 +4,7 @@ use std::marker::PhantomData;
 
 use serde::de::{Error as _, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use stormglass_machine::internal::{Numbers, without_numbers};
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::internal::unlisted;
 use stormglass_simulator::{Deviation, Failure, NO_PANIC, RequestNumber, RequestOf, Signature};
@@ -105,11 +106,11 @@ pub fn is_same_panic(one: (&str, &str), other: (&str, &str)) -> bool {
 }
 
 /// The file of a panic, and the first line of its message without numbers.
-fn panic_of<'p>((place, message): (&'p str, &'p str)) -> (Option<&'p str>, Vec<&'p str>) {
-    let words = message.lines().next().unwrap_or_default().split(|c: char| c.is_ascii_digit());
+fn panic_of<'p>((place, message): (&'p str, &str)) -> (Option<&'p str>, String) {
+    let first = message.lines().next().unwrap_or_default();
     let file = place.rsplit_once(':').map(|(file, _)| file);
     let file = MOVED.iter().find(|(now, _)| file == Some(now)).map(|(_, then)| *then).or(file);
-    (file, words.filter(|word| !word.is_empty()).collect())
+    (file, without_numbers(first.as_bytes(), Numbers::Digits))
 }
 
 /// Files of Stormglass that panic at wrong arguments, and their names in logs of the first release.

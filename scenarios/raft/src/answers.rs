@@ -40,24 +40,3 @@ impl Answers {
         });
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_first_response_stays_until_it_is_forgotten() {
-        let mut answers = Answers::default();
-        let add = |answers: &mut Answers, client, sequence, index| {
-            let stamp = Stamp { client: ClientId(client), sequence, acknowledged: 0 };
-            answers.add(&stamp, index, &Answer::Sum(0)).map(|(index, _)| *index)
-        };
-        for (index, sequence) in (1..).zip([3, 1, 4, 2]) {
-            assert_eq!(add(&mut answers, 0, sequence, index), None);
-        }
-        assert_eq!(add(&mut answers, 1, 3, 5), None, "another client");
-        assert_eq!([1, 2, 3, 4].map(|one| add(&mut answers, 0, one, 9)), [2, 4, 1, 3].map(Some));
-        answers.forget(2);
-        assert_eq!([1, 2].map(|one| add(&mut answers, 0, one, 9)), [None, Some(4)]);
-    }
-}

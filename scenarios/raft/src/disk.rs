@@ -122,6 +122,7 @@ impl Incoming {
 
 /// A record that appends entries of one term, without their payloads.
 #[derive(Clone, Copy, Debug)]
+#[doc(hidden)]
 pub struct UniformAppend {
     pub first: LogIndex,
     pub count: usize,
@@ -286,43 +287,6 @@ impl Configurations {
                 && index > self.newest().0
             {
                 self.push(index, configuration.clone());
-            }
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use stormglass_machine::Rng;
-    use stormglass_raft::{Entry, Image};
-
-    use super::*;
-
-    #[test]
-    fn terms_agree_with_a_list() {
-        let mut rng = Rng::new(0, "terms", 0);
-        let (mut terms, mut base, mut list) = (Terms::default(), 0, vec![0]);
-        for _ in 0..2_000 {
-            let (first, is_image) = (1 + rng.below(12), rng.below(8) == 0);
-            let new: Vec<Term> = (0..rng.below(5)).map(|_| rng.below(3)).collect();
-            let entries =
-                new.iter().map(|term| Entry { term: *term, payload: Payload::Noop }).collect();
-            if is_image {
-                let base_term = rng.below(3);
-                (base, list) = (first, vec![base_term]);
-                let (voted_for, snapshot, incoming) = (None, None, Vec::new());
-                let image =
-                    Image { term: 0, voted_for, snapshot, base, base_term, entries, incoming };
-                terms.follow(&Record::Image(image));
-            } else {
-                list.truncate(first.saturating_sub(base).max(1) as usize);
-                terms.follow(&Record::Append { first, entries });
-            }
-            list.extend(new);
-            assert_eq!(terms.last() + 1, base + list.len() as u64);
-            for index in 0..20_u64 {
-                let expected = index.checked_sub(base).and_then(|at| list.get(at as usize));
-                assert_eq!(terms.at(index), expected.copied());
             }
         }
     }

@@ -66,6 +66,8 @@ pub use store::{Answer, Command, Query, Store, Summary};
 /// The types of the ghost state and its checks. They may change in any release.
 #[doc(hidden)]
 pub mod internals {
+    pub use crate::answers::Answers;
+    pub use crate::disk::{Terms, UniformAppend};
     pub use crate::findings::Judge;
     pub use crate::group::Tally;
     pub use crate::host::{GroupEffect, GroupInput, Host};

@@ -2,8 +2,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::instruments::EDGE_SET;
-use super::panic::last_words;
+use super::counter_kind::CounterKind;
 
 /// Most messages of tolerated panics that are counted for one place.
 const MOST_MESSAGES: usize = 64;
@@ -41,11 +40,19 @@ impl Counters {
         }
     }
 
+    /// Counts a run for a counter of a special kind.
+    #[doc(hidden)]
+    pub fn raise(&mut self, kind: CounterKind<'_>) {
+        self.add(&kind.to_string(), 1);
+    }
+
     /// Adds the tolerated panics of a run. The value of a message is the seed, so that a report can name one.
     pub(crate) fn add_tolerated(&mut self, name: &str, count: u64, seed: u64) {
-        match last_words(name) {
-            Some(_) => self.merge_one(name, Tally { runs: 1, total: 0, most: seed }),
-            None => self.add(name, count),
+        match CounterKind::of(name) {
+            CounterKind::LastWords { .. } => {
+                self.merge_one(name, Tally { runs: 1, total: 0, most: seed })
+            }
+            _ => self.add(name, count),
         }
     }
 
@@ -60,23 +67,23 @@ impl Counters {
         if let Some(tally) = self.counts.get_mut(name) {
             tally.runs += more.runs;
             tally.total = tally.total.saturating_add(more.total);
-            tally.most = if name.starts_with(EDGE_SET) {
-                tally.most | more.most
-            } else {
-                tally.most.max(more.most)
+            tally.most = match CounterKind::of(name) {
+                CounterKind::EdgeSet { .. } => tally.most | more.most,
+                _ => tally.most.max(more.most),
             };
         } else {
             self.counts.insert(name.to_owned(), more);
-            if let Some((head, _)) = last_words(name) {
-                self.limit_messages(head);
+            if let CounterKind::LastWords { place, .. } = CounterKind::of(name) {
+                self.limit_messages(place);
             }
         }
     }
 
     /// Keeps the messages of a place that sort first, so that the order of merges does not matter.
-    fn limit_messages(&mut self, head: &str) {
-        let excess = self.counts.range(head.to_owned()..).nth(MOST_MESSAGES).map(|(name, _)| name);
-        if let Some(excess) = excess.filter(|name| name.starts_with(head)).cloned() {
+    fn limit_messages(&mut self, place: &str) {
+        let head = CounterKind::LastWords { place, message: "" }.to_string();
+        let excess = self.counts.range(head.clone()..).nth(MOST_MESSAGES).map(|(name, _)| name);
+        if let Some(excess) = excess.filter(|name| name.starts_with(&head)).cloned() {
             self.counts.remove(&excess);
         }
     }

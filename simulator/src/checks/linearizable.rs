@@ -8,6 +8,7 @@ use stormglass_history::{
 };
 use stormglass_machine::Machine;
 
+use crate::checks::counter_kind::CounterKind;
 use crate::checks::property::{Verdict, Violation};
 use crate::faults::{RequestOf, span_in_words};
 use crate::{Counters, Scenario, World};
@@ -15,10 +16,7 @@ use crate::{Counters, Scenario, World};
 /// Counter of histories that could not be checked within the bounds.
 pub const UNDECIDED: &str = "histories too hard to judge within the bounds";
 
-/// Begins the name of a counter of runs in which a judge has seen nothing. The reason follows. A campaign fails if
-/// all its seeds raise the same one.
-pub const UNJUDGED: &str = "not judged: ";
-/// Follows it in the name of the counter for clients.
+/// The reason why the clients of a campaign are [not judged](CounterKind::Unjudged).
 pub const NO_SUCCESS: &str = "no request of a client has succeeded";
 
 /// Counts the operations that have succeeded.
@@ -136,9 +134,10 @@ impl Counters {
     pub fn unjudged(&self, seeds: u64) -> Vec<String> {
         let is_raised = |name| self.get(name).runs > 0;
         let lacks_success = !is_raised(COMPLETED) && (is_raised(FAILED) || is_raised(UNKNOWN));
-        let of_clients = lacks_success.then(|| format!("{UNJUDGED}{NO_SUCCESS}"));
-        let raised =
-            self.iter().filter(|(name, it)| name.starts_with(UNJUDGED) && it.runs >= seeds);
+        let of_clients = lacks_success.then(|| CounterKind::Unjudged(NO_SUCCESS).to_string());
+        let raised = self
+            .iter()
+            .filter(|(name, it)| CounterKind::of(name).unjudged().is_some() && it.runs >= seeds);
         raised.map(|(name, _)| name.to_owned()).chain(of_clients).collect()
     }
 }

@@ -8,19 +8,14 @@ use std::sync::Once;
 
 use crate::checks::property::{Failure, NO_INTERNAL_PANIC, NO_PANIC, Violation};
 
-/// The beginning of the names of the counters of [tolerated](stormglass_machine::CaughtPanic::Tolerated) panics.
-pub const TOLERATED_PANICS: &str = "panics and exits";
-
-/// The same for the counters of their messages.
-const LAST_WORDS: &str = "last words [";
-
 /// The crates of Stormglass that work during a run: their folders in the repository, and their packages.
-const OWN_CRATES: [(&str, &str); 7] = [
+const OWN_CRATES: [(&str, &str); 8] = [
     ("simulator/history", "stormglass-history"),
     ("simulator/checkers", "stormglass-checkers"),
     ("simulator", "stormglass-simulator"),
     ("replay", "stormglass-replay"),
     ("programs", "stormglass-process"),
+    ("programs/decoders", "stormglass-decoders"),
     ("programs/kernel", "stormglass-kernel"),
     ("programs/symbols", "stormglass-symbols"),
 ];
@@ -71,22 +66,6 @@ pub(crate) fn failure(place: &str, message: String, event: u64) -> Failure {
     };
     let violation = Violation::new(detail).because(short(place));
     Failure { property: property.to_owned(), violation, event }
-}
-
-/// The name of the counter of a tolerated panic.
-pub(crate) fn counter(place: &str, reason: &str) -> String {
-    format!("{TOLERATED_PANICS} {reason} [{}]", short(place))
-}
-
-/// The name of the counter of a tolerated panic's message.
-pub(crate) fn counter_of_words(place: &str, message: &str) -> String {
-    format!("{LAST_WORDS}{}]: {message}", short(place))
-}
-
-/// Splits the name of such a counter into its beginning, with the place, and the message. `None` for other counters.
-pub fn last_words(counter: &str) -> Option<(&str, &str)> {
-    let end = counter.starts_with(LAST_WORDS).then(|| counter.find("]: "))??;
-    Some((&counter[..=end], &counter[end + "]: ".len()..]))
 }
 
 /// True if a panic at this place is a bug of Stormglass. `this_file` shows where its source lies: in a
@@ -181,7 +160,7 @@ fn remember(info: &PanicHookInfo<'_>) {
 }
 
 /// The last two parts of a path: enough to find it, the same on every machine.
-fn short(path: &str) -> String {
+pub(crate) fn short(path: &str) -> String {
     let path = path.replace('\\', "/");
     let parts: Vec<_> = path.rsplitn(3, '/').take(2).collect();
     parts.into_iter().rev().collect::<Vec<_>>().join("/")

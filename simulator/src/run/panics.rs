@@ -5,6 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use stormglass_machine::{CaughtPanic, Machine as _, NodeId};
 
 use super::Run;
+use crate::checks::counter_kind::CounterKind;
 use crate::{NO_PANIC, SIMULATED_CALLS, Scenario, checks::panic};
 
 impl<S: Scenario> Run<'_, '_, S> {
@@ -42,9 +43,12 @@ impl<S: Scenario> Run<'_, '_, S> {
                 CaughtPanic::MissingFeature(name) => {
                     Some(format!("missing features of Linux [{name}]"))
                 }
-                CaughtPanic::Tolerated { place, reason } => Some(panic::counter(&place, reason)),
+                CaughtPanic::Tolerated { place, reason } => Some(
+                    CounterKind::Tolerated { place: &panic::short(&place), reason }.to_string(),
+                ),
                 CaughtPanic::LastWords { place, message } => {
-                    Some(panic::counter_of_words(&place, &message))
+                    let (place, message) = (&panic::short(&place), &message);
+                    Some(CounterKind::LastWords { place, message }.to_string())
                 }
                 _ => None,
             };

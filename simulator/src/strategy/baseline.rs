@@ -4,15 +4,12 @@
 use serde::{Deserialize, Serialize};
 use stormglass_history::Outcome as CallOutcome;
 
+use crate::checks::counter_kind::CounterKind;
 use crate::checks::panic;
 use crate::decisions::{Decider, Recorder, Search};
 use crate::faults::RequestOf;
 use crate::run::Run;
 use crate::{Counters, Deviation, Outcome, Scenario, Watch, World};
-
-/// Begins the name of a counter that shows a gap in a test. The gap follows. A report warns of it if all seeds raise
-/// the counter.
-pub const WARNING: &str = "warning: ";
 
 /// The result of the fault-free run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -21,7 +18,7 @@ pub struct Baseline {
     pub outcome: Outcome,
     /// Its deviations in JSON, if it has failed.
     pub failing_plan: Option<String>,
-    /// The [gaps](WARNING) that it shows.
+    /// The [gaps](CounterKind::Warning) that it shows.
     pub warnings: Vec<String>,
     /// Number of requests with an unknown outcome.
     pub unanswered: u64,
@@ -74,7 +71,7 @@ impl<S: Scenario> World<'_, S> {
         let (outcome, mut counters) = (self.outcome(), Counters::default());
         // Each seed reports a panic in the counters.
         let _ = panic::caught(|| self.scenario.counters(self, &mut counters));
-        let warnings = counters.iter().filter_map(|(name, _)| name.strip_prefix(WARNING));
+        let warnings = counters.iter().filter_map(|(name, _)| CounterKind::of(name).warning());
         let calls = self.history().calls().iter();
         let unanswered = calls.filter(|call| matches!(call.outcome, CallOutcome::Unknown { .. }));
         let json = || to_json(&self.deviations_of(plan));

@@ -29,7 +29,7 @@ use std::time::Duration;
 
 use stormglass_machine::{FaultSwitch, Rng};
 
-pub use self::baseline::{Baseline, QuietRun, WARNING};
+pub use self::baseline::{Baseline, QuietRun};
 pub use self::limits::{Bound, Limits, NodeFaults, Outage};
 pub use self::profile::{Observations, Profile};
 pub use self::seed_plan::{Class, PlacePlan, SeedKind, SeedPlan};

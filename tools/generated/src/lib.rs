@@ -29,8 +29,9 @@ pub fn check_section(path: impl AsRef<Path>, name: &str, content: &str) {
     check(path, &with_section(path, &read(path), name, content));
 }
 
+#[doc(hidden)]
 #[track_caller]
-fn check_file(path: &Path, content: &str, rewrite: bool) {
+pub fn check_file(path: &Path, content: &str, rewrite: bool) {
     let shown = path.display();
     if rewrite {
         return fs::write(path, content).unwrap_or_else(|error| panic!("{shown}: {error}"));
@@ -54,36 +55,13 @@ fn read(path: &Path) -> String {
 }
 
 /// The document with another content of a section.
+#[doc(hidden)]
 #[track_caller]
-fn with_section(path: &Path, document: &str, name: &str, content: &str) -> String {
+pub fn with_section(path: &Path, document: &str, name: &str, content: &str) -> String {
     let (begin, end) = (format!("<!-- {name}: begin -->\n"), format!("<!-- {name}: end -->\n"));
     let section = document.split_once(&begin).and_then(|(before, rest)| {
         let (_, after) = rest.split_once(&end)?;
         Some([before, &begin, content, &end, after].concat())
     });
     section.unwrap_or_else(|| panic!("{}: has no section {name:?}", path.display()))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_section_is_replaced_and_the_rest_stays() {
-        let document = "one\n<!-- x: begin -->\nold\n<!-- x: end -->\ntwo\n";
-        let replaced = with_section(Path::new("page"), document, "x", "new\n");
-        assert_eq!(replaced, document.replace("old", "new"));
-    }
-
-    #[test]
-    fn an_outdated_file_is_reported_with_its_first_different_line() {
-        let folder = tempfile::tempdir().expect("there is room for a folder");
-        let path = folder.path().join("table.md");
-        check_file(&path, "one\ntwo\n", true);
-        check_file(&path, "one\ntwo\n", false);
-        let message = std::panic::catch_unwind(|| check_file(&path, "one\nthree\n", false))
-            .expect_err("it is outdated");
-        let message = message.downcast::<String>().expect("it is a text");
-        assert!(message.contains("table.md:2: is outdated"), "{message}");
-    }
 }

@@ -185,7 +185,8 @@ pub struct Canary {
 }
 
 impl Morning {
-    pub(crate) fn new(date: String, commit: Option<String>) -> Morning {
+    #[doc(hidden)]
+    pub fn new(date: String, commit: Option<String>) -> Morning {
         let (failures, regressions, searched, warnings) = Default::default();
         Morning {
             date,

@@ -9,7 +9,7 @@ pub(super) const DEPENDENCIES: [(&str, &str); 2] =
     [("stormglass-machine", "machine/core"), ("stormglass", "")];
 
 #[derive(Debug, PartialEq)]
-pub(super) enum Origin {
+pub(crate) enum Origin {
     /// A checkout, by its path from the new project.
     Checkout(PathBuf),
     Git {
@@ -63,7 +63,7 @@ impl Origin {
     }
 
     /// The repository or the registry that Cargo's list of installed programs names for the command.
-    fn installed(list: &str) -> Option<Origin> {
+    pub(crate) fn installed(list: &str) -> Option<Origin> {
         let entry = list.lines().find_map(|line| line.strip_prefix("\"stormglass-cli "))?;
         let source = entry.split_once('(')?.1.split_once(")\"")?.0;
         match source.split_once('+')? {
@@ -78,7 +78,7 @@ impl Origin {
     }
 
     /// The keys of a manifest that name the package in this folder of the repository.
-    pub(super) fn keys(&self, folder: &str) -> String {
+    pub(crate) fn keys(&self, folder: &str) -> String {
         // A JSON string is also a TOML string.
         let string = |text: &str| serde_json::Value::from(text);
         match self {
@@ -104,28 +104,4 @@ fn without_login(url: &str) -> String {
         scheme.starts_with("http").then(|| format!("{scheme}://{}", &rest[at + 1..]))
     });
     public.unwrap_or_else(|| url.to_owned())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_project_gets_the_source_from_which_the_command_was_installed() {
-        let keys = |source: &str| {
-            let other = "\"other 1.0.0 (git+https://example.com/other#ff)\" = [\"other\"]";
-            let own = format!("\"stormglass-cli 0.1.0 ({source})\" = [\"stormglass\"]");
-            Origin::installed(&format!("[v1]\n{other}\n{own}\n")).map(|origin| origin.keys(""))
-        };
-        for (source, url) in [
-            ("git+https://example.com/s#a1", "https://example.com/s"),
-            ("git+https://example.com/s?branch=next#a1", "https://example.com/s"),
-            ("git+https://user:token@example.com/@s#a1", "https://example.com/@s"),
-            ("git+ssh://git@example.com/s#a1", "ssh://git@example.com/s"),
-        ] {
-            assert_eq!(keys(source), Some(format!("git = \"{url}\", rev = \"a1\"")));
-        }
-        assert!(keys("registry+https://example.com/index").unwrap().starts_with("version = "));
-        assert_eq!(keys("path+file:///stormglass/cli"), None);
-    }
 }

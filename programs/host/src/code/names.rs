@@ -36,12 +36,15 @@ const RUST: &[(&str, Origin)] = &[
     ("rayon", Origin::Runtime),
 ];
 
-/// The beginnings of the names of crates that are [excluded](Origin::Excluded) as a whole.
+/// The crates that are [excluded](Origin::Excluded) as a whole, each with its family: `serde` also means `serde_json`.
+///
+/// No run can tell them, since the sites of a file are found before it runs, and a breakpoint in the simulator's own code
+/// would be fatal.
 const EXCLUDED: &[&str] = &[
     "proptest",
     "regex",
     "__rustc",
-    "stormglass_",
+    "stormglass",
     "hashbrown",
     "serde",
     "bincode",
@@ -80,7 +83,8 @@ const SANITIZERS: &[&str] = &[
 
 /// True if a path begins in an excluded crate.
 fn is_excluded(path: &[u8]) -> bool {
-    EXCLUDED.iter().any(|name| path.starts_with(name.as_bytes()))
+    let mut rests = EXCLUDED.iter().filter_map(|name| path.strip_prefix(name.as_bytes()));
+    rests.any(|rest| !rest.first().is_some_and(u8::is_ascii_alphabetic))
 }
 
 /// True for a function of a lock, an atomic variable or a channel.
@@ -146,7 +150,7 @@ impl LastName {
     }
 }
 
-fn without_hash(symbol: &str) -> &str {
+pub(crate) fn without_hash(symbol: &str) -> &str {
     let start = symbol.len().saturating_sub("17h0123456789abcdefE".len());
     match symbol.as_bytes().split_at(start) {
         ([b'_', b'Z', b'N', ..], [b'1', b'7', b'h', hash @ .., b'E'])
@@ -192,40 +196,4 @@ fn path_in_cpp(symbol: &str) -> Option<String> {
         rest = if is_nested { after } else { "" };
     }
     (!parts.is_empty()).then(|| parts.join("::"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::Origin::{Excluded, Program, Runtime};
-    use super::*;
-
-    #[test]
-    fn functions_have_readable_names_and_origins() {
-        let hash = "17h0123456789abcdefE";
-        let rust = [
-            ("4bank3pay28_$u7b$$u7b$closure$u7d$$u7d$", "bank::pay::[closure]", Program),
-            ("5alloc4sync3Arc4drop", "alloc::sync::Arc::drop", Runtime),
-            ("5alloc3vec3Vec4push", "alloc::vec::Vec::push", Excluded),
-            ("31_$LT$u8$u20$as$u20$core..Eq$GT$2eq", "<u8 as core::Eq>::eq", Excluded),
-            ("3std6thread5local3get", "std::thread::local::get", Excluded),
-        ];
-        let mut last = LastName::default();
-        for (path, name, origin) in rust {
-            let symbol = format!("_ZN{path}{hash}");
-            assert_eq!(without_hash(&symbol), format!("_ZN{path}"));
-            assert_eq!(last.of(&symbol, true), (name.to_owned(), origin));
-            assert!(origin == Excluded || !is_surely_excluded(symbol.as_bytes()), "{name}");
-        }
-        let others = [
-            ("_ZN4Bank3payEi", "Bank::pay", Program),
-            ("_Z3pay4Bank", "pay", Program),
-            ("_ZNSt5mutex4lockEv", "std::mutex::lock", Runtime),
-            ("main.pay[interface {}]", "main.pay[interface []]", Program),
-            ("runtime.lock2", "runtime.lock2", Runtime),
-        ];
-        for (symbol, name, origin) in others {
-            assert_eq!(name_of(symbol, false), (name.to_owned(), origin));
-            assert_eq!(name_of(symbol, true).1, Excluded);
-        }
-    }
 }

@@ -50,8 +50,6 @@ const FEW: u64 = 16;
 /// It has at most about so many, since each takes time to plant.
 const MANY: u64 = 8192;
 
-const INSTRUCTION: [&str; 2] = ["at instruction ", "at atomic operation "];
-
 /// The sites of a file, encoded, in the order of their classes and keys.
 #[derive(Debug, Default)]
 pub struct Sites(pub Vec<u8>);
@@ -108,25 +106,30 @@ impl Sites {
         self.of_place(place).map(breakpoint)
     }
 
-    /// Describes a place in this file for logs: `at instruction 3 of 17 in bank::pay`.
-    pub fn describe(&self, path: &Path, place: PreemptionPoint) -> Option<String> {
+    /// The name of a place in this file.
+    pub fn name(&self, path: &Path, place: PreemptionPoint) -> Option<SiteName> {
         let site @ [_, _, symbol, _] = self.of_place(place).next()?;
         let Numbers { position, count, class, .. } = Numbers::of(site);
-        let (name, _) =
+        let (function, _) =
             name_of(&Content::open(path)?.symbol_name(u64::from_le_bytes(*symbol))?, false);
-        Some(format!(
-            "{}{position} of {count} in {name}",
-            INSTRUCTION[usize::from(class == ATOMIC)]
-        ))
+        Some(SiteName { function, is_atomic: class == ATOMIC, position, count })
     }
+}
 
-    /// The place with such a description.
-    pub fn parse(text: &str) -> Option<PreemptionPoint> {
-        let is_atomic = text.starts_with(INSTRUCTION[1]);
-        let (numbers, name) =
-            text.strip_prefix(INSTRUCTION[usize::from(is_atomic)])?.split_once(" in ")?;
-        let (position, count) = numbers.split_once(" of ")?;
-        Some(place(hash_of_name(name), is_atomic, position.parse().ok()?, count.parse().ok()?))
+/// Identifies a site in all builds that have the same code for its function.
+#[doc(hidden)]
+pub struct SiteName {
+    pub function: String,
+    pub is_atomic: bool,
+    pub position: u16,
+    /// Number of sites in the function.
+    pub count: u16,
+}
+
+impl SiteName {
+    /// The place with this name.
+    pub fn place(&self) -> PreemptionPoint {
+        place(hash_of_name(&self.function), self.is_atomic, self.position, self.count)
     }
 }
 

@@ -117,38 +117,3 @@ impl Regions {
         }
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use stormglass_machine::Rng;
-
-    use super::*;
-
-    #[test]
-    fn regions_agree_with_a_list_of_pages() {
-        let mut rng = Rng::new(1, "regions", 0);
-        let (mut regions, mut pages) = (Regions::default(), [None; 40]);
-        for _ in 0..2000 {
-            let mut below = |limit: u64| rng.next_u64() % limit;
-            let start = below(32);
-            let (range, protection) = (start..start + 1 + below(8), below(4) as i32);
-            let part = start as usize..range.end as usize;
-            let length = part.len();
-            assert_eq!(regions.is_free(&range), pages[part.clone()].iter().all(Option::is_none));
-            assert_eq!(
-                regions.all(&range, |region| region.protection > 1),
-                pages[part.clone()].iter().all(|page| *page > Some(1)),
-            );
-            let is_free = |at: &usize| pages[*at..][..length].iter().all(Option::is_none);
-            let free = (2..=36 - length).rfind(is_free).map(|at| at as u64);
-            assert_eq!(regions.find_free(length as u64, 2..36), free);
-            pages[part].fill((protection > 0).then_some(protection));
-            match protection {
-                0 => drop(regions.remove(&range)),
-                _ => regions.insert(range, Region { protection, ..Region::default() }),
-            }
-            let seen = std::array::from_fn(|at| regions.at(at as u64).map(|at| at.protection));
-            assert_eq!(pages, seen);
-        }
-    }
-}

@@ -20,7 +20,9 @@ pub(crate) use cores::Pin;
 pub use process::end_all;
 pub(crate) use process::{RealProcess, check_processor};
 pub(crate) use visits::Visited;
-pub use visits::{allow_visits, can_protect_visits, end_visits};
+pub use visits::{
+    Fallback, VisitCounts, allow_visits, can_protect_visits, count_visit, end_visits, visit_counts,
+};
 
 /// Number of bytes that the vector registers of this processor occupy. Most are those of AVX-512.
 pub(crate) fn used_vectors() -> usize {

@@ -14,7 +14,7 @@ use crate::reference::{HUB, Reference};
 
 /// A repository on a server.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Endpoint {
+pub struct Endpoint {
     /// With its port, if it has one.
     pub(super) host: String,
     pub(super) repository: String,
@@ -23,7 +23,8 @@ pub(super) struct Endpoint {
 }
 
 impl Endpoint {
-    fn at(location: &str, is_insecure: bool) -> Endpoint {
+    #[doc(hidden)]
+    pub fn at(location: &str, is_insecure: bool) -> Endpoint {
         let (scheme, location) = location.split_once("://").unwrap_or(("", location));
         let (host, repository) = location.split_once('/').unwrap_or((location, ""));
         Endpoint {
@@ -98,7 +99,7 @@ pub(super) fn json(file: &Path) -> Result<Value> {
 }
 
 /// The mirrors of an image, and its registry.
-pub(super) fn of(computer: &Computer, name: &Reference) -> Result<(Vec<Endpoint>, Endpoint)> {
+pub fn of(computer: &Computer, name: &Reference) -> Result<(Vec<Endpoint>, Endpoint)> {
     let daemons: Vec<_> =
         computer.docker_paths("daemon.json").map(|it| json(&it)).collect::<Result<_>>()?;
     let listed = |key| {
@@ -180,26 +181,4 @@ fn text<'t>(table: &'t DeValue, key: &str) -> Option<&'t str> {
 
 fn is(table: &DeValue, key: &str) -> bool {
     table.get(key).and_then(|it| it.get_ref().as_bool()) == Some(true)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_mirrors_of_docker_serve_only_names_without_a_registry() {
-        let etc = tempfile::tempdir().unwrap();
-        let daemon = r#"{ "registry-mirrors": ["https://b.test/", "http://c.test"], "insecure-registries": ["d.test"] }"#;
-        fs::write(etc.path().join("daemon.json"), daemon).unwrap();
-        let variables =
-            [("STORMGLASS_MIRROR", "a.test/hub"), ("DOCKER_CONFIG", etc.path().to_str().unwrap())];
-        let computer = Computer::new(variables, etc.path());
-        let of = |name| of(&computer, &Reference::parse(name).unwrap()).unwrap();
-        let mirrors = [("a.test/hub", false), ("b.test", false), ("c.test", true)];
-        assert_eq!(
-            of("db").0,
-            mirrors.map(|it| Endpoint::at(&format!("{}/library/db", it.0), it.1))
-        );
-        assert_eq!(of("d.test/db"), (Vec::new(), Endpoint::at("d.test/db", true)));
-    }
 }

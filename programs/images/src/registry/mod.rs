@@ -3,10 +3,10 @@
 mod challenge;
 mod credentials;
 mod download;
-mod endpoints;
+pub(crate) mod endpoints;
 mod session;
-mod transport;
-mod urls;
+pub(crate) mod transport;
+pub(crate) mod urls;
 
 use self::endpoints::Endpoint;
 use self::session::Session;

@@ -189,7 +189,7 @@ pub(super) fn retry_after(response: &Response) -> Option<Duration> {
 }
 
 /// True if a list of domains, hosts with ports, and networks covers a URL.
-fn is_listed(url: &Uri, list: &str) -> bool {
+pub fn is_listed(url: &Uri, list: &str) -> bool {
     let is_in_network = |item: &str| Some(Network::parse(item)?.contains(address(url)?));
     let names = [url.host(), url.authority().map(|it| it.as_str())];
     list.to_lowercase().split(',').map(str::trim).any(|item| {
@@ -241,20 +241,4 @@ fn client_certificate(file: PathBuf) -> Result<ClientCert> {
         Ok(ClientCert::new_with_certs(&chain, PrivateKey::from_pem(&key)?))
     };
     read().map_err(|error| invalid(&file, error))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn no_proxy_has_domains_ports_and_networks() {
-        let list = "a.test, .B.test,c.test:5000,192.0.2.0/25,";
-        let is_direct = |host| is_listed(&parse(&format!("https://{host}/")).unwrap(), list);
-        assert_eq!(
-            ["a.test:1", "x.a.test", "x.b.test", "c.test:5000", "192.0.2.127"].map(is_direct),
-            [true; 5]
-        );
-        assert_eq!(["aa.test", "c.test", "192.0.2.128"].map(is_direct), [false; 3]);
-    }
 }

@@ -7,7 +7,7 @@ use ureq::http::Uri;
 use crate::error::{Error, Result};
 
 /// The error does not show the URL, which may have a signature.
-pub(super) fn parse(url: &str) -> Result<Uri> {
+pub fn parse(url: &str) -> Result<Uri> {
     let url =
         url.parse().ok().filter(|url: &Uri| matches!(url.scheme_str(), Some("http" | "https")));
     url.ok_or_else(|| {
@@ -16,7 +16,7 @@ pub(super) fn parse(url: &str) -> Result<Uri> {
 }
 
 /// The scheme, the host and the port in their one spelling: RFC 9110, section 4.2.3.
-pub(super) fn origin(url: &Uri) -> String {
+pub fn origin(url: &Uri) -> String {
     let (scheme, host) = (url.scheme_str().unwrap_or_default(), url.host().unwrap_or_default());
     let port = url.port_u16().filter(|port| *port != if scheme == "https" { 443 } else { 80 });
     let port = port.map(|port| format!(":{port}")).unwrap_or_default();
@@ -86,19 +86,5 @@ impl Network {
             _ => return false,
         };
         equal_bits >= self.1
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_origin_has_one_spelling() {
-        let of = |url| origin(&parse(url).unwrap());
-        assert_eq!(of("https://A.test:443/x"), "https://a.test");
-        assert_eq!(of("http://a.test:80"), "http://a.test");
-        assert_eq!(of("http://a.test:443"), "http://a.test:443");
-        assert_eq!(of("https://a.test@b.test/"), "https://b.test");
     }
 }

@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use stormglass_machine::FaultFamily;
+use stormglass_machine::internal::{Numbers, without_numbers};
 
 use super::{Call, Done, Stop, Sysno};
 use crate::descriptors::{Object, ObjectId};
@@ -185,9 +186,9 @@ impl Kernel {
         match about {
             About::File(file) => {
                 let path = self.files.handle(file).and_then(|handle| self.files.path_of(handle));
-                let name =
-                    path.map_or("a file without a name".to_owned(), |path| without_numbers(&path));
-                Some(Subject::of(Some(&name)))
+                // The segments of a write-ahead log share their name.
+                let name = path.map(|path| without_numbers(&path, Numbers::Digits));
+                Some(Subject::of(Some(name.as_deref().unwrap_or("a file without a name"))))
             }
             About::Socket(id) => Some(self.subject(self.service_of(id))),
             About::Nothing | About::Sync(_) | About::SynchronousWrite => None,
@@ -227,11 +228,4 @@ fn fragile_call(thread: &Thread) -> Option<Sysno> {
         Sysno::epoll_wait | Sysno::epoll_pwait | Sysno::epoll_pwait2 | Sysno::rt_sigtimedwait
     );
     (is_listed || has_timeout).then_some(name)
-}
-
-/// A path with `#` for each number, so that the segments of a log share their name.
-fn without_numbers(path: &[u8]) -> String {
-    let mut plain = path.to_vec();
-    plain.dedup_by(|next, last| next.is_ascii_digit() && last.is_ascii_digit());
-    String::from_utf8_lossy(&plain).replace(|next: char| next.is_ascii_digit(), "#")
 }

@@ -1,10 +1,11 @@
 //! Describes the calls on a node's own files, for stories. A search notes none.
 
+use stormglass_decoders::secrets::piece_without_secrets;
+use stormglass_decoders::shown::{briefly, shown};
+
 use super::{Call, Done, Stop, Sysno};
 use crate::descriptors::Object;
 use crate::files::Handle;
-use crate::secrets::piece_without_secrets;
-use crate::shown::{briefly, shown};
 use crate::{Action, Errno, Kernel};
 
 /// Longest data that is shown in place of its size.

@@ -5,13 +5,13 @@ use std::ops::Range;
 use std::os::unix::ffi::OsStrExt as _;
 
 use libc::{MAP_ANONYMOUS, MAP_PRIVATE, MAP_SHARED, MAP_SHARED_VALIDATE, MAP_TYPE, PROT_WRITE};
+use stormglass_decoders::sanitizers::is_runtime;
 
 use super::{Call, Done, Map, Source, Sysno, refuse};
 use crate::descriptors::Object;
 use crate::disk::syncs::Target;
 use crate::files::{Mappable, O_ACCMODE, O_RDWR, O_WRONLY};
 use crate::maps::{Mapping, REGION};
-use crate::process::sanitizers::is_runtime;
 use crate::{Errno, Result};
 
 pub(super) const PAGE: u64 = 4096;

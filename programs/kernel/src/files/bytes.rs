@@ -31,7 +31,7 @@ impl From<&[u8]> for Bytes {
 /// Prints text up to the length of a name, and the length of anything else.
 impl fmt::Debug for Bytes {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match str::from_utf8(&crate::secrets::without_secrets(&self.0)) {
+        match str::from_utf8(&stormglass_decoders::secrets::without_secrets(&self.0)) {
             Ok(text) if text.len() <= super::NAME_MAX => write!(formatter, "{text:?}"),
             _ => write!(formatter, "{} bytes", self.0.len()),
         }

@@ -112,7 +112,7 @@ impl fmt::Debug for Change {
                     .fmt(formatter)
             }
             Record::Edit(_, &Edit::Write { inode, at, ref data }) => {
-                let data = crate::secrets::piece_without_secrets(data)[..].into();
+                let data = stormglass_decoders::secrets::piece_without_secrets(data)[..].into();
                 Edit::Write { inode, at, data }.fmt(formatter)
             }
             Record::Edit(_, edit) => edit.fmt(formatter),

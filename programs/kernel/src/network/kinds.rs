@@ -26,6 +26,17 @@ impl Kernel {
         }
     }
 
+    /// The name of the next bytes that a socket writes.
+    pub(super) fn name_data(&mut self, id: ObjectId, bytes: &[u8]) -> &'static str {
+        let stream = self.stream(id);
+        let names = stream.names;
+        let known = match stream.is_service {
+            true => stream.dialogue.name_response(bytes).unwrap_or(names.from.data),
+            false => stream.dialogue.name_request(bytes).unwrap_or(names.to.data),
+        };
+        self.classify(names, bytes).unwrap_or(known)
+    }
+
     /// The name that the user gives to data of a service.
     pub(crate) fn classify(&self, names: &Names, bytes: &[u8]) -> Option<&'static str> {
         let mut of_port = self.classifiers.iter().filter(|(port, _)| *port == names.port);

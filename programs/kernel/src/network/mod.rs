@@ -14,7 +14,6 @@ mod moves;
 pub(crate) mod options;
 pub(crate) mod packet;
 mod ports;
-mod protocols;
 mod routing;
 mod segments;
 pub(crate) mod sockets;

@@ -1,14 +1,14 @@
 use std::fmt;
 use std::time::Duration;
 
+use stormglass_decoders::protocols::{is_greeting, readable};
+use stormglass_decoders::secrets::piece_without_secrets;
+use stormglass_decoders::shown::{briefly, is_opaque, shown};
 use stormglass_machine::Kind;
 
 use crate::faults::subjects::Subject;
 use crate::network::kinds::StreamFaults;
-use crate::network::protocols::{is_greeting, readable};
 use crate::network::wire::{self, Content, Notice};
-use crate::secrets::piece_without_secrets;
-use crate::shown::{briefly, is_opaque, shown};
 
 /// A packet on the network between two nodes, whose addresses it lacks.
 ///

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
+use stormglass_decoders::protocols::Dialogue;
 use stormglass_machine::Time;
 
 use super::address::Route;
 use super::kinds::{Names, names_of};
 use super::options::TCP_BUFFER;
-use super::protocols::Dialogue;
 use super::timers::Timers;
 use crate::descriptors::buffer::Buffer;
 use crate::descriptors::epoll::Readiness;

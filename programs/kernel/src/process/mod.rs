@@ -10,7 +10,7 @@ mod lifetime;
 pub(crate) mod pace;
 pub mod preemption;
 pub(crate) mod reasons;
-pub mod sanitizers;
+mod reports;
 pub(crate) mod signals;
 pub(crate) mod threads;
 pub(crate) mod timers;
@@ -145,7 +145,7 @@ pub(crate) struct Processes {
     pub(crate) killed: Vec<ThreadId>,
     /// `None` unless the caller [collects](Kernel::collect_endings) them.
     endings: Option<VecDeque<Ending>>,
-    reports: sanitizers::Reports,
+    reports: reports::Reports,
     /// The service manager has [sent](Kernel::signal_node) `SIGTERM`.
     is_stopping: bool,
     /// The launch of the first process, before any `exec`.
@@ -170,7 +170,7 @@ impl Processes {
             ended: VecDeque::new(),
             killed: Vec::new(),
             endings: None,
-            reports: sanitizers::Reports::default(),
+            reports: reports::Reports::default(),
             is_stopping: false,
             first_launch: launch,
         }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use stormglass_kernel::internal::add_secret;
+use stormglass_decoders::secrets::add_secret;
 
 use super::keys::refusal;
 use super::long_form::inner_path;

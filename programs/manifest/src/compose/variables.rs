@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::rc::Rc;
 
-use stormglass_kernel::internal::add_secret;
+use stormglass_decoders::secrets::add_secret;
 
 use super::yaml::Budget;
 use crate::Error;

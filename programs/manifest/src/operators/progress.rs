@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use stormglass_machine::internal::{Numbers, without_numbers};
 use stormglass_machine::{Input, NodeId, RequestId, Time};
 use stormglass_process::internal::{Orders, Server, Task, TaskResult};
 use stormglass_simulator::internal::UNJUDGED;
@@ -297,10 +298,8 @@ impl Progress {
     pub(crate) fn count(&self, manifest: &Manifest, counters: &mut Counters) {
         self.unhealthy.count(counters);
         for (operator, end) in self.failures.iter().filter(|it| !self.succeeded.contains(it.0)) {
-            // Times and identifiers must not distinguish equal messages.
-            let parts = end.split(|it: char| it.is_ascii_digit()).filter(|it| !it.is_empty());
-            let (name, end) =
-                (&manifest.operators.all[*operator].name, Vec::from_iter(parts).join("#"));
+            let name = &manifest.operators.all[*operator].name;
+            let end = without_numbers(end.as_bytes(), Numbers::Words);
             counters.add(&format!("the operator `{name}` {}", without_middle(&end, QUOTED)), 1);
         }
         for (group, (name, _)) in manifest.operators.compared.iter().enumerate() {

@@ -4,7 +4,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
-use super::placeholders::Place;
+use super::placeholders::Member;
 use super::values::{Table, Value};
 use super::words;
 use crate::Error;
@@ -46,7 +46,7 @@ impl<'m> Commands<'_, 'm> {
     }
 
     /// Splits a command before it fills in placeholders, so that their values stay in their words.
-    pub(super) fn read(self, value: &Value, place: Place<'_>) -> Result<Command, Error> {
+    pub(super) fn read(self, value: &Value, place: Member<'_>) -> Result<Command, Error> {
         if value.is_literal() {
             let words: Vec<_> =
                 value.items().iter().map(Value::scalar).collect::<Result<_, _>>()?;
@@ -76,7 +76,7 @@ impl<'m> Commands<'_, 'm> {
         let varies =
             matches!(value.last_key(), "run" | "upgrade" | "equal" | "anytime" | "finally");
         let words = words.iter().enumerate().map(|(nth, word)| {
-            let fill = if varies && nth > 0 { Place::fill_varying } else { Place::fill };
+            let fill = if varies && nth > 0 { Member::fill_varying } else { Member::fill };
             fill(place, word).map_err(|problem| value.error(problem))
         });
         let is_verbatim = self.table.get("image").is_some();

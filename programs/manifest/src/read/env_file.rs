@@ -6,7 +6,7 @@
 use std::io::Read as _;
 use std::path::Path;
 
-use stormglass_kernel::internal::add_secret;
+use stormglass_decoders::secrets::add_secret;
 
 use crate::Error;
 

@@ -7,7 +7,7 @@ use stormglass_process::Executable;
 
 use super::TIMES;
 use super::commands::Commands;
-use super::placeholders::{Cluster, Place};
+use super::placeholders::{Cluster, Member};
 use super::values::{Table, Value};
 use crate::change::Change;
 use crate::manifest::{Command, Node};
@@ -40,7 +40,8 @@ pub(super) fn complete(
                 manifest.operators.recovering.insert(id);
             }
             let commands = Commands { table, folder: &manifest.folder };
-            let Some((command, mut check)) = read(node, commands, Place { cluster, group, index })?
+            let Some((command, mut check)) =
+                read(node, commands, Member { cluster, group, index })?
             else {
                 continue;
             };
@@ -62,7 +63,7 @@ pub(super) fn complete(
 fn read(
     node: &Node,
     commands: Commands,
-    place: Place,
+    place: Member,
 ) -> Result<Option<(Command, HealthCheck)>, Error> {
     let key = commands.table.get("health");
     let is_on = key.and_then(|it| it.boolean().ok());

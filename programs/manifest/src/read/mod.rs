@@ -36,7 +36,7 @@ use self::commands::Commands;
 use self::node::Reader;
 use self::options::names;
 pub(crate) use self::placeholders::fill_with;
-use self::placeholders::{Cluster, Members, Place};
+use self::placeholders::{Cluster, Member, Members};
 use self::values::{Table, Value};
 use crate::images::Images;
 use crate::manifest::{Checks, Group, Manifest, Phases, Role, hosts_of};
@@ -302,7 +302,7 @@ fn groups(
 ) -> Result<Vec<Group>, Error> {
     let group = |(group, Outline { name, role, table, commands }): (usize, &Outline)| {
         let nodes = (0..).zip(commands).map(|(index, run)| {
-            Reader { place: Place { cluster, group, index }, folder, top, images }.node(table, run)
+            Reader { place: Member { cluster, group, index }, folder, top, images }.node(table, run)
         });
         Ok(Group { name: (*name).to_owned(), role: *role, nodes: nodes.collect::<Result<_, _>>()? })
     };

@@ -4,7 +4,7 @@ use std::path::{Component, Path, PathBuf};
 
 use super::commands::Commands;
 use super::options;
-use super::placeholders::Place;
+use super::placeholders::Member;
 use super::values::{Table, Value};
 use crate::Error;
 use crate::error::excerpt;
@@ -26,7 +26,7 @@ pub(super) fn keys(own: &[&'static str]) -> Vec<&'static str> {
 /// Reads the keys of one node.
 #[derive(Clone, Copy)]
 pub(super) struct Reader<'r> {
-    pub(super) place: Place<'r>,
+    pub(super) place: Member<'r>,
     /// The folder of the manifest.
     pub(super) folder: &'r Path,
     /// The keys before the first table.
@@ -66,12 +66,12 @@ impl Reader<'_> {
     }
 
     pub(super) fn fill(self, text: &str, value: &Value) -> Result<String, Error> {
-        let fill = if value.is_literal() { Place::keep } else { Place::fill };
+        let fill = if value.is_literal() { Member::keep } else { Member::fill };
         fill(self.place, text).map_err(|problem| value.error(problem))
     }
 
     fn fill_varying(self, text: &str, value: &Value) -> Result<String, Error> {
-        let fill = if value.is_literal() { Place::keep } else { Place::fill_varying };
+        let fill = if value.is_literal() { Member::keep } else { Member::fill_varying };
         fill(self.place, text).map_err(|problem| value.error(problem))
     }
 

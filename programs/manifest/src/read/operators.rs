@@ -6,7 +6,7 @@ use std::time::Duration;
 use stormglass_machine::NodeId;
 
 use super::commands::Commands;
-use super::placeholders::{Cluster, Place};
+use super::placeholders::{Cluster, Member};
 use super::values::{Table, Value};
 use super::{ANYTIME, CLIENT, FINALLY, TIMES, check_name, node};
 use crate::Error;
@@ -165,7 +165,7 @@ impl Reader<'_> {
                 }
                 targets.insert(id, command.map(|_| node.inner.len()));
                 if let Some((command, (_, table))) = command.zip(self.servers.get(group)) {
-                    let place = Place { cluster: self.cluster, group, index };
+                    let place = Member { cluster: self.cluster, group, index };
                     node.inner.push(Commands { table, folder: self.folder }.read(command, place)?);
                 }
             }

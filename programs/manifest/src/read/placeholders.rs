@@ -28,7 +28,7 @@ pub(super) struct Members {
 
 /// The node whose texts are filled in.
 #[derive(Clone, Copy)]
-pub(super) struct Place<'c> {
+pub(super) struct Member<'c> {
     pub(super) cluster: &'c Cluster,
     /// Position of its group.
     pub(super) group: usize,
@@ -93,7 +93,7 @@ pub(crate) fn fill_with(
     Ok(filled + rest)
 }
 
-impl<'c> Place<'c> {
+impl<'c> Member<'c> {
     pub(super) fn host(self) -> &'c str {
         &self.cluster.groups[self.group].hosts[self.index as usize]
     }
@@ -111,7 +111,7 @@ impl<'c> Place<'c> {
         })
     }
 
-    /// Like [`fill`](Place::fill), but keeps the placeholders of settings for each run.
+    /// Like [`fill`](Member::fill), but keeps the placeholders of settings for each run.
     pub(super) fn fill_varying(self, mut text: &str) -> Result<String, String> {
         let mut filled = String::new();
         while let Some((before, _, placeholder, rest)) = split(text, &self.cluster.settings) {

@@ -24,27 +24,28 @@ use crate::system::{coverage, forked, objects, real};
 /// The unit in which statics are compared and exchanged.
 #[derive(Clone, Copy)]
 #[repr(C, align(64))]
-struct Block([u64; 8]);
+pub struct Block(pub [u64; 8]);
 
-const BLOCK: usize = size_of::<Block>();
+/// Number of bytes of a block.
+pub const BLOCK: usize = size_of::<Block>();
 const ZERO: Block = Block([0; 8]);
 /// Number of blocks that are compared in one round of a loop.
-const GROUP: usize = 8;
+pub const GROUP: usize = 8;
 
 /// Statics that lie together.
 #[derive(Clone, Copy)]
-struct Segment {
+pub struct Segment {
     /// The address of the first block.
-    start: usize,
+    pub start: usize,
     /// Their values when `main` began.
-    new: &'static [Block],
+    pub new: &'static [Block],
     /// All these values are 0, so a comparison need not read them.
-    is_zero: bool,
+    pub is_zero: bool,
 }
 
 impl Segment {
     /// Divides statics into long runs of zeros, and the parts between them.
-    fn divide(mut start: usize, new: &'static [Block]) -> Vec<Segment> {
+    pub fn divide(mut start: usize, new: &'static [Block]) -> Vec<Segment> {
         let (first, mut parts) = (start, Vec::<Segment>::new());
         for run in new.chunk_by(|one, other| (one.0 == ZERO.0) == (other.0 == ZERO.0)) {
             let is_zero = run.len() >= GROUP && run[0].0 == ZERO.0;
@@ -413,20 +414,5 @@ impl Edges {
             // SAFETY: counters may have any value.
             unsafe { bytes.as_ptr().copy_to(edge.start as *mut u8, edge.len()) };
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_long_runs_of_zeros_are_segments_of_their_own() {
-        let runs = [(1, 2), (0, GROUP - 1), (1, 1), (0, GROUP), (1, 1), (0, 1)];
-        let blocks = runs.into_iter().flat_map(|(value, count)| vec![Block([value; 8]); count]);
-        let parts = Segment::divide(BLOCK, Vec::from_iter(blocks).leak());
-        let parts =
-            Vec::from_iter(parts.iter().map(|it| (it.start / BLOCK, it.new.len(), it.is_zero)));
-        assert_eq!(parts, [(1, 10, false), (11, 8, true), (19, 2, false)]);
     }
 }

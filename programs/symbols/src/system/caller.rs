@@ -30,7 +30,7 @@ fn parse(backtrace: &str) -> impl Iterator<Item = (&str, Option<&str>)> {
 }
 
 /// The program's functions in a backtrace, after the function of the standard library that the innermost one calls.
-pub(crate) fn frames(backtrace: &str) -> Vec<String> {
+pub fn frames(backtrace: &str) -> Vec<String> {
     let all = Vec::from_iter(parse(backtrace));
     let is_own = |(function, place): &(&str, Option<&str>)| {
         !is_on_the_way(function, *place) && !function.contains("stormglass_process::")
@@ -69,33 +69,5 @@ fn is_on_the_way(function: &str, place: Option<&str>) -> bool {
                     .iter()
                     .any(|of| path.starts_with(of))
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::frames;
-
-    #[test]
-    fn a_stack_begins_with_the_called_function_even_if_the_caller_is_inlined() {
-        let lock = "std::sync::poison::mutex::Mutex<T>::lock";
-        let backtrace = |caller: &str| {
-            let functions = [
-                "stormglass_symbols::node::access::inspect",
-                "syscall",
-                "<std::sys::sync::mutex::futex::Mutex>::lock_contended",
-                lock,
-                caller,
-                "core::ops::function::FnOnce::call_once{{vtable.shim}}",
-                "<std::sys::thread::unix::Thread>::new::thread_start",
-            ];
-            (0..)
-                .zip(functions)
-                .map(|(at, function)| format!("{at:4}: {function}\n"))
-                .collect::<String>()
-        };
-        assert_eq!(frames(&backtrace("bank::pay")), [lock, "bank::pay"]);
-        assert_eq!(frames(&backtrace("std::sys::backtrace::__rust_begin_short_backtrace")), [lock]);
-        assert_eq!(frames(&backtrace("stormglass_process::executable::run")), [lock]);
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use stormglass_machine::internal::{Numbers, without_numbers};
 use stormglass_simulator::internal::Payload;
 use stormglass_simulator::internal::quotes::quoted;
 
@@ -81,12 +82,11 @@ fn output(entry: &Entry, most: usize) -> String {
     count.into_iter().chain(last).collect()
 }
 
-/// A text in which each word with a digit is `#`, so that times and identifiers do not distinguish equal messages.
+/// The words of a text without its numbers, so that times and identifiers do not distinguish equal messages.
 pub(super) fn pattern(text: &str) -> String {
-    let words = text.split(|letter: char| !letter.is_alphanumeric() && letter != '-');
-    let words = words.filter(|word| !word.is_empty());
-    let mut words =
-        Vec::from_iter(words.map(|it| if it.contains(char::is_numeric) { "#" } else { it }));
+    let plain = without_numbers(text.as_bytes(), Numbers::Words);
+    let words = plain.split(|letter: char| !letter.is_alphanumeric() && letter != '#');
+    let mut words = Vec::from_iter(words.filter(|word| !word.is_empty()));
     words.dedup();
     words.join(" ")
 }

@@ -14,6 +14,7 @@
 //! * The executable cannot read or write that memory. Each mapping has a protection key, which the stub locks while the
 //!   executable runs. A wild pointer then faults as it does at an address without a mapping.
 
+mod fallback;
 mod layout;
 mod shared;
 mod travel;
@@ -27,6 +28,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use stormglass_kernel::calls::Sysno;
 
+pub use self::fallback::{Fallback, VisitCounts, count_visit, visit_counts};
 use self::layout::{Layout, Pages, WRITABLE};
 use self::shared::{Shared, joined};
 use super::context::system_call;
@@ -84,19 +86,23 @@ pub fn allow_visits(has_other_threads: fn() -> bool) {
     extern "C" fn before_fork() {
         end_visits();
     }
-    if with(|_| Some(())).is_none()
-        && check_processor().is_ok()
-        && let Some(layout) = Layout::fix()
-        && !layout.overlaps(&(VDSO..CHANNEL + CHANNEL_SIZE as u64))
-        // SAFETY: The function has no preconditions.
-        && unsafe { libc::pthread_atfork(Some(before_fork), None, None) } == 0
-    {
-        let (shared, traps, version, channels) = Default::default();
-        let has_keys = can_protect_visits();
-        let visits =
-            Visits { layout, has_other_threads, has_keys, shared, traps, version, channels };
-        VISITS.set(ManuallyDrop::new(Some(visits)));
+    if with(|_| Some(())).is_some() {
+        return;
     }
+    let Some(layout) = check_processor().ok().and_then(|_| Layout::fix()) else {
+        return count_visit(Err(Fallback::Unsupported));
+    };
+    if layout.overlaps(&(VDSO..CHANNEL + CHANNEL_SIZE as u64)) {
+        return count_visit(Err(Fallback::NearStub));
+    }
+    // SAFETY: The function has no preconditions.
+    if unsafe { libc::pthread_atfork(Some(before_fork), None, None) } != 0 {
+        return count_visit(Err(Fallback::Unsupported));
+    }
+    let (shared, traps, version, channels) = Default::default();
+    let has_keys = can_protect_visits();
+    let visits = Visits { layout, has_other_threads, has_keys, shared, traps, version, channels };
+    VISITS.set(ManuallyDrop::new(Some(visits)));
 }
 
 /// Brings the thread home, and makes its memory private. Later visits share it anew.
@@ -198,8 +204,12 @@ impl Stub {
         };
         self.visited.version = updated.map(|()| version);
         let missed = self.channel.take_missed();
-        if updated.is_none() || missed != 0 && self.map_missed(missed).is_none() {
-            self.bar_visits();
+        if updated.is_none() {
+            self.bar_visits(Fallback::Refused);
+        } else if missed != 0
+            && let Err(fallback) = self.map_missed(missed)
+        {
+            self.bar_visits(fallback);
         }
         Some(())
     }
@@ -207,11 +217,14 @@ impl Stub {
     /// Ends all visits, if the program is about to map addresses that the simulator may use.
     pub(crate) fn make_room(&mut self, range: &Range<u64>) {
         if with(|visits| Some(visits.layout.overlaps(range))) != Some(false) {
-            self.bar_visits();
+            self.bar_visits(Fallback::NearProgram);
         }
     }
 
-    pub(crate) fn bar_visits(&mut self) {
+    pub(crate) fn bar_visits(&mut self, reason: Fallback) {
+        if !self.visited.is_barred && with(|_| Some(())).is_some() {
+            count_visit(Err(reason));
+        }
         if self.visited.file.is_some() {
             self.clear_territory();
         }
@@ -247,6 +260,7 @@ impl Stub {
         self.try_call(Sysno::mmap, mapping(home..home + PAGE, WRITABLE, file, 0)).ok()?;
         self.protect(home..home + PAGE, WRITABLE);
         self.map_code();
+        count_visit(Ok(()));
         Some(())
     }
 
@@ -287,17 +301,18 @@ impl Stub {
         Some(())
     }
 
-    fn map_missed(&mut self, address: u64) -> Option<()> {
+    fn map_missed(&mut self, address: u64) -> Result<(), Fallback> {
         let below = with(|it| it.channels.range(..=address).next_back().map(|(a, b)| (*a, *b)));
         if let Some((start, (file, position, number))) = below
             && address - start < CHANNEL_SIZE as u64
         {
-            let (file, range) = (self.open_own(file)?, start..start + CHANNEL_SIZE as u64);
+            let file = self.open_own(file).ok_or(Fallback::Refused)?;
+            let range = start..start + CHANNEL_SIZE as u64;
             self.visited.channels.push((start, number));
             self.call(Sysno::mmap, mapping(range.clone(), WRITABLE, file, position));
             self.protect(range, WRITABLE);
             self.call(Sysno::close, [file]);
-            return Some(());
+            return Ok(());
         }
         let new = with(|visits| {
             let shared = visits.shared.as_mut().filter(|_| !(visits.has_other_threads)())?;
@@ -306,12 +321,12 @@ impl Stub {
             let known = std::mem::replace(&mut self.visited.chunks, shared.chunks.len());
             Some(joined(&shared.chunks[known..]))
         });
-        for Pages { range, protection } in new? {
-            let arguments = mapping(range.clone(), protection, self.visited.file?, range.start);
-            self.call(Sysno::mmap, arguments);
+        let file = self.visited.file.ok_or(Fallback::Refused)?;
+        for Pages { range, protection } in new.ok_or(Fallback::OtherThreads)? {
+            self.call(Sysno::mmap, mapping(range.clone(), protection, file, range.start));
             self.protect(range, protection);
         }
-        Some(())
+        Ok(())
     }
 
     /// Gives the protection key to a new mapping of the simulator's memory.

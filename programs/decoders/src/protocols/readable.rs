@@ -11,7 +11,7 @@ const LONGEST_VALUE: usize = 100;
 pub(super) const HIDDEN: &str = "(password)";
 
 /// SQL with its results, Redis's commands and replies, and HTTP/1 as its first line and its body. `None` for other data.
-pub(crate) fn readable(bytes: &[u8], is_reply: bool) -> Option<String> {
+pub fn readable(bytes: &[u8], is_reply: bool) -> Option<String> {
     let text = http(bytes)
         .or_else(|| redis(bytes))
         .or_else(|| sql::postgres(bytes, is_reply))

@@ -1,5 +1,7 @@
 //! Names requests and responses of HTTP and gRPC.
 
+use stormglass_machine::internal::is_number;
+
 use super::http2::Request;
 use super::name::Name;
 
@@ -29,7 +31,7 @@ pub(super) fn call(request: &Request) -> Name {
 fn target(method: &[u8], target: &[u8]) -> Name {
     let path = target.split(|byte| *byte == b'?').next().unwrap_or_default();
     path.split(|byte| *byte == b'/').enumerate().fold(Name::new(method), |name, (nth, part)| {
-        let is_identifier = part.iter().any(u8::is_ascii_digit) && !is_version(part);
+        let is_identifier = is_number(part) && !is_version(part);
         name.and(if nth == 0 { b" " } else { b"/" }).and(if is_identifier { b"#" } else { part })
     })
 }

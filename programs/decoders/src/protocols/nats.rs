@@ -1,5 +1,7 @@
 //! Names the operations of NATS, between clients and servers and among servers.
 
+use stormglass_machine::internal::is_number;
+
 use super::name::Name;
 
 /// True if these are the first bytes of either side.
@@ -28,7 +30,7 @@ pub(super) fn operation(bytes: &[u8]) -> Option<Name> {
     };
     let mut tokens = subject.split(|byte| *byte == b'.');
     let first = tokens.next()?;
-    let is_identifier = first.iter().any(|byte| byte.is_ascii_digit() || !byte.is_ascii_graphic());
+    let is_identifier = is_number(first) || !first.iter().all(u8::is_ascii_graphic);
     let name = Name::new(operation).and(b" ").and(if is_identifier { b"#" } else { first });
     let is_verb = |token: &&[u8]| token.len() <= 3 && token.iter().all(u8::is_ascii_uppercase);
     Some(match tokens.next().filter(is_verb) {

@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 /// Most different names that are made of the contents of packets. Others are named by their port.
 const MOST_NAMES: usize = 4096;
 /// Longest name. The rest is cut off.
-pub(super) const LONGEST: usize = 64;
+const LONGEST: usize = 64;
 
 /// A name under construction, without allocation.
 pub(super) struct Name {

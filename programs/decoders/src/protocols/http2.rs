@@ -3,7 +3,7 @@
 use httlib_hpack::Decoder;
 
 /// The first bytes of a client.
-pub(super) const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+pub const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
 /// Length of a frame's head.
 const HEAD: usize = 9;
@@ -21,7 +21,7 @@ const TABLE: u32 = 4096;
 const LONGEST: usize = 64 * 1024;
 
 /// A connection of which all bytes are read in order.
-pub(crate) struct Http2 {
+pub struct Http2 {
     decoder: Decoder<'static>,
     /// The beginning of a frame.
     rest: Vec<u8>,
@@ -33,15 +33,15 @@ pub(crate) struct Http2 {
 
 /// A request.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Request {
-    pub(crate) stream: u32,
-    pub(crate) method: Vec<u8>,
-    pub(crate) path: Vec<u8>,
+pub struct Request {
+    pub stream: u32,
+    pub method: Vec<u8>,
+    pub path: Vec<u8>,
 }
 
 impl Http2 {
     /// A connection that begins with these bytes, if it is one.
-    pub(crate) fn begins(bytes: &[u8]) -> Option<Self> {
+    pub fn begins(bytes: &[u8]) -> Option<Self> {
         bytes.starts_with(PREFACE).then(|| Http2 {
             decoder: Decoder::with_dynamic_size(TABLE),
             rest: Vec::new(),
@@ -51,7 +51,7 @@ impl Http2 {
     }
 
     /// Reads the next bytes. Passes each request that is complete with them to `found`.
-    pub(crate) fn read(&mut self, mut bytes: &[u8], mut found: impl FnMut(Request)) {
+    pub fn read(&mut self, mut bytes: &[u8], mut found: impl FnMut(Request)) {
         loop {
             let skipped = self.skip.min(bytes.len());
             self.skip -= skipped;
@@ -167,55 +167,4 @@ fn headers_in(contents: &[u8], kind: u8, flags: u8) -> &[u8] {
         before += 5;
     }
     contents.get(before..contents.len().saturating_sub(after)).unwrap_or_default()
-}
-
-#[cfg(test)]
-mod tests {
-    use httlib_hpack::Encoder;
-
-    use super::*;
-
-    /// With the table and Huffman codes, as real clients do.
-    const FLAGS: u8 = Encoder::BEST_FORMAT
-        | Encoder::WITH_INDEXING
-        | Encoder::HUFFMAN_NAME
-        | Encoder::HUFFMAN_VALUE;
-
-    fn frame(kind: u8, flags: u8, contents: &[u8]) -> Vec<u8> {
-        let length = (contents.len() as u32).to_be_bytes();
-        [&length[1..], &[kind, flags, 0, 0, 0, 1], contents].concat()
-    }
-
-    #[test]
-    fn requests_are_found_however_the_bytes_are_cut() {
-        let mut encoder = Encoder::with_dynamic_size(TABLE);
-        let mut headers = |path: &str| {
-            let mut block = Vec::new();
-            for (name, value) in [(":method", "POST"), (":path", path)] {
-                let header = (name.as_bytes().to_vec(), value.as_bytes().to_vec(), FLAGS);
-                encoder.encode(header, &mut block).unwrap();
-            }
-            block
-        };
-        let (first, second) = (headers("/log.Raft/Append"), headers("/log.Raft/Append"));
-        assert!(second.len() < first.len(), "the second request uses the table");
-        let (begin, end) = second.split_at(1);
-        let all = [
-            PREFACE.to_vec(),
-            frame(4, 0, &[0; 12]),
-            frame(HEADERS, END_HEADERS, &first),
-            frame(0, 1, &[7; 100]),
-            frame(HEADERS, 0, begin),
-            frame(CONTINUATION, END_HEADERS, end),
-        ]
-        .concat();
-        for length in [1, 2, 7, 60, all.len()] {
-            let mut connection = Http2::begins(PREFACE).unwrap();
-            let mut found = Vec::new();
-            all.chunks(length).for_each(|part| connection.read(part, |it| found.push(it)));
-            assert_eq!(found.len(), 2, "{length}");
-            assert!(found.iter().all(|request| request.path == b"/log.Raft/Append"));
-        }
-        assert!(Http2::begins(b"GET / HTTP/1.1\r\n").is_none());
-    }
 }

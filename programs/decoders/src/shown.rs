@@ -14,12 +14,12 @@ fn is_mostly_text(bytes: &[u8]) -> bool {
 }
 
 /// True for long binary data.
-pub(crate) fn is_opaque(bytes: &[u8]) -> bool {
+pub fn is_opaque(bytes: &[u8]) -> bool {
     !is_mostly_text(bytes) && bytes.chunk_by(u8::eq).count() > LONGEST_DUMP
 }
 
 /// Like [`shown`], for summaries: long binary data is counted, and mixed data keeps only its text.
-pub(crate) fn briefly(bytes: &[u8]) -> String {
+pub fn briefly(bytes: &[u8]) -> String {
     let escapes = bytes.iter().filter(|byte| !is_text(byte)).count();
     match is_mostly_text(bytes) {
         true if escapes > MOST_ESCAPES => format!("\"{}\"", text_of(bytes)),
@@ -43,7 +43,7 @@ pub(crate) fn text_of(bytes: &[u8]) -> String {
 }
 
 /// Text in quotes, and other data as hexadecimal bytes in angle brackets, in which runs are counted: `<2a 00×7>`.
-pub(crate) fn shown(bytes: &[u8]) -> String {
+pub fn shown(bytes: &[u8]) -> String {
     if is_mostly_text(bytes) {
         // Quotation marks are frequent in JSON and in SQL.
         let text = bytes.escape_ascii().to_string().replace("\\\"", "\"").replace("\\'", "'");
@@ -54,16 +54,4 @@ pub(crate) fn shown(bytes: &[u8]) -> String {
         run => format!("{:02x}×{}", run[0], run.len()),
     });
     format!("<{}>", Vec::from_iter(runs).join(" "))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn text_is_quoted_and_other_data_is_hexadecimal() {
-        assert_eq!(shown(b"{\"a\": 1}\n\0"), r#""{"a": 1}\n\x00""#);
-        assert_eq!(shown(&42_u64.to_le_bytes()), "<2a 00×7>");
-        assert_eq!(shown(b""), "\"\"");
-    }
 }

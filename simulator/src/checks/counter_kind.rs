@@ -1,0 +1,132 @@
+//! The kinds of counters. Reports and parts store a kind in the name of its counter, and only this file knows how.
+
+use std::fmt;
+
+/// The beginning of the names of the counters of [tolerated](stormglass_machine::CaughtPanic::Tolerated) panics.
+pub const TOLERATED_PANICS: &str = "panics and exits";
+
+/// Begins the name of a counter of the kind [`CounterKind::Unjudged`].
+pub const UNJUDGED: &str = "not judged: ";
+
+const ASSERTION: &str = "assertion \"";
+const EDGES: &str = "instrumented edges of ";
+const EDGE_SET: &str = "edge set ";
+const REACHED_EDGES: &str = "reached edges of ";
+const LAST_WORDS: &str = "last words [";
+const WARNING: &str = "warning: ";
+
+/// The meaning of a counter. `Display` writes its name, and [`CounterKind::of`] reads it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
+pub enum CounterKind<'n> {
+    /// A counter without a special meaning, with its name.
+    Plain(&'n str),
+    /// The runs in which an assertion of a program has had this result.
+    Assertion { message: &'n str, result: AssertionResult },
+    /// Number of all edges of an instrumented module.
+    Edges { module: &'n str },
+    /// Its highest value has a bit for each reached one of the nth 64 edges. Merging unites the sets.
+    EdgeSet { module: &'n str, nth: u32 },
+    /// Number of edges that any run has reached. It replaces the sets in a report.
+    ReachedEdges { module: &'n str },
+    /// The panics and exits at a place that fail no run.
+    Tolerated { place: &'n str, reason: &'n str },
+    /// A message of those panics and exits. Its highest value is a seed that shows it.
+    LastWords { place: &'n str, message: &'n str },
+    /// A gap in a test. A report warns of it if all seeds raise the counter.
+    Warning(&'n str),
+    /// The reason why a check has seen nothing. A campaign fails if all its seeds raise the counter.
+    Unjudged(&'n str),
+}
+
+impl<'n> CounterKind<'n> {
+    /// The kind of the counter with this name.
+    pub fn of(name: &'n str) -> Self {
+        Self::special(name).unwrap_or(Self::Plain(name))
+    }
+
+    fn special(name: &'n str) -> Option<Self> {
+        Some(if let Some(rest) = name.strip_prefix(ASSERTION) {
+            let (message, result) = rest.rsplit_once("\": ")?;
+            let result = AssertionResult::ALL.into_iter().find(|it| it.name() == result)?;
+            Self::Assertion { message, result }
+        } else if let Some(module) = name.strip_prefix(EDGES) {
+            Self::Edges { module }
+        } else if let Some(rest) = name.strip_prefix(EDGE_SET) {
+            let (nth, module) = rest.split_once(" of ")?;
+            Self::EdgeSet { module, nth: nth.parse().ok()? }
+        } else if let Some(module) = name.strip_prefix(REACHED_EDGES) {
+            Self::ReachedEdges { module }
+        } else if let Some(rest) = name.strip_prefix(TOLERATED_PANICS) {
+            let (reason, place) = rest.strip_prefix(' ')?.strip_suffix(']')?.split_once(" [")?;
+            Self::Tolerated { place, reason }
+        } else if let Some(rest) = name.strip_prefix(LAST_WORDS) {
+            let (place, message) = rest.split_once("]: ")?;
+            Self::LastWords { place, message }
+        } else if let Some(gap) = name.strip_prefix(WARNING) {
+            Self::Warning(gap)
+        } else {
+            Self::Unjudged(name.strip_prefix(UNJUDGED)?)
+        })
+    }
+
+    /// The gap, if this is a warning.
+    pub fn warning(self) -> Option<&'n str> {
+        if let Self::Warning(gap) = self { Some(gap) } else { None }
+    }
+
+    /// The reason, if this counts the runs in which a check has seen nothing.
+    pub fn unjudged(self) -> Option<&'n str> {
+        if let Self::Unjudged(reason) = self { Some(reason) } else { None }
+    }
+}
+
+impl fmt::Display for CounterKind<'_> {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Plain(name) => out.write_str(name),
+            Self::Assertion { message, result } => {
+                write!(out, "{ASSERTION}{message}\": {}", result.name())
+            }
+            Self::Edges { module } => write!(out, "{EDGES}{module}"),
+            Self::EdgeSet { module, nth } => write!(out, "{EDGE_SET}{nth} of {module}"),
+            Self::ReachedEdges { module } => write!(out, "{REACHED_EDGES}{module}"),
+            Self::Tolerated { place, reason } => {
+                write!(out, "{TOLERATED_PANICS} {reason} [{place}]")
+            }
+            Self::LastWords { place, message } => write!(out, "{LAST_WORDS}{place}]: {message}"),
+            Self::Warning(gap) => write!(out, "{WARNING}{gap}"),
+            Self::Unjudged(reason) => write!(out, "{UNJUDGED}{reason}"),
+        }
+    }
+}
+
+/// The result of an assertion in a run. The highest one of all runs is that of the campaign.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum AssertionResult {
+    /// It is known, and was never true.
+    NotMet,
+    /// It should be true sometimes, and was only false. This also counts as `NotMet`.
+    OnlyFalse,
+    /// It need not be reached, and was not.
+    Avoided,
+    /// It was true, or reached.
+    Met,
+    /// It has failed the run.
+    Failed,
+}
+
+impl AssertionResult {
+    const ALL: [Self; 5] = [Self::NotMet, Self::OnlyFalse, Self::Avoided, Self::Met, Self::Failed];
+
+    /// The end of the name of its counters.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::NotMet => "not met",
+            Self::OnlyFalse => "only false",
+            Self::Avoided => "avoided",
+            Self::Met => "met",
+            Self::Failed => "failed",
+        }
+    }
+}
