@@ -142,7 +142,7 @@ pub use world::shared;
 /// Items that only the other crates of Stormglass use. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::checks::counter_kind::{AssertionResult, CounterKind, UNJUDGED};
+    pub use crate::checks::counter_kind::{AssertionResult, CounterKind, OutageFigure, UNJUDGED};
     pub use crate::checks::fatal::with_announcements;
     pub use crate::checks::linearizable::{Judged, NO_SUCCESS};
     pub use crate::checks::property::{TransactionCycle, unlisted};

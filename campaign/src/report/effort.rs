@@ -2,13 +2,11 @@
 
 use std::fmt::{self, Formatter};
 
-use stormglass_simulator::internal::strategy::effort::{
-    COMPLETED, FAILED, FAULTS, LONG, LONGEST, PLACE_SEEN, PLACE_TRIED, RESTARTS, SEEDS, UNKNOWN,
-};
-use stormglass_simulator::{TOLERATED_PANICS, Tally};
+use stormglass_simulator::internal::strategy::effort::{COMPLETED, FAILED, RESTARTS, SEEDS, UNKNOWN};
+use stormglass_simulator::internal::{CounterKind, OutageFigure};
+use stormglass_simulator::Tally;
 
 use super::data::Report;
-use super::sweep::SWEEP;
 use crate::words::{counted, rounded};
 
 impl Report {
@@ -16,17 +14,16 @@ impl Report {
         self.facts.contains_key(SEEDS) || self.swept_runs() > 0
     }
 
-    /// True for a counter that [`write_effort`](Report::write_effort) sums up.
+    /// True for a plain counter that [`write_effort`](Report::write_effort) sums up.
     pub(super) fn is_of_effort(&self, name: &str) -> bool {
-        [FAULTS, PLACE_SEEN, PLACE_TRIED, SWEEP].iter().any(|prefix| name.starts_with(prefix))
-            || self.has_learned_plan()
+        self.has_learned_plan()
                 && [SEEDS, RESTARTS, COMPLETED, FAILED, UNKNOWN].contains(&name)
     }
 
     pub(super) fn write_effort(&self, out: &mut Formatter<'_>) -> fmt::Result {
         if self.facts.contains_key(SEEDS) && !self.fails_without_faults() {
             self.write_faults(out)?;
-            let stops: u64 = self.counters_of(TOLERATED_PANICS).map(|(_, it)| it.total).sum();
+            let stops: u64 = self.kinds().filter(|it| matches!(it.0, CounterKind::Tolerated { .. })).map(|(_, it)| it.total).sum();
             writeln!(
                 out,
                 "  restarts after faults: {}; tolerated stops: {stops}",
@@ -34,22 +31,25 @@ impl Report {
             )?;
             self.write_requests(out)?;
         }
-        match [PLACE_TRIED, PLACE_SEEN].map(|prefix| self.counters_of(prefix).count()) {
-            [_, 0] => Ok(()),
-            [tried, seen] => writeln!(out, "  places: {tried} tried, of {seen} seen"),
+        let tried = self.kinds().filter(|it| matches!(it.0, CounterKind::PlaceTried(_))).count();
+        match self.kinds().filter(|it| matches!(it.0, CounterKind::PlaceSeen(_))).count() {
+            0 => Ok(()),
+            seen => writeln!(out, "  places: {tried} tried, of {seen} seen"),
         }
     }
 
     fn write_faults(&self, out: &mut Formatter<'_>) -> fmt::Result {
-        let is_kind = |name: &str| !name.ends_with(LONG) && !name.ends_with(LONGEST);
-        let kinds = Vec::from_iter(self.counters_of(FAULTS).filter(|(name, _)| is_kind(name)));
+        let kinds = Vec::from_iter(self.kinds().filter_map(|(counter, tally)| match counter {
+            CounterKind::Outages { kind, figure: OutageFigure::All } => Some((kind, tally)),
+            _ => None,
+        }));
         if kinds.is_empty() {
             return writeln!(out, "  no outage has hit a server");
         }
         writeln!(out, "  faults that hit servers    number  in seeds  1 s or more   longest")?;
         for (kind, Tally { total, runs, .. }) in kinds {
             let [long, longest] =
-                [LONG, LONGEST].map(|suffix| self.tally(&format!("{FAULTS}{kind}{suffix}")));
+                [OutageFigure::Long, OutageFigure::Longest].map(|figure| self.tally(&CounterKind::Outages { kind, figure }.to_string()));
             let (long, longest) = (long.total, rounded(longest.most as f64 / 1e3).to_string());
             stormglass_replay::write_line!(
                 out,
@@ -74,15 +74,5 @@ impl Report {
 
     pub(super) fn tally(&self, name: &str) -> Tally {
         self.facts.get(name).copied().unwrap_or_default()
-    }
-
-    /// The counters whose names begin with a text, without it.
-    pub(super) fn counters_of<'r>(
-        &'r self,
-        prefix: &'r str,
-    ) -> impl Iterator<Item = (&'r str, Tally)> {
-        self.facts
-            .iter()
-            .filter_map(move |(name, tally)| Some((name.strip_prefix(prefix)?, *tally)))
     }
 }

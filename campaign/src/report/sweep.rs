@@ -3,35 +3,36 @@
 use std::fmt::{self, Formatter};
 
 use stormglass_simulator::Tally;
+use stormglass_simulator::internal::CounterKind;
 
 use super::data::{Found, Report};
 use crate::results::{Share, SweptPart};
 use crate::words::{counted, rounded};
 
-/// Begins the names of the facts of a sweep.
-pub(super) const SWEEP: &str = "sweep: ";
-/// The names of its figures.
+/// The names of the figures of a sweep.
 const FIGURES: [&str; 7] =
     ["requests", "steps", "broken steps", "runs", "runs left", "idle faults", "milliseconds"];
-/// Begins the name of the fact of a failure, which its signature ends. Its `total` counts swept runs, and its `runs` seeds.
-const FAILING: &str = "runs that fail: ";
 
 /// The facts of a report on a sweep. `seeds` are the results of the seeds beside it.
 pub(super) fn facts_of_sweep(part: &SweptPart, seeds: &Share) -> Vec<(String, Tally)> {
     let (it, millis) = (part.sweep.completeness(), part.elapsed.as_millis() as u64);
     let values = [it.requests, it.steps, it.broken, it.made, it.left, it.idle, millis];
-    let figures = FIGURES.into_iter().zip(values).map(|(name, total)| (name.to_owned(), 1, total));
+    let figures = FIGURES.into_iter().zip(values).map(|(name, total)| (CounterKind::Sweep(name).to_string(), 1, total));
     let failing = part.hits.iter().map(|(signature, hit)| {
         let seeds = seeds.hits.get(signature).map_or(0, |it| it.count);
-        (format!("{FAILING}{signature}"), seeds, hit.count)
+        (CounterKind::SweptFailure(&signature.to_string()).to_string(), seeds, hit.count)
     });
-    let fact = |(name, runs, total)| (format!("{SWEEP}{name}"), Tally { runs, total, most: total });
+    let fact = |(name, runs, total)| (name, Tally { runs, total, most: total });
     figures.chain(failing).map(fact).collect()
 }
 
 impl Report {
     fn of_sweep(&self, name: &str) -> Tally {
-        self.tally(&format!("{SWEEP}{name}"))
+        self.tally(&CounterKind::Sweep(name).to_string())
+    }
+
+    fn of_swept_failure(&self, found: &Found) -> Tally {
+        self.tally(&CounterKind::SweptFailure(&found.signature).to_string())
     }
 
     /// Number of the runs of its sweep.
@@ -41,14 +42,14 @@ impl Report {
 
     /// Number of the swept runs with a failure. If there is one, the log is that of the first.
     pub fn swept_failures(&self, found: &Found) -> u64 {
-        self.of_sweep(&format!("{FAILING}{}", found.signature)).total
+        self.of_swept_failure(found).total
     }
 
     /// The runs that have a failure, as in `2 swept runs and 1 of 20 seeds`.
     #[doc(hidden)]
     pub fn extent(&self, found: &Found) -> String {
         let seeds = |count| format!("{count} of {} seeds", self.seeds_run);
-        match self.of_sweep(&format!("{FAILING}{}", found.signature)) {
+        match self.of_swept_failure(found) {
             Tally { total: 0, .. } => seeds(found.count),
             Tally { total, runs: 0, .. } => counted(total, "swept run"),
             Tally { total, runs, .. } => format!("{} and {}", counted(total, "swept run"), seeds(runs)),

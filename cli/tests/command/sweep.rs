@@ -68,6 +68,7 @@ fn a_lost_answer_shows_a_repeated_effect() {
 #[ignore = "slow"]
 fn a_held_request_shows_a_race_with_its_copy() {
     assert_found("race", "results are consistent", &["delayed"]);
+    assert_found("busy", "SIGABRT", &["a sync takes {100} ms"]);
 }
 
 #[test]

@@ -50,6 +50,15 @@ static long add(long delta) {
         long old = ask("GET", 0);
         return old < 0 ? old : ask("SET", old + delta);
     }
+    if (has("busy")) {
+        // Two additions must not be within their syncs at once.
+        static atomic_long syncing;
+        int file = open("/tmp/journal", O_CREAT | O_WRONLY, 0600);
+        assert(!syncing++ && write(file, "x", 1) == 1);
+        fsync(file);
+        syncing--;
+        close(file);
+    }
     long sum = ask("ADD", delta);
     if (sum < 0 && has("retry")) return ask("ADD", delta);
     if (sum < 0 && has("leak")) pool--;

@@ -190,12 +190,13 @@ impl Places {
         }
         let file = kernel.undecided_file();
         kernel.decide_call(&mut |point| {
-            let place = self.choose_call((env.node(), point), file.as_deref(), env.sites()?);
+            let chosen = self.choose_call((env.node(), point), file.as_deref(), env.sites()?);
+            let place = chosen.map(|(place, _)| place);
             // These seeds crash a cheap node again and again instead.
             let is_constant =
                 !self.is_cheap && env.sites()?.aims().is_some_and(|aims| is_constant(point, aims));
-            let values = match place {
-                Some(place) => self.fire(place, point, env),
+            let values = match chosen {
+                Some((place, fault)) => self.fire(place, &fault, env),
                 None if is_constant => env.fires(&point.aimed_if(true)),
                 None => env.fires(point),
             };
@@ -210,8 +211,8 @@ impl Places {
         })
     }
 
-    /// Returns the place of a call if it gets this fault.
-    fn choose_call(&self, (node, point): (NodeId, &Point), file: Option<&[u8]>, sites: &mut Sites) -> Option<u64> {
+    /// Returns the place of a call and its fault, if it gets that of this point.
+    fn choose_call(&self, (node, point): (NodeId, &Point), file: Option<&[u8]>, sites: &mut Sites) -> Option<(u64, Point)> {
         if point.is_choice || !sites.allows(point) {
             return None;
         }
@@ -229,10 +230,10 @@ impl Places {
             ),
         };
         if self.is_swept {
-            return self.sweep_call((node, pass), point, sites).then_some(pass.place);
+            return Some((pass.place, self.sweep_call((node, pass), point, sites)?));
         }
         list(aims, self.now, pass, 1);
-        self.choose(aims, [pass].into_iter()).map(|_| pass.place)
+        self.choose(aims, [pass].into_iter()).map(|_| (pass.place, *point))
     }
 
     fn fire<M: Machine>(

@@ -12,24 +12,21 @@ use stormglass_simulator::internal::strategy::sweep::{Visit, Way};
 use super::Places;
 use super::faults::{Act, Fault};
 
+/// The milliseconds for which a sync holds its thread: the most that its fault allows.
+const SYNC_HOLD: u64 = 100;
+
 impl Places {
-    /// Counts a step of a node. Returns true if it gets its error, which it can have if `may_fail`.
-    fn sweep_error(
-        &self,
-        (node, pass): (NodeId, Pass),
-        [may_fail, may_stop]: [bool; 2],
-        sites: &mut Sites,
-    ) -> Option<bool> {
-        let aims = sites.aims()?;
-        Some(match aims.sweep.as_mut()?.visit(self.now, pass) {
-            Visit::Skip => false,
-            Visit::List => {
-                let ways = [may_fail.then_some(Way::Error), may_stop.then_some(Way::Stop)];
-                aims.list_step((node, self.now), pass, ways.into_iter().flatten().collect());
-                false
+    /// Counts a step that is no action. Returns true if it gets the first of these faults.
+    fn sweep_step(&self, (node, pass): (NodeId, Pass), ways: &[Option<Way>], sites: &mut Sites) -> bool {
+        let Some(aims) = sites.aims() else { return false };
+        match aims.sweep.as_mut().map(|tracker| tracker.visit(self.now, pass)) {
+            Some(Visit::Break(fault)) => return ways[0] == Some(fault.way),
+            Some(Visit::List) => {
+                aims.list_step((node, self.now), pass, ways.iter().flatten().copied().collect());
             }
-            Visit::Break(_) => may_fail,
-        })
+            Some(Visit::Skip) | None => {}
+        }
+        false
     }
 
     /// The fault of arriving data. The reset of a request comes before its effect, and that of an answer after it.
@@ -40,19 +37,22 @@ impl Places {
         sites: &mut Sites,
     ) -> Option<Family> {
         let reset = Family::CONNECTION_RESET;
-        let may_fail = is_stream && self.allows(node, reset, sites);
-        let may_stop = self.allows(node, Family::GRACEFUL_STOP, sites);
-        self.sweep_error((node, pass), [may_fail, may_stop], sites)?.then_some(reset)
+        let error = (is_stream && self.allows(node, reset, sites)).then_some(Way::Error);
+        let stop = self.allows(node, Family::GRACEFUL_STOP, sites).then_some(Way::Stop);
+        self.sweep_step((node, pass), &[error, stop], sites).then_some(reset)
     }
 
-    /// True if a call gets this fault. Faults of timing are left to seeds, which combine many of them.
-    pub(super) fn sweep_call(&self, step: (NodeId, Pass), point: &Point, sites: &mut Sites) -> bool {
-        let is_error = |it: &Family| {
-            it.row().class == Class::Error && it.row().point.shares_family(point)
+    /// The fault of a call, if it gets this one. Other faults of timing are left to seeds, which combine many of them.
+    pub(super) fn sweep_call(&self, step: (NodeId, Pass), point: &Point, sites: &mut Sites) -> Option<Point> {
+        let family = Family::ALL.iter().find(|it| it.row().point.shares_family(point))?;
+        let (way, fault) = match (family, family.row().class) {
+            (_, Class::Error) => (Way::Error, *point),
+            (Family::SLOW_SYNC, _) => {
+                (Way::Hold(Duration::from_millis(SYNC_HOLD)), point.aimed_with(SYNC_HOLD))
+            }
+            _ => return None,
         };
-        Family::ALL.iter().any(is_error)
-            && sites.allows_on(step.0, point)
-            && self.sweep_error(step, [true, false], sites) == Some(true)
+        (sites.allows_on(step.0, point) && self.sweep_step(step, &[Some(way)], sites)).then_some(fault)
     }
 
     /// The milliseconds until the node gets its signal to stop, if the sweep wants that within a time.

@@ -14,6 +14,11 @@ const EDGE_SET: &str = "edge set ";
 const REACHED_EDGES: &str = "reached edges of ";
 const LAST_WORDS: &str = "last words [";
 const WARNING: &str = "warning: ";
+const PLACE_SEEN: &str = "place seen: ";
+const PLACE_TRIED: &str = "place tried: ";
+const OUTAGES: &str = "faults of servers: ";
+const SWEEP: &str = "sweep: ";
+const SWEPT_FAILURE: &str = "sweep: runs that fail: ";
 
 /// The meaning of a counter. `Display` writes its name, and [`CounterKind::of`] reads it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,6 +42,37 @@ pub enum CounterKind<'n> {
     Warning(&'n str),
     /// The reason why a check has seen nothing. A campaign fails if all its seeds raise the counter.
     Unjudged(&'n str),
+    /// The runs that have reached a place of a program.
+    PlaceSeen(&'n str),
+    /// The runs that have had a fault there.
+    PlaceTried(&'n str),
+    /// A figure of the outages of one kind that have hit servers.
+    Outages { kind: &'n str, figure: OutageFigure },
+    /// A figure of the sweep.
+    Sweep(&'n str),
+    /// Its total counts the swept runs that fail with this signature, and its runs count such seeds.
+    SweptFailure(&'n str),
+}
+
+/// A figure of [outages](CounterKind::Outages).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OutageFigure {
+    /// Number of those of a second or more.
+    Long,
+    /// The length of the longest one, in milliseconds.
+    Longest,
+    /// Number of all.
+    All,
+}
+
+impl OutageFigure {
+    fn suffix(self) -> &'static str {
+        match self {
+            Self::Long => ", of 1 s or more",
+            Self::Longest => ", longest in ms",
+            Self::All => "",
+        }
+    }
 }
 
 impl<'n> CounterKind<'n> {
@@ -65,6 +101,19 @@ impl<'n> CounterKind<'n> {
             Self::LastWords { place, message }
         } else if let Some(gap) = name.strip_prefix(WARNING) {
             Self::Warning(gap)
+        } else if let Some(place) = name.strip_prefix(PLACE_SEEN) {
+            Self::PlaceSeen(place)
+        } else if let Some(place) = name.strip_prefix(PLACE_TRIED) {
+            Self::PlaceTried(place)
+        } else if let Some(rest) = name.strip_prefix(OUTAGES) {
+            let with = |figure: OutageFigure| {
+                Some(Self::Outages { kind: rest.strip_suffix(figure.suffix())?, figure })
+            };
+            [OutageFigure::Long, OutageFigure::Longest, OutageFigure::All].into_iter().find_map(with)?
+        } else if let Some(signature) = name.strip_prefix(SWEPT_FAILURE) {
+            Self::SweptFailure(signature)
+        } else if let Some(figure) = name.strip_prefix(SWEEP) {
+            Self::Sweep(figure)
         } else {
             Self::Unjudged(name.strip_prefix(UNJUDGED)?)
         })
@@ -97,6 +146,11 @@ impl fmt::Display for CounterKind<'_> {
             Self::LastWords { place, message } => write!(out, "{LAST_WORDS}{place}]: {message}"),
             Self::Warning(gap) => write!(out, "{WARNING}{gap}"),
             Self::Unjudged(reason) => write!(out, "{UNJUDGED}{reason}"),
+            Self::PlaceSeen(place) => write!(out, "{PLACE_SEEN}{place}"),
+            Self::PlaceTried(place) => write!(out, "{PLACE_TRIED}{place}"),
+            Self::Outages { kind, figure } => write!(out, "{OUTAGES}{kind}{}", figure.suffix()),
+            Self::Sweep(figure) => write!(out, "{SWEEP}{figure}"),
+            Self::SweptFailure(signature) => write!(out, "{SWEPT_FAILURE}{signature}"),
         }
     }
 }

@@ -6,9 +6,9 @@ use std::time::Duration;
 use stormglass_machine::{Effect, NodeId, Sites, Time};
 
 use super::Run;
+use crate::checks::counter_kind::CounterKind;
 use crate::decisions::Decisions;
 use crate::faults::{Clog, Crash, Cut, Fate, LONGEST_DELAY, Pause, Shape, Step};
-use crate::strategy::effort::{PLACE_SEEN, PLACE_TRIED};
 use crate::strategy::places::{Aiming, Aims, Harm, Moment, Strike};
 use crate::strategy::sweep::Tracker;
 use crate::strategy::{Outage, PlacePlan, Profile, SeedKind, Strategy};
@@ -73,9 +73,9 @@ impl<S: Scenario> World<'_, S> {
     pub(crate) fn count_places(&self, counters: &mut Counters) {
         let aims = self.sites.as_deref().and_then(Sites::search_state::<Aims>);
         for place in aims.iter().flat_map(|aims| aims.places.values()) {
-            counters.add(&format!("{PLACE_SEEN}{}", place.name), 1);
+            counters.add(&CounterKind::PlaceSeen(&place.name).to_string(), 1);
             if place.is_tried {
-                counters.add(&format!("{PLACE_TRIED}{}", place.name), 1);
+                counters.add(&CounterKind::PlaceTried(&place.name).to_string(), 1);
             }
         }
     }

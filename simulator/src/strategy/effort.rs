@@ -4,21 +4,12 @@ use std::time::Duration;
 
 use stormglass_machine::{NodeId, Time};
 
+use crate::checks::counter_kind::{CounterKind, OutageFigure};
 pub use crate::checks::linearizable::{COMPLETED, FAILED, UNKNOWN};
 use crate::{Counters, Deviation, Scenario, World};
 
-/// Begins the names of the counters of faults. A kind follows, and then perhaps [`LONG`] or [`LONGEST`].
-pub const FAULTS: &str = "faults of servers: ";
-/// Counts those of a second or more.
-pub const LONG: &str = ", of 1 s or more";
-/// Has the length of the longest one.
-pub const LONGEST: &str = ", longest in ms";
 /// Counts the starts of servers after a fault has ended them.
 pub const RESTARTS: &str = "restarts of servers";
-/// Begins the name of a counter for each place of a program that a run has reached.
-pub const PLACE_SEEN: &str = "place seen: ";
-/// The same for each place at which a fault has occurred.
-pub const PLACE_TRIED: &str = "place tried: ";
 /// Counts the seeds that count their faults.
 pub const SEEDS: &str = "seeds with a learned plan";
 
@@ -58,9 +49,10 @@ impl<S: Scenario> World<'_, S> {
         for of_kind in faults.chunk_by(|one, next| one.0 == next.0) {
             let (kind, longest) = of_kind[of_kind.len() - 1];
             let long = of_kind.iter().filter(|it| it.1 >= Duration::from_secs(1));
-            counters.add(&format!("{FAULTS}{kind}"), of_kind.len() as u64);
-            counters.add(&format!("{FAULTS}{kind}{LONG}"), long.count() as u64);
-            counters.highest(&format!("{FAULTS}{kind}{LONGEST}"), longest.as_millis() as u64);
+            let name = |figure| CounterKind::Outages { kind, figure }.to_string();
+            counters.add(&name(OutageFigure::All), of_kind.len() as u64);
+            counters.add(&name(OutageFigure::Long), long.count() as u64);
+            counters.highest(&name(OutageFigure::Longest), longest.as_millis() as u64);
         }
         counters.add(RESTARTS, servers.map(|node| u64::from(self.cluster.crashes(node))).sum());
         counters.add(SEEDS, 1);

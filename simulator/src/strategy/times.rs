@@ -9,7 +9,7 @@ use super::Strategy;
 use crate::Deviation;
 use crate::any::AnyScenario;
 
-const MILLISECOND: Duration = Duration::from_millis(1);
+pub(crate) const MILLISECOND: Duration = Duration::from_millis(1);
 
 /// Requests that are at most so many latencies apart are a burst, and keep their distances.
 const BURST: u32 = 4;

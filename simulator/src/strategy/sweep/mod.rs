@@ -79,6 +79,8 @@ pub enum Way {
     Error,
     /// The messages to this node are late.
     Delay(NodeId),
+    /// A thread waits in a call for so long, while the others of its node run.
+    Hold(Duration),
     /// The node is cut off for a long time.
     Silence,
     /// The node is stopped gracefully.

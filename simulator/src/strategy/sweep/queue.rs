@@ -17,7 +17,7 @@ use super::requests::INTERVAL;
 use super::{Break, Sequel, Step, Swept, SweptRun, Way, Workload};
 use crate::any::AnyScenario;
 use crate::faults::LONGEST_DELAY;
-use crate::strategy::times::whole_millis;
+use crate::strategy::times::{MILLISECOND, whole_millis};
 use crate::strategy::{Profile, Strategy};
 use crate::Settings;
 
@@ -321,6 +321,20 @@ impl<'s> Bounds<'s> {
         if self.settings.faults.clog { room } else { room.min(self.settings.latency * LONGEST_DELAY) }
     }
 
+    /// The runs in which a fault holds the request that is in flight, while a second client sends one of each type.
+    fn beside(
+        &self,
+        fault: Break,
+        awaiting: Option<u32>,
+        lasts: impl Fn(u32) -> Duration,
+    ) -> impl Iterator<Item = (Stage, Break, Sequel)> {
+        let has_pairs = awaiting.is_some() && self.workload.has_second_client;
+        (0..self.workload.requests.len() as u32).filter(move |_| has_pairs).map(move |other| {
+            let stage = if Some(other) == awaiting { Stage::BesideCopy } else { Stage::BesideOther };
+            (stage, Break { lasts: lasts(other), ..fault }, Sequel::Request(other))
+        })
+    }
+
     /// The runs that break a step. `awaiting` is the type of the request that is in flight.
     fn first_faults(
         &self,
@@ -333,7 +347,7 @@ impl<'s> Bounds<'s> {
         let took = |request| of(request).request.map_or(latency, |(begin, end)| end - begin);
         let repeated = |stage: Stage, fault: Break| {
             let request = awaiting?;
-            let interval = whole_millis(took(request) * 2 + fault.lasts) + Duration::from_millis(1);
+            let interval = whole_millis(took(request) * 2 + fault.lasts) + MILLISECOND;
             let fitting = self.latest.saturating_sub(step.at).as_millis() / interval.as_millis();
             let times = fitting.min(REPETITIONS.into()) as u32;
             let is_only_pass = of(request).steps.iter().filter(|it| it.place == step.place).count() == 1;
@@ -353,17 +367,11 @@ impl<'s> Bounds<'s> {
                         runs.push((Stage::Delay, Break { lasts, ..fault }, Sequel::Nothing));
                         runs.extend(repeated(Stage::RepeatedDelay, Break { lasts, ..fault }));
                     }
-                    let Some(own) = awaiting.filter(|_| self.workload.has_second_client) else {
-                        continue;
-                    };
-                    runs.extend((0..self.workload.requests.len() as u32).map(|other| {
-                        let stage = if other == own { Stage::BesideCopy } else { Stage::BesideOther };
-                        // The second request may need a new connection.
-                        let lasts = whole_millis(took(other) * 2 + latency * 8);
-                        let lasts = lasts.max(Duration::from_millis(2)).min(longest);
-                        (stage, Break { lasts, ..fault }, Sequel::Request(other))
-                    }));
+                    // The second request may need a new connection.
+                    let long_enough = |other| whole_millis(took(other) * 2 + latency * 8) + MILLISECOND;
+                    runs.extend(self.beside(fault, awaiting, |it| long_enough(it).min(longest)));
                 }
+                Way::Hold(lasts) => runs.extend(self.beside(fault, awaiting, |_| lasts)),
                 Way::Silence => {
                     let lasts = whole_millis(SILENCE.min(self.strategy.room(step.at, self.latest)));
                     runs.push((Stage::Silence, Break { lasts, ..fault }, Sequel::Nothing));

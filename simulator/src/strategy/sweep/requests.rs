@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::{Sequel, SweptRun};
 use crate::faults::RequestOf;
-use crate::strategy::times::whole_millis;
+use crate::strategy::times::{MILLISECOND, whole_millis};
 use crate::{Asked, Scenario, Settings};
 
 /// The longest time between the requests of two types.
@@ -42,7 +42,7 @@ impl SweptRun {
             ask(0, kind, scenario.warm_up() + first + interval.min(INTERVAL) * kind);
         });
         let Some(fault) = self.fault else { return };
-        let after = whole_millis(fault.at) + Duration::from_millis(1);
+        let after = whole_millis(fault.at) + MILLISECOND;
         match self.sequel {
             Sequel::Request(other) => ask(1, other, after),
             Sequel::Repetition { times, interval, .. } => {
