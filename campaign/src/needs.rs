@@ -10,7 +10,7 @@
 
 use stormglass_replay::{AnyWorld, Log, most_events};
 use stormglass_simulator::internal::strategy::SiteKind;
-use stormglass_simulator::{Deviation, Failure, Signature};
+use stormglass_simulator::{Deviation, Failure, Fate, MessageFault, Signature};
 
 /// The end of a longer signature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -102,6 +102,40 @@ impl Harsh {
     /// The signature for a seed that needs none of them. `None` if the failure names a need already.
     pub(crate) fn absent_from(self, signature: &Signature) -> Option<Signature> {
         Need::of(signature).is_none().then(|| Need::NoneOf(self).added_to(signature))
+    }
+}
+
+/// The kinds of deviations, the mildest first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Severity {
+    /// A request, a setting or a choice of the workload.
+    NoFault,
+    /// It changes only timing, or the state that a crash leaves.
+    Noise,
+    Preemption,
+    /// An outage or an error that ends no connection and no program.
+    Outage,
+    Reset,
+    Crash,
+    Forgotten,
+}
+
+impl Severity {
+    pub(crate) fn of(world: &dyn AnyWorld, deviation: &Deviation) -> Severity {
+        use Deviation::{Clock, Flush, Message, Timer};
+        match (kind_of(world, deviation), deviation) {
+            (Some(SiteKind::Forgotten), _) => Severity::Forgotten,
+            (Some(SiteKind::Reset), _) => Severity::Reset,
+            (Some(SiteKind::Preemption(_)), _) => Severity::Preemption,
+            (Some(SiteKind::Noise), _)
+            | (_, Clock(_) | Flush(_) | Timer(_))
+            | (_, Message(MessageFault { fate: Fate::Delayed { .. }, .. })) => Severity::Noise,
+            _ if Harsh::Crashes.includes(world, deviation) => Severity::Crash,
+            _ if world.scenario().strategy().is_some_and(|it| !it.is_fault(deviation)) => {
+                Severity::NoFault
+            }
+            _ => Severity::Outage,
+        }
     }
 }
 

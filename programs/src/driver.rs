@@ -13,6 +13,7 @@ use stormglass_kernel::Kernel;
 use stormglass_machine::{Kind, NodeId, RequestId, Rng, Time};
 use stormglass_simulator::internal::Pacing;
 use stormglass_simulator::internal::builder::Receivers;
+use stormglass_simulator::internal::strategy::Damage;
 use stormglass_simulator::{
     Asked, Checker, Cluster, Counters, Event, Failure, LoggedRequest, Reply,
 };
@@ -62,6 +63,11 @@ where
 
     /// Its properties that a correct system may violate if it gets too little time after the faults.
     fn properties_of_recovery(&self) -> &'static [&'static str] {
+        &[]
+    }
+
+    /// Its properties whose violations are no wrong data.
+    fn damages(&self) -> &'static [(&'static str, Damage)] {
         &[]
     }
 

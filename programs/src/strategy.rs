@@ -10,7 +10,7 @@ use stormglass_kernel::internal::{Class, Families, Family, NamedFault};
 use stormglass_machine::{Effect, FaultSwitch, Kind, NodeId, Time};
 use stormglass_simulator::internal::cancel::abandon;
 use stormglass_simulator::internal::strategy::{
-    Baseline, Limits, NodeFaults, Observations, Profile, SiteKind, Strategy, Theme,
+    Baseline, Damage, Limits, NodeFaults, Observations, Profile, SiteKind, Strategy, Theme,
 };
 use stormglass_simulator::{
     AIMED_FAULTS, Checker, Cluster, Event, LoggedRequest, Scenario, Watch, World,
@@ -18,6 +18,7 @@ use stormglass_simulator::{
 
 use crate::isolation::Mix;
 use crate::last::{CHANGES, EFFECTS, LastWorkload};
+use crate::preemption::place_of;
 use crate::preparation::{Measurements, Steps, elsewhere};
 use crate::{Program, Programs};
 
@@ -103,9 +104,18 @@ where
             properties_of_recovery: self.driver.as_ref().map_or_else(Vec::new, |it| {
                 [it.properties_of_recovery(), &[CHANGES, EFFECTS]].concat()
             }),
+            damages: self.damages(),
             lists_defects: self.driver.as_ref().is_some_and(|it| it.lists_defects()),
             read_site: Some(kind_of),
         }
+    }
+
+    fn damages(&self) -> Vec<(&'static str, Damage)> {
+        let liveness =
+            self.properties().into_iter().filter(|it| it.is_liveness()).map(|it| it.name());
+        let stuck = liveness.chain(self.last.iter().flat_map(|last| [last.progress, CHANGES]));
+        let of_driver = self.driver.iter().flat_map(|it| it.damages()).copied();
+        stuck.map(|property| (property, Damage::Stuck)).chain(of_driver).collect()
     }
 
     /// `calls` are those of the busiest node until it is ready.
@@ -186,12 +196,15 @@ where
 }
 
 fn kind_of(site: &str) -> Option<SiteKind> {
-    match NamedFault::read(site)?.family {
+    let Some(fault) = NamedFault::read(site) else {
+        return place_of(site).map(SiteKind::Preemption);
+    };
+    match fault.family {
         Family::GRACEFUL_STOP => Some(SiteKind::Stop),
         Family::CONNECTION_RESET => Some(SiteKind::Reset),
         Family::CONNECTION_FORGOTTEN => Some(SiteKind::Forgotten),
         Family::RANDOM_CHOICE => Some(SiteKind::Choice),
-        _ => None,
+        family => (!matches!(family.row().class, Class::Error)).then_some(SiteKind::Noise),
     }
 }
 

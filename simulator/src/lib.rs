@@ -148,6 +148,7 @@ pub mod internal {
     pub use crate::checks::linearizable::{Judged, NO_SUCCESS, UNJUDGED};
     pub use crate::checks::panic::last_words;
     pub use crate::checks::property::{TransactionCycle, unlisted};
+    pub use crate::decisions::anchors::{Anchor, Anchored, Anchors};
     pub use crate::decisions::margin::Margin;
     pub use crate::run::branch::Branch;
     pub use crate::scenario::builder;

@@ -57,7 +57,7 @@ pub struct Report {
     pub interrupted: bool,
     /// It ended before all seeds were run, since too many of them did not end.
     pub ended_early: bool,
-    /// The distinct failures.
+    /// The distinct failures. Those of executables are [ranked](Report::is_ranked).
     pub failures: Vec<Found>,
     /// Known defects that were met, and tolerated.
     pub known: Vec<Found>,
@@ -205,6 +205,12 @@ impl Report {
             && report.missed().next().is_none()
             && report.mostly_undecided().is_none();
         report
+    }
+
+    /// True if the failures are in the order of their importance: wrong or lost data, a system that stays stuck, errors.
+    /// Among equals, the failure with the mildest faults comes first.
+    pub fn is_ranked(&self) -> bool {
+        self.has_learned_plan()
     }
 
     /// The reasons why a judge has seen nothing in any seed: for example, no request has succeeded. They fail the

@@ -11,6 +11,7 @@ mod context;
 mod deadline;
 mod journal;
 mod progress;
+mod ranking;
 mod reducer;
 mod seeds;
 mod stalls;

@@ -14,7 +14,10 @@ use crate::clock::Stopwatch;
 use crate::limit::Limit;
 use crate::progress::note;
 use crate::report::Found;
-use crate::shrink::{Effort, FailingRun, Interim, Runs, ShrunkLog, ShrunkSize, Size, smallest_run};
+use crate::shrink::{
+    Effort, FailingRun, Interim, Runs, ShrunkLog, ShrunkSize, Size, expected_runs, smallest_run,
+};
+use crate::words::counted;
 use crate::worker::{Reduced, ShrinkEnd, Shrinker};
 
 /// Limit of the cost of shrinking one failure of a campaign, some minutes: where machines flood
@@ -79,6 +82,10 @@ impl<'r> Reducer<'r> {
         let progress = options.progress || deadline.is_some();
         if progress {
             note(&format!("{}: shrinking: {}", scenario.name(), scenario.heading(signature)));
+        }
+        let runs = expected_runs(first.plan.len()).min(options.shrink_attempts);
+        if progress && self.only_removes && runs > 0 {
+            note(&format!("{}: {}", scenario.name(), forecast(runs, run_time, limit.left())));
         }
         let seed = found.seed;
         let save = |log: &Log| journal.improve(world, signature, seed, log).ok();
@@ -182,5 +189,33 @@ impl<'r> Reducer<'r> {
         let time = time
             .map_or("the campaign".to_owned(), |time| humantime::format_duration(time).to_string());
         format!("{OUT_OF_TIME} of {time} was reached")
+    }
+}
+
+/// Says how long so many runs will take, and whether the time that is left suffices.
+fn forecast(runs: u64, each: Duration, left: Option<Duration>) -> String {
+    let words =
+        |time: Duration| humantime::format_duration(Duration::from_secs(time.as_secs() + 1));
+    let time = each * (runs as u32 + LAST_RUNS);
+    let limit = left.filter(|left| *left < time);
+    let limit = limit.map(|left| format!("; the time limit ends it in {}", words(left)));
+    format!(
+        "shrinking takes about {}, in up to {}{}",
+        counted(runs, "run"),
+        words(time),
+        limit.unwrap_or_default()
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_forecast_names_only_a_limit_that_comes_first() {
+        let within =
+            |limit| forecast(30, Duration::from_millis(2_450), Some(Duration::from_millis(limit)));
+        assert_eq!(within(90_000), "shrinking takes about 30 runs, in up to 1m 29s");
+        assert!(within(59_900).ends_with("1m 29s; the time limit ends it in 1m"));
     }
 }

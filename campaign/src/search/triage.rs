@@ -9,6 +9,7 @@ use stormglass_simulator::{NOT_DETERMINISTIC, Outcome, Signature};
 use super::context::Campaign;
 use super::deadline::Deadline;
 use super::journal::MOST_SHRUNK;
+use super::ranking::rank;
 use super::reducer::{Confirmed, Reducer};
 use crate::clock::Stopwatch;
 use crate::limit::Limit;
@@ -21,7 +22,7 @@ use crate::shrink::FailingRun;
 use crate::tested::Tested;
 use crate::worker::{Launch, picture_of};
 
-/// Shrinks the failures of a search and writes their logs. Returns them, and the known ones, which are not shrunk.
+/// Shrinks the failures of a search in the order of their [rank], and writes their logs. Returns them, and the known ones, which are not shrunk.
 pub(crate) fn triage(
     campaign: &Campaign<'_>,
     hits: &BTreeMap<Signature, Hit>,
@@ -34,8 +35,13 @@ pub(crate) fn triage(
     let last_shrunk = seeds.get(MOST_SHRUNK - 1).copied().unwrap_or(u64::MAX);
     let (mut reducer, mut waiting) =
         (Reducer::of_search(campaign, seeds.len()), seeds.len().min(MOST_SHRUNK) as u32);
-    for (signature, hit) in hits {
-        let mut found = Found::new(signature, hit.detail.clone(), hit.seed, hit.count);
+    let mut ranked = Vec::from_iter(hits.iter().map(|(signature, hit)| {
+        let found = Found::new(signature, hit.detail.clone(), hit.seed, hit.count);
+        (signature, hit, Found { log: journal.log(signature), ..found })
+    }));
+    rank(campaign.scenario, &mut ranked, |it| &it.2);
+    for (signature, hit, found) in ranked {
+        let mut found = Found { log: None, ..found };
         if hit.is_known(signature, options) {
             known.push(found);
         } else if hit.seed > last_shrunk {
@@ -80,6 +86,7 @@ pub(crate) fn triage(
             failures.extend(hidden);
         }
     }
+    rank(campaign.scenario, &mut failures, |found| found);
     (failures, known)
 }
 

@@ -68,7 +68,7 @@ impl<'w> Failing<'w> {
 
     /// Returns true if a list fails in the same way. One without [`Deviation::Beyond`] must not have clocks
     /// beyond tolerance. With a first forgotten connection, it would be [another failure](crate::needs).
-    fn is_same(&self, failure: &Failure, list: &[Deviation]) -> bool {
+    pub(super) fn is_same(&self, failure: &Failure, list: &[Deviation]) -> bool {
         let concealed = || {
             let bounds = self.world.scenario().settings().faults;
             Deviation::goes_beyond(self.deviations)

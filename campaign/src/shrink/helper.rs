@@ -5,7 +5,7 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread::{Builder, Scope};
 
 use stormglass_replay::AnyWorld;
-use stormglass_simulator::internal::cancel;
+use stormglass_simulator::internal::{Anchored, Anchors, cancel};
 use stormglass_simulator::{Deviation, Replayed, RequestNumber};
 
 use crate::tested::Tested;
@@ -16,15 +16,46 @@ pub(super) struct Attempt<R = RequestNumber> {
     pub(super) seed: u64,
     pub(super) plan: Vec<Deviation<R>>,
     pub(super) most_events: u64,
+    pub(super) mode: Mode,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum Mode {
+    Plain,
     /// The run continues from snapshots of the plan without its last deviation.
-    pub(super) extends: bool,
+    Extended,
+    /// The counted faults follow these anchors.
+    Anchored(Anchors),
+}
+
+impl Mode {
+    /// Makes the run of a plan.
+    pub(super) fn run(
+        &self,
+        world: &dyn AnyWorld,
+        seed: u64,
+        plan: &[Deviation],
+        most_events: u64,
+    ) -> Anchored {
+        let replayed = match self {
+            Mode::Plain => world.replay(seed, plan, most_events),
+            Mode::Extended => {
+                let last = plan.last().expect("the plan extends another one");
+                Replayed { outcome: world.replay_with(last, most_events), matched: Vec::new() }
+            }
+            Mode::Anchored(anchors) => {
+                return world.replay_anchored(seed, (plan, anchors), most_events);
+            }
+        };
+        Anchored { replayed, anchors: Anchors::new() }
+    }
 }
 
 /// The thread ends when this is dropped.
 pub(super) struct Helper {
     /// With requests in JSON, since their numbers are valid in one world only.
     attempts: Sender<Attempt<String>>,
-    results: Receiver<Option<Replayed>>,
+    results: Receiver<Option<Anchored>>,
 }
 
 impl Helper {
@@ -44,13 +75,13 @@ impl Helper {
     pub(super) fn begin(&self, world: &dyn AnyWorld, attempt: &Attempt) {
         let json = |request| world.request_json(&request, false).unwrap_or_default();
         let plan = attempt.plan.iter().map(|one| one.clone().with_request(json)).collect();
-        let Attempt { seed, most_events, extends, .. } = *attempt;
+        let Attempt { seed, most_events, ref mode, .. } = *attempt;
         // If the thread has ended, there is no result.
-        let _ = self.attempts.send(Attempt { seed, plan, most_events, extends });
+        let _ = self.attempts.send(Attempt { seed, plan, most_events, mode: mode.clone() });
     }
 
     /// Waits for the end of the run. Returns nothing if it could not be made.
-    pub(super) fn end(&self) -> Option<Replayed> {
+    pub(super) fn end(&self) -> Option<Anchored> {
         self.results.recv().ok()?
     }
 }
@@ -58,23 +89,22 @@ impl Helper {
 fn serve(
     scenario: Tested<'_>,
     attempts: Receiver<Attempt<String>>,
-    results: Sender<Option<Replayed>>,
+    results: Sender<Option<Anchored>>,
 ) {
     let (mut world, mut kept) = (None, None);
-    for Attempt { seed, plan, most_events, extends } in attempts {
+    for Attempt { seed, plan, most_events, mode } in attempts {
         let world = &**world.get_or_insert_with(|| scenario.scenario().world(false));
         world.use_snapshots();
         let plan: Option<Vec<_>> = plan.into_iter().map(|one| numbered(world, one)).collect();
         let replayed = plan.map(|plan| {
-            if !extends {
-                return world.replay(seed, &plan, most_events);
-            }
-            let stem = (seed, plan[..plan.len() - 1].to_vec(), most_events);
-            if kept.as_ref() != Some(&stem) {
+            if mode == Mode::Extended
+                && let stem = (seed, plan[..plan.len() - 1].to_vec(), most_events)
+                && kept.as_ref() != Some(&stem)
+            {
                 world.keep_checkpoints(seed, &stem.1, most_events);
                 kept = Some(stem);
             }
-            extended(world, &plan, most_events)
+            mode.run(world, seed, &plan, most_events)
         });
         if results.send(replayed).is_err() {
             return;
@@ -91,10 +121,4 @@ fn numbered(world: &dyn AnyWorld, deviation: Deviation<String>) -> Option<Deviat
         number = Some(read);
     }
     Some(deviation.with_request(|_| number.expect("it is a request")))
-}
-
-/// Continues from the snapshots of a world with the last deviation of a plan.
-pub(super) fn extended(world: &dyn AnyWorld, plan: &[Deviation], most_events: u64) -> Replayed {
-    let last = plan.last().expect("the plan extends another one");
-    Replayed { outcome: world.replay_with(last, most_events), matched: Vec::new() }
 }

@@ -4,6 +4,7 @@
 mod candidates;
 mod cuts;
 mod exhaust;
+mod guesses;
 mod helper;
 mod interim;
 mod item;
@@ -31,6 +32,7 @@ pub use passes::{Shrunk, shrink};
 pub(crate) use proof::prove_plan;
 pub use proof::{Proof, Proving, prove};
 pub use rank::{Rank, rank};
+pub(crate) use removal::expected_runs;
 pub(crate) use runs::{Effort, Runs};
 pub(crate) use shrunk::ShrunkLog;
 pub use shrunk::{ShrunkSize, Size};

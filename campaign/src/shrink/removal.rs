@@ -2,57 +2,63 @@
 //!
 //! Most runs of a whole shrinking come after its last removal, and only make times earlier and shorter. If each run
 //! takes a second, a campaign leaves those to `shrink LOG`.
+//!
+//! Counted faults follow their [anchors](stormglass_simulator::internal::Anchor), so that a removal does not move them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::iter::{empty, from_fn};
-use std::ops::Range;
+use std::time::Duration;
 
-use stormglass_replay::internal::Role;
 use stormglass_replay::most_events;
-use stormglass_shrinker::{Budget, Verdict};
+use stormglass_shrinker::Budget;
+use stormglass_simulator::internal::{Anchored, Anchors};
 use stormglass_simulator::{Deviation, Replayed};
 
 use super::candidates::Failing;
+use super::guesses::{Item, List, guesses, touched_by};
+use super::helper::Mode;
 use super::observer::Observer;
-use super::runs::{Ahead, Runs};
+use super::runs::Runs;
 use super::shrunk::{ShrunkLog, ShrunkSize, Size};
 use super::suspicion::Suspicion;
 use crate::clock::Stopwatch;
-use crate::needs::Forgotten;
+use crate::needs::Severity;
 use crate::tested::Tested;
 
 /// More requests than this are worth a run that shows their roles.
 const FEW_REQUESTS: usize = 4;
-/// Most faults that are tried at earlier calls.
-const MOST_MOVED: usize = 2;
-/// The numbers of calls by which a fault moves when one of their causes is removed.
-const SHIFTS: [u32; 3] = [1, 2, 3];
-/// So many requests in a row may be needed with each of these shifts. The later ones are then not tried.
-const MOST_UNSHIFTED: usize = 3;
+/// A summary runs a log of at most so many deviations without each of them.
+const FEW: usize = 10;
+
+/// Removals stall if so many runs in a row pass.
+const STALLED: usize = 4;
+
+/// The usual number of runs for a list of this length.
+pub(crate) fn expected_runs(deviations: usize) -> u64 {
+    2 + 4 * u64::from((deviations + 1).ilog2())
+}
 
 /// Shrinks an expensive run. Returns nothing if it does not fail.
 pub(super) fn remove_only(
     (scenario, runs): (Tested<'_>, &Runs<'_>),
-    (seed, mut plan): (u64, Vec<Deviation>),
+    (seed, plan): (u64, Vec<Deviation>),
     budget: Budget<'_>,
     observer: &dyn Observer,
 ) -> Option<ShrunkLog> {
     let (watch, world) = (Stopwatch::start(), runs.world());
     world.scenario().prepare_shrinking(seed);
-    let Replayed { outcome: original, mut matched } = world.replay(seed, &plan, u64::MAX);
-    let (failure, events) = (original.failure?, original.events);
-    let (signature, before) = (failure.signature(), Size { deviations: plan.len(), events });
-    let announce = |plan: &[Deviation]| observer.attempt(seed, plan);
-    if let Forgotten::Needless(rest) = Forgotten::of(world, (seed, &plan), &failure, &announce) {
-        (matched, plan) = (vec![true; rest.len()], rest);
-    }
+    let Anchored { replayed: Replayed { outcome, matched }, anchors } =
+        world.replay_anchored(seed, (&plan, &vec![None; plan.len()]), u64::MAX);
+    let (signature, events) = (outcome.failure?.signature(), outcome.events);
+    let before = Size { deviations: plan.len(), events };
     let keep_going = || runs.is_below(100) && budget.allows(0);
     let failing = Failing::new(runs, (seed, &plan), &signature, observer);
+    let items = plan.iter().zip(anchors).map(|(it, anchor)| Item::new(world, it.clone(), anchor));
     let mut removal = Removal {
         failing: &failing,
         budget: budget.keep_going(&keep_going),
         most_events: most_events(events),
-        best: plan.iter().cloned().enumerate().collect(),
+        best: items.enumerate().collect(),
         unused: (0..plan.len()).filter(|it| !matched[*it]).collect(),
         passing: Vec::new(),
         attempts: 0,
@@ -68,26 +74,19 @@ pub(super) fn remove_only(
     Some(ShrunkLog { log, size: ShrunkSize { before, after, attempts, elapsed_s, minimal } })
 }
 
-/// Deviations by their positions in the first list.
-type List = BTreeMap<usize, Deviation>;
-
 fn plan_of(list: &List) -> Vec<Deviation> {
-    list.values().cloned().collect()
+    list.values().map(|item| item.deviation.clone()).collect()
+}
+
+fn mode_of(list: &List) -> Mode {
+    let anchors = Anchors::from_iter(list.values().map(|item| item.anchor));
+    if anchors.iter().any(Option::is_some) { Mode::Anchored(anchors) } else { Mode::Plain }
 }
 
 fn without(list: &List, positions: &[usize]) -> List {
     let mut rest = list.clone();
     rest.retain(|position, _| !positions.contains(position));
     rest
-}
-
-fn is_request(deviation: &Deviation) -> bool {
-    matches!(deviation, Deviation::Request { .. })
-}
-
-/// True for a deviation without which a run cannot continue from a snapshot.
-fn is_setting(deviation: &Deviation) -> bool {
-    matches!(deviation, Deviation::Clock(_) | Deviation::Knob(_))
 }
 
 struct Removal<'r> {
@@ -103,28 +102,58 @@ struct Removal<'r> {
 }
 
 impl Removal<'_> {
-    /// Faults come first, since most of them hit a certain step only after the same requests.
+    /// Faults come before requests, since the needed faults show which requests matter.
     fn run(&mut self) {
+        // A forgotten connection that stayed could replace the cause of this failure.
+        self.remove(&self.positions(|it| it.severity == Severity::Forgotten));
+        self.guess();
         self.loosen_crashes();
         self.remove_faults();
         self.loosen_crashes();
-        self.strike_earlier_calls();
         self.remove_requests();
-        self.remove_with_shift();
-        self.remove(&self.positions(|it| matches!(it, Deviation::Clock(_))));
-        // The summary needs the last round of these runs, too.
-        while self.remove_each() {}
+        self.remove(&self.positions(|it| matches!(it.deviation, Deviation::Clock(_))));
+        while self.best.len() > FEW && self.remove_each() {}
+        if self.best.len() <= FEW {
+            // The summary needs the last round of these runs, too, and a log has no anchors.
+            self.best.values_mut().for_each(|item| item.anchor = None);
+            while self.remove_each() {}
+        }
     }
 
-    fn positions(&self, is_wanted: impl Fn(&Deviation) -> bool) -> Vec<usize> {
+    fn positions(&self, is_wanted: impl Fn(&Item) -> bool) -> Vec<usize> {
         self.best.iter().filter(|it| is_wanted(it.1)).map(|it| *it.0).collect()
+    }
+
+    fn end_of_faults(&self) -> Duration {
+        Deviation::end_of_faults(&plan_of(&self.best), &self.failing.world.scenario().settings())
+    }
+
+    /// Adopts the first guess that fails.
+    fn guess(&mut self) {
+        let (&Failing { world, seed, observer, .. }, plan) = (self.failing, plan_of(&self.best));
+        if self.positions(Item::is_request).len() > FEW_REQUESTS
+            && self.budget.allows(self.attempts)
+        {
+            self.attempts += 1;
+            observer.attempt(seed, &plan);
+            self.best
+                .values_mut()
+                .zip(world.roles(seed, &plan))
+                .for_each(|(it, role)| it.role = role);
+        }
+        let guesses = guesses(&without(&self.best, &self.unused), self.end_of_faults());
+        for (nth, guess) in guesses.iter().enumerate() {
+            if self.adopt(guess.clone(), &mut guesses[nth + 1..].iter().cloned()) {
+                break;
+            }
+        }
     }
 
     /// Lets crashes come at their times, and not within certain steps. They then need no request that causes the step.
     fn loosen_crashes(&mut self) {
         let mut list = self.best.clone();
-        for deviation in list.values_mut() {
-            if let Deviation::Crash(crash) = deviation {
+        for item in list.values_mut() {
+            if let Deviation::Crash(crash) = &mut item.deviation {
                 crash.after_effects = None;
             }
         }
@@ -134,103 +163,81 @@ impl Removal<'_> {
     /// Each kind of fault is as suspect as any other, so that hundreds of late packets count as much as one crash.
     fn remove_faults(&mut self) {
         let mut kinds = BTreeMap::<_, Vec<_>>::new();
-        for position in self.positions(|it| !is_request(it) && !is_setting(it)) {
-            kinds.entry(self.best[&position].variant()).or_default().push(position);
+        for position in self.positions(|it| !it.is_request() && !it.is_setting()) {
+            let Item { deviation, severity, .. } = &self.best[&position];
+            kinds.entry((deviation.variant(), *severity)).or_default().push(position);
         }
         let mut suspicion = Suspicion::default();
         kinds.values().for_each(|kind| suspicion.add(kind, 1.0 / kinds.len() as f64));
-        self.remove_by(suspicion);
-    }
-
-    /// Moves the last faults of calls and messages to earlier ones of their kinds. A fault of the ninth call would keep
-    /// the requests that cause the first eight.
-    fn strike_earlier_calls(&mut self) {
-        let movable = self.positions(|it| !earlier_calls(it).is_empty());
-        for position in movable.into_iter().rev().take(MOST_MOVED) {
-            earlier_calls(&self.best[&position]).any(|nth| self.move_fault(position, nth, &[]));
+        if !self.remove_by(&mut suspicion, STALLED) {
+            // A race may need most of its faults. The requests far from them are then the easier gain.
+            let mut bystanders = Suspicion::default();
+            let (group, expected) = &self.requests_by_suspicion()[0];
+            bystanders.add(group, *expected);
+            self.remove_by(&mut bystanders, STALLED);
+            self.remove_by(&mut suspicion, usize::MAX);
         }
-    }
-
-    /// Tries a fault at another call or message of its kind, without some requests.
-    fn move_fault(&mut self, fault: usize, nth: u32, requests: &[usize]) -> bool {
-        let mut list = without(&self.best, requests);
-        *list.get_mut(&fault).and_then(Deviation::nth_mut).expect("it has a number") = nth;
-        self.adopt(list, &mut empty())
     }
 
     fn remove_requests(&mut self) {
-        let (&Failing { world, seed, observer, .. }, plan) = (self.failing, plan_of(&self.best));
-        let mut requests = self.positions(is_request);
-        if requests.len() <= FEW_REQUESTS || !self.budget.allows(self.attempts) {
-            return;
-        }
-        self.attempts += 1;
-        observer.attempt(seed, &plan);
-        let roles = BTreeMap::from_iter(self.best.keys().zip(world.roles(seed, &plan)));
-        // The removal of a late request changes nothing before it.
-        requests.sort_by_key(|it| self.best[it].at());
         let mut suspicion = Suspicion::default();
-        for (role, expected) in
-            [(Role::Bystander, 0.5), (Role::Struck, 0.5), (Role::Violating, 4.0)]
-        {
-            let group = Vec::from_iter(requests.iter().copied().filter(|it| roles[it] == role));
-            suspicion.add(&group, expected);
-        }
-        self.remove_by(suspicion);
+        self.requests_by_suspicion()
+            .iter()
+            .for_each(|(group, expected)| suspicion.add(group, *expected));
+        self.remove_by(&mut suspicion, usize::MAX);
     }
 
-    /// Removes the requests that only keep the number of a call. Its fault moves to an earlier number for each.
-    fn remove_with_shift(&mut self) {
-        let mut requests = self.positions(is_request);
-        let numbered =
-            self.best.iter().filter_map(|(position, it)| Some((call_of(it)?, *position)));
-        let Some((_, fault)) = numbered.max().filter(|_| requests.len() > FEW_REQUESTS) else {
-            return;
-        };
-        requests.sort_by_key(|it| self.best[it].at());
-        // Requests may cause any number of calls. So the last few are first tried alone, with the first call.
-        let needs_only_last = (1..=FEW_REQUESTS)
-            .any(|kept| self.move_fault(fault, 0, &requests[..requests.len() - kept]));
-        if needs_only_last {
-            return;
-        }
-        let mut needed = 0;
-        for request in requests {
-            let is_removed = SHIFTS.into_iter().any(|shift| {
-                let nth = call_of(&self.best[&fault]).and_then(|nth| nth.checked_sub(shift));
-                nth.is_some_and(|nth| self.move_fault(fault, nth, &[request]))
-            });
-            needed = if is_removed { 0 } else { needed + 1 };
-            if needed == MOST_UNSHIFTED {
-                break;
+    /// Groups of requests, each with the number of them that the failure probably needs. The first meets no fault.
+    fn requests_by_suspicion(&self) -> [(Vec<usize>, f64); 4] {
+        let touched =
+            BTreeSet::from_iter(self.best.values().flat_map(|it| touched_by(it, &self.best)));
+        let faults = self.positions(|it| !it.is_request() && it.span().is_some()).len() as f64;
+        let (mut requests, end) = (self.positions(Item::is_request), self.end_of_faults());
+        // The removal of a late request changes nothing before it.
+        requests.sort_by_key(|it| self.best[it].deviation.at());
+        let [mut bystanders, mut last, mut struck, mut named]: [Vec<usize>; 4] = Default::default();
+        for position in requests {
+            match &self.best[&position] {
+                request if request.is_named() => named.push(position),
+                _ if touched.contains(&position) => struck.push(position),
+                request if request.deviation.at() > Some(end) => last.push(position),
+                _ => bystanders.push(position),
             }
         }
+        [(bystanders, 0.4), (last, 0.5), (struck, faults), (named, 4.0)]
     }
 
-    fn remove_by(&mut self, mut suspicion: Suspicion) {
-        while self.budget.allows(self.attempts)
-            && let Some(removal) = suspicion.clear(&self.unused).next_removal()
-        {
-            let (best, most_events, mut otherwise) =
-                (self.best.clone(), self.most_events, suspicion.clone());
+    /// Removes suspects until each is known to be needed. Returns false if so many runs in a row have passed before.
+    fn remove_by(&mut self, suspicion: &mut Suspicion, patience: usize) -> bool {
+        let mut passed = 0;
+        while passed < patience {
+            suspicion.retain(|it| self.best.contains_key(&it));
+            let removal = suspicion.clear(&self.unused).next_removal();
+            let Some(removal) = removal.filter(|_| self.budget.allows(self.attempts)) else {
+                return true;
+            };
+            let (best, mut otherwise) = (self.best.clone(), suspicion.clone());
             otherwise.passes_without(removal.clone());
             let ahead = &mut from_fn(|| {
                 let next = otherwise.next_removal()?;
-                let plan = plan_of(&without(&best, &next));
+                let list = without(&best, &next);
                 otherwise.passes_without(next);
-                Some((plan, most_events))
+                Some(list)
             });
-            match self.adopt(without(&best, &removal), ahead) {
-                true => suspicion.retain(|it| self.best.contains_key(&it)),
-                false => suspicion.passes_without(removal),
+            if self.adopt(without(&best, &removal), ahead) {
+                passed = 0;
+            } else {
+                suspicion.passes_without(removal);
+                passed += 1;
             }
         }
+        false
     }
 
     /// Tries the list without each single deviation. Returns true if one was needless.
     fn remove_each(&mut self) -> bool {
         let mut all = self.positions(|_| true);
-        all.sort_by_key(|it| is_setting(&self.best[it]));
+        all.sort_by_key(|it| self.best[it].is_setting());
         all.into_iter().rev().filter(|it| self.remove(&[*it])).count() > 0
     }
 
@@ -238,36 +245,36 @@ impl Removal<'_> {
         self.adopt(without(&self.best, positions), &mut empty())
     }
 
-    /// Makes a list the best one if it fails in the same way.
-    fn adopt(&mut self, list: List, ahead: Ahead) -> bool {
+    /// Makes a list the best one if it fails in the same way. The lists `ahead` are probably tried if it passes.
+    fn adopt(&mut self, list: List, ahead: &mut dyn Iterator<Item = List>) -> bool {
         if list == self.best || self.passing.contains(&list) || !self.budget.allows(self.attempts) {
             return false;
         }
         self.attempts += 1;
+        let (&Failing { seed, runs, observer, .. }, most) = (self.failing, self.most_events);
         let plan = plan_of(&list);
-        let verdict = self.failing.verdict(&plan, self.most_events, ahead);
-        let Verdict::FailsAt { used, .. } = verdict else {
+        observer.attempt(seed, &plan);
+        let ahead = &mut ahead.map(|list| (plan_of(&list), most, mode_of(&list)));
+        let Anchored { replayed: Replayed { outcome, matched }, anchors } =
+            runs.make(seed, (&plan, most, &mode_of(&list)), ahead);
+        if !outcome.failure.as_ref().is_some_and(|it| self.failing.is_same(it, &plan)) {
             self.passing.push(list);
             return false;
-        };
-        self.failing.observer.better(self.failing.seed, &plan);
-        let unused = list.keys().enumerate().filter(|it| used.binary_search(&it.0).is_err());
-        self.unused = unused.map(|it| *it.1).collect();
-        self.best = list;
+        }
+        (self.best, self.unused) = Default::default();
+        for (index, (position, mut item)) in list.into_iter().enumerate() {
+            match anchors.get(index).copied().flatten().zip(item.deviation.nth_mut()) {
+                Some((anchor, nth)) => (*nth, item.anchor) = (anchor.nth, Some(anchor)),
+                // Its step has not come, so it has no number.
+                None if item.anchor.is_some() && !matched[index] => continue,
+                None => {}
+            }
+            self.unused.extend((!matched[index]).then_some(position));
+            self.best.insert(position, item);
+        }
+        let plan = plan_of(&self.best);
+        observer.fails(seed, &plan, &outcome);
+        observer.better(seed, &plan);
         true
-    }
-}
-
-/// The first three calls or messages of a fault's kind, as far as they come before its own.
-fn earlier_calls(fault: &Deviation) -> Range<u32> {
-    0..call_of(fault).unwrap_or(0).min(3)
-}
-
-/// The number of the call or message that a fault hits.
-fn call_of(fault: &Deviation) -> Option<u32> {
-    match fault {
-        Deviation::Site(it) => Some(it.nth),
-        Deviation::Message(it) => Some(it.nth),
-        _ => None,
     }
 }

@@ -9,9 +9,10 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_replay::AnyWorld;
+use stormglass_simulator::internal::Anchored;
 use stormglass_simulator::{Deviation, Outcome, Replayed};
 
-use super::helper::{Attempt, Helper, extended};
+use super::helper::{Attempt, Helper, Mode};
 use crate::clock::Stopwatch;
 use crate::tested::Tested;
 
@@ -41,7 +42,7 @@ pub(crate) struct Runs<'w> {
     /// The latest run of this thread took long enough to use the helpers.
     is_slow: Cell<bool>,
     /// The latest runs of the helpers.
-    ready: RefCell<Vec<(Attempt, Replayed)>>,
+    ready: RefCell<Vec<(Attempt, Anchored)>>,
 }
 
 impl<'w> Runs<'w> {
@@ -97,44 +98,52 @@ impl<'w> Runs<'w> {
         most: u64,
         ahead: Ahead,
     ) -> Replayed {
-        self.make((seed, plan, most, false), ahead, &|| self.world.replay(seed, plan, most))
+        let ahead = &mut ahead.map(|(plan, most)| (plan, most, Mode::Plain));
+        self.make(seed, (plan, most, &Mode::Plain), ahead).replayed
     }
 
     /// The outcome of a plan, if the world has snapshots of it without its last deviation. The plans ahead differ
     /// from it in their last deviation only.
     pub(crate) fn extend(&self, seed: u64, plan: &[Deviation], most: u64, ahead: Ahead) -> Outcome {
-        self.make((seed, plan, most, true), ahead, &|| extended(self.world, plan, most)).outcome
+        let ahead = &mut ahead.map(|(plan, most)| (plan, most, Mode::Extended));
+        self.make(seed, (plan, most, &Mode::Extended), ahead).replayed.outcome
     }
 
-    fn make(
+    /// Makes the run of a plan with its limit of events.
+    pub(super) fn make(
         &self,
-        wanted @ (seed, _, _, extends): (u64, &[Deviation], u64, bool),
-        ahead: Ahead,
-        run: &dyn Fn() -> Replayed,
-    ) -> Replayed {
+        seed: u64,
+        wanted @ (plan, most, mode): (&[Deviation], u64, &Mode),
+        ahead: &mut dyn Iterator<Item = (Vec<Deviation>, u64, Mode)>,
+    ) -> Anchored {
+        let run = || mode.run(self.world, seed, plan, most);
         let mut ready = self.ready.borrow_mut();
-        let is_wanted = |(one, _): &(Attempt, Replayed)| {
-            (one.seed, &one.plan[..], one.most_events, one.extends) == wanted
+        let is_wanted = |(one, _): &(Attempt, Anchored)| {
+            one.seed == seed && (&one.plan[..], one.most_events, &one.mode) == wanted
         };
-        let replayed = match ready.iter().position(is_wanted) {
+        let made = match ready.iter().position(is_wanted) {
             Some(place) => ready.swap_remove(place).1,
             None if self.helpers.is_empty() => run(),
             None => {
                 let helpers = self.helpers.iter().filter(|_| self.is_slow.get());
-                let attempts =
-                    ahead.map(|(plan, most_events)| Attempt { seed, plan, most_events, extends });
+                let attempts = ahead.map(|(plan, most_events, mode)| Attempt {
+                    seed,
+                    plan,
+                    most_events,
+                    mode,
+                });
                 let busy = Vec::from_iter(helpers.zip(attempts));
                 busy.iter().for_each(|(helper, attempt)| helper.begin(self.world, attempt));
                 let watch = Stopwatch::start();
-                let replayed = run();
+                let made = run();
                 self.is_slow.set(watch.elapsed() >= SLOW);
                 // No helper runs while the shrinker works: a new process would copy the locks that it holds.
                 let ended = |(helper, attempt): (&Helper, _)| Some((attempt, helper.end()?));
                 *ready = busy.into_iter().filter_map(ended).collect();
-                replayed
+                made
             }
         };
-        self.count(replayed.outcome.events);
-        replayed
+        self.count(made.replayed.outcome.events);
+        made
     }
 }

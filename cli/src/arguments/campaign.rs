@@ -35,8 +35,9 @@ Examples:
   stormglass campaign all --for 8h --ledger ledger
 
 The log of a failure is on disk as soon as the failure is found. Ctrl-C ends a campaign with its \
-report. The report ends with the verdict, the stories of the most frequent and the smallest \
-failure, and the logs of the others.
+report. The report ends with the verdict, the stories of the first and the smallest \
+failure, and the logs of the others. Failures of executables are ranked by their damage, and \
+those of other scenarios by their frequency.
 
 A campaign of 1000 seeds or more also fails if a \"sometimes\" property was never seen, and one of \
 10000 or more if an expected counter was never raised. Fewer seeds may miss them by chance, which is \

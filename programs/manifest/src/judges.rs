@@ -26,7 +26,7 @@ pub(crate) type Node = Program<Request, Answer>;
 pub(crate) const ASSERTIONS: &str = "assertions hold";
 pub(crate) const CHECKS: &str = "checks pass";
 pub(crate) const CHECKS_END: &str = "checks end in time";
-const PROTOCOL: &str = "clients follow the protocol";
+pub(crate) const PROTOCOL: &str = "clients follow the protocol";
 pub(crate) const PROGRESS: &str = "reads complete after the faults";
 
 /// The ghost state of a run.

@@ -10,13 +10,14 @@ use stormglass_process::internal::{Agent, Driver, Duty};
 use stormglass_process::{Executable, Programs};
 use stormglass_replay::{Build, Listed};
 use stormglass_simulator::internal::Pacing;
+use stormglass_simulator::internal::strategy::Damage;
 use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, Scenario, Settings};
 
 use crate::audit::Audit;
 use crate::http::client::Client;
-use crate::judges::{self, CHECKS, CHECKS_END, Judges, PROGRESS};
+use crate::judges::{self, CHECKS, CHECKS_END, Judges, PROGRESS, PROTOCOL};
 use crate::manifest::{Clients, Command, Content, Group, Node, Role};
-use crate::operators::{EQUAL, HEALTHY, UP};
+use crate::operators::{EQUAL, FINISH, HEALTHY, UP};
 use crate::protocol::Session;
 use crate::requests::{Answer, Request, Text};
 use crate::work::judge::Judge;
@@ -294,6 +295,18 @@ impl Driver<Request, Answer, Judges> for Manifest {
 
     fn properties_of_recovery(&self) -> &'static [&'static str] {
         &[PROGRESS, CHECKS, CHECKS_END, EQUAL, HEALTHY, UP, work::DONE]
+    }
+
+    fn damages(&self) -> &'static [(&'static str, Damage)] {
+        &[
+            (PROGRESS, Damage::Stuck),
+            (CHECKS_END, Damage::Stuck),
+            (HEALTHY, Damage::Stuck),
+            (UP, Damage::Stuck),
+            (FINISH, Damage::Stuck),
+            (work::READABLE, Damage::Stuck),
+            (PROTOCOL, Damage::Error),
+        ]
     }
 
     fn lists_defects(&self) -> bool {

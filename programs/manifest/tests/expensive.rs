@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use stormglass_campaign::{Found, Options, Report, campaign};
-use stormglass_replay::Simulate as _;
+use stormglass_replay::{RawLog, Simulate as _};
 
 use crate::Project;
 
@@ -44,13 +44,17 @@ fn report(command: &str, warm_up: &str) -> Report {
     campaign_of(&frail(command, warm_up), "frail", Options::new(0..8))
 }
 
-/// Compiles a program, and runs a campaign.
-fn campaign_of(project: &Project, program: &str, options: Options) -> Report {
+fn compile(project: &Project, program: &str) {
     let built = Command::new("cc")
         .args([&format!("{program}.c"), "-o", program])
         .current_dir(&project.0)
         .status();
     assert!(built.unwrap().success());
+}
+
+/// Compiles a program, and runs a campaign.
+fn campaign_of(project: &Project, program: &str, options: Options) -> Report {
+    compile(project, program);
     let options = Options { out: project.0.path().join("logs"), ..options };
     campaign(&project.open().unwrap().scenario().unwrap(), &options)
 }
@@ -81,7 +85,7 @@ fn a_campaign_only_removes_the_deviations_of_an_expensive_run() {
 #[ignore = "slow"]
 fn a_failure_that_needs_a_crash_hides_none_that_needs_no_crash() {
     let report = report("./frail timed", "1s");
-    let [first, hidden] = &report.failures[..] else { panic!("{report}") };
+    let [hidden, first] = &report.failures[..] else { panic!("{report}") };
     assert!(needs(first).contains("crashes") && !needs(hidden).contains("crashes"), "{report}");
     assert!(hidden.signature.ends_with("needs no crash]") && hidden.log != first.log, "{report}");
     assert_eq!(report.cause_count(), 2);
@@ -91,7 +95,7 @@ fn a_failure_that_needs_a_crash_hides_none_that_needs_no_crash() {
 fn a_seed_without_a_crash_gets_its_log_before_any_shrinking() {
     let options = Options { shrink_attempts: 0, ..Options::new(0..24) };
     let report = campaign_of(&frail("./frail timed", "1s"), "frail", options);
-    let [_, hidden] = &report.failures[..] else { panic!("{report}") };
+    let [hidden, _] = &report.failures[..] else { panic!("{report}") };
     assert!(hidden.signature.ends_with("needs no crash]") && hidden.log.is_some(), "{report}");
 }
 
@@ -112,7 +116,7 @@ fn a_failure_that_needs_a_reset_hides_none_that_needs_only_a_pause() {
     let project =
         Project::new(manifest).with("shop.c", include_str!("shop.c")).with("poll.sh", script);
     let report = campaign_of(&project, "shop", Options::new(0..24));
-    let [first, hidden] = &report.failures[..] else { panic!("{report}") };
+    let [hidden, first] = &report.failures[..] else { panic!("{report}") };
     assert!(
         needs(first).contains("connection reset") && !needs(hidden).contains("reset"),
         "{report}"
@@ -123,7 +127,7 @@ fn a_failure_that_needs_a_reset_hides_none_that_needs_only_a_pause() {
     );
 }
 
-/// Without the move, the requests that cause the earlier calls would stay.
+/// With its first number, the requests that cause the earlier calls would stay.
 #[test]
 fn a_fault_moves_to_an_earlier_call() {
     let manifest = r#"name = "shop"
@@ -137,7 +141,7 @@ fn a_fault_moves_to_an_earlier_call() {
     assert!(found.shrunk.unwrap().attempts <= 16, "{:?}", found.shrunk);
 }
 
-/// Only a late reset is fatal, so the fault cannot move to the first call while the early requests stay.
+/// Only a late reset is fatal, so the fault must keep its time.
 #[test]
 #[ignore = "slow"]
 fn requests_that_only_keep_the_number_of_a_call_are_removed() {
@@ -164,4 +168,51 @@ fn a_search_records_the_same_deviations_as_a_second_run() {
     let same =
         failing.map(|seed| world.failing_plan() == Some(world.record(seed, None).deviations));
     assert_eq!(same.min(), Some(true));
+}
+
+const POOL: &str = r#"name = "pool"
+    warm_up = "1s"
+    faults = { only = ["delay", "slow segment"], lasts = "10s", recovery = "1s", places = false }
+    nodes.db.run = "./pool database"
+    nodes.web.run = "./pool"
+    clients = { url = "http://web", operations = 100, http.order = "POST /{number}" }"#;
+
+/// The late answers are named by the numbers of their packets, which each earlier request changes.
+#[test]
+#[ignore = "slow"]
+fn four_late_answers_among_a_hundred_requests_shrink_in_few_runs() {
+    let project = Project::new(POOL).with("pool.c", include_str!("pool.c"));
+    compile(&project, "pool");
+    let scenario = project.open().unwrap().scenario().unwrap();
+    let world = scenario.world(false);
+    let seeds =
+        Vec::from_iter((0..40).filter(|seed| world.search(*seed).failure.is_some()).take(3));
+    assert_eq!(seeds.len(), 3);
+    for seed in seeds {
+        let options =
+            Options { out: project.0.path().join("logs"), ..Options::new(seed..seed + 1) };
+        let report = campaign(&scenario, &options);
+        let size = report.failures[0].shrunk.unwrap();
+        assert!(size.before.deviations > 100 && size.after.deviations <= 10, "{report}");
+        assert!(size.attempts <= 60, "{report}");
+        let log =
+            world.read(&RawLog::open(report.failures[0].log.as_ref().unwrap()).unwrap()).unwrap();
+        assert_eq!(world.replay(seed, &log.deviations, u64::MAX).outcome.chain, log.expected.chain);
+    }
+}
+
+/// The check that hangs has the earlier name, and more seeds.
+#[test]
+fn wrong_data_comes_before_a_stuck_system() {
+    let manifest = r#"name = "starts"
+        faults = { only = ["crash"], lasts = "3s", recovery = "1s", places = false }
+        nodes.db = { run = "sh -c 'echo >> /shared/starts; sync; exec sleep 1000'", volumes."/shared" = "shared" }
+        checks = { finally = "sh check.sh", volumes."/shared" = "shared" }"#;
+    let check = "case $(wc -l < /shared/starts) in 1) ;; 2) sleep 1000 ;; *) exit 1 ;; esac";
+    let project = Project::new(manifest).with("check.sh", check);
+    let options =
+        Options { out: project.0.path().join("logs"), shrink_attempts: 0, ..Options::new(0..12) };
+    let report = campaign(&project.open().unwrap().scenario().unwrap(), &options);
+    let properties = Vec::from_iter(report.failures.iter().map(|it| &*it.property));
+    assert_eq!(properties, ["checks pass", "checks end in time"], "{report}");
 }

@@ -13,6 +13,7 @@ use stormglass_kernel::faults::{GIVE_WAY_AT_CALL, GIVE_WAY_IN_CODE, HOLD_AT_CALL
 use stormglass_kernel::internal::preemption::{Breakpoints, Odds, Plan, PreemptionPoint};
 use stormglass_machine::internal::Point;
 use stormglass_machine::{NodeId, Rng, Sites, Time};
+use stormglass_simulator::internal::Anchor;
 use stormglass_simulator::internal::strategy::PlacePlan;
 use stormglass_simulator::internal::strategy::places::Aiming;
 
@@ -26,6 +27,11 @@ const FAMILIES: [[&Point; 2]; 2] = [
 
 /// The holds that last to the end of the fault phase end so much earlier on each further node.
 const STAGGER: Duration = Duration::from_micros(1_100);
+
+/// The key of the place that a name in a log has. `None` if it names no preemption.
+pub(crate) fn place_of(name: &str) -> Option<u64> {
+    Some(names::parse(name)?.0.key())
+}
 
 /// The limits of a scenario for the preemption of a node.
 #[derive(Clone, Copy)]
@@ -45,13 +51,15 @@ pub(crate) struct Preemptor {
     tables: Arc<Tables>,
     /// The seed of the plan, unless it is listed, and the plan, unless it is empty.
     planned: Option<(Option<u64>, Option<Arc<Plan>>)>,
+    /// See [`Anchor::changes`].
+    changes: u32,
     /// The kernel has the counts of passes.
     is_active: bool,
 }
 
 impl Preemptor {
     pub(crate) fn new(node: NodeId, limits: Limits, tables: Arc<Tables>) -> Self {
-        Preemptor { node, limits, tables, planned: None, is_active: false }
+        Preemptor { node, limits, tables, planned: None, changes: 0, is_active: false }
     }
 
     /// Lets the kernel preempt threads until the [end](Preemptor::end). `elapsed` is the true time of `now`.
@@ -67,7 +75,9 @@ impl Preemptor {
         }
         let places = sites.aims().and_then(|aims| Some((aims.seed, aims.plan?)));
         let seed = sites.seed().or(places.map(|(seed, _)| seed));
-        if self.planned.as_ref().is_none_or(|(planned, _)| *planned != seed) {
+        let changes = Anchor::changes(sites);
+        let has_changed = std::mem::replace(&mut self.changes, changes) != changes;
+        if has_changed || self.planned.as_ref().is_none_or(|(planned, _)| *planned != seed) {
             let plan = match (places, sites.seed()) {
                 (Some((seed, places)), None) => self.aimed(seed, places, sites),
                 (Some((_, places)), Some(seed)) => {

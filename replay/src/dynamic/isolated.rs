@@ -19,7 +19,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stormglass_machine::Time;
 use stormglass_simulator::any::AnyScenario;
-use stormglass_simulator::internal::cancel;
+use stormglass_simulator::internal::{Anchor, Anchored, cancel};
 use stormglass_simulator::{
     Deviation, Failure, FatalStep, Isolation, Menu, Outcome, Recorded, Replayed, RequestNumber,
     STEP_RETURNS, Signature, Transcript, Violation,
@@ -154,7 +154,7 @@ impl<'s> Isolated<'s> {
     }
 
     /// Makes a run from a snapshot, if they are in use for it.
-    fn resume(&self, order: Order<&[Deviation]>) -> Option<Replayed> {
+    fn resume(&self, order: Order<&[Deviation]>) -> Option<Anchored> {
         let uses_snapshots = match order.plan {
             Some(_) => self.reuses_processes.get(),
             None => self.scenario.seeds_per_start() > 1,
@@ -169,7 +169,7 @@ impl<'s> Isolated<'s> {
 
     /// [`resume`](Isolated::resume) for a plan. An expensive run is not made twice.
     fn resume_plan(&self, seed: u64, plan: &[Deviation], most_events: u64) -> Option<Replayed> {
-        let resume = || self.resume(Order { seed, plan: Some(plan), most_events, future: None });
+        let resume = || Some(self.resume(Order::new(seed, Some(plan), most_events))?.replayed);
         if plan.len() > LONGEST_REMEMBERED || !self.scenario.is_expensive() {
             return resume();
         }
@@ -265,10 +265,8 @@ impl AnyWorld for Isolated<'_> {
     fn search(&self, seed: u64) -> Outcome {
         self.learn();
         self.failing_plan.take();
-        if let Some(replayed) =
-            self.resume(Order { seed, plan: None, most_events: u64::MAX, future: None })
-        {
-            return replayed.outcome;
+        if let Some(run) = self.resume(Order::new(seed, None, u64::MAX)) {
+            return run.replayed.outcome;
         }
         if let Some(rewound) = self.rewound.as_ref().filter(|_| self.reuses_processes.get())
             && let Some((outcome, totals)) = rewound.borrow_mut().search(seed, &self.known.borrow())
@@ -302,6 +300,25 @@ impl AnyWorld for Isolated<'_> {
         self.make_plan(seed, plan, &|world, plan, fatal| match fatal {
             Some(fatal) => world.replay_up_to(seed, plan, fatal),
             None => world.replay(seed, plan, most_events),
+        })
+    }
+
+    fn replay_anchored(
+        &self,
+        seed: u64,
+        (plan, anchors): (&[Deviation], &[Option<Anchor>]),
+        most_events: u64,
+    ) -> Anchored {
+        let waiting = Anchor::waiting(plan, anchors);
+        let order =
+            Order { anchors: anchors.to_vec(), ..Order::new(seed, Some(&*waiting), most_events) };
+        let json = portable(&*self.here, plan);
+        let work: &Work<'_, _> = &|world, _| {
+            world.replay_anchored(seed, (&numbered(world, &json), anchors), most_events)
+        };
+        self.resume(order).or_else(|| self.call(work, &mut |_| {}).ok()).unwrap_or_else(|| {
+            let replayed = self.replay(seed, plan, most_events);
+            Anchored { replayed, anchors: vec![None; plan.len()] }
         })
     }
 
@@ -339,14 +356,12 @@ impl AnyWorld for Isolated<'_> {
         let Future { seed, plan, after, other, most_events } = *future;
         // The orders of inputs include those of the beginning.
         if !orders
-            && let Some(replayed) = self.resume(Order {
-                seed,
-                plan: Some(plan),
-                most_events,
+            && let Some(run) = self.resume(Order {
                 future: Some((after, other)),
+                ..Order::new(seed, Some(plan), most_events)
             })
         {
-            return (replayed.outcome, Orders::new());
+            return (run.replayed.outcome, Orders::new());
         }
         let plan = portable(&*self.here, future.plan);
         let work: &Work<'_, _> =

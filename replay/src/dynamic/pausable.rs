@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 
 use serde::{Deserialize, Serialize};
-use stormglass_simulator::internal::{SharedStart, Underway};
+use stormglass_simulator::internal::{Anchored, Anchors, SharedStart, Underway};
 use stormglass_simulator::{Deviation, Replayed, Scenario, World};
 
 /// A run to be made. Between processes, its plan is JSON.
@@ -16,12 +16,18 @@ pub struct Order<P = Vec<Deviation>> {
     pub(crate) most_events: u64,
     /// After so many events, the run of the plan continues with the choices of this seed.
     pub(crate) future: Option<(u64, u64)>,
+    /// Empty for a run that follows no anchors.
+    pub(crate) anchors: Anchors,
 }
 
 impl<P> Order<P> {
+    pub(crate) fn new(seed: u64, plan: Option<P>, most_events: u64) -> Self {
+        Order { seed, plan, most_events, future: None, anchors: Anchors::new() }
+    }
+
     pub(crate) fn with_plan<T>(self, convert: impl FnOnce(P) -> T) -> Order<T> {
-        let Order { seed, plan, most_events, future } = self;
-        Order { seed, plan: plan.map(convert), most_events, future }
+        let Order { seed, plan, most_events, future, anchors } = self;
+        Order { seed, plan: plan.map(convert), most_events, future, anchors }
     }
 }
 
@@ -37,7 +43,7 @@ pub trait Pausable {
     fn continue_as(&mut self, order: &Order);
     /// Runs to the end of the order that it has taken. Returns nothing for a seed whose warm-up has failed.
     /// The list is that of [`AnyWorld::failing_plan`](crate::AnyWorld::failing_plan).
-    fn finish(self: Box<Self>, order: &Order) -> Option<(Replayed, Option<Vec<Deviation>>)>;
+    fn finish(self: Box<Self>, order: &Order) -> Option<(Anchored, Option<Vec<Deviation>>)>;
     /// Calls [`ProgramInfo::freeze`](stormglass_simulator::internal::ProgramInfo::freeze) for each node.
     fn freeze(&self);
     /// Calls [`ProgramInfo::thaw`](stormglass_simulator::internal::ProgramInfo::thaw) for each node. False if that fails.
@@ -59,8 +65,11 @@ enum Stage {
 
 impl<'w, 's, S: Scenario> TypedRun<'w, 's, S> {
     pub(crate) fn begin(world: &'w RefCell<World<'s, S>>, order: &Order) -> Self {
-        let begin =
-            |plan: &Vec<_>| world.borrow_mut().begin_replay(order.seed, plan, order.most_events);
+        let begin = |plan: &Vec<_>| {
+            let mut run = world.borrow_mut().begin_replay(order.seed, plan, order.most_events);
+            world.borrow().anchor(&mut run, &order.anchors);
+            run
+        };
         let stage =
             order.plan.as_ref().map_or(Stage::Seed, |plan| Stage::Plan(Box::new(begin(plan))));
         TypedRun { world, stage }
@@ -75,6 +84,7 @@ impl<S: Scenario> Pausable for TypedRun<'_, '_, S> {
                 let (last, other) =
                     (order.future.map_or(u64::MAX, |(after, _)| after), previous.plan.as_ref()?);
                 (world.run_to_pause(run, last)
+                    && world.is_before_anchors(order.plan.as_ref()?, &order.anchors)
                     && world.can_continue_as(run, previous.seed, other, u64::MAX))
                 .then_some(())?;
             }
@@ -92,6 +102,7 @@ impl<S: Scenario> Pausable for TypedRun<'_, '_, S> {
         match (&self.stage, &order.plan) {
             (Stage::Plan(run), Some(plan)) => {
                 world.can_continue_as(run, order.seed, plan, order.most_events)
+                    && world.is_before_anchors(plan, &order.anchors)
                     && order.future.is_none_or(|(after, _)| world.can_have_future(plan, after))
             }
             (Stage::Warm(_, start), None) => world.start_of(order.seed) == *start,
@@ -102,20 +113,22 @@ impl<S: Scenario> Pausable for TypedRun<'_, '_, S> {
     fn continue_as(&mut self, order: &Order) {
         if let (Stage::Plan(run), Some(plan)) = (&mut self.stage, &order.plan) {
             self.world.borrow_mut().continue_as(run, plan, order.most_events);
+            self.world.borrow().anchor(run, &order.anchors);
         }
     }
 
-    fn finish(self: Box<Self>, order: &Order) -> Option<(Replayed, Option<Vec<Deviation>>)> {
+    fn finish(self: Box<Self>, order: &Order) -> Option<(Anchored, Option<Vec<Deviation>>)> {
         let mut world = self.world.borrow_mut();
         let (outcome, plan) = match (self.stage, order.future) {
-            (Stage::Plan(run), None) => return Some((world.finish_replay(*run), None)),
+            (Stage::Plan(run), None) => return Some((world.finish_anchored(*run), None)),
             (Stage::Plan(run), Some((after, other))) => {
                 (world.finish_future(*run, after, other, None), None)
             }
             (Stage::Warm(start, _), _) => world.search_from(&start, order.seed),
             (Stage::Seed, _) => return None,
         };
-        Some((Replayed { outcome, matched: Vec::new() }, plan))
+        let replayed = Replayed { outcome, matched: Vec::new() };
+        Some((Anchored { replayed, anchors: Anchors::new() }, plan))
     }
 
     fn freeze(&self) {

@@ -8,8 +8,8 @@
 //! reads the next order. If that has another beginning, the process ends, and its parent gets the order.
 
 use serde::{Deserialize, Serialize};
-use stormglass_simulator::internal::{Link, Snapshots, Split};
-use stormglass_simulator::{Replayed, Signature};
+use stormglass_simulator::Signature;
+use stormglass_simulator::internal::{Anchored, Link, Snapshots, Split};
 
 use crate::child::wire::{receive, send};
 use crate::dynamic::pausable::Order;
@@ -20,7 +20,7 @@ use crate::dynamic::world::{AnyWorld, Simulate};
 const MOST_FAILURES: u32 = 3;
 
 /// A run, its totals, and its [plan](AnyWorld::failing_plan) in JSON.
-type Finished = (Replayed, Totals, Option<String>);
+type Finished = (Anchored, Totals, Option<String>);
 
 #[derive(Serialize, Deserialize)]
 enum Reply {

@@ -6,6 +6,7 @@ use std::rc::Rc;
 
 use stormglass_machine::NodeId;
 use stormglass_simulator::any::AnyScenario;
+use stormglass_simulator::internal::{Anchor, Anchored};
 use stormglass_simulator::{
     Checkpoints, Deviation, FatalStep, Menu, Outcome, Recorded, Replayed, RequestNumber, RequestOf,
     Scenario, Signature, Transcript, Watch, World,
@@ -128,6 +129,18 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
 
     fn replay(&self, seed: u64, plan: &[Deviation], most_events: u64) -> Replayed {
         self.world.borrow_mut().replay_plan(seed, plan, most_events)
+    }
+
+    fn replay_anchored(
+        &self,
+        seed: u64,
+        (plan, anchors): (&[Deviation], &[Option<Anchor>]),
+        most_events: u64,
+    ) -> Anchored {
+        let mut world = self.world.borrow_mut();
+        let mut run = world.begin_replay(seed, &Anchor::waiting(plan, anchors), most_events);
+        world.anchor(&mut run, anchors);
+        world.finish_anchored(run)
     }
 
     fn replay_up_to(&self, seed: u64, plan: &[Deviation], fatal: &FatalStep) -> Replayed {

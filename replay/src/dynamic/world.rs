@@ -3,6 +3,7 @@
 use std::io::Cursor;
 
 use stormglass_simulator::any::AnyScenario;
+use stormglass_simulator::internal::{Anchor, Anchored};
 use stormglass_simulator::{
     Deviation, Difference, FatalStep, Menu, Outcome, Recorded, Replayed, RequestNumber, Signature,
     Transcript, first_difference_of,
@@ -116,6 +117,17 @@ pub trait AnyWorld {
         until: Until<'_>,
         digests: Option<&str>,
     ) -> Traced;
+    /// Runs a plan whose counted faults follow their anchors, and finds the anchors of those without one. If that is
+    /// not possible, all faults keep their numbers.
+    #[doc(hidden)]
+    fn replay_anchored(
+        &self,
+        seed: u64,
+        (plan, _anchors): (&[Deviation], &[Option<Anchor>]),
+        most_events: u64,
+    ) -> Anchored {
+        Anchored { replayed: self.replay(seed, plan, most_events), anchors: vec![None; plan.len()] }
+    }
     /// The deviations of the last [search](AnyWorld::search), if it has failed and has recorded them.
     #[doc(hidden)]
     fn failing_plan(&self) -> Option<Vec<Deviation>> {

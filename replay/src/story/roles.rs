@@ -1,27 +1,31 @@
 //! The parts that requests have in a failing run, as far as that run alone shows.
 
+use std::time::Duration;
+
+use stormglass_machine::Time;
 use stormglass_simulator::Deviation;
 
-use super::hits;
 use crate::dynamic::runs::Until;
 use crate::dynamic::world::AnyWorld;
-use crate::trace::entries::Operation;
+use crate::trace::entries::{Operation, Relation};
 
-/// The part of a request in a failing run, from the least to the most suspect.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Role {
-    /// It has no known part.
-    Bystander,
-    /// It is in flight when a fault begins, or is the last one before.
-    Struck,
+/// The part of a request in a failing run.
+#[derive(Clone, Copy, Debug)]
+pub struct Role {
+    /// The time at which its client sends it. A busy client does that later than planned.
+    pub begins: Duration,
+    /// The time at which its client stops waiting.
+    pub ends: Duration,
+    /// It has ended with an error or a timeout, or not at all.
+    pub has_failed: bool,
     /// The violation names it, or occurs in a step for it.
-    Violating,
+    pub is_named: bool,
 }
 
 impl dyn AnyWorld + '_ {
-    /// The role of each deviation in the run of a plan. Only requests have one.
+    /// The role of each deviation in the run of a plan. Only requests that have begun have one.
     #[doc(hidden)]
-    pub fn roles(&self, seed: u64, plan: &[Deviation]) -> Vec<Role> {
+    pub fn roles(&self, seed: u64, plan: &[Deviation]) -> Vec<Option<Role>> {
         let trace = self.trace(seed, plan, Until::END, None).trace;
         let operations = &trace.operations;
         let position_of = |operation: &Operation| {
@@ -29,25 +33,35 @@ impl dyn AnyWorld + '_ {
                 matches!(*it, Deviation::Request { client, nth, .. } if (client, nth) == (operation.client, operation.nth))
             })
         };
-        let mut roles = vec![Role::Bystander; plan.len()];
-        let mut assign = |role, operation: &Operation| {
-            // A repetition stands for the planned request before it.
-            let mut own = operations
-                .iter()
-                .rev()
-                .filter(|it| it.client == operation.client && it.begins <= operation.begins);
-            own.find_map(position_of).into_iter().for_each(|position| roles[position] = role);
-        };
-        for fault in hits::faults(&trace) {
-            let begun = || operations.iter().filter(|it| it.begins < fault);
-            let in_flight = begun().filter(|it| it.ends.is_none_or(|ends| ends > fault));
-            in_flight.chain(begun().next_back()).for_each(|it| assign(Role::Struck, it));
+        let mut roles = vec![None; plan.len()];
+        for operation in operations {
+            let Some((position, first)) = position_of(operation).zip(trace.get(operation.begins))
+            else {
+                continue;
+            };
+            let last = operation.ends.and_then(|number| trace.get(number));
+            roles[position].get_or_insert(Role {
+                begins: first.time.since(Time::ZERO),
+                ends: last.map_or(trace.end, |it| it.time).since(Time::ZERO),
+                has_failed: last
+                    .and_then(|it| it.cause)
+                    .is_none_or(|it| it.relation != Relation::Answered),
+                is_named: false,
+            });
         }
         for &entry in trace.violation.iter().flat_map(|it| it.at.iter().chain(&it.contradicts)) {
             let begins = trace.get(entry).and_then(|it| it.owner).unwrap_or(entry);
-            let named =
-                operations.iter().filter(|it| it.begins == begins || it.ends == Some(entry));
-            named.for_each(|it| assign(Role::Violating, it));
+            for named in
+                operations.iter().filter(|it| it.begins == begins || it.ends == Some(entry))
+            {
+                // A repetition stands for the planned request before it.
+                let is_own =
+                    |it: &&Operation| it.client == named.client && it.begins <= named.begins;
+                let position = operations.iter().rev().filter(is_own).find_map(position_of);
+                if let Some(role) = position.and_then(|position| roles[position].as_mut()) {
+                    role.is_named = true;
+                }
+            }
         }
         roles
     }

@@ -240,6 +240,12 @@ impl<S: Scenario> Property<S> {
     pub fn is_always(&self) -> bool {
         matches!(self.check, Check::Always(_))
     }
+
+    /// True for a liveness property.
+    #[doc(hidden)]
+    pub fn is_liveness(&self) -> bool {
+        matches!(self.check, Check::Eventually(_))
+    }
 }
 
 /// Property that a panic of a machine violates.

@@ -1,6 +1,7 @@
 //! Decides the outcome of each message, timer and flush: one interface and its implementations. The
 //! world cannot tell them apart.
 
+pub(crate) mod anchors;
 pub(crate) mod candidates;
 mod clients;
 pub(crate) mod deviation;

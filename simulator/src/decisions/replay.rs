@@ -6,6 +6,7 @@ use std::time::Duration;
 use stormglass_machine::internal::FiredPoint;
 use stormglass_machine::{NodeId, Sites};
 
+use super::anchors::Anchoring;
 use super::clients::ClientOutcomes;
 use super::disk::DiskOutcomes;
 use super::{About, Decisions, FlushOutcome, Names, Passage, Table};
@@ -18,16 +19,17 @@ use crate::world::disk::RecordOutcome;
 /// run.
 #[derive(Clone)]
 pub(crate) struct Replay {
-    names: Names,
+    pub(super) names: Names,
     fates: Table<(About, u32), (usize, Fate)>,
     late: Table<(About, u32), (usize, Duration)>,
     disks: DiskOutcomes,
     clients: ClientOutcomes,
-    sites: Sites,
+    pub(super) sites: Sites,
     /// The positions of the firings of buggify points, by their names, nodes and numbers.
     firings: BTreeMap<String, Table<(NodeId, u32), usize>>,
     /// For each deviation of the list, whether the event that it names has happened.
     pub(crate) matched: Vec<bool>,
+    pub(crate) anchoring: Option<Box<Anchoring>>,
 }
 
 impl Replay {
@@ -41,6 +43,7 @@ impl Replay {
             sites: Sites::reporting_to(announce),
             firings: BTreeMap::new(),
             matched: Vec::new(),
+            anchoring: None,
         };
         replay.sites.list([]);
         replay.list(deviations, 0..deviations.len());
@@ -60,6 +63,13 @@ impl Replay {
             Deviation::Site(SiteFires { node, site, nth }) => Some((*node, site.clone(), *nth)),
             _ => None,
         }));
+    }
+
+    /// Sets the same list with other numbers of messages, timers and calls.
+    pub(super) fn renumber(&mut self, plan: &[Deviation], positions: &[usize]) {
+        let kept = (std::mem::take(&mut self.disks), std::mem::take(&mut self.clients));
+        self.list(plan, positions.iter().copied());
+        (self.disks, self.clients) = kept;
     }
 
     /// Adds a deviation to the list. It must not be the firing of a buggify point.

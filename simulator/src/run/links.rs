@@ -7,6 +7,7 @@ use stormglass_machine::{Kind as _, Machine, NodeId, Time};
 use super::Run;
 use crate::checks::property::{KNOWN_RECEIVER, Violation};
 use crate::decisions::Decisions;
+use crate::decisions::anchors::Occasion;
 use crate::faults::Fate;
 use crate::world::network::Sent;
 use crate::world::queued::QueuedEvent;
@@ -39,6 +40,7 @@ impl<S: Scenario> Run<'_, '_, S> {
             let arrival = QueuedEvent::ToItself { node: from, boot: slot.boot };
             return cluster.queue.append(arrives, arrival);
         }
+        self.follow_anchors(from, || Occasion::Sending(to, &message));
         let fate = match self.cluster.in_fault_phase() {
             // Even on a cut link: otherwise a cut would change the numbers of later messages.
             true => self.decisions.message(from, to, message.kind()),

@@ -6,6 +6,7 @@ use std::ops::Deref;
 
 use stormglass_machine::{Effect, Env, Input, Kind as _, Machine as _, NodeId, Time};
 
+use crate::decisions::anchors::Occasion;
 use crate::decisions::{Decider, Decisions};
 use crate::faults::{Onset, Setting};
 use crate::scenario::Scenario;
@@ -16,6 +17,7 @@ use crate::world::queued::QueuedEvent;
 use crate::{Attempt, Event, Watch, World};
 
 mod aim;
+mod anchors;
 pub(crate) mod branch;
 mod clients;
 mod disk;
@@ -312,6 +314,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         self.emit(Event::Input { node, input: &input });
         input.hash(&mut self.world.chain);
         let is_start = matches!(input, Input::Start);
+        self.follow_anchors(node, || Occasion::Step(&input));
 
         let World { cluster, coverage, effects, .. } = &mut *self.world;
         let (now, is_warming_up) = (cluster.now, cluster.is_warming_up());

@@ -61,6 +61,8 @@ pub struct Strategy {
     pub has_chosen_sharing: bool,
     /// The properties that a correct system may violate if it gets too little time after the faults.
     pub properties_of_recovery: Vec<&'static str>,
+    /// The properties whose violations are no [wrong data](Damage::WrongData).
+    pub damages: Vec<(&'static str, Damage)>,
     /// The test lists known defects, and its seeds continue after them.
     pub lists_defects: bool,
     /// Reads the text that a log has for a fault of the nodes' operating system.
@@ -78,6 +80,21 @@ pub enum SiteKind {
     Forgotten,
     /// No fault, but a random choice of the workload.
     Choice,
+    /// A thread is held or gives way, at the place with this key.
+    Preemption(u64),
+    /// It changes only timing, or the state that a crash leaves.
+    Noise,
+}
+
+/// The damage that a violation shows, the worst first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Damage {
+    /// Data is wrong or lost.
+    WrongData,
+    /// The system stays stuck.
+    Stuck,
+    /// A program or the test reports an error.
+    Error,
 }
 
 /// The use that a seed with few faults makes of a fault family.

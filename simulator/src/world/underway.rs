@@ -6,6 +6,7 @@
 
 use stormglass_machine::{Machine, Time};
 
+use crate::decisions::anchors::{Anchor, Anchored, Anchoring};
 use crate::decisions::deviation::Deviation;
 use crate::decisions::{Decider, Replay};
 use crate::faults::{Change, Episode, Onset};
@@ -135,6 +136,20 @@ impl<S: Scenario> World<'_, S> {
         self.queue_planned(&run.positions);
     }
 
+    /// Lets a run follow the anchors of its list, which has [waiting](Anchor::waiting) faults. Without any, it follows none.
+    pub fn anchor(&self, run: &mut Underway, anchors: &[Option<Anchor>]) {
+        let (list, warm) =
+            ((&*self.cluster.plan, &*run.positions), self.cluster.warm.since(Time::ZERO));
+        run.replay.anchoring = (!anchors.is_empty())
+            .then(|| Box::new(Anchoring::new(list, anchors, self.scenario.strategy(), warm)));
+    }
+
+    /// True if the run has not reached any step that the anchors of a list depend on.
+    pub fn is_before_anchors(&self, plan: &[Deviation], anchors: &[Option<Anchor>]) -> bool {
+        let [now, warm] = [self.cluster.now, self.cluster.warm].map(|it| it.since(Time::ZERO));
+        now < Anchoring::begins((plan, anchors), self.scenario.strategy(), warm)
+    }
+
     /// The machines that are up.
     pub fn machines_mut(&mut self) -> impl Iterator<Item = &mut S::Machine> {
         self.cluster.nodes.iter_mut().filter_map(|node| node.machine.as_mut())
@@ -143,6 +158,15 @@ impl<S: Scenario> World<'_, S> {
     /// Runs to the end.
     pub fn finish_replay(&mut self, run: Underway) -> Replayed {
         self.finish_watched(run, None)
+    }
+
+    /// The same for a run that may follow [anchors](World::anchor).
+    pub fn finish_anchored(&mut self, mut run: Underway) -> Anchored {
+        if run.replay.anchoring.is_some() {
+            self.run_until(&mut run, None, &|_| false);
+        }
+        let anchors = run.replay.anchoring.take().map(|it| it.end(&mut run.replay));
+        Anchored { replayed: self.finish_replay(run), anchors: anchors.unwrap_or_default() }
     }
 
     pub(crate) fn finish_watched(

@@ -131,7 +131,7 @@ impl Ending<'_> {
         }
     }
 
-    /// The most frequent failure, and the one with the fewest deviations if that is another, with their
+    /// The first failure, and the one with the fewest deviations if that is another, with their
     /// summaries; then the others with their logs.
     fn violations(&self) -> String {
         let mut text = String::new();
@@ -139,14 +139,14 @@ impl Ending<'_> {
         if failures.is_empty() {
             return text;
         }
-        let frequent = failures.remove(0);
+        let first = failures.remove(0);
         let smallest = (0..failures.len()).min_by_key(|at| size(&failures[*at]));
-        let smallest = smallest.filter(|at| size(&failures[*at]).0 < size(&frequent).0);
+        let smallest = smallest.filter(|at| size(&failures[*at]).0 < size(&first).0);
         let smallest = smallest.map(|at| failures.remove(at));
         if !self.single {
-            let _ = writeln!(text, "\n{}:", title_of(&self.reports[frequent.0]));
+            let _ = writeln!(text, "\n{}:", title_of(&self.reports[first.0]));
         }
-        self.explain(&mut text, frequent);
+        self.explain(&mut text, first);
         if let Some(smallest) = smallest {
             let _ = writeln!(text, "\nsmallest failure{}:", self.title(smallest));
             self.explain(&mut text, smallest);
@@ -155,7 +155,8 @@ impl Ending<'_> {
         text
     }
 
-    /// All failures, the most frequent first, and of equally frequent ones the smallest.
+    /// All failures, by their rank if they have one. Otherwise the most frequent is first, and of equally frequent ones
+    /// the smallest.
     fn failures(&self) -> Vec<Failure<'_>> {
         let mut failures: Vec<Failure<'_>> = Vec::new();
         for (nth, report) in self.reports.iter().enumerate() {
@@ -165,7 +166,9 @@ impl Ending<'_> {
             let (nth, found) = failure;
             // In parts per million, since integers can be ordered.
             let seeds = u128::from(self.reports[*nth].seeds_run.max(1));
-            (Reverse(u128::from(found.count) * 1_000_000 / seeds), size(failure))
+            let rank = self.reports[*nth].failures.iter().position(|it| std::ptr::eq(it, *found));
+            let rank = rank.filter(|_| self.reports[*nth].is_ranked()).unwrap_or(0);
+            (rank, Reverse(u128::from(found.count) * 1_000_000 / seeds), size(failure))
         });
         failures
     }
