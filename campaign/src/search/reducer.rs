@@ -200,7 +200,7 @@ fn forecast(runs: u64, each: Duration, left: Option<Duration>) -> String {
     let limit = left.filter(|left| *left < time);
     let limit = limit.map(|left| format!("; the time limit ends it in {}", words(left)));
     format!(
-        "shrinking takes about {}, in up to {}{}",
+        "shrinking may take about {} and {}{}",
         counted(runs, "run"),
         words(time),
         limit.unwrap_or_default()
@@ -215,7 +215,7 @@ mod tests {
     fn a_forecast_names_only_a_limit_that_comes_first() {
         let within =
             |limit| forecast(30, Duration::from_millis(2_450), Some(Duration::from_millis(limit)));
-        assert_eq!(within(90_000), "shrinking takes about 30 runs, in up to 1m 29s");
+        assert_eq!(within(90_000), "shrinking may take about 30 runs and 1m 29s");
         assert!(within(59_900).ends_with("1m 29s; the time limit ends it in 1m"));
     }
 }

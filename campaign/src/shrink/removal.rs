@@ -35,7 +35,7 @@ const STALLED: usize = 4;
 
 /// The usual number of runs for a list of this length.
 pub(crate) fn expected_runs(deviations: usize) -> u64 {
-    2 + 4 * u64::from((deviations + 1).ilog2())
+    2 + 6 * u64::from(deviations.max(1).ilog2())
 }
 
 /// Shrinks an expensive run. Returns nothing if it does not fail.

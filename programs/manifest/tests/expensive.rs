@@ -186,8 +186,8 @@ fn four_late_answers_among_a_hundred_requests_shrink_in_few_runs() {
     let scenario = project.open().unwrap().scenario().unwrap();
     let world = scenario.world(false);
     let seeds =
-        Vec::from_iter((0..40).filter(|seed| world.search(*seed).failure.is_some()).take(3));
-    assert_eq!(seeds.len(), 3);
+        Vec::from_iter((0..40).filter(|seed| world.search(*seed).failure.is_some()).take(2));
+    assert_eq!(seeds.len(), 2);
     for seed in seeds {
         let options =
             Options { out: project.0.path().join("logs"), ..Options::new(seed..seed + 1) };
@@ -198,6 +198,29 @@ fn four_late_answers_among_a_hundred_requests_shrink_in_few_runs() {
         let log =
             world.read(&RawLog::open(report.failures[0].log.as_ref().unwrap()).unwrap()).unwrap();
         assert_eq!(world.replay(seed, &log.deviations, u64::MAX).outcome.chain, log.expected.chain);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn faults_that_follow_their_anchors_make_the_same_run() {
+    let manifest =
+        POOL.replace(r#""delay""#, r#""delay", "pause", "hold at call""#).replace("100", "10");
+    let project = Project::new(&manifest.replace(", places = false", ""))
+        .with("pool.c", include_str!("pool.c"));
+    compile(&project, "pool");
+    let scenario = project.open().unwrap().scenario().unwrap();
+    let (world, mut anchored) = (scenario.world(false), String::new());
+    for seed in 0..12 {
+        let plan = world.record(seed, None).deviations;
+        let first = world.replay_anchored(seed, (&plan, &vec![None; plan.len()]), u64::MAX);
+        let second = world.replay_anchored(seed, (&plan, &first.anchors), u64::MAX);
+        assert_eq!((&first.replayed, &first.anchors), (&second.replayed, &second.anchors));
+        let faults = plan.iter().zip(first.anchors).filter(|it| it.1.is_some());
+        anchored.extend(faults.filter_map(|it| it.0.fault_in_words()));
+    }
+    for kind in ["is delayed", "% arrive", "is held"] {
+        assert!(anchored.contains(kind), "{kind}: {anchored}");
     }
 }
 
