@@ -13,6 +13,7 @@ use stormglass_kernel::Kernel;
 use stormglass_machine::{Kind, NodeId, RequestId, Rng, Time};
 use stormglass_simulator::internal::Pacing;
 use stormglass_simulator::internal::builder::Receivers;
+use stormglass_simulator::internal::strategy::Damage;
 use stormglass_simulator::{
     Asked, Checker, Cluster, Counters, Event, Failure, LoggedRequest, Reply,
 };
@@ -67,6 +68,11 @@ where
 
     /// True if a run may leave out all requests of the fault phase, so that a sweep can send its own.
     fn is_swept(&self) -> bool;
+
+    /// Its properties whose violations are no wrong data.
+    fn damages(&self) -> &'static [(&'static str, Damage)] {
+        &[]
+    }
 
     /// True if the test lists known defects.
     fn lists_defects(&self) -> bool {

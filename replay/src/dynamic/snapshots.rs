@@ -8,9 +8,9 @@
 //! reads the next order. If that has another beginning, the process ends, and its parent gets the order.
 
 use serde::{Deserialize, Serialize};
+use stormglass_simulator::Signature;
 use stormglass_simulator::internal::strategy::sweep::Swept;
-use stormglass_simulator::internal::{Link, Snapshots, Split};
-use stormglass_simulator::{Replayed, Signature};
+use stormglass_simulator::internal::{Anchored, Link, Snapshots, Split};
 
 use crate::child::wire::{receive, send};
 use crate::dynamic::pausable::Order;
@@ -21,7 +21,7 @@ use crate::dynamic::world::{AnyWorld, Simulate};
 const MOST_FAILURES: u32 = 3;
 
 /// A run, its totals, its [plan](AnyWorld::failing_plan) in JSON, and its [observations](AnyWorld::swept).
-type Finished = (Replayed, Totals, Option<String>, Option<Swept>);
+type Finished = (Anchored, Totals, Option<String>, Option<Swept>);
 
 #[derive(Serialize, Deserialize)]
 enum Reply {
