@@ -265,7 +265,7 @@ impl<'c> Comparison<'c> {
             return self.add_unless_chance(is_chance, trend, what);
         }
         match chance::explains(then.seeds, before, seeds, self.features) {
-            true if then.seeds == 0 => self.add(Trend::Same, what + TOO_FEW),
+            true if then.seeds == 0 || before == 0 => self.add(Trend::Same, what + TOO_FEW),
             true => {
                 let more = chance::enough(then.seeds, before, self.features) - seeds;
                 self.add(Trend::Same, format!("{what}{TOO_FEW}, {more} more would"));
@@ -291,8 +291,10 @@ impl<'c> Comparison<'c> {
             match same.min_by_key(|then| then.signature != *signature) {
                 None => {
                     let what = format!("a new failure, in {}: {signature}", counted(count, "seed"));
-                    let is_chance =
-                        !earlier.has_run(found.seed) && self.may_be_found(Seen::in_seeds(count));
+                    // The sweep does not depend on the seeds.
+                    let is_chance = now.swept_failures(found) == 0
+                        && !earlier.has_run(found.seed)
+                        && self.may_be_found(Seen::in_seeds(count));
                     self.undecided_failures += u64::from(is_chance);
                     self.add_unless_chance(is_chance, Trend::Worse, what);
                 }

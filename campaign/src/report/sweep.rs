@@ -10,13 +10,13 @@ use crate::results::{Share, SweptPart};
 use crate::words::{counted, rounded};
 
 /// The names of the figures of a sweep.
-const FIGURES: [&str; 7] =
-    ["requests", "steps", "broken steps", "runs", "runs left", "idle faults", "milliseconds"];
+const FIGURES: [&str; 8] =
+    ["requests", "incomplete lists", "steps", "broken steps", "runs", "runs left", "idle faults", "milliseconds"];
 
 /// The facts of a report on a sweep. `seeds` are the results of the seeds beside it.
 pub(super) fn facts_of_sweep(part: &SweptPart, seeds: &Share) -> Vec<(String, Tally)> {
     let (it, millis) = (part.sweep.completeness(), part.elapsed.as_millis() as u64);
-    let values = [it.requests, it.steps, it.broken, it.made, it.left, it.idle, millis];
+    let values = [it.requests, it.unlisted, it.steps, it.broken, it.made, it.left, it.idle, millis];
     let figures = FIGURES.into_iter().zip(values).map(|(name, total)| (CounterKind::Sweep(name).to_string(), 1, total));
     let failing = part.hits.iter().map(|(signature, hit)| {
         let seeds = seeds.hits.get(signature).map_or(0, |it| it.count);
@@ -57,7 +57,7 @@ impl Report {
     }
 
     pub(super) fn write_sweep(&self, out: &mut Formatter<'_>) -> fmt::Result {
-        let [requests, steps, broken, made, left, idle, millis] =
+        let [requests, unlisted, steps, broken, made, left, idle, millis] =
             FIGURES.map(|name| self.of_sweep(name).total);
         let (all, runs) = (counted(steps, "step"), counted(made, "run"));
         let owner = match requests {
@@ -68,6 +68,12 @@ impl Report {
         let time = rounded(millis as f64 / 1e3 / made.max(1) as f64 * left as f64);
         match (made, steps, left) {
             (0, ..) => Ok(()),
+            (.., 0) if unlisted > 0 => writeln!(
+                out,
+                "  sweep: {all} of {owner} had all their faults: {runs}; INCOMPLETE, since {} without \
+                 faults failed, or had too many steps or too little time",
+                counted(unlisted, "run")
+            ),
             (_, 0, 0) => writeln!(out, "  sweep: no step of {owner} can have a fault"),
             (_, 0, _) => writeln!(out, "  sweep: the steps of {owner} are not listed yet"),
             (.., 0) => writeln!(out, "  sweep: each of the {all} of {owner} was broken in each way: {runs}"),

@@ -88,6 +88,14 @@ impl Hit {
         }
     }
 
+    /// The flags of a short campaign that finds it again.
+    pub(crate) fn flags(&self) -> String {
+        match self.swept {
+            Some(turn) => format!("--seeds 1 --sweep {}", turn.position + 1),
+            None => format!("--seeds {}..{}", self.seed, self.seed.saturating_add(1)),
+        }
+    }
+
     /// Records its run, up to a fatal step if there is one.
     pub(crate) fn record(&self, world: &dyn AnyWorld) -> Recorded {
         world.select_swept(self.swept.map(|turn| turn.run));

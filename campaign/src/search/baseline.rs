@@ -58,7 +58,7 @@ fn failure_of(campaign: &Campaign<'_>, baseline: &Baseline, watch: Stopwatch) ->
     let time = campaign.limit.left().into_iter().chain(options.shrink_time).min();
     let limit = Limit::new(options.stop, time);
     let mut found = Found::new(&signature, hit.detail.clone(), SEED, 1);
-    complete(campaign, &signature, limit, &mut found, |found| {
+    complete(campaign, (&signature, &hit), limit, &mut found, |found| {
         let reducer = &mut Reducer::of_search(campaign, 1);
         record_and_reduce(campaign, (&signature, &hit), reducer, limit, found);
     });

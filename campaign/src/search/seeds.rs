@@ -68,12 +68,14 @@ pub(crate) fn search(
         let stage = Stage { campaign, compared, done, next, over, ended: &ended };
         let (mut length, mut sweeps) = (options.checkpoint, false);
         if let Some(sweeper) = sweeper.as_mut().filter(|it| !it.is_done()) {
-            let (turn, began, made) = (sweeper.next_turn(), Stopwatch::start(), sweeper.made());
+            let (turn, began, made) = (sweeper.next_turn(campaign.limit.left()), Stopwatch::start(), sweeper.made());
             stage.run((&mut progress, stalled), Some(turn), &|pause, under_way| {
                 sweeper.work(&stage, pause, under_way);
                 Share::default()
             });
             searched.swept = Some(sweeper.end_turn(began));
+            searched.part.elapsed = earlier + watch.elapsed();
+            journal.advance(searched.clone());
             // If no process can be started, a further turn would be in vain.
             sweeps = !sweeper.is_done() && sweeper.made() > made;
             length = sweeps.then_some(turn).or(length);
@@ -94,6 +96,7 @@ pub(crate) fn search(
     let end = match searched.part.share.seeds < wanted {
         true if options.stopped() || done.fails_fast() => End::Interrupted,
         true if done.runs_away() => End::Early,
+        _ if options.stopped() && sweeper.is_some_and(|it| !it.is_done()) => End::Interrupted,
         _ => End::Whole,
     };
     searched.end = Some(end);

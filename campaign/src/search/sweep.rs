@@ -49,8 +49,7 @@ impl Sweeper {
         let has_time = left.is_none_or(|left| left >= (time - left) * FEWEST_STARTS);
         let is_wanted = most > 0 && !options.beyond && has_time;
         let new = || is_wanted.then(|| Sweep::new(scenario.scenario())).flatten().map(SweptPart::new);
-        let turn = left.map_or(FIRST_TURN, |left| FIRST_TURN.min(left / 2));
-        Some(Sweeper { part: earlier.or_else(new)?.into(), most, turn })
+        Some(Sweeper { part: earlier.or_else(new)?.into(), most, turn: FIRST_TURN })
     }
 
     fn lock(&self) -> MutexGuard<'_, SweptPart> {
@@ -66,10 +65,10 @@ impl Sweeper {
         self.lock().sweep.is_done(self.most)
     }
 
-    /// The length of the next turn of the sweep, and of that of the seeds after it.
-    pub(super) fn next_turn(&mut self) -> Duration {
+    /// The length of the next turn of the sweep, and of that of the seeds after it, with so much time left.
+    pub(super) fn next_turn(&mut self, left: Option<Duration>) -> Duration {
         let next = self.turn.saturating_mul(2);
-        std::mem::replace(&mut self.turn, next)
+        std::mem::replace(&mut self.turn, next).min(left.map_or(Duration::MAX, |left| left / 2))
     }
 
     /// Adds the real time of a turn, and returns the results so far.
@@ -102,14 +101,15 @@ impl Sweeper {
         let swept = ended.swept.take().unwrap_or_default();
         let recorded = ended.plan.is_some().then(|| ended.clone());
         let failure = judge(ended, None).map(|(it, hit)| (it, Hit { swept: Some(turn), ..hit }));
+        let is_new = failure.as_ref().is_some_and(|(it, hit)| !hit.is_known(it, options));
         let mut part = self.lock();
         let step = part.sweep.step_of(&turn).map(str::to_owned);
-        part.sweep.add(scenario.scenario(), turn, swept, failure.is_some());
+        part.sweep.add(scenario.scenario(), turn, swept, is_new);
         done.note_sweep(part.sweep.completeness());
         let Some((signature, hit)) = failure else { return };
         hit.clone().add_to(&mut part.hits, signature.clone());
         drop(part);
-        if !hit.is_known(&signature, options) && done.distinct(&signature) {
+        if is_new && done.distinct(&signature) {
             let name = scenario.name();
             step.inspect(|step| done.say(&format!("{name}: a fault at this step fails: {step}")));
             stage.announce(&signature, &hit, recorded);

@@ -45,11 +45,10 @@ pub(crate) fn triage(
         if hit.is_known(signature, options) {
             known.push(found);
         } else if hit.seed > last_shrunk {
-            let seed = hit.seed;
             found.log = journal.log(signature);
             found.trouble = Some(format!(
-                "more than {MOST_SHRUNK} distinct failures: --seeds {seed}..{} shrinks this one",
-                seed.saturating_add(1)
+                "more than {MOST_SHRUNK} distinct failures: {} shrinks this one",
+                hit.flags()
             ));
             add_suspect(campaign, signature, found, &mut failures);
         } else if journal.restore(signature, &mut found) {
@@ -77,7 +76,7 @@ pub(crate) fn triage(
             lacked.filter_map(|it| it.absent_from(signature)).for_each(|it| journal.withdraw(&it));
             let own =
                 if may_hide && !options.fail_fast { limit.map(|time| time / 2) } else { limit };
-            complete(campaign, signature, own, &mut found, |found| {
+            complete(campaign, (signature, hit), own, &mut found, |found| {
                 record_and_reduce(campaign, (signature, hit), &mut reducer, own, found);
             });
             let hidden =
@@ -93,7 +92,7 @@ pub(crate) fn triage(
 /// Lets `reduce` write the log of a failure within a limit, and writes its page.
 pub(super) fn complete(
     campaign: &Campaign<'_>,
-    signature: &Signature,
+    (signature, hit): (&Signature, &Hit),
     limit: Limit,
     found: &mut Found,
     reduce: impl FnOnce(&mut Found),
@@ -106,7 +105,7 @@ pub(super) fn complete(
         }
     });
     if finished.is_none() {
-        leave_unshrunk(campaign, signature, found);
+        leave_unshrunk(campaign, (signature, hit), found);
     }
 }
 
@@ -180,21 +179,21 @@ fn hidden_failure(
     if journal.restore(&hidden, &mut found) {
         return Some(found);
     }
-    complete(campaign, &hidden, limit, &mut found, |found| {
+    let own = Hit::new(found.seed, 0, String::new());
+    complete(campaign, (&hidden, &own), limit, &mut found, |found| {
         reducer.reduce(world, &hidden, (run, &[]), limit, found)
     });
     Some(found)
 }
 
 /// Completes a failure whose runs were cancelled.
-fn leave_unshrunk(campaign: &Campaign<'_>, signature: &Signature, found: &mut Found) {
+fn leave_unshrunk(campaign: &Campaign<'_>, (signature, hit): (&Signature, &Hit), found: &mut Found) {
     let cause = if campaign.options.stopped() { "the interrupt" } else { "the time limit" };
     found.log = campaign.journal.log(signature);
     found.trouble = Some(match found.log {
         Some(_) => format!("not shrunk: {cause} came first"),
         None => {
-            let (seed, end) = (found.seed, found.seed.saturating_add(1));
-            format!("there is no log: {cause} came first; --seeds {seed}..{end} writes it")
+            format!("there is no log: {cause} came first; {} writes it", hit.flags())
         }
     });
 }
@@ -276,7 +275,7 @@ pub(super) fn record_and_reduce(
 ) {
     let Campaign { scenario, options, ref journal, .. } = *campaign;
     if signature.property == NOT_DETERMINISTIC {
-        return not_deterministic(scenario, options, found);
+        return not_deterministic(scenario, options, hit, found);
     }
     if hit.fatal.is_some() {
         return journal.finish_fatal(signature, hit, found);
@@ -297,7 +296,7 @@ pub(super) fn record_and_reduce(
     if !same(&recorded.outcome) || !replayed.is_same_run(&recorded.outcome) {
         found.detail =
             format!("a second run of this seed differs; the first violated: {signature}");
-        return not_deterministic(scenario, options, found);
+        return not_deterministic(scenario, options, hit, found);
     }
     let plan = world.to_json(&recorded.deviations).and_then(|plan| within_bounds.of_json(&plan));
     let (world, plan) = match plan {
@@ -315,10 +314,12 @@ pub(super) fn record_and_reduce(
 const TRIES: u32 = 8;
 
 /// Reports a failure that may not happen again, with the first step in which two runs of its seed differ.
-fn not_deterministic(scenario: Tested<'_>, options: &Options, found: &mut Found) {
+fn not_deterministic(scenario: Tested<'_>, options: &Options, hit: &Hit, found: &mut Found) {
     NOT_DETERMINISTIC.clone_into(&mut found.property);
     NOT_DETERMINISTIC.clone_into(&mut found.signature);
-    found.difference = options.world(scenario).first_difference(options.beyond, found.seed, TRIES);
+    let world = options.world(scenario);
+    world.select_swept(hit.swept.map(|turn| turn.run));
+    found.difference = world.first_difference(options.beyond, found.seed, TRIES);
     let advice = "look for hash maps, clocks, threads and shared state";
     let reason = scenario.isolation().and_then(|isolation| isolation.why_processes_differ());
     found.trouble = Some(match (&found.difference, reason) {

@@ -195,16 +195,19 @@ impl<'s> Runner<'s> {
                 Polled::Nothing | Polled::End => break,
             }
         }
+        let was_slow = worker.is_silent(self.shared_limit.get());
         self.worker = None;
         let task = &Task { swept: Some(run), ..self.task.clone() };
         let examined = examine(launch, task, Subject::Seed(SEED), self.step_limit, &|| true);
         self.restart();
         match examined {
             // The run takes longer than the limit, and comes to an end. Only an untraced run lists its steps.
-            Examined::Ended(ended) => {
+            Examined::Ended(_) if was_slow => {
                 self.shared_limit.raise(self.shared_limit.get());
-                Some(*ended)
+                self.worker.as_ref()?;
+                self.wait_for_swept(run)
             }
+            Examined::Ended(ended) => Some(*ended),
             Examined::Fatal(step) => Some(up_to(self.scenario, task, SEED, step)),
             Examined::Unknown => None,
         }

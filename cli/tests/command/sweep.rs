@@ -67,7 +67,7 @@ fn a_lost_answer_shows_a_repeated_effect() {
 #[test]
 #[ignore = "slow"]
 fn a_held_request_shows_a_race_with_its_copy() {
-    assert_found("race", "results are consistent", &["delayed"]);
+    assert_found("race", "results are consistent", &["delayed"; 2]);
     assert_found("busy", "SIGABRT", &["a sync takes {100} ms"]);
 }
 
@@ -112,6 +112,16 @@ fn a_correct_system_passes_a_whole_sweep_on_any_number_of_threads() {
     for key in ["seeds_run", "chains", "events", "coverage"] {
         assert_eq!(one[key], alone[key], "{key}");
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_report_without_seeds_is_compared_with_a_later_one() {
+    let earlier = report(&counter("retry"), "--seeds 1 --sweep all --fail-fast").to_string();
+    let repaired = counter("none");
+    fs::write(repaired.path().join("old.json"), earlier).expect("the folder is writable");
+    let ran = stormglass(repaired.path(), "campaign stormglass.toml --seeds 7..8 --compare old.json");
+    assert!(ran.code == 0 && ran.out.contains("no longer fails"), "{ran:?}");
 }
 
 #[test]

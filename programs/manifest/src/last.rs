@@ -52,10 +52,13 @@ impl LastWorkload<Request, Answer> for Clients {
         changes
     }
 
-    fn examples(&self, number: u64) -> Vec<(String, Request)> {
+    fn examples(&self, first: u64) -> Vec<(String, Request)> {
         let Workload { checker, listed } = &self.workload;
-        let changes = checker.iter().flat_map(|it| it.changes(&mut || number));
-        let listed = listed.iter().map(|it| numbered(it, number as u32));
+        let mut numbers = first..;
+        let mut number = || numbers.next().expect("the range has no end");
+        let changes = checker.as_ref().map(|it| it.changes(&mut number)).unwrap_or_default();
+        let (changes, shared) = (changes.into_iter(), number() as u32);
+        let listed = listed.iter().map(|it| numbered(it, shared));
         let named = |request: Request| Some((type_of(&body(&request)?).to_owned(), request));
         let mut seen = BTreeSet::new();
         let all = changes.chain(listed).chain(self.reads()).filter_map(named);

@@ -30,8 +30,11 @@ const TURN: Duration = Duration::from_micros(1);
 /// The numbers of a steady load stay below this one.
 const AFTER_LOAD: u64 = 100_000_000;
 
-/// The swept requests for which the workload has no numbers left get them from here on. No repetition reaches them.
-const FURTHER_SWEPT: u64 = 100_000;
+/// The distance of the numbers of two rounds of swept requests. It divides by any small number of keys, so that all
+/// rounds choose the same keys.
+const NUMBERS_OF_ROUND: u64 = 12;
+/// The first round takes the numbers of the workload, and the others begin here. No last request reaches them.
+const FURTHER_ROUNDS: u64 = 120_000;
 
 /// The last requests of a workload.
 pub trait LastWorkload<Q: Kind, A>: Send + Sync {
@@ -46,8 +49,8 @@ pub trait LastWorkload<Q: Kind, A>: Send + Sync {
     /// A change of each type. `number` returns a number that no request has.
     fn changes(&self, number: &mut dyn FnMut() -> u64) -> Vec<Q>;
 
-    /// A named request of each type for the sweep, the changes first. They have this number.
-    fn examples(&self, _number: u64) -> Vec<(String, Q)> {
+    /// A named request of each type for the sweep, the changes first. They have a few numbers from `first` on.
+    fn examples(&self, _first: u64) -> Vec<(String, Q)> {
         Vec::new()
     }
 
@@ -214,9 +217,10 @@ where
         }
     }
 
-    fn example(&self, kind: u32, nth: u64, client: u32, at: Duration) -> Option<Asked<Q>> {
-        let number = if nth <= self.used_numbers() { nth } else { FURTHER_SWEPT + nth };
-        let (_, request) = self.last().workload.examples(number).into_iter().nth(kind as usize)?;
+    fn example(&self, (round, kind): (u32, u32), client: u32, at: Duration) -> Option<Asked<Q>> {
+        let has_room = round == 0 && self.used_numbers() >= NUMBERS_OF_ROUND;
+        let first = if has_room { 1 } else { FURTHER_ROUNDS + NUMBERS_OF_ROUND * u64::from(round) + 1 };
+        let (_, request) = self.last().workload.examples(first).into_iter().nth(kind as usize)?;
         Some(Asked { client, at, node: NodeId(self.client_nodes().nth(client as usize)?), request })
     }
 

@@ -237,7 +237,9 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
     }
 
     fn transcript(&self, beyond: bool, seed: u64, fatal: Option<&FatalStep>) -> Transcript {
-        Transcript::of(world(self.world.borrow().scenario(), beyond), seed, fatal)
+        let mut new = world(self.world.borrow().scenario(), beyond);
+        new.select_swept(self.world.borrow().selected_swept());
+        Transcript::of(new, seed, fatal)
     }
 
     fn run(&self, seed: u64, plan: &[Deviation], until: Until<'_>) -> Run {

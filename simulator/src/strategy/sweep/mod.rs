@@ -129,4 +129,6 @@ pub struct Swept {
     request: Option<(Duration, Duration)>,
     /// Number of the faults that have occurred.
     faults: u32,
+    /// Its request has begun, and the list has all steps.
+    is_whole: bool,
 }

@@ -102,6 +102,8 @@ pub struct Turn {
 pub struct Completeness {
     /// Number of the types of requests.
     pub requests: u64,
+    /// Number of the runs without faults that have not listed all their steps, for example since they have failed.
+    pub unlisted: u64,
     /// Number of the steps that are known so far.
     pub steps: u64,
     /// Number of those that have had all their faults.
@@ -161,7 +163,7 @@ impl Sweep {
         self.under_way -= 1;
     }
 
-    /// Ends a run. No further run builds on one that `has_failed`.
+    /// Ends a run. No further run builds on one that `has_failed`, other than by a known defect.
     pub fn add(&mut self, scenario: &dyn AnyScenario, turn: Turn, swept: Swept, has_failed: bool) {
         let Turn { run, target, .. } = turn;
         (self.under_way, self.made) = (self.under_way - 1, self.made + 1);
@@ -171,6 +173,8 @@ impl Sweep {
         match target {
             _ if has_failed => {}
             None => self.listed[turn.position as usize] = swept,
+            // A second fault could double the back-off from so long an outage.
+            Some(_) if run.fault.is_some_and(|it| it.way == Way::Silence) => {}
             Some(target) => self.note_recovery(turn, self.targets[target].key, swept.steps),
         }
         if let Some(bounds) = Bounds::of(scenario).filter(|_| self.is_done(u64::MAX)) {
@@ -224,7 +228,7 @@ impl Sweep {
         }
         runs.sort_by_key(|(stage, ..)| *stage);
         runs.into_iter().for_each(|(_, run, target)| self.push(run, target));
-        self.listed = vec![Swept::default(); listed.len()];
+        self.listed = listed.iter().map(|it| Swept { is_whole: it.is_whole, ..Swept::default() }).collect();
         self.wave = Wave::FirstFaults;
     }
 
@@ -255,6 +259,7 @@ impl Sweep {
     pub fn completeness(&self) -> Completeness {
         Completeness {
             requests: self.listed.len() as u64 - 1,
+            unlisted: self.listed.iter().filter(|it| !it.is_whole).count() as u64,
             steps: self.targets.len() as u64,
             broken: self.targets.iter().filter(|it| it.left == 0).count() as u64,
             made: self.made,
@@ -304,7 +309,8 @@ impl<'s> Bounds<'s> {
             (None, _) => Duration::ZERO,
             (Some(first), Sequel::Fault(second)) => end_of(first).max(end_of(second)),
             (Some(first), Sequel::Repetition { times, interval, .. }) => {
-                first.at + interval * times
+                // The faults also hit the retries of the system, whose back-off then grows as in one long outage.
+                first.at + self.strategy.span_of_outage(interval * times + first.lasts)
             }
             (Some(first), _) => end_of(first),
         };
@@ -348,7 +354,7 @@ impl<'s> Bounds<'s> {
         let repeated = |stage: Stage, fault: Break| {
             let request = awaiting?;
             let interval = whole_millis(took(request) * 2 + fault.lasts) + MILLISECOND;
-            let fitting = self.latest.saturating_sub(step.at).as_millis() / interval.as_millis();
+            let fitting = self.strategy.room(step.at, self.latest).saturating_sub(fault.lasts).as_millis() / interval.as_millis();
             let times = fitting.min(REPETITIONS.into()) as u32;
             let is_only_pass = of(request).steps.iter().filter(|it| it.place == step.place).count() == 1;
             let sequel = Sequel::Repetition { times, interval, is_only_pass };

@@ -34,19 +34,17 @@ impl SweptRun {
         let types = workload.map_or(1, |it| it.requests.len() as u32);
         let phase = settings.storm - scenario.warm_up();
         let (first, interval) = (whole_millis(phase / LEAD), whole_millis(phase / SHARE / types));
-        let mut numbers = 1..;
-        let mut ask = |client, kind, at| {
-            asked.extend(numbers.next().and_then(|nth| last.example(kind, nth, client, at)));
-        };
+        let mut ask = |client, kind, at| asked.extend(last.example(kind, client, at));
         (0..=own).for_each(|kind| {
-            ask(0, kind, scenario.warm_up() + first + interval.min(INTERVAL) * kind);
+            ask(0, (0, kind), scenario.warm_up() + first + interval.min(INTERVAL) * kind);
         });
         let Some(fault) = self.fault else { return };
         let after = whole_millis(fault.at) + MILLISECOND;
         match self.sequel {
-            Sequel::Request(other) => ask(1, other, after),
+            // A type that has not been sent yet can concern the same data as the held request.
+            Sequel::Request(other) => ask(1, (u32::from(other <= own), other), after),
             Sequel::Repetition { times, interval, .. } => {
-                (1..times).for_each(|nth| ask(0, own, after + interval * nth));
+                (1..times).for_each(|nth| ask(0, (nth, own), after + interval * nth));
             }
             Sequel::Nothing | Sequel::Fault(_) => {}
         }

@@ -93,9 +93,9 @@ impl Tracker {
         let fault = self.current(self.chosen).filter(|it| it.way != Way::Stop)?;
         let is_due = match (self.chosen, self.run.sequel, self.broken) {
             (0, ..) | (1, Sequel::Fault(_), _) => self.passed == fault.step + 1,
-            (_, Sequel::Repetition { times, is_only_pass, .. }, Some((first, end))) => {
+            (_, Sequel::Repetition { times, interval, is_only_pass }, Some((first, end))) => {
                 let is_same = pass.key == first.key || is_only_pass && pass.place == first.place;
-                is_same && self.chosen < times && now > end
+                is_same && self.chosen < times && now > end && now < fault.at + interval * times
             }
             _ => false,
         };
@@ -135,6 +135,11 @@ impl<S: Scenario> World<'_, S> {
         self.swept = run;
     }
 
+    /// The run that is [selected](World::select_swept).
+    pub fn selected_swept(&self) -> Option<SweptRun> {
+        self.swept
+    }
+
     /// The observations of the last search, if it was a swept run.
     pub fn swept(&self) -> Option<Swept> {
         let aims = self.sites.as_deref().and_then(Sites::search_state::<Aims>)?;
@@ -152,6 +157,7 @@ impl<S: Scenario> World<'_, S> {
             });
             (Duration::from_nanos(call.invoked.nanoseconds), end)
         });
-        Some(Swept { steps, request, faults: aims.tries })
+        let is_whole = steps.len() < MOST_STEPS && request.is_some() == tracker.run.request.is_some();
+        Some(Swept { steps, request, faults: aims.tries, is_whole })
     }
 }
