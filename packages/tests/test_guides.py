@@ -64,7 +64,7 @@ def abridged(failure: str) -> str:
     verdict = failure.splitlines(keepends=True)[:2]
     verdict[1:] = re.findall(r"^ {4}in the log: .*\n", failure, re.MULTILINE)[:1] or verdict[1:]
     printed = re.findall(r"^ {6}printed .*\n(?: {17}.*\n)*", failure, re.MULTILINE)[:1]
-    causes = re.findall(r"^ {6}it takes .*\n(?: {16}.*\n)*", failure, re.MULTILINE)[:1]
+    causes = re.findall(r"^ {6}(?:it takes|run has) .*\n(?: {16}.*\n)*", failure, re.MULTILINE)[:1]
     if len(lines := "".join(causes).splitlines(keepends=True)) > 6:
-        causes = ["      it takes  …\n", *lines[-5:]]
+        causes = [f"{lines[0][:16]}…\n", *lines[-5:]]
     return "".join([*verdict, *printed, *causes, "\n", *re.findall(r"^to .*\n", failure, re.MULTILINE)[:2]])

@@ -1,15 +1,19 @@
 //! Shows programs to stories, debuggers and snapshots. A search uses none of this.
 
 use std::cell::Cell;
+use std::rc::Rc;
 
-use stormglass_kernel::{Packet, Segment};
+use stormglass_kernel::internal::{Class, Family, NamedFault};
+use stormglass_kernel::{Kernel, Packet, Segment};
 use stormglass_machine::{Machine, Time};
 use stormglass_simulator::internal::{
-    Activity, AtBreakpoint, Breakpoint, FileCall, Payload, ProgramInfo,
+    Activity, AtBreakpoint, Breakpoint, Connection, FileCall, Gravity, Payload, ProgramInfo,
+    Unsynced,
 };
 
 use crate::Program;
 use crate::output::lines_of;
+use crate::preemption::names::kind_of;
 use crate::running::Running;
 
 /// Most functions that are listed of a stack.
@@ -24,6 +28,8 @@ pub(crate) struct Inspection {
     /// The progress of the current step after each of its calls on files.
     progress: Vec<[usize; 2]>,
     pause: Cell<Option<AtBreakpoint>>,
+    /// The observer shares this, since a crash drops the program before the observer learns of it.
+    unsynced: Rc<Cell<Unsynced>>,
     /// If the observer leaves a list here, it gets the ends of all waits and timers.
     pub(crate) deadlines: Cell<Option<Vec<Time>>>,
 }
@@ -75,6 +81,15 @@ impl Inspection {
         }
     }
 
+    /// Notes the files that a power failure may damage, if so many records and packets of the last step are undone.
+    pub(crate) fn note_unsynced(&self, kernel: &Kernel, records: usize, packets: usize) {
+        if self.notes_activity.get() {
+            let [cached, all] = kernel.unsynced_files(records + packets);
+            self.unsynced
+                .set(Unsynced { cached, records: all.into_iter().skip(records).collect() });
+        }
+    }
+
     /// Notes output of the current step.
     pub(crate) fn add_printed(&mut self, printed: &str) {
         if self.notes_activity.get() {
@@ -92,8 +107,13 @@ where
     ProgramInfo {
         is_of_manifest,
         note_activity: |program| program.inspection.notes_activity.set(true),
-        activity: |program| program.inspection.activity.take(),
+        activity: |program| Activity {
+            unsynced: program.inspection.unsynced.clone(),
+            ..program.inspection.activity.take()
+        },
         payload,
+        gravity,
+        connections: |program| program.running.iter_mut().flat_map(connections).collect(),
         threads: |program| {
             program
                 .running
@@ -109,11 +129,43 @@ where
 }
 
 fn payload(packet: &Packet) -> Payload {
+    let connection = match packet.segment {
+        Segment::Data { connection, .. } => Some(connection),
+        _ => None,
+    };
     match packet.data_in_brief() {
-        Some((text, is_opaque)) => Payload::Data { text, is_opaque, is_reply: packet.is_reply() },
+        Some((text, is_opaque)) => {
+            Payload::Data { text, is_opaque, is_reply: packet.is_reply(), connection }
+        }
         None if matches!(packet.segment, Segment::Reset(_)) => Payload::Reset,
         None => Payload::Handshake,
     }
+}
+
+fn gravity(site: &str) -> Gravity {
+    use Family::*;
+    let Some(NamedFault { family, .. }) = NamedFault::read(site) else {
+        return kind_of(site).map_or(Gravity::Error, |kind| Gravity::Noise(kind.to_owned()));
+    };
+    match family {
+        CONNECTION_RESET | CONNECTION_FORGOTTEN | GRACEFUL_STOP => Gravity::Outage,
+        UNWRITTEN_PAGES | FLIPPED_BIT | CUT_FILE | EMPTY_DISK | NEW_CONTAINER => Gravity::Error,
+        _ if family.row().class == Class::Error && family != RANDOM_CHOICE => Gravity::Error,
+        _ => Gravity::Noise(family.row().name()),
+    }
+}
+
+fn connections(running: &mut Running) -> impl Iterator<Item = Connection> {
+    let node = running.kernel().node();
+    running.kernel().list_connections().into_iter().map(move |it| Connection {
+        node,
+        peer: it.peer,
+        number: it.number,
+        port: it.port,
+        is_service: it.is_service,
+        is_forgotten: it.is_forgotten,
+        is_awaited: it.is_awaited,
+    })
 }
 
 /// Describes each thread with its stack. Threads with equal stacks are counted.

@@ -90,7 +90,8 @@ pub use picture::drawing::Picture;
 pub use picture::stored::StoredStory;
 pub use story::decisive::DecisiveSteps;
 pub use story::lines::Form;
-pub use story::summary::{Need, Summary};
+pub use story::stored::Need;
+pub use story::summary::Summary;
 pub use story::timeline::{NodeState, Step, Timeline};
 pub use story::watch::{Story, script};
 // Hidden items that 0.1.1 has at these paths.
@@ -114,8 +115,8 @@ pub mod internal {
     pub use crate::dynamic::totals::as_list;
     pub use crate::files::read::unicode;
     pub use crate::matching::replay::is_story;
-    pub use crate::story::decisive::split_number;
     pub use crate::story::roles::Role;
+    pub use crate::story::stored::SummaryStep;
     pub use crate::text::escape::{shown_line, shown_lines};
     pub use crate::text::heading::heading;
     pub use crate::trace::printed::Printed;

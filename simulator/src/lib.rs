@@ -154,7 +154,8 @@ pub mod internal {
     pub use crate::scenario::isolation::{Link, Snapshots, Split};
     pub use crate::scenario::names::Names;
     pub use crate::scenario::program_info::{
-        Activity, AtBreakpoint, Breakpoint, DEADLOCK, FileCall, Payload, ProgramInfo,
+        Activity, AtBreakpoint, Breakpoint, Connection, DEADLOCK, FileCall, Gravity, Payload,
+        ProgramInfo, Unsynced,
     };
     pub use crate::scenario::{MEASUREMENTS, USUAL_STEP_LIMIT};
     pub use crate::world::clients::last::{Demand, FollowUp, LastRequests};

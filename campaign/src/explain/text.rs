@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use stormglass_replay::internal::{shown_lines, split_number};
+use stormglass_replay::internal::{SummaryStep, shown_lines};
 use stormglass_replay::{DecisiveSteps, Form, shown, write_line};
 use stormglass_simulator::span_in_words;
 
@@ -39,7 +39,7 @@ impl Explanation {
         }
         // A step can raise the chance of a failure that also happens without it. It is not listed as both.
         let named = self.summary.steps.iter().chain(self.turn.as_ref().map(|turn| &turn.step));
-        let named = Vec::from_iter(named.filter_map(|step| Some(split_number(step)?.0)));
+        let named = Vec::from_iter(named.filter_map(|step| SummaryStep::read(step).number));
         let others = irrelevant.iter().filter(|number| !named.contains(number));
         let numbers = Vec::from_iter(others.map(usize::to_string));
         if !numbers.is_empty() {

@@ -74,6 +74,7 @@ pub mod internal {
     pub use crate::network::dialed::Dialed;
     pub use crate::network::hosts::Zone;
     pub use crate::network::kinds::is_unclassified;
+    pub use crate::network::listing::ListedConnection;
     pub use crate::process::commands::CommandEnd;
     pub use crate::process::endings;
     pub use crate::process::preemption;

@@ -33,6 +33,16 @@ fn samples() -> Vec<(Vec<u8>, (u16, u16), &'static str)> {
             "200 a",
         ),
         (b"add 1\r\n".into(), REQUEST, "add 1"),
+        (
+            postgres(&[&[
+                &b"QSELECT t.a, "[..],
+                &b"\"t\".\"b\" AS c, ".repeat(40),
+                b"t.z FROM t WHERE a IN (1, 2, 3, 4) AND b = 'w, x, y, z'\0",
+            ]
+            .concat()]),
+            REQUEST,
+            "SELECT t.a, …, t.z FROM t WHERE a IN (1, 2, 3, 4) AND b = 'w, x, y, z'",
+        ),
         (postgres(&[b"QSELECT 1\n  FROM t\0"]), REQUEST, "SELECT 1 FROM t"),
         (
             postgres(&[b"Ps\0SELECT $1\0\0\0", bind, b"S"]),

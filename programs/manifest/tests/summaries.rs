@@ -69,7 +69,20 @@ fn a_summary_begins_with_unusual_output_follows_the_request_and_folds_the_judge(
         r#"finally-0 checks with 9 requests; the last one, to web-0: "GET /order" → "404""#,
         r#""GET /jobs"; never again"#,
     ];
-    assert_has(&summary, &steps, &["harmless", "from finally-0"]);
+    assert_has(
+        summary.split("  compared  ").next().unwrap(),
+        &steps[..4],
+        &["harmless", "from finally-0"],
+    );
+    assert_has(&summary, &steps[4..], &[]);
+    let (_, compared) = summary.split_once("  compared  ").expect("it has one fault");
+    let (with, without) = compared.split_once("only without it:").expect("the worker goes on");
+    assert_has(
+        with,
+        &["at 2s the runs with and without the fault part here", "CRASHES"],
+        &["POST"],
+    );
+    assert_has(without, &[r#"web-0 receives from worker-0: "GET /jobs""#], &["CRASHES"]);
     assert_has(&stored, &["\n    Stapel:\n      in <poll>\n"], &[]);
     assert_has(&full, &["|   in <poll>\n"], &[]);
     assert_has(&page, &["<samp>Stapel:\n  in &lt;poll&gt;", "It lacks: web-0 crashes"], &[]);
@@ -166,4 +179,66 @@ fn interrupted_writes_to_one_file_are_done_in_part() {
     let all = interrupted("dd if=/dev/zero of=a bs=5000 count=2 oflag=sync status=none; mkdir b");
     let is_half = |[_, rest]: &[String; 2]| rest.contains("5000 bytes left");
     assert!(all.iter().any(|it| is_half(it) && it[0].contains("to /tmp/a, in part")), "{all:#?}");
+}
+
+fn power_failure(at: Duration) -> Deviation {
+    let down = Duration::from_millis(10);
+    Deviation::Crash(Crash { nodes: vec![NodeId(0)], at, after_effects: None, down, lose: 1_000 })
+}
+
+/// The summary and the stored story of the run of a project with these faults.
+fn with_faults(project: &Project, faults: impl IntoIterator<Item = Deviation>) -> [String; 2] {
+    let scenario = project.open().unwrap().scenario().unwrap();
+    let world = scenario.world(false);
+    let mut plan = world.record(0, None).deviations;
+    plan.retain(|it| matches!(it, Deviation::Request { .. }));
+    plan.extend(faults);
+    let log = world.log_of(0, plan, None).expect("it fails");
+    let summary = world.unproven_summary_of(&log).unwrap().lines(Form { width: 900, full: false });
+    [summary.join("\n"), log.story.join("\n")]
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_run_that_is_not_shrunk_begins_with_its_outages_and_counts_its_noise() {
+    let script = "cd /tmp; echo >> starts; sync starts; echo > synced; sync synced
+        [ $(wc -l < starts) = 2 ] && printf 'Stapel:\\n  in main\\n'
+        [ $(wc -l < starts) = 5 ] && for n in $(seq 50); do echo $n > synced; sync synced; done
+        sleep 0.2; echo 1 > orders; sleep 99";
+    let manifest = r#"name = "log"
+        faults = { only = [], lasts = "6s", recovery = "1s" }
+        nodes.db.run = "sh db.sh"
+        checks.finally = "false""#;
+    let project = Project::new(manifest).with("db.sh", script);
+    let site = "a sync takes {5} ms".to_owned();
+    let slow = |nth| Deviation::Site(SiteFires { node: NodeId(0), site: site.clone(), nth });
+    let outages = [4, 1, 3, 2].map(|at| power_failure(Duration::from_secs(at)));
+    let [summary, story] = with_faults(&project, (10..60).map(slow).chain(outages));
+    let first = "  run has   db-0 crashes in a power failure at 1s";
+    assert!(summary.lines().nth(1).unwrap().starts_with(first), "{summary}");
+    for text in [summary, story] {
+        assert_eq!(text.matches("CRASHES in a power failure").count(), 4, "{text}");
+        let present = ["50 small faults: 50 × slow sync", " of /tmp/orders"];
+        assert_has(&text, &present, &["it takes", "a sync takes", "Stapel", "of /tmp/synced"]);
+    }
+}
+
+#[test]
+fn a_wait_on_a_connection_that_the_peer_has_lost_is_named() {
+    // The server waits for the first connection, and so never answers the second.
+    let project = shop(
+        r#"name = "wait"
+        faults = { only = [], lasts = "3s", recovery = "1s" }
+        nodes.web.run = "./shop web"
+        nodes.worker.run = "bash -c 'sleep 1; exec 3<>/dev/tcp/web/80 4<>/dev/tcp/web/80; echo job >&4; read <&4; sleep 99'"
+        checks.finally = "false""#,
+    );
+    let wait = "on a connection to web-0 (port 80) that web-0 has lost";
+    let [summary, story] = with_faults(&project, [power_failure(Duration::from_secs(2))]);
+    assert_has(&summary, &["worker-0 has waited since 1.0", wait, r#"it sends "job""#], &[]);
+    assert_has(&story, &["worker-0 has waited since"], &[]);
+    // A kill closes the connection, and without a fault the server still has it.
+    for faults in [vec![crash(Duration::from_millis(10))], Vec::new()] {
+        assert_has(&with_faults(&project, faults)[0], &[], &["has waited"]);
+    }
 }

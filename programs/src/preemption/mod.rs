@@ -1,6 +1,6 @@
 //! Connects the preemption of a node's threads with the seed or the list of a run.
 
-mod names;
+pub(crate) mod names;
 mod tables;
 
 use std::collections::BTreeSet;

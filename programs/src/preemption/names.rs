@@ -62,6 +62,13 @@ pub(super) fn describe(mut preempted: Preempted, tables: &Tables) -> (String, Ac
     (format!("{start}{text}"), Account { preempted, text, executable })
 }
 
+/// The kind of the preemption that a log or an event names, as in the names of its families. `None` for another fault.
+pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
+    let begins = |start: &str| start.split('{').next().is_some_and(|it| name.starts_with(it));
+    let kinds = [(GIVES_WAY, "give way"), (IS_HELD, "hold"), (ALONE_IS_HELD, "hold")];
+    kinds.into_iter().find(|(start, _)| begins(start)).map(|(_, kind)| kind)
+}
+
 /// Names the threads of a preemption, and its function and line.
 #[derive(Debug)]
 pub(super) struct Account {

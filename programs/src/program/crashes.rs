@@ -79,7 +79,9 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         let is_record = |it: &&Effect<M>| matches!(it, Effect::Write(_) | Effect::Checkpoint(_));
         let records = undone.iter().filter(is_record).count();
         let packets = undone.iter().filter(|it| matches!(it, Effect::Send { .. })).count();
-        let (recent, changes) = self.running.as_mut()?.kernel().written_back(records + packets);
+        let kernel = self.running.as_mut()?.kernel();
+        self.inspection.note_unsynced(kernel, records, packets);
+        let (recent, changes) = kernel.written_back(records + packets);
         Some((recent.saturating_sub(records), changes))
     }
 }

@@ -233,11 +233,14 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
         let mut traced = Traced::of(recorder, digests, &|observer| {
             self.observe(seed, Some(plan), until, observer)
         });
-        let world = self.world.borrow();
+        let mut world = self.world.borrow_mut();
         if let Some(info) = world.scenario().program_info() {
             traced
                 .trace
                 .add_last_activity(|node| world.get(node).map(info.activity).unwrap_or_default());
+            traced
+                .trace
+                .add_dead_connections(|| world.machines_mut().flat_map(info.connections).collect());
         }
         Traced { inputs: world.scenario().inputs(), ..traced }
     }

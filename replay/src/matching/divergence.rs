@@ -6,7 +6,8 @@ use stormglass_simulator::Deviation;
 use crate::dynamic::runs::Until;
 use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
-use crate::story::decisive::{describe, numbered};
+use crate::story::decisive::describe;
+use crate::story::stored::numbered;
 use crate::trace::entries::{EntryKind, Trace};
 
 /// The first step in which another run differs from that of a log.

@@ -5,8 +5,8 @@ use std::fmt::Write as _;
 
 use stormglass_simulator::internal::TransactionCycle;
 
-use crate::story::decisive::parts_of;
-use crate::story::summary::{Need, Summary};
+use crate::story::stored::{Need, SummaryStep};
+use crate::story::summary::Summary;
 use crate::text::escape::escaped;
 use crate::trace::entries::Trace;
 
@@ -20,17 +20,21 @@ pub(super) fn reasons(summary: &Summary, trace: &Trace) -> String {
         let without = without.map(|without| format!(" <i>Without it: {without}.</i>"));
         format!("{}.{}", escaped(deviation), without.unwrap_or_default())
     };
-    let output = |(step, lines): (&str, &str)| {
+    let output = |(step, lines): (SummaryStep<'_>, &str)| {
         let lines = Vec::from_iter(lines.lines().map(escaped)).join("\n");
         format!("{}:<samp>{lines}</samp>", linked(step, trace))
     };
-    let linked = |texts: &[String]| Vec::from_iter(texts.iter().map(|text| linked(text, trace)));
+    let steps = summary.steps_without_output().map(|(step, rest)| linked(step, trace) + rest);
+    let linked = |texts: &[String]| {
+        Vec::from_iter(texts.iter().map(|it| linked(SummaryStep::read(it), trace)))
+    };
     let mut needs = Vec::from_iter(summary.needs.iter().map(need));
     needs.extend(needs.is_empty().then(|| "no fault and no request.".to_owned()));
     let parts = [
         ("Printed", summary.output().map(output).collect()),
-        ("It takes", needs),
-        ("Steps", linked(&summary.steps_without_output())),
+        (if summary.is_proven() { "It takes" } else { "The run has" }, needs),
+        ("Steps", steps.collect()),
+        ("Compared", summary.comparison().into_iter().map(output).collect()),
         ("Stops", linked(&summary.stops)),
         ("Repeats", linked(&summary.repeats)),
         ("Ends as", linked(&summary.states)),
@@ -42,12 +46,12 @@ pub(super) fn reasons(summary: &Summary, trace: &Trace) -> String {
     format!("<dl class=\"reasons\">\n{list}</dl>")
 }
 
-/// A text with a link in place of the number of a step at its start, which its time follows.
-fn linked(text: &str, trace: &Trace) -> String {
-    let step = parts_of(text).filter(|(number, ..)| trace.get(number.wrapping_sub(1)).is_some());
-    let Some((number, time, rest)) = step else { return escaped(text) };
+/// The first line of a step, with a link in place of its number.
+fn linked(step: SummaryStep<'_>, trace: &Trace) -> String {
+    let number = step.number.filter(|number| trace.get(number.wrapping_sub(1)).is_some());
+    let Some((number, time)) = number.zip(step.time) else { return escaped(&step.to_string()) };
     let link = format!("<button type=\"button\" data-entry=\"{number}\">Step {number}</button>");
-    format!("{link} <i>{}</i> {}", escaped(time), escaped(rest))
+    format!("{link} <i>{}</i> {}", escaped(time), escaped(step.text))
 }
 
 /// Draws a cycle of transactions, unless it is too long. Arrows have the numbers of their reasons, which are lines of the

@@ -61,7 +61,7 @@ pub(crate) enum LeadsTo {
     State(usize),
     /// The answer in this entry contradicts it.
     Contradiction(usize),
-    /// It prints a traceback.
+    /// It prints unusual lines with indentation, such as a traceback.
     Output,
     /// No listed entry follows from it.
     Nothing,
@@ -108,7 +108,9 @@ impl CausalChain {
         open.extend(first_traceback(trace).map(|passage| (passage.step, LeadsTo::Output)));
         chain.follow(trace, &mut open, &latest, MOST_ENTRIES);
         let deviates = |number: &usize| trace.entry(*number).weight == Weight::Deviates;
-        open.extend(trace.numbers().filter(deviates).map(|number| (number, LeadsTo::Nothing)));
+        // Most deviations of a crowded run are no causes.
+        let others = trace.numbers().filter(|it| deviates(it) && !trace.is_crowded());
+        open.extend(others.map(|number| (number, LeadsTo::Nothing)));
         chain.follow(trace, &mut open, &latest, MOST_ENTRIES + MOST_DEVIATING);
         // Paths to the violation come first, then those with deviations.
         chain.paths.sort_by_key(|path| match path.leads_to {

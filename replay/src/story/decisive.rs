@@ -9,12 +9,12 @@ use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
 use crate::story::changes::changed;
 use crate::story::judge::Judge;
+use crate::story::stored::numbered;
 use crate::story::suspects::{causes, queued_inputs, source, suspects, violating};
 use crate::story::{effects, hits, programs};
 use crate::text::abridge::{abridged, unwrapped};
 use crate::text::escape::shown;
 use crate::trace::entries::{Entry, EntryKind, Snapshot, Trace};
-use crate::trace::words::{clock, roughly};
 
 /// Maximum number of steps in the chain of an explanation.
 const MOST_STEPS: usize = 16;
@@ -95,27 +95,6 @@ impl DecisiveSteps {
             irrelevant: Vec::from_iter(irrelevant),
         }
     }
-}
-
-/// The text of a step after its number and its time.
-pub(crate) fn numbered(trace: &Trace, number: usize, text: &str) -> String {
-    match trace.get(number) {
-        Some(entry) => format!("{} at {} {text}", number + 1, roughly(&clock(entry.time))),
-        None => format!("{} {text}", number + 1),
-    }
-}
-
-/// The number of a step in a summary, from 1, and the rest of its text. Summaries store their steps as text.
-pub fn split_number(step: &str) -> Option<(usize, &str)> {
-    let (number, rest) = step.split_once(' ')?;
-    Some((number.parse().ok()?, rest))
-}
-
-/// The number, the time and the text of a [`numbered`] step that has a time.
-pub(crate) fn parts_of(step: &str) -> Option<(usize, &str, &str)> {
-    let (number, rest) = split_number(step)?;
-    let (time, text) = rest.strip_prefix("at ")?.split_once(' ')?;
-    Some((number, time, text))
 }
 
 /// A step with the change that it made, or else with its effects.

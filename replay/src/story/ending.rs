@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::story::decisive::{describe, describe_in_full, numbered};
+use crate::story::decisive::{describe, describe_in_full};
+use crate::story::stored::numbered;
 use crate::story::suspects::{is_named, named_words, shape, source};
 use crate::text::abridge::{abridged, unwrapped};
 use crate::text::escape::shown;

@@ -47,7 +47,8 @@ pub(super) fn within_step(trace: &Trace, number: usize) -> Option<(usize, &str)>
 /// A remark on the faults in the middle of a step. It follows the input, since they shape the effects.
 pub(super) fn remark(trace: &Trace, step: usize) -> String {
     let later = step + 1..trace.after(trace.entry(step).time);
-    let faults = later.filter_map(|number| within_step(trace, number));
+    let faults =
+        later.filter(|it| !trace.is_noise(*it)).filter_map(|number| within_step(trace, number));
     let mut faults = Vec::from_iter(faults.filter(|(own, _)| *own == step).map(|(_, text)| text));
     faults.dedup();
     let more = faults.split_off(faults.len().min(MOST_NAMED)).len();

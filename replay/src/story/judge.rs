@@ -10,6 +10,7 @@ use stormglass_simulator::{
 use crate::dynamic::runs::{Until, most_events};
 use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
+use crate::story::stored::Without;
 use crate::text::escape::shown;
 use crate::trace::entries::{Actor, Delivery, Message, Trace};
 use crate::trace::timers::TimerName;
@@ -23,9 +24,6 @@ const MOST_EXPENSIVE: usize = 10;
 
 /// The least further time that a system gets to recover. Most back-offs end within it.
 const LEAST_RESPITE: Duration = Duration::from_secs(60);
-
-/// The outcome of a run that passes, as summaries store it.
-pub(crate) const PASSES: &str = "passes";
 
 /// Makes runs that differ a little from the failing one.
 pub(crate) struct Judge<'w> {
@@ -62,9 +60,13 @@ impl<'w> Judge<'w> {
         }
         fewer.remove(position);
         Some(match self.run(&fewer, u64::MAX)?.failure {
-            None => PASSES.to_owned(),
-            Some(failure) if failure.signature() == self.signature => "fails as well".to_owned(),
-            Some(failure) => shown(&format!("violates {}", failure.signature())),
+            None => Without::Passes.to_string(),
+            Some(failure) if failure.signature() == self.signature => {
+                Without::FailsAsWell.to_string()
+            }
+            Some(failure) => {
+                Without::Violates(&shown(&failure.signature().to_string())).to_string()
+            }
         })
     }
 

@@ -31,6 +31,8 @@ const MOST_NODES: usize = 32;
 const MOST_PATHS: usize = 12;
 /// Maximum number of lines of a story, unless it is printed in full.
 const MOST_LINES: usize = 40;
+/// The story of programs has room for so many steps beside its outages and its violation.
+const LEAST_OTHERS: usize = 20;
 /// The same limits if there would be more lines, and that of further lines about the violation.
 const MOST_BRIEF_NODES: usize = 7;
 const MOST_BRIEF_PATHS: usize = 3;
@@ -91,14 +93,20 @@ pub(crate) fn render_with(trace: &Trace, chain: &CausalChain, form: Form) -> Vec
     } else if whole.len() <= MOST_LINES {
         return [whole, output::section(trace)].concat();
     }
-    let order = by_importance(trace, chain, all);
+    // No story leaves out an outage.
+    let outages = BTreeSet::from_iter(trace.numbers().filter(|it| trace.entry(*it).is_outage));
+    let order = by_importance(trace, chain, &all - &outages);
     let with = |count: usize| {
         let lines = Lines { is_brief: true, ..Lines::new(trace, form) };
-        written(lines, chain, &order[..count].iter().copied().collect())
+        written(lines, chain, &order[..count].iter().chain(&outages).copied().collect())
+    };
+    let limit = match trace.of_programs {
+        true => MOST_LINES.max(with(0).len() + LEAST_OTHERS),
+        false => MOST_LINES,
     };
     // Each takes a line.
     let counts: Vec<_> = (0..=order.len().min(MOST_LINES)).collect();
-    let most = counts.partition_point(|count| with(*count).len() <= MOST_LINES);
+    let most = counts.partition_point(|count| with(*count).len() <= limit);
     [with(most.saturating_sub(1)), output::section(trace)].concat()
 }
 
@@ -111,13 +119,8 @@ fn written(mut lines: Lines<'_>, chain: &CausalChain, listed: &BTreeSet<usize>) 
         return lines.finish();
     };
     let [first, others @ ..] = &violation.detail[..] else { unreachable!("there is a line") };
-    let is_brief = std::mem::take(&mut lines.is_brief);
-    lines.put(
-        trace.end,
-        None,
-        &format!("VIOLATED: {}: {first}", trace.headline().unwrap_or_default()),
-    );
-    lines.is_brief = is_brief;
+    let violated = format!("VIOLATED: {}: {first}", trace.headline().unwrap_or_default());
+    lines.whole(|lines| lines.put(trace.end, None, &violated));
     if let Some(answer) = violation.at
         && let Some(operation) = trace.operation(answer)
     {
@@ -131,6 +134,7 @@ fn written(mut lines: Lines<'_>, chain: &CausalChain, listed: &BTreeSet<usize>) 
     let most = if lines.is_brief { MOST_DETAIL } else { usize::MAX };
     let others = others.iter().take(most);
     lines.all.extend(others.map(|line| format!("{:margin$}{line}", "").trim_end().to_owned()));
+    lines.whole(|lines| trace.dead_connections.iter().for_each(|wait| lines.below(wait)));
     lines.nodes("final states");
     lines.chain(chain);
     lines.finish()
@@ -169,6 +173,13 @@ impl<'t> Lines<'t> {
         self.wrapped(&head, text);
     }
 
+    /// Adds texts that are never cut off.
+    fn whole(&mut self, add: impl FnOnce(&mut Self)) {
+        let is_brief = std::mem::take(&mut self.is_brief);
+        add(self);
+        self.is_brief = is_brief;
+    }
+
     /// Adds a line without time and number.
     fn below(&mut self, text: &str) {
         self.wrapped(&" ".repeat(self.margin()), text);
@@ -196,6 +207,10 @@ impl<'t> Lines<'t> {
 
     fn entries(&mut self, listed: &BTreeSet<usize>) {
         let trace = self.trace;
+        if let Some(noise) = trace.noise().filter(|_| self.is_brief) {
+            self.whole(|lines| lines.below(&format!("(not listed: {noise})")));
+        }
+        trace.early_outages.iter().for_each(|(time, text)| self.put(*time, None, text));
         if trace.forgotten > 0 {
             self.below(&format!("(the first {} steps are not listed)", trace.forgotten));
         }
@@ -209,7 +224,13 @@ impl<'t> Lines<'t> {
                     true => describe(entry),
                     false => sentence(trace, entry, self.form),
                 };
-                self.put(entry.time, Some(number), &text);
+                let put = |lines: &mut Self| lines.put(entry.time, Some(number), &text);
+                // The files that a crash loses are at the end of its sentence.
+                if entry.is_outage {
+                    self.whole(put)
+                } else {
+                    put(self)
+                }
                 if has_lines_below(entry, self.form) {
                     let margin = self.margin() + 4;
                     self.all
@@ -225,7 +246,7 @@ impl<'t> Lines<'t> {
     fn omitted(&mut self, entries: &mut Vec<&Entry>) {
         // Changes of state and faults are counted, but no retries and answers.
         let counts = |entry: &&Entry| entry.becomes().is_some() || entry.weight == Weight::Deviates;
-        if self.is_brief && !entries.iter().any(counts) {
+        if self.is_brief && (self.trace.of_manifest || !entries.iter().any(counts)) {
             entries.clear();
         }
         if !entries.is_empty() {
@@ -292,6 +313,7 @@ pub(crate) fn sentence(trace: &Trace, entry: &Entry, form: Form) -> String {
     let mut text = match entry.kind {
         // The description of a fault family may end with its place in the code.
         EntryKind::Note if entry.note == Some(Note::Family) => format!("    {}", entry.text),
+        EntryKind::Crash if entry.is_outage => entry.text.clone(),
         EntryKind::Note => format!("    {}", form.shortened(&entry.text, LONGEST_TEXT)),
         _ => form.shortened(&entry.text, LONGEST_TEXT),
     };
@@ -356,7 +378,7 @@ pub(crate) fn leads_to(trace: &Trace, end: LeadsTo) -> String {
         LeadsTo::State(number) => {
             format!(" → state of {} in {}", trace.entry(number).subject, number + 1)
         }
-        LeadsTo::Output => " → prints a traceback".to_owned(),
+        LeadsTo::Output => " → prints the lines below".to_owned(),
         LeadsTo::Contradiction(answer) => format!(" → contradicts {}", answer + 1),
         LeadsTo::Nothing => String::new(),
     }

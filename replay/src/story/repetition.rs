@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use crate::log::name::Sort;
 use crate::story::causal_chain::CausalChain;
-use crate::story::hits::within_step;
+use crate::story::hits::{remark, within_step};
+use crate::story::programs::choice::chosen;
 use crate::trace::entries::{Actor, Entry, EntryKind, Trace, Weight};
 
 /// Stories of up to this many entries also list quiet entries that are new.
@@ -66,7 +67,7 @@ fn struck_step(trace: &Trace, number: usize) -> Option<usize> {
 }
 
 /// Orders entries for a story with too many: faults and the violation first, then the causal chain from its
-/// end, requests, changes of state, and the rest.
+/// end, requests, changes of state, and the rest. Noise is left out.
 pub(crate) fn by_importance(
     trace: &Trace,
     chain: &CausalChain,
@@ -76,21 +77,31 @@ pub(crate) fn by_importance(
     let ends = violation.and_then(|violation| violation.at);
     let begins = ends.and_then(|answer| Some(trace.operation(answer)?.begins));
     let contradicts = violation.map_or(&[][..], |violation| &violation.contradicts);
+    // The other steps and requests of a crowded run are mostly unrelated.
+    let related = trace.is_crowded().then(|| chosen(trace, &[], &[]));
+    let numbers = &numbers | related.as_ref().unwrap_or(&BTreeSet::new());
     let rank = |number: &usize| {
         let entry = trace.entry(*number);
         let is_request = entry.kind == EntryKind::Request || entry.owner == Some(*number);
         let is_fault = entry.weight == Weight::Deviates && !is_request;
         let rank = match entry.kind {
-            _ if is_fault || [ends, begins].contains(&Some(*number)) => 0,
-            _ if contradicts.contains(number) => 0,
-            _ if chain.lists(*number) => 1,
+            _ if [ends, begins].contains(&Some(*number)) || contradicts.contains(number) => 0,
+            _ if is_fault && !trace.is_crowded() => 0,
+            _ if is_fault || chain.lists(*number) => 1,
+            // The note of a fault stands for its step.
+            _ if related.as_ref().is_some_and(|it| it.contains(number))
+                && remark(trace, *number).is_empty() =>
+            {
+                1
+            }
             _ if is_request => 2,
             _ if entry.becomes().is_some() => 3,
             _ => 4,
         };
         (rank, std::cmp::Reverse(*number))
     };
-    let mut order: Vec<_> = numbers.into_iter().collect();
+    let mut order: Vec<_> = numbers.into_iter().filter(|it| !trace.is_noise(*it)).collect();
+    order.retain(|number| related.is_none() || rank(number).0 <= 1);
     order.sort_by_key(rank);
     order
 }

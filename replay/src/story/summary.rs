@@ -4,23 +4,21 @@ use std::fmt;
 use std::iter::repeat;
 
 use serde::{Deserialize, Serialize};
-use stormglass_simulator::Deviation;
 
 use crate::dynamic::runs::Until;
 use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
 use crate::story::decisive::DecisiveSteps;
-use crate::story::deviations::in_words;
 use crate::story::ending::{repeats, states, stops};
-use crate::story::judge::{Judge, PASSES};
+use crate::story::judge::Judge;
 use crate::story::lines::Form;
-use crate::story::programs::summary as programs;
+use crate::story::needs::{self, closest_passing};
+use crate::story::programs::{comparison, summary as programs};
+use crate::story::stored::{Below, Need, SummaryStep, Without};
 use crate::text::escape::{shown, shown_line};
-use crate::text::plural::counted;
 use crate::text::wrap::{hanging, shortened, wrap};
+use crate::trace::gravity::is_fault;
 
-/// Maximum number of deviations that are listed.
-const MOST_NEEDS: usize = 16;
 /// Steps of the causal chain are added to the suspects up to this number.
 const LEAST_STEPS: usize = 4;
 /// Maximum number of characters for the violation or another item.
@@ -33,11 +31,11 @@ const HANGING: usize = 4;
 pub struct Summary {
     /// The violated property, and the state that violates it.
     pub violated: String,
-    /// The deviations without which the run does not fail like this. The last item may count further ones, or say
-    /// that none is a fault.
+    /// The deviations of the run. The last items may count further ones, or say that none is a fault.
     pub needs: Vec<Need>,
     /// The decisive steps and the faults, in order. Each begins with its number and its time. If a
     /// program prints lines that it does not print without the faults, they are the further lines of an item.
+    /// If there is only one fault, those of the last item compare the run with the one without it.
     pub steps: Vec<String>,
     /// Numbers of the steps without each of which the run fails in the same way.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -53,16 +51,6 @@ pub struct Summary {
     pub states: Vec<String>,
 }
 
-/// A deviation of a failing run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Need {
-    /// The deviation in words.
-    pub deviation: String,
-    /// The outcome without it, if it was tried.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub without: Option<String>,
-}
-
 impl Summary {
     /// The lines of the summary.
     pub fn lines(&self, form: Form) -> Vec<String> {
@@ -74,35 +62,69 @@ impl Summary {
 
     /// The lines without the violation.
     pub fn reasons(&self, form: Form) -> Vec<String> {
-        let parts = [
-            ("it takes", &self.needs_in_columns(room(form))),
-            ("steps", &self.steps_without_output()),
-            ("stops", &self.stops),
-            ("repeats", &self.repeats),
-            ("ends as", &self.states),
-        ];
+        let room = room(form);
         // Printed lines are not wrapped, so that a traceback looks as it does in a terminal.
         let printed = self.output().flat_map(|(step, lines)| {
             [format!("{step}:")].into_iter().chain(lines.lines().map(|line| format!("  {line}")))
         });
-        let others = parts.into_iter().flat_map(|(name, items)| part(name, items, room(form)));
-        named("printed", printed).into_iter().chain(others).collect()
+        let steps =
+            Vec::from_iter(self.steps_without_output().map(|(step, rest)| format!("{step}{rest}")));
+        let compared = self.comparison().into_iter().flat_map(|(step, lines)| {
+            let lines = lines.lines().flat_map(|line| hanging(line, room - 2, HANGING + 2));
+            [format!("{step}:")].into_iter().chain(lines.map(|line| format!("  {line}")))
+        });
+        let parts = [
+            named("printed", printed),
+            part(
+                if self.is_proven() { "it takes" } else { "run has" },
+                &self.needs_in_columns(room),
+                room,
+            ),
+            part("steps", &steps, room),
+            named("compared", compared),
+            part("stops", &self.stops, room),
+            part("repeats", &self.repeats, room),
+            part("ends as", &self.states, room),
+        ];
+        parts.concat()
     }
 
-    /// The steps in which programs print unusual lines, each with these lines. Tracebacks come first.
-    pub(crate) fn output(&self) -> impl Iterator<Item = (&str, &str)> {
-        let mut all = Vec::from_iter(self.steps.iter().filter_map(|step| step.split_once('\n')));
+    /// True if each listed deviation has been tried, and the failure needs any.
+    pub(crate) fn is_proven(&self) -> bool {
+        let is_needed = |it: &Need| it.without.is_some() && !it.has_outcome(Without::FailsAsWell);
+        self.needs.is_empty()
+            || self.needs.iter().any(is_needed) && !self.needs.iter().any(Need::is_untried)
+    }
+
+    fn read_steps(&self) -> impl Iterator<Item = SummaryStep<'_>> {
+        self.steps.iter().map(|step| SummaryStep::read(step))
+    }
+
+    /// The steps in which programs print unusual lines, each with these lines. Indented output comes first.
+    pub(crate) fn output(&self) -> impl Iterator<Item = (SummaryStep<'_>, &str)> {
+        let mut all = Vec::from_iter(self.read_steps().filter_map(|step| match step.below {
+            Below::Output(lines) => Some((step, lines)),
+            _ => None,
+        }));
         all.sort_by_key(|(_, lines)| !lines.contains("\n "));
         all.into_iter()
     }
 
-    /// All steps, with a reference in place of their [output](Summary::output).
-    pub(crate) fn steps_without_output(&self) -> Vec<String> {
-        let brief = |step: &String| match step.split_once('\n') {
-            Some((step, _)) => format!("{step} (see above)"),
-            None => step.clone(),
-        };
-        self.steps.iter().map(brief).collect()
+    /// The step at which the run parts from the one without its only fault, and the steps that differ.
+    pub(crate) fn comparison(&self) -> Option<(SummaryStep<'_>, &str)> {
+        self.read_steps().find_map(|step| match step.below {
+            Below::Comparison(lines) => Some((step, lines)),
+            _ => None,
+        })
+    }
+
+    /// The steps, each with a reference in place of its [output](Summary::output).
+    pub(crate) fn steps_without_output(&self) -> impl Iterator<Item = (SummaryStep<'_>, &str)> {
+        self.read_steps().filter_map(|step| match step.below {
+            Below::Nothing => Some((step, "")),
+            Below::Output(_) => Some((step, " (see above)")),
+            Below::Comparison(_) => None,
+        })
     }
 
     /// The deviations, each with the outcome without it. The outcomes are aligned as far as the lines have room.
@@ -180,7 +202,10 @@ impl dyn AnyWorld + '_ {
         let without_faults =
             trace.of_programs.then(|| judge.baseline(|it| !is_fault(&plan[it]))).flatten();
         let later = without_faults.as_ref().and_then(|_| judge.with_more_time());
-        let needs = self.needs(plan, &mut judge);
+        let needs = match trace.is_crowded() {
+            true => needs::by_gravity(self, plan, (trace, &traced.replayed.matched)),
+            false => needs::tried(self, plan, &mut judge),
+        };
         let DecisiveSteps { steps, irrelevant } =
             DecisiveSteps::latest(trace, &mut judge, LEAST_STEPS);
         let violated = shown(&violated);
@@ -189,6 +214,11 @@ impl dyn AnyWorld + '_ {
             return Some(Summary { violated, needs, steps, irrelevant, stops, repeats, states });
         }
         let stops = without_faults.iter().flat_map(|it| programs::stops(trace, it)).collect();
+        let has_one_fault = trace.gravities.iter().flatten().count() == 1;
+        let compared = without_faults
+            .as_ref()
+            .filter(|_| has_one_fault)
+            .and_then(|it| comparison::item(trace, it));
         let baseline = without_faults.or_else(|| {
             let (needed, _) = closest_passing(plan, &needs)?;
             judge.baseline(|position| position != needed)
@@ -196,67 +226,19 @@ impl dyn AnyWorld + '_ {
         let waiting = programs::waiting(trace, || self.threads(log.seed, plan));
         Some(Summary {
             violated: programs::violated(trace).unwrap_or(violated),
-            steps: programs::steps(trace, baseline.as_ref(), &irrelevant),
+            steps: programs::steps(trace, baseline.as_ref(), &irrelevant)
+                .into_iter()
+                .chain(compared)
+                .collect(),
             repeats: programs::repeats(trace),
-            states: later.into_iter().chain(waiting).collect(),
+            states: later
+                .into_iter()
+                .chain(trace.dead_connections.iter().map(|it| shown(it)))
+                .chain(waiting)
+                .collect(),
             needs,
             irrelevant,
             stops,
         })
     }
-
-    /// The deviations of a list. Of long lists, requests are only counted.
-    fn needs(&self, plan: &[Deviation], judge: &mut Judge<'_>) -> Vec<Need> {
-        let is_request = |position: &usize| matches!(plan[*position], Deviation::Request { .. });
-        let [order, rest] = listed_and_counted(plan);
-        let mut needs: Vec<_> = order
-            .into_iter()
-            .map(|position| {
-                let without = judge.without(position);
-                Need { deviation: shown(&in_words(&plan[position], self)), without }
-            })
-            .collect();
-        if !rest.is_empty() {
-            let requests = rest.iter().filter(|position| is_request(position)).count();
-            let parts = [(rest.len() - requests, "more fault"), (requests, "more request")];
-            let parts = parts.iter().filter(|(count, _)| *count > 0);
-            let parts: Vec<_> = parts.map(|(count, noun)| counted(*count, noun)).collect();
-            needs.push(Need { deviation: format!("and {}", parts.join(" and ")), without: None });
-        }
-        let is_no_fault =
-            |one: &Deviation| matches!(one, Deviation::Request { .. } | Deviation::Nodes { .. });
-        if !plan.is_empty() && plan.iter().all(is_no_fault) {
-            needs.push(Need { deviation: "and no fault".to_owned(), without: None });
-        }
-        needs
-    }
-}
-
-/// False for the workload and the configuration of a run.
-fn is_fault(deviation: &Deviation) -> bool {
-    use Deviation::{Knob, KnownFailure, Nodes, Request};
-    !matches!(deviation, Request { .. } | Nodes { .. } | Knob(_) | KnownFailure(_))
-}
-
-/// The positions of the deviations that have a [`Need`] of their own, and of the others.
-fn listed_and_counted(plan: &[Deviation]) -> [Vec<usize>; 2] {
-    let mut order: Vec<_> = (0..plan.len()).collect();
-    order.sort_by_key(|position| matches!(plan[*position], Deviation::Request { .. }));
-    let rest = match order.len() > MOST_NEEDS {
-        true => order.split_off(MOST_NEEDS - 1),
-        false => Vec::new(),
-    };
-    order.sort_unstable();
-    [order, rest]
-}
-
-/// The position of the last fault, or else request, without which the run of a plan was seen to pass.
-pub(crate) fn closest_passing<'n>(
-    plan: &[Deviation],
-    needs: &'n [Need],
-) -> Option<(usize, &'n Need)> {
-    let [listed, _] = listed_and_counted(plan);
-    let passing =
-        listed.into_iter().zip(needs).filter(|(_, it)| it.without.as_deref() == Some(PASSES));
-    passing.max_by_key(|(position, _)| !matches!(plan[*position], Deviation::Request { .. }))
 }

@@ -8,9 +8,10 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{NodeId, Time};
-use stormglass_simulator::internal::{Names, Payload, TransactionCycle};
+use stormglass_simulator::internal::{Gravity, Names, Payload, TransactionCycle};
 
 use super::actions::Action;
+pub(crate) use super::cause::{Cause, Relation};
 use super::timers::{self, TimerName};
 use crate::log::name::Sort;
 
@@ -29,6 +30,12 @@ pub(crate) struct Trace {
     /// True if a manifest describes these programs.
     pub(crate) of_manifest: bool,
     pub(crate) names: Names,
+    /// For programs: the gravity of each deviation that is a fault.
+    pub(crate) gravities: Vec<Option<Gravity>>,
+    /// The waits of programs on dead connections at the end, in words.
+    pub(crate) dead_connections: Vec<String>,
+    /// The times and sentences of the outages among the entries that are not kept.
+    pub(crate) early_outages: Vec<(Time, String)>,
     /// The entries that are kept. The number of the first is `forgotten`.
     entries: Vec<Entry>,
     /// Number of earlier entries, which are not kept.
@@ -127,6 +134,9 @@ pub(crate) struct Entry {
     /// The timer that fires, if faults can delay it.
     pub(crate) timer: Option<TimerName>,
     pub(crate) weight: Weight,
+    /// It is a fault of a run of programs, of the gravest or of the lightest sort.
+    pub(crate) is_outage: bool,
+    pub(crate) is_small_fault: bool,
     /// If it is a step of a machine: its number among these, from 1. Otherwise 0.
     pub(crate) input: u64,
     /// The lines that were printed in this step, with their indentation.
@@ -225,37 +235,6 @@ impl Snapshot {
     /// The same of a node that may be down.
     pub(crate) fn texts_or_down(node: &Option<Snapshot>) -> [&str; 2] {
         node.as_ref().map_or(["down", ""], Snapshot::texts)
-    }
-}
-
-/// The earlier entry that caused an entry.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Cause {
-    pub(crate) number: usize,
-    pub(crate) relation: Relation,
-}
-
-/// Relation of an entry to its cause.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Relation {
-    Sent,
-    Set,
-    Asked,
-    Answered,
-    /// It follows the cause on the same node or client.
-    Follows,
-}
-
-impl Relation {
-    /// Precedes the number of the cause.
-    pub(crate) fn text(self) -> &'static str {
-        match self {
-            Relation::Sent => "sent in",
-            Relation::Set => "set in",
-            Relation::Asked => "asked in",
-            Relation::Answered => "answered in",
-            Relation::Follows => "after",
-        }
     }
 }
 
@@ -366,6 +345,8 @@ impl Entry {
             interrupts: None,
             lost_records: 0,
             weight: Weight::Matters,
+            is_outage: false,
+            is_small_fault: false,
             input: 0,
             lines: Vec::new(),
             printed: None,
@@ -474,7 +455,8 @@ impl Trace {
     }
 
     fn forget(&mut self, count: usize) {
-        self.entries.drain(..count);
+        let outages = self.entries.drain(..count).filter(|entry| entry.is_outage);
+        self.early_outages.extend(outages.map(|entry| (entry.time, entry.text)));
         self.forgotten += count;
         let first = self.forgotten;
         self.messages.retain(|message| message.received.unwrap_or(message.sent) >= first);

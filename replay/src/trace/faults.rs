@@ -1,10 +1,17 @@
 //! The actors of faults in a trace, and faults of disks in words.
 
+use std::collections::BTreeSet;
+
 use stormglass_machine::{AfterFlush, AfterGap, FlushError, Gap};
+use stormglass_simulator::internal::Unsynced;
 use stormglass_simulator::{Deviation, DiskFault, Impact};
 
 use super::entries::{Actor, Lasting};
+use super::words::as_it_is;
 use crate::text::plural::counted;
+
+/// Most files that are named for one power failure.
+const MOST_FILES: usize = 4;
 
 /// The actor that an episode affects, and the state that it causes, if it lasts.
 pub(super) fn of(deviation: &Deviation<()>) -> (Actor, Option<Lasting>) {
@@ -17,6 +24,17 @@ pub(super) fn of(deviation: &Deviation<()>) -> (Actor, Option<Lasting>) {
         Some(Impact::EmptyDisk(node) | Impact::OtherVersion(node)) => (Actor::Node(node.0), None),
         None => (Actor::Network, None),
     }
+}
+
+/// The changes that a power failure takes with so many records, by their files. `None` if no file has a name.
+pub(super) fn lost_files(Unsynced { cached, records }: Unsynced, lost: usize) -> Option<String> {
+    let changes = Vec::from_iter(records.into_iter().take(lost).chain(cached).flatten());
+    let files = BTreeSet::from_iter(&changes);
+    let mut names = Vec::from_iter(files.iter().take(MOST_FILES).map(|path| as_it_is(path)));
+    names
+        .extend((files.len() > MOST_FILES).then(|| counted(files.len() - MOST_FILES, "more file")));
+    let count = counted(changes.len(), "unsynced change");
+    (!names.is_empty()).then(|| format!("{count} of {}", names.join(", ")))
 }
 
 /// A fault of a disk in words, after "the disk of node 1".

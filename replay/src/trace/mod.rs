@@ -1,13 +1,16 @@
 //! Observers of runs: they turn events into named steps, and into a trace for stories and pictures.
 
 pub(crate) mod actions;
+mod cause;
 mod clients;
+mod connections;
 pub(crate) mod entries;
 mod faults;
 mod flights;
+pub(crate) mod gravity;
 mod owners;
 pub(crate) mod printed;
-mod programs;
+pub(crate) mod programs;
 pub(crate) mod recorder;
 pub(crate) mod steps;
 pub(crate) mod timers;

@@ -14,6 +14,17 @@ use super::words::as_it_is;
 /// The input of a step in which a sleep or a timeout ends.
 pub(super) const WAKES: &str = "wakes";
 
+/// See [`Entry::content`].
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Content<'t> {
+    pub(crate) actor: Actor,
+    pub(crate) sender: Option<NodeId>,
+    pub(crate) input: &'t str,
+    /// The value of each effect, with the receiver of a packet.
+    pub(crate) effects: Vec<(Option<NodeId>, &'t str)>,
+    lines: &'t [String],
+}
+
 impl Entry {
     /// Completes the step of a program, whose actions are its effects so far.
     pub(super) fn add_activity(&mut self, activity: Activity, names: &Names) {
@@ -61,6 +72,19 @@ impl Entry {
         if self.summary.is_empty() && !self.actions.is_empty() {
             self.summary.push("writes its page cache to the disk".to_owned());
         }
+    }
+
+    /// What a program or a client does in it, without the time. Its repetitions have the same.
+    pub(crate) fn content(&self) -> Content<'_> {
+        let input = match self.payload() {
+            Some(Payload::Data { text, .. }) => text,
+            _ if self.is_step() => &self.label,
+            // A request or an answer, which is only known as text.
+            _ => &self.detail,
+        };
+        let (sender, actions) = (self.packet.as_ref().map(|it| it.0), self.actions.iter());
+        let effects = actions.map(|it| (it.receiver(), &*it.value)).collect();
+        Content { actor: self.actor, sender, input, effects, lines: &self.lines }
     }
 
     /// The payload of the packet that a program receives.

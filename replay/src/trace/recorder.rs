@@ -2,10 +2,12 @@
 
 mod notes;
 
+use std::cell::Cell;
+use std::rc::Rc;
 use std::time::Duration;
 
 use stormglass_machine::{Effect, Input, Kind as _, NodeId, RequestId, Time};
-use stormglass_simulator::internal::Payload;
+use stormglass_simulator::internal::{Gravity, Payload, Unsynced};
 use stormglass_simulator::{Deviation, Event, Failure, Scenario, Settings, bounds_events};
 
 use super::actions::{Action, summary};
@@ -15,9 +17,9 @@ use super::entries::{
 };
 use super::faults;
 use super::flights::{Crash, Flights};
-use super::programs;
 use super::timers::{TimerName, Timers};
 use super::words::{as_it_is, briefly, in_full, kinds, message_briefly, message_in_full, span};
+use super::{gravity, programs};
 use crate::text::plural::counted;
 use crate::text::wrap::shortened;
 use crate::trace::untyped::{Moment, Observer, Untyped, Value};
@@ -26,6 +28,8 @@ use crate::trace::untyped::{Moment, Observer, Untyped, Value};
 pub(crate) const IS_ASKED: &str = "is asked";
 /// Most characters of a packet's data in the name of its step.
 const LONGEST_DATA: usize = 40;
+/// The gravity of a late packet, timer or flush.
+const SMALL: Gravity = Gravity::Noise(String::new());
 
 /// Records a trace.
 pub(crate) struct Recorder {
@@ -34,6 +38,8 @@ pub(crate) struct Recorder {
     late: Vec<&'static str>,
     /// End of the fault phase.
     heal: Time,
+    /// The gravity of a fault inside of a program, by its description.
+    gravity_of_site: fn(&str) -> Gravity,
     trace: Trace,
     nodes: Vec<Node>,
     flights: Flights,
@@ -66,6 +72,8 @@ struct Node {
     crash: Option<(usize, Crash)>,
     /// Number of durable records at its latest start.
     records: usize,
+    /// The files of its program that a power failure may damage.
+    unsynced: Rc<Cell<Unsynced>>,
 }
 
 /// The input of a step. The texts lack the node.
@@ -98,8 +106,11 @@ impl Recorder {
         let has_clients = scenario.clients().is_some();
         let mut recorder =
             Recorder::with_settings(&scenario.settings(), deviations, late, has_clients);
-        recorder.trace.of_programs = scenario.program_info().is_some();
-        recorder.trace.of_manifest = scenario.program_info().is_some_and(|it| it.is_of_manifest);
+        if let Some(info) = scenario.program_info() {
+            (recorder.trace.of_programs, recorder.trace.of_manifest) = (true, info.is_of_manifest);
+            recorder.trace.gravities = gravity::of_plan(&recorder.deviations, info.gravity);
+            recorder.gravity_of_site = info.gravity;
+        }
         recorder.trace.names = scenario.node_names();
         recorder
     }
@@ -114,6 +125,7 @@ impl Recorder {
             heal: Time::ZERO + Deviation::end_of_faults(&deviations, settings),
             deviations,
             late,
+            gravity_of_site: |_| Gravity::Error,
             trace: Trace::new(settings.latency),
             nodes: Vec::new(),
             flights: Flights::default(),
@@ -288,7 +300,9 @@ impl Recorder {
                 entry.weight = entry.weight.max(Weight::Matters);
             }
             if is_program {
-                entry.add_activity((moment.activity)(node), &names);
+                let activity = (moment.activity)(node);
+                self.nodes[node.index()].unsynced = activity.unsynced.clone();
+                entry.add_activity(activity, &names);
             } else {
                 entry.effects = entry.actions.iter().map(|action| action.text(&names)).collect();
                 entry.summary = summary(effects, &entry.actions, &names);
@@ -390,6 +404,7 @@ impl Observer for Recorder {
                 if let Some(fault) = self.message_fault(moment, fate) {
                     let sort = (Note::Message, Weight::Deviates);
                     self.note_message(now, (from, to), message, sort, &fault);
+                    self.trace.rank_latest(&SMALL);
                 }
             }
             Event::CutOff { from, to, message } => {
@@ -401,9 +416,13 @@ impl Observer for Recorder {
                 let fault = format!("is held up for {}", span(by));
                 self.note_hit(now, (from, to), message, Note::Message, &fault);
             }
-            Event::Late { node, timer, by } => self.late_timer(now, node, &timer, by),
+            Event::Late { node, timer, by } => {
+                self.late_timer(now, node, &timer, by);
+                self.trace.rank_latest(&SMALL);
+            }
             Event::Slow { node, by } => {
                 self.note_disk(now, node, format!("takes {} longer", span(by)));
+                self.trace.rank_latest(&SMALL);
             }
             Event::Misbehaved { node, site } => self.note_in_step(moment, node, site),
             Event::Disk { node, fault } => {

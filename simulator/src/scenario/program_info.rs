@@ -1,7 +1,9 @@
+use std::cell::Cell;
 use std::path::PathBuf;
+use std::rc::Rc;
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::Machine;
+use stormglass_machine::{Machine, NodeId};
 
 /// The cause of the failure of a program whose threads all wait for each other.
 pub const DEADLOCK: &str = "deadlock";
@@ -16,6 +18,10 @@ pub struct ProgramInfo<M: Machine> {
     pub activity: fn(&M) -> Activity,
     /// The meaning of a packet for the application.
     pub payload: fn(&M::Message) -> Payload,
+    /// The gravity of a fault, by the description of its buggify point.
+    pub gravity: fn(&str) -> Gravity,
+    /// The TCP connections of a program.
+    pub connections: fn(&mut M) -> Vec<Connection>,
     /// Describes each thread that waits, with its stack.
     pub threads: fn(&M) -> Vec<String>,
     /// Calls the function before any further code of the program runs.
@@ -33,6 +39,46 @@ pub struct Activity {
     pub file_calls: Vec<FileCall>,
     /// The printed lines with their indentation, except empty ones.
     pub printed: Vec<String>,
+    /// A power failure fills this in as it ends the program.
+    pub unsynced: Rc<Cell<Unsynced>>,
+}
+
+/// The files whose changes are not on the disk at a power failure, with one item for each change.
+#[derive(Default)]
+pub struct Unsynced {
+    /// The changes in the page cache, which are all lost.
+    pub cached: Vec<Option<String>>,
+    /// The records that the disk may lose, the newest first.
+    pub records: Vec<Option<String>>,
+}
+
+/// The importance of a fault for the reader of a run with many, the gravest first.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Gravity {
+    /// A crash, a stop, a partition, or the end of a connection.
+    Outage,
+    /// A failed call, a long delay or a damaged file.
+    Error,
+    /// A small change of timing or of the page cache, with the name of its kind.
+    Noise(String),
+}
+
+/// One side of a TCP connection.
+pub struct Connection {
+    /// The node of this side.
+    pub node: NodeId,
+    /// The node of the other side.
+    pub peer: NodeId,
+    /// Both sides have the same number.
+    pub number: u32,
+    /// The port of the service.
+    pub port: u16,
+    /// This side has accepted the connection.
+    pub is_service: bool,
+    /// The network no longer passes its packets.
+    pub is_forgotten: bool,
+    /// It is open, and a thread waits for it.
+    pub is_awaited: bool,
 }
 
 /// A program's call on a file.
@@ -60,6 +106,8 @@ pub enum Payload {
         is_opaque: bool,
         /// It comes from the port of a service.
         is_reply: bool,
+        /// The [number](Connection::number) of its connection. A datagram has none.
+        connection: Option<u32>,
     },
 }
 

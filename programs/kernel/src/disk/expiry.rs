@@ -9,7 +9,7 @@ use super::cache::{Cache, Pending};
 use super::order::{CrashModel, Scope};
 use super::write_back::WriteBack;
 use crate::Kernel;
-use crate::files::{Change, Edit, Files};
+use crate::files::{Change, Edit, Files, Handle, Ino};
 
 /// The interval of the commits of ext4's journal.
 const COMMIT: Duration = Duration::from_secs(5);
@@ -32,16 +32,30 @@ pub(super) struct Ages(VecDeque<Age>);
 struct Age {
     made: Duration,
     expires: Duration,
+    file: Option<Ino>,
 }
 
 impl Ages {
     /// Notes a record of a change that the program has made at this time.
     pub(super) fn add(&mut self, change: &Change, made: Duration, model: CrashModel) {
-        self.0.push_back(Age { made, expires: made + model.lifetime(change) });
+        self.0.push_back(Age {
+            made,
+            expires: made + model.lifetime(change),
+            file: file_of(change),
+        });
     }
 
     pub(super) fn forget_expired(&mut self, now: Duration) {
         while self.0.pop_front_if(|age| age.expires <= now).is_some() {}
+    }
+}
+
+/// The file that a change concerns. For a removed or moved name, that is its directory.
+fn file_of(change: &Change) -> Option<Ino> {
+    match *change.as_edit()? {
+        Edit::Create { inode, .. } | Edit::Link { inode, .. } => Some(inode),
+        Edit::Unlink { folder, .. } | Edit::Rename { new_folder: folder, .. } => Some(folder),
+        ref edit => edit.inode().filter(|inode| *inode != Ino::NONE),
     }
 }
 
@@ -58,8 +72,8 @@ impl CrashModel {
 }
 
 impl WriteBack {
-    /// See [`Kernel::written_back`].
-    pub(super) fn expired(&self, undone: usize, files: &Files) -> (usize, Vec<Change>) {
+    /// The page cache at a crash, and the changes that have left it because of their age.
+    fn aged_cache(&self, undone: usize, files: &Files) -> (Cache, Vec<Pending>) {
         let (now, model) = (self.time.now, self.cache.model);
         let mut cache = Cache::default();
         cache.model = model;
@@ -73,6 +87,12 @@ impl WriteBack {
                 written.extend(cache.sync((scope, serial + 1), 0, &|inode| files.is_named(inode)));
             }
         }
+        (cache, written)
+    }
+
+    /// See [`Kernel::written_back`].
+    pub(super) fn expired(&self, undone: usize, files: &Files) -> (usize, Vec<Change>) {
+        let (now, (_, written)) = (self.time.now, self.aged_cache(undone, files));
         // A cached change may depend on any earlier record.
         let newest = written.iter().map(|pending| pending.made).max();
         let is_recent = |age: &&Age| age.expires > now && Some(age.made) > newest;
@@ -95,5 +115,19 @@ impl Kernel {
     /// that have left the page cache. Those belong before these records.
     pub fn written_back(&self, undone: usize) -> (usize, Vec<Change>) {
         self.write_back.expired(undone, &self.files)
+    }
+
+    /// The path for each change in the page cache at such a crash, and for each record, the newest first. The records
+    /// include the undone ones.
+    pub fn unsynced_files(&self, undone: usize) -> [Vec<Option<String>>; 2] {
+        let path = |file: Option<Ino>| {
+            let path = self.files.path_of(&Handle::Own(file?)).ok()?;
+            Some(String::from_utf8_lossy(&path).into_owned())
+        };
+        let (cache, _) = self.write_back.aged_cache(undone, &self.files);
+        [
+            cache.waiting().map(|pending| path(file_of(&pending.change))).collect(),
+            self.write_back.ages.0.iter().rev().map(|age| path(age.file)).collect(),
+        ]
     }
 }

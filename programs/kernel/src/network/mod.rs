@@ -9,6 +9,7 @@ mod dns;
 pub(crate) mod hosts;
 pub(crate) mod kinds;
 pub(crate) mod listeners;
+pub(crate) mod listing;
 pub(crate) mod local;
 mod moves;
 pub(crate) mod options;

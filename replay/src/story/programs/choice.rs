@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 
+use stormglass_machine::Time;
 use stormglass_simulator::internal::Payload;
 
 use super::words::pattern;
@@ -10,6 +11,7 @@ use crate::story::causal_chain::CausalChain;
 use crate::story::hits;
 use crate::trace::actions::Action;
 use crate::trace::entries::{Actor, Delivery, Entry, EntryKind, Message, Trace, Weight};
+use crate::trace::programs::Content;
 
 /// Most steps that are listed of each sort: faults and restarts, actions of clients, and others.
 const MOST_FAULTS: usize = 6;
@@ -27,7 +29,7 @@ const MOST_OPAQUE: usize = 4;
 const OFTEN: usize = 3;
 
 /// The steps to list. `printing` are those with unusual output, the most telling first.
-pub(super) fn chosen(trace: &Trace, irrelevant: &[usize], printing: &[usize]) -> BTreeSet<usize> {
+pub(crate) fn chosen(trace: &Trace, irrelevant: &[usize], printing: &[usize]) -> BTreeSet<usize> {
     let violation = trace.violation.iter();
     let violating =
         violation.flat_map(|it| it.at.into_iter().chain(it.contradicts.iter().copied()));
@@ -37,13 +39,18 @@ pub(super) fn chosen(trace: &Trace, irrelevant: &[usize], printing: &[usize]) ->
     let wrong = violating.iter().chain(telling).filter_map(|it| trace.get(*it)?.owner);
     let wrong = BTreeSet::from_iter(wrong);
     chosen.extend(&wrong);
+    // The last requests of a crowded run are mostly unrelated to its failure.
+    let is_related =
+        |entry: &Entry| !trace.is_crowded() || entry.owner.is_some_and(|it| wrong.contains(&it));
     let of_clients = latest(trace, MOST_OF_CLIENTS, |number, entry| {
         // The answer to a manifest's client tells the outcome.
         let follows_answer = trace.cause(number).is_some_and(|it| {
             let cause = trace.entry(it);
             (cause.kind, cause.time) == (EntryKind::Client, entry.time)
         });
-        entry.kind == EntryKind::Client && !(trace.of_manifest && follows_answer)
+        entry.kind == EntryKind::Client
+            && is_related(entry)
+            && !(trace.of_manifest && follows_answer)
     });
     chosen.extend(of_clients.iter().filter_map(|number| trace.entry(*number).owner));
     chosen.extend(of_clients);
@@ -60,7 +67,7 @@ pub(super) fn chosen(trace: &Trace, irrelevant: &[usize], printing: &[usize]) ->
         chosen.extend(latest(trace, MOST_CAUSES, |it, entry| causes.contains(&it) && acts(entry)));
         chosen.extend(latest(trace, MOST_PRINTING, |_, entry| !entry.lines.is_empty()));
     }
-    chosen.extend(serving(trace, &wrong));
+    chosen.extend(serving(trace, &wrong).into_iter().filter(|it| is_related(trace.entry(*it))));
     chosen.extend(around_faults(trace));
     chosen.retain(|number| trace.get(*number).is_some());
     chosen
@@ -73,24 +80,29 @@ fn latest(trace: &Trace, most: usize, is_chosen: impl Fn(usize, &Entry) -> bool)
         let entry = trace.entry(*number);
         is_chosen(*number, entry)
             && (!trace.is_of_judge(*number) || entry.kind == EntryKind::Note)
-            && (!entry.is_step() || seen.insert((&entry.text, &entry.summary, &entry.lines)))
+            && (!entry.is_step() || seen.insert(entry.content()))
     });
     all.take(most).collect()
 }
 
 /// The faults and restarts, the steps that they hit, and the last steps before a crash.
 fn around_faults(trace: &Trace) -> Vec<usize> {
-    let faults = latest(trace, MOST_FAULTS, |_, entry| match entry.kind {
-        EntryKind::Start => entry.cause.is_some(),
+    let mut faults = latest(trace, MOST_FAULTS, |number, entry| match entry.kind {
+        EntryKind::Start => entry.cause.is_some() && !trace.is_crowded(),
         EntryKind::Client | EntryKind::Request => false,
-        _ => entry.weight == Weight::Deviates,
+        // The settings of a crowded run stand among its deviations.
+        EntryKind::Begin if trace.is_crowded() && entry.time == Time::ZERO => false,
+        _ => entry.weight == Weight::Deviates && !trace.is_noise(number) && !entry.is_outage,
     });
+    let is_outage = |entry: &Entry| entry.is_outage && entry.weight == Weight::Deviates;
+    faults.extend(latest(trace, MOST_FAULTS, |_, entry| is_outage(entry)));
     let is_lost =
         |it: &&Message| matches!(it.delivery, Delivery::Lost | Delivery::CutOff | Delivery::Missed);
     let lost =
         BTreeSet::from_iter(trace.messages.iter().filter(is_lost).map(|it| trace.step_of(it.sent)));
     let mut chosen =
         latest(trace, MOST_LOSSES, |number, entry| lost.contains(&number) && acts(entry));
+    chosen.extend(trace.numbers().filter(|it| trace.entry(*it).kind == EntryKind::Crash));
     for fault in faults {
         let Entry { kind, actor, .. } = *trace.entry(fault);
         match kind {
@@ -113,12 +125,20 @@ fn serving(trace: &Trace, wrong: &BTreeSet<usize>) -> Vec<usize> {
     let (opaque, mut readable): (Vec<_>, Vec<_>) = owned.into_iter().partition(|number| {
         matches!(trace.entry(*number).payload(), Some(Payload::Data { is_opaque: true, .. }))
     });
-    let like = |number: &usize| pattern(&trace.entry(*number).brief);
+    let like = |number: &usize| {
+        let Content { actor, sender, input, .. } = trace.entry(*number).content();
+        (actor, sender, pattern(input))
+    };
     let mut counts = BTreeMap::<_, usize>::new();
     others.iter().for_each(|number| *counts.entry(like(number)).or_default() += 1);
     readable.retain(|it| {
         !trace.of_manifest || counts.get(&like(it)).is_none_or(|count| *count < OFTEN)
     });
+    // A large transfer is many packets.
+    if trace.is_crowded() {
+        let mut seen = BTreeSet::new();
+        readable.retain(|it| seen.insert((like(it), trace.entry(*it).owner)));
+    }
     readable.sort_by_key(|it| trace.entry(*it).owner.is_none_or(|owner| !wrong.contains(&owner)));
     opaque.into_iter().take(MOST_OPAQUE).chain(readable.into_iter().take(MOST_SERVING)).collect()
 }
@@ -139,7 +159,7 @@ fn serves(trace: &Trace, number: usize) -> bool {
 }
 
 /// True for a step in which a program prints, uses a file, or sends data. Handshakes tell less.
-fn acts(entry: &Entry) -> bool {
+pub(super) fn acts(entry: &Entry) -> bool {
     let acts = entry.sends_data() || entry.actions.iter().any(Action::uses_disk);
     entry.is_step() && (acts && entry.kind != EntryKind::Request || !entry.lines.is_empty())
 }

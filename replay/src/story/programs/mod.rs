@@ -1,6 +1,7 @@
 //! Runs of programs in the terms of their authors: output, requests and answers, calls on files, and waiting threads.
 
-mod choice;
+pub(crate) mod choice;
+pub(crate) mod comparison;
 pub(crate) mod output;
 pub(crate) mod summary;
 pub(crate) mod words;

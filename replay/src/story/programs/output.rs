@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::words::pattern;
 use crate::text::escape::shown_line;
 use crate::text::wrap::{shortened, without_middle};
-use crate::trace::entries::{Actor, EntryKind, Trace, Weight};
+use crate::trace::entries::{Actor, Entry, EntryKind, Trace, Weight};
 
 /// A longer pause ends a passage.
 const PAUSE: Duration = Duration::from_millis(5);
@@ -17,6 +17,8 @@ const PAUSE: Duration = Duration::from_millis(5);
 const OF_STACK: [usize; 2] = [11, 6];
 const OF_TRACEBACK: [usize; 2] = [16, 26];
 const OF_OTHERS: [usize; 2] = [2, 3];
+/// With at most so many grave faults, each traceback may belong to the failure.
+const FEW_FAULTS: usize = 3;
 /// Most characters of a line.
 const LONGEST_LINE: usize = 300;
 
@@ -52,6 +54,9 @@ pub(super) fn unusual(trace: &Trace, baseline: Option<&Trace>) -> Vec<Passage> {
     for (node, lines) in nodes {
         for burst in lines.chunk_by(|one, next| time(next).since(time(one)) <= PAUSE) {
             let Some(passage) = Passage::of(burst, &is_unusual, violating) else { continue };
+            if passage.is_unrelated(trace) {
+                continue;
+            }
             let patterns = BTreeSet::from_iter(passage.lines.iter().map(|line| pattern(line)));
             passages.entry((node, patterns, passage.is_last_words)).or_insert(passage).times += 1;
         }
@@ -68,6 +73,29 @@ pub(super) fn unusual(trace: &Trace, baseline: Option<&Trace>) -> Vec<Passage> {
 }
 
 impl Passage {
+    /// True for a traceback that another of many faults has probably caused. Its node has crashed since, or it belongs to
+    /// a request, while the violation names other ones.
+    fn is_unrelated(&self, trace: &Trace) -> bool {
+        let is_among_many = trace.is_crowded() && trace.grave_faults() > FEW_FAULTS;
+        let Some(violation) = trace.violation.as_ref().filter(|_| is_among_many && self.has_stack)
+        else {
+            return false;
+        };
+        let Entry { actor, owner, .. } = *trace.entry(self.step);
+        let named = violation.at.iter().chain(&violation.contradicts);
+        let named = Vec::from_iter(named.filter_map(|it| trace.get(*it)?.owner));
+        if self.is_last_words
+            || self.step >= trace.recovery()
+            || owner.is_some_and(|it| named.contains(&it))
+        {
+            return false;
+        }
+        let mut later = (self.step..trace.numbers().end).map(|number| trace.entry(number));
+        owner.is_some()
+            && named.iter().any(|it| !trace.judges.contains(it) && *it < trace.recovery())
+            || later.any(|it| it.kind == EntryKind::Crash && it.actor == actor)
+    }
+
     /// The unusual messages among lines that follow each other without a pause.
     fn of(
         burst: &[Line],

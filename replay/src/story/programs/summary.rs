@@ -9,10 +9,11 @@ use stormglass_simulator::internal::{DEADLOCK, Payload};
 use super::choice::chosen;
 use super::output::{Passage, unusual};
 use super::words::{describe, losses, pattern, without_output};
-use crate::story::decisive::numbered;
+use crate::story::stored::numbered;
 use crate::text::escape::shown;
 use crate::text::plural::counted;
 use crate::trace::entries::{Actor, EntryKind, Trace};
+use crate::trace::programs::Content;
 
 /// Most passages of unusual output, and the number of their lines after which no further one is shown.
 const MOST_PASSAGES: usize = 6;
@@ -154,7 +155,10 @@ pub(crate) fn repeats(trace: &Trace) -> Vec<String> {
         .filter(|it| !trace.is_of_judge(*it));
     let has_effects = |number: &usize| trace.is_stuck() && !trace.entry(*number).summary.is_empty();
     let steps = Vec::from_iter(recovery.filter(has_effects).take(200));
-    let shape = |step: &usize| pattern(&describe(trace, *step));
+    let shape = |step: &usize| {
+        let Content { actor, input, effects, .. } = trace.entry(*step).content();
+        (actor, pattern(input), Vec::from_iter(effects.iter().map(|(_, value)| pattern(value))))
+    };
     let shapes = Vec::from_iter(steps.iter().map(shape));
     let count = |nth: &usize| shapes.iter().filter(|other| **other == shapes[*nth]).count();
     let most = (0..steps.len()).rev().max_by_key(count).filter(|nth| count(nth) >= OFTEN);

@@ -51,11 +51,14 @@ fn files_matter(trace: &Trace, number: usize) -> bool {
 
 fn sentence(trace: &Trace, number: usize, has_files: bool) -> String {
     let (entry, names) = (trace.entry(number), &trace.names);
+    let is_served = entry.receives_data() && trace.is_crowded();
     let effect = |action: &Action| match &action.verb {
         Verb::Send { payload: Some(Payload::Data { text, .. }), .. } => {
             Some(action.with_value(text, names))
         }
-        Verb::Send { payload: Some(Payload::Handshake), .. } if entry.sends_data() => None,
+        Verb::Send { payload: Some(Payload::Handshake), .. } if entry.sends_data() || is_served => {
+            None
+        }
         Verb::FileCall { brief, .. } => has_files.then(|| brief.clone()),
         // The client has an entry for it.
         Verb::Answer if trace.of_manifest => None,

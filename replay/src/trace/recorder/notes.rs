@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use stormglass_machine::{Kind as _, NodeId, Time};
 use stormglass_simulator::Fate;
+use stormglass_simulator::internal::Gravity;
 
 use super::Recorder;
 use crate::text::plural::counted;
@@ -53,6 +54,7 @@ impl Recorder {
             }
         };
         self.note_sort(moment.now, node, (note, Weight::Deviates), words);
+        self.trace.rank_latest(&(self.gravity_of_site)(site));
     }
 
     /// Notes a fault of the message that a node is sending.
@@ -115,6 +117,7 @@ impl Recorder {
         let text = as_it_is(&text);
         let entry = Entry::new(now, actor, EntryKind::Begin, text.clone());
         let from = self.trace.push(Entry { weight: Weight::Deviates, ..entry });
+        self.rank_episode(position);
         if let Some(state) = lasting {
             // A clock step replaces the earlier error of the clock.
             let clock = Lasting::WrongClock;
@@ -133,7 +136,15 @@ impl Recorder {
         let Some((_, Some(text))) = deviation.episode_in_words(&self.trace.names) else { return };
         let (actor, _) = faults::of(deviation);
         let number = self.trace.push(Entry::new(now, actor, EntryKind::End, as_it_is(&text)));
+        self.rank_episode(position);
         self.close(number, |episode, _| episode == Some(position));
+    }
+
+    /// Gives the latest entry the gravity of the deviation at this position.
+    fn rank_episode(&mut self, position: usize) {
+        if let Some(Some(gravity)) = self.trace.gravities.get(position).cloned() {
+            self.trace.rank_latest(&gravity);
+        }
     }
 
     pub(super) fn healed(&mut self, now: Time) {
@@ -165,7 +176,10 @@ impl Recorder {
             }
             cause = cause.or(Some(Cause { number: slot.step, relation }));
         }
-        if lost > 0 {
+        let unsynced = Some(slot.unsynced.take()).filter(|_| !(moment.has_power)(node));
+        if let Some(files) = unsynced.and_then(|it| faults::lost_files(it, lost)) {
+            text.push_str(&format!(", losing {files}"));
+        } else if lost > 0 {
             let noun = if self.trace.of_programs { "unsynced change" } else { "unflushed record" };
             text.push_str(&format!(", losing {}", counted(lost, noun)));
         }
@@ -175,6 +189,7 @@ impl Recorder {
         let entry = Entry { predicate: "crashes".to_owned(), ..entry }.by(self.trace.name(actor));
         let (weight, entry) = (Weight::Deviates, Entry { lost_records: lost, ..entry });
         let number = self.trace.push(Entry { before, cause, interrupts, weight, ..entry });
+        self.trace.rank_latest(&Gravity::Outage);
         let crash = self.flights.crashed(node, now, (moment.has_power)(node));
         // A crash ends a pause.
         self.close(number, |_, span| span.state == Lasting::Paused && span.actor == actor);

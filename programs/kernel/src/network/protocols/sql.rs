@@ -25,8 +25,8 @@ pub(super) fn postgres(bytes: &[u8], is_reply: bool) -> Option<String> {
         let mut strings = content.split(|byte| *byte == 0);
         rows += usize::from(kind == b'D');
         parts.push(match (kind, is_reply) {
-            (b'Q', false) | (b'C', true) => text_of(content.strip_suffix(b"\0")?),
-            (b'P', false) => text_of(strings.nth(1)?),
+            (b'Q', false) | (b'C', true) => statement(content.strip_suffix(b"\0")?),
+            (b'P', false) => statement(strings.nth(1)?),
             (b'B', false) => bind(content)?,
             (b'p', false) => HIDDEN.to_owned(),
             (b'D', true) if rows <= MOST_ROWS => format!("row ({})", values(content)?),
@@ -82,5 +82,35 @@ pub(super) fn mysql(bytes: &[u8]) -> Option<String> {
     let sql = content.strip_prefix(&[0, 1]).unwrap_or(content);
     let is_whole = u32::from_le_bytes(*header) as usize == content.len() + 1;
     (is_whole && sql.trim_ascii_start().get(..3)?.iter().all(u8::is_ascii_alphabetic))
-        .then(|| text_of(sql))
+        .then(|| statement(sql))
+}
+
+/// The text of a statement. In a long one, each list of columns keeps only its first and its last one.
+fn statement(sql: &[u8]) -> String {
+    const LONG: usize = 100;
+    let text = text_of(sql);
+    if text.len() <= LONG {
+        return text;
+    }
+    let mut quotes = 0;
+    let parts = Vec::from_iter(text.split(',').map(|part| {
+        let is_in_string = quotes % 2 == 1;
+        quotes += part.matches('\'').count();
+        (part, !is_in_string && is_column(part))
+    }));
+    let runs = parts.chunk_by(|one, next| one.1 && next.1);
+    Vec::from_iter(runs.map(|run| if run.len() > 1 { " …" } else { run[0].0 })).join(",")
+}
+
+/// True for the name of a column, with or without its table and an alias.
+fn is_column(text: &str) -> bool {
+    let is_name = |word: &str| {
+        !word.starts_with(char::is_numeric)
+            && word.chars().all(|letter| letter.is_alphanumeric() || "_.\"`".contains(letter))
+    };
+    match Vec::from_iter(text.split_whitespace())[..] {
+        [name] => is_name(name),
+        [name, "AS" | "as", alias] => is_name(name) && is_name(alias),
+        _ => false,
+    }
 }

@@ -1,0 +1,47 @@
+//! Lists the TCP connections of a node, so that a story can name those that only one side still has.
+
+use stormglass_machine::NodeId;
+
+use super::streams::Phase;
+use crate::Kernel;
+use crate::descriptors::Object;
+use crate::internal::Reason;
+
+/// One side of a TCP connection that is not broken.
+pub struct ListedConnection {
+    /// The node of the other side.
+    pub peer: NodeId,
+    /// Both sides have the same number.
+    pub number: u32,
+    /// The port of the service.
+    pub port: u16,
+    /// This side has accepted the connection.
+    pub is_service: bool,
+    /// The network no longer passes its packets.
+    pub is_forgotten: bool,
+    /// It is open, and a thread waits for it.
+    pub is_awaited: bool,
+}
+
+impl Kernel {
+    /// The connections to other nodes.
+    #[doc(hidden)]
+    pub fn list_connections(&self) -> Vec<ListedConnection> {
+        let listed = self.descriptors.iter().filter_map(|(id, open)| {
+            let Object::Stream(stream) = &open.object else { return None };
+            let route = stream.route.filter(|_| stream.phase != Phase::Broken)?;
+            let is_watched = open.is_polled
+                || !open.watchers.is_empty()
+                || self.threads.waiting_for(Reason::Object(id)).next().is_some();
+            Some(ListedConnection {
+                peer: self.node_of(route.remote.ip()).filter(|peer| *peer != self.node())?,
+                number: stream.connection,
+                port: if stream.is_service { route.local } else { route.remote }.port(),
+                is_service: stream.is_service,
+                is_forgotten: stream.is_forgotten,
+                is_awaited: is_watched && stream.phase == Phase::Open && !stream.input.is_ended,
+            })
+        });
+        listed.collect()
+    }
+}
