@@ -21,7 +21,7 @@ const BAD: Style = AnsiColor::Red.on_default().bold();
 const ODD: Style = AnsiColor::Yellow.on_default().bold();
 
 /// Coloured words. In each line, only the first match of this list is coloured.
-const COLOURS: [(&str, Style); 17] = [
+const COLOURS: [(&str, Style); 18] = [
     ("NOT VALID", BAD),
     ("VIOLATED", BAD),
     ("FAILED", BAD),
@@ -33,6 +33,7 @@ const COLOURS: [(&str, Style); 17] = [
     ("NEVER FIRED", ODD),
     ("drifted", ODD),
     ("absent", ODD),
+    ("inconclusive", ODD),
     ("known defect", ODD),
     // Faults in stories.
     ("CRASHES", ODD),

@@ -1,10 +1,10 @@
-//! A repair uses only faults that the scenario allows.
+//! A repair uses only faults that the scenario allows. A replay confirms a fix only if its faults still occur.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use stormglass_machine::{Env, Input, Machine, NodeId};
-use stormglass_replay::{log_of, repair};
+use stormglass_replay::{Verdict, log_of, repair, replay};
 use stormglass_simulator::internal::USUAL_START_DATE;
 use stormglass_simulator::internal::strategy::{Limits, NodeFaults, Strategy};
 use stormglass_simulator::{Crash, Deviation, Faults, Property, Scenario, Settings, World, ensure};
@@ -107,4 +107,24 @@ fn a_crash_does_not_move_to_a_node_that_is_spared() {
     };
     assert!(fails_again(&fixed(NodeFaults::ALL)));
     assert!(!fails_again(&fixed(NodeFaults::OF_TEST)));
+}
+
+#[test]
+fn a_replay_that_passes_without_its_fault_is_inconclusive() {
+    let (nodes, at) = (vec![NodeId(0)], Duration::from_secs(1));
+    let kill = Crash { nodes, at, after_effects: None, down: at, lose: 0 };
+    let (silent, writing) = (Pair::default(), Pair { writes: [true; 2], ..Pair::default() });
+    let reason = |broken: &Pair, crash: Crash, fixed: &Pair| {
+        let request =
+            Deviation::Request { client: 0, nth: 0, at: 3 * at, node: NodeId(0), request: 7 };
+        let log = log_of(broken, 0, vec![request, Deviation::Crash(crash)]).expect("it forgets");
+        let replayed = replay(fixed, &log);
+        assert_eq!(replayed.verdict, Verdict::Absent);
+        replayed.timeline.inconclusive().map(str::to_owned)
+    };
+    assert_eq!(reason(&silent, kill.clone(), &writing), None);
+    // This power failure waits for a write, which the new code does not make.
+    let before_write = Crash { after_effects: Some(0), lose: 9, ..kill };
+    let reason = reason(&writing, before_write, &silent).expect("it confirms nothing");
+    assert!(reason.contains("node 0 crashes"), "{reason}");
 }

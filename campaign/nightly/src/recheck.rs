@@ -17,6 +17,8 @@ pub(crate) enum Recheck {
     Fails { log: PathBuf, signature: Signature },
     /// Neither the log nor a similar one fails.
     Passes,
+    /// No log fails, but the run no longer meets a fault of the log, for this reason. Only new seeds can tell.
+    Inconclusive(String),
     /// The replay says nothing, for this reason.
     Undecided(String),
 }
@@ -58,7 +60,9 @@ fn replay(
     if repair && scenario.repair(&log, &keep_going, &repaired)?.repaired {
         return replay(scenario, &repaired, false, options);
     }
-    Ok(today.map_or(Recheck::Passes, |other| {
-        Recheck::Undecided(format!("its log now violates: {other}"))
-    }))
+    Ok(match (today, replayed.timeline.inconclusive()) {
+        (Some(other), _) => Recheck::Undecided(format!("its log now violates: {other}")),
+        (None, Some(reason)) => Recheck::Inconclusive(format!("its log is inconclusive: {reason}")),
+        (None, None) => Recheck::Passes,
+    })
 }

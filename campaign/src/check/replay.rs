@@ -46,6 +46,7 @@ impl Check<'_> {
         }
         let is_absent = comparison.verdict == Verdict::Absent;
         let failure = match &comparison.outcome.failure {
+            None if self.note_inconclusive(path, &comparison) => return Ok(story),
             None => return Ok(format!("{story}\n\nIt no longer happens.")),
             Some(failure) if is_absent && failure.violation.known => {
                 self.note_known(path, failure);
@@ -92,6 +93,14 @@ impl Check<'_> {
         )));
     }
 
+    /// Prints that a replay has passed without meeting a fault of its log, and returns true, if it has.
+    fn note_inconclusive(&self, path: &Path, comparison: &Comparison) -> bool {
+        let Some(reason) = comparison.timeline.inconclusive() else { return false };
+        let (name, path) = (self.scenario.name(), path.display());
+        say_now(&shown_line(&format!("{name}: the replay of {path} is inconclusive: {reason}")));
+        true
+    }
+
     /// Replays the logs of this scenario that are committed with the package. Returns their number, or the
     /// message of the first that fails.
     pub(super) fn replay_committed(&self) -> Result<u64, String> {
@@ -126,6 +135,7 @@ impl Check<'_> {
 
     /// Returns the message if the run of a committed log violates anything but a known defect.
     fn judge_committed(&self, path: &Path, comparison: &Comparison) -> Result<(), String> {
+        self.note_inconclusive(path, comparison);
         let Some(failure) = &comparison.outcome.failure else { return Ok(()) };
         if failure.violation.known {
             if comparison.verdict == Verdict::Absent {

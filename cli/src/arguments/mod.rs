@@ -285,7 +285,7 @@ Examples:
     target/release/stormglass replay LOG --bisect'
 
 Verdicts: exact (the same run), drifted (the same violation, but the run has changed), absent (the \
-violation no longer happens; exit code 1).
+violation no longer happens; exit code 1). If the run passes without meeting a fault of the log, the text says inconclusive.
 
 A log identifies messages, timers and steps by name, so a change of the code can make it miss \
 them. --repair searches for a similar log that fails today in the same way: it varies numbers, \

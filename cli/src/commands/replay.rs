@@ -25,6 +25,9 @@ struct Replayed<'r> {
     /// The run ends with a known defect.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     known: bool,
+    /// The reason why a run that passes does not confirm a repair.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    inconclusive: Option<&'r str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     story: Option<&'r [String]>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -66,6 +69,7 @@ pub(crate) fn replay_opened(
     let replayed = Replayed {
         replay: &replay,
         known: replay.timeline.is_known_defect(),
+        inconclusive: replay.timeline.inconclusive().filter(|_| !arguments.healthy),
         summary: summary.unwrap_or_default(),
         story: arguments.story.then_some(&replay.story),
         steps: (arguments.story && session.json).then(|| replay.timeline.steps()),
@@ -104,7 +108,10 @@ fn text(log: &Opened, replayed: &Replayed, arguments: &Replay, repair: Option<&s
         true => format!("{} without a planted bug", log.raw.head().scenario),
         false => log.title(),
     };
-    let _ = writeln!(text, "{verdict}: {meaning}");
+    let _ = match replayed.inconclusive {
+        Some(reason) => write_line!(text, "inconclusive: all properties held, but {reason}"),
+        None => writeln!(text, "{verdict}: {meaning}"),
+    };
     if replayed.replay.not_deterministic {
         let _ = writeln!(
             text,

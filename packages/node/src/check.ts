@@ -46,6 +46,7 @@ export async function check(manifest: string | URL = "stormglass.toml", options:
     if ((replay.signature !== null && !replay.known) || replay.not_deterministic) {
       throw new Error(`${(await stormglass("replay", log)).output}\nto replay it: ${line("replay", log)}`);
     }
+    if (replay.inconclusive) process.emitWarning(`the replay of ${shown(log)} is inconclusive: ${replay.inconclusive}`);
   }
 
   const seeds = process.env.STORMGLASS_SEEDS || String(options.seeds ?? 50);

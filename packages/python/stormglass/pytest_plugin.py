@@ -180,6 +180,8 @@ class Replay(Simulation):
         replay = json.loads(self.run("replay", log, "--as-written", "--json")[1])
         if (replay["signature"] is not None and not replay.get("known")) or replay.get("not_deterministic"):
             fail(f"{self.run('replay', log)[1]}\nto replay it: pytest {self.shown(self.path)}")
+        if reason := replay.get("inconclusive"):
+            self.warn(pytest.PytestWarning(f"the replay is inconclusive: {reason}"))
 
 
 def fail(message: str) -> NoReturn:

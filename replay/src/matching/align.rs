@@ -39,7 +39,7 @@ impl Adaptation {
 
 /// The steps from which an episode keeps its distance, at its beginning and end. The nearest step
 /// is 0.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Choice {
     begin: usize,
     end: usize,
@@ -147,6 +147,12 @@ impl Seeker<'_> {
             }
         }
         placed
+    }
+
+    /// True if the run has the step that a deviation has hit, or else the last one before it.
+    pub(crate) fn reaches(&self, place: &Place) -> bool {
+        let before = place.begins.iter().find(|it| it.after).map(|it| &it.step);
+        place.step.as_ref().or(before).is_none_or(|name| self.step(name).is_some())
     }
 
     /// The current name of a kind.

@@ -6,10 +6,16 @@ use crate::log::context::Context;
 use crate::log::format::{Expected, FORMAT, Log};
 use crate::log::inputs::made_by;
 use crate::matching::adapter::adapt;
+use crate::matching::align::{Choice, Seeker, renamed};
 use crate::matching::drift::Drift;
 use crate::matching::verdict::{Verdict, verdict};
+use crate::story::deviations::in_words;
 use crate::story::lines::{self, Form};
 use crate::story::timeline::Timeline;
+use crate::text::escape::shown;
+use crate::text::plural::counted;
+use crate::trace::gravity::is_fault;
+use crate::trace::steps::Steps;
 
 /// Stands in a log that was written without another run. Logs contain it, so it is final.
 const NO_STORY: &str = "There was no time for the story; `replay LOG --story` prints it.";
@@ -104,6 +110,10 @@ impl dyn AnyWorld + '_ {
         let matched = replayed.matched.iter().enumerate();
         let unmatched = matched.filter(|(_, matched)| !**matched).map(|(position, _)| position);
         let unmatched: Vec<_> = unmatched.collect();
+        let mut timeline = Timeline::new(trace);
+        if outcome.failure.is_none() {
+            timeline.inconclusive = self.missed_faults(log, (&plan, &unmatched), &steps);
+        }
         let mut drift = Drift::of(self, log, seed, &plan, &unmatched, steps);
         drift.compare_inputs(log, &inputs);
         let first_difference = match verdict {
@@ -115,13 +125,40 @@ impl dyn AnyWorld + '_ {
             verdict,
             outcome,
             story,
-            timeline: Timeline::new(trace),
+            timeline,
             first_difference,
             unmatched,
             drift,
             seed,
             deviations: plan,
         }
+    }
+
+    /// Names the faults of a log that a run no longer puts to the test: they have no effect, or their steps are gone.
+    fn missed_faults(
+        &self,
+        log: &Log,
+        (plan, unmatched): (&[Deviation], &[usize]),
+        steps: &Steps,
+    ) -> Option<String> {
+        let mut missed = Vec::from_iter(unmatched.iter().map(|position| &plan[*position]));
+        if let Some(context) = log.places() {
+            let renamed = &renamed(context, steps);
+            let seeker = Seeker { steps, renamed, choice: Choice::default() };
+            let placed = log.deviations.iter().zip(&context.places);
+            let gone =
+                placed.filter(|(fault, place)| !seeker.reaches(place) && !missed.contains(fault));
+            missed.extend(Vec::from_iter(gone.map(|(fault, _)| fault)));
+        }
+        missed.retain(|it| is_fault(it));
+        let first = shown(&in_words(missed.first()?, self));
+        Some(match missed.len() {
+            1 => format!("the run no longer reaches the step of its fault: {first}"),
+            count => format!(
+                "the run no longer reaches the steps of {}, such as: {first}",
+                counted(count, "fault")
+            ),
+        })
     }
 
     /// The story of a plan's run, up to a fatal step if there is one.

@@ -42,11 +42,14 @@ impl Picture {
     #[doc(hidden)]
     pub fn of_log(world: &dyn AnyWorld, log: &Log) -> Picture {
         let Comparison { verdict, seed, deviations, timeline, .. } = world.replay_log(log);
-        let trace = timeline.trace;
+        let (is_inconclusive, trace) = (timeline.inconclusive.is_some(), timeline.trace);
         let chain = CausalChain::of(&trace);
         let compared = match verdict {
             Verdict::Exact => "exact: the same run as in the log",
             Verdict::Drifted => "drifted: the same violation, but the run has changed since",
+            Verdict::Absent if is_inconclusive => {
+                "inconclusive: the run no longer reaches a fault of the log"
+            }
             Verdict::Absent => "absent: the violation no longer happens",
         };
         let count = counted(deviations.len(), "deviation");

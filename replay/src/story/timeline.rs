@@ -21,6 +21,7 @@ const MOST_PRINTED: usize = 200;
 pub struct Timeline {
     pub(crate) trace: Trace,
     printed: Printed,
+    pub(crate) inconclusive: Option<String>,
 }
 
 /// A step of a run: an input of a machine with its effects, a fault, or an action of a client.
@@ -56,7 +57,7 @@ pub struct Step<'t> {
 
 impl Timeline {
     pub(crate) fn new(trace: Trace) -> Timeline {
-        Timeline { trace, printed: Printed::default() }
+        Timeline { trace, printed: Printed::default(), inconclusive: None }
     }
 
     /// The lines of the story.
@@ -105,6 +106,12 @@ impl Timeline {
     pub fn violating_step(&self) -> Option<usize> {
         let violation = self.trace.violation.as_ref()?;
         Some(violation.at.map_or(self.trace.numbers().end, |at| at + 1))
+    }
+
+    /// If this is the replay of a log, and it passes without meeting all faults of the log: the reason in words. Such a
+    /// run does not confirm a repair.
+    pub fn inconclusive(&self) -> Option<&str> {
+        self.inconclusive.as_deref()
     }
 
     /// True if the run ends with a known defect.

@@ -83,7 +83,8 @@ impl Tracked {
     /// True if it fails, or until its date if neither its log nor the search shows the opposite.
     fn is_open(&self, now: &Now) -> bool {
         let is_unknown =
-            matches!(self.recheck, Some(Recheck::Undecided(_))) && self.may_be_missed();
+            matches!(self.recheck, Some(Recheck::Undecided(_) | Recheck::Inconclusive(_)))
+                && self.may_be_missed();
         self.fails() || is_unknown && now.date <= self.finding.until
     }
 
@@ -110,7 +111,9 @@ impl Tracked {
             (_, true, true) if self.finding.until < now.date => Status::Overdue,
             (_, true, true) if self.is_rare() => Status::Rare,
             (_, true, true) => Status::AsBefore,
-            (Some(Recheck::Passes), ..) if !self.may_be_missed() => Status::Gone,
+            (Some(Recheck::Passes | Recheck::Inconclusive(_)), ..) if !self.may_be_missed() => {
+                Status::Gone
+            }
             _ => Status::NotSeen,
         })
     }
@@ -124,6 +127,9 @@ impl Tracked {
         });
         let note = match &self.recheck {
             Some(Recheck::Undecided(reason)) if !self.fails() => Some(reason.clone()),
+            Some(Recheck::Inconclusive(reason)) if status == Status::NotSeen => {
+                Some(reason.clone())
+            }
             _ => found.and_then(|found| found.trouble.clone()),
         };
         Failure {
