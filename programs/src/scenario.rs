@@ -10,8 +10,8 @@ use stormglass_kernel::faults::{GIVE_WAY_IN_CODE, HOLD_IN_CODE};
 use stormglass_kernel::files::Files;
 use stormglass_kernel::internal::{Families, Family, Setting, SharedVolumes};
 use stormglass_machine::{FaultFamily, FaultSwitch, Input, Kind, Machine as _, NodeId, Rng, Time};
-use stormglass_simulator::internal::builder::Receivers;
 use stormglass_simulator::internal::CounterKind;
+use stormglass_simulator::internal::builder::Receivers;
 use stormglass_simulator::internal::strategy::{Baseline, Profile, Strategy};
 use stormglass_simulator::internal::{LastRequests, Names, Pacing, ProgramInfo, USUAL_STEP_LIMIT};
 use stormglass_simulator::{
@@ -340,7 +340,8 @@ where
 
     /// A misspelt folder would silently get no damage, and a misspelt aim no fault.
     fn expected_counters(&self) -> Vec<String> {
-        let aims = self.servers.aims.iter().map(|aim| CounterKind::PlaceSeen(&aim.name()).to_string());
+        let aims =
+            self.servers.aims.iter().map(|aim| CounterKind::PlaceSeen(&aim.name()).to_string());
         self.servers.common.damaged.iter().map(damage::counter).chain(aims).collect()
     }
 

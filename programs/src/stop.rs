@@ -66,12 +66,18 @@ pub(crate) enum Stop {
 
 impl Stop {
     /// Asks for the fault, if it is time for that.
-    pub(crate) fn ask<M: Machine>(&mut self, grace: Duration, places: &Places, env: &mut Env<'_, M>) {
+    pub(crate) fn ask<M: Machine>(
+        &mut self,
+        grace: Duration,
+        places: &Places,
+        env: &mut Env<'_, M>,
+    ) {
         let now = env.now();
         if !matches!(*self, Stop::None(from) if from <= now) {
             return;
         }
-        let (usual, swept) = (GRACEFUL_STOP.point(), places.swept_stop(env.node(), INTERVAL, env.sites()));
+        let (usual, swept) =
+            (GRACEFUL_STOP.point(), places.swept_stop(env.node(), INTERVAL, env.sites()));
         let point = swept.map_or(*usual, |delay| usual.aimed_with(delay));
         *self = Stop::planned(&point, grace, env).unwrap_or(Stop::None(now + INTERVAL));
     }
@@ -84,11 +90,7 @@ impl Stop {
         planned.is_some()
     }
 
-    fn planned<M: Machine>(
-        point: &Point,
-        grace: Duration,
-        env: &mut Env<'_, M>,
-    ) -> Option<Stop> {
+    fn planned<M: Machine>(point: &Point, grace: Duration, env: &mut Env<'_, M>) -> Option<Stop> {
         let [delay, ..] = env.fires(point)?;
         let signal = env.now() + Duration::from_millis(delay);
         Some(Stop::Planned(signal, signal + grace))

@@ -88,8 +88,9 @@ where
         let themed = |it: &Family| (it.row().switch(true), theme_of(*it, &self.setup.switches));
         let is_driven = self.driver.is_some();
         let is_prompt = learns && is_driven && self.load().is_none();
-        let is_swept =
-            is_prompt && self.tries_places() && self.driver.as_ref().is_some_and(|it| it.is_swept());
+        let is_swept = is_prompt
+            && self.tries_places()
+            && self.driver.as_ref().is_some_and(|it| it.is_swept());
         Strategy {
             learns,
             swept: is_swept.then(|| self.swept_workload()),

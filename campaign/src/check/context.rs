@@ -48,6 +48,16 @@ impl Check<'_> {
         let processes = Processes::new(Task::of(scenario, false), workers, launch.as_ref(), limit);
         let (limit, deadline, test) =
             (Limit::new(options.stop, None), Some(deadline), Some(&*self.test));
-        Campaign { scenario, options, journal, processes, limit, deadline, test, has_pages: false, swept_runs: 0 }
+        Campaign {
+            scenario,
+            options,
+            journal,
+            processes,
+            limit,
+            deadline,
+            test,
+            has_pages: false,
+            swept_runs: 0,
+        }
     }
 }

@@ -2,9 +2,11 @@
 
 use std::fmt::{self, Formatter};
 
-use stormglass_simulator::internal::strategy::effort::{COMPLETED, FAILED, RESTARTS, SEEDS, UNKNOWN};
-use stormglass_simulator::internal::{CounterKind, OutageFigure};
 use stormglass_simulator::Tally;
+use stormglass_simulator::internal::strategy::effort::{
+    COMPLETED, FAILED, RESTARTS, SEEDS, UNKNOWN,
+};
+use stormglass_simulator::internal::{CounterKind, OutageFigure};
 
 use super::data::Report;
 use crate::words::{counted, rounded};
@@ -16,14 +18,17 @@ impl Report {
 
     /// True for a plain counter that [`write_effort`](Report::write_effort) sums up.
     pub(super) fn is_of_effort(&self, name: &str) -> bool {
-        self.has_learned_plan()
-                && [SEEDS, RESTARTS, COMPLETED, FAILED, UNKNOWN].contains(&name)
+        self.has_learned_plan() && [SEEDS, RESTARTS, COMPLETED, FAILED, UNKNOWN].contains(&name)
     }
 
     pub(super) fn write_effort(&self, out: &mut Formatter<'_>) -> fmt::Result {
         if self.facts.contains_key(SEEDS) && !self.fails_without_faults() {
             self.write_faults(out)?;
-            let stops: u64 = self.kinds().filter(|it| matches!(it.0, CounterKind::Tolerated { .. })).map(|(_, it)| it.total).sum();
+            let stops: u64 = self
+                .kinds()
+                .filter(|it| matches!(it.0, CounterKind::Tolerated { .. }))
+                .map(|(_, it)| it.total)
+                .sum();
             writeln!(
                 out,
                 "  restarts after faults: {}; tolerated stops: {stops}",
@@ -48,8 +53,8 @@ impl Report {
         }
         writeln!(out, "  faults that hit servers    number  in seeds  1 s or more   longest")?;
         for (kind, Tally { total, runs, .. }) in kinds {
-            let [long, longest] =
-                [OutageFigure::Long, OutageFigure::Longest].map(|figure| self.tally(&CounterKind::Outages { kind, figure }.to_string()));
+            let [long, longest] = [OutageFigure::Long, OutageFigure::Longest]
+                .map(|figure| self.tally(&CounterKind::Outages { kind, figure }.to_string()));
             let (long, longest) = (long.total, rounded(longest.most as f64 / 1e3).to_string());
             stormglass_replay::write_line!(
                 out,

@@ -10,14 +10,25 @@ use crate::results::{Share, SweptPart};
 use crate::words::{counted, rounded};
 
 /// The names of the figures of a sweep.
-const FIGURES: [&str; 8] =
-    ["requests", "incomplete lists", "steps", "broken steps", "runs", "runs left", "idle faults", "milliseconds"];
+const FIGURES: [&str; 8] = [
+    "requests",
+    "incomplete lists",
+    "steps",
+    "broken steps",
+    "runs",
+    "runs left",
+    "idle faults",
+    "milliseconds",
+];
 
 /// The facts of a report on a sweep. `seeds` are the results of the seeds beside it.
 pub(super) fn facts_of_sweep(part: &SweptPart, seeds: &Share) -> Vec<(String, Tally)> {
     let (it, millis) = (part.sweep.completeness(), part.elapsed.as_millis() as u64);
     let values = [it.requests, it.unlisted, it.steps, it.broken, it.made, it.left, it.idle, millis];
-    let figures = FIGURES.into_iter().zip(values).map(|(name, total)| (CounterKind::Sweep(name).to_string(), 1, total));
+    let figures = FIGURES
+        .into_iter()
+        .zip(values)
+        .map(|(name, total)| (CounterKind::Sweep(name).to_string(), 1, total));
     let failing = part.hits.iter().map(|(signature, hit)| {
         let seeds = seeds.hits.get(signature).map_or(0, |it| it.count);
         (CounterKind::SweptFailure(&signature.to_string()).to_string(), seeds, hit.count)
@@ -52,7 +63,9 @@ impl Report {
         match self.of_swept_failure(found) {
             Tally { total: 0, .. } => seeds(found.count),
             Tally { total, runs: 0, .. } => counted(total, "swept run"),
-            Tally { total, runs, .. } => format!("{} and {}", counted(total, "swept run"), seeds(runs)),
+            Tally { total, runs, .. } => {
+                format!("{} and {}", counted(total, "swept run"), seeds(runs))
+            }
         }
     }
 
@@ -64,7 +77,8 @@ impl Report {
             0 => "the idle system".to_owned(),
             _ => counted(requests, "request"),
         };
-        let runs = if idle > 0 { format!("{runs}, with {}", counted(idle, "idle fault")) } else { runs };
+        let runs =
+            if idle > 0 { format!("{runs}, with {}", counted(idle, "idle fault")) } else { runs };
         let time = rounded(millis as f64 / 1e3 / made.max(1) as f64 * left as f64);
         match (made, steps, left) {
             (0, ..) => Ok(()),
@@ -76,7 +90,10 @@ impl Report {
             ),
             (_, 0, 0) => writeln!(out, "  sweep: no step of {owner} can have a fault"),
             (_, 0, _) => writeln!(out, "  sweep: the steps of {owner} are not listed yet"),
-            (.., 0) => writeln!(out, "  sweep: each of the {all} of {owner} was broken in each way: {runs}"),
+            (.., 0) => writeln!(
+                out,
+                "  sweep: each of the {all} of {owner} was broken in each way: {runs}"
+            ),
             _ => writeln!(
                 out,
                 "  sweep: {broken} of the {all} of {owner} had all their faults: {runs}; {left} more would \

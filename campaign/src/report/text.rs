@@ -141,7 +141,8 @@ impl Report {
 
     fn write_known(&self, out: &mut Formatter<'_>) -> fmt::Result {
         for found @ Found { seed, signature, .. } in &self.known {
-            let first = if self.swept_failures(found) > 0 { "" } else { &format!(" (first {seed})") };
+            let first =
+                if self.swept_failures(found) > 0 { "" } else { &format!(" (first {seed})") };
             write_line!(out, "  known defect, in {}{first}: {signature}", self.extent(found))?;
         }
         Ok(())
@@ -301,7 +302,9 @@ impl Report {
         let Found { signature, seed, .. } = found;
         let (extent, first) = match self.fails_without_faults() {
             true => ("without any fault".to_owned(), String::new()),
-            false if self.swept_failures(found) > 0 => (format!("in {}", self.extent(found)), String::new()),
+            false if self.swept_failures(found) > 0 => {
+                (format!("in {}", self.extent(found)), String::new())
+            }
             false => (format!("in {}", self.extent(found)), format!("seed {seed}: ")),
         };
         write_line!(out, "  VIOLATED {extent}: {}", self.heading(found))?;

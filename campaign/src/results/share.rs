@@ -132,7 +132,8 @@ impl Hit {
 
     /// Adds further seeds of the same failure.
     fn merge(&mut self, mut other: Hit) {
-        let order = |it: &Hit| (it.follows_known, it.swept.map_or(u64::MAX, |it| it.position), it.seed);
+        let order =
+            |it: &Hit| (it.follows_known, it.swept.map_or(u64::MAX, |it| it.position), it.seed);
         if order(&other) < order(self) {
             std::mem::swap(self, &mut other);
         }

@@ -52,7 +52,9 @@ fn failure_of(campaign: &Campaign<'_>, baseline: &Baseline, watch: Stopwatch) ->
     };
     print(format!("{}: {FAILS_WITHOUT_FAULT}: {}", scenario.name(), scenario.heading(&signature)));
     hit.detail.lines().for_each(|line| print(format!("  {line}")));
-    if journal.found_recorded((&signature, &hit), ended, &print).is_none() && !campaign.limit.is_reached() {
+    if journal.found_recorded((&signature, &hit), ended, &print).is_none()
+        && !campaign.limit.is_reached()
+    {
         return None;
     }
     let time = campaign.limit.left().into_iter().chain(options.shrink_time).min();

@@ -30,5 +30,5 @@ pub(crate) use seeds::{judge, search};
 pub(crate) use stalls::{POLL_EVERY, Stalls};
 pub use sweep::usual_swept_runs;
 pub(crate) use triage::triage;
-pub use whole::{Extras, campaign};
 pub(crate) use whole::search_all;
+pub use whole::{Extras, campaign};

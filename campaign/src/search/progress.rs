@@ -61,7 +61,12 @@ impl<'o> Done<'o> {
             signatures: Mutex::new(failing().map(|(signature, _)| signature.clone()).collect()),
             distinct: failing().count().into(),
             pairs: Mutex::new(share.coverage.pairs.keys().cloned().collect()),
-            sweep: searched.swept.as_ref().map(|it| it.sweep.completeness()).unwrap_or_default().into(),
+            sweep: searched
+                .swept
+                .as_ref()
+                .map(|it| it.sweep.completeness())
+                .unwrap_or_default()
+                .into(),
             bar: options.progress.then(bar).flatten(),
         }
     }
@@ -187,7 +192,9 @@ impl<'d> Progress<'d> {
                 (counted(failing, "failing seed"), counted(distinct as u64, "distinct failure"));
             let swept = match *lock(&done.sweep) {
                 Completeness { made: 0, .. } => String::new(),
-                Completeness { made, left, .. } => format!("{made} of {} swept runs, ", made + left),
+                Completeness { made, left, .. } => {
+                    format!("{made} of {} swept runs, ", made + left)
+                }
             };
             return format!("{swept}{}{pace}, {failing}, {distinct}", counted(seeds, "seed"));
         }

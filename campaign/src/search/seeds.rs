@@ -68,7 +68,8 @@ pub(crate) fn search(
         let stage = Stage { campaign, compared, done, next, over, ended: &ended };
         let (mut length, mut sweeps) = (options.checkpoint, false);
         if let Some(sweeper) = sweeper.as_mut().filter(|it| !it.is_done()) {
-            let (turn, began, made) = (sweeper.next_turn(campaign.limit.left()), Stopwatch::start(), sweeper.made());
+            let (turn, began, made) =
+                (sweeper.next_turn(campaign.limit.left()), Stopwatch::start(), sweeper.made());
             stage.run((&mut progress, stalled), Some(turn), &|pause, under_way| {
                 sweeper.work(&stage, pause, under_way);
                 Share::default()
@@ -148,8 +149,7 @@ impl Stage<'_> {
             for under_way in &under_way {
                 let (sender, pause) = (sender.clone(), &pause);
                 scope.spawn(move || {
-                    let share =
-                        limits.run(|| work(pause, under_way)).unwrap_or_default();
+                    let share = limits.run(|| work(pause, under_way)).unwrap_or_default();
                     under_way.store(NONE, Ordering::Relaxed);
                     sender.send(share).unwrap_or_else(|_| unreachable!("this scope receives it"));
                 });

@@ -48,7 +48,8 @@ impl Sweeper {
         let (time, left) = (limit.time.unwrap_or(Duration::MAX), limit.left());
         let has_time = left.is_none_or(|left| left >= (time - left) * FEWEST_STARTS);
         let is_wanted = most > 0 && !options.beyond && has_time;
-        let new = || is_wanted.then(|| Sweep::new(scenario.scenario())).flatten().map(SweptPart::new);
+        let new =
+            || is_wanted.then(|| Sweep::new(scenario.scenario())).flatten().map(SweptPart::new);
         Some(Sweeper { part: earlier.or_else(new)?.into(), most, turn: FIRST_TURN })
     }
 

@@ -187,7 +187,11 @@ fn hidden_failure(
 }
 
 /// Completes a failure whose runs were cancelled.
-fn leave_unshrunk(campaign: &Campaign<'_>, (signature, hit): (&Signature, &Hit), found: &mut Found) {
+fn leave_unshrunk(
+    campaign: &Campaign<'_>,
+    (signature, hit): (&Signature, &Hit),
+    found: &mut Found,
+) {
     let cause = if campaign.options.stopped() { "the interrupt" } else { "the time limit" };
     found.log = campaign.journal.log(signature);
     found.trouble = Some(match found.log {

@@ -121,7 +121,15 @@ pub(crate) struct Ended {
 
 impl Ended {
     pub(crate) fn new(seed: u64, outcome: Outcome) -> Ended {
-        Ended { seed, outcome, fatal: None, has_need: false, plan: None, lacks: [false; 2], swept: None }
+        Ended {
+            seed,
+            outcome,
+            fatal: None,
+            has_need: false,
+            plan: None,
+            lacks: [false; 2],
+            swept: None,
+        }
     }
 
     /// The signature under which its failure is counted.

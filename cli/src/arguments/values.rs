@@ -60,7 +60,8 @@ pub(super) fn parse_jobs(text: &str) -> Result<NonZeroUsize, String> {
 pub(super) fn parse_runs(text: &str) -> Result<u64, String> {
     match text {
         "all" => Ok(u64::MAX),
-        _ => text.parse().map_err(|_| "write a number of runs, such as 0 or 500, or all".to_owned()),
+        _ => {
+            text.parse().map_err(|_| "write a number of runs, such as 0 or 500, or all".to_owned())
+        }
     }
 }
-

@@ -99,7 +99,8 @@ fn a_second_fault_interrupts_the_recovery() {
 #[ignore = "slow"]
 fn a_correct_system_passes_a_whole_sweep_on_any_number_of_threads() {
     let folder = counter("none");
-    let [one, three] = ["-j1", "-j3"].map(|it| report(&folder, &format!("--seeds 1 --sweep all {it}")));
+    let [one, three] =
+        ["-j1", "-j3"].map(|it| report(&folder, &format!("--seeds 1 --sweep all {it}")));
     assert_eq!((&one["passed"], figure(&one, "runs left")), (&true.into(), 0), "{one}");
     assert!(figure(&one, "requests") == 2 && figure(&one, "steps") >= 12, "{one}");
     assert_eq!(figure(&one, "broken steps"), figure(&one, "steps"));
@@ -120,7 +121,8 @@ fn a_report_without_seeds_is_compared_with_a_later_one() {
     let earlier = report(&counter("retry"), "--seeds 1 --sweep all --fail-fast").to_string();
     let repaired = counter("none");
     fs::write(repaired.path().join("old.json"), earlier).expect("the folder is writable");
-    let ran = stormglass(repaired.path(), "campaign stormglass.toml --seeds 7..8 --compare old.json");
+    let ran =
+        stormglass(repaired.path(), "campaign stormglass.toml --seeds 7..8 --compare old.json");
     assert!(ran.code == 0 && ran.out.contains("no longer fails"), "{ran:?}");
 }
 

@@ -219,7 +219,8 @@ where
 
     fn example(&self, (round, kind): (u32, u32), client: u32, at: Duration) -> Option<Asked<Q>> {
         let has_room = round == 0 && self.used_numbers() >= NUMBERS_OF_ROUND;
-        let first = if has_room { 1 } else { FURTHER_ROUNDS + NUMBERS_OF_ROUND * u64::from(round) + 1 };
+        let first =
+            if has_room { 1 } else { FURTHER_ROUNDS + NUMBERS_OF_ROUND * u64::from(round) + 1 };
         let (_, request) = self.last().workload.examples(first).into_iter().nth(kind as usize)?;
         Some(Asked { client, at, node: NodeId(self.client_nodes().nth(client as usize)?), request })
     }

@@ -212,7 +212,12 @@ impl Places {
     }
 
     /// Returns the place of a call and its fault, if it gets that of this point.
-    fn choose_call(&self, (node, point): (NodeId, &Point), file: Option<&[u8]>, sites: &mut Sites) -> Option<(u64, Point)> {
+    fn choose_call(
+        &self,
+        (node, point): (NodeId, &Point),
+        file: Option<&[u8]>,
+        sites: &mut Sites,
+    ) -> Option<(u64, Point)> {
         if point.is_choice || !sites.allows(point) {
             return None;
         }

@@ -17,7 +17,12 @@ const SYNC_HOLD: u64 = 100;
 
 impl Places {
     /// Counts a step that is no action. Returns true if it gets the first of these faults.
-    fn sweep_step(&self, (node, pass): (NodeId, Pass), ways: &[Option<Way>], sites: &mut Sites) -> bool {
+    fn sweep_step(
+        &self,
+        (node, pass): (NodeId, Pass),
+        ways: &[Option<Way>],
+        sites: &mut Sites,
+    ) -> bool {
         let Some(aims) = sites.aims() else { return false };
         match aims.sweep.as_mut().map(|tracker| tracker.visit(self.now, pass)) {
             Some(Visit::Break(fault)) => return ways[0] == Some(fault.way),
@@ -43,7 +48,12 @@ impl Places {
     }
 
     /// The fault of a call, if it gets this one. Other faults of timing are left to seeds, which combine many of them.
-    pub(super) fn sweep_call(&self, step: (NodeId, Pass), point: &Point, sites: &mut Sites) -> Option<Point> {
+    pub(super) fn sweep_call(
+        &self,
+        step: (NodeId, Pass),
+        point: &Point,
+        sites: &mut Sites,
+    ) -> Option<Point> {
         let family = Family::ALL.iter().find(|it| it.row().point.shares_family(point))?;
         let (way, fault) = match (family, family.row().class) {
             (_, Class::Error) => (Way::Error, *point),
@@ -52,7 +62,8 @@ impl Places {
             }
             _ => return None,
         };
-        (sites.allows_on(step.0, point) && self.sweep_step(step, &[Some(way)], sites)).then_some(fault)
+        (sites.allows_on(step.0, point) && self.sweep_step(step, &[Some(way)], sites))
+            .then_some(fault)
     }
 
     /// The milliseconds until the node gets its signal to stop, if the sweep wants that within a time.
@@ -69,7 +80,11 @@ impl Places {
     }
 
     /// Counts the actions of a step. Returns the pass that gets a fault, by its position, and that fault.
-    pub(super) fn sweep_actions(&self, kernel: &Kernel, sites: &mut Sites) -> Option<(usize, Fault)> {
+    pub(super) fn sweep_actions(
+        &self,
+        kernel: &Kernel,
+        sites: &mut Sites,
+    ) -> Option<(usize, Fault)> {
         for (nth, &(pass, act, position)) in self.passes.iter().enumerate() {
             let faults = |sites: &mut Sites| {
                 let all = self.faults(kernel, (act, position), sites);
@@ -102,7 +117,8 @@ fn swept_faults(
     position: usize,
     has_written: bool,
 ) -> Vec<(Way, Fault)> {
-    let receiver = |action: &Action| if let Action::Send { to, .. } = action { Some(*to) } else { None };
+    let receiver =
+        |action: &Action| if let Action::Send { to, .. } = action { Some(*to) } else { None };
     let is_first_to = |to| actions[..position].iter().all(|it| receiver(it) != Some(to));
     let is_last_message = actions[position + 1..].iter().all(|it| receiver(it).is_none());
     let way_of = |fault: Fault| match (fault, act) {

@@ -109,7 +109,9 @@ impl<'n> CounterKind<'n> {
             let with = |figure: OutageFigure| {
                 Some(Self::Outages { kind: rest.strip_suffix(figure.suffix())?, figure })
             };
-            [OutageFigure::Long, OutageFigure::Longest, OutageFigure::All].into_iter().find_map(with)?
+            [OutageFigure::Long, OutageFigure::Longest, OutageFigure::All]
+                .into_iter()
+                .find_map(with)?
         } else if let Some(signature) = name.strip_prefix(SWEPT_FAILURE) {
             Self::SweptFailure(signature)
         } else if let Some(figure) = name.strip_prefix(SWEEP) {

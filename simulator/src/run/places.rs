@@ -31,8 +31,9 @@ impl<S: Scenario> World<'_, S> {
     /// Lets programs aim in the run whose plan was just drawn. Returns false if they have no reason to.
     pub(crate) fn begin_aims(&self, seed: u64, kind: Option<SeedKind>, sites: &mut Sites) -> bool {
         let plan = if let Some(SeedKind::Places(plan)) = kind { Some(plan) } else { None };
-        let has_reason =
-            |it: &&Strategy| it.has_aims && kind.is_some() || plan.is_some() || self.swept.is_some();
+        let has_reason = |it: &&Strategy| {
+            it.has_aims && kind.is_some() || plan.is_some() || self.swept.is_some()
+        };
         let Some(strategy) = self.scenario.strategy().filter(has_reason) else { return false };
         let mut aims = self.new_aims(strategy, seed, plan);
         aims.sweep = self.swept.map(Tracker::new);

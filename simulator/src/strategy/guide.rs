@@ -77,7 +77,9 @@ impl Episodes<'_> {
         self.rng = Rng::new(self.seed, "guide", 0);
         let (kept, warm_up) = (self.planner.kept_extension, self.scenario.warm_up());
         let longest = match kind {
-            SeedKind::Few { .. } => strategy.longest_extension(self.settings, warm_up, guide.profile),
+            SeedKind::Few { .. } => {
+                strategy.longest_extension(self.settings, warm_up, guide.profile)
+            }
             _ => Duration::ZERO,
         };
         let latest = usual + kept.unwrap_or(longest);

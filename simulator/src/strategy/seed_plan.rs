@@ -132,7 +132,8 @@ impl Strategy {
     pub fn plan(&self, seed: u64) -> SeedPlan {
         SeedPlan {
             kind: self.kind_of(seed),
-            allows_masking_faults: MASKING.start <= if self.learns { seed % MASKING.end } else { seed },
+            allows_masking_faults: MASKING.start
+                <= if self.learns { seed % MASKING.end } else { seed },
             checks_early: self.is_prompt && !seed.is_multiple_of(PATIENT),
         }
     }
@@ -146,7 +147,9 @@ impl Strategy {
         let nth = round * count(&CYCLE) + count(&CYCLE[..position]);
         match own {
             Places if self.learns => SeedKind::Places(PlacePlan::new(nth)),
-            Places if seed >= FIRST_PLACE => SeedKind::Places(PlacePlan::new((seed - FIRST_PLACE) / 3)),
+            Places if seed >= FIRST_PLACE => {
+                SeedKind::Places(PlacePlan::new((seed - FIRST_PLACE) / 3))
+            }
             _ if !self.learns => SeedKind::Random,
             Few | Places => SeedKind::Few { nth },
             Timing => SeedKind::Timing,
@@ -183,7 +186,8 @@ mod tests {
         let mixture = |first: u64| {
             let plans = Vec::from_iter((first..first + 120).map(|seed| of_manifest().plan(seed)));
             let count = |is: fn(&SeedPlan) -> bool| plans.iter().filter(|it| is(it)).count();
-            let of_kinds = [count(|it| it.kind == SeedKind::Timing), count(|it| it.kind == SeedKind::Storm)];
+            let of_kinds =
+                [count(|it| it.kind == SeedKind::Timing), count(|it| it.kind == SeedKind::Storm)];
             (of_kinds, count(|it| it.allows_masking_faults))
         };
         for first in [0, 7, 667_175, u64::MAX - 120] {

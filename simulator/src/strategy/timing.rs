@@ -87,7 +87,8 @@ impl Tuned {
         profile: Option<&Profile>,
     ) -> impl Iterator<Item = Deviation> + use<> {
         let has_no_refusals = profile.is_some_and(|it| it.has_no_refusals);
-        let all = [(EXTENSION, extension.as_millis() as u64), (NO_REFUSALS, has_no_refusals.into())];
+        let all =
+            [(EXTENSION, extension.as_millis() as u64), (NO_REFUSALS, has_no_refusals.into())];
         let set = all.into_iter().filter(|(_, value)| *value > 0);
         set.map(|(name, value)| Deviation::Knob(Tuned { name: name.to_owned(), value }))
     }

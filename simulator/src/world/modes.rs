@@ -14,8 +14,8 @@ use crate::world::clients::MOST_CLIENTS;
 use crate::world::cluster::request_rng;
 use crate::world::shared_start::is_setting;
 use crate::{
-    Asked, Cluster, Counters, Event, KnownFailure, RequestNumber, Scenario, Seeds, Settings, Tuned, World,
-    checks::panic,
+    Asked, Cluster, Counters, Event, KnownFailure, RequestNumber, Scenario, Seeds, Settings, Tuned,
+    World, checks::panic,
 };
 
 /// Receives the events of a run, in order.
@@ -271,7 +271,8 @@ impl<'s, S: Scenario> World<'s, S> {
         if let Some(swept) = &self.swept {
             plan.extend(Tuned::of_search(swept.extension(), scenario.profile()));
         }
-        if strategy.is_some_and(|it| it.plan(seed).checks_early || it.is_prompt && self.swept.is_some())
+        if strategy
+            .is_some_and(|it| it.plan(seed).checks_early || it.is_prompt && self.swept.is_some())
             && let Some(last) = scenario.last_requests()
         {
             let (more, begin) = (Deviation::extension(plan), last.begin().since(Time::ZERO));

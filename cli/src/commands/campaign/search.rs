@@ -112,7 +112,12 @@ impl Results {
 }
 
 /// Runs one job after the other on this machine. `sweep` is the user's limit of swept runs.
-pub(super) fn here(session: &mut Session, output: &Output, jobs: &[Prepared], sweep: Option<u64>) -> Results {
+pub(super) fn here(
+    session: &mut Session,
+    output: &Output,
+    jobs: &[Prepared],
+    sweep: Option<u64>,
+) -> Results {
     let mut results = Results::default();
     for (Prepared { job, scenario, .. }, ref options) in Prepared::in_turn(session, jobs) {
         let interrupted = session.interrupt.is_raised() && !results.reports.is_empty();

@@ -19,7 +19,8 @@ const FULL_FOR: Duration = Duration::from_millis(500);
 
 /// A full disk refuses a short append only at the end of a block, which few runs reach. The program cannot tell where its
 /// blocks end, so this fault takes the next append to be there.
-const FULL_AT_APPEND: FaultFamily = FULL_DISK.described_as("an append needs a new block: the disk fills up");
+const FULL_AT_APPEND: FaultFamily =
+    FULL_DISK.described_as("an append needs a new block: the disk fills up");
 
 /// A call on a file that a fault may affect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -15,11 +15,11 @@ use serde::{Deserialize, Serialize};
 
 use super::requests::INTERVAL;
 use super::{Break, Sequel, Step, Swept, SweptRun, Way, Workload};
+use crate::Settings;
 use crate::any::AnyScenario;
 use crate::faults::LONGEST_DELAY;
 use crate::strategy::times::{MILLISECOND, whole_millis};
 use crate::strategy::{Profile, Strategy};
-use crate::Settings;
 
 /// The time for which a crashed node stays down. Longer outages are those of [`Way::Silence`] and of seeds.
 const DOWN: Duration = Duration::from_millis(100);
@@ -228,7 +228,8 @@ impl Sweep {
         }
         runs.sort_by_key(|(stage, ..)| *stage);
         runs.into_iter().for_each(|(_, run, target)| self.push(run, target));
-        self.listed = listed.iter().map(|it| Swept { is_whole: it.is_whole, ..Swept::default() }).collect();
+        self.listed =
+            listed.iter().map(|it| Swept { is_whole: it.is_whole, ..Swept::default() }).collect();
         self.wave = Wave::FirstFaults;
     }
 
@@ -324,7 +325,11 @@ impl<'s> Bounds<'s> {
     /// The longest delay of a message of a step.
     fn longest_delay(&self, step: &Step) -> Duration {
         let room = self.strategy.room(step.at, self.latest);
-        if self.settings.faults.clog { room } else { room.min(self.settings.latency * LONGEST_DELAY) }
+        if self.settings.faults.clog {
+            room
+        } else {
+            room.min(self.settings.latency * LONGEST_DELAY)
+        }
     }
 
     /// The runs in which a fault holds the request that is in flight, while a second client sends one of each type.
@@ -336,7 +341,8 @@ impl<'s> Bounds<'s> {
     ) -> impl Iterator<Item = (Stage, Break, Sequel)> {
         let has_pairs = awaiting.is_some() && self.workload.has_second_client;
         (0..self.workload.requests.len() as u32).filter(move |_| has_pairs).map(move |other| {
-            let stage = if Some(other) == awaiting { Stage::BesideCopy } else { Stage::BesideOther };
+            let stage =
+                if Some(other) == awaiting { Stage::BesideCopy } else { Stage::BesideOther };
             (stage, Break { lasts: lasts(other), ..fault }, Sequel::Request(other))
         })
     }
@@ -354,9 +360,12 @@ impl<'s> Bounds<'s> {
         let repeated = |stage: Stage, fault: Break| {
             let request = awaiting?;
             let interval = whole_millis(took(request) * 2 + fault.lasts) + MILLISECOND;
-            let fitting = self.strategy.room(step.at, self.latest).saturating_sub(fault.lasts).as_millis() / interval.as_millis();
+            let fitting =
+                self.strategy.room(step.at, self.latest).saturating_sub(fault.lasts).as_millis()
+                    / interval.as_millis();
             let times = fitting.min(REPETITIONS.into()) as u32;
-            let is_only_pass = of(request).steps.iter().filter(|it| it.place == step.place).count() == 1;
+            let is_only_pass =
+                of(request).steps.iter().filter(|it| it.place == step.place).count() == 1;
             let sequel = Sequel::Repetition { times, interval, is_only_pass };
             (times >= FEWEST_REPETITIONS).then_some((stage, fault, sequel))
         };
@@ -374,7 +383,8 @@ impl<'s> Bounds<'s> {
                         runs.extend(repeated(Stage::RepeatedDelay, Break { lasts, ..fault }));
                     }
                     // The second request may need a new connection.
-                    let long_enough = |other| whole_millis(took(other) * 2 + latency * 8) + MILLISECOND;
+                    let long_enough =
+                        |other| whole_millis(took(other) * 2 + latency * 8) + MILLISECOND;
                     runs.extend(self.beside(fault, awaiting, |it| long_enough(it).min(longest)));
                 }
                 Way::Hold(lasts) => runs.extend(self.beside(fault, awaiting, |_| lasts)),

@@ -157,7 +157,8 @@ impl<S: Scenario> World<'_, S> {
             });
             (Duration::from_nanos(call.invoked.nanoseconds), end)
         });
-        let is_whole = steps.len() < MOST_STEPS && request.is_some() == tracker.run.request.is_some();
+        let is_whole =
+            steps.len() < MOST_STEPS && request.is_some() == tracker.run.request.is_some();
         Some(Swept { steps, request, faults: aims.tries, is_whole })
     }
 }

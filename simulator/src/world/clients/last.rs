@@ -25,7 +25,12 @@ pub trait LastRequests<M: Machine, G> {
 
     /// A request of a client for the sweep: that of a type in a round. The requests of a round fit each other, and
     /// each round has new values.
-    fn example(&self, round_and_type: (u32, u32), client: u32, at: Duration) -> Option<Asked<M::Request>>;
+    fn example(
+        &self,
+        round_and_type: (u32, u32),
+        client: u32,
+        at: Duration,
+    ) -> Option<Asked<M::Request>>;
 
     /// True if this last request must still wait. `None` stands for the end of the run.
     fn delays(&self, ghost: &G, now: Time, next: Option<&M::Request>) -> bool;
