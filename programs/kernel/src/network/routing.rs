@@ -19,8 +19,10 @@ impl Kernel {
 
     /// Resets the connection of a packet that arrives, on both sides.
     pub fn reset(&mut self, from: NodeId, packet: &Packet) {
-        if let Some((id, _)) = self.connection_of(from, packet) {
-            self.abort(id);
+        match self.connection_of(from, packet) {
+            Some((id, _)) => self.abort(id),
+            // This side has lost the connection already. Its refusal tells the sender.
+            None => self.deliver(from, packet.clone()),
         }
     }
 

@@ -233,6 +233,17 @@ fn a_reset_is_an_error_on_both_sides() {
 }
 
 #[test]
+fn a_reset_reaches_the_sender_if_the_receiver_has_lost_the_connection() {
+    let (mut network, client, _) = Network::connected();
+    network.0[1] = Kernel::new(NodeId(1), 2, Rng::new(7, "node", 1));
+    network.0[0].write(client, b"GET /").unwrap();
+    let packet = network.sent(0).remove(0);
+    network.0[1].reset(NodeId(0), &packet);
+    network.deliver();
+    assert_eq!(read(&mut network.0[0], client), Err(Errno::ECONNRESET));
+}
+
+#[test]
 fn a_forgotten_connection_is_silent_for_ever() {
     let (mut network, client, server) = Network::connected();
     network.0[0].write(client, b"one").unwrap();
