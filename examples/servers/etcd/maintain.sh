@@ -24,6 +24,8 @@ compact)
     ;;
 defragment) ask 2379 POST /v3/maintenance/defragment '{}' ;;
 hash)
+    # A linearizable read waits until the member has caught up. So one that is cut off fails, and only wrong data differ.
+    ask 2379 POST /v3/kv/range '{"key": "AA=="}'
     # The gateway of 3.4 lacks this request.
     ask 2380 GET /members/hashkv '{}'
     field revision

@@ -10,7 +10,7 @@ use serde_json::Value;
 use stormglass_kernel::internal::ReachedEdges;
 use stormglass_machine::{NodeId, Time};
 use stormglass_simulator::internal::{ASSERTION, AssertionResult, EDGES};
-use stormglass_simulator::{Counters, Verdict, Violation};
+use stormglass_simulator::{Counters, Signature, Verdict, Violation};
 
 use crate::Manifest;
 use crate::error::excerpt;
@@ -112,8 +112,9 @@ impl Assertions {
         let prepared =
             if !prepared.is_empty() && self.started.insert(node) { prepared } else { "" };
         let is_listed = |violation: &Violation| {
-            let signature = format!("{ASSERTIONS} [{}]", violation.cause);
-            manifest.known.iter().flat_map(|it| &it.failures).any(|part| signature.contains(part))
+            let (property, cause) = (ASSERTIONS.to_owned(), violation.cause.to_string());
+            let signature = Signature { property, cause };
+            manifest.known.iter().any(|defect| defect.lists(&signature))
         };
         let mut verdict = Ok(());
         for (reports, phase) in [(prepared, " in `prepare`"), (program.reports(), "")] {

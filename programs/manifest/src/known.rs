@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use stormglass_kernel::internal::{Family, NamedFault};
-use stormglass_machine::{NodeId, Time};
+use stormglass_machine::{Input, NodeId, Time};
 use stormglass_process::internal::{CHANGES, Driver as _, EFFECTS};
 use stormglass_replay::internal::heading;
 use stormglass_simulator::internal::UNJUDGED;
@@ -36,6 +36,15 @@ pub(crate) struct Defect {
     pub(crate) faults: Vec<Fault>,
     /// The port at which the fault of a family must have hit a connection.
     pub(crate) port: Option<u16>,
+}
+
+impl Defect {
+    /// True if it lists a part of this signature, or of its heading in reports.
+    pub(crate) fn lists(&self, signature: &Signature) -> bool {
+        let name = signature.to_string();
+        let heading = heading(&name, true);
+        self.failures.iter().any(|part| name.contains(part) || heading.contains(part))
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,6 +96,8 @@ pub(crate) struct Signs {
     fired: BTreeSet<usize>,
     /// The node of the latest step.
     stepping: Option<NodeId>,
+    /// The ports of the packet that has begun that step.
+    ports: Option<[u16; 2]>,
     /// The time at which each node has had its warm-up since its latest start.
     ready: BTreeMap<NodeId, Time>,
     warm_up: Duration,
@@ -111,14 +122,21 @@ impl Signs {
                 self.warm_up = warm_up;
                 self.ready.insert(node, cluster.now() + warm_up);
             }
-            Event::Input { node, .. } => self.stepping = Some(node),
+            Event::Input { node, input } => {
+                self.stepping = Some(node);
+                self.ports = match input {
+                    Input::Message { message, .. } => Some([message.from, message.to]),
+                    _ => None,
+                };
+            }
             Event::Stepped { node, .. } => self.read_output(defects, cluster, node),
             Event::Crashed { .. } if self.is_restarting => self.is_restarting = false,
             _ => {
                 let Some((fault, port)) = Fault::of(event) else { return };
-                let has_it = |it: &Defect| {
-                    it.faults.contains(&fault) && (it.port.is_none() || it.port == port)
-                };
+                // The name of a fault lacks the port if it has the packet's name in a protocol.
+                let ports = port.map(|port| [port; 2]).or(self.ports);
+                let is_at = |port| ports.is_some_and(|all| all.contains(&port));
+                let has_it = |it: &Defect| it.faults.contains(&fault) && it.port.is_none_or(is_at);
                 self.fired.extend((0..defects.len()).filter(|it| has_it(&defects[*it])));
             }
         }
@@ -146,8 +164,6 @@ impl Signs {
         failure: &Failure,
     ) -> Option<usize> {
         let (signature, culprit) = (failure.signature(), self.culprit(failure));
-        let name = signature.to_string();
-        let heading = heading(&name, true);
         let found = defects.iter().enumerate().position(|(position, defect)| {
             let is_concerned = |node: NodeId| match &defect.nodes[..] {
                 [] => culprit.is_none_or(|it| it == node),
@@ -165,7 +181,7 @@ impl Signs {
                     || has_any(&failure.violation.detail, texts)
                     || cluster.ids().any(|node| is_concerned(node) && has_printed(list, node))
             };
-            defect.failures.iter().any(|part| name.contains(part) || heading.contains(part))
+            defect.lists(&signature)
                 && culprit.is_none_or(is_concerned)
                 && defect.outputs.iter().enumerate().all(is_printed)
                 && (defect.faults.is_empty() || self.fired.contains(&position))

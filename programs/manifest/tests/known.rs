@@ -147,8 +147,11 @@ fn a_crash_of_a_node_is_a_sign() {
 
 #[test]
 fn the_port_of_a_fault_is_a_sign() {
-    let script = "while sleep 0.2; do exec 3<>/dev/tcp/web/80; echo 'GET /' >&3; read -t 1 <&3; [ $? -lt 128 ] || exit; done";
-    for (port, is_known) in [(80, true), (8, false)] {
+    let script = "while sleep 0.2; do exec 3<>/dev/tcp/web/80; printf 'REQUEST' >&3; read -t 1 <&3; [ $? -lt 128 ] || exit; done";
+    // The names of faults have the port only if the protocol is unknown.
+    let (plain, http) = (r"GET /\n", r"GET / HTTP/1.1\r\n\r\n");
+    for (request, port, is_known) in [(plain, 80, true), (http, 80, true), (http, 8, false)] {
+        let script = script.replace("REQUEST", request);
         let manifest = format!(
             r#"name = "test"
             faults = {{ only = ["connection forgotten"], lasts = "2s" }}
