@@ -50,12 +50,18 @@ impl TestedImage {
         Vec::from_iter(BTreeSet::from_iter(all.flat_map(|it| supported::tested_images(&it.1))))
     }
 
+    /// A heading and a description for each image.
+    pub(crate) fn properties(all: &[TestedImage]) -> Vec<(String, String)> {
+        let property = |TestedImage { name, id, origin, .. }: &TestedImage| {
+            (format!("image {}", shown_line(name)), format!("{id}, {origin}"))
+        };
+        all.iter().map(property).collect()
+    }
+
     /// A line for each image.
     pub(crate) fn lines(all: &[TestedImage]) -> String {
-        let line = |TestedImage { name, id, origin, .. }: &TestedImage| {
-            format!("  image {}: {id}, {origin}\n", shown_line(name))
-        };
-        all.iter().map(line).collect()
+        let line = |(name, value)| format!("  {name}: {value}\n");
+        TestedImage::properties(all).into_iter().map(line).collect()
     }
 }
 

@@ -38,20 +38,27 @@ pub enum Status {
     Skipped,
 }
 
-/// The document with these suites.
-pub fn xml(suites: &[Suite]) -> String {
+/// The document with these suites. Each gets the properties, which are names with values.
+pub fn xml(suites: &[Suite], properties: &[(String, String)]) -> String {
+    let property = |(name, value): &(String, String)| {
+        format!("<property name=\"{}\" value=\"{}\"/>\n", escaped(name), escaped(value))
+    };
+    let properties = match String::from_iter(properties.iter().map(property)) {
+        none if none.is_empty() => none,
+        all => format!("<properties>\n{all}</properties>\n"),
+    };
     let totals = totals(suites.iter().flat_map(|suite| &suite.cases));
-    let suites: String = suites.iter().map(Suite::xml).collect();
+    let suites: String = suites.iter().map(|suite| suite.xml(&properties)).collect();
     format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites {totals}>\n{suites}</testsuites>\n"
     )
 }
 
 impl Suite {
-    fn xml(&self) -> String {
+    fn xml(&self, properties: &str) -> String {
         let (name, totals) = (escaped(&self.name), totals(self.cases.iter()));
         let cases: String = self.cases.iter().map(|case| case.xml(&name)).collect();
-        format!("<testsuite name=\"{name}\" {totals}>\n{cases}</testsuite>\n")
+        format!("<testsuite name=\"{name}\" {totals}>\n{properties}{cases}</testsuite>\n")
     }
 }
 

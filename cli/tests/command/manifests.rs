@@ -229,6 +229,10 @@ fn a_loaded_image_runs_and_takes_commands_until_it_is_pruned() {
             serde_json::json!([{ "name": "localhost/short", "id": id, "source": "loaded" }]);
         assert_eq!(stormglass(here, &format!("{line} --json")).object()["images"], images);
     }
+    stormglass(here, "campaign stormglass.toml --seeds 1 --junit report.xml");
+    let junit = std::fs::read_to_string(here.join("report.xml")).expect("it was written");
+    let property = format!(r#"<property name="image localhost/short" value="{id}, from "#);
+    assert!(junit.contains(&property), "{junit}");
     let ran = stormglass(here, "exec log.json --node db-0 -- cat /tmp/data /none");
     assert_eq!((ran.code, &*ran.out), (1, "kept\n"), "{ran:?}");
     assert!(stormglass(here, "images prune localhost/short").out.starts_with("removed: 1 image,"));

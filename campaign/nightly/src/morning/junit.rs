@@ -7,10 +7,16 @@ use super::{Morning, Searched};
 impl Morning {
     /// The report in JUnit's XML. Known failures are skipped cases, and those that are gone have passed.
     pub fn junit(&self, program: &str) -> String {
+        self.junit_with(program, &[])
+    }
+
+    /// That report with properties, which are names with values.
+    #[doc(hidden)]
+    pub fn junit_with(&self, program: &str, properties: &[(String, String)]) -> String {
         let cases = vec![check("is valid", self.invalidity())];
         let mut suites = vec![Suite { name: "night".to_owned(), cases }];
         suites.extend(self.searched.iter().map(|searched| self.suite(searched, program)));
-        xml(&suites)
+        xml(&suites, properties)
     }
 
     fn suite(&self, searched: &Searched, program: &str) -> Suite {

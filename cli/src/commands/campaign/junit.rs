@@ -3,13 +3,23 @@
 use stormglass_campaign::internal::junit::{Case, Status, Suite, xml};
 use stormglass_campaign::{Report, title};
 
+use crate::manifests::TestedImage;
+
 /// The report of these campaigns, and of those that were not begun.
-pub(super) fn report(reports: &[Report], unbegun: &[String], program: &str) -> String {
+pub(super) fn report(
+    reports: &[Report],
+    unbegun: &[String],
+    images: &[TestedImage],
+    program: &str,
+) -> String {
     let skipped =
         |title: &String| Case { name: title.clone(), status: Status::Skipped, ..Case::default() };
     let cases =
         reports.iter().map(|report| case(report, program)).chain(unbegun.iter().map(skipped));
-    xml(&[Suite { name: "stormglass".to_owned(), cases: cases.collect() }])
+    xml(
+        &[Suite { name: "stormglass".to_owned(), cases: cases.collect() }],
+        &TestedImage::properties(images),
+    )
 }
 
 fn case(report: &Report, program: &str) -> Case {

@@ -11,6 +11,7 @@ use stormglass_replay::{write_new, write_whole};
 use super::search::Results;
 use crate::arguments::Reporting;
 use crate::exit::Exit;
+use crate::manifests::TestedImage;
 use crate::problem::Problem;
 use crate::session::Session;
 
@@ -42,7 +43,8 @@ pub(super) fn report(
     let overview = Overview::record(&morning, &results.reports, &mut ledger);
     let page = &write_new(&page, morning.html_with(program, &overview).as_bytes())?;
     if let Some(path) = &arguments.junit {
-        write_whole(path, morning.junit(program).as_bytes())?;
+        let images = TestedImage::properties(&TestedImage::all(session.manifests));
+        write_whole(path, morning.junit_with(program, &images).as_bytes())?;
     }
     if arguments.github {
         annotate(&morning, program)?;

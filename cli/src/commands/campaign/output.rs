@@ -115,69 +115,27 @@ impl<'o> Output<'o> {
     }
 
     pub(super) fn finish(
-        self,
+        mut self,
         session: &mut Session,
         mut results: Results,
     ) -> Result<Exit, Problem> {
         let manifests = session.manifests.iter().flat_map(|it| &it.all);
         results.warnings.extend(manifests.flat_map(|(_, manifest)| manifest.notes()));
-        let Output { arguments, single, fail_fast, earlier, night } = self;
-        if let Some(night) = night {
-            return morning::report(session, night, arguments, results);
+        if let Some(night) = self.night.take() {
+            return morning::report(session, night, self.arguments, results);
         }
-        let Results { reports, unbegun, warnings, .. } = &results;
+        let Results { reports, unbegun, .. } = &results;
         let passed = unbegun.is_empty() && reports.iter().all(|report| report.passed);
-        let comparisons = earlier.map(|earlier| compare::with_earlier(&earlier, reports));
-        let written = arguments.junit.as_ref().map_or(Ok(()), |path| {
-            write_whole(path, junit::report(reports, unbegun, &session.program).as_bytes())
-        });
-        let (program, form) = (&session.program, session.form(false));
-        let ending = text::Ending { reports, single, program, form };
+        let comparisons = self.earlier.as_ref().map(|it| compare::with_earlier(it, reports));
         let images = &TestedImage::all(session.manifests);
+        let written = self.arguments.junit.as_ref().map_or(Ok(()), |path| {
+            write_whole(path, junit::report(reports, unbegun, images, &session.program).as_bytes())
+        });
         if session.json {
             written?;
-            let text = session.manifests.map(|_| {
-                let mut parts = ending.parts();
-                parts.figures.extend(
-                    reports
-                        .iter()
-                        .filter(|_| arguments.coverage)
-                        .map(|it| it.details().to_string()),
-                );
-                parts.figures += &TestedImage::lines(images);
-                parts.figures += &lines(warnings);
-                parts
-                    .verdict
-                    .extend(comparisons.iter().flatten().map(|it| shown_lines(&it.to_string())));
-                parts
-            });
-            let comparisons = comparisons.as_deref();
-            match (single, &reports[..]) {
-                (true, [report]) => {
-                    let comparison = comparisons.and_then(|all| all.first());
-                    session.screen.json(&Single { report, images, warnings, comparison, text });
-                }
-                (_, scenarios) => {
-                    let unbegun = unbegun.len();
-                    session.screen.json(&Reports {
-                        passed,
-                        unbegun,
-                        scenarios,
-                        images,
-                        warnings,
-                        comparisons,
-                        text,
-                    });
-                }
-            }
+            self.print_json(session, &results, passed, images, comparisons.as_deref());
         } else {
-            session.screen.text(TestedImage::lines(images));
-            warnings.iter().for_each(|warning| session.screen.text(shown_line(warning)));
-            if !single {
-                session.screen.text(text::summary(reports, unbegun.len(), fail_fast));
-            }
-            session.screen.text(ending.text());
-            comparisons.iter().flatten().for_each(|changes| session.screen.text(changes));
+            self.print_text(session, &results, images, comparisons.as_deref());
             written?;
         }
         let Some(all) = comparisons else {
@@ -186,5 +144,52 @@ impl<'o> Output<'o> {
         let worse = all.iter().any(|one| one.trend == Trend::Worse || one.undecided_failures > 0);
         let is_whole = unbegun.is_empty() && reports.iter().all(|report| report.missing.is_empty());
         Ok(session.exit(!worse && is_whole, worse))
+    }
+
+    fn print_text(
+        &self,
+        session: &mut Session,
+        Results { reports, unbegun, warnings, .. }: &Results,
+        images: &[TestedImage],
+        comparisons: Option<&[Changes]>,
+    ) {
+        let (single, program, form) = (self.single, &session.program, session.form(false));
+        session.screen.text(TestedImage::lines(images));
+        warnings.iter().for_each(|warning| session.screen.text(shown_line(warning)));
+        if !single {
+            session.screen.text(text::summary(reports, unbegun.len(), self.fail_fast));
+        }
+        session.screen.text(text::Ending { reports, single, program, form }.text());
+        comparisons.into_iter().flatten().for_each(|changes| session.screen.text(changes));
+    }
+
+    fn print_json(
+        &self,
+        session: &mut Session,
+        Results { reports, unbegun, warnings, .. }: &Results,
+        passed: bool,
+        images: &[TestedImage],
+        comparisons: Option<&[Changes]>,
+    ) {
+        let (single, program, form) = (self.single, &session.program, session.form(false));
+        let ending = text::Ending { reports, single, program, form };
+        let text = session.manifests.map(|_| {
+            let mut parts = ending.parts();
+            let detailed = reports.iter().filter(|_| self.arguments.coverage);
+            parts.figures.extend(detailed.map(|it| it.details().to_string()));
+            parts.figures += &TestedImage::lines(images);
+            parts.figures += &lines(warnings);
+            let changes = comparisons.into_iter().flatten();
+            parts.verdict.extend(changes.map(|it| shown_lines(&it.to_string())));
+            parts
+        });
+        if let (true, [report]) = (single, &reports[..]) {
+            let comparison = comparisons.and_then(|all| all.first());
+            session.screen.json(&Single { report, images, warnings, comparison, text });
+        } else {
+            let (unbegun, scenarios) = (unbegun.len(), &reports[..]);
+            let all = Reports { passed, unbegun, scenarios, images, warnings, comparisons, text };
+            session.screen.json(&all);
+        }
     }
 }
