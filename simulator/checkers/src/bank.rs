@@ -223,7 +223,8 @@ impl Definition for OfBank {
             detail += ". Those of unknown outcome do not explain that";
         }
         if expected.iter().any(|balance| *balance < 0) {
-            detail += ". A transfer must be refused if the balance is too low";
+            detail +=
+                ". If the system skips a transfer for a low balance, it must answer with an error";
         }
         Err(Violation::new(detail).shown_by([last.latest]))
     }
@@ -233,9 +234,11 @@ fn answered_balances(answer: &Answer) -> Option<Vec<i64>> {
     if let Answer::Balances(balances) = answer { Some(balances.clone()) } else { None }
 }
 
-/// The last transfer after so many tries. The accounts take turns, since some may be empty.
+/// The last transfer after so many tries. The accounts pay in turn, since some may be empty. Account 0 always takes
+/// part, since the success of others would hide that it stays locked.
 fn last_transfer(tries: usize) -> Request {
-    Request::Transfer { from: tries % Bank::ACCOUNTS, to: (tries + 1) % Bank::ACCOUNTS, amount: 1 }
+    let from = tries % Bank::ACCOUNTS;
+    Request::Transfer { from, to: usize::from(from == 0), amount: 1 }
 }
 
 /// Most transfers of unknown outcome with which balances are judged. More can explain nearly all balances.

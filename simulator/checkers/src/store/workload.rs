@@ -79,6 +79,17 @@ impl Definition for OfStore {
         ];
         all.into_iter().flatten().collect()
     }
+
+    /// A change keeps its key, since the success of another key would hide that this one stays locked.
+    fn retry(&self, request: &Request, _: usize, _: &[Answer], value: u64) -> Request {
+        match *request {
+            Request::Write { key, .. } => Request::Write { key, value },
+            Request::CompareAndSet { key, .. } => {
+                Request::CompareAndSet { key, from: value, to: value }
+            }
+            _ => request.clone(),
+        }
+    }
 }
 
 pub(super) fn read_or_write(key: u64, value: u64, rng: &mut Rng) -> Operation {
