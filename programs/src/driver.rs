@@ -14,7 +14,7 @@ use stormglass_machine::{Kind, NodeId, RequestId, Rng, Time};
 use stormglass_simulator::internal::Pacing;
 use stormglass_simulator::internal::builder::Receivers;
 use stormglass_simulator::{
-    Asked, Checker, Cluster, Counters, Event, Failure, LoggedRequest, Reply,
+    Asked, Checker, Cluster, Counters, Event, Failure, LoggedRequest, Reply, Tuned,
 };
 
 use crate::agent::Agent;
@@ -63,6 +63,11 @@ where
     /// Its properties that a correct system may violate if it gets too little time after the faults.
     fn properties_of_recovery(&self) -> &'static [&'static str] {
         &[]
+    }
+
+    /// The [lower bounds](Tuned::bound) that the fault-free run shows at the end of its fault phase.
+    fn bounds(&self, _cluster: &Cluster<Program<Q, A>>) -> Vec<Tuned> {
+        Vec::new()
     }
 
     /// True if the test lists known defects.

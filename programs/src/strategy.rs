@@ -17,7 +17,7 @@ use stormglass_simulator::{
 };
 
 use crate::isolation::Mix;
-use crate::last::{CHANGES, EFFECTS, LastWorkload};
+use crate::last::{CHANGES, EFFECTS, LastWorkload, successes};
 use crate::preparation::{Measurements, Steps, elsewhere};
 use crate::{Program, Programs};
 
@@ -160,7 +160,9 @@ where
                 let mut learner = Learner { seen, deadlines, unrefused, steps, limit };
                 let paused = world.run_quiet(&mut learner);
                 let mut profile = std::mem::take(&mut learner.seen).finish(world);
-                profile.has_no_refusals = learner.unrefused.is_some();
+                let successes = learner.unrefused.map(|it| successes(it, world.history()));
+                let of_driver = self.driver.as_ref().map(|it| it.bounds(world));
+                profile.bounds = successes.into_iter().chain(of_driver).flatten().collect();
                 let baseline = is_whole.then(|| {
                     world
                         .finish_quiet(paused, &mut learner, |plan| serde_json::to_string(plan).ok())

@@ -25,3 +25,14 @@ fn a_lost_run_is_repeated_and_a_second_loss_ends_the_work() {
     assert_eq!(profile_after(1).unwrap(), profile_after(0).unwrap());
     assert_eq!(profile_after(2), None);
 }
+
+#[test]
+fn a_run_that_is_lost_after_its_fault_phase_leaves_the_usual_profile() {
+    let programs = Programs::executables("lost", 1, |_| Executable::new("sleep").arg("60"));
+    let programs = programs.finally("the process lives", |_| std::process::abort());
+    let learned = unless_abandoned(|| {
+        assert!(programs.baseline().is_none());
+        format!("{:?}", programs.profile())
+    });
+    assert_eq!(learned.unwrap(), profile_after(0).unwrap());
+}

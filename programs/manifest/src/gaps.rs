@@ -1,6 +1,6 @@
-//! Finds the gaps of a test that passes while it tests little: a server that nothing uses, and requests that only read.
+//! Finds the gaps of a test that passes while it tests little: a server that nothing uses, and requests that change nothing.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use stormglass_kernel::Segment;
 use stormglass_machine::{Effect, NodeId};
@@ -24,7 +24,9 @@ pub(crate) struct Usage {
     talks: BTreeSet<(NodeId, NodeId)>,
     /// The nodes that need no network for their work: they have ended for good, or share a volume.
     offline: BTreeSet<NodeId>,
-    /// A client has sent a request that changes data.
+    /// The clients that have sent a request that changes data, each with `true` if that is its latest one.
+    changing: BTreeMap<u32, bool>,
+    /// Such a request has succeeded.
     has_change: bool,
 }
 
@@ -48,10 +50,21 @@ impl Usage {
             {
                 self.offline.insert(node);
             }
-            Event::Client { client, what: ClientEvent::Invoked { request }, .. }
-                if !self.has_change =>
+            Event::Client { client, what, .. }
+                if !self.has_change && manifest.is_client(client) =>
             {
-                self.has_change = manifest.is_client(client) && manifest.is_change(request);
+                match what {
+                    ClientEvent::Invoked { request } if manifest.is_change(request) => {
+                        self.changing.insert(client, true);
+                    }
+                    ClientEvent::Invoked { .. } => {
+                        self.changing.entry(client).and_modify(|it| *it = false);
+                    }
+                    ClientEvent::Completed { .. } => {
+                        self.has_change = self.changing.get(&client) == Some(&true)
+                    }
+                    _ => {}
+                }
             }
             _ => {}
         }
@@ -65,7 +78,11 @@ impl Usage {
         let needs_change =
             manifest.clients.is_some() || manifest.is_draft && manifest.set_up.is_none();
         let only_reads = (needs_change && !self.has_change).then(|| {
-            "no request changes anything (add one to [clients], such as a POST)".to_owned()
+            let cause = match self.changing.is_empty() {
+                true => "add one to [clients], such as a POST",
+                false => "each change gets an error",
+            };
+            format!("no request changes anything ({cause})")
         });
         for gap in unused.chain(only_reads) {
             counters.add(&format!("{WARNING}{gap}"), 1);

@@ -29,6 +29,28 @@ pub(crate) const CHECKS_END: &str = "checks end in time";
 const PROTOCOL: &str = "clients follow the protocol";
 pub(crate) const PROGRESS: &str = "reads complete after the faults";
 
+/// The times after the faults from which a system must work.
+#[derive(Clone, Copy)]
+pub(crate) struct Healed {
+    /// All nodes have had their warm-up.
+    pub(crate) ready: Time,
+    /// The system has also had its `recovery`.
+    pub(crate) recovered: Time,
+}
+
+impl Healed {
+    /// `None` during the faults.
+    pub(crate) fn of(
+        manifest: &Manifest,
+        warm_up: Duration,
+        cluster: &Cluster<Node>,
+    ) -> Option<Healed> {
+        let end_of_faults = cluster.now().since(Time::ZERO + cluster.time_in_recovery()?);
+        let ready = Time::ZERO + end_of_faults + warm_up;
+        Some(Healed { ready, recovered: ready + manifest.phases.recovery })
+    }
+}
+
 /// The ghost state of a run.
 #[derive(Default)]
 pub(crate) struct Judges {
@@ -47,7 +69,7 @@ pub(crate) struct Judges {
     deadline: Time,
     /// The judges of work that run. They end by themselves.
     working: BTreeSet<NodeId>,
-    /// The time at which the system has had its `recovery` after the last change.
+    /// The time at which the system has had its `recovery` after the faults and the last change.
     quiet: Time,
     /// The nodes of checks whose command has ended.
     ended: BTreeSet<NodeId>,
@@ -71,7 +93,9 @@ impl Judges {
         event: Event<'_, Node>,
     ) {
         // The shrinker moves requests, so their times decide what they can prove.
-        let is_past = |time| cluster.time_in_recovery().is_some_and(|now| now >= warm_up + time);
+        let healed = Healed::of(manifest, warm_up, cluster);
+        let is_past = |time| healed.is_some_and(|it| cluster.now() >= it.ready + time);
+        self.quiet = self.quiet.max(healed.map_or(Time::ZERO, |it| it.recovered));
         self.has_recovered = is_past(manifest.phases.recovery) || cluster.early_checks().is_some();
         match event {
             // A final check may rely on the clients being done.
@@ -177,7 +201,7 @@ impl Judges {
             ClientEvent::Completed { .. } | ClientEvent::Failed | ClientEvent::GaveUp => {
                 self.has_succeeded |= matches!(event, ClientEvent::Completed { .. });
                 if self.writing.remove(&client) && self.has_recovered {
-                    self.quiet = now + manifest.phases.recovery;
+                    self.quiet = self.quiet.max(now + manifest.phases.recovery);
                 }
             }
             _ => {}

@@ -116,9 +116,10 @@ pub(crate) fn answer(request: &Request, mut body: Value) -> Result<Answer, Strin
         Request::ReadCounter => {
             value.and_then(Value::as_i64).map(Answer::Count).ok_or("`value` must be an integer")
         }
-        Request::ReadSet => {
-            value.and_then(list).map(Answer::Elements).ok_or("`value` must list the elements")
-        }
+        Request::ReadSet => value
+            .and_then(list)
+            .map(Answer::Elements)
+            .ok_or("`value` must list the elements, and none is negative"),
         Request::Generate => (body.get("id").filter(|id| !id.is_null()))
             .map(|id| Answer::Identifier(Text(write(id))))
             .ok_or("`id` must be the identifier"),

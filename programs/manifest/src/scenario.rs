@@ -10,7 +10,7 @@ use stormglass_process::internal::{Agent, Driver, Duty};
 use stormglass_process::{Executable, Programs};
 use stormglass_replay::{Build, Listed};
 use stormglass_simulator::internal::Pacing;
-use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, Scenario, Settings};
+use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, Scenario, Settings, Tuned};
 
 use crate::audit::Audit;
 use crate::http::client::Client;
@@ -294,6 +294,10 @@ impl Driver<Request, Answer, Judges> for Manifest {
 
     fn properties_of_recovery(&self) -> &'static [&'static str] {
         &[PROGRESS, CHECKS, CHECKS_END, EQUAL, HEALTHY, UP, work::DONE]
+    }
+
+    fn bounds(&self, cluster: &Cluster<judges::Node>) -> Vec<Tuned> {
+        self.lifetimes(cluster)
     }
 
     fn lists_defects(&self) -> bool {

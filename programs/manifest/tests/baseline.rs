@@ -47,6 +47,13 @@ fn seeds_learn_the_same_from_a_run_that_is_judged() {
 }
 
 #[test]
+fn changes_that_are_all_declined_are_a_gap() {
+    let keys = "http.buy = 'POST /status/409'\nhttp.browse = 'GET /items'";
+    let report = crate::http::clients("", keys).report(1);
+    assert!(report.passed && report.verdict().to_string().contains("each change gets"), "{report}");
+}
+
+#[test]
 fn a_gap_is_a_warning_and_fails_a_draft() {
     let unused = "nodes.db.run = 'sleep 1000'";
     for (request, keys, gap) in [

@@ -102,6 +102,30 @@ fn a_check_reads_the_outcome_of_each_status_in_the_history() {
 
 #[test]
 #[ignore = "slow"]
+fn the_success_of_another_key_hides_no_locked_one() {
+    clients("jams", STORE).assert_fails(1, CHANGES, "HTTP 500");
+    let bank = "checker = 'bank'\nhttp.read = 'GET /accounts'\nhttp.transfer = 'POST /transfer/{from}/{to}/{amount}'";
+    clients("jams", bank).assert_fails(1, CHANGES, "HTTP 500");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_load_may_get_the_errors_that_the_manifest_allows() {
+    let loaded = |keys: &str| {
+        clients(
+            "",
+            &format!(
+                "load = 4\nhttp.add = 'POST /status/200'\nhttp.buy.request = 'POST /status/402'\n{keys}"
+            ),
+        )
+    };
+    loaded("http.buy.declined = 402").assert_passes(1);
+    loaded("may_fail = ['buy']").assert_passes(1);
+    loaded("may_fail = ['add']").assert_fails(1, "", "");
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_lasting_refusal_fails_unless_it_is_listed_or_occurs_without_faults() {
     let crashing = |request: &str| {
         web("\"crash\"", "locks", &format!("{CLIENTS}http.buy = {{ request = {request} }}"))
@@ -112,6 +136,8 @@ fn a_lasting_refusal_fails_unless_it_is_listed_or_occurs_without_faults() {
     crashing("'POST /stock'").assert_passes(8);
     let sold_out = |keys| clients("", &format!("http.buy = {{ request = 'POST /stock', {keys} }}"));
     sold_out("").assert_passes(1);
+    // It sells out just after the operations of the fault-free run.
+    clients("", "http.buy = 'POST /stock/8'").assert_passes(2);
     sold_out("declined = 409").assert_passes(1);
     sold_out("declined = 422").assert_fails(1, CHANGES, "HTTP 409");
     clients("", "http.buy = { request = 'POST /status/402', declined = 402 }").assert_passes(1);

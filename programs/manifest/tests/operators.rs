@@ -43,6 +43,7 @@ fn members_may_lag_but_must_become_equal() {
     lags(4).assert_passes(1);
     let detail = "line 2 of the output differs: db-0 prints `more`, db-1 has no such line";
     lags(99).assert_fails(1, DIFFERS, detail);
+    cluster(r"printf \\37$1 >state", "").assert_fails(1, DIFFERS, r"db-1 prints `\xf9`");
     cluster("rm state", "").assert_fails(1, "members become equal [db fails]", "No such file");
 }
 

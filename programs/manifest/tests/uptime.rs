@@ -1,6 +1,11 @@
 //! The judge of servers that stay down or keep dying.
 
+use stormglass_campaign::Runnable as _;
+use stormglass_replay::{Form, RawLog, Simulate as _};
+
+use crate::Project;
 use crate::compose::running::services;
+use crate::http::web;
 
 const UP: &str = "servers stay up after the faults";
 /// A service that dies until shortly before its time is up.
@@ -23,6 +28,11 @@ fn a_service_fails_that_never_comes_back() {
         ),
         ("expose: [80], restart: always", "tool create=/lock serve; exit 0", "after start "),
         ("expose: [80]", "tool create=/lock serve || tool sleep=9999", "it is still running"),
+        (
+            "expose: [80]",
+            "tool create=/lock serve; tool serve & tool sleep=1; kill $$!; tool sleep=9999",
+            "it is still running",
+        ),
     ] {
         let service = format!("a: {{ @, {keys}, command: [sh, -c, '{script}'] }}");
         services("kill", &service).assert_fails(6, UP, detail);
@@ -32,6 +42,68 @@ fn a_service_fails_that_never_comes_back() {
     services("kill", slow)
         .with("stormglass.toml", "compose = 'compose.yaml'\nfaults.lasts = '20s'")
         .assert_fails(6, UP, "a keeps dying");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_service_that_gives_up_fails_unlike_a_job_that_finishes() {
+    let detail = "a keeps running without faults, but in this run it has exited with status 0";
+    let locked = "a: { @, command: sh -c 'tool create=/lock sleep=9999; exit 0' }";
+    services("kill", locked).assert_fails(6, UP, detail);
+    let impatient = "db: { @, command: tool serve, expose: [80] }
+  a: { @, depends_on: [db], command: sh -c 'while tool reach=db sleep=1; do :; done; exit 0' }";
+    let project = services("kill", impatient);
+    let report = project.report(6);
+    assert!(report.failures[0].detail.contains(detail), "{report}");
+    let log = RawLog::open(report.failures[0].log.as_ref().unwrap()).unwrap();
+    assert_eq!(project.open().unwrap().scenario().unwrap().replay(&log).unwrap().verdict, "exact");
+    // One job ends within the fault phase. The other outlasts it, and resumes its work after a restart.
+    let jobs = "a: { @, command: tool sleep=2 }
+  b: { @, command: sh -c 'for n in 1 2 3 4 5 6 7 8; do test -e /$$n || tool sleep=1 create=/$$n; done' }";
+    services("kill", jobs).assert_passes(6);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_stable_start_ends_a_series_of_failed_ones() {
+    // Two starts fail at once. The third one fails only during the final check, and the fourth one stays up.
+    Project::new(
+        "name = 'test'
+        warm_up = '2s'
+        faults = { only = [], lasts = '70s', recovery = '1s' }
+        checks = { finally = 'sleep 5', within = '6s' }
+        nodes.a = { run = 'sh a.sh', restart = true }",
+    )
+    .with(
+        "a.sh",
+        "mkdir /tmp/1 || mkdir /tmp/2 || { mkdir /tmp/3 && sleep 76; } || sleep 999; exit 1",
+    )
+    .assert_passes(1);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_spare_that_joins_excuses_no_other_member() {
+    // The first member never listens after its restart. The spare listens at the same port.
+    let manifest = r#"name = "test"
+        faults = { only = [], lasts = "1s" }
+        operators.deploy = { in = "web-0", effect = "restart" }
+        operators.grow = { in = "web", effect = "join", run = "true" }
+        [nodes.web]
+        run = "sh -c 'mkdir /tmp/ran && exec ./web none; exec sleep 999'"
+        ready.port = 80
+        count = 2
+        spare = 1"#;
+    let project = web("", "", "").with("stormglass.toml", manifest);
+    let scenario = project.open().unwrap().scenario().unwrap();
+    let world = scenario.world(false);
+    let has_both = |seed: &u64| {
+        let timeline = world.timeline_of(*seed, &world.record(*seed, None).deviations, None);
+        let story = timeline.story(Form { width: 900, full: true }).join("\n");
+        story.contains("deploy") && story.contains("grow")
+    };
+    let run = scenario.run((0..20).find(has_both).expect("a seed runs both operators"), false);
+    assert!(run.detail.is_some_and(|it| it.contains("web-0 no longer listens")));
 }
 
 #[test]

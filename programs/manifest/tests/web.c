@@ -41,8 +41,10 @@ static int handle(char *body) {
     if (IS("GET /health")) return SAY("warming up"), time(0) < start + 3 || HAS("ill") ? 503 : 200;
     if (sscanf(in, "POST /status/%d", &a)) return a;
     if (IS("POST /locked")) return is_locked ? 409 : 201;
-    if (IS("POST /stock")) return ++count > 2 ? 409 : 201;
+    if (IS("POST /stock")) return ++count > (sscanf(in, "POST /stock/%d", &a) == 1 ? a : 2) ? 409 : 201;
     if (IS("POST /echo")) return SAY("%s", in + 5), 200;
+    if (HAS("jams") && sscanf(in, "PUT /values/%d", &a) && a % 2) return 500;
+    if (HAS("jams") && sscanf(in, "POST /transfer/%d/%d", &a, &b) && !(a && b)) return 500;
     if (sscanf(in, "PUT /values/%d", &a)) return values[a] = keeps * atoi(body), 204;
     if (sscanf(in, "DELETE /values/%d", &a)) return b = values[a], values[a] = 0, b ? 204 : 404;
     if (sscanf(in, "POST /values/%d/%d/%d", &a, &b, &c))

@@ -16,6 +16,7 @@ use stormglass_simulator::internal::{Demand, FollowUp, LastRequests};
 use stormglass_simulator::{Asked, Checker, Cluster, LoggedRequest, Scenario, Verdict};
 
 pub use self::tries::Tries;
+pub(crate) use self::tries::successes;
 use crate::{Program, Programs};
 
 /// The property that each kind of change succeeds after the faults.
@@ -197,6 +198,12 @@ where
             None => self.follow_read(cluster, demand, &tries),
             Some(kind) => self.follow_change(cluster, demand, &tries, &kind),
         }
+    }
+
+    fn allows_error(&self, request: &Q, answer: &A) -> bool {
+        let workload = &self.last().workload;
+        let may_fail = || !workload.is_read(request) && workload.type_of_change(request).is_none();
+        workload.is_declined(answer) || may_fail()
     }
 
     fn delays(&self, ghost: &C, now: Time, next: Option<&Q>) -> bool {

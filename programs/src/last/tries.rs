@@ -8,9 +8,9 @@ use stormglass_checkers::internal::{Answer, Definition, LastRead, Request};
 use stormglass_history::{Call, CallId, History, Outcome};
 use stormglass_machine::{Kind, NodeId, Time};
 use stormglass_simulator::internal::{Demand, FollowUp, LastRequests as _};
-use stormglass_simulator::{Checker, Cluster, LoggedRequest, Verdict, Violation};
+use stormglass_simulator::{Checker, Cluster, LoggedRequest, Tuned, Verdict, Violation};
 
-use super::{CHANGES, EFFECTS, Last};
+use super::{CHANGES, EFFECTS, Last, LastWorkload};
 use crate::checkers::Translated;
 use crate::{Program, Programs};
 
@@ -85,6 +85,23 @@ impl<Q: Translated<A>, A> Tries<'_, Q, A> {
     }
 }
 
+/// Counts the successes of each type with doubtful refusals, in a fault-free run that has declined nothing.
+pub(crate) fn successes<Q: Kind, A>(
+    workload: &dyn LastWorkload<Q, A>,
+    history: &History<Q, A>,
+) -> Vec<Tuned> {
+    let confirmed = history.calls().iter().filter(|call| call.result().is_some());
+    let kinds = Vec::from_iter(confirmed.filter_map(|it| workload.type_of_change(&it.operation)));
+    let bound = |kind: &String| {
+        Tuned::bound(kinds.iter().filter(|it| *it == kind).count() as u64, &successes_of(kind))
+    };
+    workload.doubtful_refusals().iter().map(bound).filter(|it| it.value > 0).collect()
+}
+
+fn successes_of(kind: &str) -> String {
+    format!("successes of `{kind}`")
+}
+
 fn began<Q, A>(call: &Call<Q, A>) -> Time {
     Time::from_nanos(call.invoked.nanoseconds)
 }
@@ -144,8 +161,11 @@ where
             |call: &&Call<Q, A>| workload.type_of_change(&call.operation).as_deref() == Some(kind);
         let calls = tries.history.calls();
         let confirmed = || calls.iter().filter(|call| call.result().is_some()).filter(is_of_kind);
-        let must_succeed = cluster.expects_no_refusals()
-            && workload.doubtful_refusals().iter().any(|it| it == kind)
+        // A stale lock refuses like a shop that is sold out. But the shop first sells as much as without faults.
+        let maybe_sold = calls.iter().filter(|it| !matches!(it.outcome, Outcome::Failed { .. }));
+        let must_succeed = workload.doubtful_refusals().iter().any(|it| it == kind)
+            && cluster.bound(&successes_of(kind))
+                > Some(maybe_sold.filter(is_of_kind).count() as u64)
             && confirmed().next().is_some();
         let is_declined = |it| !must_succeed && workload.is_declined(it);
         let is_met = latest.result().is_some() || demand.answer.as_ref().is_some_and(is_declined);

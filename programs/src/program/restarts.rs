@@ -28,7 +28,7 @@ pub(crate) struct Restarts {
     pub(crate) last_end: Option<End>,
     /// That end with its output, if it was an error.
     last_error: Option<String>,
-    /// The first declared port at which the present process has listened.
+    /// A declared port at which the present process listens.
     pub(super) opened_port: Option<u16>,
     /// The time of the latest or the next start.
     start: Time,
@@ -76,7 +76,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         self.restarts.last_error.as_deref()
     }
 
-    /// A declared port at which it has listened since the latest start of its first process.
+    /// A declared port at which it listens.
     pub fn opened_port(&self) -> Option<u16> {
         self.restarts.opened_port
     }
@@ -91,13 +91,14 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         with_output(&state, self.output.latest(), LAST_LINES)
     }
 
-    /// Notes the first declared port that other nodes can reach.
+    /// Notes a declared port that other nodes can reach. The one that it has noted before comes first.
     #[inline]
     pub(super) fn note_port(&mut self) {
-        if let (None, Some(running)) = (self.restarts.opened_port, &mut self.running) {
+        if let Some(running) = &mut self.running {
             let kernel = running.kernel();
             let is_open = |port: &u16| kernel.listeners_at(*port).any(|ip| !ip.is_loopback());
-            self.restarts.opened_port = self.boot.ports.iter().copied().find(is_open);
+            let mut ports = self.restarts.opened_port.iter().chain(&self.boot.ports).copied();
+            self.restarts.opened_port = ports.find(is_open);
         }
     }
 }

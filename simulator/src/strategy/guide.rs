@@ -92,9 +92,7 @@ impl Episodes<'_> {
             times_of_requests(self.plan).filter(|at| **at > usual).for_each(|at| *at += extension);
             self.plan.push(Deviation::Knob(Tuned::extending(extension)));
         }
-        if guide.profile.has_no_refusals {
-            self.plan.push(Deviation::Knob(Tuned::without_refusals()));
-        }
+        self.plan.extend(guide.profile.bounds.iter().cloned().map(Deviation::Knob));
         if strategy.moves_requests {
             let phase = self.scenario.warm_up()..usual + extension;
             gather_requests(self.plan, &phase, self.settings.latency, &mut self.rng);

@@ -28,9 +28,9 @@ pub struct Profile {
     /// Number of events.
     pub(crate) events: u64,
     pub(crate) trials: Trials,
-    /// Some requests could be declined, and none was. A stale lock refuses with the same answer as a shop that is sold
-    /// out, but only the shop does so without a fault.
-    pub has_no_refusals: bool,
+    /// Lower bounds for a working system, such as the time for which a server keeps running. Each seed lists them, so
+    /// that the checks of a replay have them, too.
+    pub bounds: Vec<crate::Tuned>,
 }
 
 impl Profile {

@@ -14,8 +14,8 @@ use crate::{Cluster, Deviation, Scenario, Settings, Tuned, World};
 const EXTENSION: &str = "extension of the fault phase";
 /// Further milliseconds of the recovery phase. Only the runs of summaries have it.
 const RESPITE: &str = "extension of the recovery phase";
-/// The fault-free run has declined no request, so a lasting refusal is a failure.
-const NO_REFUSALS: &str = "no refusals without faults";
+/// Begins the name of a [lower bound](super::Profile::bounds). Its unit follows.
+const BOUND: &str = "without faults: ";
 /// The number of seeds per start with which a log was made.
 const SEEDS_PER_START: &str = "seeds per start";
 /// The same for a log that was made without a learned plan. Its run is not [prompt](Strategy::is_prompt).
@@ -31,7 +31,6 @@ pub(crate) struct Timing {
     respite: Duration,
     pub(crate) seeds_per_start: Option<u64>,
     pub(crate) is_prompt: bool,
-    expects_no_refusals: bool,
 }
 
 impl Timing {
@@ -45,7 +44,6 @@ impl Timing {
                 .or(value_of(SEEDS_PER_START, plan))
                 .map(|seeds| seeds.max(1)),
             is_prompt: strategy.is_prompt && unlearned.is_none(),
-            expects_no_refusals: value_of(NO_REFUSALS, plan).is_some(),
         }
     }
 }
@@ -85,13 +83,15 @@ impl Tuned {
         Tuned { name: EXTENSION.to_owned(), value: by.as_millis() as u64 }
     }
 
-    pub(crate) fn without_refusals() -> Tuned {
-        Tuned { name: NO_REFUSALS.to_owned(), value: 1 }
+    /// A [lower bound](super::Profile::bounds), with a unit such as "successes of `buy`".
+    #[doc(hidden)]
+    pub fn bound(value: u64, unit: &str) -> Tuned {
+        Tuned { name: format!("{BOUND}{unit}"), value }
     }
 
     /// True if it has no effect before the faults end, so that runs with and without it can share their start.
     pub(crate) fn changes_only_end(&self) -> bool {
-        [EXTENSION, NO_REFUSALS].contains(&&*self.name)
+        self.name == EXTENSION || self.name.starts_with(BOUND)
     }
 
     /// True if it only keeps a log as it was. Stories leave it out.
@@ -102,7 +102,9 @@ impl Tuned {
     /// Describes a knob of this module.
     pub(crate) fn timing_in_words(&self) -> Option<String> {
         match self.name.as_str() {
-            NO_REFUSALS => Some("the fault-free run declines no request".to_owned()),
+            name if let Some(unit) = name.strip_prefix(BOUND) => {
+                Some(format!("the fault-free run has at least {} {unit}", self.value))
+            }
             EXTENSION => Some(format!(
                 "the fault phase is {} longer",
                 span_in_words(Duration::from_millis(self.value))
@@ -145,9 +147,9 @@ impl<M: Machine> Cluster<M> {
         self.timing.is_prompt
     }
 
-    /// True if the seed of this run has learned that a working system [declines nothing](super::Profile::has_no_refusals).
-    pub fn expects_no_refusals(&self) -> bool {
-        self.timing.expects_no_refusals
+    /// The [lower bound](Tuned::bound) with this unit, if the list of this run has one.
+    pub fn bound(&self, unit: &str) -> Option<u64> {
+        value_of(&format!("{BOUND}{unit}"), &self.plan)
     }
 
     /// The end of the faults, if last requests have begun before the system had to work again.

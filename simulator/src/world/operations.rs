@@ -131,7 +131,7 @@ impl<S: Scenario> World<'_, S> {
         let (timely, all) = (judged().filter(is_timely).count(), judged().count());
         ensure(10 * timely >= 9 * all, || {
             format!(
-                "from {within:?} after the faults on, {timely} of {all} requests were answered \
+                "from {within:?} after the faults on, {timely} of {all} requests have succeeded \
                  within {latency:?}"
             )
         })

@@ -70,10 +70,12 @@ impl Comparison {
         let is_shared = |nth: &usize| all.iter().all(|(_, it)| it.get(*nth) == first.get(*nth));
         let nth = (0..first.len()).take_while(is_shared).count();
         let lines = all.iter().map(|(host, lines)| match lines.get(nth) {
-            Some(line) => format!(
-                "{host} prints `{}`",
-                excerpt(String::from_utf8_lossy(line).trim_end(), QUOTED)
-            ),
+            Some(line) => {
+                let line = line.trim_ascii_end();
+                let text =
+                    str::from_utf8(line).map_or(line.escape_ascii().to_string(), str::to_owned);
+                format!("{host} prints `{}`", excerpt(&text, QUOTED))
+            }
             None => format!("{host} has no such line"),
         });
         (

@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use stormglass_machine::Effect::Respond;
 use stormglass_machine::{Input, NodeId, RequestId, Time};
 use stormglass_process::internal::{Orders, Server, Task, TaskResult};
 use stormglass_simulator::internal::UNJUDGED;
@@ -16,7 +17,7 @@ use super::uptime::{UP, Uptime};
 use super::{Effect, Members, Operator};
 use crate::Manifest;
 use crate::error::{excerpt, without_middle};
-use crate::judges::Node;
+use crate::judges::{Healed, Node};
 use crate::manifest::Role;
 use crate::requests::{Answer, Request, Text};
 use crate::scenario::Simulated;
@@ -51,8 +52,7 @@ pub(crate) struct Progress {
     comparisons: BTreeMap<usize, Comparison>,
     unhealthy: Unhealthy,
     uptime: Uptime,
-    /// The times after the faults by which all nodes are ready, and by which the system works.
-    healed: Option<[Time; 2]>,
+    healed: Option<Healed>,
     /// The time at which the system has recovered from the last operator.
     quiet: Time,
     succeeded: BTreeSet<usize>,
@@ -79,68 +79,14 @@ impl Progress {
         cluster: &Cluster<Node>,
         event: Event<'_, Node>,
     ) {
-        self.uptime.observe(manifest, warm_up, cluster, event);
-        let (now, pause) = (cluster.now(), warm_up + manifest.phases.recovery);
-        // Without clients, only `healed` keeps the final checks from beginning early.
-        if (!manifest.operators.is_empty() || manifest.clients.is_none())
-            && let (None, Some(since)) = (self.healed, cluster.time_in_recovery())
-        {
-            self.healed = Some([warm_up, pause].map(|time| now + time.saturating_sub(since)));
-        }
-        if manifest.operators.is_empty() {
-            return;
-        }
+        self.healed = Healed::of(manifest, warm_up, cluster);
+        self.uptime.observe(manifest, warm_up, self.healed, cluster, event);
         match event {
-            Event::Input { node, input } => {
-                match input {
-                    Input::Request { id, request: Request::Operator(Text(name)) }
-                        if now >= Time::ZERO + warm_up =>
-                    {
-                        self.start(manifest, node, *id, name)
-                    }
-                    Input::Request { id, request: Request::Compare } => {
-                        self.compare(manifest, node, *id, now)
-                    }
-                    Input::Request { id, request: Request::Health } => {
-                        self.check_health(manifest, node, *id, now)
-                    }
-                    // Without orders, a server refuses the requests of clients.
-                    Input::Request { request, .. }
-                        if !matches!(request, Request::Operator(_) | Request::Command(_)) =>
-                    {
-                        return cluster.machine(node).order(None, answer);
-                    }
-                    _ => {}
-                }
-                if manifest.node(node).0 == Role::Server {
-                    cluster.machine(node).order(Some(self.orders(manifest, node)), answer);
-                }
-            }
-            Event::Effect {
-                node,
-                effect: stormglass_machine::Effect::Respond { id, response },
-                ..
-            } => {
-                let failure = match response {
-                    Answer::Unknown(end) | Answer::Failed(end) => Some(&end.0),
-                    _ => None,
-                };
-                let is_answered = |task: Task| task.request == *id;
-                if self.started.get(&node).is_some_and(|it| is_answered(it.task)) {
-                    self.finish(node, failure, now + pause);
-                } else if self.unhealthy.task_of(node).is_some_and(is_answered) {
-                    self.unhealthy.note(node, failure);
-                    if failure.is_none() {
-                        self.uptime.postpone(now);
-                    }
-                } else if let Some(it) = self
-                    .comparisons
-                    .values_mut()
-                    .find(|it| it.task_of(node).is_some_and(is_answered))
-                {
-                    let output = cluster.machine(node).output_of_task();
-                    it.note(node, failure.cloned().map_or_else(|| Ok(output.to_vec()), Err));
-                }
+            _ if manifest.operators.is_empty() => {}
+            Event::Input { node, input } => self.order(manifest, warm_up, cluster, node, input),
+            Event::Effect { node, effect: Respond { id, response }, .. } => {
+                let pause = warm_up + manifest.phases.recovery;
+                self.note_answer(cluster, pause, node, *id, response)
             }
             Event::Stepped { node, .. } if !self.members.has(&manifest.operators, node) => {
                 self.uptime.forget(node)
@@ -149,6 +95,62 @@ impl Progress {
                 self.started.retain(|its, it| *its != node || it.effect.is_some())
             }
             _ => {}
+        }
+    }
+
+    /// Gives a server its orders for the step with this input.
+    fn order(
+        &mut self,
+        manifest: &Manifest,
+        warm_up: Duration,
+        cluster: &Cluster<Node>,
+        node: NodeId,
+        input: &Input<Node>,
+    ) {
+        if let Input::Request { id, request } = input {
+            let now = cluster.now();
+            match request {
+                Request::Operator(Text(name)) if now >= Time::ZERO + warm_up => {
+                    self.start(manifest, node, *id, name)
+                }
+                Request::Compare => self.compare(manifest, node, *id, now),
+                Request::Health => self.check_health(manifest, node, *id, now),
+                Request::Operator(_) | Request::Command(_) => {}
+                // Without orders, a server refuses the requests of clients.
+                _ => return cluster.machine(node).order(None, answer),
+            }
+        }
+        if manifest.node(node).0 == Role::Server {
+            cluster.machine(node).order(Some(self.orders(manifest, node)), answer);
+        }
+    }
+
+    /// Notes the end of a try of a task. The system has the time `pause` to recover from an operator.
+    fn note_answer(
+        &mut self,
+        cluster: &Cluster<Node>,
+        pause: Duration,
+        node: NodeId,
+        id: RequestId,
+        response: &Answer,
+    ) {
+        let failure = match response {
+            Answer::Unknown(end) | Answer::Failed(end) => Some(&end.0),
+            _ => None,
+        };
+        let is_answered = |task: Task| task.request == id;
+        if self.started.get(&node).is_some_and(|it| is_answered(it.task)) {
+            self.finish(node, failure, cluster.now() + pause);
+        } else if self.unhealthy.task_of(node).is_some_and(is_answered) {
+            self.unhealthy.note(node, failure);
+            if failure.is_none() {
+                self.uptime.postpone(cluster.now());
+            }
+        } else if let Some(it) =
+            self.comparisons.values_mut().find(|it| it.task_of(node).is_some_and(is_answered))
+        {
+            let output = cluster.machine(node).output_of_task();
+            it.note(node, failure.cloned().map_or_else(|| Ok(output.to_vec()), Err));
         }
     }
 
@@ -191,7 +193,9 @@ impl Progress {
         let (operators, within) = (&manifest.operators, manifest.phases.check);
         let is_member = self.members.has(operators, node) && !self.started.contains_key(&node);
         let is_free = self.unhealthy.task_of(node).is_none();
-        let Some([_, recovered]) = self.healed.filter(|_| is_member && is_free) else { return };
+        let Some(Healed { recovered, .. }) = self.healed.filter(|_| is_member && is_free) else {
+            return;
+        };
         for (group, (_, members)) in operators.compared.iter().enumerate() {
             if let Some(&command) = members.get(&node) {
                 let task = Task { request, command, limit: within / TRIES, is_logged: false };
@@ -205,7 +209,7 @@ impl Progress {
     fn check_health(&mut self, manifest: &Manifest, node: NodeId, request: RequestId, now: Time) {
         let is_free = self.members.has(&manifest.operators, node)
             && self.orders(manifest, node).task.is_none();
-        if let (Some(check), Some([_, recovered]), true) =
+        if let (Some(check), Some(Healed { recovered, .. }), true) =
             (manifest.operators.healthy.get(&node), self.healed, is_free)
         {
             self.unhealthy.begin(node, check, request, now.max(recovered));
@@ -240,17 +244,13 @@ impl Progress {
 
     /// True if an operator has had all its time.
     fn is_overdue(&self, started: &Started, now: Time) -> bool {
-        self.healed
-            .is_some_and(|[_, recovered]| now >= recovered + started.task.limit * (TRIES + 1))
+        self.healed.is_some_and(|it| now >= it.recovered + started.task.limit * (TRIES + 1))
     }
 
     /// True if a last request, or the end of the run, must wait.
     pub(crate) fn delays(&self, now: Time, next: Option<&Request>) -> bool {
-        let is_early = self.healed.is_some_and(|[ready, recovered]| match next {
-            Some(Request::Compare | Request::Health) => now < ready,
-            Some(Request::Check) => now < recovered,
-            _ => false,
-        });
+        let is_early = matches!(next, Some(Request::Compare | Request::Health))
+            && self.healed.is_some_and(|it| now < it.ready);
         now < self.quiet
             || is_early
             || next.is_none() && self.awaits_servers(now)

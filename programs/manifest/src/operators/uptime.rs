@@ -1,4 +1,4 @@
-//! Judges if each server comes back after the faults: it opens its port again, and stops ending with errors.
+//! Judges if each server comes back after the faults: it opens its port again, stops ending with errors, and has not given up.
 //!
 //! The judge sends no request. It lengthens a run only while a server is down, or has lately failed.
 
@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use stormglass_machine::{NodeId, Time};
 use stormglass_process::internal::CHANGES;
-use stormglass_simulator::{Cluster, Event, Verdict, Violation};
+use stormglass_simulator::{Cluster, Event, Tuned, Verdict, Violation};
 
 use crate::Manifest;
-use crate::judges::{Node, PROGRESS};
+use crate::judges::{Healed, Node, PROGRESS};
 
 pub(crate) const UP: &str = "servers stay up after the faults";
 
@@ -64,8 +64,36 @@ struct Server {
     is_successor: bool,
     /// The time of the first end or restart after which it has not listened.
     closed: Option<Time>,
+    /// The time at which a later start than the first has closed its port, while it keeps running without one.
+    shut: Option<Time>,
     /// It has opened its port again after the faults.
     has_returned: bool,
+    /// The time of its crash, while it is down.
+    crashed: Option<Time>,
+    /// The time for which crashes have kept it down.
+    downtime: Duration,
+    /// The time for which it had been up when it exited for good.
+    lifetime: Option<Duration>,
+}
+
+/// The unit of the lower bound for the lifetime of a server.
+fn lifetime_of(host: &str) -> String {
+    format!("ms in which {host} keeps running")
+}
+
+impl Manifest {
+    /// The lifetimes of the servers that may exit for good, and have not done so in this fault-free run.
+    ///
+    /// A job and a service that gives up both exit with 0. But faults do not let a job finish sooner.
+    pub(crate) fn lifetimes(&self, cluster: &Cluster<Node>) -> Vec<Tuned> {
+        let millis = cluster.now().since(Time::ZERO).as_millis() as u64;
+        let servers = self.operators.recovering.difference(&self.operators.spares);
+        servers
+            .filter(|node| !self.node(**node).1.rules.allowed_exits.is_empty())
+            .filter(|node| cluster.get(**node).is_some_and(|it| it.exit_status().is_none()))
+            .map(|node| Tuned::bound(millis, &lifetime_of(&self.host(*node))))
+            .collect()
+    }
 }
 
 impl Server {
@@ -80,7 +108,7 @@ impl Server {
         // A start may fail slowly, at a timeout. The life of the first process says nothing about that.
         let may_repeat = window.is_some() && self.changed > Time::ZERO;
         self.unstable_until = (now + STABLE).max(if may_repeat { self.relapse } else { now });
-        self.changed = now;
+        (self.changed, self.shut) = (now, None);
         self.closed = self.closed.or(self.port.and(Some(now)));
     }
 
@@ -100,17 +128,19 @@ impl Uptime {
         &mut self,
         manifest: &Manifest,
         warm_up: Duration,
+        healed: Option<Healed>,
         cluster: &Cluster<Node>,
         event: Event<'_, Node>,
     ) {
         let now = cluster.now();
-        if let Some(since) = cluster.time_in_recovery() {
-            let recovered =
-                Time::ZERO + (now.since(Time::ZERO) - since) + warm_up + manifest.phases.recovery;
+        if let Some(Healed { recovered, .. }) = healed {
             let length = manifest.phases.check;
             self.window.get_or_insert(Window { recovered, begins: recovered, length });
             self.has_failed = self.has_failed
                 || [PROGRESS, CHANGES].iter().any(|it| cluster.meets_demands(it).is_err());
+        }
+        if let Event::Crashed { node, .. } = event {
+            self.servers.entry(node).and_modify(|it| it.crashed = Some(now));
         }
         let (Event::Started { node } | Event::Stepped { node, .. }) = event else { return };
         let Some(program) = cluster.get(node) else { return };
@@ -120,15 +150,18 @@ impl Uptime {
         let server = self.servers.entry(node).or_default();
         if matches!(event, Event::Started { .. }) {
             server.ends = 0;
+            server.downtime += now.since(server.crashed.take().unwrap_or(now));
             return server.note_end(false, None, now);
         }
         if std::mem::replace(&mut server.ends, program.ends()) != program.ends() {
             server.note_end(program.last_error().is_some(), self.window, now);
         }
         if program.exit_status().is_some() {
-            // A job may listen while it works. Its exit looks like that of a server which gives up.
+            server.lifetime.get_or_insert(now.since(Time::ZERO + server.downtime));
+            // A job may listen while it works, so only its lifetime tells it from a server that gives up.
             server.port.take_if(|_| server.closed.is_none());
         } else if let Some(port) = program.opened_port() {
+            server.shut = None;
             server.is_successor |= server.port.replace(port).is_none()
                 && now > Time::ZERO + warm_up
                 && !manifest.operators.spares.contains(&node);
@@ -138,6 +171,8 @@ impl Uptime {
             {
                 self.postpone(now);
             }
+        } else if server.port.is_some() && server.changed > Time::ZERO {
+            server.shut.get_or_insert(now);
         }
     }
 
@@ -157,7 +192,7 @@ impl Uptime {
             (other.port, other.closed) == (server.port, None)
                 && (other.is_successor || server.is_successor)
         };
-        let is_closed = server.closed.is_some_and(|time| time <= window.recovered);
+        let is_closed = server.closed.or(server.shut).is_some_and(|time| time <= window.recovered);
         server.port.filter(|_| is_closed && !self.servers.values().any(has_taken_over))
     }
 
@@ -170,33 +205,46 @@ impl Uptime {
         })
     }
 
+    /// The problem of a server that has had all its time.
+    fn problem(&self, server: &Server, program: &Node, now: Time) -> Option<String> {
+        let window = self.window.filter(|it| now >= it.deadline())?;
+        Some(match program.last_error().filter(|_| server.keeps_dying(window, now)) {
+            Some(error) => format!(
+                "keeps dying: {} starts in a row have failed. The last one {error}",
+                server.failed_starts
+            ),
+            None => format!(
+                "no longer listens for other nodes at port {}: {}",
+                self.missing_port(server, window)?,
+                program.condition()
+            ),
+        })
+    }
+
     pub(super) fn verdict(&self, manifest: &Manifest, cluster: &Cluster<Node>) -> Verdict {
-        let now = cluster.now();
-        let Some(window) = self.window.filter(|it| !self.has_failed && now >= it.deadline()) else {
-            return Ok(());
-        };
-        let problem = |(node, server): (&NodeId, &Server)| {
-            let program = cluster.get(*node)?;
-            let problem = match program.last_error().filter(|_| server.keeps_dying(window, now)) {
-                Some(error) => format!(
-                    "keeps dying: {} starts in a row have failed. The last one {error}",
-                    server.failed_starts
-                ),
-                None => format!(
-                    "no longer listens at port {}: {}",
-                    self.missing_port(server, window)?,
-                    program.condition()
-                ),
+        for (&node, server) in self.servers.iter().filter(|_| !self.has_failed) {
+            let (Some(program), host) = (cluster.get(node), manifest.host(node)) else { continue };
+            let switch = || manifest.node(node).1.rules.key("must_recover", "false");
+            let detail = if let Some(problem) = self.problem(server, program, cluster.now()) {
+                format!(
+                    "after {} without faults, {host} {problem}. If it needs more time, raise `checks.within`; \
+                     if this is intended, {} allows it",
+                    humantime::format_duration(manifest.phases.check),
+                    switch()
+                )
+            } else if let Some(lifetime) = server.lifetime
+                && cluster.bound(&lifetime_of(&host)) > Some(lifetime.as_millis() as u64)
+            {
+                format!(
+                    "{host} keeps running without faults, but in this run {}. If this is intended, {} allows it",
+                    program.condition(),
+                    switch()
+                )
+            } else {
+                continue;
             };
-            Some((*node, problem))
-        };
-        let Some((node, problem)) = self.servers.iter().find_map(problem) else { return Ok(()) };
-        let (host, within) = (manifest.host(node), humantime::format_duration(window.length));
-        let switch = manifest.node(node).1.rules.key("must_recover", "false");
-        Err(Violation::new(format!(
-            "after {within} without faults, {host} {problem}. If it needs more time, raise `checks.within`; \
-             if this is intended, {switch} allows it"
-        ))
-        .because(manifest.group_of(node).name.clone()))
+            return Err(Violation::new(detail).because(manifest.group_of(node).name.clone()));
+        }
+        Ok(())
     }
 }

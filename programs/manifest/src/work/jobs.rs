@@ -154,6 +154,8 @@ impl Jobs {
         }
         if effects.is_empty() {
             text += "; `checks.work.done` shows no work at all";
+        } else if effects.contains_key(*id) {
+            text += ". Each request needs an id of its own";
         } else {
             text += ". If the queue is slower, or retries later, raise `checks.work.within`";
         }

@@ -23,6 +23,9 @@ pub trait LastRequests<M: Machine, G> {
     fn follow_up(&self, cluster: &Cluster<M>, demand: &Demand<M::Response>)
     -> FollowUp<M::Request>;
 
+    /// True for an error that a working system may give. It counts as an answer to a steady load.
+    fn allows_error(&self, request: &M::Request, response: &M::Response) -> bool;
+
     /// True if this last request must still wait. `None` stands for the end of the run.
     fn delays(&self, ghost: &G, now: Time, next: Option<&M::Request>) -> bool;
 }
