@@ -83,27 +83,33 @@ fn a_stable_start_ends_a_series_of_failed_ones() {
 
 #[test]
 #[ignore = "slow"]
-fn a_spare_that_joins_excuses_no_other_member() {
-    // The first member never listens after its restart. The spare listens at the same port.
-    let manifest = r#"name = "test"
-        faults = { only = [], lasts = "1s" }
-        operators.deploy = { in = "web-0", effect = "restart" }
-        operators.grow = { in = "web", effect = "join", run = "true" }
-        [nodes.web]
-        run = "sh -c 'mkdir /tmp/ran && exec ./web none; exec sleep 999'"
-        ready.port = 80
-        count = 2
-        spare = 1"#;
-    let project = web("", "", "").with("stormglass.toml", manifest);
-    let scenario = project.open().unwrap().scenario().unwrap();
-    let world = scenario.world(false);
-    let has_both = |seed: &u64| {
-        let timeline = world.timeline_of(*seed, &world.record(*seed, None).deviations, None);
-        let story = timeline.story(Form { width: 900, full: true }).join("\n");
-        story.contains("deploy") && story.contains("grow")
-    };
-    let run = scenario.run((0..20).find(has_both).expect("a seed runs both operators"), false);
-    assert!(run.detail.is_some_and(|it| it.contains("web-0 no longer listens")));
+fn a_spare_that_joins_must_come_back_and_excuses_no_other_member() {
+    for host in ["web-0", "web-1"] {
+        // This member never listens after its restart. Both members listen at the same port.
+        let manifest = format!(
+            r#"name = "test"
+            faults = {{ only = [], lasts = "2s" }}
+            operators.deploy = {{ in = "{host}", effect = "restart" }}
+            operators.grow = {{ in = "web", effect = "join", run = "true" }}
+            [nodes.web]
+            run = "sh -c 'mkdir /tmp/ran && exec ./web none; exec sleep 999'"
+            ready.port = 80
+            count = 2
+            spare = 1"#
+        );
+        let project = web("", "", "").with("stormglass.toml", manifest);
+        let scenario = project.open().unwrap().scenario().unwrap();
+        let world = scenario.world(false);
+        let restarts_after_join = |seed: &u64| {
+            let timeline = world.timeline_of(*seed, &world.record(*seed, None).deviations, None);
+            let story = timeline.story(Form { width: 900, full: true }).join("\n");
+            let before = story.split_once("requests run `deploy`").map(|it| it.0);
+            before.is_some_and(|it| it.matches("creates the folder /tmp/ran").count() == 2)
+        };
+        let seed = (0..20).find(restarts_after_join).expect("a seed runs both operators");
+        let detail = scenario.run(seed, false).detail.unwrap_or_default();
+        assert!(detail.contains(&format!("{host} no longer listens")), "{detail}");
+    }
 }
 
 #[test]

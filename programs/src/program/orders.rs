@@ -274,12 +274,6 @@ impl Executable {
     /// Lets it start only by [`Orders`]. The warm-up does not wait for it.
     #[doc(hidden)]
     pub fn spare(self) -> Self {
-        Executable {
-            is_spare: true,
-            ready_ports: Vec::new(),
-            ready_text: None,
-            startup: Default::default(),
-            ..self
-        }
+        Executable { is_spare: true, ..self.unawaited() }
     }
 }

@@ -18,6 +18,8 @@ pub(crate) struct Options {
     /// Groups, each with the progress that its nodes must have made.
     pub(super) dependencies: Vec<(String, Progress)>,
     pub(super) exposed: Vec<u16>,
+    /// The declared ports for which nothing waits.
+    unawaited: Vec<u16>,
     pub(super) hooks: Vec<Executable>,
     /// Time in which it must be ready, if that is more than usual.
     pub(crate) within: Duration,
@@ -113,7 +115,13 @@ impl Executable {
 
     /// The ports at which it must listen, and those at which it probably does.
     pub(crate) fn declared_ports(&self) -> Vec<u16> {
-        [&self.ready_ports[..], &self.startup.exposed].concat()
+        [&self.ready_ports[..], &self.startup.exposed, &self.startup.unawaited].concat()
+    }
+
+    /// Drops its dependencies and its conditions of readiness. Its ports stay declared.
+    pub(crate) fn unawaited(self) -> Self {
+        let startup = Options { unawaited: self.declared_ports(), ..Options::default() };
+        Executable { ready_ports: Vec::new(), ready_text: None, startup, ..self }
     }
 
     /// True if it is not ready as soon as it starts.
