@@ -5,8 +5,7 @@ use std::fmt::{self, Formatter};
 use stormglass_machine::SiteTally;
 use stormglass_replay::internal::heading;
 use stormglass_replay::{Form, Summary, write_line};
-use stormglass_simulator::internal::last_words;
-use stormglass_simulator::internal::strategy::WARNING;
+use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::{Tally, UNDECIDED};
 
 use super::baseline::FAILS_WITHOUT_FAULT;
@@ -119,7 +118,7 @@ impl Report {
             self.write_effort_or_states(out)?;
             self.write_unrecoverable(out)?;
             for (name, counter) in &self.facts {
-                if name.starts_with(stormglass_simulator::TOLERATED_PANICS) {
+                if let CounterKind::Tolerated { .. } = CounterKind::of(name) {
                     write_counter(out, name, *counter)?;
                 }
             }
@@ -141,12 +140,10 @@ impl Report {
     }
 
     fn write_known(&self, out: &mut Formatter<'_>) -> fmt::Result {
-        for Found { count, seed, signature, .. } in &self.known {
-            let seeds = self.seeds_run;
-            write_line!(
-                out,
-                "  known defect, in {count} of {seeds} seeds (first {seed}): {signature}"
-            )?;
+        for found @ Found { seed, signature, .. } in &self.known {
+            let first =
+                if self.swept_failures(found) > 0 { "" } else { &format!(" (first {seed})") };
+            write_line!(out, "  known defect, in {}{first}: {signature}", self.extent(found))?;
         }
         Ok(())
     }
@@ -162,12 +159,13 @@ impl Report {
         }
         self.write_unrecoverable(out)?;
         for (name, counter) in self.facts.iter().filter(|(name, _)| !self.reached.contains(name)) {
-            if last_words(name).is_none()
-                && name != FAILS_WITHOUT_FAULT
-                && !name.starts_with(WARNING)
-                && !self.is_of_effort(name)
-                && !Report::is_of_instruments(name)
-            {
+            // The other kinds have lines of their own.
+            let is_listed = match CounterKind::of(name) {
+                CounterKind::Plain(_) => name != FAILS_WITHOUT_FAULT && !self.is_of_effort(name),
+                CounterKind::Tolerated { .. } | CounterKind::Unjudged(_) => true,
+                _ => false,
+            };
+            if is_listed {
                 write_counter(out, name, *counter)?;
             }
         }
@@ -187,6 +185,10 @@ impl Report {
             return writeln!(out, "  no seed was run, since {FAILS_WITHOUT_FAULT}");
         }
         self.write_warnings(out)?;
+        self.write_sweep(out)?;
+        if self.seeds_run == 0 && self.swept_runs() > 0 {
+            return Ok(());
+        }
         writeln!(
             out,
             "  {}{}, {} events, {:.0} events/s, {} simulated in {}, run hashes {}",
@@ -239,7 +241,7 @@ impl Report {
         if !self.missing.is_empty() {
             return format!("FAILED: the seeds {} are missing", self.missing);
         }
-        if self.seeds_run == 0 {
+        if self.seeds_run == 0 && self.failures.is_empty() {
             return "FAILED: no seed was run".to_owned();
         }
         if self.fails_without_faults() {
@@ -297,10 +299,13 @@ impl Report {
         program: &str,
         form: Form,
     ) -> fmt::Result {
-        let Found { count, signature, seed, .. } = found;
+        let Found { signature, seed, .. } = found;
         let (extent, first) = match self.fails_without_faults() {
             true => ("without any fault".to_owned(), String::new()),
-            false => (format!("in {count} of {} seeds", self.seeds_run), format!("seed {seed}: ")),
+            false if self.swept_failures(found) > 0 => {
+                (format!("in {}", self.extent(found)), String::new())
+            }
+            false => (format!("in {}", self.extent(found)), format!("seed {seed}: ")),
         };
         write_line!(out, "  VIOLATED {extent}: {}", self.heading(found))?;
         let mut detail = found.detail.lines();

@@ -20,6 +20,7 @@ mod junit;
 mod limits;
 mod logs;
 mod manifests;
+mod names;
 mod new;
 mod process;
 mod prove;
@@ -29,6 +30,7 @@ mod repair;
 mod samples;
 mod shapes;
 mod story;
+mod sweep;
 mod terminal;
 mod transactions;
 

@@ -95,7 +95,7 @@ pub(crate) fn successes<Q: Kind, A>(
     let bound = |kind: &String| {
         Tuned::bound(kinds.iter().filter(|it| *it == kind).count() as u64, &successes_of(kind))
     };
-    workload.doubtful_refusals().iter().map(bound).filter(|it| it.value > 0).collect()
+    workload.doubtful_refusals().iter().map(bound).collect()
 }
 
 fn successes_of(kind: &str) -> String {

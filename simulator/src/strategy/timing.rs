@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use stormglass_machine::{Machine, Time};
 
-use super::Strategy;
 use super::times::times_of_requests;
+use super::{Profile, Strategy};
 use crate::decisions::span::LONGEST;
 use crate::faults::span_in_words;
 use crate::{Cluster, Deviation, Scenario, Settings, Tuned, World};
@@ -14,7 +14,7 @@ use crate::{Cluster, Deviation, Scenario, Settings, Tuned, World};
 const EXTENSION: &str = "extension of the fault phase";
 /// Further milliseconds of the recovery phase. Only the runs of summaries have it.
 const RESPITE: &str = "extension of the recovery phase";
-/// Begins the name of a [lower bound](super::Profile::bounds). Its unit follows.
+/// Begins the name of a [lower bound](Profile::bounds). Its unit follows.
 const BOUND: &str = "without faults: ";
 /// The number of seeds per start with which a log was made.
 const SEEDS_PER_START: &str = "seeds per start";
@@ -79,11 +79,17 @@ impl Deviation {
 }
 
 impl Tuned {
-    pub(crate) fn extending(by: Duration) -> Tuned {
-        Tuned { name: EXTENSION.to_owned(), value: by.as_millis() as u64 }
+    /// The knobs by which a search passes the extension of its fault phase, and its profile, to a replay.
+    pub(crate) fn of_search(
+        extension: Duration,
+        profile: Option<&Profile>,
+    ) -> impl Iterator<Item = Deviation> + use<> {
+        let extension = Tuned { name: EXTENSION.to_owned(), value: extension.as_millis() as u64 };
+        let bounds = profile.map_or_else(Vec::new, |it| it.bounds.clone());
+        [extension].into_iter().chain(bounds).filter(|it| it.value > 0).map(Deviation::Knob)
     }
 
-    /// A [lower bound](super::Profile::bounds), with a unit such as "successes of `buy`".
+    /// A [lower bound](Profile::bounds), with a unit such as "successes of `buy`".
     #[doc(hidden)]
     pub fn bound(value: u64, unit: &str) -> Tuned {
         Tuned { name: format!("{BOUND}{unit}"), value }
