@@ -103,9 +103,9 @@ fn a_check_reads_the_outcome_of_each_status_in_the_history() {
 #[test]
 #[ignore = "slow"]
 fn the_success_of_another_key_hides_no_locked_one() {
-    clients("jams", STORE).assert_fails(1, CHANGES, "HTTP 500");
+    clients("jams", STORE).assert_fails(6, CHANGES, "HTTP 500");
     let bank = "checker = 'bank'\nhttp.read = 'GET /accounts'\nhttp.transfer = 'POST /transfer/{from}/{to}/{amount}'";
-    clients("jams", bank).assert_fails(1, CHANGES, "HTTP 500");
+    clients("jams", bank).assert_fails(6, CHANGES, "HTTP 500");
 }
 
 #[test]
