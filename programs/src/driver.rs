@@ -15,7 +15,7 @@ use stormglass_simulator::internal::Pacing;
 use stormglass_simulator::internal::builder::Receivers;
 use stormglass_simulator::internal::strategy::Damage;
 use stormglass_simulator::{
-    Asked, Checker, Cluster, Counters, Event, Failure, LoggedRequest, Reply,
+    Asked, Checker, Cluster, Counters, Event, Failure, LoggedRequest, Reply, Tuned,
 };
 
 use crate::agent::Agent;
@@ -66,8 +66,15 @@ where
         &[]
     }
 
+    /// The [lower bounds](Tuned::bound) that the fault-free run shows at the end of its fault phase.
+    fn bounds(&self, _cluster: &Cluster<Program<Q, A>>) -> Vec<Tuned> {
+        Vec::new()
+    }
+
     /// True if a run may leave out all requests of the fault phase, so that a sweep can send its own.
-    fn is_swept(&self) -> bool;
+    fn is_swept(&self) -> bool {
+        false
+    }
 
     /// Its properties whose violations are no wrong data.
     fn damages(&self) -> &'static [(&'static str, Damage)] {

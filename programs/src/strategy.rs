@@ -17,7 +17,7 @@ use stormglass_simulator::{
 };
 
 use crate::isolation::Mix;
-use crate::last::{CHANGES, EFFECTS, LastWorkload};
+use crate::last::{CHANGES, EFFECTS, LastWorkload, successes};
 use crate::preemption::place_of;
 use crate::preparation::{Measurements, Steps, elsewhere};
 use crate::{Program, Programs};
@@ -175,7 +175,9 @@ where
                 let mut learner = Learner { seen, deadlines, unrefused, steps, limit };
                 let paused = world.run_quiet(&mut learner);
                 let mut profile = std::mem::take(&mut learner.seen).finish(world);
-                profile.has_no_refusals = learner.unrefused.is_some();
+                let successes = learner.unrefused.map(|it| successes(it, world.history()));
+                let of_driver = self.driver.as_ref().map(|it| it.bounds(world));
+                profile.bounds = successes.into_iter().chain(of_driver).flatten().collect();
                 let baseline = is_whole.then(|| {
                     world
                         .finish_quiet(paused, &mut learner, |plan| serde_json::to_string(plan).ok())
@@ -184,13 +186,11 @@ where
                 Ok((profile, baseline.flatten()))
             })
         };
-        match run().or_else(|first| run().map_err(|second| (first, second))) {
+        match run().or_else(|first| run().map_err(|second| (first == second, second))) {
             Ok(learned) => learned,
             // The seeds must get the profile that they get in a command which judges no baseline.
             Err(_) if is_whole => (self.learn(), None),
-            Err((first, second)) if first == second && self.mix() != Mix::Executables => {
-                Default::default()
-            }
+            Err((true, _)) if self.mix() != Mix::Executables => Default::default(),
             Err((_, error)) => abandon(&format!(
                 "{}: the run without faults, by which seeds plan theirs, has failed twice: {error}. Check the \
                  limits of memory and processes, or set `learned_plan` to false",

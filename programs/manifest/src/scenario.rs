@@ -11,7 +11,7 @@ use stormglass_process::{Executable, Programs};
 use stormglass_replay::{Build, Listed};
 use stormglass_simulator::internal::Pacing;
 use stormglass_simulator::internal::strategy::Damage;
-use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, Scenario, Settings};
+use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, Scenario, Settings, Tuned};
 
 use crate::audit::Audit;
 use crate::http::client::Client;
@@ -313,6 +313,10 @@ impl Driver<Request, Answer, Judges> for Manifest {
             (work::READABLE, Damage::Stuck),
             (PROTOCOL, Damage::Error),
         ]
+    }
+
+    fn bounds(&self, cluster: &Cluster<judges::Node>) -> Vec<Tuned> {
+        self.lifetimes(cluster)
     }
 
     fn lists_defects(&self) -> bool {

@@ -14,8 +14,8 @@ use crate::{Cluster, Deviation, Scenario, Settings, Tuned, World};
 const EXTENSION: &str = "extension of the fault phase";
 /// Further milliseconds of the recovery phase. Only the runs of summaries have it.
 const RESPITE: &str = "extension of the recovery phase";
-/// The fault-free run has declined no request, so a lasting refusal is a failure.
-const NO_REFUSALS: &str = "no refusals without faults";
+/// Begins the name of a [lower bound](Profile::bounds). Its unit follows.
+const BOUND: &str = "without faults: ";
 /// The number of seeds per start with which a log was made.
 const SEEDS_PER_START: &str = "seeds per start";
 /// The same for a log that was made without a learned plan. Its run is not [prompt](Strategy::is_prompt).
@@ -31,7 +31,6 @@ pub(crate) struct Timing {
     respite: Duration,
     pub(crate) seeds_per_start: Option<u64>,
     pub(crate) is_prompt: bool,
-    expects_no_refusals: bool,
 }
 
 impl Timing {
@@ -45,7 +44,6 @@ impl Timing {
                 .or(value_of(SEEDS_PER_START, plan))
                 .map(|seeds| seeds.max(1)),
             is_prompt: strategy.is_prompt && unlearned.is_none(),
-            expects_no_refusals: value_of(NO_REFUSALS, plan).is_some(),
         }
     }
 }
@@ -86,16 +84,20 @@ impl Tuned {
         extension: Duration,
         profile: Option<&Profile>,
     ) -> impl Iterator<Item = Deviation> + use<> {
-        let has_no_refusals = profile.is_some_and(|it| it.has_no_refusals);
-        let all =
-            [(EXTENSION, extension.as_millis() as u64), (NO_REFUSALS, has_no_refusals.into())];
-        let set = all.into_iter().filter(|(_, value)| *value > 0);
-        set.map(|(name, value)| Deviation::Knob(Tuned { name: name.to_owned(), value }))
+        let extension = Tuned { name: EXTENSION.to_owned(), value: extension.as_millis() as u64 };
+        let bounds = profile.map_or_else(Vec::new, |it| it.bounds.clone());
+        [extension].into_iter().chain(bounds).filter(|it| it.value > 0).map(Deviation::Knob)
+    }
+
+    /// A [lower bound](Profile::bounds), with a unit such as "successes of `buy`".
+    #[doc(hidden)]
+    pub fn bound(value: u64, unit: &str) -> Tuned {
+        Tuned { name: format!("{BOUND}{unit}"), value }
     }
 
     /// True if it has no effect before the faults end, so that runs with and without it can share their start.
     pub(crate) fn changes_only_end(&self) -> bool {
-        [EXTENSION, NO_REFUSALS].contains(&&*self.name)
+        self.name == EXTENSION || self.name.starts_with(BOUND)
     }
 
     /// True if it only keeps a log as it was. Stories leave it out.
@@ -106,7 +108,9 @@ impl Tuned {
     /// Describes a knob of this module.
     pub(crate) fn timing_in_words(&self) -> Option<String> {
         match self.name.as_str() {
-            NO_REFUSALS => Some("the fault-free run declines no request".to_owned()),
+            name if let Some(unit) = name.strip_prefix(BOUND) => {
+                Some(format!("the fault-free run has at least {} {unit}", self.value))
+            }
             EXTENSION => Some(format!(
                 "the fault phase is {} longer",
                 span_in_words(Duration::from_millis(self.value))
@@ -149,9 +153,9 @@ impl<M: Machine> Cluster<M> {
         self.timing.is_prompt
     }
 
-    /// True if the seed of this run has learned that a working system [declines nothing](super::Profile::has_no_refusals).
-    pub fn expects_no_refusals(&self) -> bool {
-        self.timing.expects_no_refusals
+    /// The [lower bound](Tuned::bound) with this unit, if the list of this run has one.
+    pub fn bound(&self, unit: &str) -> Option<u64> {
+        value_of(&format!("{BOUND}{unit}"), &self.plan)
     }
 
     /// The end of the faults, if last requests have begun before the system had to work again.

@@ -23,6 +23,9 @@ pub trait LastRequests<M: Machine, G> {
     fn follow_up(&self, cluster: &Cluster<M>, demand: &Demand<M::Response>)
     -> FollowUp<M::Request>;
 
+    /// True for an error that a working system may give. It counts as an answer to a steady load.
+    fn allows_error(&self, request: &M::Request, response: &M::Response) -> bool;
+
     /// A request of a client for the sweep: that of a type in a round. The requests of a round fit each other, and
     /// each round has new values.
     fn example(
