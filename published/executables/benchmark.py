@@ -16,6 +16,7 @@ import tomllib
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Literal
 
 import metered
 
@@ -24,7 +25,8 @@ SERVERS = HERE.parents[1] / "examples/servers"
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", HERE.parents[1] / "target")).resolve()
 CAMPAIGN = ["campaign", "stormglass.toml", "--jobs", "1"]
 SEARCH = [*CAMPAIGN, "--shrink-runs", "1"]
-FIRST_LOG = re.compile(r"VIOLATED in seed (?P<seed>\d+): (?P<signature>.*): (?P<log>\S+), not yet shrunk")
+FIRST_LOG = re.compile(r"VIOLATED in (?:seed (?P<seed>\d+)|the sweep): (?P<signature>.*): (?P<log>\S+), not yet shrunk")
+SWEEPS = re.compile(r": sweeps \d+ step")
 SHRUNK = re.compile(r"(\d+) deviations? shrunk to (\d+)")
 UNFINISHED = re.compile(r": (\d+) deviations left.*: (\d+) deviations? left", re.DOTALL)
 # A replay that passes tries variants of its log for minutes.
@@ -62,10 +64,11 @@ class Bug:
 class Hunt:
     cpu_seconds: float
     """The limit, if the bug was missed."""
-    seed: int | None
+    seed: int | Literal["sweep"] | None
 
     def __str__(self) -> str:
-        return "missed" if self.seed is None else f"{self.cpu_seconds:.1f} s, seed {self.seed}"
+        finder = "the sweep" if self.seed == "sweep" else f"seed {self.seed}"
+        return "missed" if self.seed is None else f"{self.cpu_seconds:.1f} s, {finder}"
 
 
 @dataclass(frozen=True)
@@ -135,8 +138,9 @@ class Project:
     def hunt(self, seed: int, limit: float) -> Hunt:
         """Searches until the first log of the bug. The time that tells it from other failures does not count."""
         spent = 0.0
+        sweep: list[str] = []
         while spent < limit:
-            ran = self.run([*SEARCH, "--seeds", f"{seed}.."], limit - spent, self.candidate)
+            ran = self.run([*SEARCH, *sweep, "--seeds", f"{seed}.."], limit - spent, self.candidate)
             spent += ran.cpu_seconds
             if not (found := self.candidate(ran.output)):
                 if ran.status is not None:
@@ -144,12 +148,13 @@ class Project:
                 break
             if spent <= limit and self.shows_bug(self.folder / found["log"]):
                 print(self.folder / found["log"], file=sys.stderr)
-                return Hunt(spent, int(found["seed"]))
+                return Hunt(spent, int(found["seed"]) if found["seed"] else "sweep")
             # The same campaign would write no further log for this signature.
-            seed = int(found["seed"]) + 1
+            seed = int(found["seed"]) + 1 if found["seed"] else seed
+            sweep = ["--sweep", "0"] if SWEEPS.search(ran.output) else sweep
         return Hunt(limit, None)
 
-    def shrink(self, seed: int, limit: float) -> Shrinking:
+    def shrink(self, seed: int | Literal["sweep"], limit: float) -> Shrinking:
         found = run = 0.0
 
         def note_times(output: str) -> None:
@@ -157,7 +162,8 @@ class Project:
             if not found and FIRST_LOG.search(output):
                 found, run = sum(metered.descendants().values()), metered.seconds_with("STORMGLASS_WORKER")
 
-        ran = self.run([*CAMPAIGN, "--seeds", f"{seed}..{seed + 1}"], limit, note_times)
+        runs = ["1", "--sweep", "all", "--fail-fast"] if seed == "sweep" else [f"{seed}..{seed + 1}"]
+        ran = self.run([*CAMPAIGN, "--seeds", *runs], limit, note_times)
         if not found or not (sizes := SHRUNK.search(ran.output) or UNFINISHED.search(ran.output)):
             raise Unmeasured(f"the shrinking of seed {seed} is too short or too long; see {self.folder.parent}")
         return Shrinking(ran.cpu_seconds - found, run, int(sizes[1]), int(sizes[2]))

@@ -6,10 +6,8 @@
 //!
 //! So seed 7 is the third seed that tries places, and [`PlacePlan::new`] gives its details.
 //!
-//! A new kind of seed is a variant of [`SeedKind`] with its turns in [`CYCLE`]. The compiler then points to
-//! `Episodes::follow`, which draws its faults.
-
-use std::ops::Range;
+//! For a new kind of seed, add a variant to [`SeedKind`] and to [`Turn`], and give it turns in [`CYCLE`]. The compiler then
+//! points to `kind_of` here, and to `Episodes::follow` in `guide.rs`. The kind has only the faults that it draws there.
 
 use serde::Serialize;
 
@@ -32,9 +30,11 @@ const CYCLE: [Turn; 12] =
 /// Without a learned profile, this is the first seed that may try places. Such seeds are cheap, and random faults find
 /// the shallow bugs.
 const FIRST_PLACE: u64 = 100;
-/// Of each 120 seeds, these have the families of [`Theme::Masking`](super::Theme::Masking), which would hide other
-/// failures. Without a learned profile, all seeds from the first of them on do.
-const MASKING: Range<u64> = 100..120;
+/// Of each [`MASKING_PERIOD`] seeds, those from this one on have the families of [`Theme::Masking`](super::Theme::Masking), which would hide other
+/// failures. Without a learned profile, all later seeds do.
+const FIRST_MASKING: u64 = 100;
+/// A multiple of the length of [`CYCLE`], so that all kinds of seeds meet these families.
+const MASKING_PERIOD: u64 = 120;
 /// One of so many seeds lets the whole recovery time pass before its last requests, since some losses show late.
 const PATIENT: u64 = 5;
 
@@ -92,11 +92,12 @@ pub enum Class {
 pub struct PlacePlan {
     /// The classes from which it draws places.
     pub classes: &'static [Class],
-    /// The position of its first fault in the list of the fault-free run. Without one, it draws all its places.
+    /// The position of its first fault, of any class, in the list of the fault-free run. It wraps around at the end.
+    /// Without a position, the seed draws all its places.
     pub trial: Option<u64>,
     /// A fault may hit the recovery from the previous one.
     pub interrupts_recovery: bool,
-    /// It crashes a node that starts quickly at its operations on files, again and again.
+    /// If it has the class of files, it crashes a node that starts quickly at each operation on a file.
     pub repeats_crashes: bool,
     /// It makes all syncs of the other nodes slow. That costs no processor time, and lets requests overlap.
     pub slows_syncs: bool,
@@ -118,7 +119,7 @@ impl PlacePlan {
             classes: CLASSES[position as usize],
             // Every second round follows the list. The others also reach the places that only faults bring about.
             trial: (round % 2 == 1).then_some(round / 2 * length + position),
-            // The first seeds have single faults, whose failures are easy to read.
+            // The first round lets the system recover between its faults, so that failures are easy to read.
             interrupts_recovery: round > 0,
             repeats_crashes: stresses_disks && round > 0,
             slows_syncs: stresses_disks,
@@ -132,8 +133,8 @@ impl Strategy {
     pub fn plan(&self, seed: u64) -> SeedPlan {
         SeedPlan {
             kind: self.kind_of(seed),
-            allows_masking_faults: MASKING.start
-                <= if self.learns { seed % MASKING.end } else { seed },
+            allows_masking_faults: FIRST_MASKING
+                <= if self.learns { seed % MASKING_PERIOD } else { seed },
             checks_early: self.is_prompt && !seed.is_multiple_of(PATIENT),
         }
     }
@@ -148,7 +149,7 @@ impl Strategy {
         match own {
             Places if self.learns => SeedKind::Places(PlacePlan::new(nth)),
             Places if seed >= FIRST_PLACE => {
-                SeedKind::Places(PlacePlan::new((seed - FIRST_PLACE) / 3))
+                SeedKind::Places(PlacePlan::new(nth - FIRST_PLACE * count(&CYCLE) / length))
             }
             _ if !self.learns => SeedKind::Random,
             Few | Places => SeedKind::Few { nth },

@@ -4,7 +4,7 @@
 //!
 //! 1. One run without faults for the idle system, and one for each type of request. They list the steps.
 //! 2. The runs with one broken step, in the order of [`Stage`].
-//! 3. A second fault at each step that only the recovery from a first one has shown.
+//! 3. A second error or crash at each new step of a recovery, and at the retry of a step that has failed.
 //!
 //! So the runs do not depend on the number of threads that make them.
 
