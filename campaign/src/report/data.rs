@@ -10,7 +10,6 @@ use stormglass_simulator::{Difference, Signature, Tally, UNDECIDED};
 
 use super::novelty::Novelty;
 use super::recovery::Recovery;
-use super::sweep::facts_of_sweep;
 use crate::explain::Symptoms;
 use crate::options::Options;
 use crate::results::{Coverage, End, Part, Searched, SeedSet};
@@ -163,7 +162,7 @@ impl Report {
         let elapsed_s = elapsed.as_secs_f64();
         let (reached, unreached) =
             scenario.expected_facts().into_iter().partition(|name| share.facts.get(name).runs > 0);
-        let of_sweep = swept.map(|swept| facts_of_sweep(&swept, &share));
+        let of_sweep = swept.map(|swept| swept.facts(&share));
         let recoveries = share.recoveries.iter();
         let mut report = Report {
             scenario: scenario.name().to_owned(),

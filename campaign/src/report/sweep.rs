@@ -6,36 +6,8 @@ use stormglass_simulator::Tally;
 use stormglass_simulator::internal::CounterKind;
 
 use super::data::{Found, Report};
-use crate::results::{Share, SweptPart};
+use crate::results::SweptPart;
 use crate::words::{counted, rounded};
-
-/// The names of the figures of a sweep.
-const FIGURES: [&str; 8] = [
-    "requests",
-    "incomplete lists",
-    "steps",
-    "broken steps",
-    "runs",
-    "runs left",
-    "idle faults",
-    "milliseconds",
-];
-
-/// The facts of a report on a sweep. `seeds` are the results of the seeds beside it.
-pub(super) fn facts_of_sweep(part: &SweptPart, seeds: &Share) -> Vec<(String, Tally)> {
-    let (it, millis) = (part.sweep.completeness(), part.elapsed.as_millis() as u64);
-    let values = [it.requests, it.unlisted, it.steps, it.broken, it.made, it.left, it.idle, millis];
-    let figures = FIGURES
-        .into_iter()
-        .zip(values)
-        .map(|(name, total)| (CounterKind::Sweep(name).to_string(), 1, total));
-    let failing = part.hits.iter().map(|(signature, hit)| {
-        let seeds = seeds.hits.get(signature).map_or(0, |it| it.count);
-        (CounterKind::SweptFailure(&signature.to_string()).to_string(), seeds, hit.count)
-    });
-    let fact = |(name, runs, total)| (name, Tally { runs, total, most: total });
-    figures.chain(failing).map(fact).collect()
-}
 
 impl Report {
     fn of_sweep(&self, name: &str) -> Tally {
@@ -71,7 +43,7 @@ impl Report {
 
     pub(super) fn write_sweep(&self, out: &mut Formatter<'_>) -> fmt::Result {
         let [requests, unlisted, steps, broken, made, left, idle, millis] =
-            FIGURES.map(|name| self.of_sweep(name).total);
+            SweptPart::FIGURES.map(|name| self.of_sweep(name).total);
         let (all, runs) = (counted(steps, "step"), counted(made, "run"));
         let owner = match requests {
             0 => "the idle system".to_owned(),

@@ -6,12 +6,14 @@ mod job;
 mod part;
 mod seed_set;
 mod share;
+mod swept;
 
 pub use coverage::Coverage;
 pub(crate) use coverage::pair_name;
 pub use job::Job;
 pub use part::Part;
-pub(crate) use part::{End, Searched, SweptPart};
+pub(crate) use part::{End, Searched};
 pub use seed_set::SeedSet;
 pub use share::with_chain;
 pub(crate) use share::{Hit, Share, runs_away};
+pub(crate) use swept::SweptPart;

@@ -4,12 +4,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_replay::internal::as_list;
 use stormglass_simulator::Signature;
-use stormglass_simulator::internal::strategy::sweep::Sweep;
 
 use super::seed_set::SeedSet;
 use super::share::{Hit, Share, runs_away};
+use super::swept::SweptPart;
 
 /// The results of some seeds of a campaign.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -68,21 +67,6 @@ impl Searched {
             Hit { count, ..hit }.add_to(&mut hits, signature);
         }
         hits
-    }
-}
-
-/// A sweep with its results so far. Its runs do not count among the seeds.
-#[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct SweptPart {
-    pub(crate) sweep: Sweep,
-    #[serde(with = "as_list")]
-    pub(crate) hits: BTreeMap<Signature, Hit>,
-    pub(crate) elapsed: Duration,
-}
-
-impl SweptPart {
-    pub(crate) fn new(sweep: Sweep) -> SweptPart {
-        SweptPart { sweep, hits: BTreeMap::new(), elapsed: Duration::ZERO }
     }
 }
 

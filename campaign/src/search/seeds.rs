@@ -8,18 +8,17 @@ use std::time::Duration;
 
 use stormglass_replay::internal::shown_lines;
 use stormglass_replay::shown;
-use stormglass_simulator::internal::cancel::{self, Scope};
+use stormglass_simulator::internal::cancel::Scope;
 use stormglass_simulator::{NOT_DETERMINISTIC, Outcome, Signature, Violation, bounds_events};
 
 use super::context::Campaign;
 use super::progress::{Done, Progress};
 use super::stalls::{NONE, POLL_EVERY, Stalls};
-use super::sweep::Sweeper;
 use crate::clock::Stopwatch;
 use crate::limit::LAST_RUN;
 use crate::needs::Harsh;
 use crate::progress::say;
-use crate::results::{End, Hit, Searched, Share};
+use crate::results::{Hit, Share};
 use crate::worker::{Ended, Runner};
 
 /// Most seeds that a thread takes at a time: enough that threads rarely meet. Towards the end of a
@@ -28,105 +27,26 @@ const BLOCK: u64 = 16;
 /// Number of the first failing seeds that are printed, if seeds are expensive. One check may see several bugs.
 const MOST_NAMED: u64 = 20;
 
-/// A search that took less than this is not worth a checkpoint when it ends.
-const SHORT: Duration = Duration::from_secs(1);
-
-/// Runs the seeds that the journal does not have yet. Keeps the outcomes of the `compared` ones for a second run.
-/// Calls `stalled` with a seed that has been running in this process for longer than the limit of a step.
-pub(crate) fn search(
-    campaign: &Campaign<'_>,
-    compared: &Range<u64>,
-    stalled: &dyn Fn(u64),
-) -> Searched {
-    let Campaign { scenario, options, ref journal, deadline, .. } = *campaign;
-    let mut searched = journal.searched();
-    if searched.end.is_some() {
-        return searched;
-    }
-    let (watch, earlier) = (Stopwatch::start(), searched.part.elapsed);
-    // Only this thread can abandon the command.
-    cancel::catch(|| scenario.profile());
-    let next = AtomicU64::new(searched.next);
-    let done = Done::new(scenario.name(), options, &searched);
-    let mut progress = Progress::new(&done, earlier);
-    // Once a thread has left a block unfinished, all have to end.
-    let ended = Arc::new(OnceLock::new());
-    let over = || {
-        let late = |limit| earlier + watch.elapsed() >= limit;
-        // A test ends at the first step that never returns: each may take twice the limit.
-        let fatal = deadline.is_some() && done.fatal.load(Ordering::Relaxed);
-        let ends_early =
-            options.stopped() || done.runs_away() || done.fails_fast() || cancel::is_due();
-        if fatal || ends_early || campaign.ends_search() || done.search_time().is_some_and(late) {
-            ended.get_or_init(Stopwatch::start);
-        }
-        ended.get().is_some()
-    };
-    let mut sweeper = cancel::catch(|| Sweeper::of(campaign, searched.swept.clone())).flatten();
-    loop {
-        let (done, next, over) = (&done, &next, &over);
-        let stage = Stage { campaign, compared, done, next, over, ended: &ended };
-        let (mut length, mut sweeps) = (options.checkpoint, false);
-        if let Some(sweeper) = sweeper.as_mut().filter(|it| !it.is_done()) {
-            let (turn, began, made) =
-                (sweeper.next_turn(campaign.limit.left()), Stopwatch::start(), sweeper.made());
-            stage.run((&mut progress, stalled), Some(turn), &|pause, under_way| {
-                sweeper.work(&stage, pause, under_way);
-                Share::default()
-            });
-            searched.swept = Some(sweeper.end_turn(began));
-            searched.part.elapsed = earlier + watch.elapsed();
-            journal.advance(searched.clone());
-            // If no process can be started, a further turn would be in vain.
-            sweeps = !sweeper.is_done() && sweeper.made() > made;
-            length = sweeps.then_some(turn).or(length);
-        }
-        if !over() && searched.next < options.seeds.end {
-            let work = |pause: &_, under_way: &_| stage.work_in_test(pause, under_way);
-            searched.part.share.merge(stage.run((&mut progress, stalled), length, &work));
-        }
-        searched.next = next.load(Ordering::Relaxed);
-        searched.part.elapsed = earlier + watch.elapsed();
-        if over() || searched.next >= options.seeds.end && !sweeps {
-            break;
-        }
-        journal.advance(searched.clone());
-    }
-    progress.finish();
-    let wanted = options.seeds.end - options.seeds.start;
-    let end = match searched.part.share.seeds < wanted {
-        true if options.stopped() || done.fails_fast() => End::Interrupted,
-        true if done.runs_away() => End::Early,
-        _ if options.stopped() && sweeper.is_some_and(|it| !it.is_done()) => End::Interrupted,
-        _ => End::Whole,
-    };
-    searched.end = Some(end);
-    if end != End::Interrupted && searched.part.elapsed >= SHORT {
-        journal.advance(searched.clone());
-    }
-    searched
-}
-
 /// The work of one thread, until its flag asks for a pause. It notes the seed that is under way.
-type Work<'w> = dyn Fn(&AtomicBool, &AtomicU64) -> Share + Sync + 'w;
+pub(super) type Work<'w> = dyn Fn(&AtomicBool, &AtomicU64) -> Share + Sync + 'w;
 
 /// The part of a search between two checkpoints.
 pub(super) struct Stage<'a> {
     pub(super) campaign: &'a Campaign<'a>,
     /// Seeds that are compared with a second run.
-    compared: &'a Range<u64>,
+    pub(super) compared: &'a Range<u64>,
     pub(super) done: &'a Done<'a>,
     /// The first seed that no thread has taken.
-    next: &'a AtomicU64,
+    pub(super) next: &'a AtomicU64,
     /// Returns true if the search has to end, be it in the middle of a block of seeds.
     pub(super) over: &'a (dyn Fn() -> bool + Sync),
     /// The time since then.
-    ended: &'a Arc<OnceLock<Stopwatch>>,
+    pub(super) ended: &'a Arc<OnceLock<Stopwatch>>,
 }
 
 impl Stage<'_> {
     /// Lets all threads work, and pauses them after a time.
-    fn run(
+    pub(super) fn run(
         &self,
         (progress, stalled): (&mut Progress, &dyn Fn(u64)),
         length: Option<Duration>,
@@ -173,7 +93,7 @@ impl Stage<'_> {
     }
 
     /// [`work`](Stage::work), which names the seed that aborts a test.
-    fn work_in_test(&self, pause: &AtomicBool, under_way: &AtomicU64) -> Share {
+    pub(super) fn work_in_test(&self, pause: &AtomicBool, under_way: &AtomicU64) -> Share {
         let work = || self.work(pause, under_way);
         #[cfg(target_os = "linux")]
         if let Campaign { scenario, test: Some(test), .. } = *self.campaign

@@ -6,8 +6,8 @@ use stormglass_simulator::Scenario;
 
 use super::baseline::after_baseline;
 use super::context::Campaign;
-use super::seeds::search;
 use super::triage::triage;
+use super::turns::search;
 use crate::options::Options;
 use crate::report::Report;
 use crate::tested::Tested;
