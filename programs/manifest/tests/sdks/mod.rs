@@ -164,6 +164,6 @@ fn the_real_sdks_assert_and_choose_in_a_client() {
         let run = (0..10).map(|seed| scenario.run(seed, true)).find(|run| !run.passed);
         let run = run.expect("a seed draws the digit");
         assert_eq!(run.signature.as_deref(), Some("assertions hold [lucky]"), "{command}");
-        assert!(run.story.concat().contains("a random choice is"), "{command}");
+        assert!(run.story.concat().contains("random choice"), "{command}");
     }
 }
