@@ -1,7 +1,7 @@
 //! Shows programs to stories, debuggers and snapshots. A search uses none of this.
 
 use std::cell::Cell;
-use std::rc::Rc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use stormglass_kernel::internal::{Class, Family, NamedFault};
 use stormglass_kernel::{Kernel, Packet, Segment};
@@ -29,7 +29,7 @@ pub(crate) struct Inspection {
     progress: Vec<[usize; 2]>,
     pause: Cell<Option<AtBreakpoint>>,
     /// The observer shares this, since a crash drops the program before the observer learns of it.
-    unsynced: Rc<Cell<Unsynced>>,
+    unsynced: Arc<Mutex<Unsynced>>,
     /// If the observer leaves a list here, it gets the ends of all waits and timers.
     pub(crate) deadlines: Cell<Option<Vec<Time>>>,
 }
@@ -85,8 +85,8 @@ impl Inspection {
     pub(crate) fn note_unsynced(&self, kernel: &Kernel, records: usize, packets: usize) {
         if self.notes_activity.get() {
             let [cached, all] = kernel.unsynced_files(records + packets);
-            self.unsynced
-                .set(Unsynced { cached, records: all.into_iter().skip(records).collect() });
+            *self.unsynced.lock().unwrap_or_else(PoisonError::into_inner) =
+                Unsynced { cached, records: all.into_iter().skip(records).collect() };
         }
     }
 

@@ -2,8 +2,7 @@
 
 mod notes;
 
-use std::cell::Cell;
-use std::rc::Rc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use stormglass_machine::{Effect, Input, Kind as _, NodeId, RequestId, Time};
@@ -73,7 +72,7 @@ struct Node {
     /// Number of durable records at its latest start.
     records: usize,
     /// The files of its program that a power failure may damage.
-    unsynced: Rc<Cell<Unsynced>>,
+    unsynced: Arc<Mutex<Unsynced>>,
 }
 
 /// The input of a step. The texts lack the node.

@@ -1,6 +1,5 @@
-use std::cell::Cell;
 use std::path::PathBuf;
-use std::rc::Rc;
+use std::sync::{Arc, Mutex};
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{Machine, NodeId};
@@ -40,7 +39,7 @@ pub struct Activity {
     /// The printed lines with their indentation, except empty ones.
     pub printed: Vec<String>,
     /// A power failure fills this in as it ends the program.
-    pub unsynced: Rc<Cell<Unsynced>>,
+    pub unsynced: Arc<Mutex<Unsynced>>,
 }
 
 /// The files whose changes are not on the disk at a power failure, with one item for each change.

@@ -176,7 +176,12 @@ impl Recorder {
             }
             cause = cause.or(Some(Cause { number: slot.step, relation }));
         }
-        let unsynced = Some(slot.unsynced.take()).filter(|_| !(moment.has_power)(node));
+        let unsynced = slot
+            .unsynced
+            .lock()
+            .ok()
+            .map(|mut it| std::mem::take(&mut *it))
+            .filter(|_| !(moment.has_power)(node));
         if let Some(files) = unsynced.and_then(|it| faults::lost_files(it, lost)) {
             text.push_str(&format!(", losing {files}"));
         } else if lost > 0 {
