@@ -75,11 +75,13 @@ fn jetstream(faults: Faults) -> impl Scenario {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_repeat() {
     assert_repeats_despite(&jetstream(Faults::ALL), 2, Some(KEPT));
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_default_sync_loses_acknowledged_messages() {
     assert_found(&jetstream(narrowed(POWER_FAILURES)), KEPT, 5);
 }

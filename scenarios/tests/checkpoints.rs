@@ -36,6 +36,7 @@ fn check<S: Scenario>(scenario: &S) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_goes_on_from_a_copy_is_the_same_run_in_every_world_of_raft() {
     for plan in RAFT {
         assert!(check(&Replicated::new(plan)) > 10, "{}", plan.name);

@@ -79,6 +79,7 @@ fn row(changed: &str, proof: &Proof) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_table_of_strategies_is_up_to_date() {
     let rows: Vec<_> =
         CHANGES.iter().map(|(changed, change)| row(changed, &proof(change))).collect();

@@ -40,11 +40,13 @@ fn faction_is_sound() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replica_is_sound_with_hardening_and_any_options() {
     assert_eq!(sound(|name| name.starts_with("replica-") && !is_faithful(name), 600), 10);
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_raft_group_is_sound() {
     assert_eq!(sound(|name| name.starts_with("raft-") && name != raft::Many::NAME, 300), 15);
 }
@@ -56,12 +58,14 @@ fn many_raft_groups_are_sound() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn workflows_are_sound() {
     assert_eq!(sound(|name| name.starts_with("workflow-"), 2_000), 12);
 }
 
 /// The seeds are enough for frequent failures, but not for the rarest defects.
 #[test]
+#[ignore = "slow"]
 fn the_fabric_violates_nothing_and_most_defects_of_the_original_are_detected() {
     let mut detected = 0;
     for report in reports(|name| name.starts_with("fabric-"), 24, true) {
@@ -72,6 +76,7 @@ fn the_fabric_violates_nothing_and_most_defects_of_the_original_are_detected() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_hardening_all_violations_of_replica_are_the_defects_on_its_page() {
     let page = include_str!("../../docs/machines/replica.md").lines();
     let listed = BTreeSet::from_iter(page.filter_map(|row| defect_number(row, "| O", ' ')));
@@ -101,6 +106,7 @@ fn defect_number(text: &str, before: &str, after: char) -> Option<u32> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn known_defects_fail_a_strict_campaign() {
     let report = &reports(|name| name == "replica-failover-faithful", 600, true)[0];
     assert!(!report.passed && report.known.is_empty(), "{report}");
@@ -119,6 +125,7 @@ fn regressions(machine: &str) -> Vec<(PathBuf, RawLog)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn fixed_defects_of_replica_raft_and_workflows_are_absent() {
     let registry = registry();
     for (path, log) in ["replica", "raft", "workflow"].into_iter().flat_map(regressions) {

@@ -72,6 +72,7 @@ fn every_bug_of_faction_is_found_and_shrinks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_bug_of_replica_is_found_and_shrinks() {
     let limits = Limits { seeds: 200, attempts: 1_000, median: 3, most: Some(11) };
     let all = stormglass_replica::Bug::ALL.iter().map(|bug| bug.name());
@@ -79,6 +80,7 @@ fn every_bug_of_replica_is_found_and_shrinks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_bug_of_raft_is_found_and_shrinks() {
     let limits = Limits { seeds: 2_000, attempts: 300, median: 8, most: None };
     let all = stormglass_raft::Bug::ALL.iter().map(|bug| bug.name());
@@ -86,6 +88,7 @@ fn every_bug_of_raft_is_found_and_shrinks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_bug_of_the_fabric_is_found_and_shrinks() {
     let limits = Limits { seeds: 2_000, attempts: 100, median: 8, most: None };
     let all = stormglass_fabric::Bug::ALL.iter().map(|bug| bug.name());

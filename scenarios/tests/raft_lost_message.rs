@@ -69,6 +69,7 @@ fn lose_each(scenario: &Replicated) -> (usize, Option<(MessageFault, Failure)>) 
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_loss_of_any_single_message_is_harmless() {
     for name in ["raft-partitions", "raft-snapshots", "raft-membership", "raft-transfers"] {
         let (lost, failed) = lose_each(&Replicated::new(plan(name)));

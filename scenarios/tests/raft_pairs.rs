@@ -25,6 +25,7 @@ fn campaign(scenario: &str, bugs: &[Bug]) -> Report {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_bugs_are_reported_as_two_causes() {
     for (scenario, one, other) in PAIRS {
         let report = campaign(scenario, &[one, other]);

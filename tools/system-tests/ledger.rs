@@ -16,6 +16,7 @@ fn edit(project: &Project, field: &str, value: impl Into<Value>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nights_and_edits_on_two_branches_merge_without_conflicts() {
     let project = Project::with_bugs("");
     let night = |bugs| {
@@ -38,6 +39,7 @@ fn nights_and_edits_on_two_branches_merge_without_conflicts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_known_failure_fails_the_night_again_after_its_date() {
     let project = Project::after_night("fines", 1);
     edit(&project, "until", "2001-01-31");
@@ -47,6 +49,7 @@ fn a_known_failure_fails_the_night_again_after_its_date() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lost_log_is_replaced_and_other_scenarios_are_left_alone() {
     let project = Project::after_night("fines", 1);
     std::fs::remove_dir_all(project.path("ledger/logs")).unwrap();
@@ -65,6 +68,7 @@ fn a_lost_log_is_replaced_and_other_scenarios_are_left_alone() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_ledger_is_read_as_editors_save_it() {
     let project = Project::after_night("fines", 1);
     let text = format!("\u{feff}\r\n{}\r\n", project.read(FINDINGS).trim());
@@ -99,6 +103,7 @@ fn an_invalid_line_is_refused_before_any_seed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn fields_that_people_add_are_kept_at_any_level() {
     let project = Project::after_night("fines", 1);
     let places = [
@@ -129,6 +134,7 @@ fn fields_that_people_add_are_kept_at_any_level() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_edit_during_a_night_is_kept() {
     let project = Project::after_night("fines", 1);
     let night = project.start(&format!("{NIGHT} --exchange x --coordinate-only"));

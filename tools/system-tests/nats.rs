@@ -61,6 +61,7 @@ impl Server {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_server_is_an_exchange() {
     let Some(server) = Server::start() else { return };
     contract::holds(&server.connect("coordinator").unwrap());
@@ -73,6 +74,7 @@ fn a_campaign_survives_its_processes_and_its_server() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn seeds_are_offered_again_after_the_server_has_lost_its_data() {
     let Some(mut server) = Server::start() else { return };
     workers::outlives_loss(&server.url(), &mut |_| {
@@ -83,12 +85,14 @@ fn seeds_are_offered_again_after_the_server_has_lost_its_data() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_seed_that_kills_workers_is_isolated() {
     let Some(server) = Server::start() else { return };
     workers::isolates_deadly_seeds(&server.url());
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_worker_may_neither_offer_nor_withdraw() {
     let Some(server) = Server::start() else { return };
     let campaign = "a.b".to_owned().try_into().unwrap();

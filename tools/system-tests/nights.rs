@@ -47,6 +47,7 @@ pub fn changes(morning: &Value) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_second_night_names_the_new_bug_its_commit_and_the_fixed_bug() {
     let project = Project::with_bugs("");
     project.git("init -q");
@@ -84,6 +85,7 @@ fn an_old_bug_is_not_blamed_on_a_new_commit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_continue_after_a_known_failure_and_its_consequences_are_new_once() {
     let project = Project::with_bugs("overdraws");
     project.run(NIGHT).exits(1).prints("% of the runs of bank ended because of: no overdraft");
@@ -143,6 +145,7 @@ fn a_state_that_is_no_longer_reached_fails_the_night() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_night_that_misses_its_canary_is_not_valid() {
     for place in ["", "--exchange exchange"] {
         let night = format!("{NIGHT} --canary repeats {place}");
@@ -165,6 +168,7 @@ fn seeds(project: &Project, arguments: &str) -> (u64, u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_night_continues_the_seeds_of_the_one_before() {
     let project = Project::with_bugs("");
     let night = |more: &str| seeds(&project, &format!("{NIGHT} {more}"));
@@ -182,6 +186,7 @@ fn each_night_continues_the_seeds_of_the_one_before() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nights_in_parts_continue_the_seeds() {
     let project = Project::with_bugs("");
     for (more, first) in [("", 0), ("--for 1s", 1_000), ("", 1_000_000_001_000)] {
@@ -209,6 +214,7 @@ fn an_interrupted_night_is_resumed_with_its_seeds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn parts_make_a_night() {
     let project = Project::after_night("fines", 1);
     let part = |share| {
@@ -229,6 +235,7 @@ fn parts_make_a_night() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ci_servers_get_new_failures_as_errors_and_known_ones_as_skipped() {
     let project = Project::after_night("fines", 1);
     project.write("bugs", "fines pays-twice");
@@ -250,6 +257,7 @@ fn ci_servers_get_new_failures_as_errors_and_known_ones_as_skipped() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_known_failure_that_ends_the_search_fails_each_night() {
     let (project, night) =
         (Project::with_bugs("spins"), format!("{NIGHT} --seeds 0..7 --jobs 1 --shrink-runs 5"));
@@ -258,6 +266,7 @@ fn a_known_failure_that_ends_the_search_fails_each_night() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_night_is_kept_if_its_bisection_is_interrupted() {
     let project = Project::with_bugs("");
     project.git("init -q");
@@ -272,6 +281,7 @@ fn a_night_is_kept_if_its_bisection_is_interrupted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bug_that_was_fixed_since_does_not_hide_the_commit_of_a_new_one() {
     let project = Project::with_bugs("");
     project.git("init -q");

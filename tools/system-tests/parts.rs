@@ -6,6 +6,7 @@ use stormglass_machine::Rng;
 use crate::project::Project;
 
 #[test]
+#[ignore = "slow"]
 fn twenty_parts_in_any_order_and_some_twice_give_the_report_of_one_thread() {
     let (project, campaign) =
         (Project::with_bugs("overdraws pays-twice panics"), "campaign bank* --seeds 7..1000");

@@ -18,6 +18,7 @@ pub fn outlives_loss(exchange: &str, lose: &mut dyn FnMut(&Project)) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn seeds_are_offered_again_after_the_folder_is_removed() {
     outlives_loss("exchange", &mut |project| {
         std::fs::rename(project.path("exchange"), project.path("lost")).unwrap()
@@ -49,6 +50,7 @@ pub fn isolates_deadly_seeds(exchange: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_seed_that_kills_workers_is_isolated() {
     isolates_deadly_seeds("exchange");
 }

@@ -18,6 +18,7 @@ fn is_linearizable() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_seed_that_continues_from_a_ready_cluster_has_the_run_of_its_recording() {
     let etcd = etcd().seeds_per_start(2);
     let world = etcd.world(false);

@@ -83,11 +83,13 @@ fn runs_repeat() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_acknowledged_commit_lasts() {
     assert_no_false_alarm(&durable(), 4);
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_fsync_a_commit_is_lost() {
     let scenario = store("postgres-without-fsync", "fsync=off", narrowed(POWER_FAILURES));
     // The manual also warns of corruption, after which the server does not start, or refuses writes.

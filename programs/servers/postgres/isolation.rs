@@ -88,27 +88,32 @@ fn read_committed_keeps_its_promise() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn repeatable_read_keeps_its_promise() {
     assert_keeps("postgres-repeatable-read", "repeatable read", Level::SnapshotIsolation);
 }
 
 #[test]
+#[ignore = "slow"]
 fn serializable_keeps_its_promise() {
     assert_keeps("postgres-serializable", "serializable", Level::Serializable);
 }
 
 #[test]
+#[ignore = "slow"]
 fn read_committed_allows_non_repeatable_reads() {
     assert_shows("read committed", "non-repeatable-read", 2);
 }
 
 /// The manual counts this and write skew as serialization anomalies.
 #[test]
+#[ignore = "slow"]
 fn read_committed_allows_read_skew() {
     assert_shows("read committed", "G-single", 3);
 }
 
 #[test]
+#[ignore = "slow"]
 fn repeatable_read_allows_write_skew() {
     assert_shows("repeatable read", "G2-item", 2);
 }

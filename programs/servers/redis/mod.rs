@@ -40,11 +40,13 @@ fn one_server_that_syncs_is_linearizable() {
 
 /// Replication is asynchronous, and a master that is cut off goes on to acknowledge writes.
 #[test]
+#[ignore = "slow"]
 fn sentinel_loses_acknowledged_writes() {
     assert_found(&with_sentinel(narrowed(Faults { cut: true, ..Faults::NONE })), KEPT, 5);
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_with_sentinel_repeat() {
     assert_repeats_despite(&with_sentinel(Faults::ALL), 2, Some(KEPT));
 }

@@ -116,6 +116,8 @@ pub struct Step {
     name: String,
     at: Duration,
     node: NodeId,
+    /// It is a call that can fail, and no message or change of a file.
+    is_call: bool,
     /// The kind of each fault that fits it.
     ways: Vec<Way>,
 }

@@ -38,14 +38,17 @@ const RECOVERY: Duration = Duration::from_secs(2);
 /// The order of the runs that break one step. A restart costs as much as many requests.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Stage {
-    Error,
+    Reset,
     Delay,
     /// A request is held at a step, while another one of its type runs from beginning to end.
     BesideCopy,
-    RepeatedError,
+    RepeatedReset,
     RepeatedDelay,
+    /// An error of the disk is rarer than one of the network, and often stops a server.
+    FailedCall,
     Silence,
     Restart,
+    RepeatedFailedCall,
     /// The other request has another type. These runs grow with the square of the number of types.
     BesideOther,
 }
@@ -372,8 +375,12 @@ impl<'s> Bounds<'s> {
         for fault in breaks(step) {
             match fault.way {
                 Way::Error => {
-                    runs.push((Stage::Error, fault, Sequel::Nothing));
-                    runs.extend(repeated(Stage::RepeatedError, fault));
+                    let [once, again] = match step.is_call {
+                        true => [Stage::FailedCall, Stage::RepeatedFailedCall],
+                        false => [Stage::Reset, Stage::RepeatedReset],
+                    };
+                    runs.push((once, fault, Sequel::Nothing));
+                    runs.extend(repeated(again, fault));
                 }
                 Way::Delay(to) => {
                     let longest = self.longest_delay(step);

@@ -7,6 +7,7 @@ use stormglass_history::Outcome;
 use stormglass_machine::{NodeId, Sites, Time};
 
 use super::{Break, Sequel, Step, Swept, SweptRun, Way};
+use crate::strategy::Class;
 use crate::strategy::places::{Aims, Pass};
 use crate::{Scenario, World};
 
@@ -124,7 +125,10 @@ impl Aims {
         let (Pass { place, key, .. }, number) = (pass, tracker.passed - 1);
         let name = self.places.get(&place).map(|it| it.name.clone()).unwrap_or_default();
         let slot = tracker.passes[&key].min(FIRST_PASSES + 1);
-        tracker.steps.insert((key, slot), Step { number, place, key, name, at, node, ways });
+        let is_call = pass.class == Class::Call;
+        tracker
+            .steps
+            .insert((key, slot), Step { number, place, key, name, at, node, is_call, ways });
     }
 }
 
