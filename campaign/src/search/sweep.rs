@@ -17,7 +17,7 @@ use crate::results::{Hit, SweptPart};
 use crate::worker::{Ended, Runner};
 
 /// The length of the first turn. Each turn begins with a start of the system, so each further one is twice as long.
-const FIRST_TURN: Duration = Duration::from_secs(120);
+const FIRST_TURN: Duration = Duration::from_secs(60);
 /// A campaign of fewer seeds repeats some of them, or tries a manifest out. It has no sweep by default.
 const FEWEST_SEEDS: u64 = 10;
 /// Most swept runs for each seed by default. They cost about as much as the seed.
