@@ -13,6 +13,7 @@ use stormglass_simulator::{
 use crate::Manifest;
 use crate::antithesis::Timeline;
 use crate::assertions::Assertions;
+use crate::automatic::Warnings;
 use crate::gaps::Usage;
 use crate::known::Signs;
 use crate::manifest::Role;
@@ -59,6 +60,7 @@ pub(crate) struct Judges {
     pub(crate) timeline: Timeline,
     pub(crate) signs: Signs,
     pub(crate) usage: Usage,
+    pub(crate) warnings: Warnings,
     /// The nodes that have not got ready before the end of the fault phase. The faults wait for them.
     pub(crate) setting_up: BTreeSet<NodeId>,
     /// The latest violation of each property. A run continues after that of a known defect.
@@ -246,6 +248,20 @@ impl Judges {
                  its spelling in `checks.sometimes`, or run more seeds"
             );
             counters.add(&name, 1);
+        }
+    }
+
+    /// Reports a finding of an [automatic checker](crate::automatic::Automatic::report).
+    pub(crate) fn find(
+        &mut self,
+        manifest: &Manifest,
+        property: &'static str,
+        name: &str,
+        detail: impl FnOnce() -> String,
+    ) {
+        if let Some(violation) = manifest.checks.automatic.report(&mut self.warnings, name, detail)
+        {
+            self.report(property, violation);
         }
     }
 

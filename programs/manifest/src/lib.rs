@@ -17,6 +17,7 @@
 mod antithesis;
 mod assertions;
 mod audit;
+mod automatic;
 mod calls;
 mod change;
 mod compose;

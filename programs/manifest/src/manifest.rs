@@ -13,6 +13,7 @@ use stormglass_process::internal::{Installations, Rules};
 use stormglass_simulator::{Faults, Settings};
 
 use crate::antithesis::SetUp;
+use crate::automatic::Automatic;
 use crate::change::Change;
 use crate::compose::{self, Compose};
 use crate::http::client::Endpoints;
@@ -180,6 +181,7 @@ pub(crate) struct Checks {
     pub(crate) allowed_assertions: Vec<String>,
     /// The file in which `finally` commands find the history.
     pub(crate) history: Option<String>,
+    pub(crate) automatic: Automatic,
 }
 
 /// The durations of a run.

@@ -361,6 +361,7 @@ impl Driver<Request, Answer, Judges> for Manifest {
         judges.timeline.count(self, counters);
         judges.count_unjudged(self, counters);
         judges.usage.count(self, counters);
+        judges.warnings.count(counters);
         self.count_defects(&judges.signs, counters);
     }
 

@@ -38,6 +38,7 @@ use self::options::names;
 pub(crate) use self::placeholders::fill_with;
 use self::placeholders::{Cluster, Member, Members};
 use self::values::{Table, Value};
+use crate::automatic::{Automatic, Mode};
 use crate::images::Images;
 use crate::manifest::{Checks, Group, Manifest, Phases, Role, hosts_of};
 use crate::{Error, compose};
@@ -81,8 +82,18 @@ const CLIENT_KEYS: &[&str] = &[
     "headers",
     "http",
 ];
-const CHECK_KEYS: &[&str] =
-    &["finally", "anytime", "times", "within", "sometimes", "allow_assertions", "work", "history"];
+const CHECK_KEYS: &[&str] = &[
+    "finally",
+    "anytime",
+    "times",
+    "within",
+    "sometimes",
+    "allow_assertions",
+    "work",
+    "history",
+    "automatic",
+    "accept",
+];
 const FAULT_KEYS: &[&str] =
     &["lasts", "recovery", "latency", "on", "off", "only", "at_most", "aim"];
 
@@ -322,7 +333,13 @@ fn checks(table: &Table) -> Result<Checks, Error> {
     sometimes.sort();
     sometimes.dedup();
     let times = table.read("times", |times| times.number(1..=100))?.unwrap_or(3);
-    Ok(Checks { times, sometimes, allowed_assertions, history: None })
+    let mode = match table.read("automatic", Value::boolean)? {
+        Some(true) => Mode::Fail,
+        Some(false) => Mode::Off,
+        None => Mode::Warn,
+    };
+    let automatic = Automatic { mode, accepted: messages("accept")? };
+    Ok(Checks { times, sometimes, allowed_assertions, history: None, automatic })
 }
 
 fn phases(
