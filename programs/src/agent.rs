@@ -1,14 +1,31 @@
 //! Code of the test that acts on a node without a process of its own. Not a stable API.
 
+use std::any::Any;
+use std::fmt::Debug;
+use std::hash::Hash;
+
 use stormglass_history::History;
 use stormglass_kernel::Kernel;
-use stormglass_machine::{RequestId, Time};
+use stormglass_kernel::files::Files;
+use stormglass_machine::{Kind, NodeId, RequestId, Time};
+use stormglass_simulator::{Cluster, LoggedRequest};
 
-use crate::Executable;
 use crate::executable::Code;
+use crate::{Executable, Program};
 
 /// Answers the requests of a node. It can use the node's kernel, and run the node's command any number of times.
 pub trait Agent<Q, A> {
+    /// Takes the result of the scenario's [`Study`](crate::internal::Study), before its first step.
+    fn learn(&mut self, _studied: &str) {}
+
+    /// Sees the other nodes, before each input of its node.
+    fn look_around(&mut self, _peers: &dyn Peers) {}
+
+    /// The notes that checkers and other agents may read.
+    fn notes(&self) -> Option<&dyn Any> {
+        None
+    }
+
     /// Sees the calls of all clients, before each input of its node.
     fn read_history(&mut self, _history: &History<Q, A>, _is_request: bool) {}
 
@@ -43,6 +60,29 @@ pub trait Agent<Q, A> {
 
     /// Takes that output after an exit with status 0, or the description of any other end.
     fn command_ended(&mut self, _result: Result<String, String>) {}
+}
+
+/// The nodes of a run or of a rehearsal, for code that looks at them without a trace.
+pub trait Peers {
+    /// The files of a node that is up.
+    fn files(&self, node: NodeId) -> Option<Files>;
+
+    /// Passes the [notes](Agent::notes) of a node's agent, if it has any.
+    fn read_notes(&self, node: NodeId, read: &mut dyn FnMut(&dyn Any));
+}
+
+impl<Q, A> Peers for Cluster<Program<Q, A>>
+where
+    Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
+    A: Clone + Hash + Debug + 'static,
+{
+    fn files(&self, node: NodeId) -> Option<Files> {
+        self.get(node)?.current_files()
+    }
+
+    fn read_notes(&self, node: NodeId, read: &mut dyn FnMut(&dyn Any)) {
+        self.get(node).and_then(|it| it.duty.as_ref()).inspect(|duty| duty.read_notes(read));
+    }
 }
 
 impl Executable {

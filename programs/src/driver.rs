@@ -1,6 +1,7 @@
 //! Executables that take requests: clients that speak in lines, and commands that run on request. The scenarios
 //! of manifests are built on this. Not a stable API.
 
+use std::any::Any;
 use std::cell::RefCell;
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -18,8 +19,9 @@ use stormglass_simulator::{
     Asked, Checker, Cluster, Counters, Event, Failure, LoggedRequest, Reply, Tuned,
 };
 
-use crate::agent::Agent;
+use crate::agent::{Agent, Peers};
 use crate::output::with_output;
+use crate::preparation::Study;
 use crate::running::End;
 use crate::{Executable, Program, Programs};
 
@@ -35,6 +37,11 @@ where
 {
     /// The duty of a node for one of its starts, if it is [driven](Executable::driven).
     fn duty(&self, node: NodeId) -> Option<Duty<Q, A>>;
+
+    /// The experiments whose result its agents [learn](Agent::learn).
+    fn study(&self) -> Option<&dyn Study> {
+        None
+    }
 
     /// The time after the faults from which the system must work again.
     fn recovery(&self) -> Duration;
@@ -193,9 +200,17 @@ impl<Q, A> OnDuty<Q, A> {
         }
     }
 
-    pub(crate) fn show_history(&self, history: &History<Q, A>, is_request: bool) {
+    /// Shows an agent the run, before an input of its node.
+    pub(crate) fn show(&self, history: &History<Q, A>, peers: &dyn Peers, is_request: bool) {
         if let Duty::Agent(agent) = &self.duty {
             agent.borrow_mut().read_history(history, is_request);
+            agent.borrow_mut().look_around(peers);
+        }
+    }
+
+    pub(crate) fn read_notes(&self, read: &mut dyn FnMut(&dyn Any)) {
+        if let Duty::Agent(agent) = &self.duty {
+            agent.borrow().notes().into_iter().for_each(read);
         }
     }
 

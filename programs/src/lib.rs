@@ -83,7 +83,7 @@ pub use volumes::Volume;
 pub mod internal {
     pub use stormglass_kernel::internal::Owners;
 
-    pub use crate::agent::Agent;
+    pub use crate::agent::{Agent, Peers};
     pub use crate::cache::folder as cache_folder;
     pub use crate::checkers::Translated;
     pub use crate::driver::{Driver, Duty, Protocol};
@@ -92,7 +92,7 @@ pub mod internal {
     pub use crate::http::{Exchange, Failure, HttpRequest, Response, ResponseReader, Url};
     pub use crate::installations::Installations;
     pub use crate::last::{CHANGES, EFFECTS, Last, LastWorkload, Tries};
-    pub use crate::preparation::Unprepared;
+    pub use crate::preparation::{Laboratory, Study, Unprepared};
     pub use crate::program::exec::{Console, Exec};
     pub use crate::program::jobs::{Job, JobEnd, Wanted};
     pub use crate::program::orders::{Orders, Server, Task, TaskResult};

@@ -121,6 +121,7 @@ where
                 settings: &self.setup.settings,
                 step_limit: self.step_limit(),
                 mix: self.mix(),
+                study: self.driver.as_ref().and_then(|driver| driver.study()),
             };
             Prepared::new(&self.servers.groups, &stage).inspect(|_| self.decode_functions())
         })
@@ -172,6 +173,9 @@ where
         };
         let boot = Boot { warm_up: Scenario::warm_up(self), ..boot };
         if let Some(duty) = self.driver.as_ref().and_then(|driver| driver.duty(id)) {
+            if let (Duty::Agent(agent), Some(studied)) = (&duty, &prepared.studied) {
+                agent.borrow_mut().learn(studied);
+            }
             // It belongs to the test, so it meets no errors of calls and no signals.
             let families = families.of_clients();
             let (preemption, places) = match duty {
@@ -319,7 +323,7 @@ where
             program.follow_moves(cluster);
             program.startup().release(|other| cluster.get(other).map(Program::startup));
             if let Some(duty) = &program.duty {
-                duty.show_history(cluster.history(), matches!(input, Input::Request { .. }));
+                duty.show(cluster.history(), cluster, matches!(input, Input::Request { .. }));
             }
         }
         checker.observe(cluster, event);

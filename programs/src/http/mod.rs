@@ -29,11 +29,11 @@ pub struct HttpRequest {
     /// Names and values, without line breaks. Of equal names, the last one counts.
     pub headers: Vec<(String, String)>,
     /// May be empty.
-    pub body: String,
+    pub body: Vec<u8>,
 }
 
 impl HttpRequest {
-    fn text(&self) -> String {
+    fn bytes(&self) -> Vec<u8> {
         let HttpRequest { method, url, headers, body } = self;
         let (host, length) = (url.authority(), body.len().to_string());
         let mut all = vec![("Host", &*host), ("Connection", "close")];
@@ -45,7 +45,8 @@ impl HttpRequest {
             all.push(("Content-Length", &length));
         }
         let lines = all.iter().flat_map(|(name, value)| [name, ": ", value, "\r\n"]);
-        format!("{method} {} HTTP/1.1\r\n{}\r\n{body}", url.target, String::from_iter(lines))
+        let head = format!("{method} {} HTTP/1.1\r\n{}\r\n", url.target, String::from_iter(lines));
+        [head.as_bytes(), body].concat()
     }
 }
 
@@ -74,7 +75,7 @@ impl fmt::Display for Failure {
 pub struct Exchange {
     request: HttpRequest,
     connection: Option<Dialed>,
-    text: String,
+    bytes: Vec<u8>,
     sent: usize,
     received: Vec<u8>,
     reader: ResponseReader,
@@ -84,11 +85,11 @@ pub struct Exchange {
 impl Exchange {
     /// Creates one that gives up at a time. It begins with the first [`advance`](Exchange::advance).
     pub fn new(request: HttpRequest, deadline: Time) -> Exchange {
-        let (text, reader) = (request.text(), ResponseReader::default());
+        let (bytes, reader) = (request.bytes(), ResponseReader::default());
         Exchange {
             request,
             connection: None,
-            text,
+            bytes,
             sent: 0,
             received: Vec::new(),
             reader,
@@ -122,8 +123,8 @@ impl Exchange {
                 none.insert(Dialed::open(kernel, address).map_err(not_sent)?)
             }
         };
-        while self.sent < self.text.len() {
-            match connection.write(kernel, &self.text.as_bytes()[self.sent..]) {
+        while self.sent < self.bytes.len() {
+            match connection.write(kernel, &self.bytes[self.sent..]) {
                 Ok(count) => self.sent += count,
                 Err(error) if error != Errno::EAGAIN && self.sent == 0 => {
                     return Err(not_sent(error));

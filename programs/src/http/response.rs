@@ -14,6 +14,8 @@ const QUOTED: usize = 160;
 pub struct Response {
     /// Its status code.
     pub status: u16,
+    /// Names and values, in their order.
+    pub headers: Vec<(String, String)>,
     /// Without the sizes of its chunks.
     pub body: Vec<u8>,
     /// The compressions of the body, such as `gzip`, in the order in which the server has applied them.
@@ -99,7 +101,9 @@ impl ResponseReader {
             };
             let codings = [items(head.headers, "content-encoding"), transfer].concat();
             let may_be_cut = matches!(framing, Framing::Close);
-            return Ok(Some((Response { status, body: Vec::new(), codings, may_be_cut }, framing)));
+            let text = |it: &Header<'_>| (it.name.into(), String::from_utf8_lossy(it.value).into());
+            let (headers, body) = (head.headers.iter().map(text).collect(), Vec::new());
+            return Ok(Some((Response { status, headers, body, codings, may_be_cut }, framing)));
         }
     }
 }

@@ -55,6 +55,11 @@ pub trait LastWorkload<Q: Kind, A>: Send + Sync {
         Vec::new()
     }
 
+    /// True if each request makes the data that it needs.
+    fn is_self_contained(&self) -> bool {
+        false
+    }
+
     /// True if a request changes no data.
     fn is_read(&self, request: &Q) -> bool;
 
@@ -166,7 +171,10 @@ where
     /// The types of requests that a sweep can send.
     pub(crate) fn swept_workload(&self) -> Workload {
         let examples = self.last.iter().flat_map(|last| last.workload.examples(0));
-        Workload::new(examples.map(|(name, _)| name).collect(), self.client_nodes().len())
+        let names = examples.map(|(name, _)| name).collect();
+        let mut swept = Workload::new(names, self.client_nodes().len());
+        swept.is_self_contained = self.last.iter().any(|last| last.workload.is_self_contained());
+        swept
     }
 
     pub(crate) fn plan_last(&self, asked: &mut Vec<Asked<Q>>) {

@@ -29,7 +29,7 @@ use stormglass_simulator::internal::strategy::places::{
 pub use self::aim::Aim;
 use self::aim::Lookout;
 use self::faults::{AT_ARRIVAL, Act, Fault, fitting};
-use self::kinds::{FileKind, MessageKind, Words, verb};
+use self::kinds::{FileKind, MessageKind, Words, verb, wording_of};
 use self::syncs::{Call, Syncs, is_constant};
 use crate::output::{without_colours, without_flood};
 use crate::running::Running;
@@ -58,7 +58,9 @@ pub(crate) struct Places {
     passes: Vec<(Pass, Act, usize)>,
     /// The place of the message that has caused the step, or 0.
     cause: u64,
-    /// The place of the last message to each node. The next one from there probably answers it.
+    /// In a swept run, the [wording](wording_of) of that message. Seeds do not tell statements of one kind apart.
+    wording: u64,
+    /// The place and wording of the last message to each node. The next one from there probably answers it.
     sent: BTreeMap<NodeId, u64>,
     /// The family that is aimed at the arriving packet.
     at_arrival: Option<Family>,
@@ -84,7 +86,7 @@ impl Places {
     #[inline]
     pub(crate) fn begin_step(&mut self, now: Duration, sites: Option<&mut Sites>) {
         self.started.get_or_insert(now);
-        (self.now, self.cause, self.at_arrival) = (now, 0, None);
+        (self.now, self.cause, self.wording, self.at_arrival) = (now, 0, 0, None);
         let aims = sites.and_then(Sites::aims).filter(|_| self.group.is_some());
         self.is_swept = aims.as_ref().is_some_and(|aims| aims.sweep.is_some());
         self.is_active = self.is_swept || aims.is_some_and(|aims| aims.plan.is_some());
@@ -146,7 +148,9 @@ impl Places {
         sites: &mut Sites,
     ) -> Option<Family> {
         let (aims, request) = (sites.aims()?, self.sent.get(&from).copied().unwrap_or(0));
-        let pass = self.pass(aims, Class::Arrival, ("receives", MessageKind::of(packet)?), request);
+        self.wording = if self.is_swept { wording_of(packet) } else { 0 };
+        let action = ("receives", MessageKind::of(packet)?);
+        let pass = self.pass(aims, Class::Arrival, action, request.wrapping_add(self.wording));
         self.cause = pass.place;
         let is_stream = matches!(packet.segment, Segment::Data { .. });
         if self.is_swept {
@@ -300,8 +304,10 @@ impl Places {
             if let Action::Send { to, packet } = action
                 && let Some(kind) = MessageKind::of(packet)
             {
-                let pass = self.pass(aims, Class::Sending, ("sends", kind), self.cause);
-                self.sent.insert(*to, pass.place);
+                let wording = if self.is_swept { wording_of(packet) } else { 0 };
+                let context = self.cause ^ self.wording.wrapping_add(wording);
+                let pass = self.pass(aims, Class::Sending, ("sends", kind), context);
+                self.sent.insert(*to, pass.place ^ wording);
                 self.passes.push((pass, Act::Sending, position));
             }
         }

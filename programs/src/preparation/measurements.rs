@@ -20,6 +20,7 @@ pub(crate) struct Measurements {
     pub(super) calls: u64,
     /// A list, since the keys of JSON are strings.
     pub(super) scans: Vec<<Scans as IntoIterator>::Item>,
+    pub(super) studied: Option<String>,
     pub(crate) profile: Option<Profile>,
 }
 

@@ -9,6 +9,7 @@ mod readiness;
 mod rehearsal;
 mod remembered;
 mod sources;
+mod study;
 mod trace;
 
 use std::collections::BTreeMap;
@@ -31,6 +32,7 @@ use self::rehearsal::{Actor, Rehearsal};
 pub(crate) use self::rehearsal::{Steps, elsewhere};
 use self::remembered::{Rehearsed, Remembered};
 use self::sources::Sources;
+pub use self::study::{Laboratory, Study};
 use crate::boot::{Boot, Common};
 use crate::ends::missing_features;
 use crate::executable::Code as Source;
@@ -66,6 +68,8 @@ pub(crate) struct Prepared {
     pub(crate) calls: u64,
     /// Those of the rehearsal. Each run has a new process, and would repeat them.
     scans: Scans,
+    /// The result of the [`Study`].
+    pub(crate) studied: Option<String>,
 }
 
 /// The files of a node before its first start.
@@ -90,6 +94,7 @@ pub(crate) struct Stage<'s> {
     pub(crate) settings: &'s Settings,
     pub(crate) step_limit: Duration,
     pub(crate) mix: Mix,
+    pub(crate) study: Option<&'s dyn Study>,
 }
 
 /// A node, and its programs in all versions.
@@ -131,23 +136,26 @@ impl Prepared {
         let bases = bases.into_values().collect();
         let temporary = all.last().map(|(_, programs)| programs[0].temporary.clone());
         let of_clients = temporary.unwrap_or_default().mount(Layout::system().package("."));
-        let (warm_up, calls, scans) = Default::default();
+        let (warm_up, calls, scans, studied) = Default::default();
         let mut prepared =
-            Prepared { names, bases, dependencies, of_clients, warm_up, calls, scans };
-        if let Some(Measurements { warm_up, calls, scans, .. }) =
+            Prepared { names, bases, dependencies, of_clients, warm_up, calls, scans, studied };
+        if let Some(Measurements { warm_up, calls, scans, studied, .. }) =
             Measurements::inherited(stage.scenario)
         {
-            return Ok(Prepared { warm_up, calls, scans: Scans::from_iter(scans), ..prepared });
+            let scans = Scans::from_iter(scans);
+            return Ok(Prepared { warm_up, calls, scans, studied, ..prepared });
         }
-        if let Some(Rehearsed { warm_up, calls, scans, .. }) = prepared.rehearsed(&all, stage)? {
-            prepared = Prepared { warm_up, calls, scans, ..prepared };
+        if let Some(Rehearsed { warm_up, calls, scans, studied, .. }) =
+            prepared.rehearsed(&all, stage)?
+        {
+            prepared = Prepared { warm_up, calls, scans, studied, ..prepared };
         }
         Ok(prepared)
     }
 
     pub(crate) fn measurements(&self, scenario: String, profile: Option<Profile>) -> Measurements {
-        let scans = Vec::from_iter(self.scans.clone());
-        Measurements { scenario, warm_up: self.warm_up, calls: self.calls, scans, profile }
+        let (scans, studied) = (Vec::from_iter(self.scans.clone()), self.studied.clone());
+        Measurements { scenario, warm_up: self.warm_up, calls: self.calls, scans, studied, profile }
     }
 
     /// The result of a new rehearsal, or of an earlier one. `None` if the nodes need none.
@@ -156,7 +164,8 @@ impl Prepared {
         all: &[Versions],
         stage: &Stage<'_>,
     ) -> Result<Option<Rehearsed>, Unprepared> {
-        let is_awaited = all.iter().any(|(_, it)| it[0].is_awaited() || it[0].is_of_antithesis);
+        let is_awaited = stage.study.is_some()
+            || all.iter().any(|(_, it)| it[0].is_awaited() || it[0].is_of_antithesis);
         if !is_awaited && !all.iter().any(|(_, programs)| programs[0].restarts) {
             return Ok(None);
         }
@@ -188,9 +197,11 @@ impl Prepared {
             let ready = ((!rehearsal.has_backed_off()).then_some(ready), rehearsal.most_calls());
             let problem =
                 failed_start(all, rehearsal, stage, steps).map(|it| rehearsal.trace.add_to(it));
-            Ok((ready, problem, (stormglass_host::scans(), Sources::of(layouts))))
+            let study = stage.study.filter(|_| problem.is_none());
+            let studied = study.map(|it| Laboratory::run(it, rehearsal, all)).transpose()?;
+            Ok((ready, problem, (stormglass_host::scans(), studied, Sources::of(layouts))))
         });
-        let ((ready, calls), (scans, mut sources)) = match rehearsed {
+        let ((ready, calls), (scans, studied, mut sources)) = match rehearsed {
             Ok((ready, None, files)) => (ready, files),
             // The seeds need no warm-up, and show the step that loops or crashes.
             Err(_) if !is_awaited => return Ok(None),
@@ -213,7 +224,7 @@ impl Prepared {
             let units = (ready + margin).as_nanos() / WARM_UP_UNIT.as_nanos() + 1;
             warm_up = WARM_UP_UNIT * units as u32;
         }
-        Ok(Some(Rehearsed { warm_up, calls, scans, sources }))
+        Ok(Some(Rehearsed { warm_up, calls, scans, studied, sources }))
     }
 
     /// The settings for a start of a node with one of its `programs`.
@@ -263,10 +274,13 @@ impl Prepared {
         stage: &Stage<'_>,
     ) -> Result<(Rehearsal, Vec<Layout>), Unprepared> {
         let (mut actors, mut layouts) = (BTreeMap::new(), Vec::new());
-        for (node, programs) in all.iter().filter(|(_, programs)| !programs[0].is_driven) {
+        let studies = |node: &Node| stage.study.is_some_and(|it| it.node() == node.id);
+        for (node, programs) in all.iter().filter(|(node, it)| !it[0].is_driven || studies(node)) {
             let boot = self.boot((*node, stage.nodes), &programs[0], programs, stage.common)?;
             layouts.push(boot.layout.clone());
-            actors.insert(node.id, Actor::new(boot, Code::of(&programs[0], stage.knobs)));
+            let actor = Actor::new(boot, Code::of(&programs[0], stage.knobs));
+            actors
+                .insert(node.id, if studies(node) { study::without_process(actor) } else { actor });
         }
         let rng = Rng::new(0, "rehearsal", 0);
         Ok((Rehearsal::new(actors, stage.date, stage.settings.latency, rng), layouts))

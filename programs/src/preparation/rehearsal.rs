@@ -1,5 +1,6 @@
 //! Runs nodes without faults and outside of a world, which cannot exist before the preparation has ended.
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::io::{BufReader, Write};
 use std::iter::from_fn;
@@ -11,6 +12,7 @@ use rustix::time::{ClockId, clock_gettime};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use stormglass_kernel::Packet;
+use stormglass_kernel::files::Files;
 use stormglass_kernel::internal::SharedVolumes;
 use stormglass_machine::{
     CaughtPanic, Effect, Env, Input, Kind as _, Machine as _, NodeId, Rng, Time,
@@ -19,6 +21,7 @@ use stormglass_simulator::internal::quotes::without_quotes;
 
 use super::trace::Trace;
 use super::{Unprepared, encode};
+use crate::agent::Peers;
 use crate::isolation::{Mix, fork};
 use crate::running::Running;
 use crate::{NoRequest, Program, Wake};
@@ -142,6 +145,20 @@ impl Rehearsal {
         Ok(Some(node))
     }
 
+    /// Lets a node carry out the actions of its kernel, and runs all nodes until its next input or a time.
+    pub(super) fn wake(&mut self, node: NodeId, latest: Time) -> Result<(), (NodeId, String)> {
+        let first = self.add(Duration::ZERO, node, Input::Timer(Wake));
+        let last = self.add(latest.since(self.now), node, Input::Timer(Wake));
+        while let Some((&place, &(next, _))) = self.queue.first_key_value() {
+            self.step(place.0.since(Time::ZERO))?;
+            if next == node && place > first {
+                break;
+            }
+        }
+        self.queue.remove(&last);
+        Ok(())
+    }
+
     fn carry_out(&mut self, node: NodeId, effect: Effect<Actor>) {
         match effect {
             Effect::Send { to, message } => self.send(node, to, message),
@@ -172,6 +189,16 @@ impl Rehearsal {
         } else if let Some(message) = message.refusal() {
             self.add(2 * self.latency, from, Input::Message { from: to, message });
         }
+    }
+}
+
+impl Peers for Rehearsal {
+    fn files(&self, node: NodeId) -> Option<Files> {
+        self.nodes.get(&node)?.current_files()
+    }
+
+    fn read_notes(&self, node: NodeId, read: &mut dyn FnMut(&dyn Any)) {
+        self.nodes.get(&node).and_then(|it| it.duty.as_ref()).inspect(|it| it.read_notes(read));
     }
 }
 

@@ -16,6 +16,7 @@ pub(super) struct Rehearsed {
     pub(super) warm_up: Duration,
     pub(super) calls: u64,
     pub(super) scans: Scans,
+    pub(super) studied: Option<String>,
     pub(super) sources: Sources,
 }
 
@@ -34,6 +35,7 @@ impl Remembered {
         let mut text = stamp(&std::env::current_exe().ok()?, false);
         let rules = (&common.rules, common.crash_model, common.limits);
         text += &format!("{:?}", (nodes, date.as_nanos(), settings.latency, settings.flush, rules));
+        text.extend(stage.study.map(|study| study.inputs()));
         for (node, programs) in all {
             let boot = prepared.boot((*node, nodes), &programs[0], programs, common).ok()?;
             let installed = programs[0].installations().map(|it| it.stamp());

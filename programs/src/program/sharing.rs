@@ -1,6 +1,6 @@
 //! The steps and the crashes of a node that shares volumes with others.
 
-use stormglass_kernel::files::Change;
+use stormglass_kernel::files::{Change, Files};
 use stormglass_kernel::internal::SharedVolumes;
 use stormglass_kernel::{Action, Packet};
 use stormglass_machine::{Effect, Env, Machine};
@@ -20,6 +20,13 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     #[doc(hidden)]
     pub fn shares_volumes(&self) -> bool {
         self.boot.layout.shares_volumes()
+    }
+
+    /// Its files with the latest changes of other nodes, if it has started.
+    pub(crate) fn current_files(&self) -> Option<Files> {
+        let mut files = self.copy_files()?;
+        self.volumes.get().inspect(|volumes| volumes.refresh(&mut files));
+        Some(files)
     }
 
     #[inline]

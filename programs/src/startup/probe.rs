@@ -86,7 +86,7 @@ impl Probe {
                 let exchange = exchange.get_or_insert_with(|| {
                     let (method, url) = ("GET".to_owned(), url.clone());
                     Exchange::new(
-                        HttpRequest { method, url, headers: Vec::new(), body: String::new() },
+                        HttpRequest { method, url, headers: Vec::new(), body: Vec::new() },
                         end,
                     )
                     .into()

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use self::http2::Http2;
 use self::name::Name;
 pub use self::readable::readable;
-pub use self::sql::is_greeting;
+pub use self::sql::{first_statement, is_greeting};
 
 /// Most calls of one HTTP/2 connection whose names are kept for their responses.
 const MOST_CALLS: usize = 1024;

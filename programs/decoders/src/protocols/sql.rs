@@ -7,6 +7,10 @@ use crate::shown::text_of;
 /// Most rows that are shown of a result.
 const MOST_ROWS: usize = 4;
 
+/// The commands of MySQL that have a statement.
+const QUERY: u8 = 3;
+const PREPARE: u8 = 22;
+
 /// True for the messages of PostgreSQL that only open or close a session.
 pub fn is_greeting(bytes: &[u8], is_reply: bool) -> bool {
     match (messages(bytes).next(), is_reply) {
@@ -14,6 +18,22 @@ pub fn is_greeting(bytes: &[u8], is_reply: bool) -> bool {
         (Some((b'p', _) | (b'X', [])), false) => true,
         (_, true) => bytes == b"N",
         (_, false) => startup(bytes).is_some(),
+    }
+}
+
+/// The text of the first statement in a message of PostgreSQL or MySQL, if it has one.
+pub fn first_statement(bytes: &[u8]) -> Option<&[u8]> {
+    match bytes {
+        [low, middle, high, 0, QUERY | PREPARE, text @ ..]
+            if u32::from_le_bytes([*low, *middle, *high, 0]) as usize == text.len() + 1 =>
+        {
+            Some(text)
+        }
+        _ => messages(bytes).next().and_then(|message| match message {
+            (b'Q', text) => Some(text),
+            (b'P', content) => content.split(|byte| *byte == 0).nth(1),
+            _ => None,
+        }),
     }
 }
 

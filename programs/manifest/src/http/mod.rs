@@ -95,7 +95,7 @@ impl Endpoint {
             port: self.url.port,
             target: fill(&self.url.target, fields, |value| encoded(&plain(value)))?,
         };
-        Ok(HttpRequest { method: self.method.clone(), url, headers, body })
+        Ok(HttpRequest { method: self.method.clone(), url, headers, body: body.into() })
     }
 
     pub(crate) fn meaning(&self, status: u16) -> Meaning {

@@ -35,21 +35,24 @@ pub struct Workload {
     pub requests: Vec<String>,
     /// Two requests can be in flight.
     pub has_second_client: bool,
+    /// Each request makes the data that it needs, as a flow does.
+    pub is_self_contained: bool,
 }
 
 impl Workload {
     /// The workload of so many clients.
     pub fn new(requests: Vec<String>, clients: usize) -> Workload {
-        Workload { requests, has_second_client: clients > 1 }
+        Workload { requests, has_second_client: clients > 1, is_self_contained: false }
     }
 }
 
 /// One run of a sweep.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SweptRun {
-    /// The type of its request. One request of each earlier type comes before it, so that the system has data. Without a
-    /// type, the run shows the background work of the idle system.
+    /// The type of its request. Without a type, the run shows the background work of the idle system.
     request: Option<u32>,
+    /// Number of the types of which one request comes before it, so that the system has data.
+    earlier: u32,
     /// Without a fault, the run only lists its steps.
     fault: Option<Break>,
     sequel: Sequel,
@@ -118,6 +121,8 @@ pub struct Step {
     node: NodeId,
     /// It is a call that can fail, and no message or change of a file.
     is_call: bool,
+    /// It closely follows a change of a file. A fault there can leave half of a request's work on a disk.
+    follows_change: bool,
     /// The kind of each fault that fits it.
     ways: Vec<Way>,
 }
@@ -131,6 +136,6 @@ pub struct Swept {
     request: Option<(Duration, Duration)>,
     /// Number of the faults that have occurred.
     faults: u32,
-    /// Its request has begun, and the list has all steps.
+    /// Its request has ended within the fault phase, and the list has all steps.
     is_whole: bool,
 }

@@ -224,12 +224,16 @@ impl Sweep {
                 own.retain(|(stage, ..)| *stage != Stage::Silence || silenced.insert(step.node));
                 let target = (!own.is_empty()).then(|| self.add_target(step));
                 runs.extend(own.into_iter().map(|(stage, fault, sequel)| {
-                    (stage, bounds.run(request, Some(fault), sequel), target)
+                    (
+                        (stage, !step.follows_change),
+                        bounds.run(request, Some(fault), sequel),
+                        target,
+                    )
                 }));
             }
             self.known.extend(keys(swept));
         }
-        runs.sort_by_key(|(stage, ..)| *stage);
+        runs.sort_by_key(|(rank, ..)| *rank);
         runs.into_iter().for_each(|(_, run, target)| self.push(run, target));
         self.listed =
             listed.iter().map(|it| Swept { is_whole: it.is_whole, ..Swept::default() }).collect();
@@ -319,10 +323,11 @@ impl<'s> Bounds<'s> {
             (Some(first), _) => end_of(first),
         };
         let usual = self.settings.storm;
-        let end = end.max(usual + INTERVAL * request.unwrap_or(0));
+        let earlier = request.filter(|_| !self.workload.is_self_contained).unwrap_or(0);
+        let end = end.max(usual + INTERVAL * earlier);
         let seconds = (end - usual).as_millis().div_ceil(1_000) as u64;
         let extension = Duration::from_secs(seconds).min(self.latest - usual);
-        SweptRun { request, fault, sequel, extension }
+        SweptRun { request, earlier, fault, sequel, extension }
     }
 
     /// The longest delay of a message of a step.

@@ -35,14 +35,17 @@ impl SweptRun {
         let phase = settings.storm - scenario.warm_up();
         let (first, interval) = (whole_millis(phase / LEAD), whole_millis(phase / SHARE / types));
         let mut ask = |client, kind, at| asked.extend(last.example(kind, client, at));
-        (0..=own).for_each(|kind| {
-            ask(0, (0, kind), scenario.warm_up() + first + interval.min(INTERVAL) * kind);
-        });
+        for (kind, nth) in (own - self.earlier..=own).zip(0..) {
+            ask(0, (0, kind), scenario.warm_up() + first + interval.min(INTERVAL) * nth);
+        }
         let Some(fault) = self.fault else { return };
         let after = whole_millis(fault.at) + MILLISECOND;
         match self.sequel {
             // A type that has not been sent yet can concern the same data as the held request.
-            Sequel::Request(other) => ask(1, (u32::from(other <= own), other), after),
+            Sequel::Request(other) => {
+                let is_apart = other <= own || workload.is_some_and(|it| it.is_self_contained);
+                ask(1, (is_apart.into(), other), after);
+            }
             Sequel::Repetition { times, interval, .. } => {
                 (1..times).for_each(|nth| ask(0, (nth, own), after + interval * nth));
             }

@@ -15,6 +15,8 @@ use crate::{Scenario, World};
 const FIRST_PASSES: u32 = 2;
 /// Most steps that a run lists. Names with random words would have no end.
 const MOST_STEPS: usize = 2_000;
+/// So many messages follow a change of a file closely: the answer and the next statement, as each is sent and received.
+const CLOSE_MESSAGES: u32 = 4;
 
 /// The state of a swept run.
 #[derive(Clone, Debug)]
@@ -28,6 +30,8 @@ pub struct Tracker {
     chosen: u32,
     /// The step of the first fault, and the end of the latest one.
     broken: Option<(Pass, Duration)>,
+    /// Number of the further messages that follow the latest change of a file closely.
+    close_messages: u32,
     /// Number of passes of each key.
     passes: BTreeMap<u64, u32>,
     /// The listed steps, by their keys and the numbers of their passes.
@@ -49,12 +53,13 @@ impl Tracker {
     pub(crate) fn new(run: SweptRun) -> Tracker {
         let (passes, steps) = Default::default();
         let has_begun = run.request.is_none();
-        Tracker { run, has_begun, passed: 0, chosen: 0, broken: None, passes, steps }
+        let (passed, chosen, close_messages) = Default::default();
+        Tracker { run, has_begun, passed, chosen, broken: None, close_messages, passes, steps }
     }
 
     /// Begins to count once the clients have made so many calls that the request of the run is among them.
     pub(crate) fn note_calls(&mut self, calls: usize) {
-        self.has_begun |= self.run.request.is_some_and(|earlier| calls > earlier as usize);
+        self.has_begun |= calls > self.run.earlier as usize;
     }
 
     /// The next fault of the run, or else its last one.
@@ -76,6 +81,13 @@ impl Tracker {
             return Visit::Skip;
         }
         self.passed += 1;
+        match pass.class {
+            Class::File => self.close_messages = CLOSE_MESSAGES + 1,
+            Class::Arrival | Class::Sending => {
+                self.close_messages = self.close_messages.saturating_sub(1);
+            }
+            _ => {}
+        }
         if let Some(fault) = self.due(now, pass) {
             self.choose();
             self.broken = Some((self.broken.map_or(pass, |(first, _)| first), now + fault.lasts));
@@ -125,10 +137,9 @@ impl Aims {
         let (Pass { place, key, .. }, number) = (pass, tracker.passed - 1);
         let name = self.places.get(&place).map(|it| it.name.clone()).unwrap_or_default();
         let slot = tracker.passes[&key].min(FIRST_PASSES + 1);
-        let is_call = pass.class == Class::Call;
-        tracker
-            .steps
-            .insert((key, slot), Step { number, place, key, name, at, node, is_call, ways });
+        let (is_call, follows_change) = (pass.class == Class::Call, tracker.close_messages > 0);
+        let step = Step { number, place, key, name, at, node, is_call, follows_change, ways };
+        tracker.steps.insert((key, slot), step);
     }
 }
 
@@ -150,7 +161,8 @@ impl<S: Scenario> World<'_, S> {
         let tracker = aims.sweep.as_ref()?;
         let mut steps = Vec::from_iter(tracker.steps.values().cloned());
         steps.sort_by_key(|step| step.number);
-        let call = tracker.run.request.and_then(|nth| self.history().calls().get(nth as usize));
+        let call =
+            tracker.run.request.and(self.history().calls().get(tracker.run.earlier as usize));
         let request = call.map(|call| {
             let end = match call.outcome {
                 Outcome::Completed { at, .. } | Outcome::Failed { at } => Some(at),
@@ -161,8 +173,8 @@ impl<S: Scenario> World<'_, S> {
             });
             (Duration::from_nanos(call.invoked.nanoseconds), end)
         });
-        let is_whole =
-            steps.len() < MOST_STEPS && request.is_some() == tracker.run.request.is_some();
+        let ends_in_time = request.is_some_and(|(_, end)| Time::ZERO + end <= self.cluster.heal);
+        let is_whole = steps.len() < MOST_STEPS && ends_in_time == tracker.run.request.is_some();
         Some(Swept { steps, request, faults: aims.tries, is_whole })
     }
 }
