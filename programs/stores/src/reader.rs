@@ -1,0 +1,104 @@
+//! The buffers between a connection and the protocol of a server.
+
+use crate::contents::MAX_BYTES;
+use crate::postgres::Postgres;
+use crate::{Address, Contents, Error, Kind};
+
+/// The result of one connection.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Read {
+    /// The data.
+    Contents(Contents),
+    /// The databases of a PostgreSQL server whose address names none. Each needs a connection of its own.
+    Databases(Vec<String>),
+}
+
+/// The result of one attempt to handle a message.
+pub(crate) enum Step {
+    /// The message has not arrived in full.
+    Incomplete,
+    /// The message had this length.
+    Handled(usize),
+    Done(Read),
+}
+
+#[derive(Clone)]
+enum Protocol {
+    Postgres(Postgres),
+    Ended(Error),
+}
+
+/// The client's side of one connection that reads a database.
+///
+/// Send [`to_send`](Self::to_send), and pass the server's bytes to [`receive`](Self::receive), until it returns a
+/// result or an error. After a result, `to_send` holds a goodbye, which keeps a warning out of the server's log.
+#[derive(Clone)]
+pub struct Reader {
+    protocol: Protocol,
+    /// The start of an incomplete message.
+    input: Vec<u8>,
+    received: usize,
+    output: Vec<u8>,
+    sent: usize,
+}
+
+impl Reader {
+    /// Starts the login on a new connection.
+    pub fn new(address: &Address) -> Self {
+        let mut output = Vec::new();
+        let protocol = match address.kind {
+            Kind::Postgres => Protocol::Postgres(Postgres::new(address, &mut output)),
+            Kind::Mysql | Kind::Redis => Protocol::Ended(Error::Unsupported("this server".into())),
+        };
+        Self { protocol, input: Vec::new(), received: 0, output, sent: 0 }
+    }
+
+    /// The bytes that wait to be sent. Empty while the reader waits for the server.
+    pub fn to_send(&self) -> &[u8] {
+        &self.output[self.sent..]
+    }
+
+    /// Notes that the first `count` bytes of [`to_send`](Self::to_send) were sent.
+    pub fn sent(&mut self, count: usize) {
+        self.sent += count.min(self.to_send().len());
+        if self.sent == self.output.len() {
+            (self.output, self.sent) = (Vec::new(), 0);
+        }
+    }
+
+    /// Handles bytes from the server, which may be split anywhere. Returns `None` if it needs more.
+    ///
+    /// After a result or an error, each further call returns an error.
+    pub fn receive(&mut self, bytes: &[u8]) -> Result<Option<Read>, Error> {
+        let result = self.handle(bytes);
+        self.protocol = Protocol::Ended(match &result {
+            Ok(None) => return result,
+            Ok(Some(_)) => Error::Broken("the server sent more after its last answer"),
+            Err(error) => error.clone(),
+        });
+        result
+    }
+
+    fn handle(&mut self, bytes: &[u8]) -> Result<Option<Read>, Error> {
+        self.received += bytes.len();
+        if self.received > MAX_BYTES {
+            return Err(Error::TooMuch);
+        }
+        self.input.extend_from_slice(bytes);
+        let mut handled = 0;
+        loop {
+            let (input, output) = (&self.input[handled..], &mut self.output);
+            let step = match &mut self.protocol {
+                Protocol::Postgres(postgres) => postgres.step(input, output)?,
+                Protocol::Ended(error) => return Err(error.clone()),
+            };
+            match step {
+                Step::Handled(length) => handled += length,
+                Step::Done(read) => return Ok(Some(read)),
+                Step::Incomplete => break,
+            }
+        }
+        self.input.drain(..handled);
+        Ok(None)
+    }
+}
