@@ -147,6 +147,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ),
     ("stormglass-decoders", &["stormglass-machine"]),
     ("stormglass-kernel", &["stormglass-machine", "stormglass-decoders"]),
+    ("stormglass-flows", &[]),
     ("stormglass-images", &[]),
     ("stormglass-host", &["stormglass-machine", "stormglass-decoders", "stormglass-kernel"]),
     ("stormglass-symbols", &["stormglass-machine", "stormglass-kernel"]),

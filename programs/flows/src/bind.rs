@@ -1,0 +1,299 @@
+//! Decides for each slot of a recording where a replay gets its value.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::cookies::Jar;
+use crate::document::Document;
+use crate::expected::shows;
+use crate::flow::Step;
+use crate::locator::{self, Locator, Offer};
+use crate::recording::Recording;
+use crate::source::{Choice, Source};
+use crate::template::{Encoding, Piece, Place, Slot, Template};
+use crate::typed::{Freshness, Typed, typed_values};
+use crate::words::{
+    is_distinctive, is_id, is_id_key, is_password_key, letters, mentions, noun, occurrences,
+};
+use crate::{csrf, header, url};
+
+/// An answer to each question that a recording leaves open.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Guess {
+    pub freshness: Freshness,
+    pub doubts_account: bool,
+    /// Whether to act on weak hints: equal ids under unrelated names, a token that no request shows, a state that
+    /// was read only once.
+    pub is_bold: bool,
+}
+
+impl Guess {
+    const fn new(freshness: Freshness, doubts_account: bool, is_bold: bool) -> Self {
+        Self { freshness, doubts_account, is_bold }
+    }
+
+    /// The most probable first.
+    pub(crate) const ALL: [Self; 6] = [
+        Self::new(Freshness::Names, false, true),
+        Self::new(Freshness::Names, true, true),
+        Self::new(Freshness::Names, false, false),
+        Self::new(Freshness::Texts, false, true),
+        Self::new(Freshness::Accounts, false, true),
+        Self::new(Freshness::Keys, false, false),
+    ];
+}
+
+/// The steps of a flow, and the origins of their variable values.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Plan {
+    pub steps: Vec<Step>,
+    pub sources: Vec<Source>,
+    /// The recorded values that are fresh in a replay.
+    pub typed: Vec<String>,
+}
+
+struct Binder<'a> {
+    recording: &'a Recording,
+    documents: &'a [Document<'a>],
+    is_bold: bool,
+    typed: Vec<Typed>,
+    plan: Plan,
+    /// The recorded cookies before the current step.
+    jar: Jar,
+    /// The sources of distinctive values.
+    tokens: BTreeMap<String, usize>,
+    /// Values that a request has sent before any answer had them. A short one has its key beside it.
+    constants: BTreeSet<(String, String)>,
+}
+
+pub(crate) fn plan(recording: &Recording, guess: Guess) -> Plan {
+    let exchanges = &recording.exchanges;
+    let documents: Vec<_> =
+        exchanges.iter().map(|e| Document::of(&e.answer_headers, &e.answer)).collect();
+    let typed = typed_values(recording, &documents, guess.freshness, guess.doubts_account);
+    let mut binder = Binder {
+        recording,
+        documents: &documents,
+        is_bold: guess.is_bold,
+        plan: Plan { typed: typed.iter().map(|t| t.value.clone()).collect(), ..Plan::default() },
+        typed,
+        jar: Jar::default(),
+        tokens: BTreeMap::new(),
+        constants: BTreeSet::new(),
+    };
+    for (index, mut step) in recording.steps.iter().cloned().enumerate() {
+        for slot in step.slots_mut().filter(|slot| !slot.value.is_empty()) {
+            slot.pieces = binder.pieces(slot, index);
+        }
+        if !guess.is_bold && !step.expected.is_polled {
+            step.expected.states.clear();
+        }
+        binder.jar.update(&exchanges[index].target, &exchanges[index].answer_headers);
+        binder.plan.steps.push(step);
+    }
+    if guess.is_bold {
+        binder.restore_authorization();
+    }
+    binder.plan
+}
+
+impl Binder<'_> {
+    fn pieces(&mut self, slot: &Slot, step: usize) -> Vec<Piece> {
+        let value = slot.value.as_str();
+        if is_password_key(slot.name()) && slot.place != Place::Path {
+            return Vec::new();
+        }
+        if let Some(piece) = self.cookie(slot) {
+            return vec![piece];
+        }
+        // A segment that precedes the typing of an equal word is a route. A query may ask whether a name is free.
+        let is_segment = matches!(slot.place, Place::Path | Place::Referer);
+        let constant =
+            (if is_distinctive(value) { "" } else { &slot.key }.to_owned(), value.to_owned());
+        let is_constant = self.constants.contains(&constant);
+        let is_typed = |typed: &Typed| {
+            letters(&typed.value) == letters(value)
+                && !(is_segment && (typed.step > step || is_constant))
+        };
+        if slot.encoding != Encoding::JsonValue && self.typed.iter().any(is_typed) {
+            return vec![Piece::Fresh(value.to_owned())];
+        }
+        if !is_constant && let Some(source) = self.source(slot, step) {
+            return vec![Piece::Taken(source)];
+        }
+        if csrf::is_key(slot.name()) && !is_segment && slot.place != Place::Cookie {
+            return vec![Piece::Csrf];
+        }
+        if slot.place != Place::Referer {
+            self.constants.insert(constant);
+        }
+        if is_segment && !is_distinctive(value) {
+            Vec::new()
+        } else {
+            self.inner_pieces(value, step)
+        }
+    }
+
+    /// A script has copied a cookie into the request.
+    fn cookie(&self, slot: &Slot) -> Option<Piece> {
+        if slot.place == Place::Cookie || !is_distinctive(&slot.value) {
+            return None;
+        }
+        self.jar.all().find_map(|(name, value)| {
+            let is_decoded = value != slot.value;
+            (!is_decoded || url::decode(value) == slot.value)
+                .then(|| Piece::Cookie { name: name.to_owned(), is_decoded })
+        })
+    }
+
+    /// Replaces the known values inside a longer text, such as a URL or a query of GraphQL.
+    fn inner_pieces(&mut self, text: &str, step: usize) -> Vec<Piece> {
+        let is_separator = |c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c);
+        for word in text.split(is_separator).filter(|word| word.len() >= 16).take(64) {
+            let is_constant = self.constants.contains(&(String::new(), word.to_owned()));
+            if !is_constant && is_distinctive(word) && !shows(word, &self.plan.typed) {
+                self.token_source(word, step);
+            }
+        }
+        let typed = self.typed.iter().filter(|typed| typed.step <= step && typed.value.len() >= 5);
+        let known = (typed.map(|typed| (&typed.value, Piece::Fresh(typed.value.clone()))))
+            .chain(self.tokens.iter().map(|(value, &source)| (value, Piece::Taken(source))))
+            .chain([(&self.recording.exchanges[step].origin, Piece::Origin)]);
+        let mut places = Vec::new();
+        for (value, piece) in known {
+            places.extend(occurrences(text, value).map(|at| (at, at + value.len(), piece.clone())));
+        }
+        places.sort_by_key(|&(start, end, _)| (start, std::cmp::Reverse(end)));
+        let (mut pieces, mut done) = (Vec::new(), 0);
+        for (start, end, piece) in places {
+            if start >= done {
+                pieces.extend([Piece::Text(text[done..start].to_owned()), piece]);
+                done = end;
+            }
+        }
+        pieces.extend((done > 0).then(|| Piece::Text(text[done..].to_owned())));
+        pieces
+    }
+
+    fn offers(&self, step: usize, value: &str) -> Vec<Offer> {
+        let varies = |segment: &str| is_id(segment) || shows(segment, &self.plan.typed);
+        let segments = url::segments(&self.recording.exchanges[step].target);
+        let subject = segments.iter().rfind(|s| !varies(s)).and_then(|segment| noun(segment));
+        locator::offers(&self.documents[step], value, subject.as_ref(), &varies)
+    }
+
+    /// The first answer that has a distinctive value.
+    fn token_source(&mut self, value: &str, needed_by: usize) -> Option<usize> {
+        if let Some(&source) = self.tokens.get(value) {
+            return Some(source);
+        }
+        let (step, locator) = (0..needed_by).find_map(|step| {
+            let offered = self.offers(step, value).into_iter().next().map(|offer| offer.locator);
+            let in_text =
+                || locator::in_text(&self.documents[step], value).filter(|_| value.len() >= 12);
+            Some((step, offered.or_else(in_text)?))
+        })?;
+        let source = self.add_source(step, needed_by, locator, value);
+        self.tokens.insert(value.to_owned(), source);
+        Some(source)
+    }
+
+    fn source(&mut self, slot: &Slot, needed_by: usize) -> Option<usize> {
+        let value = slot.value.as_str();
+        if is_distinctive(value) {
+            return self.token_source(value, needed_by);
+        }
+        // A short value such as 7 is the same id only where the names agree.
+        let is_segment = matches!(slot.place, Place::Path | Place::Referer);
+        let is_variable = is_id(value) || shows(value, &self.plan.typed);
+        let is_reference = is_segment || is_id_key(slot.name());
+        if !is_variable && !is_reference {
+            return None;
+        }
+        let kind = noun(&slot.key);
+        let agrees = |offer: &Offer| {
+            let has_kind = kind.as_ref().is_some_and(|kind| offer.nouns.contains(kind));
+            let has_name = !is_segment && letters(&offer.key) == letters(slot.name());
+            match offer.locator {
+                Locator::Field(_) if has_name => is_variable,
+                _ if has_name && mentions(&offer.key, &["version", "rev"]) => true,
+                _ => is_id_key(&offer.key) && (has_kind || has_name && kind.is_none()),
+            }
+        };
+        let is_new_id = |step: usize, offer: &Offer| {
+            !self.recording.exchanges[step].is_read()
+                && is_id_key(&offer.key)
+                && noun(&offer.key).is_none()
+        };
+        let offers: Vec<(usize, Offer)> = (0..needed_by)
+            .flat_map(|step| self.offers(step, value).into_iter().map(move |offer| (step, offer)))
+            .collect();
+        // A version belongs to the latest answer, and an id to the first.
+        let agreeing = match is_reference {
+            true => offers.iter().find(|(_, offer)| agrees(offer)),
+            false => offers.iter().rfind(|(_, offer)| agrees(offer)),
+        };
+        let is_weak = self.is_bold && is_reference && is_variable && slot.place != Place::Referer;
+        let weak = || offers.iter().rfind(|(step, offer)| is_weak && is_new_id(*step, offer));
+        let (step, offer) = agreeing.or_else(weak)?;
+        Some(self.add_source(*step, needed_by, offer.locator.clone(), value))
+    }
+
+    fn add_source(
+        &mut self,
+        step: usize,
+        needed_by: usize,
+        locator: Locator,
+        value: &str,
+    ) -> usize {
+        let is_same = |s: &Source| s.step == step && s.locator == locator && s.recorded == value;
+        if let Some(index) = self.plan.sources.iter().position(is_same) {
+            return index;
+        }
+        let exchanges = &self.recording.exchanges;
+        let typed = self.typed.iter().rev().filter(|typed| typed.step <= step);
+        let typed: Vec<&str> = typed.map(|typed| typed.value.as_str()).collect();
+        let earlier = (0..step).rfind(|&earlier| {
+            exchanges[earlier].target == exchanges[step].target
+                && exchanges[earlier].is_read()
+                && exchanges[earlier].status == exchanges[step].status
+                && exchanges[earlier..step].iter().any(|between| !between.is_read())
+                && locator.find(&self.documents[earlier], value).iter().all(|f| f.value != value)
+        });
+        let choice = Choice::learn(&self.documents[step], &locator, value, &typed, earlier);
+        self.plan.sources.push(Source { step, needed_by, locator, recorded: value.into(), choice });
+        self.plan.sources.len() - 1
+    }
+
+    /// Chrome removes the header `Authorization` from a recording, but not the token from the answer to the login.
+    fn restore_authorization(&mut self) {
+        let exchanges = &self.recording.exchanges;
+        let shows_any = |name| exchanges.iter().any(|e| header(&e.headers, name).is_some());
+        if shows_any("authorization") || shows_any("cookie") {
+            return;
+        }
+        let mut token: Option<Template> = None;
+        for (index, document) in self.documents.iter().enumerate() {
+            if let Some(token) = &token {
+                self.plan.steps[index].headers.push(("Authorization".into(), token.clone()));
+            }
+            let names = ["accesstoken", "token", "jwt", "access", "authtoken"];
+            let issued = document.leaves.iter().find(|leaf| {
+                names.contains(&letters(leaf.key()).as_str())
+                    && is_distinctive(&leaf.value)
+                    && !self.tokens.contains_key(&leaf.value)
+            });
+            let is_login = self.plan.steps[index].body.slots().any(|s| is_password_key(s.name()));
+            if let Some(leaf) = issued.filter(|_| is_login && index + 1 < exchanges.len()) {
+                let source = self.add_source(
+                    index,
+                    index + 1,
+                    Locator::Json(leaf.path.clone()),
+                    &leaf.value,
+                );
+                let mut bearer = crate::recording::header_template("Authorization", "Bearer token");
+                bearer.slots_mut().for_each(|slot| slot.pieces = vec![Piece::Taken(source)]);
+                token = Some(bearer);
+            }
+        }
+    }
+}

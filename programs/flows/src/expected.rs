@@ -1,0 +1,143 @@
+//! What a step expects of its answer.
+
+use std::fmt;
+
+use crate::document::Document;
+use crate::har::Exchange;
+use crate::words::{ends_with_any, is_id, letters};
+use crate::{header, json, url};
+
+/// How an answer differs from the one that the flow expects.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Difference {
+    /// Another status. Nothing is expected if any status below 400 would do.
+    #[allow(missing_docs)]
+    Status { given: u16, expected: Option<u16> },
+    /// A redirect to another route.
+    #[allow(missing_docs)]
+    Redirect { given: String, expected: String },
+    /// The answer lacks a value that a later step sends. Steps count from 1.
+    #[allow(missing_docs)]
+    Missing { value: String, needed_by: usize },
+    /// A polled value has not become the recorded one.
+    #[allow(missing_docs)]
+    Pending { path: String, given: Option<String>, expected: String },
+}
+
+impl fmt::Display for Difference {
+    fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
+        match self {
+            Self::Status { given, expected: Some(expected) } => {
+                write!(f, "status {given} instead of {expected}")
+            }
+            Self::Status { given, expected: None } => {
+                write!(f, "status {given} instead of a success")
+            }
+            Self::Redirect { given, expected } => {
+                write!(f, "a redirect to {given} instead of {expected}")
+            }
+            Self::Missing { value, needed_by } => {
+                write!(f, "the answer lacks {value}, which step {needed_by} needs")
+            }
+            Self::Pending { path, given, expected } => {
+                write!(
+                    f,
+                    "`{path}` is {} instead of {expected}",
+                    given.as_deref().unwrap_or("missing")
+                )
+            }
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Expected {
+    /// `None` accepts any status below 400.
+    pub status: Option<u16>,
+    pub redirect: Option<String>,
+    /// Whether the recording repeats the request until the answer changes.
+    pub is_polled: bool,
+    /// The JSON paths and values that mark the end of the work that the step waits for.
+    pub states: Vec<(Vec<String>, String)>,
+}
+
+impl Expected {
+    /// `first` is the first of several reads that ended with `exchange`.
+    pub(crate) fn of(exchange: &Exchange, first: Option<&Exchange>) -> Self {
+        let first = first.filter(|f| (f.status, &f.answer) != (exchange.status, &exchange.answer));
+        let before = first.and_then(|first| json::leaves(&first.answer));
+        let mut states = Vec::new();
+        for leaf in json::leaves(&exchange.answer).into_iter().flatten() {
+            // Ids, times and counts differ between replays, and lists show the work of other replays.
+            let is_word = leaf.value.len() <= 20
+                && !is_id(&leaf.value)
+                && leaf.value.bytes().all(|b| b.is_ascii_alphabetic() || b"_- ".contains(&b));
+            let is_state = ends_with_any(leaf.key(), &["status", "state", "phase"]);
+            let has_changed = before.iter().flatten().any(|old| {
+                old.path == leaf.path && old.value != leaf.value && (is_state || !leaf.is_string)
+            });
+            let is_guessed = is_state && first.is_none() && leaf.path.len() <= 2;
+            if exchange.is_read()
+                && is_word
+                && leaf.element.is_none()
+                && (has_changed || is_guessed)
+            {
+                states.push((leaf.path, leaf.value));
+            }
+        }
+        let is_redirect = (300..400).contains(&exchange.status);
+        Self {
+            // A replay has no cache.
+            status: Some(if exchange.status == 304 { 200 } else { exchange.status }),
+            redirect: header(&exchange.answer_headers, "location")
+                .filter(|_| is_redirect)
+                .map(Into::into),
+            is_polled: first.is_some(),
+            states,
+        }
+    }
+
+    /// `typed` has the recorded values that are fresh in a replay.
+    pub(crate) fn compare(
+        &self,
+        status: u16,
+        document: &Document,
+        typed: &[String],
+    ) -> Result<(), Difference> {
+        if self.status.map_or(status >= 400, |expected| status != expected) {
+            return Err(Difference::Status { given: status, expected: self.status });
+        }
+        if let Some(expected) = &self.redirect {
+            let given = document.location().unwrap_or_default();
+            let (old, new) = (url::segments(expected), url::segments(given));
+            let fits = |(old, new): (&String, &String)| {
+                // A random id may lack digits.
+                old == new
+                    || is_id(old) && (is_id(new) || old.len() == new.len())
+                    || shows(old, typed)
+            };
+            if old.len() != new.len() || !old.iter().zip(&new).all(fits) {
+                let (given, expected) = (url::route(given), url::route(expected));
+                return Err(Difference::Redirect { given, expected });
+            }
+        }
+        for (path, expected) in &self.states {
+            let given = document.leaves.iter().find(|leaf| leaf.path == *path).map(|l| &l.value);
+            if given != Some(expected) {
+                let (path, expected) = (path.join("."), expected.clone());
+                return Err(Difference::Pending { path, given: given.cloned(), expected });
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Whether a segment of a path is made from one of the typed values, as a slug is.
+pub(crate) fn shows(segment: &str, typed: &[String]) -> bool {
+    let segment = letters(segment);
+    typed
+        .iter()
+        .map(|typed| letters(typed))
+        .any(|typed| segment == typed || typed.len() >= 6 && segment.contains(&typed))
+}

@@ -1,0 +1,106 @@
+use std::sync::Arc;
+
+use crate::bind::{self, Guess, Plan};
+use crate::expected::Expected;
+use crate::recording::Recording;
+use crate::secrets::{self, Secret};
+use crate::template::{Slot, Template};
+use crate::written::{self, WrittenStep};
+use crate::{Error, har};
+
+/// The requests of one user, in their order.
+#[derive(Clone, Debug)]
+pub struct Flow {
+    name: String,
+    pub(crate) plan: Plan,
+    /// `None` for a written flow.
+    pub(crate) recording: Option<Arc<Recording>>,
+    secrets: Vec<Secret>,
+}
+
+/// One request of a flow.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Step {
+    pub(crate) label: String,
+    pub(crate) method: String,
+    pub(crate) target: Template,
+    pub(crate) headers: Vec<(String, Template)>,
+    /// The cookies that no answer has set.
+    pub(crate) cookies: Vec<(String, Template)>,
+    pub(crate) body: Template,
+    pub(crate) expected: Expected,
+}
+
+impl Flow {
+    /// Reads a HAR file. Static files, preflights, streams and other hosts are left out.
+    pub fn from_har(name: &str, text: &str) -> Result<Self, Error> {
+        let exchanges = har::read(text)?;
+        let secrets = secrets::find(&exchanges);
+        let recording = Recording::of(exchanges)?;
+        let plan = bind::plan(&recording, Guess::ALL[0]);
+        Ok(Self { name: name.to_owned(), plan, recording: Some(Arc::new(recording)), secrets })
+    }
+
+    /// Makes a flow of the steps that a manifest spells out.
+    pub fn written(name: &str, steps: Vec<WrittenStep>) -> Result<Self, Error> {
+        let plan = written::plan(steps)?;
+        Ok(Self { name: name.to_owned(), plan, recording: None, secrets: Vec::new() })
+    }
+
+    /// The name that the flow was given.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// At least one step. All variants of a flow have the same number of steps, with the same labels.
+    pub fn steps(&self) -> &[Step] {
+        &self.plan.steps
+    }
+
+    /// The places of passwords and tokens in the file, also in entries that are no steps.
+    pub fn secrets(&self) -> &[Secret] {
+        &self.secrets
+    }
+
+    /// The origins whose requests were left out, such as `https://example.org`.
+    pub fn other_origins(&self) -> &[String] {
+        self.recording.as_ref().map_or(&[], |recording| &recording.other_origins)
+    }
+
+    /// The distinct readings of the recording, the most probable first. That one is the flow as it was read.
+    ///
+    /// A recording does not show whether an e-mail address must exist or must be new, so the caller tries them in order.
+    pub fn variants(&self) -> Vec<Self> {
+        let Some(recording) = &self.recording else { return vec![self.clone()] };
+        let mut variants: Vec<Self> = Vec::new();
+        for guess in Guess::ALL {
+            let plan = bind::plan(recording, guess);
+            if variants.iter().all(|variant| variant.plan != plan) {
+                variants.push(Self { plan, ..self.clone() });
+            }
+        }
+        variants
+    }
+}
+
+impl Step {
+    /// The method and the route, such as `POST /checks/{id}/pause/`.
+    pub fn label(&self) -> &str {
+        &self.label
+    }
+
+    /// Whether the method is `GET` or `HEAD`.
+    pub fn is_read(&self) -> bool {
+        ["GET", "HEAD"].contains(&self.method.as_str())
+    }
+
+    pub(crate) fn slots(&self) -> impl Iterator<Item = &Slot> {
+        let named = self.headers.iter().chain(&self.cookies).map(|(_, template)| template);
+        [&self.target, &self.body].into_iter().chain(named).flat_map(Template::slots)
+    }
+
+    pub(crate) fn slots_mut(&mut self) -> impl Iterator<Item = &mut Slot> {
+        let named = self.headers.iter_mut().chain(&mut self.cookies).map(|(_, template)| template);
+        [&mut self.target, &mut self.body].into_iter().chain(named).flat_map(Template::slots_mut)
+    }
+}

@@ -1,0 +1,137 @@
+//! The form of an answer: what stays the same when its values change.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use crate::json::is_id_as_key;
+use crate::words::is_id;
+use crate::{Headers, header, url};
+
+/// The status, the kind of content, the keys and types of JSON, and the route of a redirect.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Form {
+    status: u16,
+    /// The media type, or `None` if the body is empty.
+    content: Option<String>,
+    json: Option<Shape>,
+    redirect: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Shape {
+    /// A null, or the elements of a list that is empty or has several types.
+    Unknown,
+    Scalar(&'static str),
+    /// What all elements have in common.
+    List(Box<Shape>),
+    Object(BTreeMap<String, Shape>),
+}
+
+impl Form {
+    /// The body is not compressed.
+    pub fn of(status: u16, headers: &Headers, body: &[u8]) -> Self {
+        let kind = header(headers, "content-type").and_then(|kind| kind.split(';').next());
+        let kind = kind.unwrap_or("content").trim().to_ascii_lowercase();
+        let redirect = header(headers, "location").filter(|_| (300..400).contains(&status));
+        let json = serde_json::from_slice::<Value>(body).ok();
+        let json = json.filter(|json| kind.contains("json") || json.is_object() || json.is_array());
+        Self {
+            status,
+            json: json.as_ref().map(Shape::of),
+            content: (!body.is_empty()).then_some(kind),
+            redirect: redirect.map(|place| url::path(place).to_owned()),
+        }
+    }
+
+    /// Describes the first part of the fault-free form that this one lacks. Lists may be empty, and values null.
+    pub fn lacks(&self, fault_free: &Self) -> Option<String> {
+        if self.status != fault_free.status {
+            return Some(format!("status {} instead of {}", self.status, fault_free.status));
+        }
+        if let Some(expected) = &fault_free.redirect {
+            let given = self.redirect.as_deref().unwrap_or("nowhere");
+            let (new, old) = (url::segments(given), url::segments(expected));
+            // Fresh values keep their length, and a random id may lack digits.
+            let fits =
+                |(new, old): (&String, &String)| new.len() == old.len() || is_id(new) && is_id(old);
+            let is_same = new.len() == old.len() && new.iter().zip(&old).all(fits);
+            let (given, expected) = (url::route(given), url::route(expected));
+            return (!is_same).then(|| format!("a redirect to {given} instead of {expected}"));
+        }
+        let expected = fault_free.content.as_ref()?;
+        match (&self.content, &self.json, &fault_free.json) {
+            (None, ..) => Some(format!("an empty body instead of {expected}")),
+            (Some(given), ..) if given != expected => {
+                Some(format!("{given} instead of {expected}"))
+            }
+            (_, None, Some(_)) => Some("a body that is not valid JSON".to_owned()),
+            (_, Some(Shape::Unknown), Some(Shape::Object(_) | Shape::List(_))) => {
+                Some("null instead of the whole answer".to_owned())
+            }
+            (_, Some(given), Some(expected)) => given.lacks(expected, ""),
+            (_, _, None) => None,
+        }
+    }
+}
+
+impl Shape {
+    fn of(value: &Value) -> Self {
+        match value {
+            Value::Null => Self::Unknown,
+            Value::Bool(_) => Self::Scalar("a boolean"),
+            Value::Number(_) => Self::Scalar("a number"),
+            Value::String(_) => Self::Scalar("a string"),
+            Value::Array(list) => Self::List(Box::new(
+                list.iter().map(Self::of).reduce(Self::common).unwrap_or(Self::Unknown),
+            )),
+            Value::Object(object) => Self::Object(
+                (object.iter().filter(|(key, _)| !is_id_as_key(key)))
+                    .map(|(key, value)| (key.clone(), Self::of(value)))
+                    .collect(),
+            ),
+        }
+    }
+
+    fn common(self, other: Self) -> Self {
+        match (self, other) {
+            (Self::List(a), Self::List(b)) => Self::List(Box::new(a.common(*b))),
+            (Self::Object(a), Self::Object(mut b)) => Self::Object(
+                a.into_iter()
+                    .filter_map(|(key, a)| b.remove(&key).map(|b| (key, a.common(b))))
+                    .collect(),
+            ),
+            (a, b) if a == b => a,
+            _ => Self::Unknown,
+        }
+    }
+
+    fn name(&self) -> &'static str {
+        match self {
+            Self::Unknown => "null",
+            Self::Scalar(name) => name,
+            Self::List(_) => "a list",
+            Self::Object(_) => "an object",
+        }
+    }
+
+    fn lacks(&self, expected: &Self, path: &str) -> Option<String> {
+        let below =
+            |key: &str| if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };
+        match (self, expected) {
+            (Self::Unknown, _) | (_, Self::Unknown) => None,
+            (Self::List(given), Self::List(expected)) => given.lacks(expected, &below("*")),
+            (Self::Object(given), Self::Object(expected)) => {
+                expected.iter().find_map(|(key, expected)| match given.get(key) {
+                    Some(given) => given.lacks(expected, &below(key)),
+                    // Some encoders leave out nulls.
+                    None if *expected == Self::Unknown => None,
+                    None => Some(format!("JSON without `{}`", below(key))),
+                })
+            }
+            _ if self == expected => None,
+            _ if path.is_empty() => Some(format!("{} instead of {}", self.name(), expected.name())),
+            _ => Some(format!("{} instead of {} at `{path}`", self.name(), expected.name())),
+        }
+    }
+}

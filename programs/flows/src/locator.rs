@@ -1,0 +1,255 @@
+//! Describes the place of a value in an answer, so that another answer yields its counterpart.
+
+use std::ops::Range;
+
+use crate::document::Document;
+use crate::json::ANY;
+use crate::words::{is_id, is_number, is_uuid, noun, occurrences};
+use crate::{header, url};
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Locator {
+    /// The values at a path of JSON, in which lists have no index.
+    Json(Vec<String>),
+    /// The path of a written placeholder, or else the name of a header or field.
+    Written(String),
+    Header(String),
+    Field(String),
+    /// A segment of the links with this route, in which `None` is any segment.
+    Segment {
+        in_location: bool,
+        route: Vec<Option<String>>,
+        index: usize,
+    },
+    /// A parameter in the queries of links.
+    Parameter {
+        in_location: bool,
+        name: String,
+    },
+    /// The text after `before`, up to the first character that no token has.
+    Text {
+        before: String,
+        end: Option<char>,
+    },
+}
+
+/// A value that a locator has found.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Found {
+    pub value: String,
+    /// Whether the value is JSON other than a string.
+    pub is_bare: bool,
+    pub at: usize,
+    pub element: Option<Range<usize>>,
+}
+
+impl Found {
+    pub(crate) fn text(value: &str, at: usize) -> Self {
+        Self { value: value.to_owned(), at, ..Self::default() }
+    }
+}
+
+/// A place at which a recorded answer holds a value.
+pub(crate) struct Offer {
+    pub locator: Locator,
+    /// The name of the value, if it has one.
+    pub key: String,
+    /// The kinds of object to which the value may belong.
+    pub nouns: Vec<String>,
+}
+
+fn links<'a>(document: &'a Document, in_location: bool) -> Vec<(&'a str, Found)> {
+    if in_location {
+        return Vec::from_iter(document.location().map(|url| (url, Found::default())));
+    }
+    let place = |at, element| Found { at, element, ..Found::default() };
+    document.links.iter().map(|link| (&*link.url, place(link.at, link.element.clone()))).collect()
+}
+
+impl Locator {
+    /// All values at this place that look like `recorded`.
+    pub(crate) fn find(&self, document: &Document, recorded: &str) -> Vec<Found> {
+        let mut found = self.find_any(document);
+        found.retain(|found| !found.value.is_empty() && !(found.is_bare && found.value == "null"));
+        if matches!(self, Self::Segment { .. } | Self::Text { .. }) {
+            // `/items/new` is no counterpart of `/items/7`.
+            let look = |text| (is_number(text), is_uuid(text));
+            let mut alike = found.clone();
+            alike
+                .retain(|found| (is_number(&found.value), is_uuid(&found.value)) == look(recorded));
+            if !alike.is_empty() || look(recorded) != (false, false) && found.len() > 1 {
+                return alike;
+            }
+            found.retain(|found| is_id(&found.value) || !is_id(recorded));
+        }
+        found
+    }
+
+    fn find_any(&self, document: &Document) -> Vec<Found> {
+        match self {
+            Self::Json(path) => (document.leaves.iter().filter(|leaf| leaf.path == *path))
+                .map(|leaf| Found {
+                    value: leaf.value.clone(),
+                    is_bare: !leaf.is_string,
+                    at: leaf.span.start,
+                    element: leaf.element.clone(),
+                })
+                .collect(),
+            Self::Written(path) => at_path(document.text, path).map_or_else(
+                || {
+                    let places = [Self::Field(path.clone()), Self::Header(path.clone())];
+                    places.iter().flat_map(|place| place.find_any(document)).collect()
+                },
+                |found| vec![found],
+            ),
+            Self::Header(name) => Vec::from_iter(
+                header(document.headers, name).map(|value| Found::text(without_scheme(value), 0)),
+            ),
+            Self::Field(name) => (document.fields.iter().filter(|field| field.name == *name))
+                .map(|field| Found::text(&field.value, field.at))
+                .collect(),
+            Self::Segment { in_location, route, index } => (links(document, *in_location)
+                .into_iter())
+            .filter_map(|(link, place)| {
+                let mut segments = url::segments(link);
+                let fits = segments.len() == route.len()
+                    && (route.iter().zip(&segments))
+                        .all(|(wanted, given)| wanted.as_ref().is_none_or(|w| w == given));
+                fits.then(|| Found { value: segments.swap_remove(*index), ..place })
+            })
+            .collect(),
+            Self::Parameter { in_location, name } => (links(document, *in_location).into_iter())
+                .filter_map(|(link, place)| {
+                    let (_, value) = url::parameters(link).find(|(key, _)| key == name)?;
+                    Some(Found { value, ..place })
+                })
+                .collect(),
+            Self::Text { before, end } => {
+                let text = document.text;
+                let starts: Vec<usize> = match before.as_str() {
+                    "" => vec![0],
+                    _ => text.match_indices(before).map(|(at, _)| at + before.len()).collect(),
+                };
+                let ends = |c: char| Some(c) == *end || c.is_whitespace() || "\"'<>".contains(c);
+                let token = |at: usize| text[at..].split(ends).next().unwrap_or_default();
+                starts.into_iter().map(|at| Found::text(token(at), at)).collect()
+            }
+        }
+    }
+
+    /// Names the value for a message.
+    pub(crate) fn describe(&self) -> String {
+        match self {
+            Self::Json(path) => format!("`{}`", path.join(".")),
+            Self::Written(path) => format!("`{path}`"),
+            Self::Header(name) => format!("the header `{name}`"),
+            Self::Field(name) => format!("the field `{name}`"),
+            Self::Segment { route, .. } => {
+                let route: Vec<_> = route.iter().map(|s| s.as_deref().unwrap_or("{id}")).collect();
+                format!("the link to /{}", route.join("/"))
+            }
+            Self::Parameter { name, .. } => format!("a link with the parameter `{name}`"),
+            Self::Text { before, .. } => format!("the value after `{}`", before.trim()),
+        }
+    }
+}
+
+fn at_path(text: &str, path: &str) -> Option<Found> {
+    let root: serde_json::Value = serde_json::from_str(text).ok()?;
+    let value = path.split('.').try_fold(&root, |value, key| match value.as_array() {
+        Some(list) => list.get(key.parse::<usize>().ok()?),
+        None => value.get(key),
+    })?;
+    Some(match value.as_str() {
+        Some(text) => Found::text(text, 0),
+        None => Found { value: value.to_string(), is_bare: true, ..Found::default() },
+    })
+}
+
+fn without_scheme(value: &str) -> &str {
+    value.strip_prefix("Bearer ").unwrap_or(value)
+}
+
+/// The places of `value` in a recorded answer, the most dependable first.
+///
+/// `subject` is the noun of the request's path. `varies` tells the segments of links that differ between replays.
+pub(crate) fn offers(
+    document: &Document,
+    value: &str,
+    subject: Option<&String>,
+    varies: &dyn Fn(&str) -> bool,
+) -> Vec<Offer> {
+    let mut offers = link_offers(document, true, value, varies);
+    let mut leaves: Vec<_> = document.leaves.iter().filter(|leaf| leaf.value == value).collect();
+    leaves.sort_by_key(|leaf| (leaf.element.is_some(), leaf.path.len()));
+    for leaf in leaves {
+        // In `{"data": {"id": 7}}` only the request's path says what the id is of.
+        let wrappers = [ANY, "data", "result", "results", "items", "node", "edges", "attributes"];
+        let mut keys = leaf.path.iter().rev().filter(|key| !wrappers.contains(&key.as_str()));
+        let owner = keys.find_map(|key| noun(key)).or_else(|| subject.cloned());
+        let mut nouns = Vec::from_iter(owner);
+        nouns.extend(leaf.path.iter().any(|key| key == "items").then(|| "item".to_owned()));
+        offers.push(Offer {
+            locator: Locator::Json(leaf.path.clone()),
+            key: leaf.key().into(),
+            nouns,
+        });
+    }
+    for field in document.fields.iter().filter(|field| field.value == value) {
+        let (key, nouns) = (field.name.clone(), Vec::from_iter(noun(&field.name)));
+        offers.push(Offer { locator: Locator::Field(key.clone()), key, nouns });
+    }
+    offers.extend(link_offers(document, false, value, varies));
+    for (name, _) in document.headers.iter().filter(|(_, given)| without_scheme(given) == value) {
+        offers.push(Offer {
+            locator: Locator::Header(name.clone()),
+            key: name.clone(),
+            nouns: vec![],
+        });
+    }
+    offers
+}
+
+fn link_offers(
+    document: &Document,
+    in_location: bool,
+    value: &str,
+    varies: &dyn Fn(&str) -> bool,
+) -> Vec<Offer> {
+    let mut offers = Vec::new();
+    for (link, _) in links(document, in_location) {
+        if !link.contains(value) && !link.contains(['%', '+']) {
+            continue;
+        }
+        let segments = url::segments(link);
+        for index in (0..segments.len()).filter(|&i| segments[i] == value && varies(value)) {
+            let route: Vec<_> = segments.iter().map(|s| (!varies(s)).then(|| s.clone())).collect();
+            let nouns =
+                Vec::from_iter(route[..index].iter().flatten().last().and_then(|s| noun(s)));
+            let locator = Locator::Segment { in_location, route, index };
+            offers.push(Offer { locator, key: "id".into(), nouns });
+        }
+        for (name, _) in url::parameters(link).filter(|(_, given)| given == value) {
+            let (key, nouns) = (name.clone(), Vec::from_iter(noun(&name)));
+            offers.push(Offer { locator: Locator::Parameter { in_location, name }, key, nouns });
+        }
+    }
+    offers
+}
+
+/// Locates a token by the text before it, as in a script or a plain answer.
+pub(crate) fn in_text(document: &Document, value: &str) -> Option<Locator> {
+    let text = document.text;
+    occurrences(text, value).take(8).find_map(|at| {
+        // Digits belong to other ids or to times, which differ between replays.
+        let stable = text[..at].chars().rev().take(24).take_while(|c| !c.is_ascii_digit());
+        let before = &text[at - stable.map(char::len_utf8).sum::<usize>()..at];
+        let before = match before.len() < at {
+            true => before.trim_start_matches(char::is_alphanumeric),
+            false => before,
+        };
+        let before = before.rfind('<').map_or(before, |tag| &before[tag..]).to_owned();
+        let locator = Locator::Text { before, end: text[at + value.len()..].chars().next() };
+        locator.find(document, value).iter().any(|found| found.value == value).then_some(locator)
+    })
+}

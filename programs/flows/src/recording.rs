@@ -1,0 +1,197 @@
+//! Selects the entries of a recording that are steps, and turns each into a request with slots.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::expected::Expected;
+use crate::flow::Step;
+use crate::har::{Exchange, is_token};
+use crate::template::{Encoding, Piece, Place, Template};
+use crate::{Error, cookies, header, url};
+
+const MAX_STEPS: usize = 1000;
+
+/// The requests to the application.
+#[derive(Debug)]
+pub(crate) struct Recording {
+    pub exchanges: Vec<Exchange>,
+    /// For each exchange, the request without any replacement.
+    pub steps: Vec<Step>,
+    pub other_origins: Vec<String>,
+}
+
+impl Recording {
+    pub(crate) fn of(mut all: Vec<Exchange>) -> Result<Self, Error> {
+        all.retain(is_step);
+        let origin = application(&all).ok_or_else(|| {
+            Error(
+                "the recording has no answered request other than for static files. \
+                 Start to record before you open the application, and keep the log across pages"
+                    .into(),
+            )
+        })?;
+        let (own, others): (Vec<_>, Vec<_>) = all.into_iter().partition(|e| e.origin == origin);
+        let other_origins = BTreeSet::from_iter(others.into_iter().map(|other| other.origin));
+        let (mut exchanges, mut steps) = (Vec::new(), Vec::new());
+        let mut own = own.into_iter().peekable();
+        let mut set_cookies = BTreeSet::new();
+        while let Some(mut exchange) = own.next() {
+            // Repetitions of a read are one step, which waits for the last answer.
+            let mut first = None;
+            while let Some(next) = own.next_if(|next| repeats(&exchange, next)) {
+                if next.status != 304 {
+                    first.get_or_insert(std::mem::replace(&mut exchange, next));
+                }
+            }
+            set_cookies.extend(first.iter().flat_map(cookies_set));
+            steps.push(step(&exchange, Expected::of(&exchange, first.as_ref()), &set_cookies)?);
+            set_cookies.extend(cookies_set(&exchange));
+            exchanges.push(exchange);
+        }
+        if steps.len() > MAX_STEPS {
+            return Err(Error(format!(
+                "the recording has {} steps, and a flow may have {MAX_STEPS}. Record shorter flows",
+                steps.len()
+            )));
+        }
+        Ok(Self { exchanges, steps, other_origins: other_origins.into_iter().collect() })
+    }
+}
+
+fn repeats(exchange: &Exchange, next: &Exchange) -> bool {
+    // A parameter such as `_=1700000000` only evades caches.
+    let parameters = |target| url::parameters(target).filter(|(name, _)| name != "_");
+    exchange.is_read()
+        && next.method == exchange.method
+        && !(300..400).contains(&exchange.status)
+        // A read that creates is no poll.
+        && exchange.status != 201
+        && url::path(&next.target) == url::path(&exchange.target)
+        && parameters(&next.target).eq(parameters(&exchange.target))
+}
+
+fn cookies_set(exchange: &Exchange) -> Vec<String> {
+    let mut jar = cookies::Jar::default();
+    jar.update(&exchange.target, &exchange.answer_headers);
+    jar.all().map(|(name, _)| name.to_owned()).collect()
+}
+
+fn is_step(exchange: &Exchange) -> bool {
+    const RESOURCES: [&str; 8] =
+        ["stylesheet", "style", "script", "image", "font", "media", "manifest", "websocket"];
+    const TYPES: [&str; 7] =
+        ["image/", "font", "audio/", "video/", "text/css", "javascript", "application/wasm"];
+    const EXTENSIONS: [&str; 13] = [
+        "css", "js", "mjs", "map", "ico", "png", "jpg", "gif", "svg", "webp", "woff", "woff2",
+        "ttf",
+    ];
+    let path = url::path(&exchange.target);
+    let is_static = RESOURCES.contains(&exchange.resource.as_str())
+        || TYPES.iter().any(|kind| exchange.answer_type.contains(kind))
+        || path.rsplit_once('.').is_some_and(|(_, end)| EXTENSIONS.contains(&end))
+        || path.starts_with("/.well-known/appspecific/");
+    let is_stream = exchange.answer_type.contains("event-stream")
+        || url::parameters(&exchange.target).any(|(name, _)| name == "EIO");
+    let is_preflight = header(&exchange.headers, "access-control-request-method").is_some()
+        || exchange.resource == "preflight";
+    !exchange.origin.is_empty()
+        && exchange.status >= 200
+        && !(is_stream || is_preflight || is_static && exchange.is_read())
+}
+
+/// The origin with the most writes on the site of the first request. A page and its API often have different ports.
+fn application(exchanges: &[Exchange]) -> Option<String> {
+    fn site(origin: &str) -> Vec<&str> {
+        let authority = origin.rsplit('/').next().unwrap_or(origin);
+        match authority.rsplit_once(':').map_or(authority, |(host, _)| host) {
+            "127.0.0.1" | "[::1]" => vec!["localhost"],
+            host => host.rsplit('.').take(2).collect(),
+        }
+    }
+    let is_local = |exchange: &&Exchange| site(&exchange.origin)[0] == "localhost";
+    let first = site(&exchanges.iter().find(is_local).or(exchanges.first())?.origin);
+    let mut counts = BTreeMap::<&str, (usize, usize)>::new();
+    for exchange in exchanges.iter().filter(|exchange| site(&exchange.origin) == first) {
+        let (writes, all) = counts.entry(&exchange.origin).or_default();
+        *writes += usize::from(!exchange.is_read());
+        *all += 1;
+    }
+    counts.into_iter().max_by_key(|(_, count)| *count).map(|(origin, _)| origin.to_owned())
+}
+
+/// Whether a header describes the recorded connection or the browser's cache, and not the request.
+fn is_dropped(name: &str) -> bool {
+    const DROPPED: [&str; 14] = [
+        "host",
+        "cookie",
+        "connection",
+        "keep-alive",
+        "content-length",
+        "transfer-encoding",
+        "te",
+        "expect",
+        "upgrade",
+        "accept-encoding",
+        "if-modified-since",
+        "priority",
+        "http2-settings",
+        "upgrade-insecure-requests",
+    ];
+    DROPPED.contains(&name) || name.starts_with("sec-") || name.starts_with("proxy-")
+}
+
+pub(crate) fn origin_template() -> Template {
+    let mut template = Template::single(Place::Referer, "", "", Encoding::Plain);
+    template.slots_mut().for_each(|slot| slot.pieces = vec![Piece::Origin]);
+    template
+}
+
+pub(crate) fn header_template(name: &str, value: &str) -> Template {
+    let mut template = Template::default();
+    match (name.to_ascii_lowercase().as_str(), value.split_once(' ')) {
+        ("origin", _) => template = origin_template(),
+        ("referer", _) => {
+            template = origin_template();
+            template.push_target(url::split_origin(value).1, [Place::Referer; 2]);
+        }
+        ("user-agent" | "content-type" | "accept" | "accept-language", _) => template.push(value),
+        (_, Some((scheme, token))) if name.to_ascii_lowercase().ends_with("authorization") => {
+            let is_basic = scheme.eq_ignore_ascii_case("basic");
+            template.push(&value[..=scheme.len()]);
+            let encoding = if is_basic { Encoding::Base64 } else { Encoding::Plain };
+            template.push_slot(Place::Header, name, token, encoding);
+        }
+        _ => template.push_slot(Place::Header, name, value, Encoding::Plain),
+    }
+    template
+}
+
+fn step(
+    exchange: &Exchange,
+    expected: Expected,
+    set_cookies: &BTreeSet<String>,
+) -> Result<Step, Error> {
+    let label = format!("{} {}", exchange.method, url::route(&exchange.target));
+    let body = exchange.body.clone().ok_or_else(|| {
+        Error(format!(
+            "entry {} ({label}): the recording lacks the body of the request. \
+             Record the flow with `stormglass record`, which keeps all bodies",
+            exchange.entry
+        ))
+    })?;
+    let mut target = Template::default();
+    target.push_target(&exchange.target, [Place::Path, Place::Query]);
+    let is_kept = |name: &str| {
+        let name = name.to_ascii_lowercase();
+        is_token(&name) && !is_dropped(&name) && !(exchange.is_read() && name == "if-none-match")
+    };
+    let headers = (exchange.headers.iter().filter(|(name, _)| is_kept(name)))
+        .map(|(name, value)| (name.clone(), header_template(name, value)));
+    // A script has set these cookies, or they are older than the recording.
+    let cookies = cookies::sent(&exchange.headers)
+        .filter(|(name, _)| !set_cookies.contains(*name))
+        .map(|(name, raw)| {
+            (name.into(), Template::single(Place::Cookie, name, raw, Encoding::Percent))
+        });
+    let (headers, cookies) = (headers.collect(), cookies.collect());
+    Ok(Step { label, method: exchange.method.clone(), target, headers, cookies, body, expected })
+}

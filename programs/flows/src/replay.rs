@@ -1,0 +1,221 @@
+//! One pass through a flow.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::cookies::Jar;
+use crate::csrf::{self, Tokens};
+use crate::document::Document;
+use crate::expected::Difference;
+use crate::flow::{Flow, Step};
+use crate::fresh::fresh;
+use crate::locator::Found;
+use crate::source::Choice;
+use crate::template::{Piece, Slot, Template};
+use crate::{Headers, header, url};
+
+/// How long a step waits for a polled answer.
+const POLLING_LIMIT: Duration = Duration::from_secs(120);
+const FIRST_PAUSE: Duration = Duration::from_millis(250);
+const LONGEST_PAUSE: Duration = Duration::from_secs(10);
+
+/// The state of one user who goes through a flow.
+#[derive(Clone, Debug)]
+pub struct Replay {
+    flow: Arc<Flow>,
+    number: u64,
+    step: usize,
+    /// The sum of the current step's pauses.
+    waited: Duration,
+    jar: Jar,
+    tokens: Tokens,
+    /// The values of the flow's sources, by index.
+    taken: BTreeMap<usize, Found>,
+    /// For sources that take a new value, the values that existed before.
+    old: BTreeMap<usize, Vec<String>>,
+}
+
+/// A request of HTTP/1.1.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Request {
+    /// Such as `POST`.
+    pub method: String,
+    /// The path with its query.
+    pub target: String,
+    /// All headers, including `Host`, and `Content-Length` if the request needs it.
+    pub headers: Vec<(String, String)>,
+    /// Empty if the request has no body.
+    pub body: Vec<u8>,
+}
+
+/// What an answer means for a replay.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Progress {
+    /// The answer is as recorded, and the replay has advanced.
+    Next,
+    /// A polled answer has not yet come. Send the request again after this pause.
+    Again(Duration),
+    /// The replay stays at its step.
+    Differs(Difference),
+}
+
+impl Replay {
+    /// Begins at the first step. Replays with different numbers have different fresh values.
+    pub fn new(flow: Arc<Flow>, number: u64) -> Self {
+        let (jar, tokens, taken, old) = Default::default();
+        Self { flow, number, step: 0, waited: Duration::ZERO, jar, tokens, taken, old }
+    }
+
+    /// The flow that is replayed.
+    pub fn flow(&self) -> &Arc<Flow> {
+        &self.flow
+    }
+
+    /// The index of the current step, or `None` at the end.
+    pub fn step(&self) -> Option<usize> {
+        (self.step < self.flow.steps().len()).then_some(self.step)
+    }
+
+    /// The fresh values of all steps, in the same order for each replay of the flow.
+    pub fn fresh_values(&self) -> Vec<String> {
+        self.flow.plan.typed.iter().map(|typed| fresh(typed, self.number)).collect()
+    }
+
+    /// The current step's request to a host and port. It is the same until the replay advances.
+    ///
+    /// # Panics
+    /// If the replay has ended.
+    pub fn request(&self, authority: &str) -> Request {
+        let step = &self.flow.steps()[self.step];
+        let fill = |slot: &Slot, piece: &Piece| self.fill(slot, piece, authority);
+        // A value from an answer must not add lines to the head.
+        let line = |template: &Template| {
+            String::from_utf8_lossy(&template.render(&fill)).replace(['\r', '\n', '\0'], " ")
+        };
+        let target = url::encode_target(&line(&step.target));
+        let mut headers: Vec<_> = step.headers.iter().map(|(k, v)| (k.clone(), line(v))).collect();
+        if header(&headers, "host").is_none() {
+            headers.insert(0, ("Host".to_owned(), authority.to_owned()));
+        }
+        let stored = self.jar.sent_to(&target);
+        let own = step.cookies.iter().filter(|(name, _)| stored.iter().all(|(key, _)| key != name));
+        let cookies: Vec<String> = (stored.iter().map(|(name, value)| format!("{name}={value}")))
+            .chain(own.map(|(name, value)| format!("{name}={}", line(value))))
+            .collect();
+        if !cookies.is_empty() {
+            headers.push(("Cookie".to_owned(), cookies.join("; ").replace(['\r', '\n'], " ")));
+        }
+        let body = step.body.render(&fill);
+        let mut request = Request { method: step.method.clone(), target, headers, body };
+        if self.flow.recording.is_none() && !step.is_read() {
+            self.add_csrf_token(step, &mut request);
+        }
+        request.headers.retain(|(name, _)| !name.eq_ignore_ascii_case("content-length"));
+        if !request.body.is_empty() || !step.is_read() {
+            request.headers.push(("Content-Length".to_owned(), request.body.len().to_string()));
+        }
+        request
+    }
+
+    fn fill(&self, slot: &Slot, piece: &Piece, authority: &str) -> Found {
+        let text = match piece {
+            Piece::Taken(source) => return self.taken.get(source).cloned().unwrap_or_default(),
+            Piece::Text(text) => Some(text.clone()),
+            Piece::Fresh(recorded) => Some(fresh(recorded, self.number)),
+            Piece::Origin => Some(format!("http://{authority}")),
+            Piece::Csrf => self.tokens.get(slot.name(), &self.jar),
+            Piece::Cookie { name, is_decoded } => (self.jar.all().find(|(key, _)| key == name))
+                .map(|(_, value)| if *is_decoded { url::decode(value) } else { value.to_owned() }),
+        };
+        Found::text(text.as_ref().unwrap_or(&slot.value), 0)
+    }
+
+    /// Does for a written step what a page does for a user.
+    fn add_csrf_token(&self, step: &Step, request: &mut Request) {
+        if step.slots().any(|slot| csrf::is_key(slot.name())) {
+            return;
+        }
+        let kind = header(&request.headers, "content-type").unwrap_or_default();
+        match &self.tokens.input {
+            Some((name, token)) if kind.contains("x-www-form-urlencoded") => {
+                let separator = if request.body.is_empty() { "" } else { "&" };
+                let field = format!("{separator}{}={}", url::encode(name), url::encode(token));
+                request.body.extend(field.bytes());
+            }
+            _ => {
+                let token = self.tokens.header(&self.jar);
+                request.headers.extend(token.filter(|(_, token)| !token.contains(['\r', '\n'])));
+            }
+        }
+    }
+
+    /// Compares the answer to the current step with the recorded one. The body is not compressed.
+    pub fn answer(&mut self, status: u16, headers: &Headers, body: &[u8]) -> Progress {
+        let flow = Arc::clone(&self.flow);
+        let Some(step) = flow.steps().get(self.step) else { return Progress::Next };
+        let expected = &step.expected;
+        // The recording saw work in progress that this replay finds finished.
+        let is_early = step.is_read() && (status, expected.status) == (200, Some(202));
+        let text = String::from_utf8_lossy(body);
+        let document = Document::of(headers, &text);
+        let compared = match is_early {
+            true => Ok(()),
+            false => expected.compare(status, &document, &flow.plan.typed),
+        };
+        let Err(difference) = compared.and_then(|()| self.advance(&document)) else {
+            return Progress::Next;
+        };
+        let may_come = match difference {
+            Difference::Pending { .. } => true,
+            Difference::Status { .. } => {
+                step.is_read() && status == 202
+                    || expected.is_polled && (status < 300 || [404, 409, 425].contains(&status))
+            }
+            Difference::Missing { .. } | Difference::Redirect { .. } => expected.is_polled,
+        };
+        if !may_come || self.waited >= POLLING_LIMIT {
+            return Progress::Differs(difference);
+        }
+        let pause = self.waited.clamp(FIRST_PAUSE, LONGEST_PAUSE);
+        self.waited += pause;
+        Progress::Again(pause)
+    }
+
+    /// Like [`answer`](Self::answer), for a request that was repeated after an unknown outcome.
+    ///
+    /// The first attempt may have had its effect, so 200 is accepted in place of 201.
+    pub fn answer_to_retry(&mut self, status: u16, headers: &Headers, body: &[u8]) -> Progress {
+        let expected = self.flow.steps().get(self.step).and_then(|step| step.expected.status);
+        self.answer(
+            if (status, expected) == (200, Some(201)) { 201 } else { status },
+            headers,
+            body,
+        )
+    }
+
+    /// Keeps what later steps need from the answer. Changes nothing if a value is missing.
+    fn advance(&mut self, document: &Document) -> Result<(), Difference> {
+        let sources = self.flow.plan.sources.iter().enumerate();
+        let mut taken = Vec::new();
+        for (index, source) in sources.clone().filter(|(_, source)| source.step == self.step) {
+            let old = self.old.get(&index).map_or(&[][..], Vec::as_slice);
+            let found = source.take(document, self.number, old).ok_or_else(|| {
+                let (value, needed_by) = (source.locator.describe(), source.needed_by + 1);
+                Difference::Missing { value, needed_by }
+            })?;
+            taken.push((index, found));
+        }
+        for (index, source) in sources.filter(|(_, s)| s.choice == Choice::NewSince(self.step)) {
+            let found = source.locator.find(document, &source.recorded);
+            self.old.insert(index, found.into_iter().map(|found| found.value).collect());
+        }
+        let target = self.flow.steps()[self.step].target.render(&|s, p| self.fill(s, p, ""));
+        self.jar.update(&String::from_utf8_lossy(&target), document.headers);
+        self.tokens.update(document);
+        self.taken.extend(taken);
+        self.step += 1;
+        self.waited = Duration::ZERO;
+        Ok(())
+    }
+}

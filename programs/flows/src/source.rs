@@ -1,0 +1,114 @@
+//! Chooses a replay's own value where an answer has several at one place, as a list of everybody's items has.
+
+use crate::document::Document;
+use crate::fresh::fresh;
+use crate::locator::{Found, Locator};
+use crate::words::occurrences;
+
+/// A value that a request takes from an earlier answer.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Source {
+    /// The step whose answer has the value.
+    pub step: usize,
+    /// The first step that sends the value.
+    pub needed_by: usize,
+    pub locator: Locator,
+    pub recorded: String,
+    pub choice: Choice,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Choice {
+    /// The value in the element of a JSON list that holds this typed value.
+    Within(String),
+    /// The value next to an occurrence of a typed value in a page.
+    Beside { typed: String, occurrence: usize, is_before: bool },
+    /// A value that the answer of an earlier step did not yet have.
+    NewSince(usize),
+    /// The recorded value if it is there, or else the value at this position among the distinct ones.
+    Position(usize),
+}
+
+fn distinct(found: &[Found]) -> Vec<&Found> {
+    let mut seen = std::collections::BTreeSet::new();
+    found.iter().filter(|found| seen.insert(&found.value)).collect()
+}
+
+fn within<'a>(found: &'a [Found], text: &str, typed: &str) -> Option<&'a Found> {
+    let holds = |element| occurrences(&text[element], typed).next().is_some();
+    found.iter().find(|found| found.element.clone().is_some_and(holds))
+}
+
+fn beside(found: &[Found], at: usize, is_before: bool) -> Option<&Found> {
+    match is_before {
+        true => found.iter().rfind(|found| found.at <= at),
+        false => found.iter().find(|found| found.at > at),
+    }
+}
+
+impl Choice {
+    /// Finds the rule that picks `value` in a recorded answer.
+    ///
+    /// `typed` has the fresh values that were sent so far, the latest first. `earlier` is a step that read the same URL.
+    pub(crate) fn learn(
+        document: &Document,
+        locator: &Locator,
+        value: &str,
+        typed: &[&str],
+        earlier: Option<usize>,
+    ) -> Self {
+        let found = locator.find(document, value);
+        let is_it = |found: &&Found| found.value == value;
+        let position = Self::Position(distinct(&found).iter().position(is_it).unwrap_or(0));
+        let is_listed = match locator {
+            Locator::Header(_)
+            | Locator::Segment { in_location: true, .. }
+            | Locator::Parameter { in_location: true, .. } => false,
+            Locator::Field(name) => !crate::csrf::is_key(name),
+            _ => document.leaves.is_empty() || found.iter().any(|found| found.element.is_some()),
+        };
+        if !is_listed {
+            return position;
+        }
+        let mut nearest = None;
+        for &typed in typed {
+            if within(&found, document.text, typed).filter(is_it).is_some() {
+                return Self::Within(typed.into());
+            }
+            let places = occurrences(document.text, typed).filter(|_| document.leaves.is_empty());
+            for (occurrence, at) in places.enumerate() {
+                for is_before in [true, false] {
+                    let Some(found) = beside(&found, at, is_before).filter(is_it) else { continue };
+                    let distance = found.at.abs_diff(at);
+                    if nearest.as_ref().is_none_or(|(least, _)| distance < *least) {
+                        let typed = typed.into();
+                        nearest = Some((distance, Self::Beside { typed, occurrence, is_before }));
+                    }
+                }
+            }
+        }
+        nearest.map(|(_, choice)| choice).or(earlier.map(Self::NewSince)).unwrap_or(position)
+    }
+}
+
+impl Source {
+    /// Takes the value from a replay's answer. `old` has the values that [`Choice::NewSince`] excludes.
+    pub(crate) fn take(&self, document: &Document, number: u64, old: &[String]) -> Option<Found> {
+        let found = self.locator.find(document, &self.recorded);
+        match &self.choice {
+            Choice::Within(typed) => within(&found, document.text, &fresh(typed, number)),
+            Choice::Beside { typed, occurrence, is_before } => {
+                let typed = fresh(typed, number);
+                let at = occurrences(document.text, &typed).take(occurrence + 1).last()?;
+                beside(&found, at, *is_before)
+            }
+            Choice::NewSince(_) => found.iter().rfind(|found| !old.contains(&found.value)),
+            Choice::Position(position) => {
+                let found = distinct(&found);
+                let recorded = found.iter().find(|found| found.value == self.recorded);
+                recorded.or(found.get(*position)).or(found.last()).copied()
+            }
+        }
+        .cloned()
+    }
+}

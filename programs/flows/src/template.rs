@@ -1,0 +1,196 @@
+//! The parts of a request as constant bytes and slots. A slot is one value, which a replay may replace.
+
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+
+use crate::locator::Found;
+use crate::words::is_id;
+use crate::{json, url};
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Place {
+    Path,
+    Query,
+    Header,
+    Referer,
+    Cookie,
+    Body,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Encoding {
+    Plain,
+    Percent,
+    /// A whole URL, of which a request line takes the target.
+    Target,
+    Base64,
+    JsonString,
+    /// JSON of the type that the value had in its answer.
+    JsonValue,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Piece {
+    Text(String),
+    /// The fresh counterpart of this recorded value.
+    Fresh(String),
+    /// The value of the source with this index.
+    Taken(usize),
+    Cookie {
+        name: String,
+        is_decoded: bool,
+    },
+    /// The latest CSRF token.
+    Csrf,
+    /// The scheme and authority of the application.
+    Origin,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Slot {
+    pub place: Place,
+    /// The name of the value. In a path, it is the nearest earlier segment that is no id.
+    pub key: String,
+    /// The recorded value, decoded.
+    pub value: String,
+    pub encoding: Encoding,
+    /// What replaces the value. Without pieces, the recorded bytes are sent.
+    pub pieces: Vec<Piece>,
+    recorded: Vec<u8>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+enum Part {
+    Bytes(Vec<u8>),
+    Slot(Slot),
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Template(Vec<Part>);
+
+impl Template {
+    pub(crate) fn push(&mut self, bytes: impl AsRef<[u8]>) {
+        self.0.push(Part::Bytes(bytes.as_ref().to_vec()));
+    }
+
+    /// Adds a slot for the encoded text `raw`.
+    pub(crate) fn push_slot(&mut self, place: Place, key: &str, raw: &str, encoding: Encoding) {
+        let value = match encoding {
+            Encoding::Percent if matches!(place, Place::Query | Place::Body) => {
+                url::decode_form(raw)
+            }
+            Encoding::Percent => url::decode(raw),
+            Encoding::JsonString => serde_json::from_str(raw).unwrap_or_default(),
+            Encoding::Base64 => {
+                String::from_utf8_lossy(&BASE64_STANDARD.decode(raw).unwrap_or_default()).into()
+            }
+            Encoding::Plain | Encoding::Target | Encoding::JsonValue => raw.to_owned(),
+        };
+        let (key, recorded) = (key.to_owned(), raw.into());
+        self.0.push(Part::Slot(Slot { place, key, value, encoding, pieces: Vec::new(), recorded }));
+    }
+
+    pub(crate) fn single(place: Place, key: &str, raw: &str, encoding: Encoding) -> Self {
+        let mut template = Self::default();
+        template.push_slot(place, key, raw, encoding);
+        template
+    }
+
+    /// Adds a path with its query.
+    pub(crate) fn push_target(&mut self, target: &str, [in_path, in_query]: [Place; 2]) {
+        let (path, query) = url::split_query(target);
+        let mut key = "";
+        for segment in path.split('/').skip(1) {
+            let (stem, extension) = url::split_extension(segment);
+            self.push("/");
+            self.push_slot(in_path, key, stem, Encoding::Percent);
+            self.push(extension);
+            key = if is_id(stem) { key } else { stem };
+        }
+        if target.contains('?') {
+            self.push("?");
+            self.push_pairs(in_query, query);
+        }
+    }
+
+    /// Adds a query or a form.
+    pub(crate) fn push_pairs(&mut self, place: Place, pairs: &str) {
+        for (index, pair) in pairs.split('&').enumerate() {
+            self.push(if index == 0 { "" } else { "&" });
+            match pair.split_once('=') {
+                Some((key, raw)) => {
+                    self.push(&pair[..=key.len()]);
+                    self.push_slot(place, &url::decode_form(key), raw, Encoding::Percent);
+                }
+                None => self.push(pair),
+            }
+        }
+    }
+
+    pub(crate) fn json(text: &str) -> Option<Self> {
+        let (mut template, mut done) = (Self::default(), 0);
+        for leaf in json::leaves(text)? {
+            let encoding = if leaf.is_string { Encoding::JsonString } else { Encoding::JsonValue };
+            // The parent tells what the id in `{"project": {"id": 7}}` is of.
+            let keys: Vec<_> = leaf.path.iter().filter(|key| *key != json::ANY).cloned().collect();
+            let key = keys[keys.len().saturating_sub(2)..].join(".");
+            template.push(&text[done..leaf.span.start]);
+            template.push_slot(Place::Body, &key, &text[leaf.span.clone()], encoding);
+            done = leaf.span.end;
+        }
+        template.push(&text[done..]);
+        Some(template)
+    }
+
+    pub(crate) fn slots(&self) -> impl Iterator<Item = &Slot> {
+        self.0.iter().filter_map(|part| match part {
+            Part::Slot(slot) => Some(slot),
+            Part::Bytes(_) => None,
+        })
+    }
+
+    pub(crate) fn slots_mut(&mut self) -> impl Iterator<Item = &mut Slot> {
+        self.0.iter_mut().filter_map(|part| match part {
+            Part::Slot(slot) => Some(slot),
+            Part::Bytes(_) => None,
+        })
+    }
+
+    pub(crate) fn render(&self, fill: &dyn Fn(&Slot, &Piece) -> Found) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        for part in &self.0 {
+            match part {
+                Part::Bytes(constant) => bytes.extend(constant),
+                Part::Slot(slot) => bytes.extend(slot.render(fill)),
+            }
+        }
+        bytes
+    }
+}
+
+impl Slot {
+    /// The key without its parent in JSON.
+    pub(crate) fn name(&self) -> &str {
+        self.key.rsplit('.').next().unwrap_or_default()
+    }
+
+    fn render(&self, fill: &dyn Fn(&Slot, &Piece) -> Found) -> Vec<u8> {
+        let filled: Vec<Found> = self.pieces.iter().map(|piece| fill(self, piece)).collect();
+        let text: String = filled.iter().map(|found| found.value.as_str()).collect();
+        if filled.is_empty() || text == self.value {
+            return self.recorded.clone();
+        }
+        let was_number = crate::words::is_number(&self.value) && text.parse::<u64>().is_ok();
+        match self.encoding {
+            Encoding::Plain => text,
+            Encoding::Percent => url::encode(&text),
+            Encoding::Target => url::split_origin(&text).1.to_owned(),
+            Encoding::Base64 => BASE64_STANDARD.encode(text),
+            Encoding::JsonValue if was_number || matches!(&filled[..], [one] if one.is_bare) => {
+                text
+            }
+            Encoding::JsonString | Encoding::JsonValue => serde_json::Value::from(text).to_string(),
+        }
+        .into_bytes()
+    }
+}

@@ -1,0 +1,169 @@
+//! Guesses which of the values that the user has typed must be fresh in each replay.
+
+use std::collections::BTreeSet;
+
+use crate::document::Document;
+use crate::flow::Step;
+use crate::recording::Recording;
+use crate::template::{Encoding, Place, Slot};
+use crate::words::{
+    ends_with_any, is_email, is_id_key, is_password_key, is_uuid, letters, mentions, occurrences,
+    words,
+};
+use crate::{csrf, url};
+
+/// Which typed values are fresh. Each level includes those before it.
+#[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
+pub(crate) enum Freshness {
+    /// Idempotency keys, with which a second replay would only get the answer of the first.
+    Keys,
+    /// Also new accounts.
+    Accounts,
+    /// Also names, titles, slugs, e-mail addresses, and ids that the client has made.
+    Names,
+    /// Also any other text.
+    Texts,
+}
+
+/// A recorded value that is fresh in each replay.
+pub(crate) struct Typed {
+    pub value: String,
+    /// The step that first stores it.
+    pub step: usize,
+}
+
+/// `doubts_account` reverses the guess whether the first account is a seeded one or a new one.
+pub(crate) fn typed_values(
+    recording: &Recording,
+    documents: &[Document],
+    freshness: Freshness,
+    mut doubts_account: bool,
+) -> Vec<Typed> {
+    let mut typed = Vec::new();
+    let mut decided = BTreeSet::new();
+    for (index, (step, exchange)) in recording.steps.iter().zip(&recording.exchanges).enumerate() {
+        let last_segment = step.target.slots().filter(|slot| is_segment(slot)).last();
+        for slot in step.slots() {
+            let value = slot.value.as_str();
+            let is_name = last_segment.is_some_and(|last| std::ptr::eq(last, slot));
+            if slot.encoding == Encoding::JsonValue
+                || value.bytes().filter(u8::is_ascii_alphanumeric).count() < 3 && !is_email(value)
+                || decided.contains(&letters(value))
+            {
+                continue;
+            }
+            let needs = match slot.place {
+                Place::Header if mentions(&slot.key, &["idempotency", "requestid"]) => {
+                    Some(Freshness::Keys)
+                }
+                // The client chooses the name of what it creates.
+                Place::Path if is_name && exchange.method != "POST" && !slot.key.is_empty() => {
+                    match (exchange.status, exchange.method.as_str()) {
+                        (201, _) => Some(Freshness::Names),
+                        (_, "PUT") => Some(Freshness::Texts),
+                        _ => continue,
+                    }
+                }
+                Place::Body | Place::Query if !exchange.is_read() || exchange.status == 201 => {
+                    match account(slot, step, &exchange.target, exchange.status) {
+                        Some(is_new) => (is_new != std::mem::take(&mut doubts_account))
+                            .then_some(Freshness::Accounts),
+                        None => match needs(slot) {
+                            None => continue,
+                            needs => needs,
+                        },
+                    }
+                }
+                _ => continue,
+            };
+            // A sign-up page may show an example, but any other offered value is a choice or an id.
+            let is_offered = needs != Some(Freshness::Accounts)
+                && documents[..index].iter().any(|document| offers(document, value));
+            if needs.is_some_and(|needs| needs <= freshness) && !is_offered {
+                typed.push(Typed { value: value.to_owned(), step: index });
+                decided.insert(letters(value));
+            } else if needs.is_none() {
+                decided.insert(letters(value));
+            }
+        }
+    }
+    typed
+}
+
+fn is_segment(slot: &Slot) -> bool {
+    slot.place == Place::Path && !slot.value.is_empty()
+}
+
+fn offers(document: &Document, value: &str) -> bool {
+    document.leaves.iter().any(|leaf| leaf.value == value)
+        || document.fields.iter().any(|field| field.value == value)
+        || document.links.iter().any(|link| url::segments(&link.url).iter().any(|s| s == value))
+        || document.location().is_some_and(|place| place.contains(value))
+        || value.len() >= 16
+            && !value.contains(' ')
+            && occurrences(document.text, value).count() > 0
+}
+
+/// If the slot names an account, tells whether the request seems to create that account.
+fn account(slot: &Slot, step: &Step, target: &str, status: u16) -> Option<bool> {
+    const NAMES: [&str; 8] =
+        ["email", "mail", "username", "user", "login", "identity", "identifier", "account"];
+    let passwords = step.body.slots().filter(|slot| is_password_key(slot.name())).count();
+    let path = url::path(target);
+    let says = |parts| mentions(path, parts);
+    let is_sign_up = says(&["signup", "regist", "join", "create", "install", "setup"]);
+    let is_login = says(&["login", "signin", "logon", "session", "token", "auth"]);
+    let is_name = is_email(&slot.value)
+        || ends_with_any(slot.name(), &NAMES)
+        || ["name", "username"].contains(&letters(slot.name()).as_str()) && passwords > 0;
+    (is_name && !is_password_key(slot.name()) && (passwords > 0 || is_sign_up || is_login))
+        .then_some(is_sign_up || passwords > 1 || !is_login && (status == 201 || says(&["user"])))
+}
+
+/// The level from which a field is fresh.
+fn needs(slot: &Slot) -> Option<Freshness> {
+    const NAMES: [&str; 12] = [
+        "name",
+        "title",
+        "slug",
+        "username",
+        "nickname",
+        "handle",
+        "label",
+        "subject",
+        "sku",
+        "reference",
+        "alias",
+        "identifier",
+    ];
+    let (name, value) = (slot.name(), slot.value.as_str());
+    if mentions(name, &["idempotency"]) {
+        return Some(Freshness::Keys);
+    }
+    // Fields such as `operationName` and `__typename` belong to a protocol.
+    if is_password_key(name) || csrf::is_key(name) || mentions(name, &["operation", "typename"]) {
+        return None;
+    }
+    let is_own_id =
+        is_id_key(name) && words(name).len() == 1 || mentions(name, &["client", "request"]);
+    if is_uuid(value) {
+        return Some(if is_own_id { Freshness::Names } else { Freshness::Texts });
+    }
+    // Numbers, dates, URLs and code have a syntax that a shift would break.
+    let is_text = value.bytes().filter(u8::is_ascii_alphabetic).count() * 2 > letters(value).len()
+        && !value.contains(['/', '{', '<'])
+        && !["true", "false", "null", "none"].contains(&letters(value).as_str());
+    if is_email(value)
+        || ends_with_any(name, &NAMES)
+            && (is_text || value.starts_with(char::is_alphabetic) && !value.contains('/'))
+    {
+        return Some(Freshness::Names);
+    }
+    let is_choice =
+        ends_with_any(name, &["type", "kind", "status", "state", "action", "method", "role"])
+            || mentions(
+                name,
+                &["token", "secret", "currency", "locale", "lang", "country", "scope"],
+            );
+    (is_text && !is_choice && !name.is_empty()).then_some(Freshness::Texts)
+}

@@ -1,0 +1,85 @@
+//! Guesses from the look of names and values. They shape requests, and the runtime tries each guess without faults.
+
+pub(crate) fn is_number(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+pub(crate) fn is_uuid(text: &str) -> bool {
+    text.split('-').map(str::len).eq([8, 4, 4, 4, 12])
+        && text.bytes().all(|byte| byte == b'-' || byte.is_ascii_hexdigit())
+}
+
+pub(crate) fn is_email(text: &str) -> bool {
+    !text.contains([' ', '/', ':'])
+        && text.split_once('@').is_some_and(|(user, host)| !user.is_empty() && !host.is_empty())
+}
+
+/// Whether a program, and not a person, seems to have made the text.
+pub(crate) fn is_id(text: &str) -> bool {
+    if text.contains(char::is_whitespace) {
+        return false;
+    }
+    let count = |class: fn(&u8) -> bool| text.bytes().filter(class).count();
+    is_number(text)
+        || text.len() >= 6 && count(u8::is_ascii_digit) > 0
+        || text.len() >= 8 && count(u8::is_ascii_uppercase).min(count(u8::is_ascii_lowercase)) >= 3
+        || text.len() >= 20 && count(u8::is_ascii_alphabetic) == text.len()
+}
+
+/// Whether the text is an id that does not occur twice by chance.
+pub(crate) fn is_distinctive(text: &str) -> bool {
+    text.len() >= 8 && is_id(text)
+}
+
+/// The letters and digits in lower case, which a title shares with its slug.
+pub(crate) fn letters(text: &str) -> String {
+    text.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+}
+
+/// The words of a name such as `user[firstName]`, in lower case.
+pub(crate) fn words(name: &str) -> Vec<String> {
+    let mut spaced = String::new();
+    let mut after_lower = false;
+    for c in name.chars() {
+        if after_lower && c.is_uppercase() {
+            spaced.push(' ');
+        }
+        after_lower = c.is_lowercase();
+        spaced.push(if c.is_alphabetic() { c.to_ascii_lowercase() } else { ' ' });
+    }
+    spaced.split_whitespace().map(str::to_owned).collect()
+}
+
+pub(crate) fn ends_with_any(name: &str, last_words: &[&str]) -> bool {
+    words(name).last().is_some_and(|last| last_words.contains(&last.as_str()))
+}
+
+pub(crate) fn mentions(name: &str, parts: &[&str]) -> bool {
+    let name = letters(name);
+    parts.iter().any(|part| name.contains(part))
+}
+
+pub(crate) fn is_password_key(name: &str) -> bool {
+    mentions(name, &["password", "passwd", "passphrase"]) || ends_with_any(name, &["pass", "pwd"])
+}
+
+const ID_WORDS: [&str; 10] =
+    ["id", "ids", "pk", "uuid", "uid", "iid", "slug", "key", "code", "number"];
+
+pub(crate) fn is_id_key(name: &str) -> bool {
+    ends_with_any(name, &ID_WORDS)
+}
+
+/// The kind of object that a name refers to: `categories` and `categoryId` give the same noun.
+pub(crate) fn noun(name: &str) -> Option<String> {
+    let word = words(name).into_iter().rfind(|word| !ID_WORDS.contains(&word.as_str()))?;
+    Some(word.trim_end_matches(['s', 'e', 'i', 'y']).to_owned())
+}
+
+/// The offsets at which `word` occurs in `text` without a letter or digit beside it.
+pub(crate) fn occurrences<'a>(text: &'a str, word: &'a str) -> impl Iterator<Item = usize> + 'a {
+    text.match_indices(word).map(|(at, _)| at).filter(move |&at| {
+        !text[..at].ends_with(char::is_alphanumeric)
+            && !text[at + word.len()..].starts_with(char::is_alphanumeric)
+    })
+}

@@ -1,0 +1,1 @@
+//! Flows against small applications in memory.
