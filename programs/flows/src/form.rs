@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::json::is_id_as_key;
@@ -9,7 +10,7 @@ use crate::words::is_id;
 use crate::{Headers, header, url};
 
 /// The status, the kind of content, the keys and types of JSON, and the route of a redirect.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Form {
     status: u16,
     /// The media type, or `None` if the body is empty.
@@ -18,11 +19,11 @@ pub struct Form {
     redirect: Option<String>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum Shape {
     /// A null, or the elements of a list that is empty or has several types.
     Unknown,
-    Scalar(&'static str),
+    Scalar(String),
     /// What all elements have in common.
     List(Box<Shape>),
     Object(BTreeMap<String, Shape>),
@@ -79,9 +80,9 @@ impl Shape {
     fn of(value: &Value) -> Self {
         match value {
             Value::Null => Self::Unknown,
-            Value::Bool(_) => Self::Scalar("a boolean"),
-            Value::Number(_) => Self::Scalar("a number"),
-            Value::String(_) => Self::Scalar("a string"),
+            Value::Bool(_) => Self::Scalar("a boolean".into()),
+            Value::Number(_) => Self::Scalar("a number".into()),
+            Value::String(_) => Self::Scalar("a string".into()),
             Value::Array(list) => Self::List(Box::new(
                 list.iter().map(Self::of).reduce(Self::common).unwrap_or(Self::Unknown),
             )),
@@ -106,7 +107,7 @@ impl Shape {
         }
     }
 
-    fn name(&self) -> &'static str {
+    fn name(&self) -> &str {
         match self {
             Self::Unknown => "null",
             Self::Scalar(name) => name,

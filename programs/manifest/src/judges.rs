@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use stormglass_machine::{Effect, Input, NodeId, Time};
 use stormglass_process::Program;
-use stormglass_simulator::internal::{NO_SUCCESS, UNJUDGED};
+use stormglass_process::internal::Peers as _;
+use stormglass_simulator::internal::{CounterKind, NO_SUCCESS, UNJUDGED};
 use stormglass_simulator::{
     Checker, ClientEvent, Cluster, Counters, Event, Holds, Property, Scenario, Verdict, Violation,
 };
@@ -14,6 +15,7 @@ use crate::Manifest;
 use crate::antithesis::Timeline;
 use crate::assertions::Assertions;
 use crate::automatic::Warnings;
+use crate::automatic::footprint::checker::{Finding, Notes};
 use crate::gaps::Usage;
 use crate::known::Signs;
 use crate::manifest::Role;
@@ -69,7 +71,9 @@ pub(crate) struct Judges {
     running: BTreeMap<NodeId, Violation>,
     /// The time by which they must end.
     deadline: Time,
-    /// The judges of work that run. They end by themselves.
+    /// The data that are not compared with the footprints of flows.
+    gaps: Vec<String>,
+    /// The checkers of work and of data that run. They end by themselves.
     working: BTreeSet<NodeId>,
     /// The time at which the system has had its `recovery` after the faults and the last change.
     quiet: Time,
@@ -106,7 +110,7 @@ impl Judges {
                     && self.writing.is_empty()
                     && is_past(manifest.time_of_finally()) =>
             {
-                if manifest.work_of(node).is_some() {
+                if manifest.work_of(node).is_some() || manifest.data_checker() == Some(node) {
                     self.working.insert(node);
                     return;
                 }
@@ -154,10 +158,10 @@ impl Judges {
         }
         for effect in effects {
             let Effect::Respond { response, .. } = effect else { continue };
-            if self.working.remove(&node)
-                && let Some(work) = manifest.work_of(node)
-            {
-                self.work_judged(node, work, response);
+            match (self.working.remove(&node), manifest.work_of(node)) {
+                (true, Some(work)) => self.work_judged(node, work, response),
+                (true, None) => self.data_compared(manifest, cluster, node),
+                (false, _) => {}
             }
             let (role, check) = manifest.node(node);
             let is_final = cluster.now() <= self.deadline && self.running.remove(&node).is_some();
@@ -170,6 +174,17 @@ impl Judges {
                 self.report(CHECKS, Violation::new(format!("`{command}` {end}")).because(command));
             }
         }
+    }
+
+    fn data_compared(&mut self, manifest: &Manifest, cluster: &Cluster<Node>, node: NodeId) {
+        self.ended.insert(node);
+        cluster.read_notes(node, &mut |notes| {
+            let Some(Notes { finding, gaps }) = notes.downcast_ref() else { return };
+            self.gaps.clone_from(gaps);
+            if let Some(Finding { property, name, detail }) = finding {
+                self.find(manifest, property, name, || detail.clone());
+            }
+        });
     }
 
     fn work_judged(&mut self, node: NodeId, work: &Work, answer: &Answer) {
@@ -230,6 +245,7 @@ impl Judges {
             counters.add(&format!("{UNJUDGED}{problem}"), 1);
             counters.add(&problem, 1);
         }
+        self.gaps.iter().for_each(|gap| counters.raise(CounterKind::Warning(gap)));
         let checks = [Role::Anytime, Role::Finally].map(|role| manifest.nodes_of(role)).concat();
         for node in checks.into_iter().filter(|node| !self.ended.contains(node)) {
             if let Some(kind) = manifest.work_of(node).map(|work| work.name()) {
@@ -237,6 +253,10 @@ impl Judges {
                     &format!("{UNJUDGED}`checks.work` has seen no accepted `{kind}` with an id"),
                     1,
                 );
+                continue;
+            }
+            if manifest.data_checker() == Some(node) {
+                counters.raise(CounterKind::Unjudged("the data were never compared after the faults"));
                 continue;
             }
             let (command, host) = (manifest.node(node).1.run.text(), manifest.host(node));

@@ -65,6 +65,10 @@ impl LastWorkload<Request, Answer> for Clients {
         all.filter(|(name, _)| seen.insert(name.clone())).collect()
     }
 
+    fn is_self_contained(&self) -> bool {
+        self.has_flows
+    }
+
     fn is_read(&self, request: &Request) -> bool {
         request.is_repeatable()
     }
@@ -108,6 +112,9 @@ impl LastWorkload<Request, Answer> for Clients {
 
     fn remedy(&self, change: &Request) -> String {
         let (Request::Listed(_), Some(body)) = (change, body(change)) else { return String::new() };
+        if self.has_flows {
+            return ". If a working system may decline the flow, add its name to `clients.may_fail`".to_owned();
+        }
         let how = match type_of(&body) {
             kind if self.without_declined.iter().any(|it| it == kind) => {
                 format!("list that status in `clients.http.{kind}.declined`")

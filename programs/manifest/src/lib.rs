@@ -26,6 +26,7 @@ mod error;
 mod example;
 mod exec;
 mod files;
+mod flows;
 mod gaps;
 mod http;
 mod images;

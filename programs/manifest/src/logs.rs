@@ -102,6 +102,7 @@ impl Manifest {
     pub(crate) fn checksums(&self) -> Vec<(String, String)> {
         let mut paths = BTreeSet::from_iter(self.compose.iter().flat_map(|it| it.files.clone()));
         paths.remove(&self.folder.join(&self.file_name));
+        paths.extend(self.flows.iter().flat_map(|it| &it.files).map(|(file, _)| file.clone()));
         for (_, node) in self.nodes() {
             let words =
                 node.commands().filter(|_| !node.is_service).flat_map(|command| &command.words);

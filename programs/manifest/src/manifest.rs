@@ -16,6 +16,7 @@ use crate::antithesis::SetUp;
 use crate::automatic::Automatic;
 use crate::change::Change;
 use crate::compose::{self, Compose};
+use crate::flows::Flows;
 use crate::http::client::Endpoints;
 use crate::images::Images;
 use crate::known::Defect;
@@ -49,6 +50,7 @@ pub struct Manifest {
     pub(crate) clients: Option<Clients>,
     /// The requests of clients that have no process.
     pub(crate) http: Option<Endpoints>,
+    pub(crate) flows: Option<Arc<Flows>>,
     pub(crate) work: Vec<Arc<Work>>,
     pub(crate) checks: Checks,
     pub(crate) operators: Operators,
@@ -167,6 +169,8 @@ pub(crate) struct Clients {
     pub(crate) load: Option<u32>,
     /// The types of listed requests that need not succeed after the faults.
     pub(crate) may_fail: Vec<String>,
+    /// The listed requests are flows.
+    pub(crate) has_flows: bool,
     /// The types of HTTP requests that lack the key `declined`.
     pub(crate) without_declined: Vec<String>,
 }
@@ -182,6 +186,8 @@ pub(crate) struct Checks {
     /// The file in which `finally` commands find the history.
     pub(crate) history: Option<String>,
     pub(crate) automatic: Automatic,
+    /// The servers whose data are compared, in place of those that are found.
+    pub(crate) stores: Vec<stormglass_stores::Address>,
 }
 
 /// The durations of a run.

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use stormglass_kernel::faults::RANDOM_CHOICE;
 use stormglass_machine::{NodeId, Rng, Time};
-use stormglass_process::internal::{Agent, Driver, Duty, Unprepared};
+use stormglass_process::internal::{Agent, Driver, Duty, Study, Unprepared};
 use stormglass_process::{Executable, Programs};
 use stormglass_replay::{Build, Listed};
 use stormglass_simulator::internal::Pacing;
@@ -14,6 +14,7 @@ use stormglass_simulator::internal::strategy::Damage;
 use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, Scenario, Settings, Tuned};
 
 use crate::audit::Audit;
+use crate::automatic::footprint::{self, checker::Checker};
 use crate::http::client::Client;
 use crate::judges::{self, CHECKS, CHECKS_END, Judges, PROGRESS, PROTOCOL};
 use crate::manifest::{Clients, Command, Content, Group, Node, Role};
@@ -22,7 +23,7 @@ use crate::protocol::Session;
 use crate::requests::{Answer, Request, Text};
 use crate::work::judge::Judge;
 use crate::workload::numbered;
-use crate::{Error, Manifest, work};
+use crate::{Error, Manifest, flows, work};
 
 /// The working folder of each node, which shows the folder of the manifest.
 pub(crate) const FOLDER: &str = "/project";
@@ -140,7 +141,9 @@ impl Manifest {
         if has_clients {
             programs = programs.sometimes(SUCCESS, |world, _| world.ghost().has_succeeded);
         }
-        for property in work::PROPERTIES.into_iter().filter(|_| !self.work.is_empty()) {
+        let of_work = work::PROPERTIES.into_iter().filter(|_| !self.work.is_empty());
+        let of_data = footprint::PROPERTIES.into_iter().filter(|_| self.data_checker().is_some());
+        for property in of_work.chain(of_data) {
             programs =
                 programs.always(property, move |world, _| Judges::verdict(world.ghost(), property));
         }
@@ -222,10 +225,17 @@ impl Manifest {
     fn agent(&self, node: NodeId) -> Option<Box<RefCell<dyn Agent<Request, Answer>>>> {
         Some(match (self.node(node).0, self.work_of(node)) {
             (_, Some(work)) => Box::new(RefCell::new(Judge::new(work.clone()))),
+            (Role::Finally, _) if self.data_checker() == Some(node) => {
+                Box::new(RefCell::new(Checker::new(self, self.flows.clone()?)))
+            }
             (Role::Finally, _) => Box::new(RefCell::new(Audit::new(self.checks.history.clone()?))),
             (Role::Client, _) => {
                 let index = (node.0 - self.client_nodes().start) as usize;
-                Box::new(RefCell::new(Client::new(self.http.clone()?, index, self.phases.patience)))
+                let patience = self.phases.patience;
+                match self.flows.clone() {
+                    Some(all) => Box::new(RefCell::new(flows::client::Client::new(all, index, patience))),
+                    None => Box::new(RefCell::new(Client::new(self.http.clone()?, index, patience))),
+                }
             }
             _ => return None,
         })
@@ -277,6 +287,10 @@ impl Driver<Request, Answer, Judges> for Manifest {
         self.set_up.is_none()
     }
 
+    fn study(&self) -> Option<&dyn Study> {
+        self.flows.is_some().then_some(self)
+    }
+
     fn recovery(&self) -> Duration {
         self.phases.recovery
     }
@@ -300,7 +314,7 @@ impl Driver<Request, Answer, Judges> for Manifest {
     }
 
     fn properties_of_recovery(&self) -> &'static [&'static str] {
-        &[PROGRESS, CHECKS, CHECKS_END, EQUAL, HEALTHY, UP, work::DONE]
+        &[PROGRESS, CHECKS, CHECKS_END, EQUAL, HEALTHY, UP, work::DONE, footprint::ONCE, footprint::WHOLE]
     }
 
     fn damages(&self) -> &'static [(&'static str, Damage)] {
@@ -312,6 +326,7 @@ impl Driver<Request, Answer, Judges> for Manifest {
             (FINISH, Damage::Stuck),
             (work::READABLE, Damage::Stuck),
             (PROTOCOL, Damage::Error),
+            (footprint::HONEST, Damage::Error),
         ]
     }
 

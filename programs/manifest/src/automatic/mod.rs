@@ -1,5 +1,7 @@
 //! The checkers that need no specification, and the keys `automatic` and `accept` that control them.
 
+pub(crate) mod footprint;
+
 use std::collections::BTreeSet;
 
 use stormglass_simulator::{Counters, Violation};
@@ -23,6 +25,10 @@ pub(crate) struct Automatic {
 }
 
 impl Automatic {
+    pub(crate) fn accepts(&self, name: &str) -> bool {
+        self.accepted.iter().any(|pattern| matches(pattern, name))
+    }
+
     /// Reports a finding, and returns its violation if it fails the run.
     ///
     /// `name` is short and equal in all runs, such as `leak: connections of api to db`. It is the cause in the signature.
@@ -33,7 +39,7 @@ impl Automatic {
         detail: impl FnOnce() -> String,
     ) -> Option<Violation> {
         match self.mode {
-            _ if self.accepted.iter().any(|pattern| matches(pattern, name)) => None,
+            _ if self.accepts(name) => None,
             Mode::Off => None,
             Mode::Warn => {
                 warnings.0.insert(name.to_owned());

@@ -1,30 +1,39 @@
 //! The keys that refer to both the servers and the workload: HTTP requests, the judges of work, and the history.
 
 use std::path::Path;
+use std::time::Duration;
 
 use stormglass_process::Executable;
 
 use super::http::{self, Hosts};
 use super::placeholders::fill_with;
 use super::values::{Table, Value};
-use super::{MOST_NODES, work};
+use super::{MOST_NODES, flows, work};
+use crate::automatic::Mode;
 use crate::change::Change;
+use crate::flows::CHECKER;
 use crate::manifest::{Content, Role};
 use crate::{Error, Manifest};
 
 /// The keys of `[clients]` that concern its process.
 const PROCESS_KEYS: &[&str] = &["run", "prepare", "depends_on"];
 
-/// The `run` of a group, or the `http` that takes its place.
+/// The default times of the fault phase and of a client's patience grow by this for each step of the longest flow.
+const STEP: Duration = Duration::from_secs(1);
+/// The part of that patience that leaves room for retries and for work in the background.
+const RETRIES: Duration = Duration::from_secs(10);
+
+/// The `run` of a group, or the `http` or the flows that take its place.
 pub(super) fn run<'t, 'm>(table: &'t Table<'m>) -> Result<&'t Value<'m>, Error> {
     if let (Some(true), Some(ready)) = (table.read("once", Value::boolean)?, table.get("ready")) {
         return Err(
             ready.error("a node that runs once is ready when it has ended; remove this key")
         );
     }
-    let Some(http) = table.get("http") else {
+    flows::named(table)?;
+    let Some(http) = table.get("http").or(flows::key(table)) else {
         let example = if table.get("url").is_some() {
-            "it, or http.TYPE = \"METHOD /path\""
+            "it, or http.TYPE = \"METHOD /path\", or flows = [\"FILE.har\"]"
         } else {
             "run = \"EXECUTABLE ARGUMENTS\""
         };
@@ -35,7 +44,8 @@ pub(super) fn run<'t, 'm>(table: &'t Table<'m>) -> Result<&'t Value<'m>, Error> 
         .filter(|key| **key != "faults")
         .find_map(|key| table.get(key))
     {
-        Some(key) => Err(key.error("HTTP clients have no process; remove it or `http`")),
+        Some(key) => Err(key.error(format!("HTTP clients have no process; remove it or `{}`", http.last_key()))),
+        None if flows::key(table).is_some() => Ok(http),
         None => http.entries().map(|_| http),
     }
 }
@@ -52,7 +62,7 @@ pub(super) fn complete(
     manifest: &mut Manifest,
     servers: &[(&str, Table)],
     clients: Option<&Table>,
-    checks: Option<&Table>,
+    [checks, faults]: [Option<&Table>; 2],
 ) -> Result<(), Error> {
     if let Some(path) = checks.and_then(|checks| checks.get("history")) {
         add_history(manifest, path)?;
@@ -69,6 +79,21 @@ pub(super) fn complete(
     for table in &work {
         manifest.work.push(work::work(table, &workload.listed, reader)?.into());
     }
+    manifest.flows = flows::read(reader, &manifest.folder)?;
+    if let Some(steps) = manifest.flows.iter().flat_map(|it| it.all()).map(|it| it.steps().len()).max() {
+        let (phases, automatic) = (&mut manifest.phases, &mut manifest.checks.automatic);
+        if clients.get("patience").is_none() {
+            phases.patience = RETRIES + STEP * steps as u32;
+        }
+        if faults.is_none_or(|it| it.get("lasts").is_none()) {
+            phases.faults += STEP * steps as u32;
+        }
+        if automatic.mode == Mode::Warn {
+            automatic.mode = Mode::Fail;
+        }
+    } else if let Some(stores) = checks.and_then(|it| it.get("stores")) {
+        return Err(stores.error("only the data of flows are compared; add `clients.flows`, or remove it"));
+    }
     await_ports(manifest, servers);
     Ok(())
 }
@@ -79,7 +104,7 @@ fn add_history(manifest: &mut Manifest, value: &Value) -> Result<(), Error> {
         return Err(value
             .error("write the whole path of a file in the node, such as \"/tmp/history.jsonl\""));
     }
-    let group = manifest.groups.iter_mut().find(|group| group.role == Role::Finally);
+    let group = manifest.groups.iter_mut().find(|it| it.role == Role::Finally && it.name != CHECKER);
     for node in &mut group.ok_or_else(|| value.error("no command reads it; add `finally`"))?.nodes {
         node.files.push((path.to_owned(), Content::Text(String::new())));
     }
@@ -115,8 +140,8 @@ fn await_ports(manifest: &mut Manifest, servers: &[(&str, Table)]) {
         manifest.groups.iter_mut().zip(servers).filter(|(_, (_, it))| it.get("ready").is_none())
     {
         for (host, node) in Vec::from_iter(group.hosts()).iter().zip(&mut group.nodes) {
-            let urls =
-                manifest.http.iter().flat_map(|all| all.values()).map(|endpoint| &endpoint.url);
+            let endpoints = manifest.http.iter().flat_map(|all| all.values());
+            let urls = endpoints.chain(manifest.flows.iter().map(|it| &it.site)).map(|it| &it.url);
             let ports = urls.filter(|url| [host, &group.name].contains(&&url.host));
             let ready = ports.map(|url| Change::new(url.port, Executable::ready_at));
             node.options = ready.chain([node.options.clone()]).collect();

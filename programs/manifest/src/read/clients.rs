@@ -17,6 +17,8 @@ const MOST_CONCURRENCY: u32 = 64;
 const MOST_KEYS: u32 = 10_000;
 /// The default number of requests. With a checker, seeds draw up to four times as many.
 const OPERATIONS: u32 = 30;
+/// The default number of flows, each of which has several requests.
+const FLOWS: u32 = 8;
 
 pub(super) fn read(table: &Table) -> Result<Clients, Error> {
     let workload = workload(table)?;
@@ -27,7 +29,9 @@ pub(super) fn read(table: &Table) -> Result<Clients, Error> {
         name if workload.listed.iter().any(|it| type_of(it) == name) => Ok(name.to_owned()),
         _ => Err(kind.error("none of your own `requests` has this type; correct or remove it")),
     };
+    let has_flows = super::flows::key(table).is_some();
     let operations = table.read("operations", |count| count.number(1..=MOST_OPERATIONS))?;
+    let operations = operations.or(has_flows.then_some(FLOWS));
     let most = if workload.checker.is_some() { 4 * OPERATIONS } else { OPERATIONS };
     let http = table.read("http", Value::entries)?.unwrap_or_default();
     let without_declined = http.iter().filter(|(_, it)| it.entry("declined").is_none());
@@ -38,6 +42,7 @@ pub(super) fn read(table: &Table) -> Result<Clients, Error> {
         concurrency: table.read("concurrency", |it| it.number(1..=MOST_CONCURRENCY))?.unwrap_or(1),
         load: table.read("load", |rate| rate.number(1..=MOST_LOAD))?,
         may_fail: table.items("may_fail").iter().map(listed_type).collect::<Result<_, _>>()?,
+        has_flows,
         workload,
     })
 }
@@ -53,6 +58,8 @@ fn workload(table: &Table) -> Result<Workload, Error> {
         let known = workload.types();
         super::http::complete(&mut workload.listed, http, &known)?;
     }
+    let flow = |(name, _)| serde_json::json!({ "type": name, "number": "{number}" });
+    workload.listed.extend(super::flows::named(table)?.into_iter().map(flow));
     if named.is_none() && workload.listed.is_empty() {
         let remedy = "checker = \"store\", or requests = [{ type = \"…\" }]";
         return Err(table.whole.error_with("the clients have no requests; add", remedy));

@@ -78,20 +78,7 @@ impl Reader<'_, '_> {
         endpoint.headers.extend(headers(&table)?);
         endpoint.value = table.read("value", path)?.unwrap_or_default();
         endpoint.retries = table.read("retries", |it| it.number(0..=100))?.unwrap_or(0);
-        endpoint.body = match ["json", "form", "body"].map(|key| table.get(key)) {
-            [None, None, None] => None,
-            [Some(json), None, None] => Some(Body::Json(json.json()?)),
-            [None, Some(form), None] => Some(Body::Form(pairs(form)?)),
-            [None, None, Some(body)] if body.is_table() => {
-                return Err(body.error("is for text; call a table `json` or `form`"));
-            }
-            [None, None, Some(body)] => Some(Body::Text(body.string()?.to_owned())),
-            _ => {
-                return Err(
-                    value.error("a request has one body; keep one of `json`, `form` and `body`")
-                );
-            }
-        };
+        endpoint.body = body(&table)?;
         for (key, meaning) in [
             ("ok", Meaning::Ok),
             ("failed", Meaning::Failed),
@@ -130,7 +117,12 @@ impl Reader<'_, '_> {
                     .error_with("names no server; add", "url = \"http://web:8000\" to [clients]"));
             }
         };
-        let url = Url::parse(&text).map_err(|problem| place.error(problem))?;
+        self.at(method, place, &text)
+    }
+
+    /// A request without a body. `place` is the value that has its URL.
+    pub(super) fn at(self, method: &str, place: &Value, url: &str) -> Result<Endpoint, Error> {
+        let url = Url::parse(url).map_err(|problem| place.error(problem))?;
         let hosts = self.hosts.get(&url.host).cloned().ok_or_else(|| {
             let remedy = remedy(&url.host, &Vec::from_iter(self.hosts.keys().map(String::as_str)));
             place.error(format!("`{}` is no server of [nodes]; {remedy}", url.host))
@@ -171,7 +163,20 @@ fn pairs(table: &Value) -> Result<Vec<(String, String)>, Error> {
         .collect()
 }
 
-fn headers(table: &Table) -> Result<Vec<(String, String)>, Error> {
+pub(super) fn body(table: &Table) -> Result<Option<Body>, Error> {
+    match ["json", "form", "body"].map(|key| table.get(key)) {
+        [None, None, None] => Ok(None),
+        [Some(json), None, None] => Ok(Some(Body::Json(json.json()?))),
+        [None, Some(form), None] => Ok(Some(Body::Form(pairs(form)?))),
+        [None, None, Some(body)] if body.is_table() => {
+            Err(body.error("is for text; call a table `json` or `form`"))
+        }
+        [None, None, Some(body)] => Ok(Some(Body::Text(body.string()?.to_owned()))),
+        _ => Err(table.whole.error("a request has one body; keep one of `json`, `form` and `body`")),
+    }
+}
+
+pub(super) fn headers(table: &Table) -> Result<Vec<(String, String)>, Error> {
     let Some(headers) = table.get("headers") else { return Ok(Vec::new()) };
     for (name, value) in headers.entries()? {
         if name.is_empty()

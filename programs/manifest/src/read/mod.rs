@@ -9,6 +9,7 @@ mod containers;
 pub(crate) mod env_file;
 mod fault_names;
 mod faults;
+mod flows;
 mod group_faults;
 mod health;
 mod http;
@@ -39,6 +40,7 @@ pub(crate) use self::placeholders::fill_with;
 use self::placeholders::{Cluster, Member, Members};
 use self::values::{Table, Value};
 use crate::automatic::{Automatic, Mode};
+use crate::flows::CHECKER;
 use crate::images::Images;
 use crate::manifest::{Checks, Group, Manifest, Phases, Role, hosts_of};
 use crate::{Error, compose};
@@ -81,6 +83,8 @@ const CLIENT_KEYS: &[&str] = &[
     "url",
     "headers",
     "http",
+    "flows",
+    "flow",
 ];
 const CHECK_KEYS: &[&str] = &[
     "finally",
@@ -93,6 +97,7 @@ const CHECK_KEYS: &[&str] = &[
     "history",
     "automatic",
     "accept",
+    "stores",
 ];
 const FAULT_KEYS: &[&str] =
     &["lasts", "recovery", "latency", "on", "off", "only", "at_most", "aim"];
@@ -186,6 +191,7 @@ pub(crate) fn manifest(
         folder,
         clients: clients.map(clients::read).transpose()?,
         http: None,
+        flows: None,
         work: Vec::new(),
         checks: checks.map(self::checks).transpose()?.unwrap_or_default(),
         operators: Default::default(),
@@ -201,7 +207,7 @@ pub(crate) fn manifest(
     };
     operators::complete(&mut manifest, cluster, &servers, &operators)?;
     health::complete(&mut manifest, cluster, &servers, faults)?;
-    application::complete(&mut manifest, &servers, clients, checks)?;
+    application::complete(&mut manifest, &servers, clients, [checks, faults])?;
     set_up.map(|it| it.complete(&mut manifest, &servers, faults)).transpose()?;
     Ok(Manifest { named_files: manifest.checksums(), ..manifest })
 }
@@ -241,7 +247,7 @@ fn servers<'m>(top: &Table<'m>) -> Result<Vec<(&'m str, Table<'m>)>, Error> {
         if group.is_literal() {
             return Ok((name, group.table(&keys)?));
         }
-        if [CLIENT, ANYTIME, FINALLY].contains(&name) {
+        if [CLIENT, ANYTIME, FINALLY, CHECKER].contains(&name) {
             return Err(group.error("the nodes of [clients] or [checks] have this name; rename it"));
         }
         Ok((check_name(name).map_err(|remedy| group.error(remedy))?, group.table(&keys)?))
@@ -260,6 +266,7 @@ fn outlines<'t, 'm>(
     folder: &Path,
 ) -> Result<Vec<Outline<'t, 'm>>, Error> {
     let mut outlines = Vec::new();
+    let flows = clients.and_then(|table| Some((table, flows::key(table)?)));
     let clients =
         clients.map(|it| (CLIENT, Role::Client, it, application::usual_clients(servers, it)));
     let servers = servers.iter().map(|(name, table)| (*name, Role::Server, table, 1));
@@ -267,6 +274,11 @@ fn outlines<'t, 'm>(
         let count = table.read("count", |count| count.number(1..=MOST_NODES))?.unwrap_or(usual);
         let run = application::run(table)?;
         outlines.push(Outline { name, role, table, commands: vec![run.clone(); count as usize] });
+    }
+    let automatic = checks.map(|it| it.read("automatic", Value::boolean)).transpose()?.flatten();
+    if let Some((table, key)) = flows.filter(|_| automatic != Some(false)) {
+        let commands = vec![key.clone()];
+        outlines.push(Outline { name: CHECKER, role: Role::Finally, table, commands });
     }
     for (name, role) in [(ANYTIME, Role::Anytime), (FINALLY, Role::Finally)] {
         let work = checks.filter(|_| role == Role::Finally).map(work::commands).transpose()?;
@@ -339,7 +351,7 @@ fn checks(table: &Table) -> Result<Checks, Error> {
         None => Mode::Warn,
     };
     let automatic = Automatic { mode, accepted: messages("accept")? };
-    Ok(Checks { times, sometimes, allowed_assertions, history: None, automatic })
+    Ok(Checks { times, sometimes, allowed_assertions, history: None, automatic, stores: flows::stores(table)? })
 }
 
 fn phases(

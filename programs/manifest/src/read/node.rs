@@ -44,7 +44,7 @@ impl Reader<'_> {
         let ready = table.get("ready").and_then(|ready| ready.entry("command"));
         let node = Node {
             run: match run.last_key() {
-                "http" | "done" | "image" => run.command(Vec::new()),
+                "http" | "flows" | "flow" | "done" | "image" => run.command(Vec::new()),
                 _ => commands.read(run, self.place)?,
             },
             ready: ready.map(|value| commands.read(&value, self.place)).transpose()?,
@@ -60,7 +60,7 @@ impl Reader<'_> {
             is_service: table.whole.is_literal(),
         };
         match run.last_key() {
-            "http" | "done" => Ok(node),
+            "http" | "flows" | "flow" | "done" => Ok(node),
             key => self.with_image(table, node, key != "image"),
         }
     }

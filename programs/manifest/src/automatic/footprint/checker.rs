@@ -1,0 +1,247 @@
+//! Reads the databases after the faults, in rounds, until they fit the footprints or the time is up.
+
+use std::any::Any;
+use std::sync::Arc;
+use std::time::Duration;
+
+use stormglass_history::History;
+use stormglass_kernel::Kernel;
+use stormglass_machine::{NodeId, RequestId, Time};
+use stormglass_process::internal::{Agent, Peers};
+use stormglass_stores::{Address, Read};
+
+use super::census::Census;
+use super::stores::{Session, Unread};
+use super::verdict::{Difference, Part};
+use super::{HONEST, ONCE, WHOLE};
+use crate::Manifest;
+use crate::automatic::Automatic;
+use crate::flows::study::Studied;
+use crate::flows::{Flows, Ledger, StepId};
+use crate::manifest::Role;
+use crate::requests::{Answer, Request, Text};
+
+/// The time in which the system must catch up. Queues commonly take up to a minute to notice a dead worker.
+const WITHIN: Duration = Duration::from_secs(120);
+/// The pause between two rounds is as long as the check has lasted, but at least this.
+const SHORTEST_PAUSE: Duration = Duration::from_secs(1);
+/// Time within which the servers must have sent their data.
+const TIMEOUT: Duration = Duration::from_secs(30);
+/// The other nodes are visible only at the beginning of a step, so a check begins with one of its own.
+const FIRST_PAUSE: Duration = Duration::from_millis(1);
+/// Most steps that a finding names.
+const MOST_NAMED: usize = 3;
+
+/// The results of the checker, for the [ghost state](crate::judges::Judges).
+#[derive(Default)]
+pub(crate) struct Notes {
+    pub(crate) finding: Option<Finding>,
+    /// The data that it does not compare, each with the reason.
+    pub(crate) gaps: Vec<String>,
+}
+
+#[derive(Clone)]
+pub(crate) struct Finding {
+    pub(crate) property: &'static str,
+    pub(crate) name: String,
+    pub(crate) detail: String,
+}
+
+pub(crate) struct Checker {
+    flows: Arc<Flows>,
+    automatic: Automatic,
+    clients: Vec<NodeId>,
+    logins: Vec<Address>,
+    studied: Studied,
+    notes: Notes,
+    /// Number of the flows that the clients were asked for.
+    asked: usize,
+    /// The open request, and the time at which it has come.
+    check: Option<(RequestId, Time)>,
+    begins: Time,
+    round: Option<Result<Round, String>>,
+}
+
+/// One reading of all databases.
+struct Round {
+    ledger: Ledger,
+    census: Census,
+    /// The servers that it has yet to read, the current one last.
+    left: Vec<Address>,
+    session: Option<Session>,
+}
+
+impl Checker {
+    pub(crate) fn new(manifest: &Manifest, flows: Arc<Flows>) -> Checker {
+        Checker {
+            flows,
+            automatic: manifest.checks.automatic.clone(),
+            clients: manifest.nodes_of(Role::Client),
+            logins: manifest.logins(),
+            studied: Studied::default(),
+            notes: Notes::default(),
+            asked: 0,
+            check: None,
+            begins: Time::ZERO,
+            round: None,
+        }
+    }
+
+    fn begin_round(&self, peers: &dyn Peers) -> Result<Round, String> {
+        let (mut ledger, mut census) = (Ledger::default(), Census::default());
+        for &client in &self.clients {
+            peers.read_notes(client, &mut |notes| notes.downcast_ref().into_iter().for_each(|it| ledger.add(it)));
+        }
+        if ledger.begun != self.asked {
+            return Err("a client has crashed, and has forgotten its steps".to_owned());
+        }
+        self.studied.stores.count_files(peers, &mut census)?;
+        let left = self.studied.stores.addresses(&self.logins);
+        Ok(Round { ledger, census, left, session: None })
+    }
+
+    fn finding(&self, Round { ledger, census, .. }: &Round) -> Option<Finding> {
+        let data = self.studied.footprints.difference(ledger, census).map(|it| self.describe(it));
+        let answers = ledger.unusual.iter().map(|(step, lack)| Finding {
+            property: HONEST,
+            name: format!("answer: {}", self.flows.label(*step)),
+            detail: format!("{} has a status of success, but {lack}", self.flows.describe(*step)),
+        });
+        data.into_iter().chain(answers).find(|it| !self.automatic.accepts(&it.name))
+    }
+
+    fn describe(&self, difference: Difference<'_>) -> Finding {
+        match difference {
+            Difference::Amount { quantity, found, allowed, steps } => {
+                let [found, least, most] =
+                    [found, *allowed.start(), *allowed.end()].map(|it| quantity.change(it));
+                let expected = if least == most { least } else { format!("{least} to {most}") };
+                let detail = format!(
+                    "{} has changed by {found}. Without faults, and one after another, the same requests change it by \
+                     {expected}{}",
+                    quantity.subject(),
+                    self.list(&steps)
+                );
+                Finding { property: ONCE, name: quantity.name(), detail }
+            }
+            Difference::Half { step, parts } => {
+                let part = |Part { quantity, found, whole }: &Part<'_>| {
+                    let (found, whole) = (quantity.change(*found), quantity.change(*whole));
+                    format!("{} by {found} (a whole step: {whole})", quantity.subject())
+                };
+                let detail = format!(
+                    "{} is half done. The requests without a good answer have changed {}",
+                    self.flows.describe(step),
+                    Vec::from_iter(parts.iter().map(part)).join(", and ")
+                );
+                Finding { property: WHOLE, name: format!("half done: {}", self.flows.label(step)), detail }
+            }
+        }
+    }
+
+    fn list(&self, steps: &[StepId]) -> String {
+        let named = Vec::from_iter(steps.iter().take(MOST_NAMED).map(|it| self.flows.describe(*it)));
+        if named.is_empty() { String::new() } else { format!(", in {}", named.join(" and ")) }
+    }
+
+    /// Ends a round. Returns the answer of the check, or plans the next round.
+    fn conclude(&mut self, round: Result<Round, String>, began: Time, now: Time) -> Option<Answer> {
+        let is_last = self.begins >= began + WITHIN;
+        let pause = now.since(began).max(SHORTEST_PAUSE);
+        self.begins = (began + WITHIN).min(now + pause).max(now + SHORTEST_PAUSE);
+        match round.map(|round| self.finding(&round)) {
+            Ok(None) => Some(Answer::Done),
+            Ok(Some(finding)) if is_last => {
+                let answer = Answer::Objection(Text(finding.name.clone()));
+                self.notes.finding = Some(finding);
+                Some(answer)
+            }
+            Err(problem) if is_last => {
+                self.notes.gaps.push(format!("the data cannot be read after the faults ({problem})"));
+                Some(Answer::Unknown(Text(problem)))
+            }
+            Ok(Some(_)) | Err(_) => None,
+        }
+    }
+}
+
+impl Round {
+    /// Continues it. Returns true once it has all data.
+    fn advance(&mut self, kernel: &mut Kernel, is_late: bool) -> Result<bool, String> {
+        while let Some(address) = self.left.last() {
+            let opened = self.session.take().map_or_else(|| Session::open(address, kernel), Ok);
+            let mut session = opened.map_err(|error| error.describe(address))?;
+            let read = match session.advance(kernel) {
+                Ok(None) if !is_late => {
+                    self.session = Some(session);
+                    return Ok(false);
+                }
+                Ok(Some(Read::Contents(contents))) => Ok(contents),
+                Ok(_) => Err(Unread::Unreachable),
+                Err(error) => Err(error),
+            };
+            session.close(kernel);
+            self.census.add(&read.map_err(|error| error.describe(address))?);
+            self.left.pop();
+        }
+        Ok(true)
+    }
+}
+
+impl Agent<Request, Answer> for Checker {
+    fn learn(&mut self, studied: &str) {
+        self.studied = Studied::read(studied);
+        let automatic = &self.automatic;
+        // The words of a table whose rows are accepted would show the same finding again.
+        self.studied.footprints.retain(|it| {
+            !automatic.accepts(&it.name()) && !automatic.accepts(&format!("rows: {}", it.table()))
+        });
+        self.notes.gaps = std::mem::take(&mut self.studied.gaps);
+    }
+
+    fn read_history(&mut self, history: &History<Request, Answer>, _: bool) {
+        let calls = history.calls().iter();
+        self.asked = calls.filter(|it| matches!(it.operation, Request::Listed(_))).count();
+    }
+
+    fn look_around(&mut self, peers: &dyn Peers) {
+        if self.check.is_some() && self.round.is_none() {
+            self.round = Some(self.begin_round(peers));
+        }
+    }
+
+    fn notes(&self) -> Option<&dyn Any> {
+        Some(&self.notes)
+    }
+
+    fn take(&mut self, id: RequestId, request: Request, kernel: &mut Kernel) -> bool {
+        (self.check, self.begins) = (Some((id, kernel.now())), kernel.now() + FIRST_PAUSE);
+        request == Request::Check
+    }
+
+    fn advance(
+        &mut self,
+        kernel: &mut Kernel,
+        answers: &mut Vec<(RequestId, Answer)>,
+    ) -> Result<(), String> {
+        let now = kernel.now();
+        // The end of an earlier connection may wake it before its time.
+        let round = self.round.take().filter(|_| now >= self.begins);
+        let (Some((id, began)), Some(round)) = (self.check, round) else { return Ok(()) };
+        let is_late = now >= self.begins + TIMEOUT;
+        match round.and_then(|mut round| Ok((round.advance(kernel, is_late)?, round))) {
+            Ok((false, round)) => self.round = Some(Ok(round)),
+            ended => {
+                if let Some(answer) = self.conclude(ended.map(|(_, round)| round), began, now) {
+                    answers.push((id, answer));
+                    self.check = None;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn deadline(&self) -> Option<Time> {
+        self.check.map(|_| if self.round.is_some() { self.begins + TIMEOUT } else { self.begins })
+    }
+}

@@ -1,0 +1,25 @@
+//! Compares the stored data with the footprints that flows leave without faults.
+//!
+//! A *footprint* is the change that one step of a flow makes to some [quantities](census::Quantity), such as the rows of
+//! a table. Footprints add up. So the data of a run with any number of concurrent flows must be the sum of the
+//! footprints of its answered steps, and of any choice among its unanswered ones. That finds lost, repeated and half-done
+//! steps, and also lost updates, without a rule about the application.
+//!
+//! | module | job |
+//! |---|---|
+//! | `stores` | finds the databases, and reads them |
+//! | `census` | reduces their data to quantities |
+//! | `learning` | keeps the quantities whose footprints add up in all trials of the [study](crate::flows::study) |
+//! | `verdict` | compares a census with the sum of the footprints |
+//! | `checker` | the agent that does so after the faults, until the system has caught up |
+
+pub(crate) mod census;
+pub(crate) mod checker;
+pub(crate) mod learning;
+pub(crate) mod stores;
+pub(crate) mod verdict;
+
+pub(crate) const ONCE: &str = "answered steps take effect once";
+pub(crate) const WHOLE: &str = "steps take effect wholly or not at all";
+pub(crate) const HONEST: &str = "a success has its usual form";
+pub(crate) const PROPERTIES: [&str; 3] = [ONCE, WHOLE, HONEST];

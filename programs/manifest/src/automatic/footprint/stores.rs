@@ -1,0 +1,152 @@
+//! Finds the databases of a system, and reads them: servers over the network, and SQLite from the disks.
+
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+
+use serde::{Deserialize, Serialize};
+use stormglass_kernel::files::{Files, S_IFMT, S_IFREG};
+use stormglass_kernel::internal::Dialed;
+use stormglass_kernel::{Errno, Kernel};
+use stormglass_machine::NodeId;
+use stormglass_process::internal::Peers;
+use stormglass_stores::{Address, Contents, Error, Kind, MAX_BYTES, Read, Reader, is_sqlite, read_sqlite};
+
+use super::census::Census;
+use crate::Manifest;
+use crate::manifest::Role;
+
+/// The smallest page of SQLite. The size of each database is a multiple of it.
+const SMALLEST_PAGE: u64 = 512;
+
+/// The databases that a study has found.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Stores {
+    /// The position of a [login](Manifest::logins), so that no cache has its password, and the name of the database.
+    pub(crate) servers: Vec<(usize, String)>,
+    /// The node and the path of each database of SQLite.
+    pub(crate) files: BTreeSet<(u32, Vec<u8>)>,
+}
+
+impl Manifest {
+    /// The logins to try. Those of `checks.stores` come first, and then those at the addresses that variables name.
+    pub(crate) fn logins(&self) -> Vec<Address> {
+        if !self.checks.stores.is_empty() {
+            return self.checks.stores.clone();
+        }
+        let nodes = self.nodes().flat_map(|(_, node)| node.env.iter().chain(&node.secrets.0));
+        let mut variables = Vec::from_iter(nodes.cloned());
+        variables.extend(self.nodes().map(|(_, node)| (String::new(), node.run.words.join(" "))));
+        let named = variables.iter().filter_map(|(_, value)| Address::parse(value));
+        let mut servers = Vec::from_iter(named.map(|it| (it.kind, it.host, it.port)));
+        for host in self.nodes_of(Role::Server).into_iter().map(|node| self.host(node)) {
+            let kinds = [Kind::Postgres, Kind::Mysql, Kind::Redis];
+            servers.extend(kinds.map(|kind| (kind, host.clone(), kind.port())));
+        }
+        let mut seen = BTreeSet::new();
+        servers.retain(|server| seen.insert(server.clone()));
+        let guesses = servers.iter().map(|(kind, host, port)| Address::guess(*kind, host, *port, &variables));
+        guesses.flatten().collect()
+    }
+}
+
+impl Stores {
+    pub(crate) fn addresses(&self, logins: &[Address]) -> Vec<Address> {
+        let address = |(login, database): &(usize, String)| Address {
+            database: database.clone(),
+            ..logins[*login].clone()
+        };
+        self.servers.iter().map(address).collect()
+    }
+
+    /// Adds the databases of SQLite to a census.
+    pub(crate) fn count_files(&self, peers: &dyn Peers, census: &mut Census) -> Result<(), String> {
+        for (node, path) in &self.files {
+            let name = String::from_utf8_lossy(path);
+            let files = peers.files(NodeId(*node)).ok_or_else(|| format!("the node of {name} is down"))?;
+            census.add(&sqlite(&files, path).map_err(|error| format!("{name}: {error}"))?);
+        }
+        Ok(())
+    }
+}
+
+/// The paths of the databases of SQLite that a node has written, also if only to their write-ahead logs.
+pub(crate) fn sqlite_paths(files: &Files) -> Vec<Vec<u8>> {
+    let regular = files.all().into_iter().filter(|(_, it)| it.attributes.mode & S_IFMT == S_IFREG);
+    let candidates = regular.filter_map(|(path, stat)| match path.strip_suffix(b"-wal") {
+        Some(database) => Some(database.to_vec()),
+        None => (stat.length > 0 && stat.length.is_multiple_of(SMALLEST_PAGE)).then_some(path),
+    });
+    let mut files = files.clone();
+    let is_database = |path: &Vec<u8>| {
+        files.unchecked(|files| {
+            let (file, mut head) = (files.open(path.into(), 0, 0), [0; 16]);
+            file.and_then(|file| files.pread(file, &mut head, 0)).is_ok() && is_sqlite(&head)
+        })
+    };
+    candidates.filter(is_database).collect()
+}
+
+/// The data of a database of SQLite. A file that does not exist has none.
+pub(crate) fn sqlite(files: &Files, path: &[u8]) -> Result<Contents, Error> {
+    let load = |suffix: &[u8]| files.load((&[path, suffix].concat()).into()).ok();
+    match load(b"") {
+        Some(database) if database.len() > MAX_BYTES => Err(Error::TooMuch),
+        Some(database) if !database.is_empty() => {
+            read_sqlite(&database, load(b"-wal").as_deref(), load(b"-journal").as_deref())
+        }
+        _ => Ok(Contents::default()),
+    }
+}
+
+/// The reason why a server was not read.
+#[derive(Debug)]
+pub(crate) enum Unread {
+    /// No connection has come about, or it has ended early.
+    Unreachable,
+    Server(Error),
+}
+
+impl Unread {
+    pub(crate) fn describe(&self, address: &Address) -> String {
+        match self {
+            Unread::Unreachable => format!("{address}: the server does not answer"),
+            Unread::Server(error) => format!("{address}: {error}"),
+        }
+    }
+}
+
+/// A connection that reads one database.
+pub(crate) struct Session {
+    connection: Dialed,
+    reader: Reader,
+}
+
+impl Session {
+    pub(crate) fn open(address: &Address, kernel: &mut Kernel) -> Result<Session, Unread> {
+        let host = kernel.look_up(&address.host).ok_or(Unread::Unreachable)?;
+        let connection = Dialed::open(kernel, SocketAddr::new(host, address.port));
+        Ok(Session { connection: connection.or(Err(Unread::Unreachable))?, reader: Reader::new(address) })
+    }
+
+    /// Sends and receives without waiting.
+    pub(crate) fn advance(&mut self, kernel: &mut Kernel) -> Result<Option<Read>, Unread> {
+        let (mut block, mut read) = ([0; 4096], None);
+        while read.is_none() {
+            match self.connection.read(kernel, &mut block) {
+                Ok(count @ 1..) => read = self.reader.receive(&block[..count]).map_err(Unread::Server)?,
+                Err(Errno::EAGAIN) => break,
+                Ok(0) | Err(_) => return Err(Unread::Unreachable),
+            }
+        }
+        while !self.reader.to_send().is_empty()
+            && let Ok(count) = self.connection.write(kernel, self.reader.to_send())
+        {
+            self.reader.sent(count);
+        }
+        Ok(read)
+    }
+
+    pub(crate) fn close(self, kernel: &mut Kernel) {
+        self.connection.close(kernel);
+    }
+}

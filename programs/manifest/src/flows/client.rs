@@ -1,0 +1,196 @@
+//! The client that replays flows, and repeats a failed step as a user would.
+
+use std::any::Any;
+use std::sync::Arc;
+use std::time::Duration;
+
+use stormglass_flows::{Form, Progress, Replay};
+use stormglass_kernel::Kernel;
+use stormglass_machine::{RequestId, Time};
+use stormglass_process::internal::{Agent, Exchange, Failure, Response};
+
+use super::study::Studied;
+use super::{Flows, Ledger, StepId};
+use crate::http::{Meaning, content};
+use crate::protocol::body;
+use crate::requests::{Answer, Request, Text};
+use crate::workload::type_of;
+
+/// Most attempts of a step that meets errors.
+const ATTEMPTS: u32 = 3;
+/// Time between an error and the next attempt.
+const RETRY_AFTER: Duration = Duration::from_secs(1);
+
+pub(crate) struct Client {
+    flows: Arc<Flows>,
+    index: usize,
+    patience: Duration,
+    studied: Studied,
+    ledger: Ledger,
+    open: Vec<Open>,
+}
+
+/// A replay that is under way.
+struct Open {
+    id: RequestId,
+    flow: usize,
+    replay: Replay,
+    deadline: Time,
+    state: State,
+    /// Number of the requests of the current step that may have reached the server.
+    sent: u32,
+    /// Number of its attempts that have met an error.
+    errors: u32,
+}
+
+enum State {
+    WaitsUntil(Time),
+    Asks(Box<Exchange>),
+}
+
+/// The sequel of an attempt.
+enum Sequel {
+    NextStep,
+    Poll(Duration),
+    /// Another attempt may succeed.
+    Error(String),
+    End(Answer),
+}
+
+impl Client {
+    pub(crate) fn new(flows: Arc<Flows>, index: usize, patience: Duration) -> Client {
+        let (studied, ledger, open) = Default::default();
+        Client { flows, index, patience, studied, ledger, open }
+    }
+
+    /// Continues a replay. Returns its end, which has no answer if the time is up.
+    fn play(&mut self, open: &mut Open, kernel: &mut Kernel) -> Option<Option<Answer>> {
+        let now = kernel.now();
+        while let Some(step) = open.replay.step().map(|step| StepId { flow: open.flow, step }) {
+            let ended = match &mut open.state {
+                State::WaitsUntil(time) if now < *time => return None,
+                State::WaitsUntil(_) => {
+                    let request = self.flows.request(self.index, &open.replay);
+                    open.state = State::Asks(Exchange::new(request, open.deadline).into());
+                    *self.attempts(step, open.sent) += 1;
+                    open.sent += 1;
+                    continue;
+                }
+                State::Asks(exchange) => exchange.advance(kernel, now)?,
+            };
+            let sequel = match ended {
+                Ok(response) => self.read(open, step, &content::decompressed(response)),
+                Err(Failure::TimedOut) => return Some(None),
+                Err(Failure::Broken(reason)) => Sequel::Error(reason),
+                Err(Failure::NotSent(reason)) => {
+                    open.sent -= 1;
+                    *self.attempts(step, open.sent) -= 1;
+                    Sequel::Error(reason)
+                }
+            };
+            open.errors += u32::from(matches!(sequel, Sequel::Error(_)));
+            let pause = match sequel {
+                Sequel::NextStep => {
+                    let tally = self.ledger.tally(step);
+                    (tally.answered, tally.unanswered) = (tally.answered + 1, tally.unanswered - 1);
+                    (open.sent, open.errors) = (0, 0);
+                    Duration::ZERO
+                }
+                Sequel::Poll(pause) => pause,
+                Sequel::Error(_) if open.errors < ATTEMPTS => RETRY_AFTER,
+                Sequel::Error(reason) if (step.step, open.sent) == (0, 0) => {
+                    return Some(Some(Answer::Failed(self.at(step, &reason))));
+                }
+                Sequel::Error(reason) => return Some(Some(Answer::Unknown(self.at(step, &reason)))),
+                Sequel::End(answer) => return Some(Some(answer)),
+            };
+            if now + pause >= open.deadline {
+                return Some(None);
+            }
+            open.state = State::WaitsUntil(now + pause);
+        }
+        Some(Some(Answer::Done))
+    }
+
+    /// The count to which an attempt belongs, after so many earlier ones.
+    fn attempts(&mut self, step: StepId, earlier: u32) -> &mut u32 {
+        let tally = self.ledger.tally(step);
+        if earlier == 0 { &mut tally.unanswered } else { &mut tally.repeated }
+    }
+
+    fn at(&self, step: StepId, problem: &dyn std::fmt::Display) -> Text {
+        Text(format!("step {}, {}: {problem}", step.step + 1, self.flows.label(step)))
+    }
+
+    fn read(&mut self, open: &mut Open, step: StepId, response: &Response) -> Sequel {
+        let Response { status, headers, body, may_be_cut, .. } = response;
+        let is_retry = open.errors > 0 && open.sent > 1;
+        let progress = match is_retry {
+            true => open.replay.answer_to_retry(*status, headers, body),
+            false => open.replay.answer(*status, headers, body),
+        };
+        // A retry may rightly get another answer, and a crash may cut one that has no length.
+        let is_comparable = !is_retry && !may_be_cut && !matches!(progress, Progress::Again(_));
+        if let Some(usual) = self.studied.form_of(step, *status).filter(|_| is_comparable) {
+            let lack = Form::of(*status, headers, body).lacks(usual);
+            self.ledger.unusual.extend(lack.map(|lack| (step, lack)));
+        }
+        match (progress, self.flows.site.meaning(*status)) {
+            (Progress::Next, _) => Sequel::NextStep,
+            (Progress::Again(pause), _) => Sequel::Poll(pause),
+            (Progress::Differs(_), Meaning::Unknown) if *status >= 400 => {
+                Sequel::Error(response.to_string())
+            }
+            (Progress::Differs(_), Meaning::Declined) if !is_retry => {
+                Sequel::End(Answer::Declined(self.at(step, response)))
+            }
+            (Progress::Differs(difference), _) => {
+                Sequel::End(Answer::Unknown(self.at(step, &format!("{difference}: {response}"))))
+            }
+        }
+    }
+}
+
+impl Agent<Request, Answer> for Client {
+    fn learn(&mut self, studied: &str) {
+        self.studied = Studied::read(studied);
+    }
+
+    fn notes(&self) -> Option<&dyn Any> {
+        Some(&self.ledger)
+    }
+
+    fn take(&mut self, id: RequestId, request: Request, kernel: &mut Kernel) -> bool {
+        let Some(fields) = body(&request) else { return false };
+        let flow = self.flows.all().position(|flow| flow.name() == type_of(&fields));
+        let (Some(flow), Some(number)) = (flow, fields["number"].as_u64()) else { return false };
+        let replay = Replay::new(self.flows.variants[flow][self.studied.variants[flow]].clone(), number);
+        let (deadline, state) = (kernel.now() + self.patience, State::WaitsUntil(kernel.now()));
+        self.open.push(Open { id, flow, replay, deadline, state, sent: 0, errors: 0 });
+        self.ledger.begun += 1;
+        true
+    }
+
+    fn advance(
+        &mut self,
+        kernel: &mut Kernel,
+        answers: &mut Vec<(RequestId, Answer)>,
+    ) -> Result<(), String> {
+        let mut all = std::mem::take(&mut self.open);
+        all.retain_mut(|open| {
+            let Some(answer) = self.play(open, kernel) else { return true };
+            answers.extend(answer.map(|answer| (open.id, answer)));
+            false
+        });
+        self.open = all;
+        Ok(())
+    }
+
+    fn deadline(&self) -> Option<Time> {
+        let deadline = |open: &Open| match open.state {
+            State::WaitsUntil(time) => time,
+            State::Asks(_) => open.deadline,
+        };
+        self.open.iter().map(deadline).min()
+    }
+}

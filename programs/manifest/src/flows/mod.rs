@@ -1,0 +1,68 @@
+//! Flows as the requests of clients: each request replays one user's way through the application.
+
+pub(crate) mod client;
+mod ledger;
+pub(crate) mod study;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use stormglass_flows::{Flow, Replay};
+use stormglass_machine::NodeId;
+use stormglass_process::internal::HttpRequest;
+
+pub(crate) use self::ledger::{Ledger, StepId};
+use crate::Manifest;
+use crate::http::Endpoint;
+
+/// The group of the node that [compares the data](crate::automatic::footprint::checker).
+pub(crate) const CHECKER: &str = "stormglass-data";
+
+/// The keys `flows` and `flow` of `[clients]`.
+#[derive(Debug)]
+pub(crate) struct Flows {
+    /// The `url` and the `headers` of `[clients]`.
+    pub(crate) site: Endpoint,
+    /// The readings of each flow, the most probable first.
+    pub(crate) variants: Vec<Vec<Arc<Flow>>>,
+    /// The recordings, each with its checksum.
+    pub(crate) files: Vec<(PathBuf, u32)>,
+}
+
+impl Flows {
+    pub(crate) fn all(&self) -> impl Iterator<Item = &Flow> {
+        self.variants.iter().map(|variants| &*variants[0])
+    }
+
+    /// The method and the route of a step.
+    pub(crate) fn label(&self, StepId { flow, step }: StepId) -> &str {
+        self.variants[flow][0].steps()[step].label()
+    }
+
+    pub(crate) fn describe(&self, id: StepId) -> String {
+        let name = self.variants[id.flow][0].name();
+        format!("step {} of `{name}` ({})", id.step + 1, self.label(id))
+    }
+
+    /// The request of a client for the current step of a replay.
+    fn request(&self, client: usize, replay: &Replay) -> HttpRequest {
+        let Endpoint { url, hosts, headers: shared, .. } = &self.site;
+        let host = shared.iter().find(|(name, _)| name.eq_ignore_ascii_case("host"));
+        let request = replay.request(&host.map_or_else(|| url.authority(), |it| it.1.clone()));
+        let (mut url, mut headers) = (url.clone(), request.headers);
+        (url.host, url.target) = (hosts[client % hosts.len()].clone(), request.target);
+        // The exchange adds the length.
+        headers.retain(|(name, _)| !name.eq_ignore_ascii_case("content-length"));
+        headers.extend(shared.iter().map(|(name, it)| (name.clone(), it.replace(['\r', '\n'], " "))));
+        HttpRequest { method: request.method, url, headers, body: request.body }
+    }
+}
+
+impl Manifest {
+    /// The node that compares the data with the footprints of the flows.
+    pub(crate) fn data_checker(&self) -> Option<NodeId> {
+        self.flows.as_ref()?;
+        let position = self.groups.iter().rposition(|group| group.name == CHECKER)?;
+        Some(NodeId(self.groups[..position].iter().map(|group| group.nodes.len() as u32).sum()))
+    }
+}

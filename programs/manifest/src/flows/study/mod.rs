@@ -1,0 +1,245 @@
+//! Replays the flows without faults before the first run, to learn how they behave.
+//!
+//! | trial | shows |
+//! |---|---|
+//! | twice, without pauses | the reading of a recording that replays, with fresh values where they must be unique |
+//! | step by step | the footprint of each step, with the background work that follows it |
+//! | each changing step twice | the footprint of a client's retry |
+//! | two replays in turns | the data that users share, whose footprints do not add up |
+//! | none | the data that change by themselves |
+
+mod bench;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use stormglass_flows::{Form, Progress, Replay};
+use stormglass_machine::NodeId;
+use stormglass_process::internal::{Laboratory, Response, Study};
+
+use self::bench::{Bench, Stuck};
+use super::{Flows, Ledger, StepId};
+use crate::Manifest;
+use crate::automatic::footprint::learning::Trials;
+use crate::automatic::footprint::stores::Stores;
+use crate::automatic::footprint::verdict::Footprints;
+
+/// The time for which the idle system is watched, before the trials and after them.
+const IDLE: Duration = Duration::from_secs(10);
+
+/// The result of the study.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Studied {
+    /// The position of the reading of each flow.
+    pub(super) variants: Vec<usize>,
+    /// The status and the form of each step's success, if all trials have agreed on them.
+    forms: Vec<(StepId, u16, Form)>,
+    pub(crate) stores: Stores,
+    pub(crate) footprints: Footprints,
+    /// The data that no checker compares, each with the reason.
+    pub(crate) gaps: Vec<String>,
+}
+
+impl Studied {
+    pub(crate) fn read(text: &str) -> Studied {
+        serde_json::from_str(text).expect("this program has written it")
+    }
+
+    /// The form of a step's answer without faults, if that has this status.
+    pub(super) fn form_of(&self, step: StepId, status: u16) -> Option<&Form> {
+        self.forms.iter().find(|it| (it.0, it.1) == (step, status)).map(|it| &it.2)
+    }
+}
+
+impl Study for Manifest {
+    fn node(&self) -> NodeId {
+        NodeId(self.client_nodes().start)
+    }
+
+    fn inputs(&self) -> String {
+        let files = self.flows.iter().flat_map(|it| &it.files);
+        format!("{:?}", (self.fingerprint(), Vec::from_iter(files)))
+    }
+
+    fn run(&self, laboratory: &mut Laboratory<'_>) -> Result<String, String> {
+        let flows = self.flows.as_deref().expect("only flows need a study");
+        let (bench, (trials, forms, variants)) =
+            (Bench::new(self, flows, laboratory)?, Default::default());
+        let student = Student { flows, bench, trials, forms, variants, replays: 0 };
+        let studied = student.run(self.data_checker().is_some(), self.phases.patience)?;
+        Ok(serde_json::to_string(&studied).expect("plain data can be encoded"))
+    }
+}
+
+struct Student<'s, 'l> {
+    flows: &'s Flows,
+    bench: Bench<'s, 'l>,
+    trials: Trials,
+    /// `None` for a step whose answers differ, or are redirects, which may report an error.
+    forms: BTreeMap<StepId, Option<(u16, Form)>>,
+    variants: Vec<usize>,
+    replays: u64,
+}
+
+impl Student<'_, '_> {
+    fn run(mut self, compares: bool, patience: Duration) -> Result<Studied, String> {
+        let all = 0..self.flows.variants.len();
+        self.watch_idle()?;
+        all.clone().try_for_each(|flow| self.choose_variant(flow, patience))?;
+        if compares {
+            for trial in [Student::step_by_step, Student::with_retries, Student::in_turns] {
+                all.clone().try_for_each(|flow| trial(&mut self, flow))?;
+            }
+            self.watch_idle()?;
+        }
+        let (footprints, (stores, mut gaps)) =
+            (self.trials.footprints(self.bench.base()), self.bench.into_stores());
+        if gaps.is_empty() && footprints.quantities().next().is_none() {
+            gaps.push(match stores.servers.is_empty() && stores.files.is_empty() {
+                true => "no data are compared, since no database was found (name a server in `checks.stores`)",
+                false => "no data are compared, since no flow changes a database in the same way each time (record one that adds something)",
+            }.to_owned());
+        }
+        let forms = self.forms.into_iter().filter_map(|(step, it)| it.map(|it| (step, it.0, it.1)));
+        Ok(Studied { variants: self.variants, forms: forms.collect(), stores, footprints, gaps })
+    }
+
+    fn watch_idle(&mut self) -> Result<(), String> {
+        let change = self.bench.idle(IDLE)?;
+        self.trials.add(Ledger::default(), change);
+        Ok(())
+    }
+
+    fn begin(&mut self, flow: usize, variant: usize) -> Replay {
+        self.replays += 1;
+        Replay::new(self.flows.variants[flow][variant].clone(), self.replays)
+    }
+
+    fn steps(&self, flow: usize) -> impl Iterator<Item = StepId> + Clone + use<> {
+        (0..self.flows.variants[flow][0].steps().len()).map(move |step| StepId { flow, step })
+    }
+
+    fn is_read(&self, StepId { flow, step }: StepId) -> bool {
+        self.flows.variants[flow][0].steps()[step].is_read()
+    }
+
+    /// Makes the current step of a replay, and notes the form of its answer.
+    fn step(&mut self, step: StepId, replay: &mut Replay) -> Result<Result<(), Stuck>, String> {
+        Ok(self.bench.step(replay)?.map(|Response { status, headers, body, .. }| {
+            let form = Form::of(status, &headers, &body);
+            let usual = self.forms.entry(step).or_insert_with(|| Some((status, form.clone())));
+            usual.take_if(|(_, usual)| status >= 300 || form.lacks(usual).is_some());
+        }))
+    }
+
+    /// Takes the first reading of a flow that replays twice.
+    fn choose_variant(&mut self, flow: usize, patience: Duration) -> Result<(), String> {
+        let mut furthest = None::<(usize, StepId, Stuck)>;
+        for variant in 0..self.flows.variants[flow].len() {
+            let began = self.bench.now();
+            let failure = self.replay_twice(flow, variant)?;
+            let (took, change) = ((self.bench.now().since(began)) / 2, self.bench.settle(true)?);
+            let Some(failure) = failure else {
+                self.variants.push(variant);
+                self.trials.add(Ledger::of_answered(self.steps(flow).chain(self.steps(flow))), change);
+                let name = self.flows.variants[flow][0].name();
+                return (took <= patience * 3 / 4).then_some(()).ok_or_else(|| {
+                    format!(
+                        "the flow `{name}` takes {took:.1?} without faults, and its client waits for {patience:?}; \
+                         set `clients.patience` and `faults.lasts` to twice its time"
+                    )
+                });
+            };
+            self.forms.retain(|step, _| step.flow != flow);
+            if furthest.as_ref().is_none_or(|it| (it.0, it.1) < (failure.0, failure.1)) {
+                furthest = Some(failure);
+            }
+        }
+        let (successes, step, stuck) = furthest.expect("a flow has a reading");
+        let remedy = match successes {
+            0 => "Check that the application starts with the data that the flow needs, such as its user",
+            _ => "The first replay has passed. Let the flow create the data that it uses up, as a new user would",
+        };
+        Err(format!(
+            "{} fails without any fault: {}\n{remedy}.{}",
+            self.flows.describe(step),
+            stuck.problem,
+            self.bench.state_of_server(&stuck)
+        ))
+    }
+
+    /// Returns the number of whole replays before a step that fails.
+    fn replay_twice(
+        &mut self,
+        flow: usize,
+        variant: usize,
+    ) -> Result<Option<(usize, StepId, Stuck)>, String> {
+        for successes in 0..2 {
+            let mut replay = self.begin(flow, variant);
+            for step in self.steps(flow) {
+                if let Err(stuck) = self.step(step, &mut replay)? {
+                    return Ok(Some((successes, step, stuck)));
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    fn step_by_step(&mut self, flow: usize) -> Result<(), String> {
+        let mut replay = self.begin(flow, self.variants[flow]);
+        for step in self.steps(flow) {
+            self.step(step, &mut replay)?.map_err(|Stuck { problem, .. }| {
+                format!(
+                    "{} fails without any fault, in a third replay with pauses between the steps: {problem}\n\
+                     If the application limits the rate of its users, raise that limit for the test.",
+                    self.flows.describe(step)
+                )
+            })?;
+            let change = self.bench.settle(!self.is_read(step))?;
+            self.trials.add_step(step, change);
+        }
+        Ok(())
+    }
+
+    /// Sends each step that changes data twice, and goes on as a client whose first answer was lost.
+    fn with_retries(&mut self, flow: usize) -> Result<(), String> {
+        let mut replay = self.begin(flow, self.variants[flow]);
+        for step in self.steps(flow) {
+            let mut retry = replay.clone();
+            if self.bench.step(&mut replay)?.is_err() {
+                return self.bench.settle(true).map(drop);
+            }
+            let change = self.bench.settle(!self.is_read(step))?;
+            let has_changed = self.bench.is_significant(&change);
+            self.trials.add_step(step, change);
+            if has_changed {
+                let answer = self.bench.ask(&retry)?.ok();
+                self.trials.add_repetition(step, self.bench.settle(true)?);
+                let progress = answer.map(|it| retry.answer_to_retry(it.status, &it.headers, &it.body));
+                if progress == Some(Progress::Next) {
+                    replay = retry;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Makes each step in two replays before the next one.
+    fn in_turns(&mut self, flow: usize) -> Result<(), String> {
+        let mut replays = Vec::from([0, 1].map(|_| self.begin(flow, self.variants[flow])));
+        for step in self.steps(flow) {
+            let mut ledger = Ledger::default();
+            for mut replay in std::mem::take(&mut replays) {
+                match self.step(step, &mut replay)? {
+                    Ok(()) => replays.push(replay),
+                    Err(_) => ledger.tally(step).unanswered += 1,
+                }
+            }
+            ledger.tally(step).answered = replays.len() as u32;
+            let change = self.bench.settle(!self.is_read(step))?;
+            self.trials.add(ledger, change);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,109 @@
+//! The keys `flows` and `flow` of `[clients]`, and `stores` of `[checks]`.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use stormglass_flows::{Flow, MAX_HAR_BYTES, WrittenBody, WrittenStep};
+use stormglass_stores::Address;
+
+use super::env_file::text_of;
+use super::http;
+use super::values::{Table, Value};
+use crate::Error;
+use crate::error::excerpt;
+use crate::flows::Flows;
+use crate::http::Body;
+
+const STEP_KEYS: &[&str] = &["request", "headers", "json", "form", "body", "status"];
+
+/// The keys of other workloads. The checkers could not tell their changes of the data from those of the flows.
+const OTHER_WORKLOADS: [&str; 5] = ["run", "http", "requests", "checker", "load"];
+
+const TOO_LARGE: &str = "the recording is too large; record a shorter flow, or save it without images";
+
+/// The first of the keys of flows, if `[clients]` has one.
+pub(super) fn key<'t, 'm>(clients: &'t Table<'m>) -> Option<&'t Value<'m>> {
+    clients.get("flows").or(clients.get("flow"))
+}
+
+/// The name of each flow, with its recording or its steps.
+pub(super) fn named<'m>(clients: &Table<'m>) -> Result<Vec<(String, Value<'m>)>, Error> {
+    let Some(key) = key(clients) else { return Ok(Vec::new()) };
+    if let Some(other) = OTHER_WORKLOADS.iter().find_map(|key| clients.get(key)) {
+        let remedy = "remove it, or write its requests as [[clients.flow.NAME]]";
+        return Err(other.error(format!("flows are the whole workload; {remedy}")));
+    }
+    let mut all = Vec::new();
+    for file in clients.items("flows") {
+        let name = Path::new(file.string()?).file_stem().unwrap_or_default();
+        all.push((name.to_string_lossy().into_owned(), file));
+    }
+    let written = clients.read("flow", Value::entries)?.unwrap_or_default();
+    all.extend(written.into_iter().map(|(name, steps)| (name.to_owned(), steps)));
+    match all.iter().enumerate().find(|(nth, it)| all[..*nth].iter().any(|other| other.0 == it.0)) {
+        Some((_, (name, value))) => Err(value.error(format!("another flow is called `{name}`; rename one"))),
+        None if all.is_empty() => Err(key.error_with("names no flow; write", "flows = [\"checkout.har\"]")),
+        None => Ok(all),
+    }
+}
+
+pub(super) fn read(reader: http::Reader, folder: &Path) -> Result<Option<Arc<Flows>>, Error> {
+    let clients = reader.clients;
+    if key(clients).is_none() {
+        return Ok(None);
+    }
+    let url = clients.require("url", "url = \"http://web:8000\", to which the flows go")?;
+    let site = reader.at("GET", url, url.string()?)?;
+    if site.url.target != "/" {
+        return Err(url.error("flows have whole paths; write only the host and the port"));
+    }
+    let (mut variants, mut files, recorded) = (Vec::new(), Vec::new(), clients.items("flows").len());
+    for (position, (name, value)) in named(clients)?.into_iter().enumerate() {
+        let flow = if position < recorded {
+            let file = folder.join(value.string()?);
+            if !file.is_file() {
+                let path = excerpt(value.string()?, 200);
+                return Err(value.error(format!("there is no file `{path}`; `stormglass record` writes one")));
+            }
+            let text = text_of(&file, MAX_HAR_BYTES, TOO_LARGE)?;
+            files.push((file.clone(), crc32fast::hash(text.as_bytes())));
+            Flow::from_har(&name, &text).map_err(|it| Error::new(&file, None, it.to_string()))?
+        } else {
+            let steps = value.items().iter().map(step).collect::<Result<_, _>>()?;
+            Flow::written(&name, steps).map_err(|error| value.error(error.to_string()))?
+        };
+        variants.push(flow.variants().into_iter().map(Arc::new).collect());
+    }
+    Ok(Some(Flows { site, variants, files }.into()))
+}
+
+/// Reads `"METHOD /path"`, or a table.
+fn step(value: &Value) -> Result<WrittenStep, Error> {
+    let line = |value: &Value| {
+        let (method, path) = value.string()?.trim().split_once(' ').unwrap_or_default();
+        Ok(WrittenStep { method: method.into(), path: path.trim().into(), ..WrittenStep::default() })
+    };
+    if !value.is_table() {
+        return line(value);
+    }
+    let table = value.table(STEP_KEYS)?;
+    Ok(WrittenStep {
+        headers: http::headers(&table)?,
+        body: http::body(&table)?.map(|body| match body {
+            Body::Json(json) => WrittenBody::Json(json),
+            Body::Form(pairs) => WrittenBody::Form(pairs),
+            Body::Text(text) => WrittenBody::Text(text),
+        }),
+        status: table.read("status", |it| it.number(200..=599))?.map(|it| it as u16),
+        ..line(table.require("request", "request = \"POST /orders\"")?)?
+    })
+}
+
+pub(super) fn stores(checks: &Table) -> Result<Vec<Address>, Error> {
+    let store = |url: &Value| {
+        let problem = "this is no URL of PostgreSQL, MySQL or Redis; write one such as";
+        Address::parse(url.string()?)
+            .ok_or_else(|| url.error_with(problem, "\"postgres://user:password@db/shop\""))
+    };
+    checks.items("stores").iter().map(store).collect()
+}
