@@ -21,8 +21,8 @@ use crate::{csrf, header, url};
 pub(crate) struct Guess {
     pub freshness: Freshness,
     pub doubts_account: bool,
-    /// Whether to act on weak hints: equal ids under unrelated names, a token that no request shows, a state that
-    /// was read only once.
+    /// Whether to act on weak hints: equal ids under unrelated names, a token that no request shows, and
+    /// links in a page that the recording lacks.
     pub is_bold: bool,
 }
 
@@ -84,9 +84,6 @@ pub(crate) fn plan(recording: &Recording, guess: Guess) -> Plan {
         for slot in step.slots_mut().filter(|slot| !slot.value.is_empty()) {
             slot.pieces = binder.pieces(slot, index);
         }
-        if !guess.is_bold && !step.expected.is_polled {
-            step.expected.states.clear();
-        }
         binder.jar.update(&exchanges[index].target, &exchanges[index].answer_headers);
         binder.plan.steps.push(step);
     }
@@ -118,6 +115,9 @@ impl Binder<'_> {
             return vec![Piece::Fresh(value.to_owned())];
         }
         if !is_constant && let Some(source) = self.source(slot, step) {
+            return vec![Piece::Taken(source)];
+        }
+        if !is_constant && let Some(source) = self.unrecorded_link(slot, step) {
             return vec![Piece::Taken(source)];
         }
         if csrf::is_key(slot.name()) && !is_segment && slot.place != Place::Cookie {
@@ -174,8 +174,13 @@ impl Binder<'_> {
         pieces
     }
 
+    /// Whether a segment of a path may differ between replays.
+    fn varies(&self, segment: &str) -> bool {
+        is_id(segment) || shows(segment, &self.plan.typed)
+    }
+
     fn offers(&self, step: usize, value: &str) -> Vec<Offer> {
-        let varies = |segment: &str| is_id(segment) || shows(segment, &self.plan.typed);
+        let varies = |segment: &str| self.varies(segment);
         let segments = url::segments(&self.recording.exchanges[step].target);
         let subject = segments.iter().rfind(|s| !varies(s)).and_then(|segment| noun(segment));
         locator::offers(&self.documents[step], value, subject.as_ref(), &varies)
@@ -204,7 +209,7 @@ impl Binder<'_> {
         }
         // A short value such as 7 is the same id only where the names agree.
         let is_segment = matches!(slot.place, Place::Path | Place::Referer);
-        let is_variable = is_id(value) || shows(value, &self.plan.typed);
+        let is_variable = self.varies(value);
         let is_reference = is_segment || is_id_key(slot.name());
         if !is_variable && !is_reference {
             return None;
@@ -262,6 +267,37 @@ impl Binder<'_> {
         let choice = Choice::learn(&self.documents[step], &locator, value, &typed, earlier);
         self.plan.sources.push(Source { step, needed_by, locator, recorded: value.into(), choice });
         self.plan.sources.len() - 1
+    }
+
+    /// A browser drops the content of pages that the user has left. An id in a path probably came from such a page.
+    fn unrecorded_link(&mut self, slot: &Slot, needed_by: usize) -> Option<usize> {
+        if !self.is_bold || slot.place != Place::Path || !is_id(&slot.value) {
+            return None;
+        }
+        let exchanges = &self.recording.exchanges;
+        let segments = url::segments(&exchanges[needed_by].target);
+        let index = segments.iter().position(|segment| *segment == slot.value)?;
+        // A later use of the id has the same segments before it.
+        let route = Vec::from_iter(segments.into_iter().map(|s| (!self.varies(&s)).then_some(s)));
+        let has_id = |source: &Source| {
+            source.recorded == slot.value
+                && matches!(&source.locator, Locator::Segment { route: old, .. } if old.starts_with(&route[..=index]))
+        };
+        if let Some(source) = self.plan.sources.iter().position(has_id) {
+            return Some(source);
+        }
+        let step = exchanges[..needed_by].iter().rposition(|page| {
+            page.status == 200 && page.answer_type.contains("html") && page.answer.is_empty()
+        })?;
+        let typed = self.typed.iter().filter(|typed| typed.step <= step);
+        let choice = Choice::Unrecorded(typed.map(|typed| typed.value.clone()).collect());
+        let (locator, recorded) =
+            (Locator::Segment { in_location: false, route, index }, slot.value.clone());
+        if is_distinctive(&recorded) {
+            self.tokens.insert(recorded.clone(), self.plan.sources.len());
+        }
+        self.plan.sources.push(Source { step, needed_by, locator, recorded, choice });
+        Some(self.plan.sources.len() - 1)
     }
 
     /// Chrome removes the header `Authorization` from a recording, but not the token from the answer to the login.

@@ -78,8 +78,9 @@ impl Expected {
                 old.path == leaf.path && old.value != leaf.value && (is_state || !leaf.is_string)
             });
             let is_guessed = is_state && first.is_none() && leaf.path.len() <= 2;
+            let is_final = is_word && !is_in_progress(&leaf.value);
             if exchange.is_read()
-                && is_word
+                && is_final
                 && leaf.element.is_none()
                 && (has_changed || is_guessed)
             {
@@ -124,13 +125,20 @@ impl Expected {
         }
         for (path, expected) in &self.states {
             let given = document.leaves.iter().find(|leaf| leaf.path == *path).map(|l| &l.value);
-            if given != Some(expected) {
+            // Without a recorded poll, another state is no sign that the recorded one will come.
+            let is_awaited = self.is_polled || given.is_some_and(|given| is_in_progress(given));
+            if is_awaited && given != Some(expected) {
                 let (path, expected) = (path.join("."), expected.clone());
                 return Err(Difference::Pending { path, given: given.cloned(), expected });
             }
         }
         Ok(())
     }
+}
+
+fn is_in_progress(state: &str) -> bool {
+    let states = ["pending", "queued", "waiting", "started", "running", "processing", "inprogress"];
+    states.contains(&letters(state).as_str())
 }
 
 /// Whether a segment of a path is made from one of the typed values, as a slug is.

@@ -1,6 +1,6 @@
 //! The form of an answer: what stays the same when its values change.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -19,13 +19,12 @@ pub struct Form {
     redirect: Option<String>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 enum Shape {
-    /// A null, or the elements of a list that is empty or has several types.
-    Unknown,
+    Null,
     Scalar(String),
-    /// What all elements have in common.
-    List(Box<Shape>),
+    /// The distinct shapes of the elements.
+    List(Vec<Shape>),
     Object(BTreeMap<String, Shape>),
 }
 
@@ -67,7 +66,7 @@ impl Form {
                 Some(format!("{given} instead of {expected}"))
             }
             (_, None, Some(_)) => Some("a body that is not valid JSON".to_owned()),
-            (_, Some(Shape::Unknown), Some(Shape::Object(_) | Shape::List(_))) => {
+            (_, Some(Shape::Null), Some(Shape::Object(_) | Shape::List(_))) => {
                 Some("null instead of the whole answer".to_owned())
             }
             (_, Some(given), Some(expected)) => given.lacks(expected, ""),
@@ -79,13 +78,14 @@ impl Form {
 impl Shape {
     fn of(value: &Value) -> Self {
         match value {
-            Value::Null => Self::Unknown,
+            Value::Null => Self::Null,
             Value::Bool(_) => Self::Scalar("a boolean".into()),
             Value::Number(_) => Self::Scalar("a number".into()),
             Value::String(_) => Self::Scalar("a string".into()),
-            Value::Array(list) => Self::List(Box::new(
-                list.iter().map(Self::of).reduce(Self::common).unwrap_or(Self::Unknown),
-            )),
+            Value::Array(list) => {
+                let shapes = BTreeSet::from_iter(list.iter().map(Self::of));
+                Self::List(shapes.into_iter().filter(|shape| *shape != Self::Null).collect())
+            }
             Value::Object(object) => Self::Object(
                 (object.iter().filter(|(key, _)| !is_id_as_key(key)))
                     .map(|(key, value)| (key.clone(), Self::of(value)))
@@ -94,22 +94,9 @@ impl Shape {
         }
     }
 
-    fn common(self, other: Self) -> Self {
-        match (self, other) {
-            (Self::List(a), Self::List(b)) => Self::List(Box::new(a.common(*b))),
-            (Self::Object(a), Self::Object(mut b)) => Self::Object(
-                a.into_iter()
-                    .filter_map(|(key, a)| b.remove(&key).map(|b| (key, a.common(b))))
-                    .collect(),
-            ),
-            (a, b) if a == b => a,
-            _ => Self::Unknown,
-        }
-    }
-
     fn name(&self) -> &str {
         match self {
-            Self::Unknown => "null",
+            Self::Null => "null",
             Self::Scalar(name) => name,
             Self::List(_) => "a list",
             Self::Object(_) => "an object",
@@ -120,13 +107,20 @@ impl Shape {
         let below =
             |key: &str| if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };
         match (self, expected) {
-            (Self::Unknown, _) | (_, Self::Unknown) => None,
-            (Self::List(given), Self::List(expected)) => given.lacks(expected, &below("*")),
+            (Self::Null, _) | (_, Self::Null) => None,
+            // A list may mix kinds of elements, so one that fits is enough.
+            (Self::List(given), Self::List(expected)) => {
+                let pairs =
+                    given.iter().flat_map(|given| expected.iter().map(move |it| (given, it)));
+                let lacks: Option<Vec<_>> =
+                    pairs.map(|(given, it)| given.lacks(it, &below("*"))).collect();
+                lacks?.into_iter().next()
+            }
             (Self::Object(given), Self::Object(expected)) => {
                 expected.iter().find_map(|(key, expected)| match given.get(key) {
                     Some(given) => given.lacks(expected, &below(key)),
                     // Some encoders leave out nulls.
-                    None if *expected == Self::Unknown => None,
+                    None if *expected == Self::Null => None,
                     None => Some(format!("JSON without `{}`", below(key))),
                 })
             }

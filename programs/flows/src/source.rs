@@ -3,7 +3,7 @@
 use crate::document::Document;
 use crate::fresh::fresh;
 use crate::locator::{Found, Locator};
-use crate::words::occurrences;
+use crate::words::{is_distinctive, occurrences};
 
 /// A value that a request takes from an earlier answer.
 #[derive(Clone, Debug, PartialEq)]
@@ -27,6 +27,8 @@ pub(crate) enum Choice {
     NewSince(usize),
     /// The recorded value if it is there, or else the value at this position among the distinct ones.
     Position(usize),
+    /// The value nearest to the last of these typed values that the page shows, or else the recorded value.
+    Unrecorded(Vec<String>),
 }
 
 fn distinct(found: &[Found]) -> Vec<&Found> {
@@ -101,6 +103,19 @@ impl Source {
                 let typed = fresh(typed, number);
                 let at = occurrences(document.text, &typed).take(occurrence + 1).last()?;
                 beside(&found, at, *is_before)
+            }
+            Choice::Unrecorded(typed) => {
+                let place =
+                    |typed: &String| occurrences(document.text, &fresh(typed, number)).last();
+                let at = typed.iter().rev().find_map(place);
+                let nearest =
+                    at.and_then(|at| found.iter().min_by_key(|found| found.at.abs_diff(at)));
+                let recorded = found.iter().find(|found| found.value == self.recorded);
+                // A random id that is still there belongs to the seed data.
+                let seeded = recorded.filter(|_| is_distinctive(&self.recorded));
+                let only = found.first().filter(|_| distinct(&found).len() == 1);
+                let chosen = seeded.or(nearest).or(only).cloned();
+                return Some(chosen.unwrap_or_else(|| Found::text(&self.recorded, 0)));
             }
             Choice::NewSince(_) => found.iter().rfind(|found| !old.contains(&found.value)),
             Choice::Position(position) => {

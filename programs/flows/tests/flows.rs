@@ -1,1 +1,0 @@
-//! Flows against small applications in memory.

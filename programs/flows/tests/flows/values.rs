@@ -1,0 +1,228 @@
+//! Where requests get their values.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use stormglass_flows::Replay;
+
+use crate::{User, recorded};
+
+#[test]
+fn a_login_carries_its_cookies_and_its_csrf_token() {
+    let flow = recorded(&[
+        (
+            "GET /login",
+            r#"200 | Set-Cookie: XSRF-TOKEN=old%3Dtoken1 || <input value='a1+b2/c3=' name=_token>"#,
+        ),
+        (
+            "POST /login | Cookie: XSRF-TOKEN=old%3Dtoken1; theme=dark | Origin: https://localhost:3000 | \
+             Referer: https://localhost:3000/login || _token=a1%2Bb2%2Fc3%3D&email=ann%40example.org&password=p",
+            "302 | Location: /home | Set-Cookie: session=1",
+        ),
+        ("POST /a/b | X-XSRF-TOKEN: old=token1 | Cookie: session=1", "204"),
+        ("GET /ab", "200"),
+    ]);
+    let login = [
+        "Host: web:8000 | Origin: http://web:8000 | Referer: http://web:8000/login",
+        "Cookie: XSRF-TOKEN=new%3D2; theme=dark",
+        "|| _token=x%2By&email=ann%40example.org&password=p",
+    ];
+    let cookies = "302 | Location: http://web:8000/home | Set-Cookie: session=2; Secure | Set-Cookie: a=1; Path=/a";
+    let removal = "204 | Date: Fri, 02 Jan 2026 00:00:00 GMT | Set-Cookie: XSRF-TOKEN=; Max-Age=0; Path=/\n\
+                   session=; Path=/; Expires=Thu, 01 Jan 2026 00:00:00 GMT";
+    let mut user = User::of(&flow);
+    user.sends(
+        &[],
+        r#"200 | Set-Cookie: XSRF-TOKEN=new%3D2 || <INPUT name="_token" value="x&#43;y">"#,
+    )
+    .sends(&login, cookies)
+    .sends(&["X-XSRF-TOKEN: new=2", "Cookie: a=1; XSRF-TOKEN=new%3D2; session=2 |"], removal);
+    assert_eq!(user.request(), "GET /ab | Host: web:8000 || ");
+    assert_eq!(user.sends(&[], "200").0.step(), None);
+}
+
+#[test]
+fn a_sanitised_recording_gets_its_tokens_back() {
+    let flow = recorded(&[
+        ("GET /", "200"),
+        (
+            r#"POST /login | X-CSRFToken: abcdef123456 || {"password": "p"}"#,
+            r#"200 || {"token": "t0ken-123"}"#,
+        ),
+        ("POST /a || authenticity_token=abc123abc", "200"),
+    ]);
+    User::of(&flow)
+        .sends(&[], "200 | Set-Cookie: csrftoken=one || <input name=authenticity_token value=two>")
+        .sends(&["X-CSRFToken: one"], r#"200 || {"token": "three"}"#)
+        .sends(&["Authorization: Bearer three", "authenticity_token=two"], "200");
+}
+
+#[test]
+fn small_ids_are_replaced_only_where_their_names_agree() {
+    let flow = recorded(&[
+        ("POST /categories", r#"201 || {"data": {"id": 1}}"#),
+        ("POST /orders", "201 | Location: /orders/1.json"),
+        (
+            r#"PUT /v1/orders/1?page=1&category=1 || {"count": 1, "category": {"id":1}, "orderId": "1"}"#,
+            "200",
+        ),
+    ]);
+    let body = r#"{"count": 1, "category": {"id":5}, "orderId": "8"}"#;
+    User::of(&flow)
+        .sends(&[], r#"201 || {"data": {"id": 5}}"#)
+        .sends(&[], "201 | Location: http://web:8000/orders/8.json")
+        .sends(&["PUT /v1/orders/8?page=1&category=5 ", body], "200");
+}
+
+#[test]
+fn an_id_under_another_name_is_a_guess_that_a_variant_drops() {
+    let flow = recorded(&[
+        ("POST /users", r#"201 || {"id": 1}"#),
+        (r#"POST /a || {"owner_id": 1}"#, "200"),
+    ]);
+    let bodies = flow.variants().into_iter().map(|variant| {
+        let request = User::of(&variant).sends(&[], r#"201 || {"id": 9}"#).request();
+        request.split(" || ").last().map(str::to_owned)
+    });
+    assert_eq!(Vec::from_iter(bodies.flatten()), [r#"{"owner_id": 9}"#, r#"{"owner_id": 1}"#]);
+}
+
+#[test]
+fn a_replay_finds_its_own_item_among_those_of_others() {
+    let page = |rows: &[(u32, &str)]| {
+        let rows =
+            rows.iter().map(|(id, name)| format!("<td>{name}</td><a href='/items/{id}/edit'>"));
+        format!(
+            "200 | Content-Type: text/html || <a href='/items/new/edit'>{}",
+            String::from_iter(rows)
+        )
+    };
+    let list = |rows: &[(u32, &str)]| {
+        let rows = rows.iter().map(
+            |(id, name)| serde_json::json!({ "id": id, "text": "-".repeat(50), "title": name }),
+        );
+        format!("200 || {}", serde_json::Value::from_iter(rows))
+    };
+    let (rows, others) = ([(3, "old"), (7, "Blue book")], [(7, "a"), (8, "<0>"), (9, "b")]);
+    let lacking = "200 | Content-Type: text/html".to_owned();
+    for (old, new) in
+        [(page(&rows), page(&others)), (list(&rows), list(&others)), (lacking, page(&others))]
+    {
+        let exchanges = [
+            ("POST /items || title=Blue+book", "204"),
+            ("GET /items", &*old),
+            ("GET /items/7/edit", "200"),
+            ("POST /items/7", "200"),
+        ];
+        let mut user = User::of(&recorded(&exchanges));
+        user.sends(&[], "204");
+        if old.contains("Blue") {
+            assert!(user.difference(&new.replace("<0>", "c")).ends_with("which step 3 needs"));
+        }
+        user.sends(&[], &new)
+            .sends(&["GET /items/8/edit"], "200")
+            .sends(&["POST /items/8 "], "200");
+    }
+}
+
+#[test]
+fn an_item_without_a_name_is_the_one_that_is_new() {
+    let flow = recorded(&[
+        ("GET /orders", "200 || []"),
+        ("POST /buy", "204"),
+        ("GET /orders", r#"200 || [{"id": 1}]"#),
+        ("DELETE /orders/1", "204"),
+    ]);
+    User::of(&flow)
+        .sends(&[], r#"200 || [{"id": 1}, {"id": 4}]"#)
+        .sends(&[], "204")
+        .sends(&[], r#"200 || [{"id": 1}, {"id": 5}, {"id": 4}]"#)
+        .sends(&["DELETE /orders/5"], "204");
+}
+
+#[test]
+fn tokens_are_found_in_scripts_and_within_longer_texts() {
+    let flow = recorded(&[
+        (
+            "GET /",
+            r#"200 | ETag: "v-1234567" || <script>n = 17; key = "k1k2k3k4k5k6k7k8";</script>"#,
+        ),
+        (
+            r#"POST /graphql | If-Match: "v-1234567" || {"query": "{ a(key: \"k1k2k3k4k5k6k7k8\") }", "next": "https://localhost:3000/a"}"#,
+            "200",
+        ),
+    ]);
+    User::of(&flow)
+        .sends(&[], r#"200 | etag: "v-2" || <script>n = 4; key = "z9";</script>"#)
+        .sends(
+            &[r#"If-Match: "v-2""#, r#"{ a(key: \"z9\") }", "next": "http://web:8000/a"}"#],
+            "200",
+        );
+}
+
+#[test]
+fn fresh_values_keep_their_form_and_differ_between_replays() {
+    let flow = recorded(&[
+        ("GET /new", "200 || <select name=label><option value=urgent></select>"),
+        (
+            "POST /posts | Idempotency-Key: 0b0e7c1e-9d3a-4c55-8f21-6a7b8c9d0e1f || \
+             title=My+Post+2&slug=my-post-2&email=ann%40example.org&label=urgent&kind=draft&due=2026-01-01",
+            "302 | Location: /posts/my-post-2",
+        ),
+        ("GET /posts/my-post-2", "200"),
+    ]);
+    let flow = Arc::new(flow);
+    let mut seen = BTreeSet::from(["My Post 2".to_owned()]);
+    for number in (0..300).chain([u64::MAX]) {
+        let [title, email, key] = &Replay::new(flow.clone(), number).fresh_values()[..] else {
+            panic!()
+        };
+        assert!(
+            title.len() == 9
+                && title.starts_with('M')
+                && title.ends_with(|c: char| c.is_ascii_digit())
+        );
+        assert!(
+            email.len() == 15
+                && email.ends_with("@example.org")
+                && key.starts_with("0b0e7c1e-9d3a-4c55-8f21-")
+        );
+        assert!(
+            [title, email, key].into_iter().all(|value| seen.insert(value.clone())),
+            "{number}"
+        );
+    }
+    let mut user = User::of(&flow);
+    let slug = user.filled("<0>").to_lowercase().replace(' ', "-");
+    user.sends(&[], "200")
+        .sends(
+            &[&format!("&slug={slug}&"), "label=urgent&kind=draft&due=2026-01-01"],
+            &format!("302 | Location: /posts/{slug}"),
+        )
+        .sends(&[&format!("GET /posts/{slug} ")], "200");
+}
+
+#[test]
+fn a_name_in_a_path_is_fresh_if_the_request_creates_it() {
+    let flow = recorded(&[("GET /ping/backup?create=1", "201"), ("GET /ping/backup/fail", "200")]);
+    User::of(&flow).sends(&["/ping/<0>?create=1"], "201").sends(&["/ping/<0>/fail"], "200");
+}
+
+#[test]
+fn the_second_variant_doubts_whether_an_account_is_new() {
+    for (path, is_new) in [("/login", false), ("/auth/register", true)] {
+        let first = format!(r#"POST {path} || {{"username": "annie", "password": "secret"}}"#);
+        let flow = recorded(&[
+            (&first, "200"),
+            ("GET /me | Authorization: Basic YW5uaWU6c2VjcmV0", "200"),
+        ]);
+        let is_fresh = |variant| {
+            let mut user = User::of(variant);
+            let has_name = user.request().contains("annie");
+            let request = user.sends(&[r#""secret""#], "200").request();
+            assert_eq!(request.contains("YW5uaWU6c2VjcmV0"), has_name);
+            !has_name
+        };
+        assert_eq!(Vec::from_iter(flow.variants().iter().take(2).map(is_fresh)), [is_new, !is_new]);
+    }
+}
