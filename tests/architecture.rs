@@ -117,6 +117,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-nats",
             "stormglass-nightly",
             "stormglass-images",
+            "stormglass-flows",
             "stormglass-manifest",
             "stormglass-scenarios",
             "stormglass-fabric",

@@ -20,6 +20,9 @@ pub(crate) enum Kind {
     /// Table of planted bugs.
     Table,
     JUnit,
+    /// A HAR file.
+    #[cfg(feature = "manifests")]
+    Recording,
 }
 
 /// First line of the table of planted bugs.
@@ -45,6 +48,8 @@ pub(crate) fn check(path: &Path, kind: Kind, option: &str) -> Result<(), Problem
                 Kind::Page => "HTML or SVG file",
                 Kind::Table => "table of planted bugs",
                 Kind::JUnit => "JUnit report",
+                #[cfg(feature = "manifests")]
+                Kind::Recording => "recording",
             };
             Err(Problem::new(format!(
                 "{shown}: exists and is no {kind}; name another file with {option}, or remove \
@@ -65,5 +70,7 @@ fn is_of(path: &Path, kind: Kind) -> bool {
         Kind::Page => start.trim_ascii_start().starts_with(b"<"),
         Kind::Table => start == TABLE.as_bytes(),
         Kind::JUnit => start.starts_with(XML.as_bytes()),
+        #[cfg(feature = "manifests")]
+        Kind::Recording => start.windows(5).any(|key| key == b"\"log\""),
     }
 }

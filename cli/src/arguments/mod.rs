@@ -9,6 +9,8 @@ mod history;
 pub(crate) mod images;
 mod incident;
 mod new;
+#[cfg(feature = "manifests")]
+mod record;
 mod values;
 
 use std::ffi::OsString;
@@ -29,6 +31,8 @@ pub(crate) use history::{EventOrder, History, Model};
 pub(crate) use images::Images;
 pub(crate) use incident::Incident;
 pub(crate) use new::New;
+#[cfg(feature = "manifests")]
+pub(crate) use record::Record;
 pub(crate) use values::Seeds;
 use values::{parse_jobs, parse_range, parse_seed, parse_time};
 
@@ -65,7 +69,7 @@ First steps:
 
 /// The subcommands by task, in the order of the help.
 const GROUPS: [(&str, &[&str]); 6] = [
-    ("Start", &["new", "list", "images"]),
+    ("Start", &["new", "record", "list", "images"]),
     ("Search", &["campaign", "run", "exhaust", "prove"]),
     ("Many machines", &["merge", "worker", "status"]),
     (
@@ -117,6 +121,8 @@ fn pass_negative_numbers(argument: Arg) -> Arg {
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     New(New),
+    #[cfg(feature = "manifests")]
+    Record(Record),
     List(List),
     Images(Images),
     Run(Run),

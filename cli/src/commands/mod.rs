@@ -17,6 +17,8 @@ pub(crate) mod new;
 mod planted;
 #[cfg(feature = "scenarios")]
 mod prove;
+#[cfg(feature = "manifests")]
+mod record;
 mod repair;
 mod replay;
 mod run;
@@ -54,6 +56,8 @@ pub(crate) fn execute(session: &mut Session, command: Command) -> Result<Exit, P
     stormglass_campaign::step_limit().map_err(Problem::new)?;
     match command {
         Command::New(arguments) => new::new(session, &arguments),
+        #[cfg(feature = "manifests")]
+        Command::Record(arguments) => record::record(session, &arguments),
         Command::List(arguments) => list::list(session, &arguments),
         Command::Images(arguments) => crate::manifests::images(session, &arguments),
         Command::Run(arguments) if arguments.calls => calls::of_seed(session, &arguments),

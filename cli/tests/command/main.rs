@@ -25,6 +25,7 @@ mod new;
 mod process;
 mod prove;
 mod readings;
+mod record;
 mod reference;
 mod repair;
 mod samples;

@@ -50,7 +50,7 @@ pub(super) fn new(session: &mut Session, servers: &[String]) -> Result<Exit, Pro
             if is_ignored_now { format!("{IGNORED}: added {LOGS}\n") } else { String::new() };
         format!(
             "{MANIFEST}: created\n{notes}{ignored}\
-             check its commands and variables, and add your requests; next:\n  \
+             check its commands, variables and clients; next:\n  \
              {program} campaign {MANIFEST} --seeds 50 --fail-fast\n"
         )
     });

@@ -1,0 +1,97 @@
+//! Writes a HAR file that is complete after each entry, so that even a killed recorder loses nothing.
+
+use std::fs::File;
+use std::io::{self, Seek, SeekFrom, Write};
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use serde_json::{Value, json};
+
+use super::message::{Answer, Message, Request};
+
+const END: &str = "\n]}}\n";
+
+pub(super) struct Archive {
+    path: PathBuf,
+    /// The first entry creates it, so that an attempt without requests keeps an earlier recording.
+    file: Option<File>,
+}
+
+impl Archive {
+    pub(super) fn new(path: &Path) -> Archive {
+        Archive { path: path.to_owned(), file: None }
+    }
+
+    pub(super) fn has_entries(&self) -> bool {
+        self.file.is_some()
+    }
+
+    pub(super) fn add(&mut self, entry: &Value) -> io::Result<()> {
+        let Some(file) = &mut self.file else {
+            let creator = json!({ "name": "stormglass", "version": env!("CARGO_PKG_VERSION") });
+            let start =
+                format!(r#"{{"log": {{"version": "1.2", "creator": {creator}, "entries": ["#);
+            let file = self.file.insert(File::create(&self.path)?);
+            return file.write_all(format!("{start}\n{entry}{END}").as_bytes());
+        };
+        let end = file.seek(SeekFrom::End(-(END.len() as i64)))?;
+        file.write_all(format!(",\n{entry}{END}").as_bytes()).or_else(|error| {
+            file.seek(SeekFrom::Start(end))?;
+            file.write_all(END.as_bytes())?;
+            file.set_len(end + END.len() as u64).and(Err(error))
+        })
+    }
+}
+
+fn headers(message: &Message) -> Value {
+    message.headers.iter().map(|(name, value)| json!({ "name": name, "value": value })).collect()
+}
+
+/// An entry with all fields that the format requires, so that browsers can import it.
+pub(super) fn entry(
+    started: SystemTime,
+    origin: &str,
+    request: &Request,
+    answer: &Answer,
+) -> Value {
+    let (sent, received) = (&request.message, &answer.message);
+    let kind = |message: &Message| message.get("content-type").unwrap_or_default().to_owned();
+    let time = started.elapsed().unwrap_or_default().as_millis() as u64;
+    let mut entry = json!({
+        "startedDateTime": humantime::format_rfc3339_micros(started).to_string(),
+        "time": time,
+        "request": {
+            "method": request.method, "url": format!("{origin}{}", request.target), "httpVersion": "HTTP/1.1",
+            "headers": headers(sent), "cookies": [], "queryString": [], "headersSize": -1, "bodySize": sent.body.len(),
+        },
+        "response": {
+            "status": answer.status, "statusText": answer.reason, "httpVersion": "HTTP/1.1",
+            "headers": headers(received), "cookies": [], "headersSize": -1, "bodySize": received.body.len(),
+            "redirectURL": received.get("location").unwrap_or_default(),
+            "content": { "size": received.body.len(), "mimeType": kind(received) },
+        },
+        "cache": {},
+        "timings": { "send": 0, "wait": time, "receive": 0 },
+    });
+    if !sent.body.is_empty() {
+        // As text, an empty file would look like one that a browser has left out.
+        let text =
+            str::from_utf8(&sent.body).ok().filter(|_| !sent.has("content-type", "multipart/"));
+        entry["request"]["postData"] = match text {
+            Some(text) => json!({ "mimeType": kind(sent), "text": text }),
+            None => {
+                let text = BASE64_STANDARD.encode(&sent.body);
+                json!({ "mimeType": kind(sent), "text": text, "_encoding": "base64" })
+            }
+        };
+    }
+    // Scripts and styles are most of the bytes, and no replay reads them.
+    let is_static = request.method == "GET"
+        && ["javascript", "text/css", "image/"].iter().any(|it| received.has("content-type", it));
+    if let Some(text) = received.text().filter(|_| !is_static) {
+        entry["response"]["content"]["text"] = text.into();
+    }
+    entry
+}
