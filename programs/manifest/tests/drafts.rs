@@ -56,7 +56,7 @@ fn a_draft_has_the_commands_of_its_repository() {
 }
 
 /// The notes and the text of a valid draft. Each file is its name, a space and its content.
-fn draft_of(files: &[&str]) -> String {
+pub(crate) fn draft_of(files: &[&str]) -> String {
     let project = Project::new("");
     for (name, content) in files.iter().filter_map(|it| it.split_once(' ')) {
         let file = project.0.path().join(name);
@@ -199,4 +199,45 @@ fn the_examples_in_the_comments_are_valid() {
 fn an_unknown_server_is_refused() {
     let error = draft("/".as_ref(), &["postgresql".to_owned()]).expect_err("it has another name");
     assert!(error.to_string().ends_with("did you mean `postgres`?"), "{error}");
+}
+
+#[test]
+fn seed_data_come_between_the_migration_and_the_other_processes() {
+    const LOOP: &str = "a/management/commands/alerts.py SIGTERM\nwhile on: sleep(1)";
+    const SCRIPTS: &str =
+        r#"package.json {"scripts": {"start": "a", "migrate": "b", "db:seed": "c"}}"#;
+    for (files, part) in [
+        (&["manage.py django", "a/management/commands/seed.py x", LOOP][..], "manage.py alerts\""),
+        (
+            &["alembic.ini x", "a/initial_data.py if __name__:", "b.py app = Flask()"],
+            "-m a.initial_data",
+        ),
+        (&[SCRIPTS], "[nodes.seed]\nrun = \"c\""),
+    ] {
+        let text = draft_of(files);
+        for part in
+            [part, "depends_on = [\"migrate\"]\nonce = true", "depends_on = [\"seed\"]\nready"]
+        {
+            assert!(text.contains(part), "{part}: {text}");
+        }
+    }
+}
+
+#[test]
+fn the_dependencies_of_an_application_name_its_servers() {
+    // The notes name a server whether or not it is installed.
+    for (file, note) in [
+        ("requirements.txt celery[redis]==5", Some("requirements.txt has redis")),
+        ("api/pyproject.toml dependencies = ['Psycopg2_binary>=2']", Some("has psycopg2-binary")),
+        (r#"package.json {"dependencies": {"bullmq": "5"}}"#, Some("package.json has bullmq")),
+        (r#"package.json {"devDependencies": {"pg": "8"}}"#, None),
+        ("requirements.txt # redis\nfakeredis", None),
+    ] {
+        let text = draft_of(&[file]);
+        let name = file.split(' ').next().expect("it has a name");
+        assert!(
+            note.map_or(!text.contains(&format!("{name} has")), |it| text.contains(it)),
+            "{text}"
+        );
+    }
 }

@@ -7,6 +7,7 @@ mod busy;
 mod compose;
 mod disks;
 mod dns;
+mod drafted_flows;
 mod drafts;
 mod ends;
 mod exec;

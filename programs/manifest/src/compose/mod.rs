@@ -34,6 +34,11 @@ const EXTENSION: &str = "x-stormglass";
 pub(crate) const LARGEST: usize = 256 << 10;
 pub(crate) const TOO_LARGE: &str = "a Compose file has at most 256 KiB; split it with `include`";
 
+/// The documents of any file of YAML.
+pub(crate) fn yaml_documents(file: &Path, text: &str) -> Result<Vec<Tree>, Error> {
+    yaml::parse(file, text, &mut yaml::Budget::default())
+}
+
 /// The files that `docker compose` looks for, in its order.
 pub(crate) const USUAL_FILES: [&str; 4] =
     ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];

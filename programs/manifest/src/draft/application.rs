@@ -39,7 +39,7 @@ impl<'a> Application<'a> {
     fn add(&mut self, found: Vec<Process>) {
         let earlier = self.processes.len();
         for mut new in found.into_iter().filter(|it| !self.servers.contains(&&*it.name)) {
-            let is_single = matches!(new.role, Role::Migration | Role::Web);
+            let is_single = matches!(new.role, Role::Migration | Role::Seed | Role::Web);
             let peers = || self.processes[..earlier].iter().filter(|it| it.role == new.role);
             let is_declared = peers().any(|it| {
                 it.source.ends_with(PROCFILE)
@@ -150,9 +150,10 @@ impl<'a> Application<'a> {
             text += &format!("working_folder = \"/project/{folder}\"\n");
         }
         text.extend(variables.iter().map(|(name, value)| format!("env.{name} = \"{value}\"\n")));
-        let earlier = match self.active(Role::Migration) {
-            Some(migration) if *role != Role::Migration => &[&*migration.name],
-            _ => self.servers,
+        let setup = [Role::Seed, Role::Migration].into_iter().filter(|it| it < role);
+        let earlier = match { setup }.find_map(|it| self.active(it)) {
+            Some(setup) => &[&*setup.name],
+            None => self.servers,
         };
         if !earlier.is_empty() {
             text += &format!("depends_on = {earlier:?}\n");
@@ -164,7 +165,7 @@ impl<'a> Application<'a> {
             );
         }
         text + match role {
-            Role::Migration => "once = true\n",
+            Role::Migration | Role::Seed => "once = true\n",
             _ => {
                 "# As under a supervisor. Without this line, an exit fails the test.\nrestart = true\n"
             }

@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 use super::application::Application;
 use super::process::{Role, names_worker};
 use super::repository::Repository;
-use super::{DRAFT, Draft, LATENCY, name_of, requests};
+use super::{DRAFT, Draft, LATENCY, flows, name_of};
 use crate::compose::{USUAL_FILES, with_override};
 use crate::read::tables_of;
 
@@ -55,8 +55,9 @@ pub(super) fn draft(repository: &Repository) -> Option<Draft> {
     if tables["faults"]["latency"].is_null() {
         draft.text += LATENCY;
     }
-    draft.text +=
-        &requests(server.or(application.address()).filter(|_| tables["clients"].is_null()));
+    if tables["clients"].is_null() {
+        flows::write(folder, server.or(application.address()).as_deref(), &mut draft);
+    }
     Some(draft)
 }
 

@@ -3,6 +3,8 @@
 mod address;
 mod application;
 mod compose;
+mod flows;
+mod openapi;
 mod process;
 mod python;
 mod repository;
@@ -51,7 +53,7 @@ pub struct Draft {
 }
 
 /// Drafts a manifest for the application in an absolute folder, with the nodes of these servers. Without any, a
-/// Compose file brings the nodes.
+/// Compose file brings the nodes, or else the dependencies of the application name the servers.
 ///
 /// # Errors
 ///
@@ -70,8 +72,11 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
             remedy(name, &known)
         )));
     }
-    let servers =
-        Vec::from_iter(SERVERS.iter().filter(|it| servers.iter().any(|name| name == it.name)));
+    let mut notes = Vec::from_iter(servers.iter().map(|name| format!("added {name}")));
+    let servers = match servers {
+        [] => servers::used(&repository, &mut notes),
+        named => SERVERS.iter().filter(|it| named.iter().any(|name| name == it.name)).collect(),
+    };
     let names = Vec::from_iter(servers.iter().map(|server| server.name));
     let application = Application::of(&repository, &names);
 
@@ -92,20 +97,12 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
     if application.processes.is_empty() {
         text += PLACEHOLDER;
     }
-    let notes = Vec::from_iter(names.iter().map(|name| format!("added {name}")));
     let mut draft = Draft { text, notes };
     application.write(&mut draft);
     application.write_missing(&mut draft);
     draft.text += LATENCY;
-    draft.text += &requests(application.address());
+    flows::write(folder, application.address().as_deref(), &mut draft);
     Ok(draft)
-}
-
-/// The table of clients for a host and its port. Without these, it is a comment.
-fn requests(server: Option<String>) -> String {
-    let table =
-        include_str!("requests.toml").replace("<server>", server.as_deref().unwrap_or("web:8000"));
-    format!("\n{}", if server.is_some() { table } else { commented(&table) })
 }
 
 fn commented(table: &str) -> String {

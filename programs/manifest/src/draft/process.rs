@@ -6,6 +6,8 @@ use std::path::Path;
 pub(super) enum Role {
     /// Runs once, before all others.
     Migration,
+    /// Runs once after the migration, and adds the first data.
+    Seed,
     Web,
     Worker,
     Other,
@@ -33,6 +35,7 @@ impl Process {
     pub(super) fn new(role: Role, line: &str, source: &str) -> Process {
         let name = match role {
             Role::Migration => "migrate",
+            Role::Seed => "seed",
             Role::Web => "web",
             Role::Worker => "worker",
             Role::Other => "app",

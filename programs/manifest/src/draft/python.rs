@@ -30,6 +30,9 @@ const DJANGO_WORKERS: [(&str, &str); 4] = [
     ("huey.contrib.djhuey", "run_huey"),
 ];
 
+/// The names of scripts and commands that add the first data.
+const SEEDS: [&str; 5] = ["seed", "seed_db", "seed_data", "seeddb", "initial_data"];
+
 /// The files at the top of a project.
 const TOPS: [&str; 5] = ["manage.py", "pyproject.toml", "requirements.txt", "setup.py", "Pipfile"];
 
@@ -75,6 +78,11 @@ impl<'r> Module<'r> {
 
     fn has_line(&self, start: &str) -> bool {
         self.code.lines().any(|line| line.starts_with(start))
+    }
+
+    /// True if it has a loop that pauses, and ends at a signal.
+    fn runs_until_stopped(&self) -> bool {
+        ["while ", "sleep(", "SIGTERM"].iter().all(|part| self.code.contains(part))
     }
 
     fn uses_rq(&self) -> bool {
@@ -125,6 +133,11 @@ pub(super) fn processes(repository: &Repository) -> Vec<Process> {
             Process::new(Role::Migration, "alembic upgrade head", &format!("{folder}alembic.ini"));
         all.push(Process { folder: folder.to_owned(), ..process });
     }
+    let seed = modules.iter().find(|it| {
+        it.name.rsplit('.').next().is_some_and(|name| SEEDS.contains(&name))
+            && it.has_line("if __name__")
+    });
+    all.extend(seed.map(|it| it.process(Role::Seed, &format!("python3 -m {}", it.name))));
     all.extend(of_constructors(&modules, has_django));
     for worker in workers(&modules) {
         let is_same = |it: &Process| {
@@ -154,8 +167,16 @@ fn of_django(modules: &[Module]) -> Vec<Process> {
                 add(Role::Worker, &format!("{command}{}", queues.unwrap_or_default()));
             }
         }
-        let commands = own().filter_map(|it| Some(it.name.split_once(".management.commands.")?.1));
-        commands.filter(|it| names_worker(it)).for_each(|it| add(Role::Worker, it));
+        for module in own() {
+            let Some((_, command)) = module.name.split_once(".management.commands.") else {
+                continue;
+            };
+            if names_worker(command) || module.runs_until_stopped() {
+                add(Role::Worker, command);
+            } else if SEEDS.contains(&command) {
+                add(Role::Seed, command);
+            }
+        }
     }
     all
 }

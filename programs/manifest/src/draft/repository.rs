@@ -1,7 +1,8 @@
 //! The files of a repository that may belong to its application.
 
 use std::collections::VecDeque;
-use std::fs;
+use std::fs::{self, File};
+use std::io::Read;
 use std::path::Path;
 
 use super::process::has_word;
@@ -9,7 +10,9 @@ use super::process::has_word;
 /// Most folders that are searched.
 const FOLDERS: usize = 5_000;
 
-const UNRELATED: [&str; 7] = ["test", "tests", "conftest", "example", "examples", "docs", "vendor"];
+/// Words in the names of files and folders that belong to other applications.
+const FOREIGN: [&str; 3] = ["example", "examples", "vendor"];
+const TESTS_AND_DOCS: [&str; 4] = ["test", "tests", "conftest", "docs"];
 
 pub(super) struct Repository<'r> {
     pub(super) folder: &'r Path,
@@ -19,6 +22,15 @@ pub(super) struct Repository<'r> {
 
 impl Repository<'_> {
     pub(super) fn at(folder: &Path) -> Repository<'_> {
+        Repository::of(folder, |name| is_own(name) && !has_word(name, &TESTS_AND_DOCS))
+    }
+
+    /// Also has tests and documents, and recordings of any name, which may need quotes.
+    pub(super) fn with_tests(folder: &Path) -> Repository<'_> {
+        Repository::of(folder, |name| is_own(name) || name.ends_with(".har"))
+    }
+
+    fn of(folder: &Path, is_wanted: fn(&str) -> bool) -> Repository<'_> {
         let (mut files, mut folders) = (Vec::new(), VecDeque::from([String::new()]));
         for _ in 0..FOLDERS {
             let Some(parent) = folders.pop_front() else { break };
@@ -33,7 +45,7 @@ impl Repository<'_> {
                 continue;
             }
             entries.sort();
-            for (name, is_folder) in entries.into_iter().filter(|(name, _)| is_own(name)) {
+            for (name, is_folder) in entries.into_iter().filter(|(name, _)| is_wanted(name)) {
                 match is_folder {
                     true => folders.push_back(format!("{parent}{name}/")),
                     false => files.push(format!("{parent}{name}")),
@@ -49,10 +61,16 @@ impl Repository<'_> {
 
     /// The text of a file, which is empty if it cannot be read.
     pub(super) fn read(&self, file: &str) -> String {
-        let bytes = self.has(file).then(|| fs::read(self.folder.join(file)).ok()).flatten();
-        String::from_utf8_lossy(&bytes.unwrap_or_default())
-            .trim_start_matches('\u{feff}')
-            .to_owned()
+        self.read_start(file, usize::MAX)
+    }
+
+    /// Like `read`, but only up to so many bytes.
+    pub(super) fn read_start(&self, file: &str, most: usize) -> String {
+        let mut bytes = Vec::new();
+        if let Some(Ok(file)) = self.has(file).then(|| File::open(self.folder.join(file))) {
+            file.take(most as u64).read_to_end(&mut bytes).ok();
+        }
+        String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned()
     }
 
     /// The folders with a file of this name. Each is empty, or ends with a slash.
@@ -66,5 +84,5 @@ fn is_own(name: &str) -> bool {
     name.chars().all(|letter| letter.is_alphanumeric() || "_-.".contains(letter))
         && !name.starts_with(['.', '-'])
         && !["node_modules", "__pycache__", "build", "dist", "target"].contains(&name)
-        && !has_word(name, &UNRELATED)
+        && !has_word(name, &FOREIGN)
 }

@@ -41,6 +41,7 @@ pub(super) fn of_procfile(repository: &Repository) -> Vec<Process> {
         let (line, starter) = (script.unwrap_or(command), script.map(|_| (*command).to_owned()));
         let role = match &**name {
             "release" | "migrate" => Role::Migration,
+            "seed" => Role::Seed,
             _ if web.is_some_and(|it| it.0 == *name) => Role::Web,
             _ if has_word(line, &["beat", "flower"]) && !line.contains(" worker ") => Role::Other,
             _ if names_worker(name) || names_worker(line) || has_word(line, &WORKERS) => {
@@ -98,7 +99,9 @@ fn of_package(repository: &Repository, folder: &str) -> impl Iterator<Item = Pro
     if workers.is_empty() && role == Role::Web {
         workers.extend(file(Role::Worker, "worker.js"));
     }
-    first(Role::Migration, &["migrate", "db:migrate"]).into_iter().chain(main).chain(workers)
+    let migration = first(Role::Migration, &["migrate", "db:migrate"]);
+    let seed = first(Role::Seed, &["seed", "db:seed"]);
+    [migration, seed, main].into_iter().flatten().chain(workers)
 }
 
 fn scripts_in(repository: &Repository, folder: &str) -> Value {

@@ -5,6 +5,8 @@ use std::{env, fs};
 
 use stormglass_kernel::internal::Installed;
 
+use super::repository::Repository;
+
 /// Has a folder for each version, in Debian.
 const POSTGRES: &str = "/usr/lib/postgresql";
 
@@ -14,6 +16,8 @@ pub(super) struct Server {
     /// The variable from which applications usually take its address, and the value.
     pub(super) variable: &'static str,
     pub(super) url: &'static str,
+    /// The libraries with which applications reach it.
+    drivers: &'static [&'static str],
     /// Its package in Debian.
     package: &'static str,
     /// Tables with their programs, which they have in angle brackets. The first that is installed counts.
@@ -25,6 +29,19 @@ pub(super) static SERVERS: [Server; 4] = [
         name: "postgres",
         variable: "DATABASE_URL",
         url: "postgresql://postgres@postgres:5432/postgres",
+        drivers: &[
+            "psycopg",
+            "psycopg2",
+            "psycopg2-binary",
+            "psycopg-binary",
+            "asyncpg",
+            "pg8000",
+            "pg",
+            "pg-promise",
+            "postgres",
+            "pgx",
+            "pq",
+        ],
         package: "postgresql",
         tables: &[(include_str!("postgres.toml"), &["initdb", "postgres"])],
     },
@@ -32,6 +49,15 @@ pub(super) static SERVERS: [Server; 4] = [
         name: "mysql",
         variable: "DATABASE_URL",
         url: "mysql://app@mysql:3306/app",
+        drivers: &[
+            "mysqlclient",
+            "pymysql",
+            "aiomysql",
+            "asyncmy",
+            "mysql-connector-python",
+            "mysql",
+            "mysql2",
+        ],
         package: "default-mysql-server",
         tables: &[
             (include_str!("mysql.toml"), &["mysqld"]),
@@ -42,6 +68,18 @@ pub(super) static SERVERS: [Server; 4] = [
         name: "redis",
         variable: "REDIS_URL",
         url: "redis://redis:6379/0",
+        drivers: &[
+            "redis",
+            "django-redis",
+            "rq",
+            "django-rq",
+            "arq",
+            "ioredis",
+            "bull",
+            "bullmq",
+            "sidekiq",
+            "go-redis",
+        ],
         package: "redis-server",
         tables: &[(include_str!("redis.toml"), &["redis-check-aof", "redis-server"])],
     },
@@ -49,10 +87,64 @@ pub(super) static SERVERS: [Server; 4] = [
         name: "rabbitmq",
         variable: "AMQP_URL",
         url: "amqp://guest:guest@rabbitmq:5672",
+        drivers: &["pika", "aio-pika", "amqplib", "bunny", "amqp091-go"],
         package: "rabbitmq-server",
         tables: &[(include_str!("rabbitmq.toml"), &["rabbitmq-server"])],
     },
 ];
+
+/// The files that list the direct dependencies of an application.
+const DEPENDENCIES: [&str; 6] =
+    ["requirements.txt", "pyproject.toml", "Pipfile", "package.json", "Gemfile", "go.mod"];
+
+/// The installed servers whose drivers the application depends on.
+pub(super) fn used(repository: &Repository, notes: &mut Vec<String>) -> Vec<&'static Server> {
+    let lists = DEPENDENCIES.iter().flat_map(|name| {
+        repository.folders_with(name).map(move |folder| format!("{folder}{name}"))
+    });
+    let lists = Vec::from_iter(lists.map(|file| (dependencies(repository, &file), file)));
+    let mut used: Vec<&Server> = Vec::new();
+    for server in &SERVERS {
+        let Server { name, variable, drivers, .. } = server;
+        let Some((driver, file)) = lists.iter().find_map(|(names, file)| {
+            Some((names.iter().find(|it| drivers.contains(&it.as_str()))?, file))
+        }) else {
+            continue;
+        };
+        let reason = format!("{file} has {driver}");
+        notes.push(match (used.iter().find(|it| it.variable == *variable), server.table()) {
+            (Some(other), _) => {
+                format!("{reason}; to use {name} in place of {}, give --with {name}", other.name)
+            }
+            (None, Err(problem)) => format!("{reason}, but {problem}"),
+            (None, Ok(_)) => {
+                used.push(server);
+                format!("added {name}, since {reason}; your application must take its address from [env]")
+            }
+        });
+    }
+    used
+}
+
+/// The words of a list of dependencies, among which are the names of its packages.
+fn dependencies(repository: &Repository, file: &str) -> Vec<String> {
+    let text = repository.read(file).to_lowercase();
+    if let Ok(package) = serde_json::from_str::<serde_json::Value>(&text) {
+        return package["dependencies"]
+            .as_object()
+            .into_iter()
+            .flat_map(|it| it.keys().cloned())
+            .collect();
+    }
+    let is_prose = |line: &str| {
+        ["description", "keywords", "name", "module"].iter().any(|it| line.starts_with(it))
+    };
+    let lines = text.lines().filter(|line| !is_prose(line) && !line.ends_with("// indirect"));
+    let code = lines.filter_map(|line| line.split('#').next());
+    let words =
+        code.flat_map(|line| line.split(|it: char| !it.is_alphanumeric() && !"-_".contains(it)));
+    words.map(|word| word.replace('_', "-")).collect()
+}
 
 impl Server {
     /// Its table, with the programs of this computer.

@@ -1,0 +1,64 @@
+//! The workload of a draft: the recordings in the repository, or else flows from its OpenAPI document.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use serde_json::json;
+use stormglass_flows::{Flow, MAX_HAR_BYTES};
+
+use super::repository::Repository;
+use super::{Draft, commented, openapi};
+
+const MOST_RECORDINGS: usize = 20;
+
+const CLIENTS: &str = "\
+[clients]
+url = \"http://<server>\"
+# Frameworks such as Django and Rails refuse a host that their settings do not list.
+headers = { Host = \"localhost\" }
+";
+
+/// Adds the table of clients for a host and its port. Without these, the table is a comment.
+pub(super) fn write(folder: &Path, server: Option<&str>, draft: &mut Draft) {
+    let repository = Repository::with_tests(folder);
+    let clients = CLIENTS.replace("<server>", server.unwrap_or("web:8000"));
+    let recordings = recordings(&repository, &mut draft.notes);
+    let table = if !recordings.is_empty() {
+        let flows =
+            Vec::from_iter(recordings.iter().map(|file| json!(file).to_string())).join(", ");
+        format!("# The recorded flows that clients replay.\n{clients}flows = [{flows}]\n")
+    } else if let Some(flows) = openapi::flows(&repository, &mut draft.notes) {
+        format!("# The flows that clients go through.\n{clients}{flows}")
+    } else {
+        let port = server.and_then(|it| it.rsplit(':').next()).unwrap_or("8000");
+        draft.notes.push(format!(
+            "found no recorded flow; start your application, and record one with \
+             `stormglass record --url http://localhost:{port} --out flow.har`"
+        ));
+        include_str!("requests.toml").replace("<clients>\n", &clients)
+    };
+    draft.text += &format!("\n{}", if server.is_some() { table } else { commented(&table) });
+}
+
+/// The files that can be replayed.
+fn recordings<'r>(repository: &'r Repository, notes: &mut Vec<String>) -> Vec<&'r str> {
+    let (mut usable, mut names) = (Vec::new(), BTreeSet::new());
+    for file in repository.files.iter().filter(|it| it.ends_with(".har")).take(MOST_RECORDINGS) {
+        match Flow::from_har(file, &repository.read_start(file, MAX_HAR_BYTES + 1)) {
+            Err(error) => notes.push(format!("left out {file}: {error}")),
+            Ok(_) if !names.insert(Path::new(file).file_stem()) => {
+                notes.push(format!("left out {file}, since another recording has its name"));
+            }
+            Ok(flow) => {
+                notes.push(format!("found a flow in {file}, up to step {}", flow.steps().len()));
+                notes.extend(flow.secrets().first().map(|secret| {
+                    format!(
+                        "commit {file} only if its passwords and tokens are for tests; see {secret}"
+                    )
+                }));
+                usable.push(file.as_str());
+            }
+        }
+    }
+    usable
+}
