@@ -256,7 +256,8 @@ impl Judges {
                 continue;
             }
             if manifest.data_checker() == Some(node) {
-                counters.raise(CounterKind::Unjudged("the data were never compared after the faults"));
+                counters
+                    .raise(CounterKind::Unjudged("the data were never compared after the faults"));
                 continue;
             }
             let (command, host) = (manifest.node(node).1.run.text(), manifest.host(node));

@@ -233,8 +233,12 @@ impl Manifest {
                 let index = (node.0 - self.client_nodes().start) as usize;
                 let patience = self.phases.patience;
                 match self.flows.clone() {
-                    Some(all) => Box::new(RefCell::new(flows::client::Client::new(all, index, patience))),
-                    None => Box::new(RefCell::new(Client::new(self.http.clone()?, index, patience))),
+                    Some(all) => {
+                        Box::new(RefCell::new(flows::client::Client::new(all, index, patience)))
+                    }
+                    None => {
+                        Box::new(RefCell::new(Client::new(self.http.clone()?, index, patience)))
+                    }
                 }
             }
             _ => return None,
@@ -314,7 +318,17 @@ impl Driver<Request, Answer, Judges> for Manifest {
     }
 
     fn properties_of_recovery(&self) -> &'static [&'static str] {
-        &[PROGRESS, CHECKS, CHECKS_END, EQUAL, HEALTHY, UP, work::DONE, footprint::ONCE, footprint::WHOLE]
+        &[
+            PROGRESS,
+            CHECKS,
+            CHECKS_END,
+            EQUAL,
+            HEALTHY,
+            UP,
+            work::DONE,
+            footprint::ONCE,
+            footprint::WHOLE,
+        ]
     }
 
     fn damages(&self) -> &'static [(&'static str, Damage)] {

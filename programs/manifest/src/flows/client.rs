@@ -101,7 +101,9 @@ impl Client {
                 Sequel::Error(reason) if (step.step, open.sent) == (0, 0) => {
                     return Some(Some(Answer::Failed(self.at(step, &reason))));
                 }
-                Sequel::Error(reason) => return Some(Some(Answer::Unknown(self.at(step, &reason)))),
+                Sequel::Error(reason) => {
+                    return Some(Some(Answer::Unknown(self.at(step, &reason))));
+                }
                 Sequel::End(answer) => return Some(Some(answer)),
             };
             if now + pause >= open.deadline {
@@ -164,7 +166,8 @@ impl Agent<Request, Answer> for Client {
         let Some(fields) = body(&request) else { return false };
         let flow = self.flows.all().position(|flow| flow.name() == type_of(&fields));
         let (Some(flow), Some(number)) = (flow, fields["number"].as_u64()) else { return false };
-        let replay = Replay::new(self.flows.variants[flow][self.studied.variants[flow]].clone(), number);
+        let replay =
+            Replay::new(self.flows.variants[flow][self.studied.variants[flow]].clone(), number);
         let (deadline, state) = (kernel.now() + self.patience, State::WaitsUntil(kernel.now()));
         self.open.push(Open { id, flow, replay, deadline, state, sent: 0, errors: 0 });
         self.ledger.begun += 1;

@@ -53,7 +53,8 @@ impl Flows {
         (url.host, url.target) = (hosts[client % hosts.len()].clone(), request.target);
         // The exchange adds the length.
         headers.retain(|(name, _)| !name.eq_ignore_ascii_case("content-length"));
-        headers.extend(shared.iter().map(|(name, it)| (name.clone(), it.replace(['\r', '\n'], " "))));
+        headers
+            .extend(shared.iter().map(|(name, it)| (name.clone(), it.replace(['\r', '\n'], " "))));
         HttpRequest { method: request.method, url, headers, body: request.body }
     }
 }

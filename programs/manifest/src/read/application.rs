@@ -44,7 +44,10 @@ pub(super) fn run<'t, 'm>(table: &'t Table<'m>) -> Result<&'t Value<'m>, Error> 
         .filter(|key| **key != "faults")
         .find_map(|key| table.get(key))
     {
-        Some(key) => Err(key.error(format!("HTTP clients have no process; remove it or `{}`", http.last_key()))),
+        Some(key) => {
+            Err(key
+                .error(format!("HTTP clients have no process; remove it or `{}`", http.last_key())))
+        }
         None if flows::key(table).is_some() => Ok(http),
         None => http.entries().map(|_| http),
     }
@@ -80,7 +83,9 @@ pub(super) fn complete(
         manifest.work.push(work::work(table, &workload.listed, reader)?.into());
     }
     manifest.flows = flows::read(reader, &manifest.folder)?;
-    if let Some(steps) = manifest.flows.iter().flat_map(|it| it.all()).map(|it| it.steps().len()).max() {
+    if let Some(steps) =
+        manifest.flows.iter().flat_map(|it| it.all()).map(|it| it.steps().len()).max()
+    {
         let (phases, automatic) = (&mut manifest.phases, &mut manifest.checks.automatic);
         if clients.get("patience").is_none() {
             phases.patience = RETRIES + STEP * steps as u32;
@@ -92,7 +97,9 @@ pub(super) fn complete(
             automatic.mode = Mode::Fail;
         }
     } else if let Some(stores) = checks.and_then(|it| it.get("stores")) {
-        return Err(stores.error("only the data of flows are compared; add `clients.flows`, or remove it"));
+        return Err(
+            stores.error("only the data of flows are compared; add `clients.flows`, or remove it")
+        );
     }
     await_ports(manifest, servers);
     Ok(())
@@ -104,7 +111,8 @@ fn add_history(manifest: &mut Manifest, value: &Value) -> Result<(), Error> {
         return Err(value
             .error("write the whole path of a file in the node, such as \"/tmp/history.jsonl\""));
     }
-    let group = manifest.groups.iter_mut().find(|it| it.role == Role::Finally && it.name != CHECKER);
+    let group =
+        manifest.groups.iter_mut().find(|it| it.role == Role::Finally && it.name != CHECKER);
     for node in &mut group.ok_or_else(|| value.error("no command reads it; add `finally`"))?.nodes {
         node.files.push((path.to_owned(), Content::Text(String::new())));
     }

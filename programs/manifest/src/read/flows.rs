@@ -19,7 +19,8 @@ const STEP_KEYS: &[&str] = &["request", "headers", "json", "form", "body", "stat
 /// The keys of other workloads. The checkers could not tell their changes of the data from those of the flows.
 const OTHER_WORKLOADS: [&str; 5] = ["run", "http", "requests", "checker", "load"];
 
-const TOO_LARGE: &str = "the recording is too large; record a shorter flow, or save it without images";
+const TOO_LARGE: &str =
+    "the recording is too large; record a shorter flow, or save it without images";
 
 /// The first of the keys of flows, if `[clients]` has one.
 pub(super) fn key<'t, 'm>(clients: &'t Table<'m>) -> Option<&'t Value<'m>> {
@@ -41,8 +42,12 @@ pub(super) fn named<'m>(clients: &Table<'m>) -> Result<Vec<(String, Value<'m>)>,
     let written = clients.read("flow", Value::entries)?.unwrap_or_default();
     all.extend(written.into_iter().map(|(name, steps)| (name.to_owned(), steps)));
     match all.iter().enumerate().find(|(nth, it)| all[..*nth].iter().any(|other| other.0 == it.0)) {
-        Some((_, (name, value))) => Err(value.error(format!("another flow is called `{name}`; rename one"))),
-        None if all.is_empty() => Err(key.error_with("names no flow; write", "flows = [\"checkout.har\"]")),
+        Some((_, (name, value))) => {
+            Err(value.error(format!("another flow is called `{name}`; rename one")))
+        }
+        None if all.is_empty() => {
+            Err(key.error_with("names no flow; write", "flows = [\"checkout.har\"]"))
+        }
         None => Ok(all),
     }
 }
@@ -57,13 +62,15 @@ pub(super) fn read(reader: http::Reader, folder: &Path) -> Result<Option<Arc<Flo
     if site.url.target != "/" {
         return Err(url.error("flows have whole paths; write only the host and the port"));
     }
-    let (mut variants, mut files, recorded) = (Vec::new(), Vec::new(), clients.items("flows").len());
+    let (mut variants, mut files, recorded) =
+        (Vec::new(), Vec::new(), clients.items("flows").len());
     for (position, (name, value)) in named(clients)?.into_iter().enumerate() {
         let flow = if position < recorded {
             let file = folder.join(value.string()?);
             if !file.is_file() {
                 let path = excerpt(value.string()?, 200);
-                return Err(value.error(format!("there is no file `{path}`; `stormglass record` writes one")));
+                return Err(value
+                    .error(format!("there is no file `{path}`; `stormglass record` writes one")));
             }
             let text = text_of(&file, MAX_HAR_BYTES, TOO_LARGE)?;
             files.push((file.clone(), crc32fast::hash(text.as_bytes())));
@@ -81,7 +88,11 @@ pub(super) fn read(reader: http::Reader, folder: &Path) -> Result<Option<Arc<Flo
 fn step(value: &Value) -> Result<WrittenStep, Error> {
     let line = |value: &Value| {
         let (method, path) = value.string()?.trim().split_once(' ').unwrap_or_default();
-        Ok(WrittenStep { method: method.into(), path: path.trim().into(), ..WrittenStep::default() })
+        Ok(WrittenStep {
+            method: method.into(),
+            path: path.trim().into(),
+            ..WrittenStep::default()
+        })
     };
     if !value.is_table() {
         return line(value);

@@ -172,7 +172,9 @@ pub(super) fn body(table: &Table) -> Result<Option<Body>, Error> {
             Err(body.error("is for text; call a table `json` or `form`"))
         }
         [None, None, Some(body)] => Ok(Some(Body::Text(body.string()?.to_owned()))),
-        _ => Err(table.whole.error("a request has one body; keep one of `json`, `form` and `body`")),
+        _ => {
+            Err(table.whole.error("a request has one body; keep one of `json`, `form` and `body`"))
+        }
     }
 }
 

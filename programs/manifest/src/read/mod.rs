@@ -351,7 +351,14 @@ fn checks(table: &Table) -> Result<Checks, Error> {
         None => Mode::Warn,
     };
     let automatic = Automatic { mode, accepted: messages("accept")? };
-    Ok(Checks { times, sometimes, allowed_assertions, history: None, automatic, stores: flows::stores(table)? })
+    Ok(Checks {
+        times,
+        sometimes,
+        allowed_assertions,
+        history: None,
+        automatic,
+        stores: flows::stores(table)?,
+    })
 }
 
 fn phases(

@@ -31,7 +31,9 @@ impl Quantity {
     pub(crate) fn name(&self) -> String {
         match self {
             Quantity::Rows(table) => format!("rows: {table}"),
-            Quantity::Sum(it) | Quantity::Word(it, _) => format!("values: {}.{}", it.table, it.name),
+            Quantity::Sum(it) | Quantity::Word(it, _) => {
+                format!("values: {}.{}", it.table, it.name)
+            }
         }
     }
 

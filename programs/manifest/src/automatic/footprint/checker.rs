@@ -90,7 +90,9 @@ impl Checker {
     fn begin_round(&self, peers: &dyn Peers) -> Result<Round, String> {
         let (mut ledger, mut census) = (Ledger::default(), Census::default());
         for &client in &self.clients {
-            peers.read_notes(client, &mut |notes| notes.downcast_ref().into_iter().for_each(|it| ledger.add(it)));
+            peers.read_notes(client, &mut |notes| {
+                notes.downcast_ref().into_iter().for_each(|it| ledger.add(it))
+            });
         }
         if ledger.begun != self.asked {
             return Err("a client has crashed, and has forgotten its steps".to_owned());
@@ -134,13 +136,18 @@ impl Checker {
                     self.flows.describe(step),
                     Vec::from_iter(parts.iter().map(part)).join(", and ")
                 );
-                Finding { property: WHOLE, name: format!("half done: {}", self.flows.label(step)), detail }
+                Finding {
+                    property: WHOLE,
+                    name: format!("half done: {}", self.flows.label(step)),
+                    detail,
+                }
             }
         }
     }
 
     fn list(&self, steps: &[StepId]) -> String {
-        let named = Vec::from_iter(steps.iter().take(MOST_NAMED).map(|it| self.flows.describe(*it)));
+        let named =
+            Vec::from_iter(steps.iter().take(MOST_NAMED).map(|it| self.flows.describe(*it)));
         if named.is_empty() { String::new() } else { format!(", in {}", named.join(" and ")) }
     }
 
@@ -157,7 +164,9 @@ impl Checker {
                 Some(answer)
             }
             Err(problem) if is_last => {
-                self.notes.gaps.push(format!("the data cannot be read after the faults ({problem})"));
+                self.notes
+                    .gaps
+                    .push(format!("the data cannot be read after the faults ({problem})"));
                 Some(Answer::Unknown(Text(problem)))
             }
             Ok(Some(_)) | Err(_) => None,

@@ -43,7 +43,8 @@ impl Trials {
     /// `base` describes the data before the first request.
     pub(crate) fn footprints(&self, base: &Census) -> Footprints {
         let own = || self.firsts.values();
-        let counts = own().flat_map(Census::quantities).filter(|it| !matches!(it, Quantity::Sum(_)));
+        let counts =
+            own().flat_map(Census::quantities).filter(|it| !matches!(it, Quantity::Sum(_)));
         // The numbers of new rows are often ids, durations or counts of attempts. Those of old rows are stocks and balances.
         let sums = own().flat_map(Census::updated_columns).cloned().map(Quantity::Sum);
         let measures = BTreeSet::from_iter(counts.cloned().chain(sums)).into_iter();

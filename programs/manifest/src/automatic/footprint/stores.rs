@@ -9,7 +9,9 @@ use stormglass_kernel::internal::Dialed;
 use stormglass_kernel::{Errno, Kernel};
 use stormglass_machine::NodeId;
 use stormglass_process::internal::Peers;
-use stormglass_stores::{Address, Contents, Error, Kind, MAX_BYTES, Read, Reader, is_sqlite, read_sqlite};
+use stormglass_stores::{
+    Address, Contents, Error, Kind, MAX_BYTES, Read, Reader, is_sqlite, read_sqlite,
+};
 
 use super::census::Census;
 use crate::Manifest;
@@ -44,7 +46,8 @@ impl Manifest {
         }
         let mut seen = BTreeSet::new();
         servers.retain(|server| seen.insert(server.clone()));
-        let guesses = servers.iter().map(|(kind, host, port)| Address::guess(*kind, host, *port, &variables));
+        let guesses =
+            servers.iter().map(|(kind, host, port)| Address::guess(*kind, host, *port, &variables));
         guesses.flatten().collect()
     }
 }
@@ -62,7 +65,8 @@ impl Stores {
     pub(crate) fn count_files(&self, peers: &dyn Peers, census: &mut Census) -> Result<(), String> {
         for (node, path) in &self.files {
             let name = String::from_utf8_lossy(path);
-            let files = peers.files(NodeId(*node)).ok_or_else(|| format!("the node of {name} is down"))?;
+            let files =
+                peers.files(NodeId(*node)).ok_or_else(|| format!("the node of {name} is down"))?;
             census.add(&sqlite(&files, path).map_err(|error| format!("{name}: {error}"))?);
         }
         Ok(())
@@ -125,7 +129,10 @@ impl Session {
     pub(crate) fn open(address: &Address, kernel: &mut Kernel) -> Result<Session, Unread> {
         let host = kernel.look_up(&address.host).ok_or(Unread::Unreachable)?;
         let connection = Dialed::open(kernel, SocketAddr::new(host, address.port));
-        Ok(Session { connection: connection.or(Err(Unread::Unreachable))?, reader: Reader::new(address) })
+        Ok(Session {
+            connection: connection.or(Err(Unread::Unreachable))?,
+            reader: Reader::new(address),
+        })
     }
 
     /// Sends and receives without waiting.
@@ -133,7 +140,9 @@ impl Session {
         let (mut block, mut read) = ([0; 4096], None);
         while read.is_none() {
             match self.connection.read(kernel, &mut block) {
-                Ok(count @ 1..) => read = self.reader.receive(&block[..count]).map_err(Unread::Server)?,
+                Ok(count @ 1..) => {
+                    read = self.reader.receive(&block[..count]).map_err(Unread::Server)?
+                }
                 Err(Errno::EAGAIN) => break,
                 Ok(0) | Err(_) => return Err(Unread::Unreachable),
             }

@@ -40,7 +40,12 @@ pub(super) struct Effect {
 #[derive(Debug)]
 pub(crate) enum Difference<'f> {
     /// No choice among the unanswered steps explains this quantity.
-    Amount { quantity: &'f Quantity, found: i128, allowed: RangeInclusive<i128>, steps: Vec<StepId> },
+    Amount {
+        quantity: &'f Quantity,
+        found: i128,
+        allowed: RangeInclusive<i128>,
+        steps: Vec<StepId>,
+    },
     /// Each quantity can be explained, but no choice explains all of them.
     Half { step: StepId, parts: Vec<Part<'f>> },
 }
@@ -115,7 +120,8 @@ impl Footprints {
             for &Effect { step, first, again } in &measure.effects {
                 let tally = ledger.of(step);
                 let both = [(false, first, tally.unanswered), (true, again, tally.repeated)];
-                for (is_again, change, times) in both.into_iter().filter(|it| it.1 != 0 && it.2 > 0) {
+                for (is_again, change, times) in both.into_iter().filter(|it| it.1 != 0 && it.2 > 0)
+                {
                     let new = || Doubt { changes: vec![0; exact.len()], times };
                     doubts.entry((is_again, step)).or_insert_with(new).changes[position] = change;
                 }
@@ -135,7 +141,8 @@ impl Footprints {
         };
         let (&(_, step), doubt) = doubts.iter().min_by_key(|(_, doubt)| innocence(doubt))?;
         let parts = exact.iter().zip(rest.iter().zip(&doubt.changes));
-        let parts = parts.map(|(it, (&found, &whole))| Part { quantity: &it.quantity, found, whole });
+        let parts =
+            parts.map(|(it, (&found, &whole))| Part { quantity: &it.quantity, found, whole });
         Some(Difference::Half { step, parts: parts.filter(|it| it.whole != 0).collect() })
     }
 }

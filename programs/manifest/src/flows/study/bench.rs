@@ -57,11 +57,23 @@ impl<'s, 'l> Bench<'s, 'l> {
         laboratory: &'s mut Laboratory<'l>,
     ) -> Result<Self, String> {
         let (logins, stores, first_files, base, latest, restless, gaps) = Default::default();
-        let mut bench =
-            Bench { manifest, flows, laboratory, logins, stores, first_files, base, latest, restless, gaps };
+        let mut bench = Bench {
+            manifest,
+            flows,
+            laboratory,
+            logins,
+            stores,
+            first_files,
+            base,
+            latest,
+            restless,
+            gaps,
+        };
         if manifest.data_checker().is_some() {
             let (peers, servers) = (bench.laboratory.peers(), manifest.nodes_of(Role::Server));
-            bench.first_files.extend(servers.into_iter().filter_map(|it| Some((it, peers.files(it)?))));
+            bench
+                .first_files
+                .extend(servers.into_iter().filter_map(|it| Some((it, peers.files(it)?))));
             bench.logins = manifest.logins();
             bench.find_servers()?;
         }
@@ -96,7 +108,8 @@ impl<'s, 'l> Bench<'s, 'l> {
         loop {
             let now = self.now();
             if let Some(ended) = exchange.advance(self.laboratory.kernel(), now) {
-                let stuck = |failure| Stuck { problem: format!("{failure}"), is_error_of_server: true };
+                let stuck =
+                    |failure| Stuck { problem: format!("{failure}"), is_error_of_server: true };
                 return Ok(ended.map(content::decompressed).map_err(stuck));
             }
             self.laboratory.wait(exchange.deadline())?;
@@ -124,7 +137,9 @@ impl<'s, 'l> Bench<'s, 'l> {
     /// The output of the server that has failed a step, on further lines of an error.
     pub(super) fn state_of_server(&mut self, stuck: &Stuck) -> String {
         let (host, servers) = (&self.flows.site.hosts[0], self.manifest.nodes_of(Role::Server));
-        let is_asked = |it: &NodeId| [&self.manifest.host(*it), &self.manifest.group_of(*it).name].contains(&host);
+        let is_asked = |it: &NodeId| {
+            [&self.manifest.host(*it), &self.manifest.group_of(*it).name].contains(&host)
+        };
         let server = servers.into_iter().find(is_asked).filter(|_| stuck.is_error_of_server);
         server.map(|node| self.laboratory.state_of(node)).unwrap_or_default()
     }
@@ -183,7 +198,8 @@ impl<'s, 'l> Bench<'s, 'l> {
                 // A file that several nodes share counts once.
                 let is_shared = |(other, its): &(u32, Vec<u8>)| {
                     let theirs = self.laboratory.peers().files(NodeId(*other));
-                    files.is_shared() && theirs.is_some_and(|it| it.is_shared() && sqlite(&it, its) == sqlite(&files, &path))
+                    *other != node.0
+                        && theirs.is_some_and(|it| sqlite(&it, its) == sqlite(&files, &path))
                 };
                 match sqlite(&files, &path).and_then(|_| sqlite(first, &path)) {
                     Ok(_) if self.stores.files.iter().any(is_shared) => {}
@@ -204,7 +220,9 @@ impl<'s, 'l> Bench<'s, 'l> {
     fn find_servers(&mut self) -> Result<(), String> {
         let (logins, is_listed) = (self.logins.clone(), !self.manifest.checks.stores.is_empty());
         let (mut seen, mut first) = (BTreeSet::new(), 0);
-        for group in logins.chunk_by(|one, next| !is_listed && (&one.host, one.port) == (&next.host, next.port)) {
+        for group in logins
+            .chunk_by(|one, next| !is_listed && (&one.host, one.port) == (&next.host, next.port))
+        {
             let server = (self.laboratory.kernel().look_up(&group[0].host), group[0].port);
             let positions = first..first + group.len();
             first = positions.end;
@@ -215,7 +233,10 @@ impl<'s, 'l> Bench<'s, 'l> {
                 None => {}
                 Some(Unread::Unreachable) if !is_listed => {}
                 Some(error) if is_listed => {
-                    return Err(format!("{}; correct its URL in `checks.stores`", error.describe(&group[0])));
+                    return Err(format!(
+                        "{}; correct its URL in `checks.stores`",
+                        error.describe(&group[0])
+                    ));
                 }
                 Some(error) => {
                     let remedy = if matches!(error, Unread::Server(Error::Refused(_))) {
@@ -223,7 +244,10 @@ impl<'s, 'l> Bench<'s, 'l> {
                     } else {
                         ""
                     };
-                    self.gaps.insert(format!("no data are compared of {}{remedy}", error.describe(&group[0])));
+                    self.gaps.insert(format!(
+                        "no data are compared of {}{remedy}",
+                        error.describe(&group[0])
+                    ));
                 }
             }
         }
@@ -244,9 +268,13 @@ impl<'s, 'l> Bench<'s, 'l> {
                         self.base.add(&contents);
                         self.stores.servers.push((position, address.database));
                         let unread = contents.unread.iter();
-                        self.gaps.extend(unread.map(|it| format!("the table {it} is not compared, since it cannot be read")));
+                        self.gaps.extend(unread.map(|it| {
+                            format!("the table {it} is not compared, since it cannot be read")
+                        }));
                     }
-                    Err(error @ Unread::Server(Error::Refused(_))) => drop(problem.get_or_insert(error)),
+                    Err(error @ Unread::Server(Error::Refused(_))) => {
+                        problem = problem.or(Some(error));
+                    }
                     Err(error) => return Ok(Some(error)),
                 }
             }

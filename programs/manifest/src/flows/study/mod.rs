@@ -142,7 +142,8 @@ impl Student<'_, '_> {
             let (took, change) = ((self.bench.now().since(began)) / 2, self.bench.settle(true)?);
             let Some(failure) = failure else {
                 self.variants.push(variant);
-                self.trials.add(Ledger::of_answered(self.steps(flow).chain(self.steps(flow))), change);
+                self.trials
+                    .add(Ledger::of_answered(self.steps(flow).chain(self.steps(flow))), change);
                 let name = self.flows.variants[flow][0].name();
                 return (took <= patience * 3 / 4).then_some(()).ok_or_else(|| {
                     format!(
@@ -158,8 +159,12 @@ impl Student<'_, '_> {
         }
         let (successes, step, stuck) = furthest.expect("a flow has a reading");
         let remedy = match successes {
-            0 => "Check that the application starts with the data that the flow needs, such as its user",
-            _ => "The first replay has passed. Let the flow create the data that it uses up, as a new user would",
+            0 => {
+                "Check that the application starts with the data that the flow needs, such as its user"
+            }
+            _ => {
+                "The first replay has passed. Let the flow create the data that it uses up, as a new user would"
+            }
         };
         Err(format!(
             "{} fails without any fault: {}\n{remedy}.{}",
@@ -216,7 +221,8 @@ impl Student<'_, '_> {
             if has_changed {
                 let answer = self.bench.ask(&retry)?.ok();
                 self.trials.add_repetition(step, self.bench.settle(true)?);
-                let progress = answer.map(|it| retry.answer_to_retry(it.status, &it.headers, &it.body));
+                let progress =
+                    answer.map(|it| retry.answer_to_retry(it.status, &it.headers, &it.body));
                 if progress == Some(Progress::Next) {
                     replay = retry;
                 }
