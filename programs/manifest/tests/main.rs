@@ -12,6 +12,7 @@ mod ends;
 mod exec;
 mod expensive;
 mod file_times;
+mod flows;
 mod guide;
 mod http;
 mod images;

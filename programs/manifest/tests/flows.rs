@@ -1,0 +1,129 @@
+//! Flows replay without rules, and the checkers that compare their data with their footprints find each planted flaw.
+
+use stormglass_campaign::Report;
+
+use crate::Project;
+
+const RESETS: &str = "'connection reset'";
+const SIGN_UP: &str = "{ request = 'POST /users', json = { name = '{fresh}' } }";
+
+fn shop_with(flaw: &str, faults: &str, steps: &str, rest: &str) -> Project {
+    Project::new(&format!(
+        "name = 'shop'
+        nodes.prices = {{ run = '/usr/bin/python3 -S orders.py prices', ready.port = 80 }}
+        nodes.web.run = '/usr/bin/python3 -S orders.py {flaw}'
+        faults.only = [{faults}]
+        clients.url = 'http://web'
+        clients.flow.buy = [{steps}]
+        {rest}"
+    ))
+    .with("orders.py", include_str!("orders.py"))
+}
+
+fn shop(flaw: &str, faults: &str, rest: &str) -> Project {
+    let steps = format!("{SIGN_UP}, 'GET /price', 'POST /orders', 'POST /orders/{{3.id}}/payment'");
+    shop_with(flaw, faults, &steps, rest)
+}
+
+fn report(project: &Project, seeds: u64) -> Report {
+    let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
+    let (out, all) = (project.0.path().join("logs"), stormglass_campaign::Options::new(0..seeds));
+    let options = stormglass_campaign::Options { out, shrink_attempts: 0, fail_fast: true, ..all };
+    stormglass_campaign::Runnable::campaign(&scenario, &options)
+}
+
+#[track_caller]
+fn assert_found(project: &Project, signature: &str, detail: &str) {
+    let text = report(project, 40).to_string();
+    assert!(text.contains(signature) && text.contains(detail), "{text}");
+}
+
+#[track_caller]
+fn assert_passes(project: &Project) {
+    let report = report(project, 12);
+    let text = report.to_string();
+    assert!(report.passed && !text.contains("compared"), "{text}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_correct_shop_passes_with_retries_and_rows_that_come_by_themselves() {
+    assert_passes(&shop("none", &format!("{RESETS}, 'crash', 'delay'"), ""));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_half_done_step_is_found_unless_the_system_notes_it_or_the_manifest_accepts_it() {
+    let signature = "steps take effect wholly or not at all [half done: POST /orders]";
+    assert_found(&shop("half", RESETS, ""), signature, "step 3 of `buy` (POST /orders) is half done");
+    assert_passes(&shop("noted", RESETS, ""));
+    assert_passes(&shop("half", RESETS, "checks.accept = ['rows: orders']"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_lost_update_is_found_without_a_fault() {
+    let signature = "answered steps take effect once [values: stock.amount]";
+    assert_found(&shop("race", "", ""), signature, "the sum of stock.amount has changed by -");
+}
+
+#[test]
+#[ignore = "slow"]
+fn work_that_a_crash_loses_after_its_answer_is_found() {
+    let signature = "answered steps take effect once [values: orders.state]";
+    assert_found(&shop("forgets", "'crash'", ""), signature, "with state = \"paid\"");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_success_without_its_content_is_found() {
+    let signature = "a success has its usual form [answer: GET /price]";
+    assert_found(&shop("empty", RESETS, ""), signature, "JSON without `price`");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_flow_that_does_not_replay_names_its_step_and_the_difference() {
+    let error = |steps: &str| {
+        let manifest = shop_with("none", "", steps, "").open().expect("it is valid");
+        manifest.scenario().err().expect("it fails").to_string()
+    };
+    let anonymous = error("'POST /orders'");
+    assert!(anonymous.contains("step 1 of `buy` (POST /orders) fails without any fault"), "{anonymous}");
+    assert!(anonymous.contains("HTTP 401"), "{anonymous}");
+    let once = error(&SIGN_UP.replace("{fresh}", "ann"));
+    assert!(once.contains("HTTP 409") && once.contains("The first replay has passed"), "{once}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn flows_that_change_no_data_get_a_warning() {
+    let project = Project::new(
+        "name = 'prices'
+        nodes.web.run = '/usr/bin/python3 -S orders.py prices'
+        clients = { url = 'http://web', flow.look = ['GET /'] }",
+    );
+    let text = report(&project.with("orders.py", include_str!("orders.py")), 1).to_string();
+    assert!(text.contains("no data are compared, since no database was found"), "{text}");
+}
+
+#[test]
+fn wrong_flows_are_refused_with_their_places() {
+    for (keys, error) in [
+        ("flows = ['none.har']", "stormglass.toml:5: `clients.flows`: there is no file `none.har`"),
+        ("flows = ['bad.har']", "bad.har: "),
+        ("flows = []", "names no flow"),
+        ("flow.a = []", "the flow has no step"),
+        ("flow.a = ['/path']", "write a method and a path"),
+        ("flow.a = ['GET /{2.id}']", "step 1"),
+        ("flow.a = [{ request = 'GET /', stauts = 200 }]", "did you mean `status`?"),
+        ("flows = ['a.har']\nflow.a = ['GET /']", "another flow is called `a`"),
+        ("flow.a = ['GET /']\nhttp.b = 'GET /'", "flows are the whole workload"),
+        ("flow.a = ['GET /']\n[checks]\nstores = 'db:5432'", "this is no URL of PostgreSQL"),
+        ("http.a = 'GET /'\n[checks]\nstores = 'redis://web'", "only the data of flows are compared"),
+    ] {
+        let text = format!("name = 'a'\nnodes.web.run = 'true'\n[clients]\nurl = 'http://web'\n{keys}");
+        let found = Project::new(&text).with("bad.har", "{").open().expect_err(keys);
+        assert!(found.contains(error), "{keys}: {found}");
+    }
+}
