@@ -24,6 +24,11 @@ impl<'a> Bytes<'a> {
         Ok(self.take(count)?.iter().fold(0, |number, byte| number << 8 | usize::from(*byte)))
     }
 
+    /// Reads an unsigned little-endian number of `count` bytes.
+    pub fn little(&mut self, count: usize) -> Result<usize, Error> {
+        Ok(self.take(count)?.iter().rfold(0, |number, byte| number << 8 | usize::from(*byte)))
+    }
+
     /// Reads a string and its final zero.
     pub fn terminated(&mut self) -> Result<&'a [u8], Error> {
         let string = self.take(self.0.iter().position(|byte| *byte == 0).ok_or(SHORT)?)?;

@@ -51,6 +51,14 @@ pub enum Cell {
 }
 
 impl Cell {
+    pub(crate) fn boolean(value: bool) -> Self {
+        Self::Text(value.to_string())
+    }
+
+    pub(crate) fn integer(value: i64) -> Self {
+        Self::Number(i128::from(value) * MILLION as i128)
+    }
+
     pub(crate) fn text(value: &[u8]) -> Self {
         let text = str::from_utf8(value).ok().filter(|text| !text.contains('\0'));
         if value.len() <= LONG {

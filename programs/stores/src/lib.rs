@@ -1,8 +1,41 @@
 //! Reads all data of a database, so that a checker can compare it with the data of a fault-free run.
 //!
 //! The crate does no I/O and uses no clock or random number: equal input gives equal output. A `Reader` speaks the
-//! protocol of a server over a connection that the caller owns. Only the other crates of Stormglass use this crate,
-//! and its items may change in any release.
+//! protocol of a server over a connection that the caller owns, and `read_sqlite` parses files. Only the other crates
+//! of Stormglass use this crate, and its items may change in any release.
+//!
+//! # Limits
+//!
+//! A database may have 200,000 rows and 64 MiB. Numbers are rounded to millionths. A value of more than 4,096 bytes
+//! becomes a prefix and a digest. Views, materialized views and sequences are not read.
+//!
+//! There is no TLS, the nonces of logins are fixed, and the server is not authenticated. So the crate is for servers
+//! inside a simulation only.
+//!
+//! | database | logins | round trips after the login |
+//! |---|---|---|
+//! | PostgreSQL 10 and later | trust, password, MD5, SCRAM-SHA-256 without Unicode normalisation | 2 |
+//! | MySQL, MariaDB | `mysql_native_password`, `caching_sha2_password`, `sha256_password` | 2, and 1 for each forbidden table |
+//! | Redis, Valkey | none, password, user and password | 4 with the login |
+//!
+//! **PostgreSQL.** All tables come from one snapshot. A partitioned table includes its partitions. A table is named
+//! as unread if the user may not read it, or if row security applies. Foreign tables and large objects are not read.
+//! The reader waits two seconds for a lock.
+//!
+//! **MySQL.** The tables of InnoDB come from one snapshot. If the address names no database, the names of tables
+//! include theirs. The server hides tables on which the user has no right at all, and invisible columns.
+//! `TINYINT(1)` and `BIT(1)` are booleans. The reader waits two seconds for a lock.
+//!
+//! **Redis.** Keys with the same pattern, type and database form a table, such as `user:* (hash)` or
+//! `session:* (string, database 2, expiring)`. The fields of hashes and streams are columns, so the columns depend on
+//! the data. A field of a hash whose name has a number or a token is a row of `user:* (hash entries)` instead. All
+//! values come from one transaction. If keys were added or removed just before it, the reader starts again, at most
+//! twice, and then omits the newest keys. Types of modules are named as unread. Consumer groups, the expiry of single
+//! fields and Redis Cluster are not supported. Before Redis 7.2, reading a key counts as a use for eviction.
+//!
+//! **SQLite.** Virtual tables are named as unread, and the tables that store their data are read as ordinary ones.
+//! Virtual generated columns and hidden rowids are left out. UTF-16, encryption, and the journal of a transaction
+//! across several databases give an error. Pages have no checksums, so damage inside a value goes unnoticed.
 #![forbid(unsafe_code)]
 
 mod address;
@@ -10,9 +43,12 @@ mod bytes;
 mod contents;
 mod error;
 mod guess;
+mod mysql;
 mod postgres;
 mod reader;
+mod redis;
 mod scram;
+mod sqlite;
 
 #[doc(hidden)]
 pub use crate::{
@@ -20,16 +56,5 @@ pub use crate::{
     contents::{Cell, Contents, MAX_BYTES, MAX_ROWS, Table},
     error::Error,
     reader::{Read, Reader},
+    sqlite::{is_sqlite, read_sqlite},
 };
-
-/// Reads the committed state of an SQLite database.
-#[doc(hidden)]
-pub fn read_sqlite(_: &[u8], _: Option<&[u8]>, _: Option<&[u8]>) -> Result<Contents, Error> {
-    Err(Error::Unsupported("SQLite".into()))
-}
-
-/// True if a file that begins with these bytes is an SQLite database. It needs 16 bytes.
-#[doc(hidden)]
-pub fn is_sqlite(first_bytes: &[u8]) -> bool {
-    first_bytes.starts_with(b"SQLite format 3\0")
-}

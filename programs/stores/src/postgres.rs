@@ -189,7 +189,7 @@ fn cell(value: Option<&[u8]>, type_id: usize) -> Cell {
     let Some(value) = value else { return Cell::Null };
     match type_id {
         // boolean
-        16 => Cell::Text((value == b"t").to_string()),
+        16 => Cell::boolean(value == b"t"),
         // bigint, smallint, integer, real, double precision, numeric
         20 | 21 | 23 | 700 | 701 | 1700 => Cell::number(value),
         // money

@@ -1,7 +1,9 @@
 //! The buffers between a connection and the protocol of a server.
 
 use crate::contents::MAX_BYTES;
+use crate::mysql::Mysql;
 use crate::postgres::Postgres;
+use crate::redis::Redis;
 use crate::{Address, Contents, Error, Kind};
 
 /// The result of one connection.
@@ -25,13 +27,15 @@ pub(crate) enum Step {
 #[derive(Clone)]
 enum Protocol {
     Postgres(Postgres),
+    Mysql(Mysql),
+    Redis(Redis),
     Ended(Error),
 }
 
 /// The client's side of one connection that reads a database.
 ///
 /// Send [`to_send`](Self::to_send), and pass the server's bytes to [`receive`](Self::receive), until it returns a
-/// result or an error. After a result, `to_send` holds a goodbye, which keeps a warning out of the server's log.
+/// result or an error. After a result, `to_send` may hold a goodbye, which keeps a warning out of the server's log.
 #[derive(Clone)]
 pub struct Reader {
     protocol: Protocol,
@@ -48,7 +52,8 @@ impl Reader {
         let mut output = Vec::new();
         let protocol = match address.kind {
             Kind::Postgres => Protocol::Postgres(Postgres::new(address, &mut output)),
-            Kind::Mysql | Kind::Redis => Protocol::Ended(Error::Unsupported("this server".into())),
+            Kind::Mysql => Protocol::Mysql(Mysql::new(address)),
+            Kind::Redis => Protocol::Redis(Redis::new(address, &mut output)),
         };
         Self { protocol, input: Vec::new(), received: 0, output, sent: 0 }
     }
@@ -90,6 +95,8 @@ impl Reader {
             let (input, output) = (&self.input[handled..], &mut self.output);
             let step = match &mut self.protocol {
                 Protocol::Postgres(postgres) => postgres.step(input, output)?,
+                Protocol::Mysql(mysql) => mysql.step(input, output)?,
+                Protocol::Redis(redis) => redis.step(input, output)?,
                 Protocol::Ended(error) => return Err(error.clone()),
             };
             match step {

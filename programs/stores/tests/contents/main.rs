@@ -1,5 +1,9 @@
 //! Tests of the readers, most of them against real databases.
 #![cfg(target_os = "linux")]
 
+mod address;
+mod mysql;
 mod postgres;
+mod redis;
+mod sqlite;
 mod support;

@@ -4,9 +4,9 @@ use std::os::unix::fs::{MetadataExt as _, chown};
 use std::os::unix::process::CommandExt as _;
 use std::process::{Command, Stdio};
 
-use stormglass_stores::{Error, Read};
+use stormglass_stores::{Address, Error, Read};
 
-use crate::support::{Server, contents, free_port, print, read, run};
+use crate::support::{Server, assert_robust, contents, free_port, print, read, replay, run, talk};
 
 const NOBODY: u32 = 65534;
 const METHODS: &str = "host all postgres 127.0.0.1/32 trust\nhost all plain 127.0.0.1/32 password\n\
@@ -51,7 +51,7 @@ fn postgres_is_read_with_each_kind_of_login() {
         |login: &str, database: &str| format!("postgres://{login}@127.0.0.1:{port}/{database}");
     let all = url("postgres", "postgres");
     let arguments = ["-Ddata", "-F", "-h127.0.0.1", "-k", "", "-p", &port];
-    let _server = Server::start(command("postgres").args(arguments), &all);
+    let _server = Server::start(command("postgres").args(arguments), &all, "QUIT");
     let execute = |sql| run(command("psql").args(["-X", &all, "-c", sql]));
     execute(SCHEMA);
 
@@ -71,6 +71,11 @@ parent: n
         "é".repeat(100)
     );
     assert_eq!(print(&contents(read(&all))), expected);
+
+    let login = Address::parse(&url("old:b", "postgres")).unwrap();
+    assert_robust(&login, &talk(&login).unwrap().1);
+    let login = Address::parse(&all).unwrap();
+    assert_robust(&login, &talk(&login).unwrap().1);
 
     let limited = contents(read(&url("app:p%40ss", "postgres")));
     assert_eq!(print(&limited), "events: n\n  1\n  2\n");
@@ -99,4 +104,11 @@ parent: n
 
     execute("INSERT INTO child SELECT generate_series(1, 200000)");
     assert_eq!(read(&all), Err(Error::TooMuch));
+}
+
+#[test]
+fn a_starting_postgres_is_not_ready() {
+    let address = Address::parse("postgres://db").unwrap();
+    let (result, _) = replay(&address, b"E\0\0\0\x12C57P03\0Mwait\0\0", 1);
+    assert_eq!(result, Some(Err(Error::NotReady("wait".into()))));
 }
