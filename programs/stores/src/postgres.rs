@@ -16,11 +16,11 @@ const DATABASES: &str = "SELECT datname FROM pg_catalog.pg_database \
 /// Returns for each table its name, and its query if the user may read all rows.
 ///
 /// A partitioned table includes its partitions. A parent by inheritance excludes its children. The objects of users
-/// have identifiers from 16384.
+/// have identifiers from 16384. Unlike UTC, GMT needs no files of time zones.
 const TABLES: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY;\
     SET LOCAL lock_timeout = '2s'; SET LOCAL statement_timeout = 0; \
     SET LOCAL search_path = pg_catalog; SET LOCAL max_parallel_workers_per_gather = 0; \
-    SET LOCAL TimeZone = 'UTC'; SET LOCAL DateStyle = ISO; SET LOCAL lc_monetary = 'C';\
+    SET LOCAL TimeZone = 'GMT'; SET LOCAL DateStyle = ISO; SET LOCAL lc_monetary = 'C';\
     SELECT CASE nspname WHEN 'public' THEN '' ELSE nspname END, relname, \
       CASE WHEN has_table_privilege(c.oid, 'SELECT') AND has_schema_privilege(n.oid, 'USAGE') \
         AND NOT row_security_active(c.oid) \
