@@ -92,7 +92,7 @@ fn a_script_forces_faults_one_after_the_other() {
 
 #[test]
 fn the_page_of_faults_shows_lines_of_this_file() {
-    let page = include_str!("../../docs/reference/faults.md");
+    let page = include_str!("../../docs/reference/rust.md");
     let (_, section) = page.split_once("## Your own fault family").expect("it has the section");
     let example = section.split("```").nth(1).expect("it has an example").lines().skip(1);
     for line in example.map(str::trim).filter(|line| !line.starts_with("//")) {

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use crate::node::{output, shell};
 
-/// The tests that fail. `docs/reference/limits.md` has the reasons.
+/// The tests that fail. `docs/internals/system-calls.md` has the reasons.
 const EXCEPTIONS: [&str; 3] = ["test_fcntl_64_bit", "test_can_interrupt_tight_loops", "*UDPLITE*"];
 
 fn assert_pass(modules: &str) {

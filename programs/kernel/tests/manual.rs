@@ -6,7 +6,7 @@ use stormglass_kernel::internal::{Asked, CallRow, Family, Setting};
 
 #[track_caller]
 fn check(page: &str, section: &str, content: &str) {
-    let path = format!("{}/../../docs/reference/{page}.md", env!("CARGO_MANIFEST_DIR"));
+    let path = format!("{}/../../docs/{page}.md", env!("CARGO_MANIFEST_DIR"));
     stormglass_generated::check_section(path, section, content);
 }
 
@@ -33,7 +33,7 @@ fn the_manual_has_each_fault() {
         table +=
             &format!("| `{}` |{} | {} | {spares} |\n", row.name(), row.manual, need(row.asked));
     }
-    check("programs", "families", &table);
+    check("reference/faults", "families", &table);
 }
 
 /// A table with a row for each text, and the calls that have it.
@@ -52,9 +52,9 @@ fn table(heading: &str, texts: impl Iterator<Item = (Sysno, String)>) -> String 
 
 #[test]
 fn the_manual_has_the_limits_of_each_call() {
-    let all = CallRow::all();
+    let (page, all) = ("internals/system-calls", CallRow::all());
     let refused = all.iter().filter_map(|(name, _)| Some((*name, CallRow::of(*name).refuses?)));
-    check("limits", "refused calls", &table("refused", refused.map(|it| (it.0, it.1.to_owned()))));
+    check(page, "refused calls", &table("refused", refused.map(|it| (it.0, it.1.to_owned()))));
     let failing = all.iter().filter_map(|&(name, error)| Some((name, format!("`{:?}`", error?))));
-    check("limits", "failing calls", &table("error", failing));
+    check(page, "failing calls", &table("error", failing));
 }

@@ -199,7 +199,7 @@ mod tests {
     #[test]
     fn the_manual_shows_the_plan_of_seed_7() {
         let plan = serde_json::to_string(&of_manifest().plan(7)).expect("a plan is JSON");
-        let page = std::fs::read_to_string("../docs/reference/plan.md").expect("the page exists");
+        let page = std::fs::read_to_string("../docs/internals/search.md").expect("it exists");
         assert!(page.replace([' ', '\n'], "").contains(&plan), "{plan}");
     }
 }

@@ -1,4 +1,4 @@
-//! `docs/reference/checks.md` says what the code says, and each oracle has its file here.
+//! `docs/internals/checkers.md` says what the code says, and each oracle has its file here.
 
 use std::fmt::Write;
 use std::path::Path;
@@ -26,7 +26,7 @@ fn table() -> String {
 
 #[test]
 fn the_table_of_oracles_is_that_of_the_code() {
-    let document = Path::new(PACKAGE).join("../docs/reference/checks.md");
+    let document = Path::new(PACKAGE).join("../docs/internals/checkers.md");
     stormglass_generated::check_section(document, "oracles", &table());
 }
 
