@@ -55,7 +55,11 @@ fn a_correct_shop_passes_with_retries_and_rows_that_come_by_themselves() {
 #[ignore = "slow"]
 fn a_half_done_step_is_found_unless_the_system_notes_it_or_the_manifest_accepts_it() {
     let signature = "steps take effect wholly or not at all [half done: POST /orders]";
-    assert_found(&shop("half", RESETS, ""), signature, "step 3 of `buy` (POST /orders) is half done");
+    assert_found(
+        &shop("half", RESETS, ""),
+        signature,
+        "step 3 of `buy` (POST /orders) is half done",
+    );
     assert_passes(&shop("noted", RESETS, ""));
     assert_passes(&shop("half", RESETS, "checks.accept = ['rows: orders']"));
 }
@@ -89,7 +93,10 @@ fn a_flow_that_does_not_replay_names_its_step_and_the_difference() {
         manifest.scenario().err().expect("it fails").to_string()
     };
     let anonymous = error("'POST /orders'");
-    assert!(anonymous.contains("step 1 of `buy` (POST /orders) fails without any fault"), "{anonymous}");
+    assert!(
+        anonymous.contains("step 1 of `buy` (POST /orders) fails without any fault"),
+        "{anonymous}"
+    );
     assert!(anonymous.contains("HTTP 401"), "{anonymous}");
     let once = error(&SIGN_UP.replace("{fresh}", "ann"));
     assert!(once.contains("HTTP 409") && once.contains("The first replay has passed"), "{once}");
@@ -120,9 +127,13 @@ fn wrong_flows_are_refused_with_their_places() {
         ("flows = ['a.har']\nflow.a = ['GET /']", "another flow is called `a`"),
         ("flow.a = ['GET /']\nhttp.b = 'GET /'", "flows are the whole workload"),
         ("flow.a = ['GET /']\n[checks]\nstores = 'db:5432'", "this is no URL of PostgreSQL"),
-        ("http.a = 'GET /'\n[checks]\nstores = 'redis://web'", "only the data of flows are compared"),
+        (
+            "http.a = 'GET /'\n[checks]\nstores = 'redis://web'",
+            "only the data of flows are compared",
+        ),
     ] {
-        let text = format!("name = 'a'\nnodes.web.run = 'true'\n[clients]\nurl = 'http://web'\n{keys}");
+        let text =
+            format!("name = 'a'\nnodes.web.run = 'true'\n[clients]\nurl = 'http://web'\n{keys}");
         let found = Project::new(&text).with("bad.har", "{").open().expect_err(keys);
         assert!(found.contains(error), "{keys}: {found}");
     }

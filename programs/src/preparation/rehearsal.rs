@@ -151,10 +151,11 @@ impl Rehearsal {
         let last = self.add(latest.since(self.now), node, Input::Timer(Wake));
         while let Some((&place, &(next, _))) = self.queue.first_key_value() {
             self.step(place.0.since(Time::ZERO))?;
-            if next == node && place > first {
+            if next == node && place != first {
                 break;
             }
         }
+        self.queue.remove(&first);
         self.queue.remove(&last);
         Ok(())
     }

@@ -272,7 +272,7 @@ impl<'s, 'l> Bench<'s, 'l> {
                             format!("the table {it} is not compared, since it cannot be read")
                         }));
                     }
-                    Err(error @ Unread::Server(Error::Refused(_))) => {
+                    Err(error @ Unread::Server(Error::Refused(_) | Error::Unsupported(_))) => {
                         problem = problem.or(Some(error));
                     }
                     Err(error) => return Ok(Some(error)),
