@@ -1,6 +1,6 @@
 //! Flows replay without rules, and the checkers that compare their data with their footprints find each planted flaw.
 
-use stormglass_campaign::Report;
+use stormglass_campaign::{Options, Report, Runnable as _};
 
 use crate::Project;
 
@@ -27,9 +27,9 @@ fn shop(flaw: &str, faults: &str, rest: &str) -> Project {
 
 fn report(project: &Project, seeds: u64) -> Report {
     let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
-    let (out, all) = (project.0.path().join("logs"), stormglass_campaign::Options::new(0..seeds));
-    let options = stormglass_campaign::Options { out, shrink_attempts: 0, fail_fast: true, ..all };
-    stormglass_campaign::Runnable::campaign(&scenario, &options)
+    let (out, all) = (project.0.path().join("logs"), Options::new(0..seeds));
+    let options = Options { out, shrink_attempts: 0, fail_fast: true, ..all };
+    scenario.campaign(&options)
 }
 
 #[track_caller]
@@ -89,8 +89,8 @@ fn a_success_without_its_content_is_found() {
 #[ignore = "slow"]
 fn a_flow_that_does_not_replay_names_its_step_and_the_difference() {
     let error = |steps: &str| {
-        let manifest = shop_with("none", "", steps, "").open().expect("it is valid");
-        manifest.scenario().err().expect("it fails").to_string()
+        let project = shop_with("none", "", steps, "");
+        project.open().expect("it is valid").scenario().err().expect("it fails").to_string()
     };
     let anonymous = error("'POST /orders'");
     assert!(
@@ -117,7 +117,7 @@ fn flows_that_change_no_data_get_a_warning() {
 #[test]
 fn wrong_flows_are_refused_with_their_places() {
     for (keys, error) in [
-        ("flows = ['none.har']", "stormglass.toml:5: `clients.flows`: there is no file `none.har`"),
+        ("flows = ['none.har']", "stormglass.toml:5: clients.flows: there is no file `none.har`"),
         ("flows = ['bad.har']", "bad.har: "),
         ("flows = []", "names no flow"),
         ("flow.a = []", "the flow has no step"),

@@ -25,7 +25,7 @@ def connect():
 def price():
     with socket.create_connection(("prices", 80), timeout=2) as supplier:
         supplier.sendall(b"GET / HTTP/1.1\r\n\r\n")
-        return json.loads(supplier.makefile().read().partition("\r\n\r\n")[2])
+        return json.loads(supplier.makefile().read().partition("\n\n")[2])
 
 
 def order(db, user):
