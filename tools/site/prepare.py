@@ -17,7 +17,7 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 DOCS = ROOT / "docs"
 INDEX = DOCS / "README.md"
-SOURCE_URL = os.environ.get("SOURCE_URL", ROOT.as_uri())
+SOURCE_URL = os.environ.get("SOURCE_URL")
 
 FENCE = re.compile(r"^ *```.*?^ *```$", re.DOTALL | re.MULTILINE)
 CODE = r"`[^`\n]+`"
@@ -68,12 +68,13 @@ def entries(index: Path, text: str, listed: set[Path]) -> Iterator[Entry]:
 
 
 def for_site(page: Path) -> str:
-    """The page with absolute links to files outside the manual, and without the syntax that only GitHub reads."""
+    """The page without relative links that leave the manual, and without the syntax that only GitHub reads."""
 
     def rewrite(found: re.Match[str]) -> str:
         if found["title"] is None or (file := target(page, found)).is_relative_to(DOCS):
             return found[0]
-        return f"[{found['title']}]({SOURCE_URL}/{file.relative_to(ROOT).as_posix()}{found['anchor'] or ''})"
+        title, path = found["title"], file.relative_to(ROOT).as_posix() + (found["anchor"] or "")
+        return f"[{title}]({SOURCE_URL}/{path})" if SOURCE_URL else f"{title} (`{path}`)"
 
     def without_escaped_bars(row: re.Match[str]) -> str:
         return re.sub(CODE, lambda code: code[0].replace("\\|", "|"), row[0])
