@@ -28,3 +28,13 @@ jobs:
             ~/.cargo/bin/cargo-semver-checks
           key: ${{ matrix.part }}-${{ hashFiles('**/Cargo.lock', 'Cargo.toml', '.ci/*') }}
       - run: .ci/run --part=${{ matrix.part }} ${{ github.event_name == 'schedule' && '--all' || '' }}
+  site:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+      - run: .ci/site
+        env:
+          SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.sha }}
+      - uses: actions/upload-artifact@v4
+        with: { name: manual, path: target/site/html }
