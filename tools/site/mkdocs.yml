@@ -10,7 +10,7 @@ theme:
   font: false
   icon:
     logo: lucide/cloud-lightning
-  features: [content.code.copy, navigation.footer, search.highlight]
+  features: [navigation.footer, search.highlight]
   palette:
     - { media: "(prefers-color-scheme: light)", scheme: default }
     - { media: "(prefers-color-scheme: dark)", scheme: slate }
