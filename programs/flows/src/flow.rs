@@ -16,6 +16,7 @@ pub struct Flow {
     /// `None` for a written flow.
     pub(crate) recording: Option<Arc<Recording>>,
     secrets: Vec<Secret>,
+    pub(crate) needs_digits: bool,
 }
 
 /// One request of a flow.
@@ -38,13 +39,25 @@ impl Flow {
         let secrets = secrets::find(&exchanges);
         let recording = Recording::of(exchanges)?;
         let plan = bind::plan(&recording, Guess::ALL[0]);
-        Ok(Self { name: name.to_owned(), plan, recording: Some(Arc::new(recording)), secrets })
+        Ok(Self {
+            name: name.to_owned(),
+            plan,
+            recording: Some(Arc::new(recording)),
+            secrets,
+            needs_digits: false,
+        })
     }
 
     /// Makes a flow of the steps that a manifest spells out.
     pub fn written(name: &str, steps: Vec<WrittenStep>) -> Result<Self, Error> {
         let plan = written::plan(steps)?;
-        Ok(Self { name: name.to_owned(), plan, recording: None, secrets: Vec::new() })
+        Ok(Self {
+            name: name.to_owned(),
+            plan,
+            recording: None,
+            secrets: Vec::new(),
+            needs_digits: false,
+        })
     }
 
     /// The name that the flow was given.
@@ -80,6 +93,14 @@ impl Flow {
             }
         }
         variants
+    }
+
+    /// The flow in which each fresh word has a digit, if that differs. An application may refuse such a name.
+    ///
+    /// The simulator takes a word with a digit for an id, and so sees that two replays send the same kinds of messages.
+    pub fn with_digits(&self) -> Option<Self> {
+        let lacks_digit = |typed: &String| !typed.contains(|it: char| it.is_ascii_digit());
+        self.plan.typed.iter().any(lacks_digit).then(|| Self { needs_digits: true, ..self.clone() })
     }
 }
 

@@ -2,11 +2,22 @@
 
 use crate::words::{is_email, is_uuid};
 
-/// The counterpart of a typed value in the replay with this number.
+/// The choice of the fresh values of one replay.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Draw {
+    pub number: u64,
+    /// See [`Flow::with_digits`](crate::Flow::with_digits).
+    pub needs_digit: bool,
+}
+
+/// A word must keep so many shifted letters beside a new digit, so that it stays unique.
+const FEWEST_LETTERS: usize = 3;
+
+/// The counterpart of a typed value in a replay.
 ///
 /// It shifts the last letters and digits, each within its class. So different values stay different, a title and its
 /// slug stay a pair, and no two numbers give the same value until the shifted characters have run through all theirs.
-pub(crate) fn fresh(recorded: &str, number: u64) -> String {
+pub(crate) fn fresh(recorded: &str, Draw { number, needs_digit }: Draw) -> String {
     let is_hex = is_uuid(recorded)
         || recorded.len() >= 16 && recorded.bytes().all(|b| b.is_ascii_hexdigit());
     let end = match recorded.rsplit_once('.') {
@@ -36,11 +47,15 @@ pub(crate) fn fresh(recorded: &str, number: u64) -> String {
     let count: u128 = places.iter().map(|(_, alphabet)| alphabet.len() as u128).product();
     // A prime spreads neighbouring numbers over all places. The shift is never 0.
     let mut shift = (u128::from(number) % (count - 1).max(1) + 1) * 2_654_435_761 % count;
-    for (at, alphabet) in places {
+    for &(at, alphabet) in &places {
         let size = alphabet.len() as u128;
         let old = alphabet.iter().position(|b| b.eq_ignore_ascii_case(&bytes[at])).unwrap_or(0);
         bytes[at] = alphabet[((old as u128 + shift) % size) as usize];
         shift /= size;
+    }
+    if needs_digit && places.len() > FEWEST_LETTERS && !bytes.iter().any(u8::is_ascii_digit) {
+        let last = &mut bytes[places[0].0];
+        *last = b'0' + last.to_ascii_lowercase() % 10;
     }
     String::from_utf8_lossy(&bytes).into_owned()
 }

@@ -9,7 +9,7 @@ use crate::csrf::{self, Tokens};
 use crate::document::Document;
 use crate::expected::Difference;
 use crate::flow::{Flow, Step};
-use crate::fresh::fresh;
+use crate::fresh::{Draw, fresh};
 use crate::locator::Found;
 use crate::source::Choice;
 use crate::template::{Piece, Slot, Template};
@@ -24,7 +24,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(10);
 #[derive(Clone, Debug)]
 pub struct Replay {
     flow: Arc<Flow>,
-    number: u64,
+    draw: Draw,
     step: usize,
     /// The sum of the current step's pauses.
     waited: Duration,
@@ -64,7 +64,8 @@ impl Replay {
     /// Begins at the first step. Replays with different numbers have different fresh values.
     pub fn new(flow: Arc<Flow>, number: u64) -> Self {
         let (jar, tokens, taken, old) = Default::default();
-        Self { flow, number, step: 0, waited: Duration::ZERO, jar, tokens, taken, old }
+        let draw = Draw { number, needs_digit: flow.needs_digits };
+        Self { flow, draw, step: 0, waited: Duration::ZERO, jar, tokens, taken, old }
     }
 
     /// The flow that is replayed.
@@ -79,7 +80,7 @@ impl Replay {
 
     /// The fresh values of all steps, in the same order for each replay of the flow.
     pub fn fresh_values(&self) -> Vec<String> {
-        self.flow.plan.typed.iter().map(|typed| fresh(typed, self.number)).collect()
+        self.flow.plan.typed.iter().map(|typed| fresh(typed, self.draw)).collect()
     }
 
     /// The current step's request to a host and port. It is the same until the replay advances.
@@ -122,7 +123,7 @@ impl Replay {
         let text = match piece {
             Piece::Taken(source) => return self.taken.get(source).cloned().unwrap_or_default(),
             Piece::Text(text) => Some(text.clone()),
-            Piece::Fresh(recorded) => Some(fresh(recorded, self.number)),
+            Piece::Fresh(recorded) => Some(fresh(recorded, self.draw)),
             Piece::Origin => Some(format!("http://{authority}")),
             Piece::Csrf => self.tokens.get(slot.name(), &self.jar),
             Piece::Cookie { name, is_decoded } => (self.jar.all().find(|(key, _)| key == name))
@@ -200,7 +201,7 @@ impl Replay {
         let mut taken = Vec::new();
         for (index, source) in sources.clone().filter(|(_, source)| source.step == self.step) {
             let old = self.old.get(&index).map_or(&[][..], Vec::as_slice);
-            let found = source.take(document, self.number, old).ok_or_else(|| {
+            let found = source.take(document, self.draw, old).ok_or_else(|| {
                 let (value, needed_by) = (source.locator.describe(), source.needed_by + 1);
                 Difference::Missing { value, needed_by }
             })?;

@@ -1,7 +1,7 @@
 //! Chooses a replay's own value where an answer has several at one place, as a list of everybody's items has.
 
 use crate::document::Document;
-use crate::fresh::fresh;
+use crate::fresh::{Draw, fresh};
 use crate::locator::{Found, Locator};
 use crate::words::{is_distinctive, occurrences};
 
@@ -95,18 +95,17 @@ impl Choice {
 
 impl Source {
     /// Takes the value from a replay's answer. `old` has the values that [`Choice::NewSince`] excludes.
-    pub(crate) fn take(&self, document: &Document, number: u64, old: &[String]) -> Option<Found> {
+    pub(crate) fn take(&self, document: &Document, draw: Draw, old: &[String]) -> Option<Found> {
         let found = self.locator.find(document, &self.recorded);
         match &self.choice {
-            Choice::Within(typed) => within(&found, document.text, &fresh(typed, number)),
+            Choice::Within(typed) => within(&found, document.text, &fresh(typed, draw)),
             Choice::Beside { typed, occurrence, is_before } => {
-                let typed = fresh(typed, number);
+                let typed = fresh(typed, draw);
                 let at = occurrences(document.text, &typed).take(occurrence + 1).last()?;
                 beside(&found, at, *is_before)
             }
             Choice::Unrecorded(typed) => {
-                let place =
-                    |typed: &String| occurrences(document.text, &fresh(typed, number)).last();
+                let place = |typed: &String| occurrences(document.text, &fresh(typed, draw)).last();
                 let at = typed.iter().rev().find_map(place);
                 let nearest =
                     at.and_then(|at| found.iter().min_by_key(|found| found.at.abs_diff(at)));

@@ -181,8 +181,11 @@ impl Judges {
         cluster.read_notes(node, &mut |notes| {
             let Some(Notes { finding, gaps }) = notes.downcast_ref() else { return };
             self.gaps.clone_from(gaps);
-            if let Some(Finding { property, name, detail }) = finding {
-                self.find(manifest, property, name, || detail.clone());
+            if let Some(Finding { property, name, detail, call }) = finding
+                && let Some(violation) =
+                    manifest.checks.automatic.report(&mut self.warnings, name, || detail.clone())
+            {
+                self.report(property, violation.shown_by(*call));
             }
         });
     }

@@ -10,7 +10,7 @@ use stormglass_machine::{RequestId, Time};
 use stormglass_process::internal::{Agent, Exchange, Failure, Response};
 
 use super::study::Studied;
-use super::{Flows, Ledger, StepId};
+use super::{Flows, Ledger, Mishap, StepId};
 use crate::http::{Meaning, content};
 use crate::protocol::body;
 use crate::requests::{Answer, Request, Text};
@@ -34,6 +34,7 @@ pub(crate) struct Client {
 struct Open {
     id: RequestId,
     flow: usize,
+    number: u64,
     replay: Replay,
     deadline: Time,
     state: State,
@@ -78,6 +79,16 @@ impl Client {
                 }
                 State::Asks(exchange) => exchange.advance(kernel, now)?,
             };
+            let error = match &ended {
+                Ok(response) => {
+                    (response.status >= 400).then(|| format!("HTTP {}", response.status))
+                }
+                Err(Failure::NotSent(_)) => None,
+                Err(failure) => Some(failure.to_string()),
+            };
+            if let Some(text) = error {
+                self.ledger.errors.entry(step).or_insert(Mishap { replay: open.number, text });
+            }
             let sequel = match ended {
                 Ok(response) => self.read(open, step, &content::decompressed(response)),
                 Err(Failure::TimedOut) => return Some(None),
@@ -135,7 +146,9 @@ impl Client {
         let is_comparable = !is_retry && !may_be_cut && !matches!(progress, Progress::Again(_));
         if let Some(usual) = self.studied.form_of(step, *status).filter(|_| is_comparable) {
             let lack = Form::of(*status, headers, body).lacks(usual);
-            self.ledger.unusual.extend(lack.map(|lack| (step, lack)));
+            self.ledger
+                .unusual
+                .extend(lack.map(|text| (step, Mishap { replay: open.number, text })));
         }
         match (progress, self.flows.site.meaning(*status)) {
             (Progress::Next, _) => Sequel::NextStep,
@@ -169,7 +182,7 @@ impl Agent<Request, Answer> for Client {
         let replay =
             Replay::new(self.flows.variants[flow][self.studied.variants[flow]].clone(), number);
         let (deadline, state) = (kernel.now() + self.patience, State::WaitsUntil(kernel.now()));
-        self.open.push(Open { id, flow, replay, deadline, state, sent: 0, errors: 0 });
+        self.open.push(Open { id, flow, number, replay, deadline, state, sent: 0, errors: 0 });
         self.ledger.begun += 1;
         true
     }

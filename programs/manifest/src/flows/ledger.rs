@@ -27,8 +27,17 @@ pub(crate) struct Ledger {
     /// Number of the replays that have begun.
     pub(crate) begun: usize,
     tallies: BTreeMap<StepId, Tally>,
-    /// The steps with a success of an unusual form, each with the difference.
-    pub(crate) unusual: BTreeMap<StepId, String>,
+    /// The steps with a success of an unusual form.
+    pub(crate) unusual: BTreeMap<StepId, Mishap>,
+    /// The first error that each step has met after it was sent.
+    pub(crate) errors: BTreeMap<StepId, Mishap>,
+}
+
+/// A bad answer, and the number of the replay that has got it.
+#[derive(Clone, Debug)]
+pub(crate) struct Mishap {
+    pub(crate) replay: u64,
+    pub(crate) text: String,
 }
 
 impl Ledger {
@@ -50,6 +59,7 @@ impl Ledger {
     pub(crate) fn add(&mut self, other: &Ledger) {
         self.begun += other.begun;
         self.unusual.extend(other.unusual.clone());
+        self.errors.extend(other.errors.clone());
         for (step, its) in &other.tallies {
             let own = self.tally(*step);
             own.answered += its.answered;

@@ -11,7 +11,7 @@ use stormglass_flows::{Flow, Replay};
 use stormglass_machine::NodeId;
 use stormglass_process::internal::HttpRequest;
 
-pub(crate) use self::ledger::{Ledger, StepId};
+pub(crate) use self::ledger::{Ledger, Mishap, StepId};
 use crate::Manifest;
 use crate::http::Endpoint;
 

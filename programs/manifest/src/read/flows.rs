@@ -79,7 +79,8 @@ pub(super) fn read(reader: http::Reader, folder: &Path) -> Result<Option<Arc<Flo
             let steps = value.items().iter().map(step).collect::<Result<_, _>>()?;
             Flow::written(&name, steps).map_err(|error| value.error(error.to_string()))?
         };
-        variants.push(flow.variants().into_iter().map(Arc::new).collect());
+        let readings = flow.variants().into_iter().flat_map(|it| [it.with_digits(), Some(it)]);
+        variants.push(readings.flatten().map(Arc::new).collect());
     }
     Ok(Some(Flows { site, variants, files }.into()))
 }

@@ -4,7 +4,7 @@ use std::any::Any;
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_history::History;
+use stormglass_history::{CallId, History};
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_process::internal::{Agent, Peers};
@@ -17,8 +17,9 @@ use super::{HONEST, ONCE, WHOLE};
 use crate::Manifest;
 use crate::automatic::Automatic;
 use crate::flows::study::Studied;
-use crate::flows::{Flows, Ledger, StepId};
+use crate::flows::{Flows, Ledger, Mishap, StepId};
 use crate::manifest::Role;
+use crate::protocol::body;
 use crate::requests::{Answer, Request, Text};
 
 /// The time in which the system must catch up. Queues commonly take up to a minute to notice a dead worker.
@@ -45,6 +46,8 @@ pub(crate) struct Finding {
     pub(crate) property: &'static str,
     pub(crate) name: String,
     pub(crate) detail: String,
+    /// The replay that has probably gone wrong.
+    pub(crate) call: Option<CallId>,
 }
 
 pub(crate) struct Checker {
@@ -54,8 +57,8 @@ pub(crate) struct Checker {
     logins: Vec<Address>,
     studied: Studied,
     notes: Notes,
-    /// Number of the flows that the clients were asked for.
-    asked: usize,
+    /// The calls of flows, each with the number of its replay.
+    calls: Vec<(CallId, Option<u64>)>,
     /// The open request, and the time at which it has come.
     check: Option<(RequestId, Time)>,
     begins: Time,
@@ -80,7 +83,7 @@ impl Checker {
             logins: manifest.logins(),
             studied: Studied::default(),
             notes: Notes::default(),
-            asked: 0,
+            calls: Vec::new(),
             check: None,
             begins: Time::ZERO,
             round: None,
@@ -94,7 +97,7 @@ impl Checker {
                 notes.downcast_ref().into_iter().for_each(|it| ledger.add(it))
             });
         }
-        if ledger.begun != self.asked {
+        if ledger.begun != self.calls.len() {
             return Err("a client has crashed, and has forgotten its steps".to_owned());
         }
         self.studied.stores.count_files(peers, &mut census)?;
@@ -103,28 +106,34 @@ impl Checker {
     }
 
     fn finding(&self, Round { ledger, census, .. }: &Round) -> Option<Finding> {
-        let data = self.studied.footprints.difference(ledger, census).map(|it| self.describe(it));
-        let answers = ledger.unusual.iter().map(|(step, lack)| Finding {
+        let data = self.studied.footprints.difference(ledger, census);
+        let answers = ledger.unusual.iter().map(|(step, Mishap { replay, text })| Finding {
             property: HONEST,
             name: format!("answer: {}", self.flows.label(*step)),
-            detail: format!("{} has a status of success, but {lack}", self.flows.describe(*step)),
+            detail: format!("{} has a status of success, but {text}", self.flows.describe(*step)),
+            call: self.call_of(*replay),
         });
-        data.into_iter().chain(answers).find(|it| !self.automatic.accepts(&it.name))
+        let mut all = data.map(|it| self.describe(it, ledger)).into_iter().chain(answers);
+        all.find(|it| !self.automatic.accepts(&it.name))
     }
 
-    fn describe(&self, difference: Difference<'_>) -> Finding {
-        match difference {
+    fn call_of(&self, replay: u64) -> Option<CallId> {
+        self.calls.iter().find(|(_, number)| *number == Some(replay)).map(|(call, _)| *call)
+    }
+
+    fn describe(&self, difference: Difference<'_>, ledger: &Ledger) -> Finding {
+        let (property, name, mut detail, steps) = match difference {
             Difference::Amount { quantity, found, allowed, steps } => {
                 let [found, least, most] =
                     [found, *allowed.start(), *allowed.end()].map(|it| quantity.change(it));
                 let expected = if least == most { least } else { format!("{least} to {most}") };
                 let detail = format!(
-                    "{} has changed by {found}. Without faults, and one after another, the same requests change it by \
-                     {expected}{}",
+                    "{} has changed by {found}. Without faults, and one after another, the requests of this run \
+                     change it by {expected}{}",
                     quantity.subject(),
                     self.list(&steps)
                 );
-                Finding { property: ONCE, name: quantity.name(), detail }
+                (ONCE, quantity.name(), detail, steps)
             }
             Difference::Half { step, parts } => {
                 let part = |Part { quantity, found, whole }: &Part<'_>| {
@@ -132,17 +141,18 @@ impl Checker {
                     format!("{} by {found} (a whole step: {whole})", quantity.subject())
                 };
                 let detail = format!(
-                    "{} is half done. The requests without a good answer have changed {}",
+                    "{} is half done. Failed requests have changed {}",
                     self.flows.describe(step),
                     Vec::from_iter(parts.iter().map(part)).join(", and ")
                 );
-                Finding {
-                    property: WHOLE,
-                    name: format!("half done: {}", self.flows.label(step)),
-                    detail,
-                }
+                (WHOLE, format!("half done: {}", self.flows.label(step)), detail, vec![step])
             }
-        }
+        };
+        let error = steps.iter().find_map(|step| Some((step, ledger.errors.get(step)?)));
+        detail.extend(error.map(|(step, it)| {
+            format!(". An attempt of step {} has failed: {}", step.step + 1, it.text)
+        }));
+        Finding { property, name, detail, call: error.and_then(|(_, it)| self.call_of(it.replay)) }
     }
 
     fn list(&self, steps: &[StepId]) -> String {
@@ -209,8 +219,10 @@ impl Agent<Request, Answer> for Checker {
     }
 
     fn read_history(&mut self, history: &History<Request, Answer>, _: bool) {
-        let calls = history.calls().iter();
-        self.asked = calls.filter(|it| matches!(it.operation, Request::Listed(_))).count();
+        let later = history.numbered().skip(self.calls.last().map_or(0, |(it, _)| it.index() + 1));
+        let flows =
+            later.filter_map(|(id, it)| Some((id, body(&it.operation)?["number"].as_u64())));
+        self.calls.extend(flows);
     }
 
     fn look_around(&mut self, peers: &dyn Peers) {
